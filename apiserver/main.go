@@ -180,8 +180,15 @@ func apiOptions(settings *config.Config, log *zap.Logger) (api.Options, error) {
 	options := api.Options{BodyBytes: settings.Limits.BodyBytes, Concurrent: settings.Limits.Concurrent, Waiting: settings.Limits.Waiting, WaitingEach: settings.Limits.WaitingEach,
 		Rate: settings.Limits.Rate, Burst: settings.Limits.Burst,
 		AnswerWithin: settings.Backend.Timeout() + time.Minute}
+	tokens := auth.Options{KeyFile: settings.Auth.KeyFile, Issuer: settings.Auth.Issuer, Audience: settings.Auth.Audience}
+	if settings.Auth.OIDC.Issuer != "" {
+		var err error
+		if options.SignOn, err = auth.NewSignOn(settings.Auth.OIDC, tokens); err != nil {
+			return options, err
+		}
+	}
 	if settings.Auth.KeyFile != "" {
-		verifier, err := auth.NewVerifier(auth.Options{KeyFile: settings.Auth.KeyFile, Issuer: settings.Auth.Issuer, Audience: settings.Auth.Audience}, log)
+		verifier, err := auth.NewVerifier(tokens, log)
 		if err != nil {
 			return options, err
 		}

@@ -1,7 +1,9 @@
 #include "cli/arguments.h"
 
 #include <algorithm>
+#include <cstring>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/parse.h"
 
@@ -52,6 +54,43 @@ void take_output_json(size_t from, SplitArguments* split) {
 std::string full_name(const CLI::App* app, const CLI::App* root) {
   return app == root || app == nullptr ? "xce"
                                        : full_name(app->get_parent(), root) + " " + app->get_name();
+}
+
+// What other systems call things, and XCE's word with an example.
+constexpr std::pair<const char*, const char*> kOtherWords[] = {
+    {"cancel scancel qdel bkill rm delete stop", "kill"},
+    {"ls list ps status stat squeue qstat bjobs", "jobs"},
+    {"sbatch qsub bsub batch", "submit"},
+    {"srun exec", "run"},
+    {"nodes sinfo bhosts workers", "hosts"},
+    {"partitions bqueues", "queues"},
+    {"sacct acct bhist", "history"},
+    {"show info describe inspect", "job"},
+    {"tail cat output", "logs"},
+    {"--gpus --gpu --gpus-per-node -G", "--gres gpu:N"},
+    {"--mem", "--memory"},
+    {"--mem-per-cpu", "--memory-per-cpu"},
+    {"--partition", "--queue"},
+    {"--job-name -J", "--name"},
+    {"--ntasks", "--tasks"},
+    {"--cpus-per-task", "--cpus"},
+    {"--constraint -C", "--features"},
+    {"--nodelist", "--hosts"},
+    {"--exclude", "--not-hosts"},
+    {"--dependency -d", "--afterok ID"},
+    {"--chdir", "--workdir"},
+    {"--walltime", "--time"},
+    {"--mail-user --mail-type", "--mail ADDRESS"},
+    {"--parsable", "--quiet"},
+    {"--me", "--mine"},
+};
+
+std::string hint_for(const std::string& word, const std::vector<std::string>& known) {
+  for (const auto& [theirs, ours] : kOtherWords)
+    if (absl::StrContains(absl::StrCat(" ", theirs, " "), " " + word + " ") &&
+        std::count(known.begin(), known.end(), std::string(ours, std::strcspn(ours, " "))) != 0)
+      return ours;
+  return nearest(word, known);
 }
 
 using Apps = std::vector<const CLI::App*>;
@@ -137,7 +176,7 @@ std::string unknown_words(const std::vector<std::string>& extras, const Command*
   } else {
     what = absl::StrCat("'", name, "' does not expect '", word, "'");
   }
-  const std::string hint = nearest(word.substr(0, word.find('=')), known);
+  const std::string hint = hint_for(word.substr(0, word.find('=')), known);
   if (!hint.empty()) absl::StrAppend(&what, "; did you mean ", hint, "?");
   return absl::StrCat(what, "; see '", name, " --help'");
 }

@@ -7,6 +7,8 @@
 // goes one line of JSON each way:
 //   {"name": "host1", "key": "PEM"}      name: of a host that joins
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
+// After "login" it is TLS by certificates, and the answer is {"token": "..."}. Any other first line
+// is for a voucher (libxce/net/voucher.h). Every controller answers these two, without the authority.
 #ifndef XCE_CLI_AUTHORITY_H_
 #define XCE_CLI_AUTHORITY_H_
 
@@ -15,11 +17,16 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "libxce/model/host_names.h"
 #include "libxce/net/pki.h"
 
 namespace xce::cli {
 
 inline constexpr uint16_t kAuthorityPort = 9989;
+// Its address on the machine of the controller "host:port".
+inline std::string authority_beside(const std::string& master) {
+  return master.substr(0, master.rfind(':')) + ":" + std::to_string(kAuthorityPort);
+}
 
 // Lets a host join, as a worker and nothing else, under a name that no other host has.
 struct Token {
@@ -41,10 +48,21 @@ absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
 absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
                              const std::string& open_key);
 
-// Answers both for the authority in `dir`, in threads of their own, for as long as the process
-// lives. own: of a controller. Returns the port, which it chooses when `port` is 0.
+// Asks a controller's machine for a token of the REST interface, for the user of these files.
+absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files);
+
+struct PeopleOptions {
+  std::string token_key;  // file of the secret that signs tokens of the REST interface
+  HostNames login_hosts;  // workers whose word is enough for a token
+  bool munge = true;      // its word counts, where it runs
+};
+// Answers all of them, in threads of their own, for as long as the process lives. dir: of the
+// authority, if it is on this machine. own: of a controller. Returns the port, which it chooses when
+// `port` is 0.
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
-                                         uint16_t port);
+                                         uint16_t port, const PeopleOptions& people = {});
+// Vouches likewise for whoever connects to the local socket `path`. own: of a controller or worker.
+absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own);
 
 }  // namespace xce::cli
 

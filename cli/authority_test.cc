@@ -1,13 +1,21 @@
 #include "cli/authority.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include <ctime>
+#include <future>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/new_file.h"
+#include "libxce/net/exchange.h"
+#include "libxce/net/voucher.h"
 
 namespace xce::cli {
 namespace {
@@ -20,7 +28,8 @@ class AuthorityTest : public ::testing::Test {
     ASSERT_TRUE(net::pki_init(dir_).ok());
     const auto own = net::pki_issue(dir_, {Role::kController, "1"});
     ASSERT_TRUE(own.ok()) << own.status();
-    const auto port = serve_authority(dir_, *own, 0);
+    const auto port =
+        serve_authority(dir_, *own, 0, {dir_ + "/ca.key", *HostNames::parse("login[1-2]")});
     ASSERT_TRUE(port.ok()) << port.status();
     address_ = absl::StrCat("127.0.0.1:", *port);
   }
@@ -37,6 +46,32 @@ class AuthorityTest : public ::testing::Test {
     return out;
   }
 
+  // The files of a user for whom `signer` vouches, whether or not it may: a voucher of one answer.
+  net::TlsFiles vouched(const net::TlsFiles& signer, const net::CertIdentity& user,
+                        int life_s = 60) {
+    const int folder = open(dir_.c_str(), O_PATH);  // a socket's path must be short
+    sockaddr_un local{AF_UNIX};
+    const std::string path = absl::StrCat("/proc/self/fd/", folder, "/voucher", folder);
+    path.copy(local.sun_path, path.size());
+    const int listener = socket(AF_UNIX, SOCK_STREAM, 0);
+    EXPECT_EQ(bind(listener, reinterpret_cast<sockaddr*>(&local), sizeof local), 0);
+    listen(listener, 1);
+    vouchers_.push_back(std::async(std::launch::async, [=] {
+      const int fd = accept(listener, nullptr, nullptr);
+      const auto who = net::read_applicant(fd, net::receive_line(fd, net::deadline_in(10000)));
+      EXPECT_EQ(who->uid, geteuid());
+      net::send_line(fd, net::answer_line(net::pki_vouch(signer, user, who->open_key, life_s)));
+      close(fd);
+      close(listener);
+    }));
+    return {dir_ + "/ca.crt", net::kVouchers + path, "-"};
+  }
+  net::TlsFiles issue(Role role, const std::string& name) {
+    return net::pki_issue(dir_, {role, name}).value();
+  }
+
+  const net::CertIdentity ann_{Role::kUser, "ann", true, 1000, 1000};
+  std::vector<std::future<void>> vouchers_;
   std::string dir_, address_;
   net::KeyPair key_;
 };
@@ -71,6 +106,34 @@ TEST_F(AuthorityTest, ATokenThatIsOverOrMadeUpIsRefused) {
   EXPECT_FALSE(join("host1", longer).ok());
   EXPECT_FALSE(join("host\n1", token(60)).ok());
   EXPECT_FALSE(net::pki_has_issued(dir_, {Role::kWorker, "host1"}));
+}
+
+TEST_F(AuthorityTest, TheWordOfAControllerOrALoginHostGivesAToken) {
+  EXPECT_EQ(log_in(address_, vouched(issue(Role::kController, "2"), ann_)).status(),
+            absl::OkStatus());
+  EXPECT_EQ(log_in(address_, vouched(issue(Role::kWorker, "login2"), ann_)).status(),
+            absl::OkStatus());
+  EXPECT_TRUE(absl::StrContains(
+      log_in(address_, vouched(issue(Role::kWorker, "node1"), ann_)).status().message(),
+      "login_hosts"));
+  EXPECT_FALSE(log_in(address_, issue(Role::kWorker, "login1")).ok());
+}
+
+TEST_F(AuthorityTest, AStolenLoginHostGetsNeitherRootNorALastingCertificate) {
+  const net::TlsFiles stolen = issue(Role::kWorker, "login1");
+  issue(Role::kUser, "ann");
+  EXPECT_FALSE(log_in(address_, vouched(stolen, {Role::kUser, "root", true, 0, 0})).ok());
+  EXPECT_FALSE(renew(address_, vouched(stolen, ann_), net::pki_new_key()->open).ok());
+  EXPECT_FALSE(log_in(address_, vouched(stolen, ann_, -1)).ok());
+}
+
+TEST_F(AuthorityTest, NobodyElseVouches) {
+  for (const Role role : {Role::kUser, Role::kScheduler, Role::kApiserver})
+    EXPECT_FALSE(log_in(address_, vouched(issue(role, "login1"), ann_)).ok());
+  const int fd = net::dial(address_, net::deadline_in(10000)).value();
+  EXPECT_FALSE(net::read_applicant(fd, "key " + absl::Base64Escape("x")).ok())
+      << "the kernel names nobody on the network";
+  close(fd);
 }
 
 }  // namespace

@@ -28,8 +28,8 @@ absl::StatusOr<int> run_hosts(const Context& context) {
        {"CPUS", Align::kRight},
        {"MEMORY", Align::kRight},
        {"GRES"},
-       {"FEATURES", Align::kLeft, 30},
-       {"JOBS", Align::kRight},
+       {"FEATURES", Align::kLeft, 30, 2},
+       {"JOBS", Align::kRight, 0, 1},
        {"REASON"}},
       [](const Host& host) -> std::vector<Cell> {
         return {host.attrs.name,
@@ -37,7 +37,7 @@ absl::StatusOr<int> run_hosts(const Context& context) {
                 absl::StrCat(host.used_cpus, "/", host.attrs.cpus),
                 absl::StrCat(memory_words(host.used_memory_mb), "/",
                              memory_words(host.attrs.memory_mb)),
-                host.attrs.gres.empty() ? "-" : gres_words(host.attrs.gres),
+                host.attrs.gres.empty() ? "-" : gres_use_words(host),
                 absl::StrJoin(host.attrs.features, ","),
                 absl::StrCat(host.running_jobs),
                 host.drain_reason};
@@ -99,7 +99,7 @@ std::string status_text(const ClusterStatus& s, int64_t now_ms) {
                {"ADDRESS"},
                {"ROLE"},
                {"CONNECTED"},
-               {"MATCH", Align::kRight},
+               {"MATCH", Align::kRight, 0, 1},
                {"BEHIND", Align::kRight},
                {"LAST HEARD"},
                {"RELEASE"}});
@@ -147,12 +147,12 @@ std::string condition_of(const ClusterStatus& s) {
   return role == "candidate" ? "runs, is electing a primary" : "runs, knows no primary";
 }
 
-// Asks each controller by itself, when none serves: which are there, what are they doing, and what
-// ails them?
-std::string each_controller(const Connection& connection) {
+// Asks each controller by itself: is it there, what is it doing, and what is its fault?
+std::string each_controller(const Connection& connection, const std::vector<std::string>& addresses,
+                            bool only_faults) {
   Table table({{"ADDRESS"}, {"CONDITION"}});
   std::string troubles;
-  for (const std::string& address : split_commas(connection.masters.text)) {
+  for (const std::string& address : addresses) {
     Connection alone = connection;
     alone.masters.text = address;
     alone.deadline_ms = std::min(connection.deadline_ms, kProbeMs);
@@ -161,6 +161,7 @@ std::string each_controller(const Connection& connection) {
     const auto session = Session::open(alone);
     ClusterStatus status;
     if (session.ok() && client::cluster_status((*session)->ctx(), &status) >= 0) {
+      if (only_faults && status.node_id == status.leader_id) continue;  // it has sent us there
       const std::string trouble = printable(status.disk);
       if (trouble != "ok") absl::StrAppend(&troubles, "\n", address, ": ", trouble, "\n");
       table.add_row({address, Cell(condition_of(status), status.ready      ? Colour::kGreen
@@ -171,10 +172,11 @@ std::string each_controller(const Connection& connection) {
     xce_error_t last{};
     xcecli_last_error(&last);
     const std::string condition = condition_of(last.trail);
+    if (only_faults) absl::StrAppend(&troubles, "\n", address, ": ", condition, "\n");
     table.add_row({address, Cell(condition, condition.rfind("runs", 0) == 0 ? Colour::kYellow
                                                                             : Colour::kRed)});
   }
-  return table.render(terminal_width(), use_colour()) + troubles;
+  return only_faults ? troubles : table.render(terminal_width(), use_colour()) + troubles;
 }
 
 absl::StatusOr<int> run_status(const Context& context) {
@@ -194,11 +196,16 @@ absl::StatusOr<int> run_status(const Context& context) {
       }
       ASSIGN_OR_RETURN(const auto now, (*session)->now_ms());
       print(status_text(*status, now));
+      std::vector<std::string> others;
+      for (const NodeStatus& node : status->nodes)
+        if (node.id != status->node_id) others.push_back(address_text(node.host, node.port));
+      print(each_controller(connection, others, true));
       return kOk;
     }
   }
   if (failure.code() != absl::StatusCode::kUnavailable) return failure;
-  if (!context.json) print(each_controller(context.connection));
+  if (!context.json)
+    print(each_controller(connection, split_commas(connection.masters.text), false));
   return absl::UnavailableError(
       "there is no primary now; more than half of the controllers must run and reach one another");
 }

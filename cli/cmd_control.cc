@@ -1,9 +1,11 @@
 // xce kill, hold, release, suspend, resume, requeue, modify: what is done to jobs.
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/commands.h"
+#include "cli/job_list.h"
+#include "cli/labels.h"
 #include "cli/submitting.h"
 #include "libxce/base/status_macros.h"
 
@@ -12,6 +14,7 @@ namespace {
 
 struct ControlOptions {
   std::vector<JobRef> refs;
+  JobFilter filter;
   JobControl control;  // but for the jobs
   SubmitOptions changes;
   std::string op_key;
@@ -30,6 +33,7 @@ constexpr Verb kVerbs[] = {
     {"kill", JobAction::kKill, "Killing", "end jobs: SIGTERM, then SIGKILL",
      "  xce kill 17            a job, or a whole array\n"
      "  xce kill 20[3] 20[5-9] tasks of an array\n"
+     "  xce kill --mine --state pending   all your jobs that wait\n"
      "  xce kill -s USR1 17    only send this signal\n"
      "  xce kill -s USR1 --script 17   to the script alone, not to what runs in its job"},
     {"hold", JobAction::kHold, "Held", "keep pending jobs from starting", "  xce hold 17"},
@@ -109,9 +113,36 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   return absl::OkStatus();
 }
 
+bool selects(const JobFilter& filter) {
+  return filter.states != 0 || !(filter.user + filter.queue + filter.host + filter.name).empty();
+}
+
+// The jobs that the filter selects now, among those that are named, if any are.
+absl::StatusOr<std::vector<Resolved>> select(Session& session, const ControlOptions& options,
+                                             std::vector<std::string>* missing) {
+  ASSIGN_OR_RETURN(const auto named, resolve(session, options.refs, missing));
+  if (!selects(options.filter)) return named;
+  std::set<JobId> jobs, arrays;
+  for (const Resolved& one : named) (one.array ? arrays : jobs).insert(one.id);
+  JobFilter filter = options.filter;
+  if (filter.states == 0) filter.states = kAliveStates;
+  std::vector<Resolved> found;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
+    if (record.spec.step != nullptr) return true;  // it follows its job
+    for (JobId id = record.id; record.stands_for(id); ++id)
+      if (options.refs.empty() || jobs.count(id) != 0 || arrays.count(record.array_id) != 0)
+        found.push_back({absl::StrCat(id), id, false, record.state});
+    return true;
+  }));
+  return found;
+}
+
 absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
                                 const ControlOptions& options) {
   JobControl control = options.control;
+  if (options.refs.empty() && !selects(options.filter))
+    return absl::InvalidArgumentError(absl::StrCat("name jobs, or select them as in 'xce ",
+                                                   verb.name, " --mine --state pending'"));
   if (control.signal_to != SignalTo::kAll && control.signal == 0)
     return absl::InvalidArgumentError("--script and --steps say who gets the signal of --signal");
   if (verb.action == JobAction::kModify && changes_of(options.changes) == 0)
@@ -121,7 +152,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
     RETURN_IF_ERROR(read_changes(*session, options.changes, &control));
   }
   std::vector<std::string> missing;
-  ASSIGN_OR_RETURN(const auto found, resolve(*session, options.refs, &missing));
+  ASSIGN_OR_RETURN(const auto found, select(*session, options, &missing));
   Targets singles, arrays, ended;
   for (const Resolved& target : found) {
     const bool as_wanted = verb.action == JobAction::kKill && is_ended(target.state);
@@ -142,6 +173,8 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
     for (const Resolved* target : changed.targets)
       jobs.push_back(Json{{"id", target->id}, {"job", target->text}});
     print_json(Json{{"jobs", jobs}, {"changed", changed.jobs}, {"missing", missing}});
+  } else if (!options.quiet && selects(options.filter)) {
+    print(absl::StrCat(verb.done, " ", changed.jobs, changed.jobs == 1 ? " job\n" : " jobs\n"));
   } else if (!options.quiet) {
     std::string text;
     for (const Resolved* target : changed.targets)
@@ -157,6 +190,18 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   return no_such_job(absl::StrJoin(missing, ", "));
 }
 
+void add_signal_options(CLI::App* app, JobControl& control) {
+  add_parsed(app, "-s,--signal", &control.signal, parse_signal,
+             "send this signal and nothing else: USR1, 10", "SIGNAL");
+  CLI::Option* const script = app->add_flag_callback(
+      "--script", [&control] { control.signal_to = SignalTo::kScript; },
+      "to the job's script alone");
+  app->add_flag_callback(
+         "--steps", [&control] { control.signal_to = SignalTo::kSteps; },
+         "to the commands that were started in it ('xce run --job', srun), not to its script")
+      ->excludes(script);
+}
+
 }  // namespace
 
 void register_control(Registry* registry) {
@@ -167,7 +212,8 @@ void register_control(Registry* registry) {
     auto [command, options] =
         registry->add_with<ControlOptions>(verb.name, verb.help, verb.examples, run);
     CLI::App* const app = command.app;
-    add_job_refs(app, &options.refs, "jobs, arrays, or tasks (17[3])")->required();
+    add_job_refs(app, &options.refs, "jobs, arrays, or tasks (17[3])")
+        ->required(verb.action == JobAction::kModify);
     options.control.action = verb.action;
     if (verb.action == JobAction::kModify) add_submit_options(app, &options.changes, true);
     app->add_flag("--quiet", options.quiet, "print nothing");
@@ -180,16 +226,8 @@ void register_control(Registry* registry) {
       app->add_flag_callback(
           "--hold", [&control] { control.action = JobAction::kRequeueHold; },
           "then wait until they are released");
-    if (verb.action != JobAction::kKill) continue;
-    add_parsed(app, "-s,--signal", &control.signal, parse_signal,
-               "send this signal and nothing else: USR1, 10", "SIGNAL");
-    CLI::Option* const script = app->add_flag_callback(
-        "--script", [&control] { control.signal_to = SignalTo::kScript; },
-        "to the job's script alone");
-    app->add_flag_callback(
-           "--steps", [&control] { control.signal_to = SignalTo::kSteps; },
-           "to the commands that were started in it ('xce run --job', srun), not to its script")
-        ->excludes(script);
+    if (verb.action == JobAction::kKill) add_signal_options(app, control);
+    if (verb.action != JobAction::kModify) add_filter(app, &options.filter);
   }
 }
 

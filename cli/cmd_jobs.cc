@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/job_list.h"
+#include "cli/job_table.h"
 #include "cli/labels.h"
 #include "cli/words.h"
 #include "libxce/base/status_macros.h"
@@ -11,51 +12,26 @@
 namespace xce::cli {
 namespace {
 
-constexpr int64_t kRecentMs = 3600 * 1000;
 constexpr uint64_t kTableRows = 50;
 
 struct JobsOptions : JobSelection {
   bool all = false;
 };
 
-// Where it runs, or when it may start and why it waits.
-std::string start_words(const Job& job, int64_t now_ms) {
-  const std::string place = place_of(job);
-  if (job.estimated_start_ms <= now_ms) return place;
-  return absl::StrCat("starts ", relative_time(now_ms, job.estimated_start_ms),
-                      place.empty() ? "" : " ", place);
-}
-
-std::vector<Cell> row_of(const Job& job, int64_t now_ms) {
-  const int64_t ran = run_ms(job, now_ms);
-  return {id_of(job),
-          job.spec.name,
-          job.spec.user,
-          job.spec.queue,
-          Cell(name_of(job.state), colour_of(job.state)),
-          absl::StrCat(job.spec.cpus * job.spec.nodes),
-          ran < 0 ? std::string("-") : clock_duration(ran),
-          relative_time(now_ms, job.submit_ms),
-          start_words(job, now_ms)};
-}
-
 absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options) {
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const int64_t now, session->now_ms());
-  JobList list(context, options.limit.value_or(context.json ? 0 : kTableRows),
-               {{"ID"},
-                {"NAME", Align::kLeft, 24},
-                {"USER", Align::kLeft, 12},
-                {"QUEUE", Align::kLeft, 12},
-                {"STATE"},
-                {"CPUS", Align::kRight},
-                {"TIME", Align::kRight},
-                {"SUBMITTED", Align::kRight},
-                {"WHERE OR WHY"}},
-               [&](const Job& job) { return row_of(job, now); });
-  // Unless told otherwise the jobs alive, then those that ended in the last hour.
   JobFilter filter = options.filter;
+  // Unless told otherwise the jobs alive, then those that ended in the last hour.
   const bool usual = filter.states == 0 && !options.all && options.refs.empty();
+  const uint64_t rows = options.limit.value_or(context.json ? 0 : kTableRows);
+  if (!context.json && options.refs.empty()) {
+    ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(*session, filter, usual, rows));
+    print(jobs.table.render(terminal_width(), use_colour()));
+    if (jobs.more) complain(absl::StrCat("only ", rows, " jobs are shown; --limit 0 shows all"));
+    return kOk;
+  }
+  ASSIGN_OR_RETURN(const int64_t now, session->now_ms());
+  JobList list(context, rows, job_columns(), [&](const Job& job) { return job_row(job, now); });
   if (usual) filter.states = kAliveStates;
   RETURN_IF_ERROR(list.add(*session, filter, options.refs, false));
   if (usual) {
@@ -126,7 +102,11 @@ void add_request(const JobSpec& spec, Sheet* sheet) {
   sheet->line("Not on", printable(options.refused_hosts));
   sheet->line("Licences", printable(gres_words(options.licenses)));
   sheet->line("Reservation", printable(options.reservation));
-  if (options.begin_ms != 0) sheet->line("Not before", local_time(options.begin_ms));
+  sheet->line("Calendar", printable(options.calendar));
+  sheet->line("Mail to", printable(options.mail));
+  sheet->line("Webhook", printable(options.webhook));
+  if (options.begin_ms != 0 && options.calendar.empty())
+    sheet->line("Not before", local_time(options.begin_ms));
   std::string limit =
       spec.time_limit_s == 0 ? "none" : clock_duration(int64_t{spec.time_limit_s} * 1000);
   if (spec.warn_signal != 0)
@@ -151,7 +131,7 @@ void add_timeline(const Job& job, int64_t now_ms, Sheet* sheet) {
   if (job.estimated_start_ms > now_ms) {
     sheet->line("Starts", absl::StrCat("at about ", local_time(job.estimated_start_ms), " (",
                                        relative_time(now_ms, job.estimated_start_ms),
-                                       "), by the time limits of the jobs before it"));
+                                       "), by the time limits or earlier run times of other jobs"));
   }
   if (job.start_ms != 0) {
     const int64_t since = job.eligible_ms != 0 ? job.eligible_ms : job.submit_ms;
@@ -310,16 +290,15 @@ absl::StatusOr<int> run_job(const Context& context, const JobRef& ref) {
 
 void register_jobs(Registry* registry) {
   auto [jobs, options] = registry->add_with<JobsOptions>(
-      "jobs", "list jobs: those alive, then those that ended in the last hour, newest first",
+      "jobs", "list jobs: those that run, those that wait, then those that ended in the last hour",
       "  xce jobs                          at most 50 rows\n"
       "  xce jobs --all --limit 0          also those that ended before; all: xce history\n"
       "  xce jobs -s failed,timeout        in these states, whenever they ended\n"
       "  xce jobs -u ada -q night          of a user, in a queue\n"
-      "  xce jobs 17 20[0-4]               these\n"
+      "  xce jobs 17 20[0-4]               these, each task of an array in a row\n"
       "  xce jobs --output json            for programs; no limit unless --limit says one",
       run_jobs);
-  add_selection(jobs.app, &options,
-                {"states, with commas; also alive, ended", "in this queue", "on this host"});
+  add_selection(jobs.app, &options, {});
   jobs.app->add_flag("-a,--all", options.all,
                      "also those that ended before the last hour, as far as they are no history");
 

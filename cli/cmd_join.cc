@@ -9,6 +9,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
@@ -24,7 +25,7 @@ constexpr int kLookEveryMs = 3600 * 1000;
 
 struct JoinOptions {
   std::string file;
-  bool again = false;
+  bool again = false, login = false;
 };
 
 std::string host_name() {
@@ -62,6 +63,7 @@ absl::Status join(const JoinOptions& options) {
                      join_host(token.at("authority"), secret, host_name(), key.open));
     machine.add_certificate("worker", made.certificate, key.secret);
   }
+  if (options.login) machine.start({"xce-certificates"});
   RETURN_IF_ERROR(put_in_place(machine.json().at("files")));
   const std::vector<std::string> units = machine.json().at("start");
   const std::string names = absl::StrJoin(units, " ");
@@ -149,13 +151,46 @@ absl::StatusOr<int> run_renew(const Context& context, const RenewOptions& option
   return kOk;
 }
 
+absl::StatusOr<std::string> new_token(const Connection& connection) {
+  if (connection.masters.origin == up_file()) {
+    ASSIGN_OR_RETURN(const std::string file, find_text("token_file", "", {up_file()}));
+    return std::string(absl::StripAsciiWhitespace(read_all(file)));
+  }
+  const Tls& tls = connection.tls;
+  if (tls.ca.empty())
+    return absl::FailedPreconditionError(
+        "without TLS the cluster cannot know who you are: 'xce_apiserver token' makes a token");
+  absl::StatusOr<std::string> token;
+  for (const std::string& master : split_commas(connection.masters.text)) {
+    token = log_in(authority_beside(master), {tls.ca, tls.cert, tls.key});
+    if (!absl::IsUnavailable(token.status())) break;
+  }
+  return token;
+}
+
+absl::StatusOr<int> run_login(const Context& context) {
+  ASSIGN_OR_RETURN(const std::string token, new_token(context.connection));
+  if (context.json)
+    print_json(Json{{"token", token}});
+  else
+    print(token + "\n");
+  return kOk;
+}
+
 absl::StatusOr<int> run_serve(const Context&) {
-  if (access((kAuthority + "/ca.key").c_str(), F_OK) == 0)
-    RETURN_IF_ERROR(
-        serve_authority(kAuthority,
-                        {kPki + "/ca.crt", kPki + "/controller.crt", kPki + "/controller.key"},
-                        kAuthorityPort)
-            .status());
+  const bool controller = access((kPki + "/controller.key").c_str(), F_OK) == 0;
+  const std::string stem = kPki + (controller ? "/controller" : "/worker");
+  const net::TlsFiles own{kPki + "/ca.crt", stem + ".crt", stem + ".key"};
+  if (controller) {
+    ASSIGN_OR_RETURN(const std::string hosts,
+                     find_text("controller.login_hosts", "login[1-2]", {kSettings}));
+    ASSIGN_OR_RETURN(const HostNames login_hosts, HostNames::parse(hosts));
+    ASSIGN_OR_RETURN(const std::string munge, find_text("munge", "off", {kSettings}));
+    RETURN_IF_ERROR(serve_authority(kAuthority, own, kAuthorityPort,
+                                    {kPki + "/token.key", login_hosts, munge != "off"})
+                        .status());
+  }
+  RETURN_IF_ERROR(serve_voucher(kVoucherSocket, own));
   while (true) {
     if (const auto renewed = renew_all(false); !renewed.ok())
       complain(absl::StrCat("certificates are not renewed now: ",
@@ -174,6 +209,13 @@ void register_join(Registry* registry, CLI::App* pki) {
       run_join);
   join.app->add_option("FILE", options.file, "of 'xce setup' or 'xce pki token'")->required();
   join.app->add_flag("--again", options.again, "also where there are settings of a cluster");
+  join.app->add_flag("--login", options.login,
+                     "people log in here, and no jobs run: start no worker");
+
+  registry
+      ->add("login", "print a token for the REST interface and the web page, good for 12 hours",
+            "  curl -H \"Authorization: Bearer $(xce login)\" localhost:9980/api/v1/jobs")
+      .run = run_login;
 
   auto [renew, renewal] = registry->add_with<RenewOptions>(
       "renew", "renew this machine's certificates where less than a third of their time is left",
@@ -181,7 +223,9 @@ void register_join(Registry* registry, CLI::App* pki) {
   renew.app->add_flag("--all", renewal.all, "the others, too");
 
   registry
-      ->add("serve", "the daemon that renews certificates, and issues them on the first controller",
+      ->add("serve",
+            "the daemon that vouches for users, renews certificates, and issues them on the first "
+            "controller",
             "  systemctl enable --now xce-certificates", pki)
       .run = run_serve;
 }

@@ -2,6 +2,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/follower.h"
+#include "cli/labels.h"
 #include "libxce/base/status_macros.h"
 
 namespace xce::cli {
@@ -13,10 +14,33 @@ struct LogsOptions {
   bool error = false;
 };
 
+// The output of each task that has started, under its name.
+absl::StatusOr<int> show_array(Session& session, JobId array, Stream stream) {
+  JobFilter filter;
+  filter.array_id = array;
+  int code = kOk;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
+    if (task.start_ms == 0) return true;
+    print(absl::StrCat("==> ", id_of(task), " <==\n"));
+    if (const absl::Status status = LogReader(task.id, stream, 1).pump(session, false);
+        !status.ok()) {
+      complain(std::string(status.message()));
+      code = exit_code_of(status);
+    }
+    return true;
+  }));
+  return code;
+}
+
 absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options) {
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const auto job, resolve_one(*session, options.job));
-  LogReader reader(job.id, options.error ? Stream::kStderr : Stream::kStdout, 1);
+  const Stream stream = options.error ? Stream::kStderr : Stream::kStdout;
+  ASSIGN_OR_RETURN(const auto found, resolve_all(*session, {options.job}));
+  const Resolved& job = found[0];
+  if (found.size() > 1 || (job.array && options.follow))
+    return resolve_one(*session, options.job).status();
+  if (job.array) return show_array(*session, job.id, stream);
+  LogReader reader(job.id, stream, 1);
   if (options.follow) {
     RETURN_IF_ERROR(follow_jobs(*session, {{job.id, {reader}}}, {}).status());
     return kOk;
@@ -39,7 +63,7 @@ void register_logs(Registry* registry) {
       "  xce logs 17        what there is\n"
       "  xce logs -f 17     as it grows, until the job has ended\n"
       "  xce logs -e 17     its standard error, when that is a file of its own\n"
-      "  xce logs 20[3]     a task of an array",
+      "  xce logs 20[3]     a task of an array; 20: all, one after the other",
       run_logs);
   add_parsed(command.app, "ID", &options.job, parse_job_ref, "a job, or a task (17[3])", "")
       ->required();

@@ -58,6 +58,7 @@ absl::StatusOr<int> run_change(const Context& context, MemberControl::Action act
         "give the id of the controller to remove, without an address");
   Connection connection = context.connection;
   if (!connection.deadline_given) connection.deadline_ms = kChangeMs;
+  connection.notice = false;  // a change takes long although there is a primary
   ASSIGN_OR_RETURN(auto session, Session::open(connection));
   if (action == MemberControl::kReplace && controller.host.empty()) {
     RETURN_IF_ERROR(look_up(*session, &controller));

@@ -85,13 +85,13 @@ Cell yes_no(bool yes) { return {yes ? "yes" : "no", yes ? Colour::kGreen : Colou
 absl::StatusOr<int> run_list(const Context& context) {
   return show_list<Queue>(context, "queues", client::queues,
                           {{"QUEUE", Align::kLeft, 30},
-                           {"PRIORITY", Align::kRight},
+                           {"PRIORITY", Align::kRight, 0, 1},
                            {"OPEN"},
                            {"STARTS JOBS"},
                            {"PENDING", Align::kRight},
                            {"RUNNING", Align::kRight},
                            {"MAX TIME", Align::kRight},
-                           {"DEFAULT TIME", Align::kRight}},
+                           {"DEFAULT TIME", Align::kRight, 0, 2}},
                           [](const Queue& queue) -> std::vector<Cell> {
                             return {absl::StrCat(queue.name, queue.is_default ? " (default)" : ""),
                                     absl::StrCat(queue.priority),

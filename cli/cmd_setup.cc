@@ -17,6 +17,15 @@ namespace fs = std::filesystem;
 
 constexpr int64_t kTokenHours = 7 * 24;
 
+// What the settings of all machines begin with.
+std::string common_lines(const std::string& masters, const std::string& authority) {
+  std::string vouchers;
+  for (const std::string& master : split_commas(masters))
+    absl::StrAppend(&vouchers, authority_beside(master), ",");
+  return absl::StrCat("masters = \"", masters, "\"\nauthority = \"", authority, "\"\ntls_ca = \"",
+                      kPki, "/ca.crt\"\nvouchers = \"", vouchers, kVoucherSocket, "\"\n");
+}
+
 // New workers: all that they need but their certificates.
 absl::StatusOr<MachineFile> workers_file(const std::string& authority, const std::string& masters,
                                          const std::string& address, int64_t hours) {
@@ -24,21 +33,24 @@ absl::StatusOr<MachineFile> workers_file(const std::string& authority, const std
   MachineFile file;
   file.start({"xce-worker", "xce-certificates"});
   file.add(kPki + "/ca.crt", read_all(authority + "/ca.crt"));
-  file.add(kSettings, absl::StrCat("masters = \"", masters, "\"\nauthority = \"", address,
-                                   "\"\n\n[worker]\n", tls_lines(kPki, "worker")));
+  file.add(kSettings,
+           absl::StrCat(common_lines(masters, address), "\n[worker]\n", tls_lines(kPki, "worker")));
   file.add_token(address, token);
   return file;
 }
 
 struct SetupOptions {
   std::vector<std::string> controllers;
-  std::string dir = "xce-setup";
+  std::string dir = "xce-setup", login_hosts;
 };
 
 class Setup {
  public:
   explicit Setup(const SetupOptions& options)
-      : hosts_(options.controllers), dir_(options.dir), authority_(dir_ + "/authority") {
+      : hosts_(options.controllers),
+        dir_(options.dir),
+        authority_(dir_ + "/authority"),
+        login_hosts_(options.login_hosts) {
     for (const std::string& host : hosts_)
       addresses_.push_back(absl::StrCat(host, ":", XCE_DEFAULT_PORT));
     masters_ = absl::StrJoin(addresses_, ",");
@@ -92,8 +104,8 @@ class Setup {
       peers.push_back(absl::StrCat(peers.size() + 1, "=", address));
     file.add(
         kSettings,
-        absl::StrCat("masters = \"", masters_, "\"\nauthority = \"", address_,
-                     "\"\n\n[controller]\nid = ", id, "\npeers = \"", absl::StrJoin(peers, ","),
+        absl::StrCat(common_lines(masters_, address_), "\n[controller]\nid = ", id, "\npeers = \"",
+                     absl::StrJoin(peers, ","), "\"\nlogin_hosts = \"", login_hosts_,
                      "\"\nmetrics_listen = \"127.0.0.1:9991\"\n", tls_lines(kPki, "controller"),
                      "\n[scheduler]\nname = \"", host, "\"\n", tls_lines(kPki, "scheduler")));
     file.add("/etc/xce/apiserver.yaml",
@@ -114,7 +126,7 @@ class Setup {
   }
 
   const std::vector<std::string> hosts_;
-  const std::string dir_, authority_;
+  const std::string dir_, authority_, login_hosts_;
   std::vector<std::string> addresses_, written_;
   const std::string web_secret_ = new_web_secret();
   std::string masters_, address_;
@@ -129,6 +141,7 @@ absl::StatusOr<int> run_setup(const Context& context, const SetupOptions& option
         std::count(options.controllers.begin(), options.controllers.end(), host) > 1)
       return absl::InvalidArgumentError(
           absl::StrCat("--controllers: '", host, "' is no host name, or is there twice"));
+  RETURN_IF_ERROR(HostNames::parse(options.login_hosts).status());
   ASSIGN_OR_RETURN(const std::vector<std::string> files, Setup(options).run());
   if (context.json) {
     print_json(Json{{"files", files}});
@@ -175,6 +188,11 @@ void register_setup(Registry* registry) {
              "or one",
              "HOST,...")
       ->required();
+  setup.app
+      ->add_option(
+          "--login-hosts", options.login_hosts,
+          "the machines, beside the controllers, from which people submit jobs: login[1-2]")
+      ->type_name("HOSTS");
   setup.app->add_option("--dir", options.dir, "where the files go")
       ->type_name("DIR")
       ->capture_default_str();

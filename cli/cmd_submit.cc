@@ -1,4 +1,7 @@
 // xce submit and xce run: a script or a command becomes a job.
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -33,6 +36,7 @@ constexpr char kSubmitExamples[] =
 constexpr char kRunExamples[] =
     "  xce run -- make test                run a command on the cluster, see its output, exit with "
     "its code\n"
+    "  xce run -- sort < words             standard input reaches the command\n"
     "  xce run -c 4 job.sh in.txt          a script likewise\n"
     "  xce run --job 17 -- nvidia-smi      inside job 17, on its first host\n"
     "  xce run --job 17 --all-hosts -- sh -c 'echo $XCE_HOST $XCE_HOST_INDEX'\n"
@@ -207,9 +211,30 @@ absl::StatusOr<int> follow(Session& session, const SubmitCommand& command, bool 
   return code;
 }
 
+// Whether the command is to read this process's input. It is a task then, as with srun; what only a
+// job of its own can be or have rules that out.
+bool passes_input(const Context& context, const SubmitCommand& command) {
+  struct stat input {};
+  const bool terminal = isatty(0) == 1;
+  if (command.options.has("--input") || fstat(0, &input) != 0 ||
+      (S_ISCHR(input.st_mode) && !terminal) || (S_ISREG(input.st_mode) && input.st_size == 0))
+    return false;
+  std::string obstacle = !context.tail.after_dashes                    ? "a script"
+                         : command.all_hosts || !command.hosts.empty() ? "a choice of hosts"
+                                                                       : "";
+  for (const char* option :
+       {"--requeue", "--submit-key", "--output", "--error", "--warn", "--calendar"})
+    if (command.options.has(option)) obstacle = option;
+  if (!obstacle.empty() && !terminal && !command.quiet)
+    complain(
+        absl::StrCat("with ", obstacle, " standard input is not passed on; --input names a file"));
+  return obstacle.empty();
+}
+
 absl::StatusOr<int> run_run(const Context& context, const SubmitCommand& command) {
   RETURN_IF_ERROR(check_run(command));
-  if (command.has_tasks()) return run_with_tasks(context, command);
+  if (command.has_tasks() || passes_input(context, command))
+    return run_with_tasks(context, command);
   Submission job;
   RETURN_IF_ERROR(prepare(context, command.options, &job, command.job.has_value()));
   ASSIGN_OR_RETURN(const auto spec, job.spec());

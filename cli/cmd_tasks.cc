@@ -56,7 +56,7 @@ TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
   step.job = job;
   if (command.options.has("--cpus")) step.share = StepShare::kExact;
   run.step.step = std::make_shared<const Step>(std::move(step));
-  run.tasks = command.pty && options.tasks == 0 ? 1 : options.tasks;
+  run.tasks = (command.pty || !command.has_tasks()) && options.tasks == 0 ? 1 : options.tasks;
   run.tasks_per_host = options.tasks_per_host;
   if (!options.task_gres.empty()) run.gpus_per_task = options.task_gres[0].count;
   if (command.job) {  // which has more than is asked for

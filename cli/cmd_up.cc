@@ -176,29 +176,9 @@ class Cluster {
     RETURN_IF_ERROR(start_one("web page", "apiserver", "xce_apiserver", Role::kApiserver, "up",
                               {"--peers", connection_.masters.text, "--name", "up", "--listen",
                                web_, "--auth-key", key, "--data-dir", dir_}));
-    ASSIGN_OR_RETURN(const std::string program, find_program("apiserver", "xce_apiserver"));
-    return write_token(program, key, user, token);
-  }
-
-  absl::Status write_token(const std::string& program, const std::string& key,
-                           const std::string& user, const std::string& path) {
-    const std::vector<std::string> words = {program,   "token",
-                                            "--key",   key,
-                                            "--user",  user,
-                                            "--role",  "admin",
-                                            "--uid",   absl::StrCat(geteuid()),
-                                            "--gid",   absl::StrCat(getegid()),
-                                            "--hours", absl::StrCat(kTokenHours)};
-    std::string command;
-    for (const std::string& word : words)
-      absl::StrAppend(&command, "'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "' ");
-    std::FILE* output = popen(command.c_str(), "re");
-    char token[4096] = "";
-    const bool told = output != nullptr && std::fgets(token, sizeof token, output) != nullptr;
-    if (output == nullptr || pclose(output) != 0 || !told)
-      return absl::FailedPreconditionError("xce_apiserver gives no token for the web page");
-    token_ = std::string(absl::StripTrailingAsciiWhitespace(token));
-    return write_new_file(path, token_ + "\n", 0600);
+    token_ = web_token(read_all(key), {Role::kUser, user, true, geteuid(), getegid()}, true,
+                       int64_t{kTokenHours} * 3600);
+    return write_new_file(token, token_ + "\n", 0600);
   }
 
   // What `xce` reads while this runs (config_files()).
@@ -210,7 +190,8 @@ class Cluster {
     const std::string text =
         absl::StrCat("# process ", getpid(), ", with its data in ", dir_, "\n",
                      line("masters", connection_.masters.text), line("tls_ca", connection_.tls.ca),
-                     line("tls_cert", connection_.tls.cert), line("tls_key", connection_.tls.key));
+                     line("tls_cert", connection_.tls.cert), line("tls_key", connection_.tls.key),
+                     line("token_file", dir_ + "/token"));
     if (ftruncate(note_, 0) == 0 &&
         pwrite(note_, text.data(), text.size(), 0) == static_cast<ssize_t>(text.size()))
       return absl::OkStatus();

@@ -71,6 +71,7 @@ class Registry {
 void register_submit(Registry* registry);        // submit, run
 void register_alloc(Registry* registry);         // alloc
 void register_jobs(Registry* registry);          // jobs, job
+void register_top(Registry* registry);           // top
 void register_history(Registry* registry);       // history
 void register_wait(Registry* registry);          // wait
 void register_logs(Registry* registry);          // logs
@@ -86,7 +87,7 @@ void register_pki(Registry* registry);                         // pki init, pki 
 void register_up(Registry* registry);                          // up
 void register_setup(Registry* registry);                       // setup
 void register_token(Registry* registry, CLI::App* pki);        // pki token
-void register_join(Registry* registry, CLI::App* pki);         // join, pki renew, pki serve
+void register_join(Registry* registry, CLI::App* pki);         // join, login, pki renew, pki serve
 
 // "2026-11-30 14:30:05", on this machine's clock and in its time zone.
 std::string local_time(int64_t ms, const char* format = "%Y-%m-%d %H:%M:%S");

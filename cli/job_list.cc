@@ -1,7 +1,9 @@
 #include "cli/job_list.h"
 
+#include <pwd.h>
+#include <unistd.h>
+
 #include <algorithm>
-#include <cstdlib>
 
 #include "absl/strings/str_cat.h"
 #include "cli/labels.h"
@@ -15,21 +17,27 @@ constexpr uint64_t kPageRows = 500;
 
 }  // namespace
 
-void add_selection(CLI::App* command, JobSelection* selection, const SelectionHelp& help) {
-  JobFilter& filter = selection->filter;
-  filter.descending = true;
-  add_job_refs(command, &selection->refs, "only these jobs, arrays or tasks");
-  add_parsed(command, "-s,--state", &filter.states, parse_states, help.state, "STATE,...");
-  command->add_option("-u,--user", filter.user, "of this user")->type_name("USER");
+void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help) {
+  filter->descending = true;
+  add_parsed(command, command->get_option_no_throw("-s") ? "--state" : "-s,--state",
+             &filter->states, parse_states, help.state, "STATE,...");
+  // An empty text, as of a variable that is not set, must not select all jobs.
+  add_parsed(command, "-u,--user", &filter->user, parse_text, "of this user", "USER");
   command->add_flag_callback(
       "--mine",
-      [&filter] {
-        if (const char* const login = std::getenv("USER")) filter.user = login;
+      [filter] {
+        const passwd* const user = getpwuid(geteuid());
+        filter->user = user != nullptr ? user->pw_name : absl::StrCat(geteuid());
       },
       "of yours");
-  command->add_option("-q,--queue", filter.queue, help.queue)->type_name("QUEUE");
-  command->add_option("-w,--host", filter.host, help.host)->type_name("HOST");
-  command->add_option("-n,--name", filter.name, "of this name")->type_name("NAME");
+  add_parsed(command, "-q,--queue", &filter->queue, parse_text, help.queue, "QUEUE");
+  add_parsed(command, "-w,--host", &filter->host, parse_text, help.host, "HOST");
+  add_parsed(command, "-n,--name", &filter->name, parse_text, "of this name", "NAME");
+}
+
+void add_selection(CLI::App* command, JobSelection* selection, const SelectionHelp& help) {
+  add_job_refs(command, &selection->refs, "only these jobs, arrays or tasks");
+  add_filter(command, &selection->filter, help);
   add_parsed(command, "-l,--limit", &selection->limit, number<uint64_t>(0, 1000000000),
              "rows at most; 0: all", "N");
 }

@@ -23,9 +23,12 @@ struct JobSelection {
 
 // What --help says of some of the options.
 struct SelectionHelp {
-  const char *state, *queue, *host;
+  const char* state = "states, with commas; also alive, ended";
+  const char *queue = "in this queue", *host = "on this host";
 };
 
+// Adds the options that fill `filter`, which outlives the command. -s is --state unless it is taken.
+void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help = {});
 // Adds the options that fill `selection`, which outlives the command.
 void add_selection(CLI::App* command, JobSelection* selection, const SelectionHelp& help);
 

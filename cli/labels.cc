@@ -81,6 +81,10 @@ bool is_stuck(const Job& job) {
   return false;
 }
 
+bool is_unreachable(const Job& job) {
+  return has_hosts(job.state) && job.reason.find("unreachable") != std::string::npos;
+}
+
 std::string place_of(const Job& job) {
   std::string out = job.tasks > 1 ? absl::StrCat(job.tasks, " tasks") : hosts_of(job);
   const auto add = [&out](const std::string& why) {
@@ -92,6 +96,7 @@ std::string place_of(const Job& job) {
   }
   if (job.spec.step != nullptr) absl::StrAppend(&out, " in job ", job.spec.step->job);
   if (!is_ended(job.state)) {
+    if (is_unreachable(job)) add("unreachable");
     if (job.desired == Desired::kKill) add("being killed");
   } else if (job.state == JobState::kFailed && (job.reason.empty() || job.exit_code != 0)) {
     add("exit " + exit_code_words(job.exit_code, job.exit_signal));
@@ -105,6 +110,14 @@ std::string gres_words(const std::vector<Gres>& gres) {
   return absl::StrJoin(gres, ",", [](std::string* out, const Gres& one) {
     absl::StrAppend(out, one.name, ":", one.count);
     if (!one.indices.empty()) absl::StrAppend(out, " (", absl::StrJoin(one.indices, ","), ")");
+  });
+}
+
+std::string gres_use_words(const Host& host) {
+  return absl::StrJoin(host.attrs.gres, ",", [&host](std::string* out, const Gres& all) {
+    uint32_t used = 0;
+    for (const Gres& one : host.used_gres) used += one.name == all.name ? one.count : 0;
+    absl::StrAppend(out, all.name, ":", used, "/", all.count);
   });
 }
 

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/table.h"
+#include "libxce/model/host.h"
 #include "libxce/model/job.h"
 
 namespace xce::cli {
@@ -28,6 +29,8 @@ std::string id_of(const Job& job);
 std::string indices_of(const Job& job);
 // Whether it will not start by itself: held, or no host and no future can satisfy it.
 bool is_stuck(const Job& job);
+// Whether it runs on a host that does not answer.
+bool is_unreachable(const Job& job);
 // How long it has run, or ran; -1 when it never started. now_ms: the primary's clock.
 int64_t run_ms(const Job& job, int64_t now_ms);
 // Where it is or was, why it waits, or how it ended: a table's last column.
@@ -35,6 +38,8 @@ std::string place_of(const Job& job);
 std::string hosts_of(const Job& job);
 // "gpu:2 (0,3),license:1".
 std::string gres_words(const std::vector<Gres>& gres);
+// "gpu:1/2": used, of all.
+std::string gres_use_words(const Host& host);
 
 }  // namespace xce::cli
 

@@ -6,9 +6,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <fstream>
 #include <iterator>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/status_macros.h"
@@ -39,6 +41,19 @@ std::string new_web_secret() {
   std::string secret(32, '\0');
   if (getentropy(secret.data(), secret.size()) != 0) std::abort();  // since Linux 3.17 it works
   return absl::BytesToHexString(secret);
+}
+
+std::string web_token(const std::string& secret, const net::CertIdentity& user, bool administrator,
+                      int64_t life_s) {
+  const int64_t now_s = std::time(nullptr);
+  const Json claims{{"sub", user.name},    {"xce_role", administrator ? "admin" : "user"},
+                    {"xce_uid", user.uid}, {"xce_gid", user.gid},
+                    {"iat", now_s},        {"exp", now_s + life_s}};
+  const std::string text = absl::StrCat(absl::WebSafeBase64Escape(R"({"alg":"HS256","typ":"JWT"})"),
+                                        ".", absl::WebSafeBase64Escape(json_text(claims)));
+  return text + "." +
+         absl::WebSafeBase64Escape(
+             net::hmac_sha256(std::string(absl::StripAsciiWhitespace(secret)), text));
 }
 
 }  // namespace xce::cli

@@ -22,6 +22,7 @@ namespace xce::cli {
 inline const std::string kSettings = "/etc/xce/xce.toml";
 inline const std::string kPki = "/etc/xce/pki";              // this machine's certificates
 inline const std::string kAuthority = "/etc/xce/authority";  // on the first controller
+inline const std::string kVoucherSocket = "/run/xce/voucher";
 
 std::string read_all(const std::string& path);  // "": it cannot be read
 // As write_new_file, and its new owner can read it from the first moment on.
@@ -31,6 +32,9 @@ absl::Status write_for(uid_t uid, gid_t gid, const std::string& path, const std:
 std::string tls_lines(const std::string& folder, const std::string& name);
 // What tokens of the REST interface are signed with.
 std::string new_web_secret();
+// A token of the REST interface (a JWT, as apiserver/auth reads it) that is good for `life_s` seconds.
+std::string web_token(const std::string& secret, const net::CertIdentity& user, bool administrator,
+                      int64_t life_s);
 
 class MachineFile {
  public:

@@ -114,6 +114,7 @@ int run_main(std::vector<std::string> args) {
   register_submit(&registry);
   register_alloc(&registry);
   register_jobs(&registry);
+  register_top(&registry);
   register_history(&registry);
   register_wait(&registry);
   register_logs(&registry);

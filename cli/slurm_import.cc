@@ -35,7 +35,7 @@ constexpr Global kMissingGlobals[] = {
     {"EpilogSlurmctld", "follow the cluster's events: /api/v1/events"},
     {"Include", "give xce import that file, too"},
     {"JobSubmitPlugins", "limit queues and accounts instead"},
-    {"MailProg", "no mail is sent; 'xce wait' returns at a job's end"},
+    {"MailProg", "mail goes through sendmail: xce_scheduler --sendmail"},
     {"NodeSet", "name the hosts of the queue"},
     {"PreemptType", "queues give way to others: xce queue modify --preemptible yes"},
     {"PrologSlurmctld", "follow the cluster's events: /api/v1/events"},

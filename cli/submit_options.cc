@@ -14,6 +14,7 @@
 #include "cli/script.h"
 #include "cli/when.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/calendar/calendar.h"
 #include "libxce/model/command.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
@@ -153,6 +154,11 @@ absl::StatusOr<std::string> check_features(const std::string& text) {
   return text;
 }
 
+absl::StatusOr<std::string> check_calendar(const std::string& text) {
+  RETURN_IF_ERROR(Calendar::parse(text).status());
+  return text;
+}
+
 absl::StatusOr<int64_t> parse_begin(const std::string& text) {
   return parse_ahead(text, absl::ToUnixMillis(absl::Now()));
 }
@@ -288,6 +294,14 @@ const std::vector<Option>& options() {
        "two submissions of one key are one job"},
       {"--comment", "TEXT", 0, read_comment, "a note to keep with the job",
        bit_of(JobChange::comment)},
+      {"--mail", "ADDRESS,...", kOwn, text(&JobOptions::mail),
+       "send a mail when it has ended; one for an array"},
+      {"--webhook", "URL|NAME", kOwn, text(&JobOptions::webhook),
+       "POST the job there as JSON when it has ended"},
+      {"--notify-failure-only,--notify-always", "", kFlag | kOwn,
+       flag(&JobOptions::notify_failure_only), "no mail and no webhook when it has completed"},
+      {"--calendar", "TIMES", kOwn, value(&JobOptions::calendar, check_calendar),
+       "run at each of these times, until it is killed: '0 3 * * mon-fri', @daily"},
       {"--account", "NAME", 0, text(&JobSpec::account), "what the job is charged to",
        bit_of(JobChange::account)},
       {"--qos", "NAME", kOwn, text(&JobOptions::qos), "quality of service", bit_of(JobChange::qos)},

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/script.h"
 #include "libxce/base/status_macros.h"
 
@@ -22,13 +23,15 @@ extern char** environ;  // POSIX
 namespace xce::cli {
 namespace {
 
-absl::StatusOr<std::string> read_script(const std::string& path) {
+absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
+  const std::string& path = words[0];
   if (path == "-") return std::string(std::istreambuf_iterator<char>(std::cin), {});
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) {
     const std::string advice =
-        errno == ENOENT ? "; check the name, or run a command with 'xce submit -- " + path + "'"
-                        : std::string("; check its permissions");
+        errno == ENOENT
+            ? "; check the name, or write '-- " + absl::StrJoin(words, " ") + "' to run a command"
+            : std::string("; check its permissions");
     return absl::InvalidArgumentError(
         absl::StrCat("cannot read the script ", path, ": ", std::strerror(errno), advice));
   }
@@ -63,7 +66,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     job->set_what("", tail.words);
   } else {
     const std::string& path = tail.words[0];
-    ASSIGN_OR_RETURN(auto script, read_script(path));
+    ASSIGN_OR_RETURN(auto script, read_script(tail.words));
     const std::string name = path == "-" ? "the script on standard input" : path;
     RETURN_IF_ERROR(check_script(name, script, XCE_MAX_SCRIPT_BYTES));
     ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script));
@@ -72,10 +75,18 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
       complain(absl::StrCat(path, ":", line,
                             ": #XCE below the first command is ignored; move it to the top"));
     }
+    if (head->lines.empty() && script.find("\n#SBATCH") != script.npos)
+      complain(absl::StrCat(path,
+                            ": its #SBATCH lines are ignored; submit it with sbatch (package "
+                            "xce-slurm), or write #XCE lines"));
     options = merge(options, directives);
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
   }
   RETURN_IF_ERROR(job->set_options(options));
+  for (const std::string& time : options.texts("--time"))
+    if (isatty(2) == 1 && time.find_first_not_of("0123456789") == time.npos)
+      complain(absl::StrCat("--time ", time, " is seconds; write ", time, "m for minutes, or ",
+                            time, "s"));
   job->set_default_name(tail.words[0] == "-" ? "stdin" : tail.words[0]);
   RETURN_IF_ERROR(job->set_environment(options, inside_a_job ? nullptr : environ));
   const mode_t mask = umask(022);  // there is no other way to ask

@@ -1,6 +1,7 @@
 #include "cli/table.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cli/words.h"
 
@@ -58,33 +59,54 @@ void Table::add_row(std::vector<Cell> cells) {
   rows_.push_back(std::move(cells));
 }
 
-std::string Table::render(size_t terminal_width, bool colour) const {
-  std::vector<size_t> widths;
+// What tells least goes first: columns that say the same in each row, the ends of long names, other
+// spare columns. The last column, which says why, keeps room for a few words.
+std::vector<size_t> Table::widths(size_t terminal_width) const {
+  constexpr size_t kFewWords = 32, kShortName = 12;
+  std::vector<size_t> widths, spare;
   for (size_t i = 0; i < columns_.size(); ++i) {
-    size_t width = text_width(columns_[i].title);
-    for (const auto& row : rows_) width = std::max(width, text_width(row[i].text));
-    widths.push_back(width);
+    widths.push_back(std::max<size_t>(1, text_width(columns_[i].title)));
+    for (const auto& row : rows_) widths[i] = std::max(widths[i], text_width(row[i].text));
+    if (columns_[i].spare != 0) spare.push_back(i);
   }
+  if (terminal_width == 0) return widths;
+  const size_t last = std::exchange(widths.back(), std::min(widths.back(), kFewWords));
+  const auto taken = [&] {
+    size_t sum = 0;
+    for (const size_t width : widths) sum += width == 0 ? 0 : width + 2;
+    return sum - 2;
+  };
+  const auto too_wide = [&] { return taken() > terminal_width; };
+  std::sort(spare.begin(), spare.end(),
+            [&](size_t a, size_t b) { return columns_[a].spare > columns_[b].spare; });
+  for (const size_t i : spare) {
+    const auto as_first = [&](const auto& row) { return row[i].text == rows_[0][i].text; };
+    if (too_wide() && std::all_of(rows_.begin(), rows_.end(), as_first)) widths[i] = 0;
+  }
+  for (size_t i = 0; i < widths.size(); ++i)
+    while (too_wide() && columns_[i].max_width != 0 && widths[i] > kShortName) --widths[i];
+  for (const size_t i : spare)
+    if (too_wide()) widths[i] = 0;
+  while (too_wide()) --*std::max_element(widths.rbegin(), widths.rend());
+  if (widths.back() != 0) widths.back() = std::min(last, widths.back() + terminal_width - taken());
+  return widths;
+}
+
+std::string Table::render(size_t terminal_width, bool colour) const {
+  const std::vector<size_t> widths = this->widths(terminal_width);
   std::string out;
   const auto add_line = [&](const auto& cell_at) {
-    size_t used = 0;
     std::string line;
     for (size_t i = 0; i < columns_.size(); ++i) {
-      if (i > 0) {
-        line += "  ";
-        used += 2;
-      }
+      if (widths[i] == 0) continue;
+      if (!line.empty()) line += "  ";
       const Cell& cell = cell_at(i);
-      const bool last = i + 1 == columns_.size();
-      std::string text = cell.text;
-      if (last && terminal_width > 0)
-        text = clip(text, terminal_width > used + 8 ? terminal_width - used : 8);
+      const std::string text = clip(cell.text, widths[i]);
       const size_t width = text_width(text);
       const std::string space(widths[i] > width ? widths[i] - width : 0, ' ');
       if (columns_[i].align == Align::kRight) line += space;
       line += paint(text, cell.colour, colour);
-      if (columns_[i].align == Align::kLeft && !last) line += space;
-      used += widths[i];
+      if (columns_[i].align == Align::kLeft) line += space;
     }
     const size_t end = line.find_last_not_of(' ');
     out.append(line, 0, end == std::string::npos ? 0 : end + 1);

@@ -1,5 +1,5 @@
-// Tables for terminals: columns as wide as their widest cell, the last one cut to the terminal's
-// width. PURE.
+// Tables for terminals: columns as wide as their widest cell, and no line wider than the
+// terminal. PURE.
 #ifndef XCE_CLI_TABLE_H_
 #define XCE_CLI_TABLE_H_
 
@@ -32,6 +32,7 @@ struct Column {
   std::string title;
   Align align = Align::kLeft;
   size_t max_width = 0;  // 0: any
+  int spare = 0;         // left out of a narrow terminal, the highest number first; 0: never
 };
 
 // What there is to say of one thing: a title, then lines "  Name        value".
@@ -62,6 +63,8 @@ class Table {
   std::string render(size_t terminal_width, bool colour) const;
 
  private:
+  std::vector<size_t> widths(size_t terminal_width) const;  // 0: left out
+
   std::vector<Column> columns_;
   std::vector<std::vector<Cell>> rows_;
 };

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 namespace xce::cli {
 namespace {
 
@@ -21,6 +23,17 @@ TEST(Table, LastColumnIsCutToTheTerminal) {
   EXPECT_EQ(table.render(16, false),
             "ID  WHY\n"
             "1   waiting for\u2026\n");
+}
+
+TEST(Table, FitsAnyTerminalAndDropsFirstWhatTellsLeast) {
+  Table table({{"ID"}, {"USER", Align::kLeft, 0, 1}, {"CPUS", Align::kRight, 0, 2}, {"WHY"}});
+  table.add_row({"1", "ann", "1", "no host"});
+  table.add_row({"2", "ann", "8", ""});
+  EXPECT_EQ(table.render(20, false), "ID  CPUS  WHY\n1      1  no host\n2      8\n");
+  for (size_t width = 1; width < 30; ++width) {
+    std::istringstream lines(table.render(width, false));
+    for (std::string line; std::getline(lines, line);) EXPECT_LE(text_width(line), width) << line;
+  }
 }
 
 TEST(Table, NarrowColumnsAreCut) {

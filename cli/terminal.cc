@@ -65,11 +65,12 @@ bool use_colour() {
   return value;
 }
 
-size_t terminal_width() {
+static winsize terminal_size() {
   winsize size{};
-  if (::isatty(1) != 1 || ::ioctl(1, TIOCGWINSZ, &size) != 0) return 0;
-  return size.ws_col;
+  return ::ioctl(1, TIOCGWINSZ, &size) == 0 ? size : winsize{};
 }
+size_t terminal_width() { return terminal_size().ws_col; }
+size_t terminal_height() { return terminal_size().ws_row; }
 
 void print(std::string_view text) {
   if (write_all(1, text)) return;

@@ -12,6 +12,7 @@ namespace xce::cli {
 bool use_colour();
 // Columns of the terminal on standard output; 0 when there is none.
 size_t terminal_width();
+size_t terminal_height();  // its lines
 
 // Writes to standard output at once. A reader that has gone away ends the process quietly (as
 // SIGPIPE would, code 141); a full disk ends it with a message and code 1.

@@ -240,6 +240,10 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
         StrCat("--lease-ms ", flags.lease_ms, " is neither 0 (no requeue) nor in 2000..86400000"));
   out.service.host_grace_ms = flags.host_grace_ms;
   out.service.lease_ms = flags.lease_ms;
+  const auto login_hosts = HostNames::parse(flags.login_hosts);
+  if (!login_hosts.ok())
+    return InvalidArgumentError(StrCat("--login-hosts: ", login_hosts.status().message()));
+  out.service.login_hosts = *login_hosts;
   out.port_file = flags.port_file;
   if (flags.audit_log != "none")
     out.audit.path = flags.audit_log.empty() ? flags.data_dir + "/audit.jsonl" : flags.audit_log;

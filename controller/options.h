@@ -27,6 +27,7 @@ struct Flags {
   int election_timeout_ms = 300;
   uint64_t host_grace_ms = 10000;
   uint32_t lease_ms = 30000;
+  std::string login_hosts;
   uint64_t snapshot_log_bytes = uint64_t{64} << 20;
   uint64_t snapshot_trailing = 8192;
   uint64_t history_max_jobs = 0;

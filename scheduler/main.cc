@@ -41,6 +41,7 @@ struct Flags {
   int64_t fair_share_half_life_s = 0;
   std::string dead_dependencies = "end";
   std::string license_program;
+  xce::sched::NotifierOptions notifier;
 };
 
 std::string host_name() {
@@ -129,6 +130,7 @@ int run(const Flags& flags) {
   if (options.fair_share_half_life_ms > 0) options.session.past_jobs = 20'000;
   options.reasons.end_hopeless = flags.dead_dependencies == "end";
   options.licenses.program = flags.license_program;
+  options.notifier = flags.notifier;
   xce::sched::Pipeline pipeline(
       &link, options, [&link] { return link.time_ms(); }, &xce::log::write);
   bool gave_up;
@@ -189,6 +191,13 @@ int main(int argc, char** argv) {
                  "run every minute by the active scheduler: prints a line NAME TOTAL "
                  "USED_ELSEWHERE for each kind of licence")
       ->check(CLI::ExistingFile);
+  app.add_option("--sendmail", flags.notifier.sendmail,
+                 "the program that sends the mail of jobs that have ended")
+      ->capture_default_str();
+  app.add_option("--webhooks", flags.notifier.webhooks,
+                 "what jobs may call at their end: a URL, for all URLs below it, or NAME=URL; "
+                 "default: nothing")
+      ->delimiter(',');
   xce::sched::SimCommand sim(&app);
   app.add_option("--log-level", flags.log_level, "trace, debug, info, warn, error or off")
       ->capture_default_str();

@@ -31,8 +31,6 @@ constexpr JobSetting kJobSettings[] = {
     {"Gres", "gres", bit_of(JobChange::gres)},
     {"JobName", "job-name", bit_of(JobChange::name)},
     {"Licenses", "licenses", bit_of(JobChange::licenses)},
-    {"MailType", ""},
-    {"MailUser", ""},
     {"MinMemoryCPU", "mem-per-cpu", bit_of(JobChange::memory_per_cpu_mb)},
     {"MinMemoryNode", "mem", bit_of(JobChange::memory_mb)},
     {"Name", "job-name", bit_of(JobChange::name)},

@@ -171,8 +171,9 @@ constexpr Row kRows[] = {
     {kBatch, {"export-file", 0, kNeeded, kHonoured, "", "NAME=VALUE, each ended by a zero byte"}},
     {kBatch | kAlloc, {"get-user-env", 0, kMay, kHarmless, "", "HOME and so on are always there"}},
     {kBatch, {"ignore-pbs", 0, kNo, kHarmless, "", "lines of other systems are always ignored"}},
-    {kAll, {"mail-type", 0, kNeeded, kHarmless, "", "no mail is sent"}},
-    {kAll, {"mail-user", 0, kNeeded, kHarmless, "", "no mail is sent"}},
+    {kAll,
+     {"mail-type", 0, kNeeded, kHonoured, "", "END, FAIL, ALL: one mail at the end, none before"}},
+    {kAll, {"mail-user", 0, kNeeded, kHonoured, "", "who gets it; default: you"}},
 
     // what the command itself does
     {kBatch, {"parsable", 0, kNo, kHonoured, "", "print the id alone"}},

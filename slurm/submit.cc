@@ -31,7 +31,7 @@ struct Draft {
   uint32_t nodes = 0, most_nodes = 0;                // 0: not given
   std::vector<Gres> gpus = {};                       // of the whole job
   uint32_t cpus_per_gpu = 0, memory_per_gpu_mb = 0;  // 0: not given
-  bool overcommit = false;
+  bool overcommit = false, mails = false;
   std::string environment = "ALL", more_environment = "";  // of --export and --export-file
 };
 
@@ -259,6 +259,21 @@ bool read_chdir(const std::string& text, Draft& draft) {
   return !text.empty();
 }
 
+bool read_mail_type(const std::string& text, Draft& draft) {
+  const std::string types = absl::StrCat(",", absl::AsciiStrToUpper(text), ",");
+  const auto has = [&types](const char* type) {
+    return absl::StrContains(types, absl::StrCat(",", type, ","));
+  };
+  if (has("NONE")) draft.mails = false;
+  if (has("END") || has("ALL")) {
+    draft.options.notify_failure_only = false;
+    draft.mails = true;
+  } else if (!draft.mails && (has("FAIL") || has("TIME_LIMIT"))) {
+    draft.mails = draft.options.notify_failure_only = true;
+  }
+  return true;
+}
+
 struct Reader {
   const char* option;
   Read read;
@@ -267,6 +282,8 @@ struct Reader {
 constexpr Reader kReaders[] = {
     {"account", text<&JobSpec::account>},
     {"comment", text<&JobSpec::comment>},
+    {"mail-type", read_mail_type},
+    {"mail-user", text<&JobOptions::mail>},
     {"job-name", text<&JobSpec::name>},
     {"partition", read_partition},
     {"qos", text<&JobOptions::qos>},
@@ -350,6 +367,11 @@ bool share_gpus(Draft& draft) {
 std::string settle(Draft& draft) {
   JobSpec& spec = draft.spec;
   JobOptions& options = draft.options;
+  // Slurm takes any text for an address, such as the "<your address>" of a template.
+  if (!draft.mails)
+    options.mail.clear();
+  else if (options.mail.empty() || options.mail.find_first_of("<>[]{}$%; ") != std::string::npos)
+    options.mail = draft.around.user;
   if (draft.nodes == 0 && !options.wanted_hosts.empty()) {
     const auto wanted = HostNames::parse(options.wanted_hosts);
     if (wanted.ok()) draft.nodes = static_cast<uint32_t>(wanted->expand(kMaxHosts).size());

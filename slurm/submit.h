@@ -22,6 +22,7 @@ struct Surroundings {
   std::vector<std::string> login;        // the same, of HOME and so on, for jobs that have none
   uint16_t umask = 022;
   int64_t now_ms = 0;
+  std::string user = {};
 };
 
 // What is to run, and what it is called unless --job-name says otherwise.

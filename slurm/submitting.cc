@@ -120,9 +120,11 @@ Surroundings surroundings() {
   for (char** entry = environ; *entry != nullptr; ++entry)
     if (std::string_view(*entry).find('=') != std::string_view::npos)
       around.environment.emplace_back(*entry);
-  if (const passwd* const me = ::getpwuid(::getuid()); me != nullptr)
+  if (const passwd* const me = ::getpwuid(::getuid()); me != nullptr) {
+    around.user = me->pw_name;
     around.login = {absl::StrCat("HOME=", me->pw_dir), absl::StrCat("USER=", me->pw_name),
                     absl::StrCat("LOGNAME=", me->pw_name), absl::StrCat("SHELL=", me->pw_shell)};
+  }
   // A job that gets no environment from here finds these commands nevertheless.
   const ssize_t size = ::readlink("/proc/self/exe", text, sizeof text);
   const std::string program(text, size < 0 ? 0 : static_cast<size_t>(size));

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs what XCE needs to build on Debian 12 and is missing: Debian packages, libraft (and Go, where none new
-# enough is installed) from Debian's backports, Go modules and buildifier. Quick when nothing is missing.
+# enough is installed) from Debian's backports, Go modules, npm packages and buildifier. Quick when nothing is missing.
 # Touches no apt configuration: backports are read through a private source list derived from the machine's own.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
@@ -17,6 +17,7 @@ command -v dpkg-query >/dev/null || die "this is not a Debian system; XCE is bui
 
 mapfile -t wanted < <(sed 's/#.*//' "$root/tools/packages.txt" | tr -d ' ' | grep -v '^$')
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)
+command -v npm >/dev/null || wanted+=(npm)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
 if ((${#missing[@]})); then
@@ -69,6 +70,12 @@ while read -r module; do # the folder of each go.mod
     touch "$stamp"
   fi
 done < <(find "$root" -name 'bazel-*' -prune -o -name node_modules -prune -o -name go.mod -printf '%h\n' | sort)
+npm=$root/third_party/npm
+if ! cmp -s "$npm/package-lock.json" "$npm/node_modules/installed.json"; then
+  say "downloading npm packages"
+  (cd "$npm" && npm ci --ignore-scripts --no-audit --no-fund --prefer-offline >/dev/null) || die "npm ci failed in $npm"
+  cp "$npm/package-lock.json" "$npm/node_modules/installed.json"
+fi
 axe=$state/axe.min.js # what judges the web page's accessibility; its test is skipped without it
 if [ ! -s "$axe" ]; then
   say "downloading axe-core"

@@ -55,6 +55,17 @@ type samplesOutput struct {
 	}
 }
 
+type estimatesInput struct {
+	ID uint64 `path:"id" minimum:"1"`
+}
+
+type estimatesOutput struct {
+	CacheControl string `header:"Cache-Control"`
+	Body         struct {
+		Estimates []samples.Estimate `json:"estimates"`
+	}
+}
+
 type transferInput struct {
 	Once
 	To uint64 `query:"to" doc:"id of the controller that takes over; 0: the one that suits best"`

@@ -105,7 +105,7 @@ type changeInput struct {
 
 type outputInput struct {
 	ID     uint64 `path:"id" minimum:"1"`
-	Stream string `query:"stream" enum:"stdout,stderr" default:"stdout"`
+	Stream string `query:"stream" enum:"stdout,stderr,samples" default:"stdout" doc:"samples: what it has used on its first host, a line each: time_ms cpu_ms memory_kb gpu_percent (-1: not known)"`
 	Offset uint64 `query:"offset"`
 	Limit  uint32 `query:"limit" minimum:"1" maximum:"1048576" default:"65536" doc:"bytes"`
 }
@@ -147,6 +147,12 @@ func (s *Server) registerJobs(api huma.API) {
 	output.Responses["200"] = &huma.Response{Description: "bytes from offset on, as they are", Content: map[string]*huma.MediaType{
 		"text/plain": {Schema: &huma.Schema{Type: huma.TypeString}}}}
 	huma.Register(api, output, s.jobOutput)
+	huma.Register(api, op("list-estimates", http.MethodGet, "/api/v1/jobs/{id}/estimates", "How the estimate of a waiting job's start has moved, as this server has seen it", looks, http.StatusOK),
+		func(_ context.Context, in *estimatesInput) (*estimatesOutput, error) {
+			out := &estimatesOutput{CacheControl: noStore}
+			out.Body.Estimates = s.options.Samples.Estimates(in.ID)
+			return out, nil
+		})
 }
 
 // registerArrays has arrays as one thing. Their tasks are jobs.

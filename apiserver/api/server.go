@@ -38,6 +38,7 @@ const (
 type Options struct {
 	Verifier   Verifier      // nil: requests carry no tokens
 	Anonymous  *model.Person // who asks when there is no verifier
+	SignOn     http.Handler  // serves /auth/; nil: no single sign-on
 	BodyBytes  int64
 	Concurrent int
 	Waiting    int
@@ -160,6 +161,9 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerRaw(api, mux)
 	if s.options.Verifier == nil {
 		withoutTokens(s.document)
+	}
+	if s.options.SignOn != nil {
+		mux.Handle("GET /auth/", s.options.SignOn)
 	}
 	mux.Handle("GET /{$}", page)
 	mux.Handle("GET /assets/", page)

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"gopkg.in/yaml.v3"
+
+	"xce.example/apiserver/auth"
 )
 
 // Config of the apiserver.
@@ -37,9 +39,10 @@ type HTTPS struct {
 
 // Auth of requests: none without a key file.
 type Auth struct {
-	KeyFile  string `yaml:"key_file"`
-	Issuer   string `yaml:"issuer"`
-	Audience string `yaml:"audience"`
+	KeyFile  string    `yaml:"key_file"`
+	Issuer   string    `yaml:"issuer"`
+	Audience string    `yaml:"audience"`
+	OIDC     auth.OIDC `yaml:"oidc"`
 }
 
 // Limits of requests.
@@ -82,7 +85,8 @@ Usage: xce_apiserver [flags]
   --rate N               requests a second of one caller (default 1000, 0: any); more get 429
   --peers LIST           the controllers, [name=]host:port[,...] (default localhost:9990; environment XCE_MASTERS)
   --data-dir FOLDER      keep the cluster's figures of a month there, a few hundred kB (default: the folder that systemd gives, else in memory alone)
-  --config FILE          YAML: listen, log_level, exit_if_unreachable, data_dir, https: {cert, key}, auth: {key_file, issuer, audience},
+  --config FILE          YAML: listen, log_level, exit_if_unreachable, data_dir, https: {cert, key}, auth: {key_file, issuer, audience,
+                         oidc: {issuer, client_id, client_secret_file, public_url, user_claim, admins}},
                          limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}
   --name NAME            name of this apiserver for the controllers (default: the host's name)
@@ -101,7 +105,7 @@ Examples:
   xce_apiserver --peers 127.0.0.1:9990,127.0.0.1:9992,127.0.0.1:9994
   XCE_MASTERS=n1=127.0.0.1:9990 xce_apiserver --listen 127.0.0.1:8080
   curl -s http://127.0.0.1:9980/api/v1/jobs?state=RUNNING
-  curl -s http://127.0.0.1:9980/api/v1/jobs -H 'Content-Type: application/json' -H "Idempotency-Key: $(uuidgen)" \
+  curl -s http://127.0.0.1:9980/api/v1/jobs -H 'Content-Type: application/json' -H "Idempotency-Key: $(cat /proc/sys/kernel/random/uuid)" \
        -d '{"command": ["sleep", "10"]}'
 `
 

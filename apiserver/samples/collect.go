@@ -21,6 +21,7 @@ func (s *Store) Collect(ctx context.Context, ask Ask, log *zap.Logger) {
 		one, err := s.look(ctx, ask, time.Now())
 		if err == nil {
 			pause = fineStep
+			s.lookAtEstimates(ctx, ask, one.Time)
 			if err = s.Add(one); err != nil {
 				log.Warn("the cluster's figures are kept in memory alone (--data-dir)", zap.Error(err))
 			}

@@ -50,6 +50,8 @@ type Store struct {
 	samples []Sample  // ascending times
 	thinned time.Time // up to there
 	path    string    // "": in memory alone
+
+	estimates map[uint64][]Estimate // by job
 }
 
 // Open reads what a folder has; "" keeps the samples in memory alone.

@@ -88,3 +88,22 @@ func TestALookAtTheClusterHasEachElectionOnce(t *testing.T) {
 	_, err = s.look(context.Background(), ask, noon.Add(130*time.Second))
 	require.Error(t, err)
 }
+
+func TestEstimatesAreKeptWhenTheyMoveAndWhileTheJobWaits(t *testing.T) {
+	s, first := &Store{}, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	look := func(id int, start time.Time) {
+		s.lookAtEstimates(context.Background(), func(context.Context, string, any) (json.RawMessage, error) {
+			return json.Marshal(map[string]any{"jobs": []any{map[string]any{"id": id, "estimated_start_time": start}}})
+		}, first)
+	}
+	look(7, first)
+	look(7, first.Add(time.Second))
+	require.Len(t, s.Estimates(7), 1)
+	for hours := range 200 {
+		look(7, first.Add(time.Duration(hours)*time.Hour))
+	}
+	require.Len(t, s.Estimates(7), maxEstimates)
+	require.Equal(t, first, s.Estimates(7)[0].Start)
+	look(8, first)
+	require.Empty(t, s.Estimates(7))
+}

@@ -182,7 +182,9 @@ async function showWho() {
 
 whenUnauthorized((why) => {
   if (why) byId("login-why").textContent = why;
-  if (!document.querySelector("dialog[open]")) byId("login").showModal();
+  if (document.querySelector("dialog[open]")) return;
+  byId("login").showModal();
+  fetch("/auth/offered").then((answer) => (byId("sign-on").hidden = answer.status !== 204));
 });
 byId("login-form").addEventListener("submit", () => {
   setToken(byId("login-token").value.trim());

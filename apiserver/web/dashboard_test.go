@@ -47,6 +47,7 @@ func TestWhatRunsComesFirstAndAnArrayIsOneRow(t *testing.T) {
 	p.shows("#controllers", "not reached for 1 min")
 	p.shows("#queues", "stopped")
 	p.shows("#age", "live, controller 2 leads")
+	p.shows("#charts .u-legend", "waiting")
 	p.picture("cluster")
 	p.axe()
 }
@@ -94,6 +95,7 @@ func TestAJobsPageTellsItsLifeAndItsOutputGrows(t *testing.T) {
 	p.shows("#jobs", "report")
 	p.do(chromedp.Evaluate("[...document.querySelectorAll('#jobs a')].find((a) => a.innerText.includes('report')).click()", nil))
 	p.shows(".before", "assemble 21")
+	p.shows(".estimate", "later")
 	p.picture("waits")
 }
 

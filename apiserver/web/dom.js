@@ -1,11 +1,8 @@
 // Elements. Everything shown goes through text nodes and properties: names come from users and never become markup.
 
-const SVG = "http://www.w3.org/2000/svg";
-const DRAWN = new Set(["svg", "g", "path", "line", "rect", "circle"]);
-
 // Makes an element. Properties: on... is a listener, style an object, the rest attributes; true is an empty one, false, null and undefined none.
 export function make(tag, properties = {}, ...children) {
-  const element = DRAWN.has(tag) ? document.createElementNS(SVG, tag) : document.createElement(tag);
+  const element = document.createElement(tag);
   for (const [name, value] of Object.entries(properties || {})) {
     if (name.startsWith("on") || name === "checked") element[name] = value;
     else if (name === "style")
@@ -66,17 +63,12 @@ function take(old, now) {
   for (const { name, value } of now.attributes)
     if (name !== "style" && old.getAttribute(name) !== value) old.setAttribute(name, value);
   if (old.style.cssText !== now.style.cssText) old.style.cssText = now.style.cssText;
-  for (const name of [
-    "onclick",
-    "onchange",
-    "onkeydown",
-    "onfocus",
-    "onpointermove",
-    "onpointerleave",
-  ])
+  for (const name of ["onclick", "onchange", "onkeydown", "onfocus"])
     if (old[name] !== now[name]) old[name] = now[name];
   if (now.nodeName === "INPUT") old.checked = now.checked;
-  takeChildren(old, now);
+  if (now.chart)
+    old.draw(now.chart); // it has children of its own
+  else takeChildren(old, now);
 }
 
 export const byId = (id) => document.getElementById(id);

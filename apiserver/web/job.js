@@ -2,11 +2,12 @@
 import { ask, get } from "./api.js";
 import { actions } from "./actions.js";
 import { byId, make, show } from "./dom.js";
+import { figure, round } from "./plot.js";
 import { ago, asks, kindOf, memory, span, story } from "./words.js";
 
 const PIECE = 65536,
   SHOWN = 400000; // bytes of output: asked for at a time, kept
-const open = { id: null, estimates: [], output: null };
+const open = { id: null, output: null };
 
 // Its life so far, and the rest as far as it is known. Widths follow the times.
 function life(job) {
@@ -67,21 +68,80 @@ function life(job) {
   );
 }
 
-// How the estimate of its start has moved while this page was open.
-function estimate(job) {
-  const last = open.estimates.at(-1);
-  if (
-    job.state === "PENDING" &&
-    job.estimated_start_time &&
-    (!last || Math.abs(Date.parse(last) - Date.parse(job.estimated_start_time)) > 30000)
-  )
-    open.estimates.push(job.estimated_start_time);
-  if (open.estimates.length < 2) return null;
-  const moved = Date.parse(open.estimates.at(-1)) - Date.parse(open.estimates[0]);
+// How the estimate of its start has moved, as the server has seen it.
+async function estimate(job) {
+  if (job.state !== "PENDING") return null;
+  const { estimates } = await get(`jobs/${job.id}/estimates`);
+  if (job.estimated_start_time)
+    estimates.push({ time: new Date().toISOString(), start_time: job.estimated_start_time });
+  if (estimates.length < 2) return null;
+  const starts = estimates.map((one) => Date.parse(one.start_time)),
+    moved = starts.at(-1) - starts[0];
+  const words =
+    Math.abs(moved) < 60000
+      ? "it is still the same"
+      : `it has moved ${span(Math.abs(moved))} ${moved > 0 ? "later" : "earlier"}`;
+  const waits = starts.map((start) => (start - Date.parse(job.submit_time)) / 60000);
   return make(
-    "p",
-    { class: "quiet" },
-    `Since this page was opened the estimate has moved ${span(Math.abs(moved))} ${moved > 0 ? "later" : "earlier"}.`,
+    "div",
+    { class: "charts estimate" },
+    figure({
+      title: `First estimate ${ago(estimates[0].time)}; ${words}`,
+      times: estimates.map((one) => Date.parse(one.time)),
+      lines: [{ name: "whole wait, in minutes", kind: "waiting", values: waits }],
+    }),
+  );
+}
+
+// What it has used on its first host over time, beside what it holds there. Only its owner is told, and only while that host remembers.
+async function overTime(job) {
+  const held = job.allocations?.[0];
+  if (!held || !job.start_time) return null;
+  const text = await ask(`/api/v1/jobs/${job.id}/output?stream=samples`).then(
+    (answer) => answer.text(),
+    () => "",
+  );
+  const rows = (text.match(/^\d+ \d+ \d+ -?\d+$/gm) || []).map((line) =>
+    line.split(" ").map(Number),
+  );
+  if (rows.length < 2) return null;
+  const later = rows.slice(1),
+    times = later.map(([time]) => time);
+  const chart = (title, kind, values, asked, words) =>
+    values.some((value) => value !== null) &&
+    figure({
+      title: job.hosts.length > 1 ? `${title} on ${held.host}` : title,
+      times,
+      words,
+      lines: [
+        { name: "used", kind, values },
+        { name: "asked for", kind: "quiet", dashed: true, values: times.map(() => asked || null) },
+      ],
+    });
+  return make(
+    "div",
+    { class: "charts" },
+    chart(
+      "CPUs",
+      "running",
+      later.map(([time, cpu], i) => (cpu - rows[i][1]) / (time - rows[i][0])),
+      held.cpus,
+      round,
+    ),
+    chart(
+      "Memory",
+      "done",
+      later.map(([, , kb]) => kb / 1024),
+      held.memory_mb,
+      (mb) => memory(Math.ceil(mb)),
+    ),
+    chart(
+      "GPUs",
+      "gpu",
+      later.map(([, , , load]) => (load < 0 ? null : load)),
+      100,
+      (load) => `${round(load)}%`,
+    ),
   );
 }
 
@@ -107,7 +167,7 @@ function usage(job) {
         ? (job.end_time ? Date.parse(job.end_time) : Date.now()) - Date.parse(job.start_time)
         : 0);
   if (!wall) return null;
-  const cpus = job.cpus * Math.max(1, job.nodes),
+  const cpus = job.cpus * Math.max(1, job.nodes, job.ntasks || 0),
     peak = Math.ceil(use.peak_memory_kb / 1024);
   if (!use.cpu_ms && !peak && !job.time_limit_s) return null;
   return make(
@@ -193,6 +253,7 @@ function facts(job) {
     ["Command", job.script ? `a script ${(job.args || []).join(" ")}` : (job.args || []).join(" ")],
     ["Folder", job.work_dir],
     ["Output file", job.stdout_file],
+    ["Calendar", job.calendar],
     ["Comment", job.comment],
   ];
   return make(
@@ -205,9 +266,13 @@ function facts(job) {
 }
 
 export async function refreshJob(id) {
-  if (open.id !== id) Object.assign(open, { id, estimates: [], output: null });
+  if (open.id !== id) Object.assign(open, { id, output: null });
   const job = await get(`jobs/${id}`);
-  const before = await dependencies(job);
+  const [before, moved, charts] = await Promise.all([
+    dependencies(job),
+    estimate(job),
+    overTime(job),
+  ]);
   if (open.id !== id) return;
   document.title = `${job.state.toLowerCase()}: ${job.name || "job"} ${id} – XCE`;
   show(
@@ -235,8 +300,9 @@ export async function refreshJob(id) {
       "jobs",
     ),
     life(job),
-    estimate(job),
+    moved,
     usage(job),
+    charts,
     before,
     facts(job),
   );

@@ -307,6 +307,9 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer = fault{401, "E_XCE_AUTH", "this server asks for a token"}
 	case m.down:
 		answer = fault{503, "E_XCE_NOT_READY", "the controllers do not answer"}
+	case strings.HasSuffix(path, "/estimates"):
+		at := func(minutes time.Duration) time.Time { return time.Now().Add(minutes * time.Minute) }
+		answer = map[string]any{"estimates": []map[string]time.Time{{"time": at(-9), "start_time": at(5)}, {"time": at(-4), "start_time": at(35)}}}
 	case strings.HasSuffix(path, "/output"):
 		offset, _ := strconv.Atoi(r.URL.Query().Get("offset"))
 		w.Header().Set("X-Next-Offset", strconv.Itoa(len(m.output)))

@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -37,6 +38,7 @@ func TestNothingInlineAndNoMarkupFromText(t *testing.T) {
 	for _, file := range scripts {
 		text := get("/assets/" + file.Name()).Body.String()
 		total += len(text)
+		text = strings.TrimPrefix(text, "/*! https://github.com/leeoniya/uPlot") // a comment
 		for _, bad := range []string{"innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "https://"} {
 			require.NotContains(t, text, bad, file.Name())
 		}

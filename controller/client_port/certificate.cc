@@ -15,6 +15,15 @@ std::string apply_certificate(const net::CertIdentity& certificate, Identity* he
                         " cannot be used as that of ", name_of(hello->role), " '",
                         user ? hello->user : hello->name, "'");
   if (user) hello->user = certificate.name;
+  hello->voucher = certificate.voucher;
+  if (certificate.voucher != Role::kNone) {
+    hello->name = certificate.voucher_name;
+    if (certificate.uid == 0 || certificate.name == "root") {  // nobody's word makes root
+      hello->user = "nobody";
+      hello->uid = hello->gid = kNobodyId;
+      return "";
+    }
+  }
   if (certificate.role == Role::kApiserver) return "";
   if (!user) hello->user.clear();
   hello->uid = user && certificate.has_ids ? certificate.uid : kNobodyId;

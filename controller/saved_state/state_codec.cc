@@ -56,6 +56,8 @@ class Encoder final : public state::StateSink {
       to.setApplied(from.applied);
       to.setNowMs(from.now_ms);
       to.setServedMs(from.served_ms);
+      if (!from.to_notify.empty())
+        to.setToNotify(kj::arrayPtr(from.to_notify.data(), from.to_notify.size()));
       to.setNextJob(from.next_job);
       to.setFinished(from.finished);
       to.setSessionFloor(from.session_floor);
@@ -380,6 +382,7 @@ class Decoder {
     totals.applied = from.getApplied();
     totals.now_ms = from.getNowMs();
     totals.served_ms = from.getServedMs();
+    for (const JobId id : from.getToNotify()) totals.to_notify.push_back(id);
     totals.next_job = from.getNextJob();
     totals.finished = from.getFinished();
     totals.session_floor = from.getSessionFloor();

@@ -75,9 +75,11 @@ void Service::ask_worker(const Request& request, const Job& job) {
     return;
   }
   if (job.allocs.empty()) {
-    answer_status(request, E_XCE_NOENT,
-                  absl::StrCat("job ", what.job, " has not run yet (it is ", name_of(job.state),
-                               "): it has no output"));
+    answer_status(
+        request, E_XCE_NOENT,
+        absl::StrCat("job ", what.job,
+                     is_ended(job.state) ? " never ran (it is " : " has not run yet (it is ",
+                     name_of(job.state), "): it has no output"));
     return;
   }
   const std::string& host = job.allocs.front().host;

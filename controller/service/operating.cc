@@ -25,7 +25,9 @@ void tell_failed_transfer(const absl::Status& status) {
 
 bool Service::may_operate(const Request& request) {
   const uint32_t uid = request.who->uid;
-  if (uid == 0 || (uid == options_.operator_uid && uid != kNobodyId)) return true;
+  if (request.who->voucher == Role::kNone &&
+      (uid == 0 || (uid == options_.operator_uid && uid != kNobodyId)))
+    return true;
   answer_status(request, E_XCE_PERM,
                 request.ask == OpCode::kMemberCtrl
                     ? "only root and the user that runs the controller may change the controllers "

@@ -61,4 +61,18 @@ bool may_change(const Identity& who, const Op& op, std::string* why) {
   return false;
 }
 
+std::string doubt_voucher(const Identity& who, const HostNames& login_hosts,
+                          const state::State& state) {
+  if (who.voucher == Role::kNone) return "";
+  if (who.uid == kNobodyId)
+    return "no host vouches for root: do this on a controller, or with a certificate of 'xce pki "
+           "issue'";
+  if (who.voucher == Role::kController || login_hosts.contains(who.name) ||
+      state.runs_on(who.name, who.user, who.uid))
+    return "";
+  return absl::StrCat("on ", who.name, " user ", who.user,
+                      " can only look, having no job there: use a login host, or have ", who.name,
+                      " added to login_hosts in /etc/xce/xce.toml of the controllers");
+}
+
 }  // namespace xce::service

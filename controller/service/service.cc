@@ -126,6 +126,16 @@ void Service::take_request(Request request) {
     answer_status(request, E_XCE_PERM, std::move(why));
     return;
   }
+  if (why = doubt_voucher(*request.who, options_.login_hosts, *state_); !why.empty()) {
+    if (serving() && (is_write(request.ask) || request.ask == OpCode::kJobLog)) {
+      answer_status(request, E_XCE_PERM, std::move(why));
+      return;
+    }
+    Identity stranger = *request.who;  // sees what everybody sees
+    stranger.user = "somebody on " + stranger.name;
+    stranger.uid = stranger.gid = kNobodyId;
+    request.who = std::make_shared<const Identity>(std::move(stranger));
+  }
   // Others' hosts are none of a worker's business.
   if (auto* filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && request.who->role == Role::kWorker)

@@ -40,6 +40,7 @@
 #include "controller/service/telemetry.h"
 #include "controller/service/writes.h"
 #include "controller/state/state.h"
+#include "libxce/model/host_names.h"
 
 namespace xce::service {
 
@@ -62,6 +63,7 @@ struct ServiceOptions {
   uint64_t turn_budget_us = 4000;        // of one turn, for requests
   uint64_t first_query_id = 1;
   uint32_t operator_uid = 0;  // may control the membership, as root may
+  HostNames login_hosts;      // see doubt_voucher() in rights.h
   push::HubOptions hub;
 };
 

@@ -98,6 +98,8 @@ class Chaos {
     if (one_in(4)) options.refused_hosts = some_host();
     options.must_fit = one_in(4);
     options.never_again = one_in(6);
+    if (one_in(4)) options.mail = "ann";
+    if (one_in(12)) options.calendar = "* * * * *";
     return options;
   }
   JobControl control(const State& state) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/after_end.h"
 #include "controller/state/queues.h"
 #include "controller/state/steps.h"
 #include "controller/state/submit.h"
@@ -251,6 +252,8 @@ Verdict requeue(const Wish& wish, const Tasks& of) {
   if (of.job.spec.options->never_again)
     return refused(of, ": it was submitted with the wish that nobody requeues it; submit it anew");
   if (is_ended(of.job.state)) {
+    if (!of.job.spec.options->calendar.empty())
+      return refused(of, " and has a calendar, which would then run twice: submit it anew");
     if (!wish.context.tables.queues.count(of.job.spec.queue))
       return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
                                       "' is gone: submit it anew to another"));
@@ -422,6 +425,7 @@ Verdict control_one(const Wish& wish, const Tasks& of) {
     case JobAction::kRequeue:
     case JobAction::kRequeueHold: return requeue(wish, of);
     case JobAction::kModify: return modify(wish, of);
+    case JobAction::kNotified: break;
   }
   return {false, E_XCE_INVALID, "no such action on a job"};
 }
@@ -525,6 +529,7 @@ void control_arrays(const Wish& wish, const std::vector<JobId>& ids, Sum& sum) {
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
   if (control.ids.empty())
     return refuse(E_XCE_INVALID, "no job is named: give at least one job id");
+  if (control.action == JobAction::kNotified) return take_notification(context, command, control);
   const uint32_t known =
       context.tables.version < kSlurmVersion ? kFirstChanges : kAllChanges<JobChange>;
   if (control.action == JobAction::kModify &&

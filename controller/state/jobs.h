@@ -88,6 +88,12 @@ class JobTable {
   size_t ended_bytes() const { return ended_bytes_; }
   static size_t bytes_of(const Job& job);
 
+  // Ended jobs whose notification no scheduler has taken yet.
+  IdSet& to_notify() { return to_notify_; }
+  const IdSet& to_notify() const { return to_notify_; }
+  // Whether an array that has asked for a notification has tasks that have not ended.
+  bool notifies_later(JobId array) const { return notifying_.count(array) != 0; }
+
   // What the records take that have not ended.
   const JobUse& live() const { return live_; }
   uint64_t waiting() const { return waiting_; }
@@ -128,6 +134,8 @@ class JobTable {
   std::map<JobId, IdSet> steps_, waiting_steps_, sharing_steps_, all_steps_;  // by their job
   absl::btree_set<std::pair<Index, JobId>> ended_;
   size_t ended_bytes_ = 0;
+  IdSet to_notify_;
+  std::map<JobId, int64_t> notifying_;  // tasks by array: see notifies_later()
   std::map<std::pair<std::string, std::string>, uint64_t> waiting_of_;  // holder, user
   uint64_t waiting_ = 0, holding_ = 0, finished_ = 0;
   JobUse live_;

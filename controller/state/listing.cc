@@ -35,6 +35,7 @@ class Walk {
 
  private:
   void choose(const JobFilter& filter) {
+    if (filter.to_notify) return offer({&jobs_.to_notify()});
     if (filter.array_id) offer({&jobs_.of_array(filter.array_id)});
     if (!filter.user.empty()) offer({&jobs_.of_user(filter.user)});
     if (!filter.queue.empty()) offer({&jobs_.of_queue(filter.queue)});
@@ -101,7 +102,7 @@ class Walk {
 };
 
 int criteria(const JobFilter& filter) {
-  return (filter.states != 0) + !filter.user.empty() + !filter.queue.empty() +
+  return (filter.states != 0) + filter.to_notify + !filter.user.empty() + !filter.queue.empty() +
          !filter.host.empty() + (filter.array_id != 0) + !filter.steps_of.empty() +
          2 * (!filter.name.empty() || filter.since_ms || filter.until_ms ||
               !filter.account.empty() || filter.steps != Steps::kAll);  // these have no index

@@ -18,6 +18,7 @@ void State::save(StateSink& sink) const {
   totals.finished = tables.jobs.finished();
   totals.session_floor = tables.sessions.floor();
   totals.scheduler = tables.scheduler;
+  totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
   sink.totals(totals);
   for (const auto& [name, queue] : tables.queues) sink.queue(queue);
   for (const auto& [name, reservation] : tables.reservations) sink.reservation(reservation);
@@ -62,6 +63,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   tables.served_ms = totals.served_ms;
   tables.scheduler = totals.scheduler;
   tables.jobs.restore_counts(totals.next_job, totals.finished);
+  tables.jobs.to_notify().insert(totals.to_notify.begin(), totals.to_notify.end());
   tables.sessions.restore_floor(totals.session_floor);
 }
 
@@ -127,6 +129,8 @@ void StateBuilder::orphan(const SubmitKeys::Orphan& orphan) {
 absl::StatusOr<std::unique_ptr<State>> StateBuilder::finish() {
   if (!has_totals_) fault("the totals are missing");
   if (!fault_.empty()) return absl::DataLossError(fault_);
+  JobTable& jobs = state_->impl_->tables.jobs;  // of a salvaged snapshot some may be missing
+  absl::erase_if(jobs.to_notify(), [&jobs](JobId id) { return jobs.all().count(id) == 0; });
   return std::move(state_);
 }
 

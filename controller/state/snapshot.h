@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "controller/state/state.h"
@@ -26,6 +27,7 @@ struct SavedTotals {
   uint64_t finished = 0;
   Index session_floor = 0;
   State::Scheduler scheduler;
+  std::vector<JobId> to_notify;
 };
 
 struct SavedSession {

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "controller/state/after_end.h"
 #include "controller/state/check.h"
 #include "controller/state/control.h"
 #include "controller/state/listing.h"
@@ -89,9 +90,19 @@ std::vector<Job> depart(ApplyContext& context) {
   const size_t max_jobs = std::max(kMaxDepartures, above(jobs.ended().size(), most) / 8);
   const size_t max_bytes = std::max(kMaxDepartureBytes, above(bytes, kMaxEndedBytes) / 8);
   std::vector<Job> departed;
+  std::pair<Index, JobId> passed;  // the last one that stays for its notification
+  size_t staying = 0;
   while ((jobs.ended().size() > most || jobs.ended_bytes() > kMaxEndedBytes) &&
          departed.size() < max_jobs && bytes - jobs.ended_bytes() < max_bytes) {
-    const JobId id = jobs.ended().begin()->second;
+    const auto oldest = staying == 0 ? jobs.ended().begin() : jobs.ended().upper_bound(passed);
+    if (oldest == jobs.ended().end()) break;
+    const JobId id = oldest->second;
+    if (staying < kMaxKeptToNotify && jobs.ended_bytes() <= 2 * kMaxEndedBytes &&
+        jobs.to_notify().contains(id)) {
+      passed = *oldest;
+      ++staying;
+      continue;
+    }
     departed.push_back(jobs.remove(id));
     const Job& job = departed.back();
     context.tables.keys.job_removed(job.spec, job.tasks, context.tables.served_ms);
@@ -186,6 +197,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip) {
     keep_to(tables.version, &applied.results.back());
     remember(tables, command, applied.results.back());
   }
+  follow_ends(context);
   for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
   applied.departed = depart(context);
   applied.events = events_of(context);
@@ -200,6 +212,15 @@ JobId State::next_job() const { return impl_->tables.jobs.next_id(); }
 
 State::JobPage State::jobs(const JobFilter& filter, size_t max_rows) const {
   return list_jobs(impl_->tables.jobs, filter, max_rows);
+}
+
+bool State::runs_on(const std::string& host, const std::string& user, uint32_t uid) const {
+  const JobTable& jobs = impl_->tables.jobs;
+  const IdSet& there = jobs.of_host(host);
+  return std::any_of(there.rbegin(), there.rend(), [&](JobId id) {
+    const Job& job = *jobs.find(id);
+    return has_hosts(job.state) && job.spec.uid == uid && job.spec.user == user;
+  });
 }
 
 const std::map<std::string, Host>& State::hosts() const { return impl_->tables.hosts.all(); }

@@ -107,6 +107,8 @@ class State {
   // hold an allocation there, and ended ones that ran there.
   JobPage jobs(const JobFilter& filter, size_t max_rows) const;
 
+  // Whether a job of that user holds a part of that host now.
+  bool runs_on(const std::string& host, const std::string& user, uint32_t uid) const;
   const std::map<std::string, Host>& hosts() const;
   const std::map<std::string, Queue>& queues() const;
   const std::map<std::string, Reservation>& reservations() const;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/after_end.h"
 #include "controller/state/fitting.h"
 #include "controller/state/queues.h"
 #include "controller/state/steps.h"
@@ -108,6 +109,7 @@ Result check_options(const JobSpec& spec) {
   if (options.begin_ms < 0)
     return refuse(E_XCE_INVALID, Why::kBadTime,
                   "the time to begin lies before 1970: give a later one");
+  if (Result r = check_after_end(spec); r.status) return r;
   if (Result r = check_gres(options.task_gres); r.status) return r;
   return check_gres(options.licenses);
 }
@@ -231,6 +233,7 @@ Result add_jobs(ApplyContext& context, const Identity& who, JobSpec spec) {
   spec.array.clear();
   if (spec.name.empty()) spec.name = default_name(spec);
   if (spec.nodes == 0) spec.nodes = 1;
+  wait_for_calendar(context.now_ms, spec);
   const bool has_dependencies = !spec.dependencies.empty();
   Job job;
   job.state = spec.hold ? JobState::kHeld : JobState::kPending;

@@ -84,10 +84,10 @@ void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms,
   context.touch(job);
   context.tables.jobs.set_end(job, end_ms);
   job.reason = std::move(reason);
-  if (job.spec.step)
-    step_ended(context, job);
-  else
-    kill_steps(context, job);
+  if (job.spec.step) return step_ended(context, job);
+  kill_steps(context, job);
+  if (job.spec.options->notifies() || !job.spec.options->calendar.empty())
+    context.followed.insert(job.id);
 }
 
 void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const std::string& reason) {
@@ -118,6 +118,7 @@ void wait_again(ApplyContext& context, Job& job, std::string reason) {
   const bool steps = !jobs.steps_of(job.id).empty(), held = is_hold(job.why);
   jobs.set_state(job, steps || held ? JobState::kHeld : JobState::kPending);
   jobs.set_end(job, 0);
+  jobs.to_notify().erase(job.id);
   jobs.set_allocs(job, {});
   job.desired = Desired::kRun;
   job.kill_signal = 0;

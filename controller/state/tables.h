@@ -29,6 +29,8 @@ inline constexpr size_t kMaxEndedBytes = size_t{64} << 20;
 // hundred thousand jobs must not cost its followers a pause.
 inline constexpr size_t kMaxDepartures = 1000;
 inline constexpr size_t kMaxDepartureBytes = size_t{8} << 20;
+// So many stay beyond their turn to depart, because their notifications are still to be sent.
+inline constexpr size_t kMaxKeptToNotify = 1000;
 inline constexpr uint32_t kMaxLostStarts = 10;   // a job that was lost so often is not requeued
 inline constexpr size_t kMaxReasonBytes = 1024;  // of a job, a host; longer ones are cut
 
@@ -63,6 +65,7 @@ struct ApplyContext {
 
   std::set<JobId> jobs;                    // records, by their first ids
   std::map<JobId, uint32_t> jobs_removed;  // tasks, by their first ids
+  std::set<JobId> followed;                // have ended, and asked for what after_end.h does
   std::set<std::string> hosts, hosts_removed, queues, queues_removed;
   std::set<std::string> reservations, reservations_removed;
   std::set<std::string> policies;                  // by key_of

@@ -5,11 +5,13 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace xce {
 namespace {
@@ -21,18 +23,17 @@ constexpr int kLookMs = 20;                   // between two looks whether it ha
 constexpr std::chrono::seconds kStuckFor{5};  // killed, and in the kernel still
 
 // Between fork and exec of a process with threads: system calls only.
-[[noreturn]] void become(const char* path, char* const* env, int output) {
+[[noreturn]] void become(char* const* args, char* const* env, int input, int output) {
   setsid();
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   for (int sig = 1; sig < NSIG; ++sig) signal(sig, SIG_DFL);
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
-  dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), 0);
+  dup2(input, 0);
   dup2(output, 1);
   dup2(output, 2);
-  char* const args[] = {const_cast<char*>(path), nullptr};
-  execve(path, args, env);
+  execve(args[0], args, env);
   const char* const why = strerrordesc_np(errno);
   if (write(2, why, strlen(why)) < 0) _exit(126);
   _exit(127);
@@ -59,23 +60,39 @@ std::string words_for(int status) {
   return "ended with " + std::to_string(WEXITSTATUS(status));
 }
 
+std::vector<char*> pointers_to(std::vector<std::string>& texts) {
+  std::vector<char*> pointers;
+  for (std::string& text : texts) pointers.push_back(text.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
 }  // namespace
 
 ProgramEnd run_site_program(const std::string& path, std::vector<std::string> env,
                             std::chrono::milliseconds limit, const std::atomic<bool>* stop) {
+  return run_site_command({path}, "", std::move(env), limit, stop);
+}
+
+ProgramEnd run_site_command(std::vector<std::string> args, const std::string& input,
+                            std::vector<std::string> env, std::chrono::milliseconds limit,
+                            const std::atomic<bool>* stop) {
   ProgramEnd end;
-  std::vector<char*> envp;
-  for (std::string& entry : env) envp.push_back(entry.data());
-  envp.push_back(nullptr);
+  const std::string& path = args[0];
+  const std::vector<char*> argv = pointers_to(args), envp = pointers_to(env);
+  const int in = memfd_create("input", MFD_CLOEXEC);
   int output[2];
-  if (pipe2(output, O_CLOEXEC | O_NONBLOCK) != 0) {
+  if (in < 0 || pwrite(in, input.data(), input.size(), 0) != static_cast<ssize_t>(input.size()) ||
+      pipe2(output, O_CLOEXEC | O_NONBLOCK) != 0) {
     end.failure = path + " cannot be run: " + strerror(errno);
+    if (in >= 0) close(in);
     return end;
   }
   fcntl(output[1], F_SETFL, 0);  // the program's end waits for room
   const pid_t pid = fork();
-  if (pid == 0) become(path.c_str(), envp.data(), output[1]);
+  if (pid == 0) become(argv.data(), envp.data(), in, output[1]);
   const int fork_error = errno;
+  close(in);
   close(output[1]);
   const Clock::time_point until = Clock::now() + limit;
   int status = 0;

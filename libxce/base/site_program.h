@@ -21,6 +21,10 @@ struct ProgramEnd {
 ProgramEnd run_site_program(const std::string& path, std::vector<std::string> env,
                             std::chrono::milliseconds limit,
                             const std::atomic<bool>* stop = nullptr);
+// The same with arguments, the path first, and standard input.
+ProgramEnd run_site_command(std::vector<std::string> args, const std::string& input,
+                            std::vector<std::string> env, std::chrono::milliseconds limit,
+                            const std::atomic<bool>* stop = nullptr);
 
 }  // namespace xce
 

@@ -37,6 +37,10 @@ class ContextLink : public Link {
   int64_t time_ms() override;
 
   int hello(xce_hello_t* out, int deadline_ms) override;
+  void set_op_key(const std::string& key) override {
+    xce_op_id_t id;
+    if (xce_op_id_of_key(key.c_str(), &id) == 0) xcecli_set_op_id(ctx_, &id);
+  }
   int write(const Op& op, Result* out) override { return client::write(ctx_, op, out); }
   int jobs(const JobFilter& filter, JobPage* out) override {
     return client::jobs(ctx_, filter, out);

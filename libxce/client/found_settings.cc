@@ -17,6 +17,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/client/context.h"
 #include "libxce/client/settings.h"
+#include "libxce/net/voucher.h"
 
 namespace xce::client {
 namespace {
@@ -34,7 +35,7 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
   text << in.rdbuf();
   try {
     const toml::table table = toml::parse(text.str(), path);
-    const toml::node* node = table.get(key);
+    const toml::node* node = table.at_path(key).node();
     if (node == nullptr) return std::string();
     if (const auto value = node->value<std::string>()) return *value;
     return absl::InvalidArgumentError(
@@ -93,6 +94,9 @@ absl::StatusOr<Tls> find_tls(const Tls& flags, const std::vector<std::string>& f
       *part.path = std::move(text);
     }
   }
+  if (out.ca.empty() || !out.cert.empty() || !out.key.empty()) return out;
+  ASSIGN_OR_RETURN(const std::string vouchers, find_text("vouchers", "/run/xce/voucher", files));
+  if (!vouchers.empty()) out.cert = out.key = net::kVouchers + vouchers;
   return out;
 }
 

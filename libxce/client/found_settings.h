@@ -25,10 +25,11 @@ struct Tls {
   std::string ca, cert, key;
 };
 // Each of the three, by itself: the flag, else XCE_TLS_CA, XCE_TLS_CERT, XCE_TLS_KEY, else
-// `tls_ca`, `tls_cert`, `tls_key` in the first of `files` that has it.
+// `tls_ca`, `tls_cert`, `tls_key` in the first of `files` that has it. Without a certificate and a
+// key, `vouchers` stands for both (libxce/net/voucher.h).
 absl::StatusOr<Tls> find_tls(const Tls& flags, const std::vector<std::string>& files);
 
-// Another text: the first of `files` that has `key`; "": none. `example` is for the error's words.
+// Another text: the first of `files` that has `key` ("table.key" in a table); "": none. `example` is for the error's words.
 absl::StatusOr<std::string> find_text(const std::string& key, const std::string& example,
                                       const std::vector<std::string>& files);
 

@@ -39,6 +39,8 @@ class Link {
   // ---- calls
   // Connects first, if need be. deadline_ms 0: the context's own.
   virtual int hello(xce_hello_t*, int /*deadline_ms*/) { return -ENOSYS; }
+  // This thread's next write is done once for this key, however often it is made (xce_op_id_of_key).
+  virtual void set_op_key(const std::string&) {}
   virtual int write(const Op&, Result* = nullptr) { return -ENOSYS; }
   virtual int jobs(const JobFilter&, JobPage*) { return -ENOSYS; }
   virtual int history(const JobFilter&, JobPage*) { return -ENOSYS; }

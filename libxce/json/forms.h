@@ -60,8 +60,9 @@ const char* pick_name(const char* const (&names)[N], E value) {
 }
 inline const char* name_of(Desired value) { return pick_name({"run", "suspend", "kill"}, value); }
 inline const char* name_of(JobAction value) {
-  return pick_name(
-      {"kill", "suspend", "resume", "hold", "release", "requeue", "modify", "requeue_hold"}, value);
+  return pick_name({"kill", "suspend", "resume", "hold", "release", "requeue", "modify",
+                    "requeue_hold", "notified"},
+                   value);
 }
 inline const char* name_of(QueueAction value) {
   return pick_name({"create", "update", "remove", "open", "close", "start", "stop"}, value);
@@ -75,7 +76,9 @@ inline const char* name_of(ReservationAction value) {
 inline const char* name_of(MemberControl::Action value) {
   return pick_name({"add", "remove", "replace", "transfer"}, value);
 }
-inline const char* name_of(Stream value) { return pick_name({"stdout", "stderr", "usage"}, value); }
+inline const char* name_of(Stream value) {
+  return pick_name({"stdout", "stderr", "usage", "samples"}, value);
+}
 inline const char* name_of(Launch value) { return pick_name({"program", "tasks", "hold"}, value); }
 inline const char* name_of(SignalTo value) { return pick_name({"all", "script", "steps"}, value); }
 inline const char* name_of(DeadDependency value) {

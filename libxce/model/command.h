@@ -21,8 +21,9 @@ struct Identity {  // established by the connection, never by the request
   std::string name;                 // host name of a worker, name of a daemon
   std::vector<std::string> groups;  // of the user, where a queue's access depends on them
   std::string address;              // where the request came from
+  Role voucher = Role::kNone;       // of the daemon `name`, if the user is known only by its word
 };
-// As the log has them. But `gid`, which the service needs alone.
+// As the log has them. But `gid` and `voucher`, which the service needs alone.
 #define XCE_IDENTITY_FIELDS(F) \
   F(role, Role) F(user, User) F(uid, Uid) F(name, Name) F(groups, Groups) F(address, From)
 
@@ -37,6 +38,7 @@ struct JobFilter {
   Steps steps = Steps::kAll;
   std::vector<JobId> steps_of;  // the steps of these jobs alone
   std::string account;
+  bool to_notify = false;  // ended jobs whose mail or webhook is still to be sent
 };
 #define XCE_JOB_FILTER_FIELDS(F) \
   F(ids, Ids)                    \
@@ -54,7 +56,8 @@ struct JobFilter {
   F(until_ms, UntilMs)           \
   F(steps, Steps)                \
   F(steps_of, StepsOf)           \
-  F(account, Account)
+  F(account, Account)            \
+  F(to_notify, ToNotify)
 
 // Whether the job is one of those that the filter's criteria describe; ids, pages and order aside.
 bool matches(const Job& job, const JobFilter& filter);
@@ -69,14 +72,13 @@ struct Join {
 
 // What can be changed of a job and of a queue. A mask has a bit for each field, in this order. F:
 // fields of JobSpec, O: of its options.
-#define XCE_JOB_CHANGES(F, O)                                                                     \
-  F(priority)                                                                                     \
-  F(time_limit_s)                                                                                 \
-  F(name)                                                                                         \
-  F(queue)                                                                                        \
-  F(cpus) F(nodes) O(tasks) F(memory_mb) O(memory_per_cpu_mb) F(gres) O(features) O(wanted_hosts) \
-      O(refused_hosts) F(account) O(qos) F(comment) F(dependencies) O(begin_ms) O(reservation)    \
-          O(licenses) F(requeue) O(max_nodes)
+// clang-format off
+#define XCE_JOB_CHANGES(F, O)                                                              \
+  F(priority) F(time_limit_s) F(name) F(queue) F(cpus) F(nodes) O(tasks) F(memory_mb)      \
+  O(memory_per_cpu_mb) F(gres) O(features) O(wanted_hosts) O(refused_hosts) F(account)     \
+  O(qos) F(comment) F(dependencies) O(begin_ms) O(reservation) O(licenses) F(requeue)      \
+  O(max_nodes)
+// clang-format on
 #define XCE_QUEUE_CHANGES(F)   \
   F(priority)                  \
   F(default_time_s)            \

@@ -73,6 +73,7 @@ struct Step {
 // What few jobs ask for: one field a property of client.capnp's JobOptions, which documents them.
 struct JobOptions {
   std::string features, wanted_hosts, refused_hosts, qos, reservation, command;
+  std::string mail, webhook, calendar;
   std::vector<Gres> task_gres, licenses;
   int64_t begin_ms = 0;
   uint32_t tasks = 0, tasks_per_host = 0, max_nodes = 0, memory_per_cpu_mb = 0;
@@ -80,34 +81,39 @@ struct JobOptions {
   SignalTo warn_to = SignalTo::kAll;
   DeadDependency dead_dependency = DeadDependency::kCluster;
   bool all_memory = false, spread = false, append = false, any_dependency = false;
-  bool never_again = false, must_fit = false, slurm = false;
+  bool never_again = false, must_fit = false, slurm = false, notify_failure_only = false;
 
   bool empty() const;  // nothing is asked for
+  bool notifies() const { return !mail.empty() || !webhook.empty(); }
 };
-#define XCE_JOB_OPTIONS_FIELDS(F)      \
-  F(tasks, Tasks)                      \
-  F(tasks_per_host, TasksPerHost)      \
-  F(max_nodes, MaxNodes)               \
-  F(memory_per_cpu_mb, MemoryPerCpuMb) \
-  F(all_memory, AllMemory)             \
-  F(task_gres, TaskGres)               \
-  F(features, Features)                \
-  F(wanted_hosts, WantedHosts)         \
-  F(refused_hosts, RefusedHosts)       \
-  F(licenses, Licenses)                \
-  F(qos, Qos)                          \
-  F(reservation, Reservation)          \
-  F(begin_ms, BeginMs)                 \
-  F(spread, Spread)                    \
-  F(launch, Launch)                    \
-  F(warn_to, WarnTo)                   \
-  F(append, Append)                    \
-  F(any_dependency, AnyDependency)     \
-  F(dead_dependency, DeadDependency)   \
-  F(never_again, NeverAgain)           \
-  F(must_fit, MustFit)                 \
-  F(slurm, Slurm)                      \
-  F(command, Command)
+#define XCE_JOB_OPTIONS_FIELDS(F)           \
+  F(tasks, Tasks)                           \
+  F(tasks_per_host, TasksPerHost)           \
+  F(max_nodes, MaxNodes)                    \
+  F(memory_per_cpu_mb, MemoryPerCpuMb)      \
+  F(all_memory, AllMemory)                  \
+  F(task_gres, TaskGres)                    \
+  F(features, Features)                     \
+  F(wanted_hosts, WantedHosts)              \
+  F(refused_hosts, RefusedHosts)            \
+  F(licenses, Licenses)                     \
+  F(qos, Qos)                               \
+  F(reservation, Reservation)               \
+  F(begin_ms, BeginMs)                      \
+  F(spread, Spread)                         \
+  F(launch, Launch)                         \
+  F(warn_to, WarnTo)                        \
+  F(append, Append)                         \
+  F(any_dependency, AnyDependency)          \
+  F(dead_dependency, DeadDependency)        \
+  F(never_again, NeverAgain)                \
+  F(must_fit, MustFit)                      \
+  F(slurm, Slurm)                           \
+  F(command, Command)                       \
+  F(mail, Mail)                             \
+  F(webhook, Webhook)                       \
+  F(notify_failure_only, NotifyFailureOnly) \
+  F(calendar, Calendar)
 
 inline bool JobOptions::empty() const {
 #define XCE_IS_DEFAULT(member, Name) &&member == decltype(member)()

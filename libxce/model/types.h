@@ -56,6 +56,7 @@ enum class JobAction : uint8_t {
   kRequeue,
   kModify,
   kRequeueHold,
+  kNotified,
 };
 enum class QueueAction : uint8_t { kCreate, kUpdate, kRemove, kOpen, kClose, kStart, kStop };
 enum class HostAction : uint8_t { kDrain, kResume, kRemove, kRemoveLost, kGiveUp };
@@ -70,7 +71,7 @@ enum class DependencyKind : uint8_t {
   kAfterCorr,
 };
 enum class DeadDependency : uint8_t { kCluster, kEnd, kWait };
-enum class Stream : uint8_t { kStdout, kStderr, kUsage };
+enum class Stream : uint8_t { kStdout, kStderr, kUsage, kSamples };
 enum class Launch : uint8_t { kProgram, kTasks, kHold };
 enum class SignalTo : uint8_t { kAll, kScript, kSteps };
 enum class StepShare : uint8_t { kNone, kExact, kWhole };

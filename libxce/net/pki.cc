@@ -24,6 +24,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "libxce/base/new_file.h"
+#include "libxce/base/status_macros.h"
 
 namespace xce::net {
 namespace {
@@ -114,6 +115,20 @@ T* read_pem(const std::string& path, const Read& read) {
   T* out = read(file, nullptr, nullptr, nullptr);
   std::fclose(file);
   return out;
+}
+
+absl::StatusOr<Key> read_open_key(const std::string& pem) {
+  BIO* bio = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
+  Key key(PEM_read_bio_PUBKEY(
+              bio, nullptr, [](char*, int, int, void*) { return -1; }, nullptr),
+          EVP_PKEY_free);
+  BIO_free(bio);
+  ERR_clear_error();
+  char curve[32] = "";
+  if (key == nullptr || EVP_PKEY_get_group_name(key.get(), curve, sizeof curve, nullptr) != 1 ||
+      std::strcmp(curve, "prime256v1") != 0)
+    return absl::InvalidArgumentError("that is no public key of the curve P-256 in PEM");
+  return key;
 }
 
 absl::Status check_identity(const CertIdentity& identity) {
@@ -307,16 +322,36 @@ absl::StatusOr<KeyPair> pki_new_key() {
                  pem_of([&key](BIO* bio) { return PEM_write_bio_PUBKEY(bio, key.get()); })};
 }
 
+absl::StatusOr<std::string> pki_vouch(const TlsFiles& daemon, const CertIdentity& user,
+                                      const std::string& open_key, int life_s) {
+  RETURN_IF_ERROR(check_identity(user));
+  ASSIGN_OR_RETURN(const Key key, read_open_key(open_key));
+  const Certificate signer(read_pem<X509>(daemon.cert, PEM_read_X509), X509_free);
+  const Key signer_key(read_pem<EVP_PKEY>(daemon.key, PEM_read_PrivateKey), EVP_PKEY_free);
+  if (signer == nullptr || signer_key == nullptr)
+    return absl::NotFoundError(StrCat("cannot read ", daemon.cert, " or its key"));
+  const Certificate made = draft(key.get(), user.name, 1);
+  X509* cert = made.get();
+  X509_NAME* issuer = X509_get_subject_name(signer.get());
+  const std::string who = StrCat(user.name, "/", user.uid, "/", user.gid);
+  const std::unique_ptr<PROXY_CERT_INFO_EXTENSION, decltype(&PROXY_CERT_INFO_EXTENSION_free)> proxy(
+      PROXY_CERT_INFO_EXTENSION_new(), PROXY_CERT_INFO_EXTENSION_free);
+  proxy->proxyPolicy->policyLanguage = OBJ_nid2obj(NID_Independent);  // none of the signer's rights
+  const bool ok = cert != nullptr && X509_gmtime_adj(X509_getm_notAfter(cert), life_s) != nullptr &&
+                  X509_set_issuer_name(cert, issuer) == 1 &&
+                  X509_set_subject_name(cert, issuer) == 1 &&
+                  X509_NAME_add_entry_by_txt(X509_get_subject_name(cert), "CN", V_ASN1_UTF8STRING,
+                                             reinterpret_cast<const unsigned char*>(who.c_str()),
+                                             -1, -1, 0) == 1 &&
+                  X509_add1_ext_i2d(cert, NID_proxyCertInfo, proxy.get(), 1, 0) == 1 &&
+                  X509_sign(cert, signer_key.get(), EVP_sha256()) > 0;
+  if (!ok) return openssl_error("making the certificate");
+  return pem_of(cert) + pem_of(signer.get());
+}
+
 absl::StatusOr<std::string> pki_certify(const std::string& dir, const CertIdentity& identity,
                                         const std::string& open_key, int days) {
-  BIO* bio = BIO_new_mem_buf(open_key.data(), static_cast<int>(open_key.size()));
-  const Key key(PEM_read_bio_PUBKEY(bio, nullptr, nullptr, nullptr), EVP_PKEY_free);
-  BIO_free(bio);
-  ERR_clear_error();
-  char curve[32] = "";
-  if (key == nullptr || EVP_PKEY_get_group_name(key.get(), curve, sizeof curve, nullptr) != 1 ||
-      std::strcmp(curve, "prime256v1") != 0)
-    return absl::InvalidArgumentError("that is no public key of the curve P-256 in PEM");
+  ASSIGN_OR_RETURN(const Key key, read_open_key(open_key));
   const absl::StatusOr<Certificate> made = certify(dir, identity, key.get(), days);
   if (!made.ok()) return made.status();
   return pem_of(made->get());
@@ -343,7 +378,10 @@ absl::StatusOr<bool> pki_is_due(const std::string& certificate) {
 
 std::string pki_secret(const std::string& dir, const std::string& text) {
   std::ifstream in(dir + "/ca.key");
-  const std::string key(std::istreambuf_iterator<char>(in), {});
+  return hmac_sha256(std::string(std::istreambuf_iterator<char>(in), {}), text);
+}
+
+std::string hmac_sha256(const std::string& key, const std::string& text) {
   unsigned char out[EVP_MAX_MD_SIZE];
   unsigned size = 0;
   if (key.empty() ||

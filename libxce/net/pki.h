@@ -34,6 +34,13 @@ absl::StatusOr<KeyPair> pki_new_key();
 // InvalidArgument, too: `open_key` is no public key of the curve P-256.
 absl::StatusOr<std::string> pki_certify(const std::string& dir, const CertIdentity& identity,
                                         const std::string& open_key, int days = kCertDays);
+// Vouches for a user, for `life_s` seconds, with the certificate and key of a daemon: a proxy
+// certificate (RFC 3820) for the user's key, then the daemon's own, in PEM. InvalidArgument: the name
+// or the key cannot stand in one. NotFound: the daemon's files cannot be read.
+absl::StatusOr<std::string> pki_vouch(const TlsFiles& daemon, const CertIdentity& user,
+                                      const std::string& open_key, int life_s);
+// HMAC with SHA-256.
+std::string hmac_sha256(const std::string& key, const std::string& text);
 // Whether a certificate was issued for this identity that is not revoked.
 bool pki_has_issued(const std::string& dir, const CertIdentity& identity);
 // Whether two thirds of the life of this certificate, a file, are over. InvalidArgument: it is none.

@@ -21,6 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "libxce/base/detached.h"
+#include "libxce/net/voucher.h"
 
 namespace xce::net {
 namespace {
@@ -31,6 +32,7 @@ using absl::StrCat;
 constexpr size_t kMaxName = 255;
 // That whoever opens a connection waits for the files: more than a disk takes.
 constexpr std::chrono::milliseconds kLookTime(100);
+constexpr std::chrono::milliseconds kVouchTime(3000);  // the old certificate may have ended
 constexpr char kRolePrefix[] = "xce:role/";
 constexpr char kIdsPrefix[] = "xce:ids/";
 constexpr Role kRoles[] = {Role::kUser, Role::kWorker, Role::kScheduler, Role::kApiserver,
@@ -67,6 +69,35 @@ std::vector<std::string> uris_of(X509* certificate) {
   GENERAL_NAMES_free(names);
   return out;
 }
+
+bool is_proxy(X509* certificate) {
+  return (X509_get_extension_flags(certificate) & EXFLAG_PROXY) != 0;
+}
+
+// A proxy certificate is a user's, and only a controller or a worker may have signed it.
+absl::StatusOr<CertIdentity> identity_of(X509* certificate, X509* signer) {
+  if (!is_proxy(certificate)) return parse_cert_uris(uris_of(certificate));
+  if (signer == nullptr || is_proxy(signer)) return InvalidArgumentError("no daemon has signed it");
+  const auto voucher = parse_cert_uris(uris_of(signer));
+  if (!voucher.ok() || (voucher->role != Role::kController && voucher->role != Role::kWorker))
+    return InvalidArgumentError("only controllers and workers vouch for people");
+  const X509_NAME* subject = X509_get_subject_name(certificate);
+  const ASN1_STRING* last =
+      X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, X509_NAME_entry_count(subject) - 1));
+  if (last == nullptr) return InvalidArgumentError("it names nobody");
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(absl::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(last)),
+                                       ASN1_STRING_length(last)),
+                     absl::MaxSplits('/', 1));
+  auto user =
+      parse_cert_uris({StrCat(kRolePrefix, "user/", parts.first), kIdsPrefix + parts.second});
+  if (!user.ok()) return user;
+  user->voucher = voucher->role;
+  user->voucher_name = voucher->name;
+  return user;
+}
+
+bool is_vouched(const TlsFiles& files) { return starts_with(files.cert, kVouchers); }
 
 // What a revocation list names a certificate by.
 std::string number_of(const X509_NAME* issuer, const ASN1_INTEGER* serial) {
@@ -249,6 +280,18 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFile
   SSL_CTX_set_default_passwd_cb(ctx, [](char*, int, int, void*) { return -1; });
   if (SSL_CTX_load_verify_file(ctx, files.ca.c_str()) != 1)
     return InvalidArgumentError(StrCat("CA file ", files.ca, ": ", openssl_reason()));
+  const absl::Status own = is_vouched(files)
+                               ? out->load_vouched(files.cert.substr(sizeof kVouchers - 1))
+                               : out->load_own(files);
+  if (!own.ok()) return own;
+  const std::string crl = crl_path(files);
+  if (!files.crl.empty() || access(crl.c_str(), F_OK) == 0)
+    if (const absl::Status status = out->load_crl(crl); !status.ok()) return status;
+  return std::shared_ptr<const TlsContext>(std::move(out));
+}
+
+absl::Status TlsContext::load_own(const TlsFiles& files) {
+  SSL_CTX* ctx = ctx_of(ctx_);
   if (SSL_CTX_use_certificate_chain_file(ctx, files.cert.c_str()) != 1)
     return InvalidArgumentError(StrCat("certificate file ", files.cert, ": ", openssl_reason()));
   if (const absl::Status status = check_key_file(files.key); !status.ok()) return status;
@@ -262,11 +305,34 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFile
   if (!own.ok())
     return InvalidArgumentError(
         StrCat("certificate file ", files.cert, ": ", own.status().message()));
-  out->own_ = *std::move(own);
-  const std::string crl = crl_path(files);
-  if (!files.crl.empty() || access(crl.c_str(), F_OK) == 0)
-    if (const absl::Status status = out->load_crl(crl); !status.ok()) return status;
-  return std::shared_ptr<const TlsContext>(std::move(out));
+  own_ = *std::move(own);
+  return absl::OkStatus();
+}
+
+absl::Status TlsContext::load_vouched(const std::string& vouchers) {
+  using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
+  const std::unique_ptr<BIO, decltype(&BIO_free)> pem(BIO_new(BIO_s_mem()), BIO_free);
+  if (key == nullptr || PEM_write_bio_PUBKEY(pem.get(), key.get()) != 1)
+    return absl::InternalError("cannot make a key: " + openssl_reason());
+  std::string open_key(BIO_ctrl_pending(pem.get()), '\0');
+  BIO_read(pem.get(), open_key.data(), static_cast<int>(open_key.size()));
+  const absl::StatusOr<Vouched> vouched = ask_vouchers(vouchers, open_key);
+  if (!vouched.ok()) return vouched.status();
+  BIO_puts(pem.get(), vouched->chain.c_str());
+  const Certificate proxy(PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr), X509_free);
+  const Certificate signer(PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr), X509_free);
+  SSL_CTX* ctx = ctx_of(ctx_);
+  if (proxy == nullptr || signer == nullptr || SSL_CTX_use_certificate(ctx, proxy.get()) != 1 ||
+      SSL_CTX_add1_chain_cert(ctx, signer.get()) != 1 ||
+      SSL_CTX_use_PrivateKey(ctx, key.get()) != 1)
+    return InvalidArgumentError("the voucher's certificate cannot be used: " + openssl_reason());
+  auto own = identity_of(proxy.get(), signer.get());
+  // Or somebody on the network could have us submit our secrets under his name.
+  if (!own.ok() || (!vouched->local && own->uid != geteuid()))
+    return InvalidArgumentError("the voucher's certificate is not for this user");
+  own_ = *std::move(own);
+  return absl::OkStatus();
 }
 
 // Its own dates are not looked at: a list that is old is better than a cluster that stands still.
@@ -313,7 +379,11 @@ struct TlsCredentials::Shared {
   std::chrono::steady_clock::time_point next_look;
   std::string state, complaint;
   std::shared_ptr<const TlsContext> context;
+  int64_t loaded_s = std::time(nullptr);
 
+  bool vouch_anew() const {
+    return is_vouched(files) && std::time(nullptr) - loaded_s > kVouchedLifeS / 2;
+  }
   void look();
   absl::StatusOr<std::shared_ptr<const TlsContext>> load_anew(bool had_crl) const;
 };
@@ -334,7 +404,7 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsCredentials::Shared::load_a
 void TlsCredentials::Shared::look() {
   const std::string now = state_of(files);
   std::unique_lock<std::mutex> lock(mutex);
-  if (now != state) {
+  if (now != state || vouch_anew()) {
     const bool had_crl = context->has_crl();
     lock.unlock();
     auto fresh = load_anew(had_crl);
@@ -343,6 +413,7 @@ void TlsCredentials::Shared::look() {
     if (fresh.ok()) {
       (*fresh)->ahead_s_ = context->ahead_s_.load();
       context = *std::move(fresh);
+      loaded_s = std::time(nullptr);
     } else {
       complaint = StrCat("the TLS files have changed and cannot be used; going on with the old: ",
                          fresh.status().message());
@@ -377,7 +448,8 @@ std::shared_ptr<const TlsContext> TlsCredentials::current(std::string* complaint
   if (!shared_->looking && now >= shared_->next_look) {
     shared_->next_look = now + shared_->look_every;
     shared_->looking = run_detached([shared = shared_] { shared->look(); });
-    shared_->looked.wait_for(lock, kLookTime, [&] { return !shared_->looking; });
+    shared_->looked.wait_for(lock, shared_->vouch_anew() ? kVouchTime : kLookTime,
+                             [&] { return !shared_->looking; });
   }
   if (!shared_->complaint.empty()) *complaint = std::exchange(shared_->complaint, "");
   return shared_->context;
@@ -411,6 +483,7 @@ TlsSession::TlsSession(std::shared_ptr<const TlsContext> context, Side side)
   SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                  [](int ok, X509_STORE_CTX* store) { return on_verify(ok, store); });
   if (side == Side::kServer) {
+    X509_VERIFY_PARAM_set_flags(SSL_get0_param(ssl), X509_V_FLAG_ALLOW_PROXY_CERTS);
     SSL_set_accept_state(ssl);
   } else {
     SSL_set_connect_state(ssl);
@@ -438,7 +511,8 @@ int TlsSession::on_verify(int ok, void* opaque) {
   const int64_t ends_s = seconds_of(X509_get0_notAfter(shown));
   self->ends_s_ = self->ends_s_ == 0 ? ends_s : std::min(self->ends_s_, ends_s);
   if (X509_STORE_CTX_get_error_depth(store) != 0) return ok;
-  auto identity = parse_cert_uris(uris_of(X509_STORE_CTX_get_current_cert(store)));
+  auto identity = identity_of(X509_STORE_CTX_get_current_cert(store),
+                              sk_X509_value(X509_STORE_CTX_get0_chain(store), 1));
   if (!identity.ok())
     self->why_ = std::string(identity.status().message());
   else if (self->side_ == Side::kClient && identity->role != Role::kController)

@@ -5,6 +5,8 @@
 //   xce:role/ROLE/NAME   ROLE: user, worker, scheduler, apiserver or controller; NAME: a user's
 //                        name, a worker's host, a daemon's name, a controller's node id
 //   xce:ids/UID/GID      of a user: the numbers that belong to the name (optional)
+// A person needs no certificate of the authority: the daemon of a host vouches for those who are
+// logged in there, with a proxy certificate (RFC 3820) whose last common name is NAME/UID/GID.
 // A client believes a server only if its certificate says controller.
 //
 // I/O: TlsCredentials reads files; a TlsSession does none, so that any event loop can own the
@@ -30,7 +32,7 @@ namespace xce::net {
 
 // Paths of PEM files: the certificates that we trust, our own certificate (with the chain below the
 // trusted one) and its key. crl: the authority's list of revoked certificates; empty: ca.crl beside
-// `ca`, if there is one.
+// `ca`, if there is one. `cert` may name vouchers instead of a file (voucher.h); `key` is not read then.
 struct TlsFiles {
   std::string ca, cert, key, crl;
   bool any() const { return !ca.empty() || !cert.empty() || !key.empty(); }
@@ -43,6 +45,8 @@ struct CertIdentity {
   std::string name;
   bool has_ids = false;  // of a user
   uint32_t uid = 0, gid = 0;
+  Role voucher = Role::kNone;  // of a user with a proxy certificate: who has signed it
+  std::string voucher_name = {};
 };
 // "worker host1": for messages.
 std::string to_string(const CertIdentity& identity);
@@ -75,6 +79,8 @@ class TlsContext {
   friend class TlsCredentials;
   friend class TlsSession;
   TlsContext();
+  absl::Status load_own(const TlsFiles& files);
+  absl::Status load_vouched(const std::string& vouchers);
   absl::Status load_crl(const std::string& path);
   void* ctx_ = nullptr;  // SSL_CTX
   std::string key_;      // of_key's

@@ -114,6 +114,7 @@ struct JobFilter {
   steps @13 :Steps $since("0.3");
   stepsOf @14 :List(UInt64) $since("0.3");   # the steps of these jobs alone
   account @15 :Text $since("0.3");
+  toNotify @16 :Bool $since("0.3");          # ended jobs whose mail or webhook is still to be sent
 }
 
 enum Steps { all @0; none @1; only @2; }   # jobs and steps, jobs alone, steps alone
@@ -129,6 +130,7 @@ enum Stream {
   stdout @0;
   stderr @1;
   usage @2 $since("0.3");      # what the job uses now, as one line: cpu_ms, memory_kb, peak_memory_kb, processes
+  samples @3 $since("0.3");    # what it has used over time, a line each: time_ms, cpu_ms, memory_kb, gpu_percent (-1: not known)
 }
 struct LogChunk { queryId @0 :UInt64; status @1 :Int32; data @2 :Data; offset @3 :UInt64; eof @4 :Bool; message @5 :Text; }
 
@@ -224,6 +226,10 @@ struct JobOptions {
   mustFit @20 :Bool;          # refuse it if no hosts of the cluster could ever run it
   slurm @21 :Bool;            # its processes find SLURM_... variables, too
   command @22 :Text;          # what a person typed, for lists
+  mail @23 :Text;             # addresses, with commas between them, that are told of its end
+  webhook @24 :Text;          # URL, or the name of one, that is called at its end
+  notifyFailureOnly @25 :Bool;  # neither of them when it has completed
+  calendar @26 :Text;         # as in a crontab, "0 3 * * 1-5": it starts then, and its end makes the job for the next time
 }
 enum Launch {
   program @0;                 # script or args, once, on the first host
@@ -379,6 +385,7 @@ struct User { name @0 :Text; pending @1 :UInt32; running @2 :UInt32; finished @3
 enum JobAction {
   kill @0; suspend @1; resume @2; hold @3; release @4; requeue @5; modify @6;
   requeueHold @7 $since("0.3");             # requeue, and wait until released
+  notified @8 $since("0.3");                # of a scheduler: it sends mail and webhook now; with modify.comment: that has failed
 }
 struct JobCtrl {
   ids @0 :List(UInt64);

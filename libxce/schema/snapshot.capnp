@@ -37,6 +37,7 @@ struct SavedTotals {
   schedulerClientLo @8 :UInt64;
   schedulerName @9 :Text;
   servedMs @10 :Int64;
+  toNotify @11 :List(UInt64) $Client.since("0.3");   # ended jobs whose mail or webhook is still to be sent
 }
 
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }

@@ -52,7 +52,8 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
           log),
       estimator_(link, &session_, &shared_, options.estimator, now_ms, log),
       questions_(link, &shared_, options.estimator.limits, now_ms, [this] { return status(); }),
-      licenses_(link, &session_, &shared_, options.licenses, log) {
+      licenses_(link, &session_, &shared_, options.licenses, log),
+      notifier_(link, &session_, options.notifier, log) {
   shared_.view.set_fair_share(options_.fair_share_half_life_ms);
 }
 
@@ -65,6 +66,7 @@ void Pipeline::run() {
   std::thread estimator([this] { estimator_.run(); });
   std::thread questions([this] { questions_.run(); });
   std::thread licenses([this] { licenses_.run(); });
+  std::thread notifier([this] { notifier_.run(); });
   publisher_.run();
   stop();
   session.join();
@@ -73,6 +75,7 @@ void Pipeline::run() {
   estimator.join();
   questions.join();
   licenses.join();
+  notifier.join();
 }
 
 void Pipeline::stop() {
@@ -81,6 +84,7 @@ void Pipeline::stop() {
   estimator_.stop();
   questions_.stop();
   licenses_.stop();
+  notifier_.stop();
   {
     std::lock_guard<std::mutex> lock(mutex_);
     stop_ = true;
@@ -102,6 +106,8 @@ std::string Pipeline::stats() const {
 // ---- what is pushed
 
 void Pipeline::take(Index revision, Event event) {
+  const auto* const job = std::get_if<Job>(&event);
+  if (job != nullptr && is_ended(job->state) && job->spec.options->notifies()) notifier_.wake();
   std::lock_guard<std::mutex> lock(mutex_);
   const uint64_t retake = shared_.retake;
   if (std::exchange(inbox_retake_, retake) != retake) inbox_.clear();

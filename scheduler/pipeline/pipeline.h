@@ -6,8 +6,8 @@
 //              jobs; reasons go when all is quiet.
 //   publisher  publishes decisions in order (publisher.h). Runs on the thread that calls run().
 // Beside them the session (scheduler_session.h) keeps the view in step with the controllers, the
-// estimator (estimator.h) tells when waiting jobs may start, questions.h answers people, and
-// license_program.h asks the site's licence server.
+// estimator (estimator.h) tells when waiting jobs may start, questions.h answers people,
+// license_program.h asks the site's licence server, and notifier.h tells of jobs that have ended.
 //
 // During an outage the publisher retries one decision while at most five more wait and the
 // allocator and the picker hold one each; then all stall, and go on when the cluster is back:
@@ -30,6 +30,7 @@
 #include "scheduler/pipeline/estimator.h"
 #include "scheduler/pipeline/fifo.h"
 #include "scheduler/pipeline/license_program.h"
+#include "scheduler/pipeline/notifier.h"
 #include "scheduler/pipeline/publisher.h"
 #include "scheduler/pipeline/questions.h"
 #include "scheduler/pipeline/scheduler_session.h"
@@ -52,6 +53,7 @@ struct PipelineOptions {
   PublisherOptions publisher;
   EstimatorOptions estimator;
   LicenseOptions licenses;
+  NotifierOptions notifier;
 };
 
 class Pipeline {
@@ -93,6 +95,7 @@ class Pipeline {
   Estimator estimator_;
   Questions questions_;
   LicenseProgram licenses_;
+  Notifier notifier_;
 
   JobId overdue_job_ = 0;  // picker's: what the active scheduler should have started
   int64_t overdue_since_ms_ = 0;

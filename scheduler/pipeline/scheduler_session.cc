@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/pipeline/calendar_time.h"
 #include "scheduler/pipeline/job_pages.h"
 
 namespace xce::sched {
@@ -159,6 +160,7 @@ int SchedulerSession::take_state(Index) {
     rc = pages.next(&page);
     if (rc < 0) return rc;
     rows += page.size();
+    for (Job& job : page) begin_by_calendar(&job);
     Lock lock(shared_->mutex);
     for (const Job& job : page) shared_->view.put_job(job);
   }
@@ -206,6 +208,7 @@ void SchedulerSession::in_step(Index) {
 void SchedulerSession::event(Index revision, Push push) {
   if (auto* event = std::get_if<Event>(&push)) {
     if (const auto* changed = std::get_if<SchedulerChanged>(event)) return scheduler_is(*changed);
+    if (auto* job = std::get_if<Job>(event)) begin_by_calendar(job);
     handlers_.event(revision, std::move(*event));
   } else if (std::holds_alternative<Gap>(push)) {
     Lock lock(mutex_);

@@ -70,8 +70,12 @@ def xce_cc_binary(name, srcs = [], deps = [], copts = [], **kwargs):
         **kwargs
     )
 
-def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, **kwargs):
-    """A GoogleTest cc_test; main = False when the test brings its own main()."""
+def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, optimize = False, **kwargs):
+    """A GoogleTest cc_test; main = False when the test brings its own main().
+
+    The test's own sources are not optimised, which halves the time to compile them; optimize = True for one that computes or measures.
+    """
+    copts = copts if optimize else copts + ["-O0"]
     native.cc_test(
         name = name,
         size = size,

@@ -84,6 +84,7 @@ LogReader::~LogReader() {
 }
 
 void LogReader::start() {
+  sampler_.start(supervisor_);
   absl::MutexLock lock(&mutex_);
   add_thread();
 }
@@ -150,7 +151,7 @@ void LogReader::run() {
 }
 
 void LogReader::look(Question question) {
-  const bool usage = question.query.stream == Stream::kUsage;
+  const bool usage = question.query.stream >= Stream::kUsage;
   Reading reading = usage ? read_usage(question.query) : read(&question);
   if (reading.again && monotonic_ms() < question.until_ms) {
     keep(std::move(question));
@@ -188,9 +189,10 @@ void LogReader::leave_place(uint64_t whose) {
 LogReader::Reading LogReader::read_usage(const LogQuery& query) const {
   Reading out;
   out.chunk.query_id = query.query_id;
-  out.chunk.data = supervisor_->usage(query.job);
+  out.chunk.data =
+      query.stream == Stream::kSamples ? sampler_.lines(query.job) : supervisor_->usage(query.job);
   out.chunk.eof = true;
-  if (out.chunk.data.empty()) {
+  if (out.chunk.data.empty() && query.stream == Stream::kUsage) {
     out.chunk.status = E_XCE_NOENT;
     out.chunk.message = "job " + std::to_string(query.job) + " does not run on this host now";
   }

@@ -19,6 +19,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "libxce/client/link.h"
+#include "worker/agent/sampler.h"
 #include "worker/agent/supervisor.h"
 
 namespace xce::worker {
@@ -76,6 +77,7 @@ class LogReader {
   client::Link* const link_;
   Supervisor* const supervisor_;
   const JobSettings jobs_;
+  Sampler sampler_;
   std::vector<std::thread> threads_;
   absl::Mutex mutex_;
   absl::CondVar asked_;  // for threads that wait for a question

@@ -14,6 +14,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cinttypes>
+#include <cstdio>
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
@@ -175,6 +177,21 @@ std::string Supervisor::usage(JobId job) const {
   if (!newest) return "";
   const Status status = store_.read_status(*newest);
   return status.started && !status.exit ? usage_line(status.started->pid) : "";
+}
+
+std::vector<Supervisor::Use> Supervisor::uses() const {
+  std::vector<Use> uses;
+  for (const Key key : alive()) {
+    Use use{key.job, key.job};
+    if (std::sscanf(usage(key.job).c_str(), "cpu_ms %" SCNu64 " memory_kb %" SCNu64, &use.cpu_ms,
+                    &use.memory_kb) != 2)
+      continue;
+    const ShepherdSpec spec = store_.read_spec(key);
+    if (spec.job.spec.step != nullptr) use.job = spec.job.spec.step->job;
+    use.gpus = spec.gpus;
+    uses.push_back(std::move(use));
+  }
+  return uses;
 }
 
 void Supervisor::turn() {

@@ -88,6 +88,13 @@ class Supervisor {
   std::optional<OutputFiles> output_files(JobId job) const;
   // What the job uses now (usage_line in shepherd/process_tree.h); "": it does not run here.
   std::string usage(JobId job) const;
+  struct Use {
+    JobId id = 0, job = 0;  // of a step: its own, and its job's
+    uint64_t cpu_ms = 0, memory_kb = 0;
+    std::vector<uint32_t> gpus = {};
+  };
+  // The same of all that runs here.
+  std::vector<Use> uses() const;
 
  private:
   struct Track {  // what has been seen of an attempt's shepherd

@@ -97,6 +97,7 @@ std::string State::fingerprint() const {
   for (const auto& [user, orphans] : tables.keys.orphans())
     for (const auto& orphan : orphans) digest.all(orphan.removed_ms, orphan.user, orphan.key);
   for (const JobId id : tables.requeue_wanted) digest.add(id);
+  for (const JobId id : tables.jobs.to_notify()) digest.add(id);
   digest.all(tables.scheduler.epoch, tables.scheduler.client, tables.scheduler.name);
   return digest.hex();
 }

@@ -63,7 +63,8 @@ typedef enum {
 typedef enum {
   XCE_STDOUT = 0,
   XCE_STDERR = 1,
-  XCE_USAGE = 2 /* what the job uses now, as one line */
+  XCE_USAGE = 2,  /* what the job uses now, as one line */
+  XCE_SAMPLES = 3 /* over time, a line each: time_ms, cpu_ms, memory_kb, gpu_percent */
 } xce_stream_t;
 typedef enum { XCE_LAUNCH_PROGRAM = 0, XCE_LAUNCH_TASKS, XCE_LAUNCH_HOLD } xce_launch_t;
 typedef enum { XCE_TO_ALL = 0, XCE_TO_SCRIPT, XCE_TO_STEPS } xce_signal_to_t;
@@ -170,6 +171,10 @@ typedef struct {
   bool must_fit;                         /* refuse it if no hosts could ever run it */
   bool slurm;                            /* its processes find SLURM_... variables, too */
   const char* command;                   /* what a person typed */
+  const char* mail;                      /* addresses, with commas between them, told of its end */
+  const char* webhook;                   /* URL, or the name of one, called at its end */
+  bool notify_failure_only;              /* neither of them when it has completed */
+  const char* calendar;                  /* as in a crontab: it runs at each of these times */
 } xce_job_options_t;
 
 /* What to run. Zero everything first (xce_job_spec_init): every zero is a sensible default. */
@@ -288,6 +293,7 @@ typedef struct { /* zero: all jobs, in summary */
   const uint64_t* steps_of; /* the steps of these jobs alone */
   size_t nsteps_of;
   const char* account;
+  bool to_notify; /* ended jobs whose mail or webhook is still to be sent */
 } xce_job_filter_t;
 
 typedef struct {

@@ -1,0 +1,154 @@
+package e2e
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/require"
+)
+
+// installed finds a program of the system. Without it the test is skipped, and counted.
+func installed(t *testing.T, name string) string {
+	path, err := exec.LookPath(name)
+	if err != nil {
+		fmt.Printf("skipped %s: %s is not installed\n", t.Name(), name)
+		t.SkipNow()
+	}
+	return path
+}
+
+func (c *cluster) write(name, text string) string {
+	path := filepath.Join(c.dir, name)
+	require.NoError(c.t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func freeAddress(t *testing.T) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
+// tab is the cluster's page in a Chromium of its own, which reaches nothing but loopback.
+type tab struct {
+	c   *cluster
+	ctx context.Context
+}
+
+func (c *cluster) browse() *tab {
+	allocator, end := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.DisableGPU,
+		chromedp.ExecPath(installed(c.t, "chromium-headless-shell")), chromedp.Env("HOME="+os.TempDir()), chromedp.WSURLReadTimeout(time.Minute),
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.*"))...)
+	ctx, _ := chromedp.NewContext(allocator, chromedp.WithErrorf(func(string, ...any) {}))
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	c.t.Cleanup(func() { _ = chromedp.Cancel(ctx); cancel(); end() })
+	b := &tab{c, ctx}
+	b.do(chromedp.EmulateViewport(1280, 900), chromedp.Navigate(c.url))
+	return b
+}
+
+func (b *tab) do(actions ...chromedp.Action) {
+	b.c.t.Helper()
+	require.NoError(b.c.t, chromedp.Run(b.ctx, actions...))
+}
+
+// until runs JavaScript until it is true, on whichever page is there by then.
+func (b *tab) until(format string, values ...any) {
+	b.c.t.Helper()
+	script := fmt.Sprintf(format, values...)
+	b.c.eventually(time.Minute, script, func() (yes bool) { return chromedp.Run(b.ctx, chromedp.Evaluate(script, &yes)) == nil && yes })
+}
+
+func (b *tab) shows(selector, text string) {
+	b.c.t.Helper()
+	b.until("document.querySelector(%q).innerText.includes(%q)", selector, text)
+}
+
+func (b *tab) fill(selector, text string) {
+	b.c.t.Helper()
+	b.until("Boolean(document.querySelector(%q).value = %q)", selector, text)
+}
+
+func (b *tab) press(text string) {
+	b.c.t.Helper()
+	b.until("![...document.querySelectorAll('a, button')].findLast((one) => one.checkVisibility() && one.innerText.startsWith(%q)).click()", text)
+}
+
+func TestSingleSignOnAtARealProvider(t *testing.T) {
+	c := prepare(t)
+	c.listen = freeAddress(t)
+	provider := exec.Command(installed(t, "node"), "provider.mjs", program(t, "third_party/npm/package-lock.json"), "http://"+c.listen+"/auth/callback")
+	said, err := provider.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, provider.Start())
+	defer kill(provider)
+	issuer, err := bufio.NewReader(said).ReadString('\n')
+	require.NoError(t, err)
+	c.apiFlags = []string{"--config", c.write("api.yaml", fmt.Sprintf("auth: {key_file: %q, oidc: {issuer: %q, client_id: xce, client_secret_file: %q, public_url: %q, admins: [bob]}}",
+		c.write("key", strings.Repeat("k", 32)), strings.TrimSpace(issuer), c.write("secret", "the client's secret"), "http://"+c.listen))}
+	c.startAll()
+	for user, sees := range map[string]string{"ann": "ann, user", "bob": "bob, admin", "root": "no user who may sign in"} {
+		b := c.browse()
+		b.press("Sign in with")
+		b.fill("[name=login]", user)
+		b.fill("[name=password]", "any")
+		b.press("Sign-in")
+		b.press("Continue")
+		b.shows("body", sees)
+	}
+	// A link that somebody else has made signs nobody in.
+	b := c.browse()
+	b.press("Sign in with")
+	b.shows("body", "Sign-in")
+	b.do(chromedp.Navigate(c.url + "/auth/callback?code=stolen&state=other"))
+	b.shows("body", "this browser has not begun this sign-on")
+	status, _, _ := c.do("GET", "/api/v1/jobs", "", "")
+	require.Equal(t, http.StatusUnauthorized, status)
+}
+
+func TestThePageSubmitsOnceWhileControllersDieAndChartsTheJob(t *testing.T) {
+	c := newCluster(t)
+	defer kill(c.start("scheduler", "scheduler/xce_scheduler", "--peers", c.masters))
+	worker := []string{"--peers", c.masters, "--name", "host1", "--data-dir", filepath.Join(c.dir, "worker")}
+	if os.Geteuid() == 0 {
+		worker = append(worker, "--jobs-as-root")
+	}
+	defer kill(c.start("worker", "worker/xcecd", worker...))
+	b := c.browse()
+	b.shows("#age", "live")
+	b.press("Submit a job")
+	b.fill("#proposal [name=name]", "once")
+	primary := c.primary()
+	kill(c.controllers[primary])
+	kill(c.controllers[(primary+1)%nodes])
+	b.until("!document.getElementById('proposal-do').click()")
+	b.shows("#age", "old")
+	c.startController(primary)
+	b.shows("#job h2", "once")
+	require.Equal(t, 1, strings.Count(c.xce("jobs", "--all"), "once"))
+
+	id := c.xce("submit", "--quiet", "--memory", "64", "--workdir", c.dir, "--", "sh", "-c", "for i in $(seq 900); do seq 300000 | tail -n 1; sleep 0.1; done")
+	b.do(chromedp.Navigate(c.url + "/?job=" + id))
+	b.shows("#job .charts", "asked for")
+	b.until("/used at most [1-9].*asked for at most 64/.test(document.querySelector('[aria-label^=Memory]').ariaLabel)")
+	if folder := os.Getenv("PICTURES"); folder != "" {
+		var png []byte
+		b.until("document.querySelector('time-chart').chart.times.length > 3")
+		b.do(chromedp.CaptureScreenshot(&png))
+		require.NoError(t, os.WriteFile(folder+"/usage.png", png, 0o644))
+	}
+	b.press("Kill")
+	b.until("!document.getElementById('proposal-do').click()")
+	b.shows("#job h2", "killed")
+}

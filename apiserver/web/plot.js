@@ -1,0 +1,123 @@
+// Values over time, drawn by uPlot. The charts of a page share one cursor.
+import { make } from "./dom.js";
+
+const HEIGHT = 130;
+export const round = (value) =>
+  value < 10 && value % 1 ? value.toFixed(1) : Math.round(value).toLocaleString("en");
+
+// A figure of a chart: { title, times, lines, from, to, most, marks, words }. Times are milliseconds since the epoch. A line is
+// { name, kind, values, bars, dashed }: kind names its colour, a null value is a gap. marks: times that get a dashed line; words(value): its text.
+export function figure(given) {
+  const chart = { words: round, marks: [], ...given };
+  chart.lines = chart.lines.filter((line) => line.values.some((value) => value !== null));
+  const told = chart.lines.map(
+    ({ name, values }) => `${name} at most ${chart.words(Math.max(...values))}`,
+  );
+  if (chart.marks.length) told.push(`${chart.marks.length} failovers`);
+  return make(
+    "figure",
+    { "data-key": `${chart.title} ${chart.lines.map((line) => line.name)}` },
+    make("figcaption", {}, make("strong", {}, chart.title)),
+    Object.assign(
+      make("time-chart", { role: "img", "aria-label": `${chart.title}: ${told.join("; ")}` }),
+      { chart },
+    ),
+  );
+}
+
+class TimeChart extends HTMLElement {
+  connectedCallback() {
+    this.plot = new uPlot(this.options(), [[]].concat(this.chart.lines.map(() => [])), this);
+    this.sizes = new ResizeObserver(() => {
+      if (this.clientWidth) this.plot.setSize({ width: this.clientWidth, height: HEIGHT });
+    });
+    this.sizes.observe(this);
+    this.draw(this.chart);
+  }
+
+  disconnectedCallback() {
+    this.sizes.disconnect();
+    this.plot.destroy();
+  }
+
+  draw(chart) {
+    this.chart = chart;
+    this.plot.setData([chart.times, ...chart.lines.map((line) => line.values)]);
+  }
+
+  // A canvas knows no variables of the style sheet.
+  colour(kind) {
+    return () => {
+      this.style.outlineColor = `var(--${kind})`;
+      return getComputedStyle(this).outlineColor;
+    };
+  }
+
+  drawMarks({ ctx, bbox, valToPos }) {
+    ctx.save();
+    ctx.strokeStyle = ctx.fillStyle = this.colour("text")();
+    Object.assign(ctx, { lineWidth: 1, textAlign: "center", textBaseline: "middle" });
+    ctx.setLineDash([4, 3]);
+    for (const time of this.chart.marks) {
+      const x = valToPos(time, "x", true);
+      ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`));
+      ctx.fillText("◆", x, bbox.top);
+    }
+    ctx.restore();
+  }
+
+  options() {
+    const axis = {
+      stroke: this.colour("quiet"),
+      grid: { stroke: this.colour("line"), width: 1 },
+      ticks: { show: false },
+    };
+    const words = (value) =>
+      value === null || value === undefined ? "–" : this.chart.words(value);
+    const clock = (time, [from, to] = [this.plot.scales.x.min, this.plot.scales.x.max]) =>
+      new Date(time).toLocaleString(
+        [],
+        to - from > 2 * 86400e3
+          ? { month: "short", day: "numeric" }
+          : { timeStyle: to - from > 600e3 ? "short" : "medium" },
+      );
+    const series = ({ name, kind, bars, dashed }) => ({
+      label: name,
+      stroke: this.colour(kind),
+      width: 2,
+      points: { show: (plot) => plot.data[0].length < 3 },
+      value: (plot, value, line, at) => words(at === null ? plot.data[line].at(-1) : value),
+      ...(dashed && { dash: [6, 4], width: 1 }),
+      ...(bars && {
+        paths: uPlot.paths.bars({ size: [1, 6, 3] }),
+        fill: this.colour(kind),
+        width: 0,
+      }),
+    });
+    return {
+      width: 280,
+      height: HEIGHT,
+      ms: 1,
+      cursor: { y: false, sync: { key: "page" }, drag: { x: false } },
+      scales: {
+        x: {
+          range: (_, from, to) => [
+            this.chart.from ?? from,
+            this.chart.to ?? Math.max(to, from + 10000),
+          ],
+        },
+        y: { range: (_, __, top) => [0, this.chart.most || Math.max(1, top * 1.1)] },
+      },
+      axes: [
+        { ...axis, size: 22, space: 85, values: (_, times) => times.map((time) => clock(time)) },
+        { ...axis, size: 60, space: 24, values: (_, values) => values.map(words) },
+      ],
+      series: [
+        { label: "at", value: (_, time) => (time ? clock(time) : "the end") },
+        ...this.chart.lines.map(series),
+      ],
+      hooks: { draw: [(plot) => this.drawMarks(plot)] },
+    };
+  }
+}
+customElements.define("time-chart", TimeChart);

@@ -1,0 +1,94 @@
+#include "controller/state/after_end.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "libxce/calendar/calendar.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+constexpr size_t kMaxTargetBytes = 1024;
+constexpr int kMaxAddresses = 5;
+constexpr int64_t kMinuteMs = 60'000;
+
+bool is_made_of(const std::string& text, std::string_view signs) {
+  return text.size() <= kMaxTargetBytes && std::all_of(text.begin(), text.end(), [&](char c) {
+           return absl::ascii_isalnum(c) || signs.find(c) != signs.npos;
+         });
+}
+
+// It takes the place of the one that has ended, so its user's limits hold as before.
+void add_next(ApplyContext& context, const Job& ended) {
+  if (context.tables.queues.count(ended.spec.queue) == 0) return;
+  Job job;
+  job.spec = ended.spec;
+  job.spec.submit_key.clear();
+  job.spec.hold = false;
+  wait_for_calendar(context.now_ms, job.spec);
+  job.why = Why::kBegin;
+  job.submit_ms = job.eligible_ms = context.now_ms;
+  context.touch(context.tables.jobs.add(std::move(job)));
+}
+
+}  // namespace
+
+Result check_after_end(const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  if (!is_made_of(options.mail, "@.-_+=,") ||
+      std::count(options.mail.begin(), options.mail.end(), ',') >= kMaxAddresses)
+    return refuse(E_XCE_INVALID, "mail goes to at most ", kMaxAddresses,
+                  " plain addresses: write them as ann@example.org,bob");
+  if (!is_made_of(options.webhook, "-._~:/?[]@!$&()*+,;=%"))
+    return refuse(E_XCE_INVALID, "a webhook is a URL of at most ", kMaxTargetBytes,
+                  " bytes, or the name of one: write other characters as %XX");
+  if (options.calendar.empty()) return {};
+  if (spec.step || !spec.array.empty() || !spec.dependencies.empty() ||
+      options.launch != Launch::kProgram)
+    return refuse(E_XCE_INVALID,
+                  "a job with a calendar is a script or a command by itself, without an array or "
+                  "dependencies: let it submit those");
+  const absl::Status status = Calendar::parse(options.calendar).status();
+  return status.ok() ? Result{} : refuse(E_XCE_INVALID, Why::kBadTime, status.message());
+}
+
+void wait_for_calendar(int64_t now_ms, JobSpec& spec) {
+  if (spec.options->calendar.empty()) return;
+  JobOptions options = spec.options;
+  options.begin_ms = std::max(options.begin_ms, (now_ms / kMinuteMs + 1) * kMinuteMs);
+  spec.options = std::move(options);
+}
+
+void follow_ends(ApplyContext& context) {
+  JobTable& jobs = context.tables.jobs;
+  std::set<JobId> arrays;  // each has one notification
+  for (const JobId id : context.followed) {
+    const Job& job = jobs.at(id);
+    if (!is_ended(job.state)) continue;
+    if (job.spec.options->notifies() && (job.array_id == 0 || (!jobs.notifies_later(job.array_id) &&
+                                                               arrays.insert(job.array_id).second)))
+      jobs.to_notify().insert(id);
+    if (!job.spec.options->calendar.empty() && job.ended_by == 0 &&
+        (job.state != JobState::kKilled || job.why == Why::kPreempted))
+      add_next(context, job);
+  }
+}
+
+Result take_notification(ApplyContext& context, const Command& command, const JobControl& control) {
+  if (command.who.role != Role::kScheduler)
+    return refuse(E_XCE_PERM, "only a scheduler sends mail and calls webhooks");
+  JobTable& jobs = context.tables.jobs;
+  const JobId id = control.ids.front();
+  Result result;
+  result.count = static_cast<uint32_t>(jobs.to_notify().erase(id));
+  if (!control.modify.comment.empty() && jobs.all().count(id) != 0 && is_ended(jobs.at(id).state)) {
+    std::string& reason = jobs.at(id).reason;  // not touched: its place among the ended ones stays
+    reason = absl::StrCat(reason, reason.empty() ? "" : "; ", control.modify.comment.get())
+                 .substr(0, kMaxReasonBytes);
+  }
+  return result;
+}
+
+}  // namespace xce::state

@@ -1,0 +1,25 @@
+// What follows the end of a job: a notification (mail, webhook) that a scheduler is to send, and the
+// next job of a calendar. Internal. PURE. docs/decisions/after-the-end.md has the design.
+#ifndef XCE_CONTROLLER_STATE_AFTER_END_H_
+#define XCE_CONTROLLER_STATE_AFTER_END_H_
+
+#include "controller/state/tables.h"
+
+namespace xce::state {
+
+// Of a submission: its mail addresses, webhook and calendar.
+Result check_after_end(const JobSpec& spec);
+
+// Lets a job with a calendar begin with the next whole minute at the earliest. The scheduler finds
+// the calendar's first time from then on: the state machine knows no time zone.
+void wait_for_calendar(int64_t now_ms, JobSpec& spec);
+
+// Once an entry, for the jobs that it has ended and not requeued.
+void follow_ends(ApplyContext& context);
+
+// JobAction::kNotified. Result::count is 1 for the one scheduler that is to send the notification.
+Result take_notification(ApplyContext& context, const Command& command, const JobControl& control);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_AFTER_END_H_

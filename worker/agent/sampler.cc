@@ -1,0 +1,110 @@
+#include "worker/agent/sampler.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "libxce/base/site_program.h"
+
+namespace xce::worker {
+namespace {
+
+// Of NVIDIA's GPUs, in the order of the PCI bus.
+std::vector<int> read_gpu_percent() {
+  const ProgramEnd end = run_site_command(
+      {"/usr/bin/nvidia-smi", "--query-gpu=utilization.gpu", "--format=csv,noheader,nounits"}, "",
+      {}, std::chrono::seconds(3));
+  std::vector<int> percent;
+  std::istringstream lines(end.failure.empty() ? end.output : "");
+  for (std::string line; std::getline(lines, line);)
+    if (!absl::SimpleAtoi(line, &percent.emplace_back())) percent.back() = -1;
+  return percent;
+}
+
+int mean_of(const std::vector<uint32_t>& gpus, const std::vector<int>& percent) {
+  int sum = 0;
+  for (const uint32_t gpu : gpus) {
+    if (gpu >= percent.size() || percent[gpu] < 0) return -1;
+    sum += percent[gpu];
+  }
+  return gpus.empty() ? -1 : sum / static_cast<int>(gpus.size());
+}
+
+}  // namespace
+
+Sampler::~Sampler() {
+  stop_.Notify();
+  if (thread_.joinable()) thread_.join();
+}
+
+void Sampler::start(const Supervisor* supervisor) {
+  thread_ = std::thread([this, supervisor] {
+    constexpr int kRestFactor = 200;  // looking takes at most this part of one processor
+    absl::Duration took;
+    while (!stop_.WaitForNotificationWithTimeout(
+        std::max(absl::Milliseconds(kFirstStepMs), kRestFactor * took))) {
+      const absl::Time now = absl::Now();
+      const std::vector<Supervisor::Use> uses = supervisor->uses();
+      took = std::min(absl::Now() - now, absl::Seconds(1));
+      const bool gpus =
+          std::any_of(uses.begin(), uses.end(), [](const auto& use) { return !use.gpus.empty(); });
+      add(absl::ToUnixMillis(now), uses, gpus ? read_gpu_percent() : std::vector<int>());
+    }
+  });
+}
+
+void Sampler::Series::add(Sample sample) {
+  const size_t n = samples.size();
+  if (n != 0) sample.cpu_ms += samples.back().cpu_ms;
+  if (n >= 2 &&
+      samples[n - 1].time_ms - samples[n - 2].time_ms < step_ms) {  // the last one moves on
+    sample.memory_kb = std::max(sample.memory_kb, samples.back().memory_kb);
+    samples.pop_back();
+  }
+  samples.push_back(sample);
+  if (samples.size() < kMaxSamples) return;
+  for (size_t i = 0; i < kMaxSamples; i += 2) {
+    samples[i + 1].memory_kb = std::max(samples[i].memory_kb, samples[i + 1].memory_kb);
+    samples[i / 2] = samples[i + 1];
+  }
+  samples.resize(kMaxSamples / 2);
+  step_ms *= 2;
+}
+
+void Sampler::add(int64_t now_ms, const std::vector<Supervisor::Use>& uses,
+                  const std::vector<int>& gpu_percent) {
+  absl::MutexLock lock(&mutex_);
+  std::map<JobId, Sample> sums;
+  std::map<JobId, uint64_t> before = std::exchange(cpu_ms_, {});
+  for (const Supervisor::Use& use : uses) {
+    Sample& sum = sums[use.job];
+    cpu_ms_[use.id] = std::max(use.cpu_ms, before[use.id]);
+    sum.time_ms = now_ms;
+    sum.cpu_ms += cpu_ms_[use.id] - before[use.id];
+    sum.memory_kb += use.memory_kb;
+    if (use.id == use.job) sum.gpu_percent = mean_of(use.gpus, gpu_percent);
+  }
+  std::map<JobId, Series> gone = std::exchange(running_, {});
+  for (const auto& [job, sum] : sums) {
+    running_.insert(gone.extract(job));
+    running_[job].add(sum);
+  }
+  for (auto& [job, series] : gone) ended_.emplace_front(job, std::move(series));
+  ended_.resize(std::min(ended_.size(), kMaxEndedJobs));
+}
+
+std::string Sampler::lines(JobId job) const {
+  absl::MutexLock lock(&mutex_);
+  const auto runs = running_.find(job);
+  const auto ran = std::find_if(ended_.begin(), ended_.end(),
+                                [job](const auto& one) { return one.first == job; });
+  if (runs == running_.end() && ran == ended_.end()) return "";
+  std::string out;
+  for (const Sample& s : (runs != running_.end() ? runs->second : ran->second).samples)
+    absl::StrAppend(&out, s.time_ms, " ", s.cpu_ms, " ", s.memory_kb, " ", s.gpu_percent, "\n");
+  return out;
+}
+
+}  // namespace xce::worker
