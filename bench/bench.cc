@@ -5,6 +5,8 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <ctime>
+#include <fstream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -18,6 +20,20 @@ double since_us(Clock::time_point begin) {
 void note(const std::string& what) { fprintf(stderr, "bench: %s ...\n", what.c_str()); }
 
 std::string ms(double us) { return absl::StrFormat(us < 10000 ? "%.2f ms" : "%.0f ms", us / 1000); }
+
+double resident_bytes(pid_t pid) {
+  std::ifstream file(absl::StrCat("/proc/", pid, "/statm"));
+  double size = 0, resident = 0;
+  file >> size >> resident;
+  return resident * static_cast<double>(sysconf(_SC_PAGESIZE));
+}
+
+double cpu_us(pid_t pid) {
+  clockid_t clock = 0;
+  timespec used{};
+  if (clock_getcpuclockid(pid, &clock) == 0) clock_gettime(clock, &used);
+  return static_cast<double>(used.tv_sec) * 1e6 + static_cast<double>(used.tv_nsec) / 1e3;
+}
 
 Beside* beside() {
   static Beside found;
@@ -90,6 +106,14 @@ int main(int argc, char** argv) {
   app.add_flag("--quick", quick, "fewer repetitions");
   app.add_flag("--full", full, "more repetitions, and a million pending jobs");
   app.add_flag("--tls", settings.tls, "TLS on every link");
+  app.add_option("--hosts", settings.hosts,
+                 "instead of the other rows: clusters of 100, 1,000, ... up to so many hollow "
+                 "hosts; with --quick only the largest")
+      ->check(CLI::Range(1, 50000));
+  app.add_option("--waiting", settings.waiting_a_host,
+                 "with --hosts: jobs that wait, for each host")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
   app.add_option("--json", json, "write the rows as JSON to this file, too");
   app.add_option("--only", only,
                  "these rows: durable-write submissions kill stop term transfer running end-to-end "
@@ -103,7 +127,8 @@ int main(int argc, char** argv) {
   xce::bench::Run run(settings);
   for (auto* part : {xce::bench::durable_writes, xce::bench::etcd_beside, xce::bench::slurm_beside,
                      xce::bench::failovers, xce::bench::whole_jobs, xce::bench::many_jobs})
-    part(&run);
+    if (settings.hosts == 0) part(&run);
+  if (settings.hosts != 0) xce::bench::many_hosts(&run);
   xce::e2e::kill_descendants();
   if (run.report.empty()) {
     fprintf(stderr, "bench: nothing was measured; --help names the rows\n");

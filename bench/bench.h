@@ -27,6 +27,8 @@ enum class Size { kQuick, kNormal, kFull };
 struct Settings {
   Size size = Size::kNormal;
   bool tls = false;
+  int hosts = 0;  // hollow ones; then only their rows are measured
+  int waiting_a_host = 100;
   std::set<std::string> only;  // ids of rows; empty: all
   int pick(int quick, int normal, int full) const {
     return size == Size::kQuick ? quick : size == Size::kNormal ? normal : full;
@@ -57,6 +59,9 @@ struct Run {
 double since_us(Clock::time_point begin);
 void note(const std::string& what);  // progress, on standard error
 std::string ms(double us);           // "1.23 ms"
+double resident_bytes(pid_t pid);
+// Processor time of a process so far, all its threads together.
+double cpu_us(pid_t pid);
 // Waits until every controller is connected to the primary and has nearly all of its log.
 bool wait_whole(Client* client, milliseconds limit);
 
@@ -64,6 +69,7 @@ void durable_writes(Run* run);  // rows_write.cc
 void failovers(Run* run);       // rows_failover.cc
 void many_jobs(Run* run);       // rows_queue.cc: memory, listing, failover with much memory
 void whole_jobs(Run* run);      // rows_jobs.cc: submit -> running, end to end
+void many_hosts(Run* run);      // rows_hosts.cc
 void etcd_beside(Run* run);     // rows_etcd.cc
 void slurm_beside(Run* run);    // rows_slurm.cc
 

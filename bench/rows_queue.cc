@@ -1,7 +1,6 @@
 // With many pending jobs: memory, listing, and the failover of a process with much memory.
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -11,13 +10,6 @@
 
 namespace xce::bench {
 namespace {
-
-double resident_bytes(pid_t pid) {
-  std::ifstream file(absl::StrCat("/proc/", pid, "/statm"));
-  double size = 0, resident = 0;
-  file >> size >> resident;
-  return resident * static_cast<double>(sysconf(_SC_PAGESIZE));
-}
 
 bool fill(Run* run, Cluster* cluster, int jobs) {
   constexpr int kClients = 64;
@@ -104,8 +96,8 @@ void many_jobs(Run* run) {
   row.unit = "bytes";
   row.detail =
       absl::StrFormat("%d jobs, %.0f MB in all; submitted in %.1f s", jobs, after / 1e6, took_s);
-  row.target = "<= 1024 bytes";
-  row.met = row.value <= 1024;
+  row.target = "<= 600 bytes";
+  row.met = row.value <= 600;
   row.bound = "the job's own words and its index entries; the log's newest 64 MiB until a snapshot";
   run->report.add(std::move(row));
 

@@ -69,6 +69,14 @@ TEST_F(ArgumentsTest, UnknownWordsGetAdvice) {
   EXPECT_EQ(unknown_words({}, nullptr, &registry_), "");
 }
 
+TEST_F(ArgumentsTest, WordsOfOtherSystemsGetOurs) {
+  const Command* const submit = split_arguments({"submit"}, &registry_).command;
+  EXPECT_NE(unknown_words({"--gpus=1"}, submit, &registry_).find("mean --gres gpu:N?"),
+            std::string::npos);
+  EXPECT_NE(unknown_words({"--mem"}, submit, &registry_).find("mean --memory?"), std::string::npos);
+  EXPECT_NE(unknown_words({"qsub"}, nullptr, &registry_).find("mean submit?"), std::string::npos);
+}
+
 TEST_F(ArgumentsTest, TheInnermostCommandIsNamed) {
   EXPECT_THROW(app_.parse(Words{"add", "queue"}), CLI::RequiredError);  // from the back: queue add
   EXPECT_EQ(name_of_parsed(&app_), "xce queue add");

@@ -70,7 +70,11 @@ absl::Status join(const JoinOptions& options) {
   const std::string start =
       absl::StrCat("systemctl enable ", names, " && systemctl restart ", names);
   print(start + "\n");
-  if (std::system(start.c_str()) == 0) return absl::OkStatus();
+  if (std::system(start.c_str()) == 0) {
+    // The next command may be a person's.
+    for (int i = 0; i < 100 && access(kVoucherSocket.c_str(), F_OK) != 0; ++i) sleep_ms(50);
+    return absl::OkStatus();
+  }
   return absl::FailedPreconditionError(
       "certificates and settings are in place, but the daemons could not be started: see above; "
       "without systemd, start those that it names by other means");

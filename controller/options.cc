@@ -139,6 +139,7 @@ absl::Status take_tls(const Flags& flags, service::DaemonOptions* out) {
                                        net::to_string(own), ", but this is controller ",
                                        out->consensus.self));
   out->tls = *std::move(credentials);
+  out->service.rejoin_us *= 2;  // a handshake costs more than all the rest
   return absl::OkStatus();
 }
 

@@ -119,12 +119,8 @@ func TestSingleSignOnAtARealProvider(t *testing.T) {
 
 func TestThePageSubmitsOnceWhileControllersDieAndChartsTheJob(t *testing.T) {
 	c := newCluster(t)
-	defer kill(c.start("scheduler", "scheduler/xce_scheduler", "--peers", c.masters))
-	worker := []string{"--peers", c.masters, "--name", "host1", "--data-dir", filepath.Join(c.dir, "worker")}
-	if os.Geteuid() == 0 {
-		worker = append(worker, "--jobs-as-root")
-	}
-	defer kill(c.start("worker", "worker/xcecd", worker...))
+	c.startScheduler("s1")
+	c.startWorker()
 	b := c.browse()
 	b.shows("#age", "live")
 	b.press("Submit a job")

@@ -37,6 +37,7 @@ type cluster struct {
 	http        *http.Client
 	pki         string   // folder of certificates; "": without TLS
 	apiFlags    []string // of the apiserver, beside what every one gets
+	metrics     []string // where each controller serves them; nil: nowhere
 	token       string   // of requests
 }
 
@@ -122,7 +123,25 @@ func (c *cluster) start(name, path string, args ...string) *exec.Cmd {
 
 func (c *cluster) startController(i int) {
 	args := []string{"--id", fmt.Sprint(i + 1), "--peers", c.peers, "--data-dir", filepath.Join(c.dir, fmt.Sprint("data", i+1))}
+	if c.metrics != nil {
+		args = append(args, "--metrics-listen", c.metrics[i])
+	}
 	c.controllers[i] = c.start(fmt.Sprint("c", i+1), "controller/xce_controller", append(args, c.tls("controller", fmt.Sprint(i+1))...)...)
+}
+
+func (c *cluster) startScheduler(name string, flags ...string) *exec.Cmd {
+	scheduler := c.start(name, "scheduler/xce_scheduler", append(flags, "--peers", c.masters, "--name", name)...)
+	c.t.Cleanup(func() { kill(scheduler) })
+	return scheduler
+}
+
+func (c *cluster) startWorker() {
+	flags := []string{"--peers", c.masters, "--name", "host1", "--data-dir", filepath.Join(c.dir, "worker")}
+	if os.Geteuid() == 0 {
+		flags = append(flags, "--jobs-as-root")
+	}
+	worker := c.start("worker", "worker/xcecd", flags...)
+	c.t.Cleanup(func() { kill(worker) })
 }
 
 func (c *cluster) startAPI() {

@@ -20,6 +20,7 @@ namespace xce::service {
 
 struct Limits {
   size_t connections = 4096;               // in all
+  size_t more_daemons = 0;                 // beyond these: see fit()
   size_t connections_an_address = 1024;    // loopback addresses are exempt
   bool limit_loopback = false;             // for tests: they are not
   size_t reserved_for_peers = 64;          // of all: clients do not get these

@@ -9,6 +9,7 @@ namespace {
 
 // 256 files of the history, connections of controllers, the log, backups being read.
 constexpr size_t kForOthers = 400;
+constexpr size_t kMostDaemons = 100'000;
 
 }  // namespace
 
@@ -23,7 +24,11 @@ size_t raise_descriptor_limit() {
 Limits fit(Limits limits, size_t descriptors) {
   // With very few, half of them: the history seldom has that many files.
   const size_t others = std::min(kForOthers, descriptors / 2);
-  if (descriptors == 0 || limits.connections + others <= descriptors) return limits;
+  if (descriptors == 0) return limits;
+  if (limits.connections + others <= descriptors) {
+    limits.more_daemons = std::min(descriptors - others - limits.connections, kMostDaemons);
+    return limits;
+  }
   limits.descriptors = descriptors;
   limits.connections = descriptors - others;
   limits.reserved_for_peers = std::min(limits.reserved_for_peers, limits.connections / 8);

@@ -13,6 +13,11 @@ TEST(Descriptors, EnoughOfThemChangeNothing) {
   }
 }
 
+TEST(Descriptors, WhatIsLeftIsForWorkers) {
+  const Limits limits = fit({}, 65536);
+  EXPECT_EQ(limits.connections + limits.more_daemons, 65536u - 400);
+}
+
 TEST(Descriptors, FewOfThemAreSharedOut) {
   for (const size_t few : {64, 256, 1024, 4096}) {
     const Limits limits = fit({}, few);

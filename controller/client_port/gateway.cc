@@ -17,7 +17,7 @@
 namespace xce::service {
 namespace {
 
-constexpr int kBacklog = 1024;
+constexpr int kBacklog = 4096;
 constexpr uint64_t kSweepMs = 200;
 constexpr int kHandshakesATurn = 8;   // steps, of about 0.3 ms each
 constexpr uint64_t kGroupsMs = 3000;  // how long a request waits for the user database
@@ -146,7 +146,9 @@ void Gateway::accept() {
 // A flood must keep out neither controllers nor daemons, which say at once who they are. So a place
 // that is wanted is taken from who has said nothing for longest.
 bool Gateway::let_in(Connection* connection) {
-  if ((connections_.size() > limits_.connections || takes_last_descriptors(*connection)) &&
+  if ((connections_.size() - std::min(clients_ - users_, limits_.more_daemons) >
+           limits_.connections ||
+       takes_last_descriptors(*connection)) &&
       !drop_oldest(&greeting_)) {
     on_complaint(absl::StrCat(
         "connection from ", connection->address(), " refused: ", connections_.size() - 1,
@@ -197,7 +199,7 @@ std::string Gateway::no_room_for(const Connection& connection, const Identity& w
   const bool user = who.role == Role::kUser;
   const auto places = [](size_t all, size_t kept) { return all > kept ? all - kept : 1; };
   const size_t in_all = places(limits_.connections, limits_.reserved_for_peers);
-  if (clients_ >= in_all)
+  if (clients_ >= in_all + limits_.more_daemons)
     return absl::StrCat(clients_, " clients are connected; the rest is kept for controllers");
   if (!user) return "";
   const size_t for_users = places(in_all, limits_.reserved_for_daemons);

@@ -103,6 +103,12 @@ void put_work(const Telemetry& t, Page* page) {
   for (int s = 0; s < kJobStates; ++s)
     page->value(StrCat("state=\"", absl::AsciiStrToLower(name_of(static_cast<JobState>(s))), "\""),
                 t.jobs[s]);
+  page->family("xce_hosts", "gauge", "Hosts by state");
+  for (size_t s = 0; s < t.hosts.size(); ++s)
+    page->value(StrCat("state=\"", absl::AsciiStrToLower(name_of(static_cast<HostState>(s))), "\""),
+                t.hosts[s]);
+  page->gauge("xce_scheduler_active", "0: no scheduler starts jobs; only the primary knows",
+              c.scheduler.empty() ? 0 : 1);
   page->counter("xce_jobs_finished_total", "Jobs that have ended since the cluster began",
                 c.jobs_finished);
   page->family("xce_requests_total", "counter", "Requests answered, by operation and status");

@@ -140,6 +140,7 @@ std::string encode_reply(const Answer& answer) {
   reply.setOutcome(answer.outcome);
   reply.setWhy(static_cast<wire::Why>(answer.why));
   reply.setClusterId(answer.cluster_id);
+  reply.setSpreadMs(answer.spread_ms);
   if (!answer.next_after.empty()) reply.setNextAfter(answer.next_after);
   std::visit(BodyWriter{reply.initBody()}, answer.body);
   return wire::flatten(message);

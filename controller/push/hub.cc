@@ -65,12 +65,16 @@ std::vector<std::string> Hub::audience(const Event& event) {
   return {};
 }
 
+void Hub::give(ConnId conn, Own own) {
+  Consumer& consumer = consumers_.at(conn);
+  consumer.own.push_back(std::move(own));
+  due_.emplace(conn, &consumer);
+}
+
 void Hub::to_workers(Index index, const EventPtr& event, const std::vector<std::string>& hosts) {
   for (const std::string& host : hosts) {
     const ConnId conn = worker_of(host);
-    if (conn == 0) continue;
-    Consumer& consumer = consumers_.at(conn);
-    consumer.own.push_back({index, event, bytes_of(*event, true)});
+    if (conn != 0) give(conn, {index, event, bytes_of(*event, true)});
   }
 }
 
@@ -84,7 +88,7 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
   if (tasks == 1) {
     for (auto it = watchers_.lower_bound({first, 0}); it != watchers_.end() && it->first == first;
          ++it)
-      consumers_.at(it->second).own.push_back({index, event, bytes_of(*event, false)});
+      give(it->second, {index, event, bytes_of(*event, false)});
     return;
   }
   for (auto& [conn, consumer] : consumers_) {
@@ -95,7 +99,7 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
     const auto span = static_cast<uint32_t>(*std::prev(end) - *begin + 1);
     const auto part = std::make_shared<const Event>(
         job != nullptr ? Event(part_of(*job, *begin, span)) : Event(JobRemoved{*begin, span}));
-    consumer.own.push_back({index, part, bytes_of(*part, false)});
+    give(conn, {index, part, bytes_of(*part, false)});
   }
 }
 
@@ -135,6 +139,7 @@ Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shar
   consumer.flow = std::move(flow);
   consumer.next = end_position();
   if (consumer.worker()) workers_[consumer.host] = conn;
+  due_.emplace(conn, &consumer);
   return consumer;
 }
 
@@ -171,17 +176,17 @@ void Hub::remove(ConnId conn) {
   for (JobId id : it->second.jobs) watchers_.erase({id, conn});
   const auto worker = workers_.find(it->second.host);
   if (worker != workers_.end() && worker->second == conn) workers_.erase(worker);
+  due_.erase(conn);
   consumers_.erase(it);
 }
 
 void Hub::send(ConnId conn, Item item) {
-  const auto it = consumers_.find(conn);
-  if (it != consumers_.end()) it->second.own.push_back({applied_, std::move(item), 128});
+  if (subscribed(conn)) give(conn, {applied_, std::move(item), 128});
 }
 
 void Hub::to_schedulers(const Item& item) {
-  for (auto& [conn, consumer] : consumers_)
-    if (consumer.role == Role::kScheduler) consumer.own.push_back({applied_, item, 128});
+  for (auto& [conn, consumer] : due_)
+    if (consumer->role == Role::kScheduler) consumer->own.push_back({applied_, item, 128});
 }
 
 ConnId Hub::worker_of(std::string_view host) const {
@@ -197,6 +202,7 @@ void Hub::end(ConnId conn) {
 
 void Hub::end_all() {
   for (const auto& [conn, consumer] : consumers_) finished_.push_back(conn);
+  due_.clear();
   consumers_.clear();
   workers_.clear();
   watchers_.clear();
@@ -283,16 +289,18 @@ Hub::Out Hub::flush() {
   batches_.clear();
   delivery_of_.clear();
   std::vector<ConnId> slow;
-  for (auto& [conn, consumer] : consumers_) {
-    const bool kept = flush_own(conn, &consumer, &out) &&
-                      (consumer.narrow() || flush_ring(conn, &consumer, &out));
+  for (auto it = due_.begin(); it != due_.end();) {
+    const auto [conn, consumer] = *it;
+    const bool kept =
+        flush_own(conn, consumer, &out) && (consumer->narrow() || flush_ring(conn, consumer, &out));
     if (!kept) slow.push_back(conn);
+    it = consumer->narrow() && consumer->own.empty() ? due_.erase(it) : std::next(it);
   }
   for (ConnId conn : slow) remove(conn);
   if (ring_.size() > options_.ring_events || ring_memory_ > options_.ring_bytes) {
     uint64_t needed = end_position();
-    for (const auto& [conn, consumer] : consumers_)
-      if (!consumer.narrow()) needed = std::min(needed, consumer.next);
+    for (const auto& [conn, consumer] : due_)
+      if (!consumer->narrow()) needed = std::min(needed, consumer->next);
     trim_ring(options_.ring_events, options_.ring_bytes, needed);
   }
   out.too_slow = std::move(slow);

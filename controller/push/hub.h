@@ -107,6 +107,7 @@ class Hub {
   void trim_ring(size_t events, int64_t bytes, uint64_t until);
   uint64_t end_position() const { return first_position_ + ring_.size(); }
   Consumer& put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
+  void give(ConnId conn, Own own);
   std::vector<std::string> audience(const Event& event);
   void to_workers(Index index, const EventPtr& event, const std::vector<std::string>& hosts);
   void to_watchers(Index index, const EventPtr& event);
@@ -122,6 +123,9 @@ class Hub {
   std::deque<Entry> ring_;
   int64_t ring_memory_ = 0;  // of its entries
   std::map<ConnId, Consumer> consumers_;
+  // Those that flush() looks at: all that read the ring, and others while they have items. Thousands
+  // of idle workers cost a turn nothing.
+  std::map<ConnId, Consumer*> due_;
   std::map<std::string, ConnId, std::less<>> workers_;  // by host
   absl::btree_set<std::pair<JobId, ConnId>> watchers_;
   std::map<JobId, std::vector<std::string>>

@@ -54,6 +54,7 @@ struct Answer {
   uint8_t outcome = kNone;
   Why why = Why::kNone;  // of a refusal
   uint64_t cluster_id = 0;
+  uint32_t spread_ms = 0;
   std::string next_after;     // the list in the body goes on behind this name; "": it does not
   OpCode ask = OpCode::kNop;  // what is answered, for the statistics
   bool counted = true;        // false: of a one-way request, which nobody counts as in flight

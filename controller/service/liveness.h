@@ -22,6 +22,9 @@ class Liveness {
  public:
   explicit Liveness(uint64_t grace_ms) : grace_ms_(grace_ms) {}
 
+  // Workers wait up to so long before they connect again, and may then queue as long: both are added
+  // to the grace time.
+  void set_spread(uint64_t spread_ms) { spread_ms_ = spread_ms; }
   // Every host counts as heard now.
   void restart(uint64_t now_ms);
   // A request of that host's worker came.
@@ -43,6 +46,7 @@ class Liveness {
   uint64_t last_heard(const std::string& host) const;
 
   const uint64_t grace_ms_;
+  uint64_t spread_ms_ = 0;
   uint64_t since_ms_ = 0;
   uint64_t looked_ms_ = 0;
   std::map<std::string, uint64_t, std::less<>> heard_ms_;

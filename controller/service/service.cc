@@ -390,8 +390,15 @@ void Service::tick() {
   watch_reach(now_ms);
   compare_clocks();
   find_common_version();
+  if (now_ms - hosts_counted_ms_ >= kJustNowMs) {
+    hosts_counted_ms_ = now_ms;
+    host_counts_ = {};
+    for (const auto& [name, host] : state_->hosts())
+      ++host_counts_[static_cast<size_t>(host.state)];
+  }
   if (!serving()) return;
   if (common_version_ > state_->version()) propose_own(Tick{});  // an entry, if nobody else has one
+  liveness_.set_spread(spread_ms());
   for (std::string& host : liveness_.lost(state_->hosts(), now_ms)) {
     spdlog::warn("host {} has not been heard of for {} ms", host, options_.host_grace_ms);
     propose_own(HostLost{std::move(host)});

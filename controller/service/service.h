@@ -63,6 +63,7 @@ struct ServiceOptions {
   uint64_t turn_budget_us = 4000;        // of one turn, for requests
   uint64_t first_query_id = 1;
   uint32_t operator_uid = 0;  // may control the membership, as root may
+  uint32_t rejoin_us = 500;   // of a new primary's time that each worker is given to come back
   HostNames login_hosts;      // see doubt_voucher() in rights.h
   push::HubOptions hub;
 };
@@ -159,6 +160,7 @@ class Service {
   void answer_status(const Request& request, int32_t status, std::string message);
   // For the audit log: what was done beside the log of commands; why: it was refused.
   void note(const Request& request, const std::string& why);
+  uint32_t spread_ms() const;
   void refuse(const Request& request);
   void fill_refusal(Answer* answer) const;
   void hello(const Request& request);
@@ -223,6 +225,8 @@ class Service {
   push::Hub hub_;
   Writes writes_;
   Liveness liveness_;
+  std::array<uint64_t, 4> host_counts_{};  // for telemetry()
+  uint64_t hosts_counted_ms_ = 0;
   Reach reach_;
   uint64_t stays_until_ms_ = 0;  // a primary does not leave its role to a better reached one before
   struct {                       // the newest word of this standby that hosts are cut off

@@ -41,6 +41,16 @@ ClientId Service::session_of(const Request& request) const {
   return session_key(request.client, *request.who);
 }
 
+// Thousands of workers that come back at once would keep a new primary from everybody else, and time
+// out in its queue. All of them must be back well within their lease.
+uint32_t Service::spread_ms() const {
+  constexpr size_t kAtOnce = 100;
+  const size_t ms =
+      (std::max(state_->hosts().size(), kAtOnce) - kAtOnce) * options_.rejoin_us / 1000;
+  return static_cast<uint32_t>(
+      options_.lease_ms == 0 ? ms : std::min<size_t>(ms, options_.lease_ms / 3));
+}
+
 Answer Service::answer_to(const Request& request) const {
   Answer answer;
   answer.conn = request.conn;
@@ -48,6 +58,7 @@ Answer Service::answer_to(const Request& request) const {
   answer.term = role_.term;
   answer.index = state_->applied();
   answer.cluster_id = replica_->cluster_id();
+  if (request.who->role == Role::kWorker) answer.spread_ms = spread_ms();
   answer.ask = request.ask;
   answer.counted = !is_one_way(request.ask);
   return answer;

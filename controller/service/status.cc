@@ -158,6 +158,7 @@ Telemetry Service::telemetry() const {
   for (const NodeStatus& node : out.cluster.nodes)
     if (node.id == role_.leader) out.primary = address_text(node.host, node.port);
   out.jobs = state_->stats().states;
+  out.hosts = host_counts_;
   out.requests = requests_;
   out.elections = elections_;
   out.proposal_commands = writes_.commands_an_entry();

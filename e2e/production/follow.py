@@ -56,7 +56,7 @@ class Host:
         run(["ip", "link", "add", f"to-{name}", "type", "veth", "peer", "name", "card", "netns", str(self.holder.pid)])
         run(["ip", "link", "set", f"to-{name}", "master", "switch", "up"])
         self.run(f"ip link set lo up; ip addr add 10.78.0.{number}/24 dev card; ip link set card up; "
-                 "systemd-sysusers; id ann || useradd --create-home --shell /bin/bash ann")
+                 "systemd-sysusers; for user in ann bob; do id $user || useradd --create-home --shell /bin/bash $user; done")
 
     def write(self, path, text, mode=0o644):
         path = self.root + path
@@ -113,12 +113,50 @@ class Site:
             self.fail(f"'{command}' on {name} ended with {code}")
         return said
 
+    def refuses(self, words, user, name, command):
+        code, said = self.hosts[name].run(command, user)
+        if code == 0 or words not in said:
+            self.fail(f"'{command}' of {user} on {name} was not refused with '{words}': {said}")
+
     def until(self, words, user, name, command):
         end = time.monotonic() + LIMIT_S
         while words not in (said := self.hosts[name].run(command, user)[1]):
             if time.monotonic() > end:
                 self.fail(f"'{command}' on {name} never said '{words}': {said}")
             time.sleep(0.2)
+
+
+def try_people(site):
+    """What the word of a host is worth. Root on node2, which is no login host, is as good as a thief."""
+    assert "bob" in site.do("bob", "node1", "xce run -- id -un").split()
+    held = site.do("ann", "node1", "xce submit --quiet --hold -- echo secret").split()[-1]
+    assert "secret" in site.do("ann", "node1", f"xce job {held}")
+    site.refuses("belongs to ann", "bob", "node1", f"xce kill {held}")
+    site.refuses("root", "root", "node1", f"xce kill {held}")
+    site.refuses("root", "root", "node1", "xce cluster backup all")
+    site.refuses("root", "root", "node1", "xce login")
+    assert "secret" not in site.do("ann", "node2", f"xce job {held}")
+    site.refuses("login_hosts", "ann", "node2", f"xce kill {held}")
+    site.refuses("login_hosts", "ann", "node2", "xce login")
+    site.until("node2", "ann", "node2", "xce hosts")
+    site.do("ann", "node1", f"xce run --hosts node2 -- xce kill {held}")  # a job has its user's rights
+    # Nobody depends on the machine of the authority.
+    site.do("root", "ctl1", "kill -9 $(cat /run/xce-controller /run/xce-certificates)")
+    site.do("bob", "node1", "xce login >token && xce run -- true")
+    site.do("root", "ctl1", "systemctl restart xce-controller xce-certificates")
+
+
+def try_munge(site):
+    """On a machine without XCE's voucher."""
+    if not shutil.which("munged"):
+        print("skipped munge: it is not installed")
+        return
+    site.do("root", "node2", "mv /run/xce /run/xce-away")
+    site.refuses("nobody vouches for you", "bob", "node2", "xce jobs")
+    for name in ("node2", "ctl3"):
+        site.do("root", name, "mkdir /run/munge; umask 077; seq 100 >/run/key; munged --force --key-file /run/key --log-file /run/munge/log")
+    assert "bob" in site.do("bob", "node2", "xce run -- id -un").split()
+    site.refuses("root", "root", "node2", "xce drain node1")
 
 
 def main():
@@ -129,7 +167,9 @@ def main():
     said = ""
     for user, name, command in lines:
         said = site.do(user or "root", name, command)
-    assert "node1" in said.split(), f"the job ran on {said}"
+    assert {"node1", "node2"} & set(said.split()), f"the job ran on {said}"
+    try_people(site)
+    try_munge(site)
 
     # What the page says of later: new keys, which the daemons take without a restart.
     site.do("root", "node1", "xce pki renew --all")
@@ -142,6 +182,9 @@ def main():
     assert code != 0 and "there is a worker node1 already" in said, said
     site.do("root", "ctl1", "xce pki revoke /etc/xce/authority --role worker --name node1")
     site.do("root", "ctl1", "xce pki renew")
+    site.do("root", "ctl2", "xce pki renew")
+    site.do("root", "ctl3", "xce pki renew")
+    site.until("revoked", "bob", "node1", "xce jobs")
     code, said = site.hosts["node1"].run("xce pki renew")
     assert code != 0, said
     site.do("root", "node1", "xce join --again worker.xce")

@@ -54,6 +54,58 @@ TEST_F(CommandLine, SubmitWaitLogs) {
   EXPECT_TRUE(absl::StrContains(json.out, "\"state\"")) << json.out;
 }
 
+TEST_F(CommandLine, InputReachesRun) {
+  ASSERT_TRUE(wait_until(
+      [&] {
+        return absl::StrContains(xce({"cluster", "status"}).out, "Version    0.3");
+      },
+      milliseconds(20000)));
+  const Finished sorted =
+      xce({"run", "--workdir", work(), "--", "sh", "-c", "sort; exit 3"}, "b\na\n");
+  EXPECT_EQ(sorted.out, "a\nb\n") << sorted.err;
+  EXPECT_EQ(sorted.code, 3);
+}
+
+TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
+  xce({"submit", "-a", "0-499%2", "-n", "a-name-of-twenty-letters", "--workdir", work(), "--",
+       "sleep", "200"});
+  const std::string script = write_script("slurm.sh", "#!/bin/sh\n#SBATCH -c 2\ntrue\n");
+  EXPECT_THAT(xce({"submit", "--hold", script}).err,
+              testing::HasSubstr("#SBATCH lines are ignored"));
+  ASSERT_TRUE(
+      wait_until([&] { return absl::StrContains(xce({"jobs"}).out, "2 running, 498 pending"); },
+                 milliseconds(20000)));
+  const auto on_terminal = [&](const std::string& command, const std::string& keys = "") {
+    return run(
+        "/usr/bin/script",
+        {"-qec", absl::StrCat("stty cols 80 rows 24; ", find_program("cli/xce"), " ", command),
+         "/dev/null"},
+        {"XCE_MASTERS=" + cluster_->masters(), "NO_COLOR=1"}, keys);
+  };
+  EXPECT_THAT(
+      on_terminal("jobs").out,
+      testing::MatchesRegex(
+          "ID [^\n]{1,78}\n1\\[\\] [^\n]{1,56}2 running, 498 pending\r\n501 [^\n]{1,77}\n"));
+  const Finished top = on_terminal("top", "q");
+  EXPECT_EQ(top.code, 0);
+  EXPECT_THAT(top.out,
+              testing::AllOf(testing::HasSubstr("] 2 of 4"), testing::HasSubstr("498 pending"),
+                             testing::EndsWith("\x1b[?1049l")));
+
+  EXPECT_EQ(xce({"kill"}).code, 2);
+  EXPECT_EQ(xce({"kill", "--user", "", "--state", "pending"}).code, 2)
+      << "a variable that is not set";
+  EXPECT_EQ(xce({"kill", "--user", "another"}).out, "Killing 0 jobs\n");
+  EXPECT_EQ(xce({"kill", "--mine", "--state", "pending"}).out, "Killing 498 jobs\n");
+  EXPECT_THAT(xce({"jobs"}).out, testing::AllOf(testing::HasSubstr("2 running, 498 killed"),
+                                                testing::HasSubstr("HELD")));
+  EXPECT_EQ(xce({"logs", "1"}).out, "==> 1[0] <==\n==> 1[1] <==\n");
+  cluster_->worker(0).kill9();
+  EXPECT_TRUE(
+      wait_until([&] { return absl::StrContains(xce({"jobs"}).out, "host1 (unreachable)"); },
+                 milliseconds(30000)));
+}
+
 TEST_F(CommandLine, ExitCodesOfJobsAndOfFailures) {
   EXPECT_EQ(xce({"run", "--workdir", work(), "--", "/bin/sh", "-c", "echo out; exit 3"}).code, 3);
   EXPECT_EQ(xce({"run", "--workdir", work(), "--", "/bin/sh", "-c", "kill -9 $$"}).code, 137);

@@ -91,6 +91,9 @@ TEST_P(DiskError, OfThePrimaryStopsItWithWordsAndNothingIsLost) {
   const std::string disk = trouble(primary);
   EXPECT_NE(disk.find(std::strerror(GetParam().error)), std::string::npos) << disk;
   expect_acknowledged();
+  const Finished told =
+      run("cli/xce", {"cluster", "status"}, {"XCE_MASTERS=" + cluster_->masters()});
+  EXPECT_NE(told.out.find(disk), std::string::npos) << "while another one leads: " << told.out;
   cluster_->faults(primary).set_write_error(0);
   cluster_->controller(primary).terminate();
   ASSERT_TRUE(cluster_->start_controller(primary).ok());

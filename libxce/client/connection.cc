@@ -166,8 +166,9 @@ void Connection::on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buffer) {
     *buffer = uv_buf_init(nullptr, 0);
     return;
   }
-  c->read_buffer_.resize(kReadBuffer);
-  *buffer = uv_buf_init(c->read_buffer_.data(), static_cast<unsigned>(c->read_buffer_.size()));
+  thread_local std::vector<char> bytes(
+      kReadBuffer);  // what is read is taken in before the next read
+  *buffer = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
 }
 
 void Connection::on_read(uv_stream_t* stream, ssize_t n, const uv_buf_t* buffer) {

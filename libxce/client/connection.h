@@ -83,7 +83,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   int last_error_ = 0;
   std::string rejection_;
   net::FrameDecoder decoder_{net::kMaxFrame};
-  std::vector<char> read_buffer_;
 };
 
 }  // namespace xce::client

@@ -124,6 +124,7 @@ void Engine::answered(CallId id, const ReplyHeader& reply) {
   waiting_.insert(id);
   note_attempt(link_.target, d.fenced ? "is primary of an old term" : xce_errname(outcome.status));
   leave_link();
+  wait_for_turn();
   give_up_hopeless(d.delay_ms);
 }
 
@@ -228,6 +229,7 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
 
 void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms) {
   now_ms_ = now_ms;
+  if (reply.spread_ms != 0) spread_ms_ = reply.spread_ms;
   if (id == link_.id) {
     if (reply.seq == kHelloSeq) {
       learn(reply.members);  // they have changed

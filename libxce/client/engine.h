@@ -11,6 +11,8 @@
 //   of them is primary, the silent connection is given up. (The kernel of a stopped process still
 //   acknowledges; only this finds it.) An idle connection is watched likewise, more slowly, where
 //   pushes are expected.
+// - The workers of a large cluster must not all do that at the same moment. The primary tells them a
+//   spread: each waits a random part of it before it dials again, and is more patient with silence.
 //
 // Two drivers run it: Loop (loop.h) over sockets, and the cluster simulation
 // (controller/fault_sim/context.h). A driver hands in each event, then carries out the effects in
@@ -79,6 +81,7 @@ struct ReplyHeader {
   // Of hello: the last applied log index, and where the controllers are.
   uint64_t applied = 0;
   std::vector<Address> members;
+  int64_t spread_ms = 0;  // 0: not said
 };
 
 struct CallResult {
@@ -224,6 +227,8 @@ class Engine {
   void hello_answered(ConnectionId id, const Target& target, const ReplyHeader& reply);
   void leave_link();
   void lose_link(const Outcome& why, const std::string& note);
+  void wait_for_turn();
+  int64_t more_patience_ms() const { return spread_ms_ / 4; }
   void watch_link();
   void probe();
   void start_race(Purpose purpose, std::vector<Target> targets, int64_t give_up_ms);
@@ -245,6 +250,7 @@ class Engine {
   int64_t now_ms_ = 0, last_tick_ms_ = 0;
   std::vector<Effect> effects_;
   bool watches_idle_ = false;
+  int64_t spread_ms_ = 0;  // as the primary last said
 
   std::map<CallId, Call> calls_;
   std::set<CallId> held_;                  // writes beyond what the cluster remembers at once

@@ -45,7 +45,7 @@ void Engine::look_for_primary() {
   for (const Address& other : learned_) add({-1, other.host, other.port});
   // Not bounded by the calls' deadlines: the next call uses what this one has begun.
   start_race(kForLink, std::move(targets),
-             now_ms_ + (failover_.round == 0 ? kConnectMs : kPatientMs));
+             now_ms_ + (failover_.round == 0 ? kConnectMs : kPatientMs) + more_patience_ms());
 }
 
 void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHeader& reply) {
@@ -117,6 +117,12 @@ void Engine::lose_link(const Outcome& why, const std::string& note) {
   note_attempt(link_.target, note);
   leave_link();
   decide_for_all(why);
+  wait_for_turn();
+}
+
+void Engine::wait_for_turn() {
+  if (spread_ms_ != 0)
+    failover_.not_before_ms += static_cast<int64_t>(random_() * static_cast<double>(spread_ms_));
 }
 
 // ---- silence ------------------------------------------------------------------------------------
@@ -129,6 +135,7 @@ int64_t Engine::next_tick_ms() const {
   if (calls_.empty() && races_.empty())
     return watches_idle_ && link_.serving ? now_ms_ + kIdle.tick : INT64_MAX;
   const bool backs_off = !waiting_.empty() && link_.id == 0 && races_.count(kForLink) == 0;
+  if (backs_off && spread_ms_ != 0) return std::min(now_ms_ + kIdle.tick, failover_.not_before_ms);
   return backs_off ? std::min(now_ms_ + kBusy.tick, failover_.not_before_ms) : now_ms_ + kBusy.tick;
 }
 
@@ -139,17 +146,17 @@ void Engine::watch_link() {
   // Counted by looks, not by the clock: a process that has slept did not listen either.
   if (link_.due)
     link_.silent_ms += std::min(patience.tick, now_ms_ - std::max(last_tick_ms_, link_.asked_ms));
-  if (now_ms_ >= link_.asked_ms + patience.ping) {
+  if (now_ms_ >= link_.asked_ms + patience.ping + more_patience_ms()) {
     link_.asked_ms = now_ms_;
     link_.due = true;
     effects_.push_back(Ping{link_.id});
   }
-  if (link_.silent_ms >= patience.dead) {
+  if (link_.silent_ms >= patience.dead + more_patience_ms()) {
     Outcome outcome;
     outcome.from = link_.target;
     lose_link(outcome, xce_errname(ETIMEDOUT));
-  } else if (link_.silent_ms >= patience.silence && races_.count(kForProbe) == 0 &&
-             now_ms_ >= link_.next_probe_ms) {
+  } else if (link_.silent_ms >= patience.silence + more_patience_ms() &&
+             races_.count(kForProbe) == 0 && now_ms_ >= link_.next_probe_ms) {
     probe();
   }
 }
@@ -176,7 +183,7 @@ void Engine::start_race(Purpose purpose, std::vector<Target> targets, int64_t gi
 
 void Engine::launch(Race* race) {
   const Target& target = race->targets[race->launched++];
-  race->next_launch_ms = now_ms_ + kStaggerMs;
+  race->next_launch_ms = now_ms_ + kStaggerMs + more_patience_ms();
   race->running[++last_connection_] = target;
   effects_.push_back(Dial{last_connection_, address_of(target)});
 }
@@ -253,7 +260,7 @@ void Engine::racer_failed(Purpose purpose, ConnectionId id, int error) {
 // Nobody has answered hello.
 void Engine::race_failed(Purpose purpose, const Target& first) {
   if (purpose == kForProbe) {
-    link_.next_probe_ms = now_ms_ + kProbePauseMs;
+    link_.next_probe_ms = now_ms_ + kProbePauseMs + more_patience_ms();
   } else if (purpose != kForLink) {
     visit_next(purpose);
   } else if (rejected_ == (uint64_t{1} << config_.candidates) - 1) {

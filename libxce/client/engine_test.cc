@@ -49,6 +49,7 @@ class Driver {
     header.applied = applied_;
     header.redirect = std::move(redirect);
     header.members = members_;
+    header.spread_ms = spread_ms_;
     engine_.received(connection, header, now_);
     look();
   }
@@ -103,6 +104,7 @@ class Driver {
   Engine engine_;
   int64_t now_ = 1000;
   uint64_t applied_ = 7;
+  int64_t spread_ms_ = 0;
   std::vector<Address> members_;
   std::vector<Dial> dialled_;
   std::vector<Send> sent_;
@@ -128,6 +130,19 @@ class Driver {
 };
 
 class EngineTest : public testing::Test, protected Driver {};
+
+TEST_F(EngineTest, AWorkerOfALargeClusterIsPatientAndWaitsForItsTurn) {
+  spread_ms_ = 4000;
+  call(Category::kRead);
+  const ConnectionId primary = connect();
+  pass(1200);
+  EXPECT_EQ(dialled(), "a") << "a primary that is slow does not send thousands to the others";
+  close(primary);
+  pass(1999);
+  EXPECT_EQ(dialled(), "a");
+  pass(1);
+  EXPECT_EQ(dialled(), "ab");
+}
 
 // ---- writes: once, and their callers are told the truth -----------------------------------------
 

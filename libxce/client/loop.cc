@@ -12,7 +12,6 @@
 #include "libxce/wire/codec.h"
 
 namespace xce::client {
-namespace {
 
 ReplyHeader read_reply(wire::Reply::Reader from) {
   ReplyHeader reply;
@@ -22,6 +21,7 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
   reply.term = from.getTerm();
   reply.cluster_id = from.getClusterId();
   reply.index = from.getIndex();
+  reply.spread_ms = from.getSpreadMs();
   if (reply.status != 0) {
     reply.redirect = {from.getRedirectHost().cStr(), from.getRedirectPort()};
     reply.message = from.getMessage().cStr();
@@ -36,7 +36,18 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
   return reply;
 }
 
-}  // namespace
+std::string frame_of(const Envelope& envelope, capnp::MessageBuilder& message) {
+  auto request = message.getRoot<wire::Request>();
+  request.setSeq(envelope.seq);
+  request.setOpSeq(envelope.op_seq);
+  request.setLowestUnanswered(envelope.lowest_unanswered);
+  request.setBirth(envelope.birth);
+  request.setResent(envelope.resent);
+  request.setDeadlineMs(envelope.deadline_ms);
+  std::string frame;
+  net::append_frame(wire::flatten(message), &frame);
+  return frame;
+}
 
 int64_t steady_ms() { return static_cast<int64_t>(uv_hrtime() / 1000000); }
 
@@ -255,17 +266,7 @@ void Loop::carry_out(HangUp& hang_up) {
 void Loop::carry_out(Send& send) {
   const auto connection = connections_.find(send.connection);
   if (connection == connections_.end()) return;
-  capnp::MessageBuilder& message = calls_.at(send.call)->message;
-  auto request = message.getRoot<wire::Request>();
-  request.setSeq(send.envelope.seq);
-  request.setOpSeq(send.envelope.op_seq);
-  request.setLowestUnanswered(send.envelope.lowest_unanswered);
-  request.setBirth(send.envelope.birth);
-  request.setResent(send.envelope.resent);
-  request.setDeadlineMs(send.envelope.deadline_ms);
-  std::string frame;
-  net::append_frame(wire::flatten(message), &frame);
-  connection->second->write(std::move(frame));
+  connection->second->write(frame_of(send.envelope, calls_.at(send.call)->message));
 }
 
 void Loop::carry_out(Ping& ping) {

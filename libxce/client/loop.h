@@ -25,6 +25,10 @@ namespace xce::client {
 
 using Words = std::vector<uint64_t>;  // one message in its flat form
 
+ReplyHeader read_reply(wire::Reply::Reader from);
+// message: a wire::Request, which gets the envelope.
+std::string frame_of(const Envelope& envelope, capnp::MessageBuilder& message);
+
 int64_t steady_ms();  // the clock of all times here
 
 class Loop final : public Connection::Events {

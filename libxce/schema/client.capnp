@@ -549,6 +549,7 @@ struct Reply {
   clusterId @9 :UInt64;
   nextAfter @10 :Text;       # the list goes on: ask for what is behind this name; "": that was all
   why @11 :Why $since("0.3");   # of a refusal
+  spreadMs @12 :UInt32 $since("0.3");   # to a worker of a large cluster: when it loses this connection, it waits a random part of this
 }
 
 struct Body {

@@ -1,0 +1,283 @@
+// How costs grow with the size of a cluster: hollow hosts (hollow/host.h) with ten running jobs each,
+// and a hundred that wait.
+#include <signal.h>
+
+#include <list>
+#include <sstream>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
+#include "bench/bench.h"
+#include "e2e/cluster/run.h"
+#include "libxce/client/operations.h"
+
+namespace xce::bench {
+namespace {
+
+using absl::StrCat;
+using absl::StrFormat;
+
+constexpr int kHostsAProcess = 5000;  // each may need three descriptors
+// Ten jobs of two processors leave one free on each host.
+constexpr int kRunningAHost = 10, kJobCpus = 2, kHostCpus = kRunningAHost * kJobCpus + 1;
+constexpr int kLongS = 86400;
+constexpr milliseconds kLimit{180'000};
+
+JobSpec sleeper(uint32_t cpus, int seconds, int tasks = 0) {
+  JobSpec spec;
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {"sleep", StrCat(seconds)}});
+  spec.cpus = cpus;
+  spec.time_limit_s = seconds + 60;
+  spec.work_dir = "/tmp";
+  for (int i = 0; i < tasks; ++i) spec.array.push_back(static_cast<uint32_t>(i));
+  return spec;
+}
+
+class Scale {
+ public:
+  Scale(Run* run, Cluster* cluster, int hosts)
+      : run_(run), cluster_(cluster), hosts_(hosts), client_(run->client(cluster, 120000)) {}
+
+  void measure() {
+    if (!start_hosts() || !start_jobs()) return;
+    add_waiting_jobs();
+    idle();
+    starts();
+    lists();
+    failovers();
+  }
+
+ private:
+  struct Counts {  // as xce_hollow prints them
+    int in_step = 0, joins = 0, connections = 0;
+  };
+
+  // most: the target; 0: there is none.
+  void add(const std::string& id, const std::string& what, double value, const char* unit,
+           double most, const std::string& detail = "") {
+    Row row{StrCat(id, "-", hosts_), StrCat(hosts_, " hosts: ", what), value, unit, detail};
+    if (most != 0) {
+      row.target = StrCat("<= ", most, " ", unit);
+      row.met = value <= most;
+    }
+    note(StrCat(row.what, ": ", value, " ", unit, " ", detail));
+    run_->report.add(std::move(row));
+  }
+
+  bool until(const char* what, const std::function<bool()>& ready) {
+    const auto seldom = [&] {
+      return ready() || (std::this_thread::sleep_for(milliseconds(40)), false);
+    };
+    if (wait_until(seldom, kLimit)) return true;
+    run_->failed(StrCat("not in time: ", what, "\n", cluster_->log_tails()));
+    return false;
+  }
+
+  Counts counts() const {
+    Counts sum;
+    for (size_t i = 0; i < hollow_.size(); ++i) {
+      const std::string lines = cluster_->log(StrCat("hollow", i));
+      Counts one;
+      std::istringstream(lines.substr(lines.rfind('\n', lines.size() - 2) + 1)) >> one.in_step >>
+          one.joins >> one.connections;
+      sum = {sum.in_step + one.in_step, sum.joins + one.joins, sum.connections + one.connections};
+    }
+    return sum;
+  }
+
+  ClusterStatus status() {
+    ClusterStatus status;
+    client::cluster_status(client_->ctx(), &status);
+    return status;
+  }
+  int primary() { return std::max(0, cluster_->wait_primary(-1, kLimit)); }
+
+  JobId write(const Op& op) {
+    Result result;
+    const int rc = client::write(client_->ctx(), op, &result);
+    if (rc < 0) run_->failed(StrCat("a write failed: ", xce_strerror(rc)));
+    return result.job;
+  }
+
+  bool start_hosts() {
+    const bool tls = run_->settings.tls;
+    for (int i = 0; i < hosts_; ++i) cluster_->certificate("worker", StrCat("hollow", i));
+    for (int first = 0; first < hosts_; first += kHostsAProcess) {
+      std::vector<std::string> argv = {e2e::find_program("bench/hollow/xce_hollow"),
+                                       cluster_->masters(),
+                                       StrCat(first),
+                                       StrCat(std::min(kHostsAProcess, hosts_ - first)),
+                                       StrCat(kHostCpus),
+                                       StrCat(1000 + hosts_ * (tls ? 5 : 1))};
+      if (tls) argv.push_back(cluster_->dir() + "/pki");
+      const std::string log = StrCat(cluster_->dir(), "/logs/hollow", hollow_.size(), ".log");
+      if (!hollow_.emplace_back().start(argv, log).ok()) run_->failed("xce_hollow does not start");
+    }
+    return until("all hosts have joined", [&] { return counts().in_step == hosts_; });
+  }
+
+  bool start_jobs() {
+    const Client root(cluster_->masters(), 30000, cluster_->certificate("user", "root"));
+    for (const char* whose : {"", "*"})
+      client::write(root.ctx(), LimitControl{whose, {}, 0x3f});  // if we may
+    const auto begin = Clock::now();
+    for (int i = 0; i < kRunningAHost; ++i) write(sleeper(kJobCpus, kLongS, hosts_));
+    JobFilter running;
+    running.states = 1 << XCE_JOB_RUNNING;
+    running.limit = 1;
+    client::JobPage page;
+    const auto all_run = [&] {
+      return client::jobs(client_->ctx(), running, &page) >= 0 &&
+             page.total == hosts_ * kRunningAHost;
+    };
+    if (!until("all jobs run", all_run)) return false;
+    add("fill", "jobs start on empty hosts", hosts_ * kRunningAHost / since_us(begin) * 1e6,
+        "jobs/s", 0);
+    return true;
+  }
+
+  void add_waiting_jobs() {
+    const int jobs = hosts_ * run_->settings.waiting_a_host;
+    const pid_t pid = cluster_->controller(primary()).pid();
+    const double before = resident_bytes(pid);
+    const auto begin = Clock::now();
+    std::atomic<int> next{0};
+    std::vector<std::thread> threads(128);
+    for (std::thread& thread : threads)
+      thread = std::thread([&] {
+        while (next++ < jobs && run_->errors == 0) write(sleeper(kJobCpus, kLongS));
+      });
+    for (std::thread& thread : threads) thread.join();
+    const double took_s = since_us(begin) / 1e6;
+    settle();
+    add("memory", "memory of the primary, a waiting job", (resident_bytes(pid) - before) / jobs,
+        "bytes", 600,
+        StrFormat("%d jobs submitted in %.0f s; %.0f MB in all", jobs, took_s,
+                  resident_bytes(pid) / 1e6));
+  }
+
+  // Until the log has not grown for a second, or half a minute is over.
+  void settle() {
+    Index last = 0;
+    for (int i = 0; i < 30 && std::exchange(last, status().commit) != status().commit; ++i)
+      std::this_thread::sleep_for(milliseconds(1000));
+  }
+
+  void idle() {
+    const pid_t pid = cluster_->controller(primary()).pid(),
+                scheduler = cluster_->scheduler(0).pid();
+    const double before = cpu_us(pid), schedulers = cpu_us(scheduler);
+    const Index commit = status().commit;
+    const auto begin = Clock::now();
+    std::this_thread::sleep_for(milliseconds(5000));
+    add("idle", "primary, idle", (cpu_us(pid) - before) / since_us(begin) * 100, "% of a core", 20,
+        StrFormat("scheduler %.0f %%; %d log entries",
+                  (cpu_us(scheduler) - schedulers) / since_us(begin) * 100,
+                  status().commit - commit));
+  }
+
+  void starts() {
+    Samples samples;
+    for (const auto first = Clock::now(); samples.us.size() < 100 && since_us(first) < 20e6;) {
+      const auto begin = Clock::now();
+      const JobId id = write(sleeper(1, 0));
+      client::JobPage page;
+      if (!wait_until(
+              [&] {
+                return client::job(client_->ctx(), id, &page) >= 0 && page.jobs[0].starts != 0;
+              },
+              milliseconds(30000)))
+        return run_->failed("a job did not start on a free processor");
+      samples.add(since_us(begin));
+    }
+    add("start", "submit -> its start is known (p99)", samples.quantile(0.99) / 1000, "ms", 300,
+        "p50 " + ms(samples.quantile(0.5)));
+  }
+
+  void lists() {
+    const e2e::ClientTls tls = cluster_->user_certificate();
+    const std::vector<std::string> env = {"XCE_MASTERS=" + cluster_->masters(),
+                                          "XCE_TLS_CA=" + tls.ca, "XCE_TLS_CERT=" + tls.cert,
+                                          "XCE_TLS_KEY=" + tls.key};
+    const auto time = [&](const char* id, const char* what, const std::string& program,
+                          const std::vector<std::string>& args) {
+      Samples samples;
+      for (int i = 0; i < 9; ++i) {
+        const auto begin = Clock::now();
+        if (e2e::run(program, args, env).code != 0) return run_->failed(StrCat(what, " failed"));
+        samples.add(since_us(begin));
+      }
+      add(id, StrCat(what, ", the whole process (p50)"), samples.quantile(0.5) / 1000, "ms", 50);
+    };
+    time("jobs", "xce jobs", "cli/xce", {"jobs"});
+    time("hosts", "xce hosts", "cli/xce", {"hosts"});
+    time("rest", "first page over REST by curl", "/usr/bin/curl",
+         {"-sf", "-H", "Authorization: Bearer " + cluster_->api_token(),
+          StrCat("http://", cluster_->api_address(), "/api/v1/jobs")});
+  }
+
+  void failovers() {
+    Samples writes, returns, restarts;
+    double connections = 0;
+    for (int i = 0; i < run_->settings.pick(2, 5, 15); ++i) {
+      const int node = primary();
+      const Counts before = counts();
+      auto begin = Clock::now();
+      cluster_->controller(node).signal(SIGKILL);
+      run_->submit_held(client_.get(), i);
+      writes.add(since_us(begin));
+      if (!until("all hosts are back", [&] {
+            return counts().joins >= before.joins + hosts_ && counts().in_step == hosts_;
+          }))
+        return;
+      returns.add(since_us(begin));
+      connections =
+          std::max(connections, 1.0 * (counts().connections - before.connections) / hosts_);
+      cluster_->controller(node).kill9();  // reaps it
+      begin = Clock::now();
+      if (!cluster_->start_controller(node).ok() || !wait_whole(client_.get(), kLimit))
+        return run_->failed("a controller did not come back");
+      restarts.add(since_us(begin));
+      settle();
+    }
+    size_t marked = 0;
+    for (int node = 1; node <= cluster_->controllers(); ++node)
+      marked += std::vector<std::string>(absl::StrSplit(cluster_->log(StrCat("controller", node)),
+                                                        "has not been heard of"))
+                    .size() -
+                1;
+    const std::string of = StrCat(" (longest of ", writes.us.size(), ")");
+    add("kill", "kill -9 -> first write" + of, writes.quantile(1) / 1000, "ms", 500,
+        "p50 " + ms(writes.quantile(0.5)));
+    add("back", "kill -9 -> every host has joined" + of, returns.quantile(1) / 1e6, "s", 10,
+        StrCat(marked, " marked unreachable"));
+    add("connections", "connections a host for that", connections, "", 2);
+    add("restart", "restart of a controller until it follows" + of, restarts.quantile(1) / 1e6, "s",
+        2, "p50 " + ms(restarts.quantile(0.5)));
+    if (marked != 0) run_->failed("healthy hosts were marked unreachable");
+  }
+
+  Run* const run_;
+  Cluster* const cluster_;
+  const int hosts_;
+  const std::unique_ptr<Client> client_;
+  std::list<e2e::Process> hollow_;
+};
+
+}  // namespace
+
+void many_hosts(Run* run) {
+  const int most = run->settings.hosts;
+  for (int hosts = run->settings.size == Size::kQuick ? most : 100;; hosts *= 10) {
+    ClusterOptions options;
+    options.schedulers = 1;
+    options.apiserver = true;
+    if (const auto cluster = run->cluster(options))
+      Scale(run, cluster.get(), std::min(hosts, most)).measure();
+    if (hosts >= most) return;
+  }
+}
+
+}  // namespace xce::bench

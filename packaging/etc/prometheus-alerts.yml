@@ -1,0 +1,60 @@
+# Alerts for the /metrics of XCE's controllers: name this file under rule_files. One Prometheus job is one cluster.
+groups:
+  - name: xce
+    rules:
+      - alert: XceNoPrimary
+        expr: max by (job) (xce_raft_role{role="leader"}) == 0 or absent(xce_raft_role)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No controller is the primary: nothing is submitted or started. Running jobs go on."
+          description: "Start a majority of the controllers. xce cluster status says what each one does."
+      - alert: XceControllerAway
+        expr: xce_raft_peer_connected == 0 and on (job, instance) (xce_raft_role{role="leader"} == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The primary does not reach controller {{ $labels.peer }}."
+          description: "Start it, or run xce cluster replace {{ $labels.peer }}, before a second one fails."
+      - alert: XceDiskFailed
+        expr: xce_disk_ok == 0
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has failed or is full."
+          description: "xce cluster status names the file and the way out."
+      - alert: XceTrouble
+        expr: xce_trouble == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks memory, cannot write snapshots, or sees a wrong clock."
+          description: "xce cluster status says which."
+      - alert: XceNoScheduler
+        expr: xce_scheduler_active == 0 and on (job, instance) (xce_raft_role{role="leader"} == 1)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No scheduler is active: no job starts."
+          description: "Start xce-scheduler on any machine."
+      - alert: XceHostsUnreachable
+        expr: xce_hosts{state=~"unreachable|gone"} > 0 and on (job, instance) (xce_raft_role{role="leader"} == 1)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} hosts are {{ $labels.state }}."
+          description: "xce hosts lists them."
+      - alert: XceFrequentFailovers
+        expr: max by (job) (increase(xce_raft_elections_total[15m])) > 5
+        for: 0s
+        labels: {severity: warning}
+        annotations:
+          summary: "The primary changes again and again."
+          description: "Look at the disks of the controllers, and at the network between them."
+      - alert: XceSlowDisk
+        expr: histogram_quantile(0.99, rate(xce_disk_sync_seconds_bucket[5m])) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes of the log take {{ $value | humanizeDuration }} on {{ $labels.instance }}."
+          description: "Give the controller a disk of its own."

@@ -1,0 +1,40 @@
+#include <gtest/gtest.h>
+
+#include "scheduler/pipeline/calendar_time.h"
+#include "scheduler/pipeline/notifier.h"
+
+namespace xce::sched {
+namespace {
+
+TEST(Webhook, OnlyWhatTheSiteAllowsIsCalled) {
+  const std::vector<std::string> allowed = {"chat=https://chat.test/in?key=1", "https://ci.test",
+                                            "http://a.test/hooks/"};
+  EXPECT_EQ(webhook_url("chat", allowed), "https://chat.test/in?key=1");
+  for (const char* url : {"https://ci.test", "https://ci.test/x?y=1", "http://a.test/hooks/7"})
+    EXPECT_EQ(webhook_url(url, allowed), url);
+  for (const char* url :
+       {"cha", "https://ci.test.evil/", "https://ci.test@evil/", "https://ci.test:22/",
+        "http://a.test/hooks/../admin", "http://a.test/hooks/%2E%2E/admin", "file:///etc/passwd"})
+    EXPECT_EQ(webhook_url(url, allowed), "") << url;
+}
+
+TEST(CalendarTime, ANightWithAChangeOfTheClockHasOneRun) {
+  absl::TimeZone berlin;
+  if (!absl::LoadTimeZone("Europe/Berlin", &berlin)) GTEST_SKIP() << "tzdata is not installed";
+  const auto begin = [&](absl::CivilMinute utc) {
+    JobOptions options;
+    options.calendar = "30 2 * * *";
+    options.begin_ms = absl::ToUnixMillis(absl::FromCivil(utc, absl::UTCTimeZone()));
+    Job job;
+    job.spec.options = options;
+    begin_by_calendar(berlin, &job);
+    return absl::FormatTime("%m-%d %H:%M %z", absl::FromUnixMillis(job.spec.options->begin_ms),
+                            berlin);
+  };
+  EXPECT_EQ(begin(absl::CivilMinute(2026, 3, 28, 12)), "03-29 03:00 +0200");
+  EXPECT_EQ(begin(absl::CivilMinute(2026, 10, 25, 0, 30)), "10-25 02:30 +0200");
+  EXPECT_EQ(begin(absl::CivilMinute(2026, 10, 25, 1, 10)), "10-26 02:30 +0100");
+}
+
+}  // namespace
+}  // namespace xce::sched
