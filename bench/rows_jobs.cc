@@ -3,10 +3,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
+#include <fstream>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "bench/bench.h"
 
 namespace xce::bench {
@@ -58,10 +61,60 @@ void submit_to_running(Run* run, Cluster* cluster, Samples* spawn) {
   run->report.add(std::move(row));
 }
 
+// Processor time of a process, of its descendants, and of those that they have waited for.
+double tree_cpu_us(pid_t pid) {
+  const std::string stat = e2e::read_file(absl::StrCat("/proc/", pid, "/stat"));
+  const std::vector<std::string> fields = absl::StrSplit(stat.substr(stat.rfind(')') + 1), ' ');
+  if (fields.size() < 16) return 0;
+  double us = cpu_us(pid) + (std::stod(fields[14]) + std::stod(fields[15])) * 1e6 /
+                                static_cast<double>(sysconf(_SC_CLK_TCK));
+  std::error_code gone;
+  for (const auto& thread :
+       std::filesystem::directory_iterator(absl::StrCat("/proc/", pid, "/task"), gone)) {
+    std::ifstream children(thread.path() / "children");
+    for (pid_t child = 0; children >> child;) us += tree_cpu_us(child);
+  }
+  return us;
+}
+
+struct RoleTimes {  // microseconds of processor time so far
+  double primary = 0, standbys = 0, scheduler = 0, worker = 0, client = 0;
+
+  explicit RoleTimes(Cluster* cluster)
+      : scheduler(cpu_us(cluster->scheduler(0).pid())),
+        worker(tree_cpu_us(cluster->worker(0).pid())),
+        client(cpu_us(getpid())) {
+    const int leads = cluster->primary();
+    for (int node = 0; node < cluster->controllers(); ++node)
+      (node == leads ? primary : standbys) += cpu_us(cluster->controller(node).pid());
+  }
+};
+
+void add_cost_row(Run* run, const RoleTimes& before, const RoleTimes& after, int jobs) {
+  const double spent = tree_cpu_us(getpid());
+  spawns(jobs);
+  const double command = (tree_cpu_us(getpid()) - spent) / jobs;
+  const auto each = [&](double RoleTimes::*role) { return (after.*role - before.*role) / jobs; };
+  const double worker = each(&RoleTimes::worker) - command;
+  Row row{"cost", "processor time of all daemons for one job", 0, "us"};
+  row.value =
+      each(&RoleTimes::primary) + each(&RoleTimes::standbys) + each(&RoleTimes::scheduler) + worker;
+  row.detail = absl::StrFormat(
+      "primary %.0f, two standbys %.0f, scheduler %.0f, worker and shepherd %.0f; the client %.0f",
+      each(&RoleTimes::primary), each(&RoleTimes::standbys), each(&RoleTimes::scheduler), worker,
+      each(&RoleTimes::client));
+  row.beside = absl::StrFormat("fork+exec+wait of the command, %.0f us", command);
+  row.ratio = row.value / command;
+  row.target = "<= 1 x, the worker <= 0.33 x";
+  row.met = *row.ratio <= 1 && worker <= command / 3;
+  run->report.add(std::move(row));
+}
+
 void end_to_end(Run* run, Cluster* cluster, Samples* spawn) {
   note("end to end");
   const int count = run->settings.pick(500, 2000, 10000);
   const auto client = run->client(cluster);
+  const RoleTimes before(cluster);
   const auto begin = Clock::now();
   std::vector<std::thread> threads;
   for (int t = 0; t < 4; ++t)
@@ -91,6 +144,7 @@ void end_to_end(Run* run, Cluster* cluster, Samples* spawn) {
       milliseconds(120000));
   if (!ended) run->failed("jobs did not end");
   const double rate = count / since_us(begin) * 1e6;
+  add_cost_row(run, before, RoleTimes(cluster), count);
   const double limit = 1e6 / spawn->quantile(0.5);
   Row row;
   row.id = "end-to-end";
@@ -99,8 +153,8 @@ void end_to_end(Run* run, Cluster* cluster, Samples* spawn) {
   row.unit = "jobs/s";
   row.beside = absl::StrFormat("fork+exec+wait one by one, %.0f /s", limit);
   row.ratio = rate / limit;
-  row.target = ">= 0.6 x";
-  row.met = *row.ratio >= 0.6;
+  row.target = ">= 0.8 x";
+  row.met = *row.ratio >= 0.8;
   row.bound =
       "two cores for everything: two forks and two synced records a job beside the three "
       "controllers";

@@ -50,7 +50,8 @@ std::string why(const Job& job) {
     return absl::StrCat(reason.empty() ? "held" : reason, "; 'xce release ", id_of(job),
                         "' lets it start");
   }
-  if (job.state == JobState::kPending && reason.empty()) return "no scheduler has looked at it yet";
+  if (job.state == JobState::kPending && reason.empty())
+    return "no scheduler has looked at it yet, or thousands of jobs are before it";
   return reason;
 }
 

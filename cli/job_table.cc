@@ -15,7 +15,8 @@ namespace xce::cli {
 namespace {
 
 constexpr uint32_t kWaitingStates = (1u << static_cast<int>(JobState::kStarting)) - 1;
-constexpr size_t kMaxCounted = 2000;  // records of one array
+// Records of arrays that are counted for one table, and beyond these for each array.
+constexpr size_t kCounted = 2000, kCountedOfEach = 100;
 constexpr size_t kStateColumn = 4;
 
 // Where it runs, or when it may start and why it waits.
@@ -47,23 +48,26 @@ uint64_t cpus_of(const Job& job) {
 
 // The row of `task`, for all tasks of its array that the filter selects.
 absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, const Job& task,
-                                            int64_t now_ms) {
+                                            size_t* budget, int64_t now_ms) {
   filter.array_id = task.array_id;
   std::map<JobState, uint64_t> tasks;
   std::string trouble;
   size_t records = 0;
+  const size_t most = std::max(*budget, kCountedOfEach);
+  filter.limit = static_cast<uint32_t>(most);
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
     tasks[record.state] += record.tasks;
     if (is_unreachable(record)) trouble = "; " + place_of(record);
-    return ++records < kMaxCounted;
+    return ++records < most;
   }));
+  *budget -= std::min(*budget, records);
   std::vector<Cell> row = job_row(task, now_ms);
   if (records <= 1) return row;
   std::vector<std::string> counts;
   for (const auto& [state, count] : tasks)
     counts.insert(has_hosts(state) ? counts.begin() : counts.end(),
                   absl::StrCat(count, " ", absl::AsciiStrToLower(name_of(state))));
-  if (records == kMaxCounted) counts.push_back("and more");
+  if (records == most) counts.push_back("and more");
   if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + task.reason + ")";
   // One that has ended is COMPLETED only if all its tasks are.
   const JobState state = is_ended(task.state) ? tasks.rbegin()->first : task.state;
@@ -105,6 +109,7 @@ absl::StatusOr<JobTable> read_job_table(Session& session, const JobFilter& filte
   ASSIGN_OR_RETURN(const int64_t now_ms, session.now_ms());
   JobTable out;
   std::set<JobId> shown;
+  size_t budget = kCounted;
   for (JobFilter part : running_first(filter, recent, now_ms)) {
     part.descending = true;
     part.limit = rows == 0 ? 0 : static_cast<uint32_t>(rows + 1);
@@ -120,8 +125,9 @@ absl::StatusOr<JobTable> read_job_table(Session& session, const JobFilter& filte
         if (!shown.insert(id).second) continue;
         out.more = rows != 0 && out.table.rows() == rows;
         if (out.more) return out;
-        ASSIGN_OR_RETURN(auto row, job.array_id != 0 ? array_row(session, filter, job, now_ms)
-                                                     : job_row(job, now_ms));
+        ASSIGN_OR_RETURN(auto row, job.array_id != 0
+                                       ? array_row(session, filter, job, &budget, now_ms)
+                                       : job_row(job, now_ms));
         out.table.add_row(std::move(row));
       }
     } while (part.after_id != 0);

@@ -62,6 +62,13 @@ TEST(Audit, SaysWhoChangedWhatFromWhere) {
   EXPECT_EQ(audit_line(entry, 2), "");
 }
 
+TEST(Audit, AnActionWithoutAWordStillHasALine) {
+  for (const Op& op : {Op(JobControl{{1}, JobAction{200}}), Op(QueueControl{QueueAction{200}}),
+                       Op(HostControl{HostAction{200}})})
+    EXPECT_NE(audit_line(entry_of(5, {by_ann(op)}, {{}}), 0).find(R"("what":"?")"),
+              std::string::npos);
+}
+
 TEST(Audit, NothingChangedNoLine) {
   Result existing, invalid;
   existing.existing = true;

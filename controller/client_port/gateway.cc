@@ -18,7 +18,6 @@ namespace xce::service {
 namespace {
 
 constexpr int kBacklog = 4096;
-constexpr uint64_t kSweepMs = 200;
 constexpr int kHandshakesATurn = 8;   // steps, of about 0.3 ms each
 constexpr uint64_t kGroupsMs = 3000;  // how long a request waits for the user database
 

@@ -60,6 +60,8 @@ class Gateway : private ConnectionOwner {
   void stop();
 
  private:
+  static constexpr uint64_t kSweepMs = 200;
+
   void run();
   static void on_connection(uv_stream_t* server, int status);
   void accept();

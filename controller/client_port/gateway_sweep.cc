@@ -30,6 +30,9 @@ void Gateway::sweep() {
     check_certificates();
   }
   close_greedy();
+  // This looks at every connection, so the more there are, the more seldom.
+  uv_timer_set_repeat(&sweeper_,
+                      std::clamp<uint64_t>(connections_.size() / 10, kSweepMs, kCertificatesMs));
   hand_back_with_groups();
 }
 

@@ -184,9 +184,15 @@ void Hub::send(ConnId conn, Item item) {
   if (subscribed(conn)) give(conn, {applied_, std::move(item), 128});
 }
 
+std::vector<ConnId> Hub::schedulers() const {
+  std::vector<ConnId> all;
+  for (const auto& [conn, consumer] : due_)
+    if (consumer->role == Role::kScheduler) all.push_back(conn);
+  return all;
+}
+
 void Hub::to_schedulers(const Item& item) {
-  for (auto& [conn, consumer] : due_)
-    if (consumer->role == Role::kScheduler) consumer->own.push_back({applied_, item, 128});
+  for (const ConnId conn : schedulers()) send(conn, item);
 }
 
 ConnId Hub::worker_of(std::string_view host) const {

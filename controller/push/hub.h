@@ -65,6 +65,7 @@ class Hub {
   // One item to one connection, subscribed or not being its own matter: unknown connections are
   // ignored.
   void send(ConnId conn, Item item);
+  std::vector<ConnId> schedulers() const;
   // One item to every scheduler.
   void to_schedulers(const Item& item);
   // The newest joined connection of a host's worker; 0: none.

@@ -59,6 +59,12 @@ void add_who(const Identity& who, Line* line) {
   if (!who.address.empty()) line->add("from", who.address);
 }
 
+// An action that was added without its word must not end the controllers.
+template <typename Action, size_t N>
+const char* word_of(Action action, const char* const (&words)[N]) {
+  return static_cast<size_t>(action) < N ? words[static_cast<size_t>(action)] : "?";
+}
+
 // Fills what was done to what; false: it is not worth a line.
 struct Deed {
   const Command& command;
@@ -76,9 +82,10 @@ struct Deed {
     return !result.existing;
   }
   bool operator()(const JobControl& control) {
-    static constexpr const char* kWords[] = {"kill",    "suspend", "resume", "hold",
-                                             "release", "requeue", "modify", "requeue and hold"};
-    line.add("what", kWords[static_cast<size_t>(control.action)]);
+    static constexpr const char* kWords[] = {"kill",   "suspend",          "resume",
+                                             "hold",   "release",          "requeue",
+                                             "modify", "requeue and hold", "notify"};
+    line.add("what", word_of(control.action, kWords));
     const size_t shown = std::min(control.ids.size(), kMaxIds);
     line.add("jobs", control.ids, shown);
     if (shown < control.ids.size()) line.add("more_jobs", control.ids.size() - shown);
@@ -90,14 +97,14 @@ struct Deed {
     static constexpr const char* kWords[] = {"create queue", "update queue", "remove queue",
                                              "open queue",   "close queue",  "start queue",
                                              "stop queue"};
-    line.add("what", kWords[static_cast<size_t>(control.action)]);
+    line.add("what", word_of(control.action, kWords));
     line.add("name", control.queue.name);
     return true;
   }
   bool operator()(const HostControl& control) {
     static constexpr const char* kWords[] = {"drain host", "resume host", "remove host",
                                              "remove lost host", "give up host"};
-    line.add("what", kWords[static_cast<size_t>(control.action)]);
+    line.add("what", word_of(control.action, kWords));
     line.add("name", control.name);
     if (!control.reason.empty()) line.add("reason", control.reason);
     return true;

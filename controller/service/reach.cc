@@ -12,7 +12,7 @@ constexpr uint64_t kPauseMs = 6000;     // libxce's longest between two attempts
 void Reach::came(const Hosts& hosts, const std::string& name, uint64_t now_ms) {
   if (hosts.count(name) == 0) return;
   const auto [at, first] = visits_.try_emplace(name, Visits{now_ms, now_ms});
-  if (!first && now_ms - at->second.last_ms > kPauseMs) at->second.first_ms = now_ms;
+  if (!first && now_ms - at->second.last_ms > kPauseMs + spread_ms_) at->second.first_ms = now_ms;
   at->second.last_ms = now_ms;
 }
 
@@ -22,12 +22,12 @@ Reach::Count Reach::count(const Hosts& hosts, uint64_t now_ms) {
   for (auto at = visits_.begin(); at != visits_.end();) {
     const Visits& visits = at->second;
     const uint64_t silent_ms = now_ms - visits.last_ms;
-    if (silent_ms > kPauseMs || hosts.count(at->first) == 0) {
+    if (silent_ms > kPauseMs + spread_ms_ || hosts.count(at->first) == 0) {
       at = visits_.erase(at);
       continue;
     }
-    if (silent_ms <= kSilentMs) ++out.heard;
-    if (visits.last_ms - visits.first_ms >= kPatienceMs) ++out.cut_off;
+    if (silent_ms <= kSilentMs + spread_ms_) ++out.heard;
+    if (visits.last_ms - visits.first_ms >= kPatienceMs + spread_ms_) ++out.cut_off;
     ++at;
   }
   return out;

@@ -31,6 +31,9 @@ class Reach {
   // A host's worker has said hello here. Names of no host are not kept.
   void came(const Hosts& hosts, const std::string& name, uint64_t now_ms);
 
+  // In a large cluster workers say hello more seldom, and come back later: by up to so much.
+  void set_spread(uint64_t spread_ms) { spread_ms_ = spread_ms; }
+
   struct Count {
     size_t hosts = 0;    // that there are
     size_t heard = 0;    // of those, said hello here in the last 3 s
@@ -49,6 +52,7 @@ class Reach {
     uint64_t last_ms = 0;
   };
   std::map<std::string, Visits> visits_;
+  uint64_t spread_ms_ = 0;
 };
 
 }  // namespace xce::service

@@ -387,17 +387,29 @@ void Service::tick() {
             absl::StrCat(question.daemon, " did not answer within ", options_.answer_ms, " ms"));
   answer_late_changes(now_ms);
   tell_members();
-  watch_reach(now_ms);
   compare_clocks();
   find_common_version();
-  if (now_ms - hosts_counted_ms_ >= kJustNowMs) {
-    hosts_counted_ms_ = now_ms;
-    host_counts_ = {};
-    for (const auto& [name, host] : state_->hosts())
-      ++host_counts_[static_cast<size_t>(host.state)];
-  }
+  watch_hosts(now_ms);
   if (!serving()) return;
   if (common_version_ > state_->version()) propose_own(Tick{});  // an entry, if nobody else has one
+  watch_scheduler(now_ms);
+  if (now_ms - last_tick_ms_ >= options_.tick_ms) {
+    last_tick_ms_ = now_ms;
+    if (state_->stats().sessions > 0) propose_own(Tick{});
+  }
+}
+
+// This looks at every host, so the more there are, the more seldom.
+void Service::watch_hosts(uint64_t now_ms) {
+  if (now_ms - hosts_watched_ms_ <
+      std::min<uint64_t>({spread_ms() / 4, options_.host_grace_ms / 4, kJustNowMs / 2}))
+    return;
+  hosts_watched_ms_ = now_ms;
+  host_counts_ = {};
+  for (const auto& [name, host] : state_->hosts()) ++host_counts_[static_cast<size_t>(host.state)];
+  reach_.set_spread(spread_ms());
+  watch_reach(now_ms);
+  if (!serving()) return;
   liveness_.set_spread(spread_ms());
   for (std::string& host : liveness_.lost(state_->hosts(), now_ms)) {
     spdlog::warn("host {} has not been heard of for {} ms", host, options_.host_grace_ms);
@@ -410,11 +422,6 @@ void Service::tick() {
         host);
     propose_own(HostControl{HostAction::kGiveUp, std::move(host), ""});
   }
-  watch_scheduler(now_ms);
-  if (now_ms - last_tick_ms_ >= options_.tick_ms) {
-    last_tick_ms_ = now_ms;
-    if (state_->stats().sessions > 0) propose_own(Tick{});
-  }
 }
 
 // The state knows who scheduled last, not whether it lives. Schedulers that stand by hear of its
@@ -422,9 +429,9 @@ void Service::tick() {
 void Service::watch_scheduler(uint64_t now_ms) {
   const state::State::Scheduler& active = state_->scheduler();
   if (active.epoch == 0) return;
-  for (const auto& [id, conn] : conns_) {
-    if (conn.who->role != Role::kScheduler || conn.session != active.client ||
-        !hub_.subscribed(id) || now_ms - conn.heard_ms > options_.scheduler_silence_ms)
+  for (const ConnId id : hub_.schedulers()) {
+    const Conn& conn = conns_.at(id);
+    if (conn.session != active.client || now_ms - conn.heard_ms > options_.scheduler_silence_ms)
       continue;
     scheduler_seen_ms_ = conn.heard_ms;
     scheduler_gone_ = false;

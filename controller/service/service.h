@@ -161,6 +161,7 @@ class Service {
   // For the audit log: what was done beside the log of commands; why: it was refused.
   void note(const Request& request, const std::string& why);
   uint32_t spread_ms() const;
+  void watch_hosts(uint64_t now_ms);
   void refuse(const Request& request);
   void fill_refusal(Answer* answer) const;
   void hello(const Request& request);
@@ -226,7 +227,7 @@ class Service {
   Writes writes_;
   Liveness liveness_;
   std::array<uint64_t, 4> host_counts_{};  // for telemetry()
-  uint64_t hosts_counted_ms_ = 0;
+  uint64_t hosts_watched_ms_ = 0;
   Reach reach_;
   uint64_t stays_until_ms_ = 0;  // a primary does not leave its role to a better reached one before
   struct {                       // the newest word of this standby that hosts are cut off

@@ -322,6 +322,10 @@ uint64_t Context::generation() {
   return look([](const Engine& engine) { return engine.generation(); });
 }
 
+int Context::more_patience_ms() {
+  return static_cast<int>(look([](const Engine& engine) { return engine.more_patience_ms(); }));
+}
+
 std::string Context::current_master() {
   return look([](const Engine& engine) { return engine.primary(); });
 }

@@ -93,6 +93,7 @@ class Context {
   int call_by(Context* other, const std::function<int()>& call);
 
   uint64_t generation();
+  int more_patience_ms();
   std::string current_master();
   std::string stats_json();
   const uint64_t* client_id() const { return client_id_; }

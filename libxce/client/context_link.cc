@@ -105,6 +105,8 @@ void ContextLink::attach(Reflector* reflector) {
       ctx_, [reflector](Index revision, Push push) { reflector->push(revision, std::move(push)); });
 }
 
+int ContextLink::more_patience_ms() { return ctx_->more_patience_ms(); }
+
 std::string ContextLink::current_master() {
   char out[XCE_MAXHOSTNAME_LEN + 16] = "";
   xcecli_current_master(ctx_, out, sizeof out);

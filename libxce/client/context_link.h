@@ -31,6 +31,7 @@ class ContextLink : public Link {
   void attach(Reflector* reflector) override;
   void stop() override { xcecli_stop(ctx_); }
   uint64_t generation() override { return xcecli_generation(ctx_); }
+  int more_patience_ms() override;
   std::string current_master() override;
   std::string last_error() override;
   std::string last_trail() override;

@@ -164,6 +164,8 @@ class Engine {
   std::string primary() const;  // "host:port", or "" without a connection
   uint64_t generation() const { return generation_; }
   size_t writes_in_flight() const { return open_ops_.size(); }
+  // In a large cluster: added to each time that a worker waits for the primary, or between hellos.
+  int64_t more_patience_ms() const { return spread_ms_ / 4; }
   size_t calls() const { return calls_.size(); }
   const Stats& stats() const { return stats_; }
 
@@ -228,7 +230,6 @@ class Engine {
   void leave_link();
   void lose_link(const Outcome& why, const std::string& note);
   void wait_for_turn();
-  int64_t more_patience_ms() const { return spread_ms_ / 4; }
   void watch_link();
   void probe();
   void start_race(Purpose purpose, std::vector<Target> targets, int64_t give_up_ms);

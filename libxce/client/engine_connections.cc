@@ -146,7 +146,7 @@ void Engine::watch_link() {
   // Counted by looks, not by the clock: a process that has slept did not listen either.
   if (link_.due)
     link_.silent_ms += std::min(patience.tick, now_ms_ - std::max(last_tick_ms_, link_.asked_ms));
-  if (now_ms_ >= link_.asked_ms + patience.ping + more_patience_ms()) {
+  if (now_ms_ >= link_.asked_ms + patience.ping + 2 * more_patience_ms()) {
     link_.asked_ms = now_ms_;
     link_.due = true;
     effects_.push_back(Ping{link_.id});

@@ -26,6 +26,8 @@ class Link {
   virtual void stop() {}
   // Rises with every connection made.
   virtual uint64_t generation() = 0;
+  // By how much the primary wants hellos to be further apart (engine.h).
+  virtual int more_patience_ms() { return 0; }
   // "host:port" of the controller, or "".
   virtual std::string current_master() { return ""; }
   // Of this thread's last failed call: words, and its attempts (libxce/base/trail.h).

@@ -60,7 +60,7 @@ int ReflectorState::done(const Outcome& outcome, int64_t now_ms) {
   step_ = Step::kNone;
   if (outcome.status < 0) return fail(step, outcome.status);
   if (step == Step::kHello) {
-    next_hello_ms_ = now_ms + hello_ms_;
+    next_hello_ms_ = now_ms + hello_ms_ + outcome.later_ms;
     hello_due_ = false;                      // also when it was this hello that connected
     if (!outcome.joined && !needs_join()) {  // the controllers have given this follower up
       joined_ = 0;

@@ -20,6 +20,7 @@ class ReflectorState {
     int status = 0;         // negative: the step failed
     bool joined = false;    // of a hello: the controllers push to this connection
     uint64_t revision = 0;  // of a join: pushes flow from there on
+    int later_ms = 0;       // of a hello: the next one is due so much later than usual
   };
 
   // hello_ms: between two hellos; 0: none are said.

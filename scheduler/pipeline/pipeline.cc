@@ -229,8 +229,12 @@ void Pipeline::decide(Decision* starts, Decision* evictions, Decision* reasons) 
   const int64_t since = now - last_reasons_ms_;
   if (since < options_.reasons_every_ms || (!quiet && since < 10 * options_.reasons_every_ms))
     return;
+  const auto began = std::chrono::steady_clock::now();
   reasons->reasons = collect_reasons(&shared_.view, now, options_.reasons, nullptr);
-  last_reasons_ms_ = now;
+  constexpr int kRestFactor =
+      20;  // with thousands of hosts they take long, and starts wait for them
+  last_reasons_ms_ = now + kRestFactor * ((std::chrono::steady_clock::now() - began) /
+                                          std::chrono::milliseconds(1));
 }
 
 }  // namespace xce::sched

@@ -36,11 +36,10 @@ class Accounts {
   template <typename Each>
   void each_up(Member who, Each each) const {
     for (int level = 0; level < kMostLevels && (who.user != 0 || who.account != 0); ++level) {
-      each(who, find(who));
-      if (who.user != 0)
-        who.user = 0;
-      else
-        who.account = parent(who);
+      const auto it = entries_.find(who);
+      const bool known = it != entries_.end();
+      each(who, known ? &it->second.first : nullptr);
+      who = {0, who.user != 0 ? who.account : known ? it->second.second : 0};
     }
   }
   template <typename Each>  // each(member, association)

@@ -8,8 +8,8 @@
 #define XCE_SCHEDULER_POLICY_FAIR_TREE_H_
 
 #include <cstdint>
-#include <map>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/inlined_vector.h"
 #include "scheduler/policy/accounts.h"
 #include "scheduler/policy/fair_share.h"
@@ -35,7 +35,7 @@ class FairTree {
   const FairShare& usage_;
   const Accounts& accounts_;
   const int64_t now_ms_;
-  std::map<Member, double> used_;  // without accounts: only what was charged, by user
+  absl::btree_map<Member, double> used_;  // without accounts: only what was charged, by user
 };
 
 }  // namespace xce::sched

@@ -105,7 +105,7 @@ const JobClass* ClassWalk::next() {
     Turn turn = turns_.top();
     turns_.pop();
     if (dropped_.count(cursors_[turn.cursor].line.queue) > 0) continue;
-    if (view_.fair_share().on()) {  // it may have risen since the turn was noted
+    if (charged_) {  // it may have risen since the turn was noted
       FairTree::Rank rank = tree_.rank(cursors_[turn.cursor].line.member);
       if (rank > turn.rank) {
         turn.rank = std::move(rank);
@@ -134,6 +134,7 @@ void ClassWalk::follow() {
 }
 
 void ClassWalk::charge(uint32_t cpus) {
+  charged_ = view_.fair_share().on();
   tree_.charge(cursors_[last_.cursor].line.member, kChargeAtStartS * cpus);
 }
 
@@ -201,19 +202,29 @@ class Round {
     return hosts;
   }
 
+  // The promise to the first job that waits costs a look at the future of each host, so it is made
+  // only when a later job has found room. A job that no host could ever run holds up nobody.
+  bool make_promise() {
+    for (const Blocked& job : std::exchange(blocked_, {})) {
+      closed_ = looks_ >= limits_.max_looks;  // whom a start would delay is not known then
+      looks_ += view_.hosts().hosts().size();
+      if (closed_ || promise_.make(view_.hosts(), job.id, *job.key, job.where, now_ms_,
+                                   view_.duration_ms(*job.key)))
+        break;
+    }
+    return promise_.made();
+  }
+
   bool consider_promise(const ClassKey& key, const Where& where, int64_t duration_ms) {
     const int64_t ends_ms = duration_ms == kNever ? 0 : now_ms_ + duration_ms;
     const std::vector<Share> hosts =
         hosts_for(key, where, duration_ms, [&](const HostSlot& host, const Need& need) {
-          return promise_.permits(host, need, ends_ms);
+          make_promise();
+          return !closed_ && promise_.permits(host, need, ends_ms);
         });
     if (hosts.empty()) {
-      // A job that no host could ever run holds up nobody.
-      if (!promise_.made()) {
-        looks_ += view_.hosts().hosts().size();
-        if (promise_.make(view_.hosts(), walk_.id(), key, where, now_ms_, duration_ms))
-          closed_ = limits_.backfill == Backfill::kNone;
-      }
+      if (!promise_.made()) blocked_.push_back({walk_.id(), &key, where});
+      if (limits_.backfill == Backfill::kNone) closed_ = make_promise();
       return false;
     }
     for (const Share& share : hosts) promise_.use(*share.host, key.of(share.tasks), ends_ms);
@@ -274,6 +285,12 @@ class Round {
   const RoundLimits& limits_;
   ClassWalk walk_;
   Failures failures_;
+  struct Blocked {
+    JobId id;
+    const ClassKey* key;
+    Where where;
+  };
+  std::vector<Blocked> blocked_;  // since the last start, while there is no promise
   Promise promise_;
   std::unique_ptr<Plan> plan_;  // of conservative backfill
   RoundResult result_;

@@ -88,6 +88,7 @@ class ClassWalk {
 
   const View& view_;
   FairTree tree_;
+  bool charged_ = false;  // so ranks have changed
   std::vector<Cursor> cursors_;
   std::priority_queue<Turn, std::vector<Turn>, std::greater<>> turns_;
   std::set<NameId> dropped_;
