@@ -287,8 +287,7 @@ absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsF
   const int listener = stream::open_listener(port);
   sockaddr_in6 bound{};  // the port is where IPv4 has it
   socklen_t size = sizeof bound;
-  if (listener < 0 || listen(listener, SOMAXCONN) != 0 ||
-      getsockname(listener, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
+  if (listener < 0 || getsockname(listener, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
     return absl::UnavailableError(
         absl::StrCat("cannot listen on port ", port, ": ", std::strerror(errno)));
   const auto authority = std::make_shared<Authority>(dir, own, std::move(credentials), people);

@@ -18,7 +18,7 @@ struct ControlOptions {
   JobControl control;  // but for the jobs
   SubmitOptions changes;
   std::string op_key;
-  bool quiet = false;
+  bool quiet = false, all_users = false;
 };
 
 struct Verb {
@@ -118,7 +118,8 @@ bool selects(const JobFilter& filter) {
 }
 
 // The jobs that the filter selects now, among those that are named, if any are.
-absl::StatusOr<std::vector<Resolved>> select(Session& session, const ControlOptions& options,
+absl::StatusOr<std::vector<Resolved>> select(Session& session, const Connection& connection,
+                                             const ControlOptions& options,
                                              std::vector<std::string>* missing) {
   ASSIGN_OR_RETURN(const auto named, resolve(session, options.refs, missing));
   if (!selects(options.filter)) return named;
@@ -126,8 +127,10 @@ absl::StatusOr<std::vector<Resolved>> select(Session& session, const ControlOpti
   for (const Resolved& one : named) (one.array ? arrays : jobs).insert(one.id);
   JobFilter filter = options.filter;
   if (filter.states == 0) filter.states = kAliveStates;
+  if (filter.user.empty() && options.refs.empty() && !options.all_users) filter.user = kCaller;
+  filter.descending = false;  // first those that may start next
   std::vector<Resolved> found;
-  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
+  RETURN_IF_ERROR(session.all_jobs(for_caller(filter, connection), [&](const Job& record) {
     if (record.spec.step != nullptr) return true;  // it follows its job
     for (JobId id = record.id; record.stands_for(id); ++id)
       if (options.refs.empty() || jobs.count(id) != 0 || arrays.count(record.array_id) != 0)
@@ -152,7 +155,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
     RETURN_IF_ERROR(read_changes(*session, options.changes, &control));
   }
   std::vector<std::string> missing;
-  ASSIGN_OR_RETURN(const auto found, select(*session, options, &missing));
+  ASSIGN_OR_RETURN(const auto found, select(*session, context.connection, options, &missing));
   Targets singles, arrays, ended;
   for (const Resolved& target : found) {
     const bool as_wanted = verb.action == JobAction::kKill && is_ended(target.state);
@@ -227,7 +230,10 @@ void register_control(Registry* registry) {
           "--hold", [&control] { control.action = JobAction::kRequeueHold; },
           "then wait until they are released");
     if (verb.action == JobAction::kKill) add_signal_options(app, control);
-    if (verb.action != JobAction::kModify) add_filter(app, &options.filter);
+    if (verb.action == JobAction::kModify) continue;
+    add_filter(app, &options.filter);
+    app->add_flag("--all-users", options.all_users,
+                  "select among everybody's jobs, not only yours");
   }
 }
 

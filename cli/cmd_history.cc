@@ -68,7 +68,9 @@ absl::StatusOr<int> run_history(const Context& context, const HistoryOptions& op
                 {"ENDED"},
                 {"HOSTS"}},
                row_of);
-  RETURN_IF_ERROR(list.add(*session, *ended_filter_of(options, now_ms), options.refs, true));
+  RETURN_IF_ERROR(list.add(*session,
+                           for_caller(*ended_filter_of(options, now_ms), context.connection),
+                           options.refs, true));
   return list.finish();
 }
 

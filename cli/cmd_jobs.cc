@@ -20,7 +20,7 @@ struct JobsOptions : JobSelection {
 
 absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options) {
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  JobFilter filter = options.filter;
+  JobFilter filter = for_caller(options.filter, context.connection);
   // Unless told otherwise the jobs alive, then those that ended in the last hour.
   const bool usual = filter.states == 0 && !options.all && options.refs.empty();
   const uint64_t rows = options.limit.value_or(context.json ? 0 : kTableRows);

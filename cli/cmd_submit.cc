@@ -211,13 +211,12 @@ absl::StatusOr<int> follow(Session& session, const SubmitCommand& command, bool 
   return code;
 }
 
-// Whether the command is to read this process's input. It is a task then, as with srun; what only a
+// Whether the command is to read this process's input, a file or a pipe. It is a task then, as with srun; what only a
 // job of its own can be or have rules that out.
 bool passes_input(const Context& context, const SubmitCommand& command) {
   struct stat input {};
-  const bool terminal = isatty(0) == 1;
-  if (command.options.has("--input") || fstat(0, &input) != 0 ||
-      (S_ISCHR(input.st_mode) && !terminal) || (S_ISREG(input.st_mode) && input.st_size == 0))
+  if (command.options.has("--input") || fstat(0, &input) != 0 || S_ISCHR(input.st_mode) ||
+      (S_ISREG(input.st_mode) && input.st_size == 0))
     return false;
   std::string obstacle = !context.tail.after_dashes                    ? "a script"
                          : command.all_hosts || !command.hosts.empty() ? "a choice of hosts"
@@ -225,7 +224,7 @@ bool passes_input(const Context& context, const SubmitCommand& command) {
   for (const char* option :
        {"--requeue", "--submit-key", "--output", "--error", "--warn", "--calendar"})
     if (command.options.has(option)) obstacle = option;
-  if (!obstacle.empty() && !terminal && !command.quiet)
+  if (!obstacle.empty() && !command.quiet)
     complain(
         absl::StrCat("with ", obstacle, " standard input is not passed on; --input names a file"));
   return obstacle.empty();

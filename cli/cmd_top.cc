@@ -116,7 +116,8 @@ absl::StatusOr<std::string> picture(Session& session, const JobFilter& filter, s
       host_lines(hosts), "\n", jobs.table.render(terminal_width(), use_colour()));
 }
 
-absl::StatusOr<int> run_top(const Context& context, const JobFilter& filter) {
+absl::StatusOr<int> run_top(const Context& context, const JobFilter& asked) {
+  const JobFilter filter = for_caller(asked, context.connection);
   if (context.json)
     return absl::InvalidArgumentError("top is for people; programs use 'xce jobs --json'");
   Connection connection = context.connection;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/net/tls.h"
 
 namespace xce::cli {
 namespace {
@@ -24,15 +25,20 @@ void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help)
   // An empty text, as of a variable that is not set, must not select all jobs.
   add_parsed(command, "-u,--user", &filter->user, parse_text, "of this user", "USER");
   command->add_flag_callback(
-      "--mine",
-      [filter] {
-        const passwd* const user = getpwuid(geteuid());
-        filter->user = user != nullptr ? user->pw_name : absl::StrCat(geteuid());
-      },
-      "of yours");
+      "--mine", [filter] { filter->user = kCaller; }, "of yours");
   add_parsed(command, "-q,--queue", &filter->queue, parse_text, help.queue, "QUEUE");
   add_parsed(command, "-w,--host", &filter->host, parse_text, help.host, "HOST");
   add_parsed(command, "-n,--name", &filter->name, parse_text, "of this name", "NAME");
+}
+
+JobFilter for_caller(JobFilter filter, const Connection& connection) {
+  if (filter.user != kCaller) return filter;
+  const passwd* const user = getpwuid(geteuid());
+  filter.user = user != nullptr ? user->pw_name : absl::StrCat(geteuid());
+  if (const Tls& tls = connection.tls; !tls.cert.empty())
+    if (const auto own = net::TlsContext::load({tls.ca, tls.cert, tls.key, ""}); own.ok())
+      filter.user = (*own)->own().name;
+  return filter;
 }
 
 void add_selection(CLI::App* command, JobSelection* selection, const SelectionHelp& help) {

@@ -60,6 +60,10 @@ class JobList {
   std::vector<std::string> missing_;
 };
 
+// The user of --mine, until for_caller() puts in the name of the certificate, or else of the login.
+inline constexpr char kCaller[] = "(you)";
+JobFilter for_caller(JobFilter filter, const Connection& connection);
+
 }  // namespace xce::cli
 
 #endif  // XCE_CLI_JOB_LIST_H_

@@ -98,8 +98,7 @@ absl::Status TaskHub::listen(Ports ports) {
     fd_ = stream::open_listener(static_cast<uint16_t>(ports.first + (begin + i) % count));
   sockaddr_storage bound{};
   socklen_t size = sizeof bound;
-  if (fd_ < 0 || ::listen(fd_, SOMAXCONN) != 0 ||
-      getsockname(fd_, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
+  if (fd_ < 0 || getsockname(fd_, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
     return absl::UnavailableError(absl::StrCat(
         "cannot listen for the hosts of the step: ", std::strerror(errno),
         ports.first == 0 ? "" : "; step_ports in xce.toml says which ports may be used"));

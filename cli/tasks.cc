@@ -331,6 +331,8 @@ void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::stri
     ended_ms_ = stream::steady_ms();
     ending_ = true;
     kill_at_ms_ = INT64_MAX;
+  } else if (run_.wait_s != 0) {
+    kill_at_ms_ = std::min(kill_at_ms_, stream::steady_ms() + int64_t{run_.wait_s} * 1000);
   }
   output_->ended(rank);
   code_ = std::max(code_, code);

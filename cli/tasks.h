@@ -43,6 +43,7 @@ struct TaskRun {
   bool pty = false;     // a terminal for rank 0
 
   bool end_all_on_failure = false;   // of one task
+  uint32_t wait_s = 0;               // for the others after the first task has ended; 0: for ever
   bool keep_on_host_loss = false;    // else the other tasks end, too
   std::string mpi;                   // none, pmi or pmix; "": as xce.toml says, else pmi
   bool bind = true;                  // tasks to processors

@@ -60,6 +60,7 @@ absl::StatusOr<cli::TaskRun> tasks_of(const Given& given, const Surroundings& ar
   const std::pair<const char*, uint32_t*> numbers[] = {{"ntasks", &run.tasks},
                                                        {"ntasks-per-node", &run.tasks_per_host},
                                                        {"cpus-per-task", &run.step.cpus},
+                                                       {"wait", &run.wait_s},
                                                        {"relative", &relative}};
   for (const auto& [option, to] : numbers)
     if (given.has(option) && !absl::SimpleAtoi(given.text(option), to)) return wrong(option);

@@ -48,6 +48,7 @@ TEST(Steps, AStepIsCalledLikeItsProgramAndRunsHere) {
   EXPECT_EQ(run->step.name, "hostname");
   EXPECT_EQ(run->step.work_dir, "/work");
   EXPECT_EQ(ask({{"chdir", "/"}})->step.work_dir, "/");
+  EXPECT_EQ(ask({{"wait", "5"}})->wait_s, 5u);
   EXPECT_EQ(ask({{"relative", "2"}})->refused_hosts, "n1,n2");
 }
 

@@ -13,7 +13,7 @@ namespace xce::service {
 size_t raise_descriptor_limit();
 
 // Limits that leave enough descriptors for the log, the history and the other controllers, and keep
-// places for daemons also when there are few. Those that fit stay as they are. PURE.
+// places for daemons also when there are few. Spare descriptors become places for daemons. PURE.
 Limits fit(Limits limits, size_t descriptors);
 
 }  // namespace xce::service

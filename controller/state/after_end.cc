@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "controller/state/policies.h"
+#include "controller/state/queues.h"
 #include "libxce/calendar/calendar.h"
 #include "xce/errnox.h"
 
@@ -20,16 +22,36 @@ bool is_made_of(const std::string& text, std::string_view signs) {
          });
 }
 
+// Why the user could not submit this now; "": they could. Their groups are not known here.
+std::string obstacle(const Tables& tables, const Queue& queue, JobSpec& spec) {
+  if (!queue.open) return absl::StrCat("queue '", queue.name, "' was closed");
+  Identity owner;
+  owner.role = Role::kUser;
+  owner.user = spec.user;
+  owner.uid = spec.uid;
+  owner.groups = queue.allowed_groups;
+  if (Result r = check_access(queue, owner, spec.user); r.status) return r.message;
+  return settle_account(tables, owner, /*tasks=*/0, spec).message;
+}
+
 // It takes the place of the one that has ended, so its user's limits hold as before.
 void add_next(ApplyContext& context, const Job& ended) {
-  if (context.tables.queues.count(ended.spec.queue) == 0) return;
+  const auto queue = context.tables.queues.find(ended.spec.queue);
+  if (queue == context.tables.queues.end()) return;
   Job job;
   job.spec = ended.spec;
   job.spec.submit_key.clear();
   job.spec.hold = false;
   wait_for_calendar(context.now_ms, job.spec);
-  job.why = Why::kBegin;
-  job.submit_ms = job.eligible_ms = context.now_ms;
+  if (const uint32_t most = queue->second.max_time_s;
+      most != 0 && (job.spec.time_limit_s == 0 || job.spec.time_limit_s > most))
+    job.spec.time_limit_s = most;
+  job.reason = obstacle(context.tables, queue->second, job.spec).substr(0, kMaxReasonBytes);
+  job.admin_hold = !job.reason.empty();
+  job.state = job.admin_hold ? JobState::kHeld : JobState::kPending;
+  job.why = job.admin_hold ? Why::kHeldByAdmin : Why::kBegin;
+  job.submit_ms = context.now_ms;
+  job.eligible_ms = job.admin_hold ? 0 : context.now_ms;
   context.touch(context.tables.jobs.add(std::move(job)));
 }
 

@@ -80,6 +80,25 @@ TEST_F(AfterEnd, TheEndOfACalendarsJobMakesTheNextUntilOneIsKilled) {
   EXPECT_EQ(state.next_job(), id + 2);
 }
 
+TEST_F(AfterEnd, ACalendarCannotBeMovedIntoThePastNorOutliveItsUsersAccess) {
+  finish(running());
+  const JobId id = run(alice(), daily()).job;
+  JobControl at_once{{id}, JobAction::kModify};
+  at_once.modify_mask = bit_of(JobChange::begin_ms);
+  ASSERT_EQ(run(alice(), at_once).status, 0);
+  EXPECT_GT(job(id).spec.options->begin_ms, time_ms);
+  pass(60'000);
+  dispatch(plan(id, {"n1"}));
+  EXPECT_EQ(control(alice(), JobAction::kHold, {id}), "INVALID: ");
+  QueueControl only_bob{QueueAction::kUpdate, {}, bit_of(QueueChange::allowed_users)};
+  only_bob.queue.name = job(id).spec.queue;
+  only_bob.queue.allowed_users = {"bob"};
+  ASSERT_EQ(run(root(), only_bob).status, 0);
+  finish(id);
+  EXPECT_EQ(job(id + 1).state, JobState::kHeld);
+  EXPECT_EQ(control(alice(), JobAction::kRelease, {id + 1}), "PERM: ");
+}
+
 TEST_F(AfterEnd, WhatCouldHarmIsRefused) {
   for (const char* to : {"ann\nBcc: all", "|/bin/sh", "/etc/passwd", "a,b,c,d,e,f"})
     EXPECT_EQ(run(alice(), mailing(to)).status, E_XCE_INVALID) << to;

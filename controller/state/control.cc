@@ -197,6 +197,8 @@ Verdict hold(const Wish& wish, const Tasks& of) {
   if (!is_waiting(of.job.state)) {
     if (!is_new(wish) || of.job.spec.step)
       return refused(of, ": it has started; suspend it instead");
+    if (!of.job.spec.options->calendar.empty())
+      return refused(of, ": hold the next job of its calendar, once this one has ended");
     if (of.job.why == why) return unchanged();
     Job& job = own(wish, of);
     job.why = why;
@@ -343,6 +345,7 @@ Verdict modify(const Wish& wish, const Tasks& of) {
   const Verdict verdict = check_modify(wish, of);
   if (verdict.status) return verdict;
   JobSpec spec = merged(of.job.spec, to, mask);
+  if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(wish.context.now_ms, spec);
   if (is_new(wish) && (mask & ~kWhileRunning)) {
     if (++*wish.checked > kMaxChecked)
       return {

@@ -211,7 +211,7 @@ TEST_F(CommandLine, TheWaitingTasksOfAnArrayAreOneRow) {
   }
   EXPECT_EQ(tasks, 100'000u);
   EXPECT_LE(waiting, 2u) << "a refused start may be a row of its own";
-  const Finished table = xce({"jobs"});
+  const Finished table = xce({"jobs", "1"});
   EXPECT_TRUE(absl::StrContains(table.out, "-99999]")) << table.out;
   const Finished one = xce({"job", "1[77777]"});
   EXPECT_TRUE(absl::StrContains(one.out, "task 77777 of array 1 (job 77778)")) << one.out;

@@ -115,6 +115,7 @@ void Engine::answered(CallId id, const ReplyHeader& reply) {
   const Decision d = decide_on(outcome, &call.state, retries_of(call));
   if (d.action == Action::kReturn) {
     if (reply.status == 0 && !any_node) birth_ = std::max(birth_, reply.index);
+    had_turn_ = false;
     return end(id, d.result, &reply);
   }
   // It is no primary, or needs a new hello. The request was not applied, or will be recognized.

@@ -252,6 +252,7 @@ class Engine {
   std::vector<Effect> effects_;
   bool watches_idle_ = false;
   int64_t spread_ms_ = 0;  // as the primary last said
+  bool had_turn_ = false;  // since the last answer of a primary
 
   std::map<CallId, Call> calls_;
   std::set<CallId> held_;                  // writes beyond what the cluster remembers at once

@@ -120,8 +120,9 @@ void Engine::lose_link(const Outcome& why, const std::string& note) {
   wait_for_turn();
 }
 
+// Once in an outage: a worker's lease has room for one such wait.
 void Engine::wait_for_turn() {
-  if (spread_ms_ != 0)
+  if (spread_ms_ != 0 && !std::exchange(had_turn_, true))
     failover_.not_before_ms += static_cast<int64_t>(random_() * static_cast<double>(spread_ms_));
 }
 

@@ -22,20 +22,24 @@ void set(int fd, int level, int option, int value) {
 }  // namespace
 
 int open_listener(uint16_t port) {
+  const auto listens = [](int fd, const auto& address) {
+    set(fd, SOL_SOCKET, SO_REUSEADDR, 1);  // connections of the process before may still linger
+    return bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+           listen(fd, SOMAXCONN) == 0;
+  };
   const int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   const int no = 0;
   sockaddr_in6 any{};
   any.sin6_family = AF_INET6;
   any.sin6_port = htons(port);
-  if (fd >= 0 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no) == 0 &&
-      bind(fd, reinterpret_cast<sockaddr*>(&any), sizeof any) == 0)
+  if (fd >= 0 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no) == 0 && listens(fd, any))
     return fd;
   if (fd >= 0) close(fd);
   const int old = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   sockaddr_in any4{};
   any4.sin_family = AF_INET;
   any4.sin_port = htons(port);
-  if (old >= 0 && bind(old, reinterpret_cast<sockaddr*>(&any4), sizeof any4) == 0) return old;
+  if (old >= 0 && listens(old, any4)) return old;
   if (old >= 0) close(old);
   return -1;
 }

@@ -12,8 +12,8 @@
 
 namespace xce::stream {
 
-// A TCP socket on this port (0: any free one) of all addresses, of IPv4 alone where there is no
-// IPv6; listen(2) comes next. -1: errno tells.
+// A listening TCP socket on this port (0: any free one) of all addresses, of IPv4 alone where there
+// is no IPv6. -1: errno tells.
 int open_listener(uint16_t port);
 
 class Socket {

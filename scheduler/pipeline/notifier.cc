@@ -143,8 +143,11 @@ Notifier::Notifier(client::Link* link, const SchedulerSession* session, Notifier
     : link_(link), session_(session), options_(std::move(options)), log_(std::move(log)) {}
 
 void Notifier::stop() {
-  std::lock_guard<std::mutex> lock(mutex_);
+  std::unique_lock<std::mutex> lock(mutex_);
   stop_ = true;
+  changed_.notify_all();
+  changed_.wait_for(lock, 10s, [&] { return under_way_ == 0 || given_up_; });
+  given_up_ = true;
   changed_.notify_all();
 }
 
@@ -170,10 +173,6 @@ void Notifier::run() {
 void Notifier::start_due() {
   for (auto it = sending_.begin(); it != sending_.end();)
     it = it->second.wait_for(0s) == std::future_status::ready ? sending_.erase(it) : std::next(it);
-  if (const auto now = std::chrono::steady_clock::now(); now - sent_since_ > 1h) {
-    sent_since_ = now;
-    sent_.clear();
-  }
   JobFilter due;
   due.to_notify = true;
   due.limit = kPageRows;
@@ -188,13 +187,28 @@ void Notifier::start_due() {
   }
   for (auto& [user, jobs] : by_user) {
     if (sending_.size() == kMaxAtOnce) return;
-    const int sent = std::exchange(sent_[user], sent_[user] + static_cast<int>(jobs.size()));
-    sending_[user] = std::async(std::launch::async, [this, sent, jobs = std::move(jobs)] {
-      for (int i = 0; i < jobs.size() && rest(0s, false); ++i)
-        notify(jobs[i], sent + i >= options_.most_an_hour);
-      wake();
+    sending_[user] = std::async(std::launch::async, [this, jobs = std::move(jobs)] {
+      std::unique_lock<std::mutex> lock(mutex_);
+      ++under_way_;
+      for (size_t i = 0; i < jobs.size() && !stop_; ++i) {
+        lock.unlock();
+        notify(jobs[i]);
+        lock.lock();
+      }
+      --under_way_;
+      woken_ = true;
+      changed_.notify_all();
     });
   }
+}
+
+bool Notifier::charge(const std::string& user) {
+  std::lock_guard<std::mutex> lock(mutex_);
+  if (const auto now = std::chrono::steady_clock::now(); now - sent_since_ > 1h) {
+    sent_since_ = now;
+    sent_.clear();
+  }
+  return ++sent_[user] <= options_.most_an_hour;
 }
 
 // Whether this scheduler has got it. The operation id makes a repetition get the first answer,
@@ -205,24 +219,24 @@ bool Notifier::take(JobId job, const std::string& failure) {
   control.modify_mask = failure.empty() ? 0 : bit_of(JobChange::comment);
   std::random_device random;
   const std::string key = StrCat("notify ", job, " ", random(), " ", random());
-  int rc = 0;
-  do {
+  while (true) {
     if (failure.empty()) link_->set_op_key(key);
-    rc = link_->write(control);
-  } while (rc < 0 && rest(1s, false));
-  return rc > 0;
+    if (const int rc = link_->write(control); rc >= 0) return rc > 0;
+    std::unique_lock<std::mutex> lock(mutex_);
+    if (changed_.wait_for(lock, 1s, [&] { return given_up_; })) return false;
+  }
 }
 
-void Notifier::notify(const Job& job, bool over_budget) {
-  if (over_budget) {
-    take(job.id, StrCat("no notification: a user has ", options_.most_an_hour,
-                        " an hour; an array needs only one"));
-    return;
-  }
+void Notifier::notify(const Job& job) {
   const JobOptions& wanted = job.spec.options;
   const std::optional<Notification> what =
       job.array_id == 0 ? of_job(job) : of_array(link_, job, log_);
   if (!what || !take(job.id, "") || (wanted.notify_failure_only && !what->failed)) return;
+  if (!charge(job.spec.user)) {
+    take(job.id, StrCat("no notification: a user has ", options_.most_an_hour,
+                        " an hour; an array needs only one"));
+    return;
+  }
   const auto report = [&](const char* which, const std::string& failure) {
     if (failure.empty()) return;
     log_(XCE_LOG_WARN, StrCat("job ", job.id, ": ", which, failure));

@@ -38,13 +38,14 @@ class Notifier {
   // Works until stop(), and then finishes what it has taken. Call on one thread.
   void run();
   // Any thread:
-  void stop();
+  void stop();  // waits up to 10 s for the notifications under way, which need the link
   void wake();  // a notification may be due
 
  private:
   bool rest(std::chrono::milliseconds time, bool until_woken);  // false: stopped
   void start_due();
-  void notify(const Job& job, bool over_budget);
+  void notify(const Job& job);
+  bool charge(const std::string& user);  // false: over the budget of this hour
   bool take(JobId job, const std::string& failure);
 
   client::Link* const link_;
@@ -52,14 +53,14 @@ class Notifier {
   const NotifierOptions options_;
   const LogFn log_;
 
-  // Of run()'s thread, by user.
-  std::map<std::string, std::future<void>> sending_;
-  std::map<std::string, int> sent_;
-  std::chrono::steady_clock::time_point sent_since_;
+  std::map<std::string, std::future<void>> sending_;  // of run()'s thread, by user
 
   std::mutex mutex_;  // guards the rest
   std::condition_variable changed_;
-  bool stop_ = false, woken_ = false;
+  bool stop_ = false, given_up_ = false, woken_ = false;
+  int under_way_ = 0;
+  std::map<std::string, int> sent_;  // by user
+  std::chrono::steady_clock::time_point sent_since_;
 };
 
 }  // namespace xce::sched

@@ -79,12 +79,12 @@ void Pipeline::run() {
 }
 
 void Pipeline::stop() {
+  notifier_.stop();
   session_.stop();
   publisher_.stop();
   estimator_.stop();
   questions_.stop();
   licenses_.stop();
-  notifier_.stop();
   {
     std::lock_guard<std::mutex> lock(mutex_);
     stop_ = true;
