@@ -47,6 +47,7 @@ class Scale {
     starts();
     lists();
     failovers();
+    rounds();
   }
 
  private:
@@ -257,6 +258,14 @@ class Scale {
     add("restart", "restart of a controller until it follows" + of, restarts.quantile(1) / 1e6, "s",
         2, "p50 " + ms(restarts.quantile(0.5)));
     if (marked != 0) run_->failed("healthy hosts were marked unreachable");
+  }
+
+  void rounds() {
+    cluster_->scheduler(0).terminate(kLimit);
+    const std::vector<std::string> parts =
+        absl::StrSplit(cluster_->log("sched1"), "the longest round took ");
+    if (parts.size() != 2) return run_->failed("the scheduler did not tell of its rounds");
+    add("round", "longest scheduling round of the whole run", std::stod(parts[1]), "ms", 100);
   }
 
   Run* const run_;

@@ -7,10 +7,12 @@
 #include <fstream>
 #include <thread>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "bench/bench.h"
+#include "e2e/cluster/run.h"
 
 namespace xce::bench {
 namespace {
@@ -90,6 +92,20 @@ struct RoleTimes {  // microseconds of processor time so far
   }
 };
 
+// `program` prints a peer's processor time a job, with that of the command.
+void add_peer_cost(Run* run, const std::string& id, const std::string& peer, const char* program,
+                   const std::vector<std::string>& args, double command_us) {
+  Row row{id, "the same of " + peer, 0, "us"};
+  const e2e::Finished done = e2e::run(program, args, {absl::StrCat("PATH=", std::getenv("PATH"))},
+                                      "", milliseconds(240000));
+  if (done.code != 0 || !absl::SimpleAtod(done.out, &row.value))
+    return run->report.skip(id, row.what, done.err.substr(0, done.err.find('\n')));
+  row.value -= command_us;
+  row.beside = "fork+exec+wait of the command";
+  row.ratio = row.value / command_us;
+  run->report.add(std::move(row));
+}
+
 void add_cost_row(Run* run, const RoleTimes& before, const RoleTimes& after, int jobs) {
   const double spent = tree_cpu_us(getpid());
   spawns(jobs);
@@ -108,6 +124,13 @@ void add_cost_row(Run* run, const RoleTimes& before, const RoleTimes& after, int
   row.target = "<= 1 x, the worker <= 0.33 x";
   row.met = *row.ratio <= 1 && worker <= command / 3;
   run->report.add(std::move(row));
+  add_peer_cost(run, "cost-hq", "HyperQueue with its client, nothing on disk",
+                "bench/hyperqueue_cost.py", {absl::StrCat(jobs)}, command);
+  if (geteuid() != 0 || access("/usr/sbin/slurmd", X_OK) != 0)
+    return run->report.skip("cost-slurm", "the same of Slurm",
+                            "needs root, and apt-get install slurmctld slurmd slurm-client munge");
+  add_peer_cost(run, "cost-slurm", "Slurm, tasks of one array", "bench/slurm.sh", {"128", "cost"},
+                command);
 }
 
 void end_to_end(Run* run, Cluster* cluster, Samples* spawn) {

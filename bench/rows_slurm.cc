@@ -27,7 +27,7 @@ void slurm_beside(Run* run) {
   note("Slurm");
   const int jobs = run->settings.pick(200, 500, 2000);
   const e2e::Finished done =
-      e2e::run("bench/slurm_rate.sh", {absl::StrCat(jobs), "8"}, {}, "", milliseconds(180000));
+      e2e::run("bench/slurm.sh", {absl::StrCat(jobs), "8"}, {}, "", milliseconds(180000));
   double rate = 0;
   if (done.code != 0 || !absl::SimpleAtod(done.out, &rate) || rate <= 0) {
     run->report.skip("slurm", what, "it did not run: " + done.err);

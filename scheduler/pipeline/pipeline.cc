@@ -100,7 +100,7 @@ std::string Pipeline::stats() const {
                       " decisions published (", s.dispatched.load(), " starts, ", s.reasons.load(),
                       " reasons), ", s.refused.load(), " starts refused, ", s.evicted.load(),
                       " evictions, ", s.retries.load(), " extended retries, ", session_.joins(),
-                      " joins");
+                      " joins; the longest round took ", longest_round_ms_.load(), " ms");
 }
 
 // ---- what is pushed
@@ -216,7 +216,12 @@ void Pipeline::allocate() {
 // Called with the view locked.
 void Pipeline::decide(Decision* starts, Decision* evictions, Decision* reasons) {
   const int64_t now = now_ms_();
+  const auto began = std::chrono::steady_clock::now();
+  const auto passed_ms = [&]() -> int64_t {
+    return (std::chrono::steady_clock::now() - began) / std::chrono::milliseconds(1);
+  };
   RoundResult result = run_round(&shared_.view, now, options_.round);
+  longest_round_ms_ = std::max(longest_round_ms_.load(), passed_ms());
   starts->dispatches = std::move(result.dispatches);
   evictions->evictions = std::move(result.evictions);
   reasons_due_ = shared_.view.waiting() > 0;
@@ -229,12 +234,10 @@ void Pipeline::decide(Decision* starts, Decision* evictions, Decision* reasons) 
   const int64_t since = now - last_reasons_ms_;
   if (since < options_.reasons_every_ms || (!quiet && since < 10 * options_.reasons_every_ms))
     return;
-  const auto began = std::chrono::steady_clock::now();
   reasons->reasons = collect_reasons(&shared_.view, now, options_.reasons, nullptr);
-  constexpr int kRestFactor =
-      20;  // with thousands of hosts they take long, and starts wait for them
-  last_reasons_ms_ = now + kRestFactor * ((std::chrono::steady_clock::now() - began) /
-                                          std::chrono::milliseconds(1));
+  // With thousands of hosts they take long, and starts wait for them.
+  constexpr int kRestFactor = 20;
+  last_reasons_ms_ = now + kRestFactor * passed_ms();
 }
 
 }  // namespace xce::sched

@@ -109,6 +109,7 @@ class Pipeline {
   bool dirty_ = false;
   bool stop_ = false;
   std::atomic<uint64_t> rounds_picked_{0};
+  std::atomic<int64_t> longest_round_ms_{0};
   std::atomic<bool> reasons_due_{false};  // some were held back; look again soon
 };
 

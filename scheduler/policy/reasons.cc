@@ -268,7 +268,7 @@ class Pass {
 
   void far_behind() {
     if (view_.ready().size() <= limits_.max_jobs / 4) return;
-    // A million of them would keep the log busy for a quarter of an hour, with the same words.
+    // Not more than some thousands: a million would keep the log busy for a quarter of an hour, with the same words.
     if (view_.unexplained().size() > 10 * limits_.max_jobs) return;
     const std::vector<JobId> first(
         view_.unexplained().begin(),

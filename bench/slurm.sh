@@ -1,7 +1,9 @@
 #!/bin/bash
-# slurm_rate.sh N CLIENTS: submits N held jobs with sbatch, CLIENTS at a time, to a private Slurm
+# slurm.sh N CLIENTS: submits N held jobs with sbatch, CLIENTS at a time, to a private Slurm
 # controller on this machine; prints jobs per second. As root: it runs in namespaces of its own, in
 # which only the loopback is up, and everything ends with it. No slurmd is needed for held jobs.
+# slurm.sh N cost: runs N jobs of `true`; prints the processor time of the daemons and the jobs, in
+# microseconds a job.
 set -euo pipefail
 n=$1 clients=$2
 if [ -z "${XCE_SLURM_DIR:-}" ]; then
@@ -53,6 +55,8 @@ MailProg=/bin/true
 DebugFlags=NO_CONF_HASH
 PriorityType=priority/basic
 SchedulerParameters=defer,batch_sched_delay=0,max_rpc_cnt=150
+SlurmdParameters=config_overrides
+SlurmdPidFile=$d/slurmd.pid
 MaxJobCount=200000
 SlurmctldDebug=error
 NodeName=n1 NodeAddr=127.0.0.1 CPUs=64 RealMemory=64000 State=UNKNOWN
@@ -65,12 +69,22 @@ until_true() { # COMMAND...: within 20 s
     if timeout 2 "$@" >/dev/null 2>&1; then return 0; fi
     sleep 0.05
   done
-  echo "slurm_rate.sh: '$*' did not succeed within 20 s: $(tail -n 3 ctl.log munge/out)" >&2
+  echo "slurm.sh: '$*' did not succeed within 20 s: $(tail -n 3 ctl.log munge/out)" >&2
   return 1
 }
 until_true test -S munge/s
 slurmctld -D -i -f "$SLURM_CONF" >ctl.out 2>&1 &
 until_true sbatch -H -Q -o /dev/null --wrap true
+if [ "$clients" = cost ]; then
+  # Of all processes here and those that they have waited for.
+  ticks() { { cat /proc/[0-9]*/stat 2>/dev/null || true; } | sed 's/.*) //' | awk '{ sum += $12 + $13 + $14 + $15 } END { print sum }'; }
+  slurmd -D -N n1 -f "$SLURM_CONF" >slurmd.out 2>&1 &
+  timeout 60 sbatch --wait -Q -o /dev/null --wrap true
+  before=$(ticks)
+  timeout 150 sbatch --wait -Q -o /dev/null --array "1-$n" --wrap 'exec /bin/true'
+  echo $((($(ticks) - before) * 1000000 / $(getconf CLK_TCK) / n))
+  exit
+fi
 begin=$EPOCHREALTIME
 seq "$n" | xargs -P "$clients" -I {} sbatch -H -Q -o /dev/null --wrap true >/dev/null
 end=$EPOCHREALTIME
