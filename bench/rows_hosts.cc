@@ -254,7 +254,7 @@ class Scale {
         "p50 " + ms(writes.quantile(0.5)));
     add("back", "kill -9 -> every host has joined" + of, returns.quantile(1) / 1e6, "s", 10,
         StrCat(marked, " marked unreachable"));
-    add("connections", "connections a host for that", connections, "", 2);
+    add("connections", "connections for that", connections, "a host", 2);
     add("restart", "restart of a controller until it follows" + of, restarts.quantile(1) / 1e6, "s",
         2, "p50 " + ms(restarts.quantile(0.5)));
     if (marked != 0) run_->failed("healthy hosts were marked unreachable");
@@ -263,7 +263,7 @@ class Scale {
   void rounds() {
     cluster_->scheduler(0).terminate(kLimit);
     const std::vector<std::string> parts =
-        absl::StrSplit(cluster_->log("sched1"), "the longest round took ");
+        absl::StrSplit(cluster_->log("scheduler1"), "the longest round took ");
     if (parts.size() != 2) return run_->failed("the scheduler did not tell of its rounds");
     add("round", "longest scheduling round of the whole run", std::stod(parts[1]), "ms", 100);
   }

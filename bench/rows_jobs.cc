@@ -3,14 +3,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <filesystem>
 #include <fstream>
 #include <thread>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
 #include "bench/bench.h"
 #include "e2e/cluster/run.h"
 
@@ -63,32 +61,24 @@ void submit_to_running(Run* run, Cluster* cluster, Samples* spawn) {
   run->report.add(std::move(row));
 }
 
-// Processor time of a process, of its descendants, and of those that they have waited for.
-double tree_cpu_us(pid_t pid) {
-  const std::string stat = e2e::read_file(absl::StrCat("/proc/", pid, "/stat"));
-  const std::vector<std::string> fields = absl::StrSplit(stat.substr(stat.rfind(')') + 1), ' ');
-  if (fields.size() < 16) return 0;
-  double us = cpu_us(pid) + (std::stod(fields[14]) + std::stod(fields[15])) * 1e6 /
-                                static_cast<double>(sysconf(_SC_CLK_TCK));
-  std::error_code gone;
-  for (const auto& thread :
-       std::filesystem::directory_iterator(absl::StrCat("/proc/", pid, "/task"), gone)) {
-    std::ifstream children(thread.path() / "children");
-    for (pid_t child = 0; children >> child;) us += tree_cpu_us(child);
-  }
-  return us;
+// Processor time that the whole machine has spent. Nobody waits for shepherds, so their time is in
+// no parent's account: the worker's share is what the other roles leave, which needs a quiet machine.
+double machine_cpu_us() {
+  std::string name;
+  double user = 0, nice = 0, system = 0, idle = 0, disk = 0, irq = 0, softirq = 0;
+  std::ifstream("/proc/stat") >> name >> user >> nice >> system >> idle >> disk >> irq >> softirq;
+  return (user + nice + system + irq + softirq) * 1e6 / static_cast<double>(sysconf(_SC_CLK_TCK));
 }
 
 struct RoleTimes {  // microseconds of processor time so far
   double primary = 0, standbys = 0, scheduler = 0, worker = 0, client = 0;
 
   explicit RoleTimes(Cluster* cluster)
-      : scheduler(cpu_us(cluster->scheduler(0).pid())),
-        worker(tree_cpu_us(cluster->worker(0).pid())),
-        client(cpu_us(getpid())) {
+      : scheduler(cpu_us(cluster->scheduler(0).pid())), client(cpu_us(getpid())) {
     const int leads = cluster->primary();
     for (int node = 0; node < cluster->controllers(); ++node)
       (node == leads ? primary : standbys) += cpu_us(cluster->controller(node).pid());
+    worker = machine_cpu_us() - primary - standbys - scheduler - client;
   }
 };
 
@@ -107,16 +97,17 @@ void add_peer_cost(Run* run, const std::string& id, const std::string& peer, con
 }
 
 void add_cost_row(Run* run, const RoleTimes& before, const RoleTimes& after, int jobs) {
-  const double spent = tree_cpu_us(getpid());
+  const double spent = machine_cpu_us();
   spawns(jobs);
-  const double command = (tree_cpu_us(getpid()) - spent) / jobs;
+  const double command = (machine_cpu_us() - spent) / jobs;
   const auto each = [&](double RoleTimes::*role) { return (after.*role - before.*role) / jobs; };
   const double worker = each(&RoleTimes::worker) - command;
   Row row{"cost", "processor time of all daemons for one job", 0, "us"};
   row.value =
       each(&RoleTimes::primary) + each(&RoleTimes::standbys) + each(&RoleTimes::scheduler) + worker;
   row.detail = absl::StrFormat(
-      "primary %.0f, two standbys %.0f, scheduler %.0f, worker and shepherd %.0f; the client %.0f",
+      "primary %.0f, two standbys %.0f, scheduler %.0f, worker, shepherd and kernel %.0f; the "
+      "client %.0f",
       each(&RoleTimes::primary), each(&RoleTimes::standbys), each(&RoleTimes::scheduler), worker,
       each(&RoleTimes::client));
   row.beside = absl::StrFormat("fork+exec+wait of the command, %.0f us", command);

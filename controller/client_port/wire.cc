@@ -16,6 +16,15 @@
 namespace xce::service {
 namespace {
 
+// Most messages fit into its first segment, which is on the stack: finding 8 KiB in a heap that holds
+// a million jobs costs more than building the message.
+struct FirstSegment {
+  capnp::word words[capnp::SUGGESTED_FIRST_SEGMENT_WORDS] = {};
+};
+struct SmallMessage : private FirstSegment, capnp::MallocMessageBuilder {
+  SmallMessage() : MallocMessageBuilder(kj::arrayPtr(words, std::size(words))) {}
+};
+
 using OpReader = wire::Op::Reader;
 
 static_assert(static_cast<int>(wire::Op::POLICY_LIST) == static_cast<int>(OpCode::kPolicyList),
@@ -128,7 +137,7 @@ struct BodyWriter {
 };
 
 std::string encode_reply(const Answer& answer) {
-  capnp::MallocMessageBuilder message;
+  SmallMessage message;
   auto reply = message.initRoot<wire::ServerMessage>().initReply();
   reply.setSeq(answer.seq);
   reply.setStatus(answer.status);
@@ -210,7 +219,7 @@ std::string encode_answer(const Answer& answer) {
 }
 
 std::string encode_push(const push::Batch& batch) {
-  capnp::MallocMessageBuilder message;
+  SmallMessage message;
   auto to = message.initRoot<wire::ServerMessage>().initPush();
   to.setRevision(batch.revision);
   auto events = to.initEvents(batch.items.size());

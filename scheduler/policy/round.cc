@@ -151,17 +151,22 @@ class Round {
         view_.hosts().most_free_cpus() > 0) {
       plan_ = std::make_unique<Plan>(view_.hosts(), now_ms_);
     }
-    size_t failures = 0;
+    size_t failures = 0, looks_of_starts = 0;
     while (view_.hosts().most_free_cpus() > 0 && !closed_) {
       if (failures >= limits_.max_tries || looks_ >= limits_.max_looks) break;
-      if (result_.dispatches.size() == limits_.max_dispatches) {
+      if (result_.dispatches.size() == limits_.max_dispatches ||
+          looks_of_starts > limits_.max_looks / 8) {
         result_.more = true;
         break;
       }
       const JobClass* cls = walk_.next();
       if (cls == nullptr) break;
       ++result_.tries;
-      if (!consider(*cls)) ++failures;
+      const size_t before = looks_;
+      if (consider(*cls))
+        looks_of_starts += looks_ - before;
+      else
+        ++failures;
     }
     return std::move(result_);
   }
