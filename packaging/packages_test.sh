@@ -35,7 +35,7 @@ use='
   xce_controller --single --data-dir /var/lib/xce/controller > controller 2>&1 &
   xce_scheduler > scheduler 2>&1 &
   xcecd --data-dir /var/lib/xce/worker --jobs-as-root > worker 2>&1 &
-  [ "$(xce run -- sh -c "echo hello")" = hello ] || { tail controller scheduler worker; exit 1; }'
+  [ "$(echo hello | xce run -- cat)" = hello ] || { tail controller scheduler worker; exit 1; }'
 
 step "install them"
 make_root "$work/root" bookworm

@@ -5,6 +5,7 @@
 
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
+#include "xce/errnox.h"
 
 // Linked before the library, whose own definition then takes no part.
 const char xce::kRelease[] = "0.3.0";
@@ -37,6 +38,27 @@ TEST(Version, RisesWithAnEntryOnceEveryControllerKnowsIt) {
   EXPECT_EQ(version_with("0.3.0", false), 2);
   EXPECT_EQ(version_with("0.4.1", true), 3);
   EXPECT_EQ(version_with("0.2.7", true), 3) << "it never falls";
+}
+
+TEST(Version, ARequestThatIsTooEarlyIsSentAgainUnlessAControllerIsOld) {
+  Harness harness;
+  TestClient root(harness.port());
+  ASSERT_EQ(root.hello(Role::kUser, "", "root", 0), 0);
+  const auto status_with = [&](const char* release) {
+    harness.on_loop([&] {
+      harness.replica().statuses.resize(1);
+      harness.replica().statuses[0].connected = true;
+      harness.replica().statuses[0].release = release;
+    });
+    const auto with_mail = [](wire::Request::Builder request) {
+      request.setOpSeq(1);
+      request.setLowestUnanswered(1);
+      request.initOp().initJobSubmit().initOptions().setMail("ann");
+    };
+    return root.call(with_mail)->reply().getStatus();
+  };
+  EXPECT_EQ(status_with("0.2.7"), E_XCE_INVALID);
+  EXPECT_EQ(status_with("0.3.0"), E_XCE_NOMASTER);
 }
 
 }  // namespace

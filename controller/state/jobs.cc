@@ -53,7 +53,8 @@ void JobTable::count(const Job& job, JobState state, int sign) {
   const int64_t delta = int64_t{sign} * job.tasks;
   tasks_[static_cast<size_t>(state)] += delta;
   if (is_ended(state)) return;
-  if (job.array_id != 0 && job.spec.options->notifies() && (notifying_[job.array_id] += delta) == 0)
+  if (!job.spec.options.empty() && job.array_id != 0 && job.spec.options->notifies() &&
+      (notifying_[job.array_id] += delta) == 0)
     notifying_.erase(job.array_id);
   User& user = users_[job.spec.user].user;
   const auto queue = queues_->find(job.spec.queue);
@@ -160,7 +161,7 @@ Job JobTable::remove(JobId id) {
   const auto it = jobs_.find(id);
   Job job = std::move(*it->second);
   jobs_.erase(it);
-  to_notify_.erase(id);
+  if (!to_notify_.empty()) to_notify_.erase(id);
   leave(job);
   count(job, job.state, -1);
   const auto user = users_.find(job.spec.user);

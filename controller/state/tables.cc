@@ -86,6 +86,7 @@ void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms,
   job.reason = std::move(reason);
   if (job.spec.step) return step_ended(context, job);
   kill_steps(context, job);
+  if (job.spec.options.empty()) return;  // as with most jobs
   if (job.spec.options->notifies() || !job.spec.options->calendar.empty())
     context.followed.insert(job.id);
 }

@@ -30,12 +30,15 @@ class JobWait : public testing::Test {
 };
 
 TEST_F(JobWait, IsToldOfTheEndAndAsksNoMoreThanThat) {
-  MockMaster master([this](const Seen& seen) { return answer(seen); });
+  MockMaster master([this](const Seen& seen) {
+    Answer out = answer(seen);
+    if (seen.which == Which::JOB_INFO) state_ = XCE_JOB_FAILED;  // after the first look
+    return out;
+  });
   Client client({master.port()});
   ASSERT_EQ(xcecli_start(client), 0);
   auto waited = std::async(std::launch::async, [&] { return wait_for(client, -1); });
   ASSERT_TRUE(master.wait_for(Which::JOB_INFO, 1));
-  state_ = XCE_JOB_FAILED;
   master.push_removed(9, 42);
   EXPECT_EQ(waited.get(), std::pair(0, int{XCE_JOB_FAILED}));
   EXPECT_EQ(master.count(Which::JOB_INFO), 2);
