@@ -119,11 +119,11 @@ TEST(Gateway, AnswersAreCountedUntilTheyAreTaken) {
   gateway.stop();
 }
 
-// Each carries a request and an answer of 2 MiB. The state keeps equal scripts once.
+// Each carries a request and an answer of 900 KiB. The state keeps equal scripts below 1 MiB once.
 TEST(Gateway, IdleConnectionsKeepNoMemoryOfWhatTheyCarried) {
   Harness harness;
   const auto heap = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
-  const std::string script = "#!/bin/sh\n" + std::string(2 << 20, '#');
+  const std::string script = "#!/bin/sh\n" + std::string(900 << 10, '#');
   const auto submit = [&](wire::Request::Builder request) {
     request.setOpSeq(1);
     auto spec = request.initOp().initJobSubmit();
@@ -146,7 +146,7 @@ TEST(Gateway, IdleConnectionsKeepNoMemoryOfWhatTheyCarried) {
     ASSERT_TRUE(read != nullptr && read->reply().getStatus() == 0);
     if (i == 0) before = heap();
   }
-  EXPECT_LT(heap(), before + 19 * script.size());
+  EXPECT_LT(heap(), before + 10 * script.size());
 }
 
 }  // namespace

@@ -349,8 +349,10 @@ void Service::write(Request request) {
   }
   if (needed != 0) {
     find_common_version();
-    if (needed <= common_version_)  // as in a new cluster's first moments: libxce tries again
+    if (needed <= common_version_) {  // as in a new cluster's first moments: libxce tries again
+      propose_own(Tick{});            // the version counts from the entry after this one
       return answer_status(request, E_XCE_NOMASTER, "the cluster's version is about to rise");
+    }
     answer_status(request, E_XCE_INVALID,
                   absl::StrCat("this is new in release ", version_text(needed),
                                ", and not every controller is of that release yet: upgrade them "
