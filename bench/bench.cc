@@ -19,7 +19,7 @@ double since_us(Clock::time_point begin) {
 
 void note(const std::string& what) { fprintf(stderr, "bench: %s ...\n", what.c_str()); }
 
-std::string ms(double us) { return absl::StrFormat(us < 10000 ? "%.2f ms" : "%.0f ms", us / 1000); }
+std::string ms(double us) { return absl::StrFormat("%.*f ms", us < 10000 ? 2 : 0, us / 1000); }
 
 double resident_bytes(pid_t pid) {
   std::ifstream file(absl::StrCat("/proc/", pid, "/statm"));

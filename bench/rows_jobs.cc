@@ -131,6 +131,7 @@ void end_to_end(Run* run, Cluster* cluster, Samples* spawn) {
   const RoleTimes before(cluster);
   const auto begin = Clock::now();
   std::vector<std::thread> threads;
+  threads.reserve(4);
   for (int t = 0; t < 4; ++t)
     threads.emplace_back([&, t] {
       const auto own = run->client(cluster);

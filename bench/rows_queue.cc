@@ -15,6 +15,7 @@ bool fill(Run* run, Cluster* cluster, int jobs) {
   constexpr int kClients = 64;
   std::vector<std::thread> threads;
   std::atomic<int> next{0}, refused{0};
+  threads.reserve(kClients);
   for (int c = 0; c < kClients; ++c)
     threads.emplace_back([&] {
       const auto client = run->client(cluster);

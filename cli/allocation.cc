@@ -15,6 +15,7 @@
 #include "cli/task_terminal.h"
 #include "cli/tasks.h"
 #include "cli/terminal.h"
+#include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
 
 extern char** environ;  // POSIX
@@ -23,14 +24,6 @@ namespace xce::cli {
 namespace {
 
 constexpr int64_t kGoodbyeMs = 3000;  // for the job to take its exit code
-
-// As exec wants them.
-std::vector<char*> pointers(std::vector<std::string>* texts) {
-  std::vector<char*> out;
-  for (std::string& text : *texts) out.push_back(text.data());
-  out.push_back(nullptr);
-  return out;
-}
 
 }  // namespace
 
@@ -148,7 +141,7 @@ absl::StatusOr<int> Allocation::run(const std::vector<std::string>& command, boo
   TaskSignals signals({SIGCHLD, SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2});
   ASSIGN_OR_RETURN(const auto records, TaskRecords::watch(holder_->session, holder_->job.id, 1));
   std::vector<std::string> words = command, env = holder_->environment();
-  const std::vector<char*> argv = pointers(&words), envp = pointers(&env);
+  const std::vector<char*> argv = argv_of(&words), envp = argv_of(&env);
   const pid_t pid = fork();
   if (pid < 0)
     return absl::ResourceExhaustedError(

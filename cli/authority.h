@@ -8,7 +8,8 @@
 //   {"name": "host1", "key": "PEM"}      name: of a host that joins
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
 // After "login" it is TLS by certificates, and the answer is {"token": "..."}. Any other first line
-// is for a voucher (libxce/net/voucher.h). Every controller answers these two, without the authority.
+// is for a voucher (libxce/net/voucher.h). Every controller serves logins and vouchers: they
+// need no CA key.
 #ifndef XCE_CLI_AUTHORITY_H_
 #define XCE_CLI_AUTHORITY_H_
 
@@ -53,8 +54,8 @@ absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFil
 
 struct PeopleOptions {
   std::string token_key;  // file of the secret that signs tokens of the REST interface
-  HostNames login_hosts;  // workers whose word is enough for a token
-  bool munge = true;      // its word counts, where it runs
+  HostNames login_hosts;  // workers whose users may get a token
+  bool munge = true;      // munge credentials are accepted
 };
 // Answers all of them, in threads of their own, for as long as the process lives. dir: of the
 // authority, if it is on this machine. own: of a controller. Returns the port, which it chooses when

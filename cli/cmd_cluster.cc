@@ -126,7 +126,7 @@ std::string condition_of(const std::string& trail) {
       at == std::string::npos ? trail : trail.substr(at + 2);  // "host:port CLASS at 7 ms"
   const size_t from = last.find(' ');
   if (from == std::string::npos) return "unreachable";
-  const std::string name = last.substr(from + 1, last.find(" at ", from) - from - 1);
+  std::string name = last.substr(from + 1, last.find(" at ", from) - from - 1);
   if (name == "ECONNREFUSED") return "not running: nothing listens there";
   if (name == "EHOSTUNREACH" || name == "ENETUNREACH")
     return "out of reach: no such name, no name server, or no way there";

@@ -45,7 +45,7 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
 // ---- xce job ID ----
 
 std::string why(const Job& job) {
-  const std::string reason = printable(job.reason);
+  std::string reason = printable(job.reason);
   if (job.state == JobState::kHeld) {
     return absl::StrCat(reason.empty() ? "held" : reason, "; 'xce release ", id_of(job),
                         "' lets it start");

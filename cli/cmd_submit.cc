@@ -211,8 +211,8 @@ absl::StatusOr<int> follow(Session& session, const SubmitCommand& command, bool 
   return code;
 }
 
-// Whether the command is to read this process's input, a file or a pipe. It is a task then, as with srun; what only a
-// job of its own can be or have rules that out.
+// Whether standard input, a file or a pipe, is passed to the command. The command then runs as one
+// task, as with srun. Scripts, and options that only a batch job has, rule that out.
 bool passes_input(const Context& context, const SubmitCommand& command) {
   struct stat input {};
   if (command.options.has("--input") || fstat(0, &input) != 0 || S_ISCHR(input.st_mode) ||

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -13,6 +12,7 @@
 #include "cli/job_list.h"
 #include "cli/job_table.h"
 #include "cli/words.h"
+#include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
 
 namespace xce::cli {
@@ -76,7 +76,7 @@ struct Use {
 
 uint64_t gpus_of(const std::vector<Gres>& all) {
   uint64_t count = 0;
-  for (const Gres& gres : all) count += absl::StartsWith(gres.name + ":", "gpu:") ? gres.count : 0;
+  for (const Gres& gres : all) count += is_kind_of(gres.name, "gpu") ? gres.count : 0;
   return count;
 }
 

@@ -2,7 +2,6 @@
 // of its own, in a folder that only this user can read: so nobody else here can use it.
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <pwd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -13,7 +12,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "cli/commands.h"
@@ -43,11 +41,6 @@ std::string default_data_dir() {
   return absl::StrCat(home == nullptr || *home == '\0' ? "." : home, "/.xce");
 }
 
-std::string user_name() {
-  const passwd* entry = getpwuid(geteuid());
-  return entry != nullptr ? entry->pw_name : absl::StrCat(geteuid());
-}
-
 // "127.0.0.1:PORT": that port, or a free one when somebody has it.
 std::string free_address(uint16_t port) {
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
@@ -59,8 +52,8 @@ std::string free_address(uint16_t port) {
   socklen_t size = sizeof address;
   if (bind(fd, reinterpret_cast<sockaddr*>(&address), size) != 0) {
     address.sin_port = 0;
-    bind(fd, reinterpret_cast<sockaddr*>(&address), size);
-    getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size);
+    if (bind(fd, reinterpret_cast<sockaddr*>(&address), size) == 0)
+      getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size);
   }
   close(fd);
   return absl::StrCat("127.0.0.1:", ntohs(address.sin_port));

@@ -1,5 +1,6 @@
 #include "cli/commands.h"
 
+#include <pwd.h>
 #include <unistd.h>
 
 #include "absl/time/time.h"
@@ -72,6 +73,11 @@ absl::StatusOr<int> change_each(const Context& context, Session& session, const 
   if (context.json) print_json(Json{{key, changed}});
   if (!last.ok()) return last;
   return kOk;
+}
+
+std::string user_name() {
+  const passwd* entry = getpwuid(geteuid());
+  return entry != nullptr ? entry->pw_name : absl::StrCat(geteuid());
 }
 
 }  // namespace xce::cli

@@ -89,6 +89,9 @@ void register_setup(Registry* registry);                       // setup
 void register_token(Registry* registry, CLI::App* pki);        // pki token
 void register_join(Registry* registry, CLI::App* pki);         // join, login, pki renew, pki serve
 
+// The name of this process's user, or its uid if it has none.
+std::string user_name();
+
 // "2026-11-30 14:30:05", on this machine's clock and in its time zone.
 std::string local_time(int64_t ms, const char* format = "%Y-%m-%d %H:%M:%S");
 // Prints one JSON value and a line end; indented on a terminal.

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "cli/terminal.h"
+#include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
 
 namespace xce::cli {
@@ -62,9 +63,7 @@ Daemons::~Daemons() {
 }
 
 absl::Status Daemons::launch(Daemon* daemon) {
-  std::vector<char*> argv;
-  for (std::string& word : daemon->argv) argv.push_back(word.data());
-  argv.push_back(nullptr);
+  const std::vector<char*> argv = argv_of(&daemon->argv);
   const pid_t parent = getpid(), pid = fork();
   if (pid < 0)
     return absl::FailedPreconditionError(

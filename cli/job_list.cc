@@ -1,8 +1,5 @@
 #include "cli/job_list.h"
 
-#include <pwd.h>
-#include <unistd.h>
-
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -33,8 +30,7 @@ void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help)
 
 JobFilter for_caller(JobFilter filter, const Connection& connection) {
   if (filter.user != kCaller) return filter;
-  const passwd* const user = getpwuid(geteuid());
-  filter.user = user != nullptr ? user->pw_name : absl::StrCat(geteuid());
+  filter.user = user_name();
   if (const Tls& tls = connection.tls; !tls.cert.empty())
     if (const auto own = net::TlsContext::load({tls.ca, tls.cert, tls.key, ""}); own.ok())
       filter.user = (*own)->own().name;

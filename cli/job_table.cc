@@ -21,7 +21,7 @@ constexpr size_t kStateColumn = 4;
 
 // Where it runs, or when it may start and why it waits.
 std::string start_words(const Job& job, int64_t now_ms) {
-  const std::string place = place_of(job);
+  std::string place = place_of(job);
   if (job.estimated_start_ms <= now_ms) return place;
   return absl::StrCat("starts ", relative_time(now_ms, job.estimated_start_ms),
                       place.empty() ? "" : " ", place);

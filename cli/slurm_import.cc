@@ -106,6 +106,7 @@ std::vector<Setting> split_dump(const std::string& line) {
       pieces.back() += c;
   }
   std::vector<Setting> out;
+  out.reserve(pieces.size());
   for (const std::string& piece : pieces) out.push_back(read_setting(piece));
   return out;
 }

@@ -186,7 +186,7 @@ absl::Status TaskRunner::submit(const Job& job) {
   Result result;
   RETURN_IF_ERROR(session_.write("cannot start the tasks", spec, &result).status());
   first_ = result.job;
-  if (const absl::Status opened = open_files(job); !opened.ok()) {
+  if (absl::Status opened = open_files(job); !opened.ok()) {
     JobControl kill;
     kill.ids = {first_};
     kill.whole_array = hosts_.size() > 1;

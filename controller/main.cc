@@ -147,8 +147,8 @@ int main(int argc, char** argv) {
                  "primary, and are then started elsewhere; 0: they wait for their host")
       ->capture_default_str();
   app.add_option("--login-hosts", flags.login_hosts,
-                 "Hosts whose word on who is logged in there counts for every user but root: "
-                 "login[1-2]. That of other hosts counts for users with a job there");
+                 "Hosts from which every logged-in user but root may submit and control jobs: "
+                 "login[1-2]. On other hosts only users with a job there may");
   app.add_option("--port-file", flags.port_file, "File that gets the port number once it listens");
   app.add_option("--log-level", log_level, "trace, debug, info, warn, error or off")
       ->capture_default_str();

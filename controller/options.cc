@@ -120,7 +120,7 @@ absl::Status take_members(const Flags& flags, consensus::Options* out) {
     return InvalidArgumentError(
         flags.join ? "--id is missing: give the new controller a number that no other has"
                    : "--id is missing: which entry of --peers is this node?");
-  const absl::Status peers = take_peers(flags, out);
+  absl::Status peers = take_peers(flags, out);
   if (!peers.ok()) return peers;
   if (flags.join && out->peers.size() == (own_entry(*out) != nullptr ? 1u : 0u))
     return InvalidArgumentError("--join: --peers must name controllers of the cluster to join");

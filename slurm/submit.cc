@@ -124,7 +124,7 @@ bool read_resources(const std::string& text, const std::string& kind, std::vecto
     for (const char* beginning : {"gres/", "gres:", "license/"})
       if (absl::StartsWith(part, beginning)) part.erase(0, std::string_view(beginning).size());
     std::replace(part.begin(), part.end(), '=', ':');
-    part = kind + part;
+    part.insert(0, kind);
     uint32_t count = 1;
     const size_t colon = part.rfind(':');
     if (colon != part.npos && read_number(part.substr(colon + 1), &count, 0)) part.resize(colon);
@@ -211,8 +211,9 @@ bool read_array(const std::string& text, Draft& draft) {
 
 bool read_dependency(const std::string& text, Draft& draft) {
   auto awaited = parse_dependencies(text, &draft.options.any_dependency);
-  if (awaited.ok()) draft.awaited = *std::move(awaited);
-  return awaited.ok();
+  if (!awaited.ok()) return false;
+  draft.awaited = *std::move(awaited);
+  return true;
 }
 
 bool read_dead_dependency(const std::string& text, Draft& draft) {

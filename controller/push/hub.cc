@@ -230,8 +230,7 @@ std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(uint64_t positio
   batch->revision = i == ring_.size()                      ? applied_
                     : ring_[i].index == ring_[i - 1].index ? ring_[i].index - 1
                                                            : ring_[i - 1].index;
-  const auto made =
-      std::make_pair(std::shared_ptr<const Batch>(std::move(batch)), first_position_ + i);
+  auto made = std::make_pair(std::shared_ptr<const Batch>(std::move(batch)), first_position_ + i);
   batches_[position] = made;
   return made;
 }

@@ -19,9 +19,9 @@ bool may_see(const Job& job, const Identity& who);
 // Whether this caller may make such a change, as far as that can be told without the state: queues,
 // hosts, reservations and limits are an administrator's. Otherwise *why says who may.
 bool may_change(const Identity& who, const Op& op, std::string* why);
-// Why the word of the host that has vouched for this user does not count; "": it does, or none has.
-// A worker's word counts if its host is one of `login_hosts`, or runs a job of that user now: root on
-// that host has the user's rights there anyway.
+// Why the host that signed this user's proxy certificate is not trusted for this user. "": it is
+// trusted, or there is no proxy certificate. A worker is trusted if it is one of `login_hosts`, or
+// runs a job of that user now: root on that host has the user's rights there anyway.
 std::string doubt_voucher(const Identity& who, const HostNames& login_hosts,
                           const state::State& state);
 

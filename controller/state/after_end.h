@@ -7,14 +7,15 @@
 
 namespace xce::state {
 
-// Of a submission: its mail addresses, webhook and calendar.
+// Checks a submission's mail addresses, webhook and calendar: E_XCE_INVALID.
 Result check_after_end(const JobSpec& spec);
 
 // Lets a job with a calendar begin with the next whole minute at the earliest. The scheduler finds
 // the calendar's first time from then on: the state machine knows no time zone.
 void wait_for_calendar(int64_t now_ms, JobSpec& spec);
 
-// Once an entry, for the jobs that it has ended and not requeued.
+// Called once for each log entry: queues the notifications, and adds the next calendar jobs, of the
+// jobs that the entry has ended and not requeued.
 void follow_ends(ApplyContext& context);
 
 // JobAction::kNotified. Result::count is 1 for the one scheduler that is to send the notification.

@@ -342,7 +342,7 @@ Verdict check_modify(const Wish& wish, const Tasks& of) {
 Verdict modify(const Wish& wish, const Tasks& of) {
   const uint32_t mask = wish.control.modify_mask;
   const JobSpec& to = wish.control.modify;
-  const Verdict verdict = check_modify(wish, of);
+  Verdict verdict = check_modify(wish, of);
   if (verdict.status) return verdict;
   JobSpec spec = merged(of.job.spec, to, mask);
   if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(wish.context.now_ms, spec);

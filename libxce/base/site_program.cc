@@ -13,6 +13,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "libxce/base/argv.h"
+
 namespace xce {
 namespace {
 
@@ -60,13 +62,6 @@ std::string words_for(int status) {
   return "ended with " + std::to_string(WEXITSTATUS(status));
 }
 
-std::vector<char*> pointers_to(std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  for (std::string& text : texts) pointers.push_back(text.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 }  // namespace
 
 ProgramEnd run_site_program(const std::string& path, std::vector<std::string> env,
@@ -79,7 +74,7 @@ ProgramEnd run_site_command(std::vector<std::string> args, const std::string& in
                             const std::atomic<bool>* stop) {
   ProgramEnd end;
   const std::string& path = args[0];
-  const std::vector<char*> argv = pointers_to(args), envp = pointers_to(env);
+  const std::vector<char*> argv = argv_of(&args), envp = argv_of(&env);
   const int in = memfd_create("input", MFD_CLOEXEC);
   int output[2];
   if (in < 0 || pwrite(in, input.data(), input.size(), 0) != static_cast<ssize_t>(input.size()) ||

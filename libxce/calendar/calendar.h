@@ -1,4 +1,4 @@
-// The times at which a job comes again, written as in crontab(5). PURE.
+// The schedule of a recurring job, written as in crontab(5). PURE.
 #ifndef XCE_LIBXCE_CALENDAR_CALENDAR_H_
 #define XCE_LIBXCE_CALENDAR_CALENDAR_H_
 
@@ -25,8 +25,8 @@ class Calendar {
   Calendar() = default;
   std::optional<absl::CivilMinute> find(absl::CivilMinute from) const;
 
-  uint64_t minutes_ = 0, hours_ = 0, days_ = 0, months_ = 0,
-           weekdays_ = 0;    // a bit for each number
+  // A bit for each number.
+  uint64_t minutes_ = 0, hours_ = 0, days_ = 0, months_ = 0, weekdays_ = 0;
   bool either_day_ = false;  // days and weekdays are both given: one of them is enough
 };
 

@@ -166,8 +166,8 @@ void Connection::on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buffer) {
     *buffer = uv_buf_init(nullptr, 0);
     return;
   }
-  thread_local std::vector<char> bytes(
-      kReadBuffer);  // what is read is taken in before the next read
+  // One for all connections of a loop: each read is consumed before the next.
+  thread_local std::vector<char> bytes(kReadBuffer);
   *buffer = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
 }
 

@@ -165,6 +165,7 @@ void Engine::watch_link() {
 // Asks all other controllers at once whether one of them is the primary now.
 void Engine::probe() {
   std::vector<Target> targets;
+  targets.reserve(config_.candidates + learned_.size());
   for (int i = 0; i < config_.candidates; ++i) targets.push_back({i, "", 0});
   for (const Address& other : learned_) targets.push_back({-1, other.host, other.port});
   targets.erase(std::remove(targets.begin(), targets.end(), link_.target), targets.end());

@@ -133,7 +133,7 @@ absl::StatusOr<xce_client_config_t> found_config() {
   const std::vector<std::string> files = config_files();
   ASSIGN_OR_RETURN(const Masters masters, find_masters("", files));
   ASSIGN_OR_RETURN(const Tls tls, find_tls({}, files));
-  const auto config = config_of({masters.text, Role::kUser, "", tls.ca, tls.cert, tls.key});
+  auto config = config_of({masters.text, Role::kUser, "", tls.ca, tls.cert, tls.key});
   if (config.ok()) return config;
   return absl::InvalidArgumentError(
       absl::StrCat(masters.origin, ": ", std::string(config.status().message())));

@@ -212,6 +212,7 @@ void Loop::on_connected(Connection* connection) { connection->write(hello_); }
 
 void Loop::on_failed(Connection* connection, int error) {
   const ConnectionId id = connection->id();
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the connection is erased next
   const std::string rejection = connection->rejection();
   connections_.erase(id);
   feed([&](Engine& engine, int64_t now) {

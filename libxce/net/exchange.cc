@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/base/host_port.h"
 
 namespace xce::net {
 namespace {
@@ -45,13 +46,13 @@ absl::StatusOr<int> dial(const std::string& address, Deadline until) {
     address.copy(local.sun_path, sizeof local.sun_path - 1);
     return connect_to(reinterpret_cast<sockaddr*>(&local), sizeof local, until);
   }
-  const size_t colon = address.rfind(':');
-  if (colon == address.npos) return absl::UnavailableError("the port is missing: write host:port");
-  const std::string host =
-      address[0] == '[' ? address.substr(1, colon - 2) : address.substr(0, colon);
+  std::string host;
+  uint16_t port = 0;
+  if (!parse_host_port(address, &host, &port))
+    return absl::UnavailableError("the port is missing: write host:port");
   addrinfo wanted{}, *found = nullptr;
   wanted.ai_socktype = SOCK_STREAM;
-  if (const int unknown = getaddrinfo(host.c_str(), &address[colon + 1], &wanted, &found))
+  if (const int unknown = getaddrinfo(host.c_str(), absl::StrCat(port).c_str(), &wanted, &found))
     return absl::UnavailableError(
         absl::StrCat("the name ", host, " does not resolve: ", gai_strerror(unknown)));
   absl::StatusOr<int> fd;

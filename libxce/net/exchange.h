@@ -1,4 +1,4 @@
-// Short exchanges on non-blocking sockets, for threads that may wait until a deadline. I/O; any thread.
+// Connecting, and sending and receiving single lines: blocking calls with a deadline. I/O; any thread.
 #ifndef XCE_LIBXCE_NET_EXCHANGE_H_
 #define XCE_LIBXCE_NET_EXCHANGE_H_
 

@@ -104,7 +104,7 @@ std::string number_of(const X509_NAME* issuer, const ASN1_INTEGER* serial) {
   char* name = X509_NAME_oneline(issuer, nullptr, 0);
   BIGNUM* number = ASN1_INTEGER_to_BN(serial, nullptr);
   char* digits = BN_bn2hex(number);
-  const std::string out = StrCat(name, " ", digits);
+  std::string out = StrCat(name, " ", digits);
   OPENSSL_free(digits);
   BN_free(number);
   OPENSSL_free(name);
@@ -294,7 +294,7 @@ absl::Status TlsContext::load_own(const TlsFiles& files) {
   SSL_CTX* ctx = ctx_of(ctx_);
   if (SSL_CTX_use_certificate_chain_file(ctx, files.cert.c_str()) != 1)
     return InvalidArgumentError(StrCat("certificate file ", files.cert, ": ", openssl_reason()));
-  if (const absl::Status status = check_key_file(files.key); !status.ok()) return status;
+  if (absl::Status status = check_key_file(files.key); !status.ok()) return status;
   if (SSL_CTX_use_PrivateKey_file(ctx, files.key.c_str(), SSL_FILETYPE_PEM) != 1)
     return InvalidArgumentError(StrCat("key file ", files.key, " for the certificate ", files.cert,
                                        ": ", openssl_reason()));

@@ -1,6 +1,6 @@
 #include "scheduler/pipeline/calendar_time.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "libxce/calendar/calendar.h"
 

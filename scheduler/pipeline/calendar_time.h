@@ -8,8 +8,8 @@
 namespace xce::sched {
 
 // Moves begin_ms of a job that waits for its first start to its calendar's next time on the wall
-// clock of `zone`, or of this machine. A time that the clock skips comes when it does so; one that it
-// repeats comes once. Other jobs stay as they are.
+// clock of `zone`, or of this machine. With daylight saving time, a skipped time counts as the
+// moment of the change, and a repeated time counts once. Other jobs stay as they are.
 void begin_by_calendar(const absl::TimeZone& zone, Job* job);
 void begin_by_calendar(Job* job);
 

@@ -1,8 +1,9 @@
 // Sends the mail and calls the webhook of jobs that have ended.
 //
 // The controllers keep the list of notifications that are due. A scheduler takes one from it by a
-// replicated write, which succeeds once, and sends it then: so no failover repeats or loses it. Each
-// user has one under way at a time, so that a webhook that hangs delays only its own user.
+// replicated write, which succeeds once, and sends it then: so no failover of the controllers repeats
+// or loses it. A scheduler that is killed between the two steps loses it.
+// Each user has one under way at a time, so that a webhook that hangs delays only its own user.
 #ifndef XCE_SCHEDULER_PIPELINE_NOTIFIER_H_
 #define XCE_SCHEDULER_PIPELINE_NOTIFIER_H_
 

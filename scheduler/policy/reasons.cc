@@ -268,7 +268,7 @@ class Pass {
 
   void far_behind() {
     if (view_.ready().size() <= limits_.max_jobs / 4) return;
-    // Not more than some thousands: a million would keep the log busy for a quarter of an hour, with the same words.
+    // Writing the same reason for a million jobs would keep the log busy for a quarter of an hour.
     if (view_.unexplained().size() > 10 * limits_.max_jobs) return;
     const std::vector<JobId> first(
         view_.unexplained().begin(),

@@ -1,8 +1,9 @@
 // Why each waiting job does not run, in plain words. PURE.
 //
 // Bounded however many jobs wait: the waiting tasks of an array are told as one; the first thousand
-// in line are told exactly; the others are told once that they are far behind. Words for the same
-// reason (numbers change) are repeated rarely, since each costs a replicated write.
+// in line are told exactly; the others are told once that they are far behind, unless more than
+// 10,000 have no reason yet. Words for the same reason (numbers change) are repeated rarely,
+// since each costs a replicated write.
 #ifndef XCE_SCHEDULER_POLICY_REASONS_H_
 #define XCE_SCHEDULER_POLICY_REASONS_H_
 

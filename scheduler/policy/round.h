@@ -38,7 +38,7 @@ struct RoundLimits {
 struct RoundResult {
   std::vector<Dispatch> dispatches;  // already started in the view
   std::vector<Eviction> evictions;   // running jobs that make room (preempt.h)
-  bool more = false;                 // max_dispatches was reached: ask again at once
+  bool more = false;                 // the budget for starts is used up: ask again at once
   size_t tries = 0;                  // kinds of jobs looked at
 };
 

@@ -17,6 +17,7 @@
 #include <cstring>
 #include <sstream>
 
+#include "libxce/base/argv.h"
 #include "libxce/model/host_names.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/process_tree.h"
@@ -210,14 +211,6 @@ std::vector<std::string> words_of(const ShepherdSpec& spec, const std::string& j
   return words;
 }
 
-// As execve wants them: valid for as long as the strings are.
-std::vector<char*> pointers(std::vector<std::string>* strings) {
-  std::vector<char*> out;
-  for (std::string& text : *strings) out.push_back(text.data());
-  out.push_back(nullptr);
-  return out;
-}
-
 // It ends with its parent, and is ended like any process.
 void follow(pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -238,7 +231,7 @@ void follow(pid_t parent) {
   std::vector<std::string> env = {std::string("PATH=") + kDefaultPath,
                                   std::string(kMarkVariable) + "=" + p.job_dir};
   fcntl(p.socket, F_SETFD, 0);
-  execve(args.front().c_str(), pointers(&args).data(), pointers(&env).data());
+  execve(args.front().c_str(), argv_of(&args).data(), argv_of(&env).data());
   child_fails(p.socket, kStagePam, with_errno("cannot run " + args.front(), errno));
 }
 
@@ -300,8 +293,8 @@ void become_job(const FirstProcess& p) {
   for (const int fd : {1, 2}) {
     if (anew && ftruncate(fd, 0) != 0) continue;  // no plain file
   }
-  const std::vector<char*> argv = pointers(&args);
-  std::vector<char*> envp = pointers(&env);
+  const std::vector<char*> argv = argv_of(&args);
+  std::vector<char*> envp = argv_of(&env);
   environ = envp.data();
   for (int tries = 0; tries < 50; ++tries) {
     if (spec.has_script) {
