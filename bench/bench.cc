@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "libxce/client/operations.h"
 
 namespace xce::bench {
 
@@ -53,9 +54,14 @@ void Run::failed(const std::string& what) {
 std::unique_ptr<Cluster> Run::cluster(ClusterOptions options) {
   options.tls = settings.tls;
   auto started = Cluster::start(options);
-  if (started.ok()) return std::move(*started);
-  failed(started.status().ToString());
-  return nullptr;
+  if (!started.ok()) {
+    failed(started.status().ToString());
+    return nullptr;
+  }
+  // One user makes the load of a whole site. Without TLS, only root may lift the limits.
+  const Client root((*started)->masters(), 30000, (*started)->certificate("user", "root"));
+  for (const char* whose : {"", "*"}) xce::client::write(root.ctx(), LimitControl{whose, {}, 0x3f});
+  return std::move(*started);
 }
 
 std::unique_ptr<Client> Run::client(Cluster* cluster, int deadline_ms) {
@@ -95,6 +101,28 @@ bool wait_whole(Client* client, milliseconds limit) {
       limit);
 }
 
+size_t times_logged(Cluster* cluster, const std::string& words) {
+  size_t times = 0;
+  for (int node = 1; node <= cluster->controllers(); ++node) {
+    const std::string log = cluster->log(absl::StrCat("controller", node));
+    for (size_t at = log.find(words); at != std::string::npos; at = log.find(words, at + 1))
+      ++times;
+  }
+  return times;
+}
+
+static void measure(Run* run) {
+  if (run->settings.hosts != 0) {
+    many_hosts(run);
+  } else if (run->settings.loaded_minutes != 0) {
+    suspicions(run);
+  } else {
+    for (auto* part : {durable_writes, etcd_beside, slurm_beside, failovers, whole_jobs, many_jobs})
+      part(run);
+  }
+  e2e::kill_descendants();
+}
+
 }  // namespace xce::bench
 
 int main(int argc, char** argv) {
@@ -105,7 +133,16 @@ int main(int argc, char** argv) {
   std::vector<std::string> only;
   app.add_flag("--quick", quick, "fewer repetitions");
   app.add_flag("--full", full, "more repetitions, and a million pending jobs");
-  app.add_flag("--tls", settings.tls, "TLS on every link");
+  int tls = 0;
+  app.add_flag("--tls,!--no-tls", tls,
+               "only with TLS on every link, or only without (default: both)");
+  app.add_option(
+         "--loaded", settings.loaded_minutes,
+         "instead of the other rows: counts wrong suspicions of the primary for so many minutes")
+      ->check(CLI::Range(1, 1440));
+  app.add_option("--spinners", settings.spinners, "with --loaded: busy threads for each core")
+      ->check(CLI::Range(0, 100))
+      ->capture_default_str();
   app.add_option("--hosts", settings.hosts,
                  "instead of the other rows: clusters of 100, 1,000, ... up to so many hollow "
                  "hosts; with --quick only the largest")
@@ -114,7 +151,7 @@ int main(int argc, char** argv) {
                  "with --hosts: jobs that wait, for each host")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  app.add_option("--json", json, "write the rows as JSON to this file, too");
+  app.add_option("--json", json, "write the rows to this file, too: a JSON list of the runs");
   app.add_option("--only", only,
                  "these rows: durable-write submissions kill stop term transfer running end-to-end "
                  "memory listing kill-big etcd slurm")
@@ -124,25 +161,26 @@ int main(int argc, char** argv) {
   settings.size = quick ? Size::kQuick : full ? Size::kFull : Size::kNormal;
   settings.only.insert(only.begin(), only.end());
 
-  xce::bench::Run run(settings);
-  for (auto* part : {xce::bench::durable_writes, xce::bench::etcd_beside, xce::bench::slurm_beside,
-                     xce::bench::failovers, xce::bench::whole_jobs, xce::bench::many_jobs})
-    if (settings.hosts == 0) part(&run);
-  if (settings.hosts != 0) xce::bench::many_hosts(&run);
-  xce::e2e::kill_descendants();
-  if (run.report.empty()) {
-    fprintf(stderr, "bench: nothing was measured; --help names the rows\n");
-    return 2;
-  }
-  fputs(run.report.table().c_str(), stdout);
-  if (run.errors > 0)
-    printf("\n%d calls failed: the figures are not to be trusted\n", run.errors.load());
-  if (!json.empty()) {
-    const absl::Status status = run.report.write_json(json);
-    if (!status.ok()) {
-      fprintf(stderr, "bench: %s\n", std::string(status.message()).c_str());
-      return 1;
+  int errors = 0;
+  std::string runs;
+  for (const bool with_tls : {false, true}) {
+    if (tls != 0 && (tls > 0) != with_tls) continue;
+    settings.tls = with_tls;
+    xce::bench::Run run(settings);
+    xce::bench::measure(&run);
+    if (run.report.empty()) {
+      fprintf(stderr, "bench: nothing was measured; --help names the rows\n");
+      return 2;
     }
+    fputs(run.report.table().c_str(), stdout);
+    fflush(stdout);
+    errors += run.errors;
+    absl::StrAppend(&runs, runs.empty() ? "" : ",", run.report.json());
   }
-  return run.errors == 0 ? 0 : 1;
+  if (errors > 0) printf("\n%d calls failed: the figures are not to be trusted\n", errors);
+  if (!json.empty() && !(std::ofstream(json) << "[" << runs << "]" << std::endl)) {
+    fprintf(stderr, "bench: cannot write %s\n", json.c_str());
+    return 1;
+  }
+  return errors == 0 ? 0 : 1;
 }

@@ -29,6 +29,8 @@ struct Settings {
   bool tls = false;
   int hosts = 0;  // hollow ones; then only their rows are measured
   int waiting_a_host = 100;
+  int loaded_minutes = 0;      // then only wrong suspicions are counted
+  int spinners = 10;           // meanwhile, for each core
   std::set<std::string> only;  // ids of rows; empty: all
   int pick(int quick, int normal, int full) const {
     return size == Size::kQuick ? quick : size == Size::kNormal ? normal : full;
@@ -64,9 +66,12 @@ double resident_bytes(pid_t pid);
 double cpu_us(pid_t pid);
 // Waits until every controller is connected to the primary and has nearly all of its log.
 bool wait_whole(Client* client, milliseconds limit);
+// How often these words stand in the logs of all controllers.
+size_t times_logged(Cluster* cluster, const std::string& words);
 
 void durable_writes(Run* run);  // rows_write.cc
 void failovers(Run* run);       // rows_failover.cc
+void suspicions(Run* run);      // rows_failover.cc
 void many_jobs(Run* run);       // rows_queue.cc: memory, listing, failover with much memory
 void whole_jobs(Run* run);      // rows_jobs.cc: submit -> running, end to end
 void many_hosts(Run* run);      // rows_hosts.cc

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <cmath>
-#include <fstream>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -74,14 +73,6 @@ std::string Report::json() const {
   nlohmann::json all = {
       {"title", title_}, {"cores", std::thread::hardware_concurrency()}, {"rows", rows}};
   return all.dump(2) + "\n";
-}
-
-absl::Status Report::write_json(const std::string& path) const {
-  std::ofstream file(path, std::ios::trunc);
-  file << json();
-  file.close();
-  return file.fail() ? absl::UnavailableError(absl::StrCat("cannot write ", path))
-                     : absl::OkStatus();
 }
 
 }  // namespace xce::bench

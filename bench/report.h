@@ -1,13 +1,10 @@
 // What a run of the benchmark has found: rows, as a table for people or JSON for programs. PURE but
-// for write_json, which writes a file.
 #ifndef XCE_BENCH_REPORT_H_
 #define XCE_BENCH_REPORT_H_
 
 #include <optional>
 #include <string>
 #include <vector>
-
-#include "absl/status/status.h"
 
 namespace xce::bench {
 
@@ -35,7 +32,6 @@ class Report {
 
   std::string table() const;
   std::string json() const;
-  absl::Status write_json(const std::string& path) const;
 
  private:
   const std::string title_;

@@ -90,7 +90,42 @@ void add_gap_row(Run* run, const std::string& id, const std::string& what, Sampl
                    ? absl::StrFormat("p50 <= %.0f ms, p99 <= %.0f ms", p50_ms, p99_ms)
                    : absl::StrFormat("p99 <= %.0f ms", p99_ms);
   row.met = !samples.us.empty() && (p50_ms <= 0 || p50 <= p50_ms) && p99 <= p99_ms;
+  row.ratio = p99 / p99_ms;
+  row.beside = "the target for p99";
   row.bound = bound;
+  run->report.add(std::move(row));
+}
+
+void suspicions(Run* run) {
+  const auto cluster = run->cluster({});
+  if (cluster == nullptr) return;
+  const auto client = run->client(cluster.get());
+  const auto end = Clock::now() + std::chrono::minutes(run->settings.loaded_minutes);
+  const size_t primaries = times_logged(cluster.get(), "this node is the primary");
+  const unsigned cores = std::thread::hardware_concurrency();
+  std::vector<std::thread> spinners(size_t{cores} * run->settings.spinners);
+  for (std::thread& spinner : spinners)
+    spinner = std::thread([end] {
+      while (Clock::now() < end) continue;
+    });
+  Samples writes, loads;
+  for (int i = 0; Clock::now() < end; ++i) {
+    const auto begin = Clock::now();
+    run->submit_held(client.get(), i);
+    writes.add(since_us(begin));
+    if (double load = 0; getloadavg(&load, 1) == 1) loads.add(load / cores);
+    std::this_thread::sleep_for(milliseconds(200));
+  }
+  for (std::thread& spinner : spinners) spinner.join();
+  Row row{"suspicions",
+          absl::StrCat("a healthy primary in ", run->settings.loaded_minutes, " minutes"),
+          static_cast<double>(times_logged(cluster.get(), "asking the other nodes")), "suspicions"};
+  row.detail = absl::StrFormat(
+      "%d changes of the primary; load %.1f a core (p50); writes p50 %s, longest %s",
+      times_logged(cluster.get(), "this node is the primary") - primaries, loads.quantile(0.5),
+      ms(writes.quantile(0.5)), ms(writes.quantile(1)));
+  row.target = "none";
+  row.met = row.value == 0;
   run->report.add(std::move(row));
 }
 
@@ -110,8 +145,8 @@ void failovers(Run* run) {
   if (s.wants({"stop"})) {
     note("SIGSTOP of the primary");
     add_gap_row(run, "stop", "SIGSTOP of the primary -> next acknowledged write",
-                gaps(run, cluster.get(), Fault::kStop, s.pick(3, 10, 30)), 0, 800,
-                "the election timer: 300 to 600 ms of silence, by design");
+                gaps(run, cluster.get(), Fault::kStop, s.pick(3, 10, 30)), 0, 300,
+                "the 250 ms of silence after which a client asks the other controllers");
   }
   if (s.wants({"term"})) {
     note("SIGTERM of the primary");

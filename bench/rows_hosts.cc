@@ -47,6 +47,7 @@ class Scale {
     starts();
     lists();
     failovers();
+    add_waiting_arrays();
     rounds();
   }
 
@@ -62,6 +63,8 @@ class Scale {
     if (most != 0) {
       row.target = StrCat("<= ", most, " ", unit);
       row.met = value <= most;
+      row.ratio = value / most;
+      row.beside = "the target";
     }
     note(StrCat(row.what, ": ", value, " ", unit, " ", detail));
     run_->report.add(std::move(row));
@@ -120,9 +123,6 @@ class Scale {
   }
 
   bool start_jobs() {
-    const Client root(cluster_->masters(), 30000, cluster_->certificate("user", "root"));
-    for (const char* whose : {"", "*"})
-      client::write(root.ctx(), LimitControl{whose, {}, 0x3f});  // if we may
     const auto begin = Clock::now();
     for (int i = 0; i < kRunningAHost; ++i) write(sleeper(kJobCpus, kLongS, hosts_));
     JobFilter running;
@@ -157,6 +157,15 @@ class Scale {
         "bytes", 600,
         StrFormat("%d jobs submitted in %.0f s; %.0f MB in all", jobs, took_s,
                   resident_bytes(pid) / 1e6));
+  }
+
+  void add_waiting_arrays() {
+    constexpr int kArrays = 10, kTasks = 100'000;
+    const pid_t pid = cluster_->controller(primary()).pid();
+    const double before = resident_bytes(pid);
+    for (int i = 0; i < kArrays; ++i) write(sleeper(kJobCpus, kLongS, kTasks));
+    add("array", "memory of the primary, a waiting task of an array",
+        (resident_bytes(pid) - before) / (kArrays * kTasks), "bytes", 0);
   }
 
   // Until the log has not grown for a second, or half a minute is over.
@@ -220,7 +229,7 @@ class Scale {
   }
 
   void failovers() {
-    Samples writes, returns, restarts;
+    Samples writes, returns, restarts, loads;
     double connections = 0;
     for (int i = 0; i < run_->settings.pick(2, 5, 15); ++i) {
       const int node = primary();
@@ -241,22 +250,24 @@ class Scale {
       if (!cluster_->start_controller(node).ok() || !wait_whole(client_.get(), kLimit))
         return run_->failed("a controller did not come back");
       restarts.add(since_us(begin));
+      until("its state is loaded", [&] {
+        return times_logged(cluster_, "state is being loaded") ==
+               times_logged(cluster_, "state is loaded");
+      });
+      loads.add(since_us(begin));
       settle();
     }
-    size_t marked = 0;
-    for (int node = 1; node <= cluster_->controllers(); ++node)
-      marked += std::vector<std::string>(absl::StrSplit(cluster_->log(StrCat("controller", node)),
-                                                        "has not been heard of"))
-                    .size() -
-                1;
+    const size_t marked = times_logged(cluster_, "has not been heard of");
     const std::string of = StrCat(" (longest of ", writes.us.size(), ")");
     add("kill", "kill -9 -> first write" + of, writes.quantile(1) / 1000, "ms", 500,
         "p50 " + ms(writes.quantile(0.5)));
     add("back", "kill -9 -> every host has joined" + of, returns.quantile(1) / 1e6, "s", 10,
         StrCat(marked, " marked unreachable"));
     add("connections", "connections for that", connections, "a host", 2);
-    add("restart", "restart of a controller until it follows" + of, restarts.quantile(1) / 1e6, "s",
-        2, "p50 " + ms(restarts.quantile(0.5)));
+    add("restart", "restart of a controller until it votes" + of, restarts.quantile(1) / 1e6, "s",
+        2,
+        StrCat("p50 ", ms(restarts.quantile(0.5)), "; its state is loaded after ",
+               ms(loads.quantile(1))));
     if (marked != 0) run_->failed("healthy hosts were marked unreachable");
   }
 

@@ -13,7 +13,6 @@
 #include "controller/disk_trial.h"
 #include "controller/memory_watch.h"
 #include "controller/saved_state/saved_check.h"
-#include "controller/saved_state/state_codec.h"
 #include "controller/service/describe_entry.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/version.h"
@@ -27,6 +26,8 @@ constexpr uint64_t kDrainMs = 500;
 constexpr uint64_t kPollMs = 5;
 constexpr uint64_t kPublishMs = 200;
 constexpr uint64_t kWatchMs = 1000;
+// Of a snapshot at the start. The rest is decoded while the controller votes and stores entries.
+constexpr size_t kLoadAtOnceBytes = size_t{8} << 20;
 
 uv_loop_t* init(uv_loop_t* loop) {
   if (uv_loop_init(loop) != 0) std::abort();  // out of file descriptors at the start
@@ -64,12 +65,14 @@ Daemon::Daemon(DaemonOptions options)
   });
   uv_signal_init(&loop_, &term_);
   uv_signal_init(&loop_, &int_);
+  uv_idle_init(&loop_, &loader_);
   uv_timer_init(&loop_, &timer_);
   uv_timer_init(&loop_, &publisher_);
   uv_timer_init(&loop_, &watch_);
   uv_async_init(&loop_, &stopper_,
                 [](uv_async_t* a) { static_cast<Daemon*>(a->data)->begin_stop(); });
-  term_.data = int_.data = timer_.data = publisher_.data = watch_.data = stopper_.data = this;
+  loader_.data = term_.data = int_.data = timer_.data = publisher_.data = watch_.data =
+      stopper_.data = this;
 }
 
 Daemon::~Daemon() {
@@ -164,7 +167,8 @@ std::string Daemon::describe(std::string_view entry) const { return describe_ent
 
 namespace {
 struct LoadedState : consensus::StateMachine::Restored {
-  std::unique_ptr<state::State> state;
+  std::unique_ptr<StateLoader> loader = std::make_unique<StateLoader>();
+  std::unique_ptr<StateLoader> overtaken;  // to be destroyed with this one, on another thread
 };
 }  // namespace
 
@@ -183,32 +187,64 @@ absl::Status Daemon::check_saved(const std::function<size_t(char*, size_t)>& rea
 
 absl::StatusOr<std::unique_ptr<consensus::StateMachine::Restored>> Daemon::load(
     const std::function<size_t(char*, size_t)>& read) {
-  auto state = load_state([&](char* to, size_t n) {
-    if (std::this_thread::get_id() == thread_) heap_.advise();  // at the start
+  const bool starting = std::this_thread::get_id() == thread_;
+  const auto source = [&](char* to, size_t n) {
+    if (starting) heap_.advise();
     return read(to, n);
-  });
-  if (!state.ok()) return state.status();
-  if ((*state)->applied() > history_.stored_index())
+  };
+  auto loaded = std::make_unique<LoadedState>();
+  const absl::Status status = loaded->loader->begin(source, starting ? kLoadAtOnceBytes : SIZE_MAX);
+  if (!status.ok()) return status;
+  if (const Index applied = loaded->loader->applied(); applied > history_.stored_index())
     return absl::OutOfRangeError(absl::StrCat(
         "the history of ended jobs in ", options_.consensus.data_dir, "/history ends at entry ",
-        history_.stored_index(), ", before the snapshot up to entry ", (*state)->applied()));
-  auto loaded = std::make_unique<LoadedState>();
-  loaded->state = *std::move(state);
+        history_.stored_index(), ", before the snapshot up to entry ", applied));
   return loaded;
 }
 
 void Daemon::restore(uint64_t index, Restored* state) {
-  state_.swap(*static_cast<LoadedState*>(state)->state);
-  if (state_.applied() > index) {
+  auto* const from = static_cast<LoadedState*>(state);
+  if (from->loader->applied() > index) {
     spdlog::critical("a snapshot up to entry {} holds entry {}: please report this", index,
-                     state_.applied());
+                     from->loader->applied());
     std::abort();  // entries would be applied twice
   }
+  from->overtaken = std::move(loading_);
+  if (from->loader->loaded() != nullptr) return use_state(from->loader->loaded());
+  spdlog::info("the state is being loaded; meanwhile this node votes and stores entries");
+  loading_ = std::move(from->loader);
+  service_.set_loading(true);
+  uv_idle_start(&loader_, [](uv_idle_t* i) { static_cast<Daemon*>(i->data)->load_more(); });
+}
+
+void Daemon::use_state(state::State* loaded) {
+  state_.swap(*loaded);
   service_.restored();
 }
 
+void Daemon::load_more() {
+  if (loading_ != nullptr) {  // else a newer snapshot has come from the primary
+    heap_.advise();
+    if (const absl::Status status = loading_->step(); !status.ok()) {
+      uv_idle_stop(&loader_);
+      return replica_.fail(absl::DataLossError(absl::StrCat(
+          "the newest snapshot in ", options_.consensus.data_dir,
+          " cannot be loaded: ", status.message(),
+          ". Move the directory aside and rebuild this node with `xce cluster replace ",
+          options_.consensus.self, "`")));
+    }
+    if (loading_->loaded() == nullptr) return;
+    use_state(std::exchange(loading_, nullptr)->loaded());
+  }
+  uv_idle_stop(&loader_);
+  spdlog::info("the state is loaded");
+  service_.set_loading(false);
+  on_role(replica_.role());
+  replica_.resume();
+}
+
 void Daemon::on_role(const consensus::RoleInfo& role) {
-  service_.role_changed(role);
+  service_.role_changed(loading_ == nullptr ? role : consensus::RoleInfo());
   if (started_) publish();
 }
 
@@ -298,6 +334,7 @@ void Daemon::end() {
   from_history_.close();
   uv_close(reinterpret_cast<uv_handle_t*>(&term_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&int_), nullptr);
+  uv_close(reinterpret_cast<uv_handle_t*>(&loader_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&publisher_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&watch_), nullptr);

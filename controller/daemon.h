@@ -22,6 +22,7 @@
 #include "controller/consensus/node.h"
 #include "controller/history/history.h"
 #include "controller/huge_heap.h"
+#include "controller/saved_state/state_codec.h"
 #include "controller/service/service.h"
 #include "controller/service/telemetry.h"
 #include "controller/state/state.h"
@@ -68,7 +69,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   void check_version();  // the cluster's, which the next entry is for
   std::string describe(std::string_view entry) const override;
   absl::Status open(const std::string& data_dir) override;
-  bool can_apply() const override { return !history_.full(); }
+  bool can_apply() const override { return loading_ == nullptr && !history_.full(); }
   void flush_to(uint64_t index) override {
     history_.flush_to(index);
     audit_.flush_to(index);
@@ -86,6 +87,8 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   absl::StatusOr<std::unique_ptr<Restored>> load(
       const std::function<size_t(char*, size_t)>& read) override;
   void restore(uint64_t index, Restored* state) override;
+  void use_state(state::State* loaded);
+  void load_more();
   void on_role(const consensus::RoleInfo& role) override;
   void on_fatal(absl::Status status) override;
   void begin_stop();
@@ -103,6 +106,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   HugeHeap heap_;
   const std::thread::id thread_ = std::this_thread::get_id();
   state::State state_;
+  std::unique_ptr<StateLoader> loading_;  // after a start; state_ is empty until it is done
   Mailbox<std::function<void()>> from_history_;
   history::History history_;
   AuditLog audit_;
@@ -112,6 +116,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   Gateway gateway_;
   uv_signal_t term_, int_;
   uv_async_t stopper_;
+  uv_idle_t loader_;
   uv_timer_t timer_;
   uv_timer_t publisher_;
   uv_timer_t watch_;  // looks at what this process needs, now and then

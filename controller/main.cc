@@ -10,8 +10,8 @@
 #include <random>
 #include <string>
 
+#include "controller/client_port/connection_reaper.h"
 #include "controller/client_port/descriptors.h"
-#include "controller/connection_reaper.h"
 #include "controller/consensus/log/skipped_entries.h"
 #include "controller/daemon.h"
 #include "controller/options.h"

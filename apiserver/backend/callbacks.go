@@ -57,8 +57,12 @@ func goBackendFailed(handle C.uintptr_t, last *C.xce_error_t) C.bool {
 //
 //export goBackendPush
 func goBackendPush(handle C.uintptr_t, event *C.xce_event_t) {
+	hub := cgo.Handle(handle).Value().(*Client).hub
+	if hub.Skips(uint64(event.revision), time.Now()) {
+		return
+	}
 	if converted, ok := goEvent(event); ok {
-		cgo.Handle(handle).Value().(*Client).hub.Publish(converted)
+		hub.Publish(converted)
 	}
 }
 

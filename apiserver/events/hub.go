@@ -24,6 +24,8 @@ type Hub struct {
 	published   uint64
 	gaps        uint64
 	closed      bool
+	second      int64 // Unix time of the newest event without a subscriber
+	unread      int   // such events in that second
 }
 
 // Counts of a hub since it began, for monitoring.
@@ -40,6 +42,22 @@ type Subscription struct {
 	c   chan model.Event
 	hub *Hub
 	gap bool
+}
+
+// Skips says whether the event of this revision is not worth its JSON: nobody subscribes, and more events have come in this second than
+// are kept for streams that resume. Then the hub has published a gap in its place.
+func (h *Hub) Skips(revision uint64, now time.Time) bool {
+	h.mu.Lock()
+	if len(h.subscribers) > 0 || h.second != now.Unix() {
+		h.second, h.unread = now.Unix(), 0
+	}
+	h.unread++
+	skips := h.unread > kept
+	h.mu.Unlock()
+	if skips {
+		h.Publish(model.Event{Kind: "gap", Revision: revision})
+	}
+	return skips
 }
 
 // Publish gives an event to all subscribers. Never blocks: a subscriber that is too far behind misses events and gets a gap event

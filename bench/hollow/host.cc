@@ -167,7 +167,7 @@ void HollowHost::end_call(const client::EndCall& end) {
   const Take take = std::move(calls_.extract(end.call).mapped().take);
   if (take == nullptr) return;
   Outcome outcome{end.result.status};
-  outcome.later_ms = static_cast<int>(engine_.more_patience_ms());
+  outcome.later_ms = static_cast<int>(2 * engine_.more_patience_ms());
   if (outcome.status >= 0) take(body_, &outcome);
   const int64_t now = steady_ms();
   step_at_ms_ = state_.done(outcome, now) < 0 ? now + state_.rest_ms(now) : 0;

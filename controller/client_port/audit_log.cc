@@ -16,6 +16,8 @@ namespace xce::service {
 namespace {
 
 constexpr size_t kTailBytes = 1024 * 1024;  // holds many lines
+// After each batch. Meanwhile entries gather without waking this thread.
+constexpr std::chrono::milliseconds kGatherTime{5};
 
 int open_file(const std::string& path) {
   return ::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
@@ -164,6 +166,9 @@ void AuditLog::run() {
     works.clear();
     lock.lock();
     waiting_bytes_ -= bytes;
+    lock.unlock();
+    std::this_thread::sleep_for(kGatherTime);
+    lock.lock();
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/client_port/certificate.h"
+#include "controller/client_port/connection_reaper.h"
 #include "controller/client_port/wire.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"
@@ -219,6 +220,7 @@ void Gateway::greeted(Connection* connection) {
   greeting_.erase(connection->id());
   address.greeting.erase(connection->id());
   ++clients_;
+  if (connection->who()->role == Role::kWorker) leave_to_kernel(connection->descriptor());
   if (connection->who()->role != Role::kUser) return;
   ++users_;
   ++address.users;

@@ -11,10 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/net/loop_waker.h"
+
 namespace xce::service {
 
-// Made, opened and closed on the thread of `loop`; post() from any thread. Closed before it is
-// destroyed, with a turn of the loop in between (libuv calls back for the closed handle).
+// Made, opened and closed on the thread of `loop`; once it is open, post() from any thread.
 template <typename T>
 class Mailbox {
  public:
@@ -26,41 +27,35 @@ class Mailbox {
   Mailbox& operator=(const Mailbox&) = delete;
 
   void open(uv_loop_t* loop, Consumer consumer) {
-    consumer_ = std::move(consumer);
-    async_.data = this;
-    if (uv_async_init(loop, &async_, &Mailbox::on_async) != 0)
-      std::abort();  // out of file descriptors at the start
-    std::lock_guard<std::mutex> lock(mutex_);
-    open_ = true;
-    if (!values_.empty()) uv_async_send(&async_);
+    const auto consume = [this, consumer = std::move(consumer)] {
+      std::unique_lock<std::mutex> lock(mutex_);
+      std::vector<T> values = std::exchange(values_, {});
+      lock.unlock();
+      if (!values.empty()) consumer(std::move(values));
+    };
+    if (waker_.open(loop, consume) != 0) std::abort();  // out of file descriptors at the start
+    waker_.wake();  // for what the constructors of this thread have posted
   }
 
   // Values posted from now on are dropped when the mailbox is destroyed.
-  void close() {
-    {
-      std::lock_guard<std::mutex> lock(mutex_);
-      if (!open_) return;
-      open_ = false;
-    }
-    uv_close(reinterpret_cast<uv_handle_t*>(&async_), nullptr);
-  }
+  void close() { waker_.close(); }
 
   void post(T value) {
-    std::lock_guard<std::mutex> lock(mutex_);
-    values_.push_back(std::move(value));
-    if (open_ && values_.size() == 1) uv_async_send(&async_);
+    std::vector<T> one;
+    one.push_back(std::move(value));
+    post_all(std::move(one));
   }
 
   void post_all(std::vector<T> values) {
     if (values.empty()) return;
-    std::lock_guard<std::mutex> lock(mutex_);
-    const bool wake = values_.empty();
-    if (wake)
-      values_ = std::move(values);
-    else
-      values_.insert(values_.end(), std::make_move_iterator(values.begin()),
-                     std::make_move_iterator(values.end()));
-    if (open_ && wake) uv_async_send(&async_);
+    std::unique_lock<std::mutex> lock(mutex_);
+    if (!values_.empty()) {  // the loop has been woken
+      std::move(values.begin(), values.end(), std::back_inserter(values_));
+      return;
+    }
+    values_ = std::move(values);
+    lock.unlock();
+    waker_.wake();
   }
 
   // How many wait. Any thread.
@@ -70,21 +65,9 @@ class Mailbox {
   }
 
  private:
-  static void on_async(uv_async_t* async) {
-    auto* self = static_cast<Mailbox*>(async->data);
-    std::vector<T> values;
-    {
-      std::lock_guard<std::mutex> lock(self->mutex_);
-      values.swap(self->values_);
-    }
-    if (!values.empty()) self->consumer_(std::move(values));
-  }
-
   mutable std::mutex mutex_;
   std::vector<T> values_;  // guarded by mutex_
-  bool open_ = false;      // guarded by mutex_
-  uv_async_t async_;
-  Consumer consumer_;
+  net::LoopWaker waker_;
 };
 
 }  // namespace xce::service

@@ -13,6 +13,7 @@ namespace {
 
 constexpr uint64_t kStallMs = 1500;        // of the disk of a primary, before it looks for another
 constexpr uint64_t kLeaveAgainMs = 10000;  // disks that are all slow must not pass the role around
+constexpr uint64_t kOfferAgainMs = 250;    // the others may be loading, too
 
 void log_failure(const absl::Status& status) {
   if (!status.ok())
@@ -99,6 +100,18 @@ void HandOver::leave_to_a_faster_disk() {
       "over. Look at the disk: nothing is lost, but this node falls behind",
       raft_->options().data_dir, stalled_ms);
   begin(0, log_failure);
+}
+
+bool HandOver::leave_until_loaded() {
+  if (!raft_->leads() || raft_->role().ready || transfer_ || raft_->now_ms() < next_offer_ms_)
+    return false;
+  std::vector<NodeId> others;
+  for (const Member& peer : raft_->configurations().members().all)
+    if (raft_->reaches_voter(peer.id)) others.push_back(peer.id);
+  if (others.empty()) return false;
+  next_offer_ms_ = raft_->now_ms() + kOfferAgainMs;
+  begin(others[offers_++ % others.size()], log_failure);
+  return true;
 }
 
 bool HandOver::leave_to_who_has_applied(const PeerReports& reports) {

@@ -33,6 +33,9 @@ class HandOver {
   // said that it has applied more. The longest log had to win the election, however little of it
   // was applied. Whether it has begun to.
   bool leave_to_who_has_applied(const PeerReports& reports);
+  // A newly elected primary that cannot apply entries, as while it loads its state, offers the role
+  // to the other voters in turn. Whether it has begun to.
+  bool leave_until_loaded();
 
  private:
   struct Transfer {
@@ -45,7 +48,9 @@ class HandOver {
   Raft* const raft_;
   std::optional<Transfer> transfer_;
   uint64_t not_before_ms_ = 0;  // to leave to a faster disk again
-  uint64_t left_in_term_ = 0;   // to one that had applied more
+  uint64_t next_offer_ms_ = 0;
+  size_t offers_ = 0;
+  uint64_t left_in_term_ = 0;  // to one that had applied more
 };
 
 }  // namespace xce::consensus

@@ -357,6 +357,7 @@ void Node::on_message(uint64_t from, PeerMessage& message) {
   const uint64_t now = raft_->now_ms();
   PeerReport& report = reports_[from];
   report.heard_ms = now;
+  takeover_.on_heard(from);
   switch (message.kind) {
     case PeerMessage::kRaft:
       message.raft.peer = from;
@@ -478,6 +479,7 @@ void Node::advance() {
     if (running()) once_more_if(takeover_.step());
     if (running() && applier_.has_more())
       once_more_if(hand_over_.leave_to_who_has_applied(reports_));
+    if (running() && !state_machine_->can_apply()) once_more_if(hand_over_.leave_until_loaded());
     if (running() && backups_.waiting())
       backups_.answer(raft_->log().memory().snapshot_index(), dir_->cluster());
     if (running() && !receiver_.busy()) compaction_.step();

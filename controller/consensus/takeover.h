@@ -1,5 +1,5 @@
-// Takes the primary role over, when the primary hands it to this node, or when its process is gone
-// (core/failover.h). Thread: the consensus thread.
+// Takes the primary role over, when the primary hands it to this node, or when its process is gone or
+// silent (core/failover.h). Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_CONSENSUS_TAKEOVER_H_
 #define XCE_CONTROLLER_CONSENSUS_TAKEOVER_H_
 
@@ -12,12 +12,19 @@ namespace xce::consensus {
 
 class Takeover {
  public:
-  explicit Takeover(Raft* raft) : raft_(raft), failover_(raft->options().self) {}
+  explicit Takeover(Raft* raft)
+      : raft_(raft),
+        failover_(raft->options().self, raft->options().heartbeat_ms,
+                  raft->options().election_timeout_ms) {}
 
   // The role is another, or was looked at.
   void on_role(const RoleInfo& role) { failover_.observe(role.term, role.leader); }
   // That node leads in that term, so it lives, whatever we thought.
   void on_primary_heard(NodeId primary, uint64_t term);
+  // Any message has come from a peer.
+  void on_heard(NodeId peer) {
+    if (peer == failover_.primary()) failover_.heard(raft_->now_ms());
+  }
   // The process of a peer is gone. Whether this node suspects the primary since now.
   bool on_gone(NodeId peer);
   // A peer can be told again.
@@ -32,6 +39,7 @@ class Takeover {
   uint64_t due_ms() const;
 
  private:
+  bool suspect(const char* why);
   bool take_over();
   bool stand();
   void tell_suspicion();

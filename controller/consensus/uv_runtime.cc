@@ -1,10 +1,12 @@
 #include "controller/consensus/uv_runtime.h"
 
+#include <cstdlib>
 #include <utility>
 
 #include "controller/consensus/log/data_dir.h"
 #include "controller/consensus/peers/peer_net.h"
 #include "controller/consensus/peers/uv_handle.h"
+#include "libxce/net/loop_waker.h"
 
 namespace xce::consensus {
 namespace {
@@ -80,15 +82,13 @@ class UvTurns final : public Runtime::Turns {
 
 class UvWaker final : public Runtime::Waker {
  public:
-  UvWaker(uv_loop_t* loop, std::function<void()> call)
-      : async_(make_calling<uv_async_t>(std::move(call))) {
-    uv_async_init(loop, async_, run<uv_async_t>);
+  UvWaker(uv_loop_t* loop, std::function<void()> call) {
+    if (waker_.open(loop, std::move(call)) != 0) std::abort();  // out of descriptors at the start
   }
-  ~UvWaker() override { close_handle(async_); }
-  void wake() override { uv_async_send(async_); }
+  void wake() override { waker_.wake(); }
 
  private:
-  Calling<uv_async_t>* async_;
+  net::LoopWaker waker_;
 };
 
 class UvRuntime final : public Runtime {

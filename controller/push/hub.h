@@ -23,10 +23,10 @@
 namespace xce::push {
 
 struct HubOptions {
-  size_t ring_events = 65536;     // kept for consumers that resume
-  size_t lag_events = 262144;     // kept while a consumer has not got them; more: it is dropped
-  int64_t ring_bytes = 24 << 20;  // of the former, in memory, about
-  int64_t lag_bytes = 96 << 20;   // of the latter
+  size_t ring_events = 65536;    // kept for consumers that resume
+  size_t lag_events = 262144;    // kept while a consumer has not got them; more: it is dropped
+  int64_t ring_bytes = 8 << 20;  // of the former, in memory, about
+  int64_t lag_bytes = 96 << 20;  // of the latter
   int64_t high_water_bytes =
       1024 * 1024;             // a connection with more unsent bytes gets no further events yet
   size_t batch_events = 2048;  // at most, in one Push

@@ -5,6 +5,7 @@
 #include <kj/exception.h>
 
 #include <cstring>
+#include <deque>
 #include <map>
 #include <utility>
 
@@ -347,6 +348,7 @@ class Decoder {
     return true;
   }
   ClusterVersion version() const { return version_; }  // 0: not read yet
+  Index applied() const { return applied_; }
 
  private:
   template <typename List, typename Take>
@@ -379,7 +381,7 @@ class Decoder {
     version_ = from.getVersion();
     state::SavedTotals totals;
     totals.version = version_;
-    totals.applied = from.getApplied();
+    totals.applied = applied_ = from.getApplied();
     totals.now_ms = from.getNowMs();
     totals.served_ms = from.getServedMs();
     for (const JobId id : from.getToNotify()) totals.to_notify.push_back(id);
@@ -458,6 +460,7 @@ class Decoder {
   state::StateSink& to_;
   Losses* const lost_;  // null: nothing may be lost
   bool damaged_ = false;
+  Index applied_ = 0;
   ClusterVersion version_ = 0;
   uint64_t n_jobs_ = 0;
   std::map<uint64_t, std::shared_ptr<const JobBody>> bodies_;
@@ -474,19 +477,10 @@ bool read_fully(const ByteSource& source, char* to, size_t n) {
   return true;
 }
 
-}  // namespace
+struct RecordReader {
+  RecordReader(state::StateSink* to, Losses* losses) : decoder(to, losses), lost(losses) {}
 
-bool save_state(const state::State& state, const ByteSink& sink) {
-  Encoder encoder(sink);
-  state.save(encoder);
-  return encoder.finish();
-}
-
-absl::Status read_state(const ByteSource& source, state::StateSink* to, Losses* lost) {
-  Decoder decoder(to, lost);
-  std::vector<uint64_t> words;
-  uint64_t at = 0;  // bytes read
-  for (bool more = true; more;) {
+  absl::Status read_next(const ByteSource& source) {
     uint64_t n = 0;
     std::string problem;
     if (!read_fully(source, reinterpret_cast<char*>(&n), sizeof n))
@@ -500,7 +494,8 @@ absl::Status read_state(const ByteSource& source, state::StateSink* to, Losses* 
     if (!problem.empty()) {  // where the next record begins is not known either
       if (lost == nullptr || decoder.version() == 0) return absl::DataLossError(problem);
       lost->parts.push_back(absl::StrCat("everything after byte ", at, " of the state: ", problem));
-      break;
+      more = false;
+      return absl::OkStatus();
     }
     const uint64_t end = at + (n + 1) * sizeof(uint64_t);
     const bool damaged = lost != nullptr && lost->damaged && lost->damaged(at, end);
@@ -520,10 +515,30 @@ absl::Status read_state(const ByteSource& source, state::StateSink* to, Losses* 
     }
     if (decoder.version() > own_version())
       return absl::FailedPreconditionError(too_old(decoder.version()));
-    if (problem.empty()) continue;
+    if (problem.empty()) return absl::OkStatus();
     if (lost == nullptr || decoder.version() == 0) return absl::DataLossError(problem);
     lost->parts.push_back(absl::StrCat("up to ", kBatchItems, " parts: ", problem));
+    return absl::OkStatus();
   }
+
+  Decoder decoder;
+  Losses* const lost;
+  std::vector<uint64_t> words;
+  uint64_t at = 0;  // bytes read
+  bool more = true;
+};
+
+}  // namespace
+
+bool save_state(const state::State& state, const ByteSink& sink) {
+  Encoder encoder(sink);
+  state.save(encoder);
+  return encoder.finish();
+}
+
+absl::Status read_state(const ByteSource& source, state::StateSink* to, Losses* lost) {
+  RecordReader reader(to, lost);
+  while (reader.more) RETURN_IF_ERROR(reader.read_next(source));
   return absl::OkStatus();
 }
 
@@ -531,6 +546,45 @@ absl::StatusOr<std::unique_ptr<state::State>> load_state(const ByteSource& sourc
   state::StateBuilder builder;
   RETURN_IF_ERROR(read_state(source, &builder, lost));
   return builder.finish();
+}
+
+struct StateLoader::Impl {
+  absl::Status read_next(const ByteSource& source) {
+    RETURN_IF_ERROR(reader.read_next(source));
+    if (reader.more) return absl::OkStatus();
+    ASSIGN_OR_RETURN(state, builder.finish());
+    return absl::OkStatus();
+  }
+
+  state::StateBuilder builder;
+  RecordReader reader{&builder, nullptr};
+  std::deque<std::string> rest;  // in pieces, whose memory the jobs take over
+  size_t taken = 0;              // of the first piece
+  std::unique_ptr<state::State> state;
+};
+
+StateLoader::StateLoader() : impl_(new Impl) {}
+StateLoader::~StateLoader() = default;
+Index StateLoader::applied() const { return impl_->reader.decoder.applied(); }
+state::State* StateLoader::loaded() const { return impl_->state.get(); }
+
+absl::Status StateLoader::begin(const ByteSource& source, size_t at_once) {
+  while (loaded() == nullptr && impl_->reader.at <= at_once)
+    RETURN_IF_ERROR(impl_->read_next(source));
+  if (loaded() != nullptr) return absl::OkStatus();
+  std::string piece(size_t{64} << 10, '\0');
+  while (const size_t n = source(piece.data(), piece.size())) impl_->rest.emplace_back(piece, 0, n);
+  return absl::OkStatus();
+}
+
+absl::Status StateLoader::step() {
+  return impl_->read_next([&rest = impl_->rest, &taken = impl_->taken](char* to, size_t n) {
+    if (rest.empty()) return size_t{0};
+    n = rest.front().copy(to, n, taken);
+    taken = (taken + n) % rest.front().size();
+    if (taken == 0) rest.pop_front();
+    return n;
+  });
 }
 
 }  // namespace xce::service

@@ -41,6 +41,26 @@ absl::Status read_state(const ByteSource& source, state::StateSink* to, Losses* 
 absl::StatusOr<std::unique_ptr<state::State>> load_state(const ByteSource& source,
                                                          Losses* lost = nullptr);
 
+// Loads a state in steps, so that a controller can vote between them. Not thread safe. Errors are
+// those of read_state().
+class StateLoader {
+ public:
+  StateLoader();
+  ~StateLoader();
+
+  // Reads the source to its end: decodes about `at_once` bytes, at least the first record, and keeps
+  // the rest in memory.
+  absl::Status begin(const ByteSource& source, size_t at_once);
+  Index applied() const;  // the last entry in the state; known after begin()
+  // Decodes one more record, a few hundred jobs.
+  absl::Status step();
+  state::State* loaded() const;  // null: more steps are needed
+
+ private:
+  struct Impl;
+  const std::unique_ptr<Impl> impl_;
+};
+
 }  // namespace xce::service
 
 #endif  // XCE_CONTROLLER_SAVED_STATE_STATE_CODEC_H_

@@ -7,8 +7,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <iterator>
+#include <list>
 #include <map>
 #include <set>
 #include <string>
@@ -41,10 +41,11 @@ template <typename T>
 class FairQueue {
  public:
   void add(const Sender& sender, T thing, size_t bytes = 0) {
-    Account& account = accounts_[sender];
+    const auto found = accounts_.try_emplace(sender).first;
+    Account& account = found->second;
     if (account.things.empty()) {
       account.used = std::max(account.used, now_);
-      turns_.insert({account.used, sender.person, sender.name});
+      turns_.insert({account.used, found});
     }
     account.things.push_back({std::move(thing), bytes});
     account.bytes += bytes;
@@ -60,11 +61,11 @@ class FairQueue {
   }
 
   // What take() would give now. Not of an empty queue.
-  const T& next() const { return accounts_.at(first()).things.front().thing; }
+  const T& next() const { return turns_.begin()->of->second.things.front().thing; }
   // The next thing and its sender, whose account it is charged to. Not of an empty queue.
   std::pair<Sender, T> take(uint64_t cost) {
-    const auto found = accounts_.find(first());
-    const Sender sender = found->first;
+    const auto found = turns_.begin()->of;
+    const Sender& sender = found->first;
     Account& account = found->second;
     now_ = account.used;
     turns_.erase(turns_.begin());
@@ -72,7 +73,7 @@ class FairQueue {
     account.bytes -= account.things.front().bytes;
     account.things.pop_front();
     account.used += cost * kScale / sender.share;
-    if (!account.things.empty()) turns_.insert({account.used, sender.person, sender.name});
+    if (!account.things.empty()) turns_.insert({account.used, found});
     --size_;
     if (accounts_.size() > kMaxIdle + turns_.size()) forget();
     return out;
@@ -84,8 +85,8 @@ class FairQueue {
     Account& account = found->second;
     const uint64_t used = account.used + more * kScale / sender.share;
     if (!account.things.empty()) {
-      turns_.erase({account.used, sender.person, sender.name});
-      turns_.insert({used, sender.person, sender.name});
+      turns_.erase({account.used, found});
+      turns_.insert({used, found});
     }
     account.used = used;
   }
@@ -100,18 +101,25 @@ class FairQueue {
   struct Account {
     uint64_t used = 0;
     size_t bytes = 0;
-    std::deque<Waiting> things;
+    std::list<Waiting> things;
+  };
+  using Accounts = std::map<Sender, Account>;
+  struct Turn {
+    uint64_t used;
+    typename Accounts::iterator of;
+    bool operator<(const Turn& other) const {
+      return used != other.used ? used < other.used : of->first < other.of->first;
+    }
   };
 
-  Sender first() const { return {std::get<1>(*turns_.begin()), std::get<2>(*turns_.begin())}; }
   void forget() {  // who waits for nothing
     for (auto it = accounts_.begin(); it != accounts_.end();)
       it = it->second.things.empty() ? accounts_.erase(it) : std::next(it);
   }
 
-  std::map<Sender, Account> accounts_;
-  std::set<std::tuple<uint64_t, bool, std::string>> turns_;  // of senders that wait
-  uint64_t now_ = 0;                                         // the account that was served last
+  Accounts accounts_;
+  std::set<Turn> turns_;  // of senders that wait
+  uint64_t now_ = 0;      // the account that was served last
   size_t size_ = 0;
 };
 

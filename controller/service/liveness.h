@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "libxce/model/host.h"
 
 namespace xce::service {
@@ -49,7 +50,7 @@ class Liveness {
   uint64_t spread_ms_ = 0;
   uint64_t since_ms_ = 0;
   uint64_t looked_ms_ = 0;
-  std::map<std::string, uint64_t, std::less<>> heard_ms_;
+  absl::btree_map<std::string, uint64_t, std::less<>> heard_ms_;
   std::map<std::string, uint64_t, std::less<>> named_ms_;
   std::map<std::string, uint64_t, std::less<>> gone_ms_;  // when gone() last named them
 };

@@ -10,7 +10,7 @@ constexpr uint64_t kPauseMs = 6000;     // libxce's longest between two attempts
 }  // namespace
 
 void Reach::came(const Hosts& hosts, const std::string& name, uint64_t now_ms) {
-  if (hosts.count(name) == 0) return;
+  if (!visits_.contains(name) && hosts.count(name) == 0) return;
   const auto [at, first] = visits_.try_emplace(name, Visits{now_ms, now_ms});
   if (!first && now_ms - at->second.last_ms > kPauseMs + spread_ms_) at->second.first_ms = now_ms;
   at->second.last_ms = now_ms;

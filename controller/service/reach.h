@@ -16,6 +16,7 @@
 #include <map>
 #include <string>
 
+#include "absl/container/btree_map.h"
 #include "libxce/model/host.h"
 
 namespace xce::service {
@@ -51,7 +52,7 @@ class Reach {
     uint64_t first_ms = 0;
     uint64_t last_ms = 0;
   };
-  std::map<std::string, Visits> visits_;
+  absl::btree_map<std::string, Visits> visits_;
   uint64_t spread_ms_ = 0;
 };
 

@@ -20,16 +20,15 @@ constexpr size_t kMaxPageBytes = 3 << 20;  // a page: fits a frame
 constexpr size_t kMaxOwners = 10'000;      // of jobs whose steps are asked for
 constexpr char kLast[] = "\xff";           // comes behind all names
 
-Job shown(const Job& job, bool full, const Identity& who) {
-  Job copy = job;
-  const bool sees = may_see(job, who);
+Job shown(Job copy, bool full, const Identity& who) {
+  const bool sees = may_see(copy, who);
   if (!full || !sees) copy.spec.body = nullptr;
   if (!sees) copy.spec.submit_key.clear();
   return copy;
 }
 
 // As many of the jobs as a page may hold.
-void answer_page(const std::vector<Job>& jobs, bool full, JobId next_after_id, uint64_t total,
+void answer_page(std::vector<Job> jobs, bool full, JobId next_after_id, uint64_t total,
                  const Identity& who, Answer* answer) {
   JobPageBody page;
   page.full = full;
@@ -37,8 +36,8 @@ void answer_page(const std::vector<Job>& jobs, bool full, JobId next_after_id, u
   page.total = total;
   page.jobs.reserve(jobs.size());
   size_t bytes = 0;
-  for (const Job& job : jobs) {
-    Job copy = shown(job, full, who);
+  for (Job& job : jobs) {
+    Job copy = shown(std::move(job), full, who);
     bytes += encoded_bytes(copy, full);
     if (!page.jobs.empty() && bytes > kMaxPageBytes) {
       page.next_after_id = page.jobs.back().id;
@@ -143,6 +142,7 @@ template <typename Value>
 void answer_list(const std::map<std::string, Value>& all, const std::string& after,
                  Answer* answer) {
   std::vector<Value> page;
+  page.reserve(std::min(all.size(), kMaxPageBytes / sizeof(Value)));
   size_t bytes = 0;
   for (auto it = after.empty() ? all.begin() : all.upper_bound(after); it != all.end(); ++it) {
     bytes += encoded_bytes(it->second);
@@ -230,8 +230,8 @@ void merge_history(StateRows half, history::Page page, const Request& request, A
     answer->message = absl::StrCat("job ", filter.ids[0], " is no longer in the history");
     return;
   }
-  answer_page(jobs, filter.full || info, end, half.total + page.jobs.size() - twice, *request.who,
-              answer);
+  answer_page(std::move(jobs), filter.full || info, end, half.total + page.jobs.size() - twice,
+              *request.who, answer);
 }
 
 void answer_read(const state::State& state, const Request& request, Answer* answer) {

@@ -20,6 +20,7 @@ namespace {
 constexpr size_t kMaxWaitingBytes = 32 * 1024 * 1024;  // of one person's requests
 constexpr int64_t kMaxOutboxBytes = 8 * 1024 * 1024;   // of answers that wait to be encoded
 constexpr uint64_t kJustNowMs = 1000;
+constexpr uint64_t kBarriersASpread = 250;  // for hellos: one in 20 ms with 10,000 hosts
 
 }  // namespace
 
@@ -140,7 +141,7 @@ void Service::take_request(Request request) {
   if (auto* filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && request.who->role == Role::kWorker)
     filter->host = request.who->name;
-  if (request.stale_ok && is_read(request.ask) && disk_ == "ok") {
+  if (request.stale_ok && is_read(request.ask) && disk_ == "ok" && !loading_) {
     answer_now(request);
     return;
   }
@@ -361,6 +362,12 @@ bool Service::turn() {
   const uint64_t begin_us = clock_.monotonic_us();
   serve_queue(begin_us);
   writes_.propose(begin_us / 1000, time_ms(), common_version_);
+  // A barrier costs a message to each standby, so a large cluster's hellos share one.
+  if (begin_us - renewed_us_ >= uint64_t{spread_ms()} * 1000 / kBarriersASpread) {
+    renewed_us_ = begin_us;
+    for (Request& request : renewals_) read(std::move(request));
+    renewals_.clear();
+  }
   if (!barrier_reads_.empty()) {
     auto reads = std::make_shared<std::vector<Request>>(std::move(barrier_reads_));
     barrier_reads_.clear();

@@ -98,6 +98,8 @@ class Service {
   // The state was replaced by one from a snapshot: subscribers must take it anew, and what waits is
   // refused.
   void restored();
+  // While the state is being loaded, not even stale reads are answered from it.
+  void set_loading(bool loading) { loading_ = loading; }
   void role_changed(const RoleInfo& role);
   // Empty, or why no more jobs are taken for now: memory is short.
   void set_shortage(std::string why);
@@ -111,8 +113,8 @@ class Service {
   void tick();
   // Nothing that a client waits for is under way.
   bool idle() const {
-    return writes_.idle() && barrier_reads_.empty() && waiting_reads_ == 0 && queue_.empty() &&
-           archive_turns_.idle();
+    return writes_.idle() && barrier_reads_.empty() && renewals_.empty() && waiting_reads_ == 0 &&
+           queue_.empty() && archive_turns_.idle();
   }
   bool serving() const { return role_.role == NodeRole::kLeader && role_.ready && disk_ == "ok"; }
   // What there is to tell about this node now; all but `stopping` and `inbox` is filled.
@@ -250,6 +252,7 @@ class Service {
   uint64_t next_backup_ = 1;
   Estimates estimates_;
   RoleInfo role_;
+  bool loading_ = false;
   std::string disk_ = "ok";
   ClusterClock cluster_clock_;
   ClusterVersion common_version_ = 0;                  // the newest that every controller knows
@@ -258,7 +261,9 @@ class Service {
   std::unordered_map<ConnId, Conn> conns_;             // that have said hello
   std::unordered_map<std::string, uint64_t> watches_;  // jobs that each user's connections watch
   std::vector<Request> barrier_reads_;                 // came since the last barrier was asked for
-  size_t waiting_reads_ = 0;                           // behind a barrier under way
+  std::vector<Request> renewals_;  // hellos of joined workers that wait to share a barrier
+  uint64_t renewed_us_ = 0;        // when they last got one
+  size_t waiting_reads_ = 0;       // behind a barrier under way
   FairQueue<Waiting> queue_;
   ArchiveTurns archive_turns_;
   std::vector<Outgoing> outgoing_;  // of this turn

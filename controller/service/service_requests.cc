@@ -154,10 +154,12 @@ HelloReply Service::hello_body(const Request& request) const {
 // A worker's hello renews the leases of its jobs, so it must be answered by who is still the
 // primary: after a barrier.
 void Service::hello(const Request& request) {
-  if (request.who->role == Role::kWorker)
-    read(request);
-  else
+  if (request.who->role != Role::kWorker)
     answer_now(request);
+  else if (conns_[request.conn].joined)
+    renewals_.push_back(request);
+  else
+    read(request);
 }
 
 void Service::count_watches(Conn* conn, const std::string& user, size_t jobs) {

@@ -120,10 +120,12 @@ void Engine::lose_link(const Outcome& why, const std::string& note) {
   wait_for_turn();
 }
 
-// Once in an outage: a worker's lease has room for one such wait.
+// Once in an outage: a worker's lease has room for one such wait. The first tenth of the spread
+// is left to the election.
 void Engine::wait_for_turn() {
   if (spread_ms_ != 0 && !std::exchange(had_turn_, true))
-    failover_.not_before_ms += static_cast<int64_t>(random_() * static_cast<double>(spread_ms_));
+    failover_.not_before_ms +=
+        static_cast<int64_t>((0.1 + 0.8 * random_()) * static_cast<double>(spread_ms_));
 }
 
 // ---- silence ------------------------------------------------------------------------------------
@@ -134,7 +136,9 @@ void Engine::heard(ConnectionId id, int64_t at_ms) {
 
 int64_t Engine::next_tick_ms() const {
   if (calls_.empty() && races_.empty())
-    return watches_idle_ && link_.serving ? now_ms_ + kIdle.tick : INT64_MAX;
+    return watches_idle_ && link_.serving
+               ? now_ms_ + kIdle.tick + (link_.due ? 0 : more_patience_ms())
+               : INT64_MAX;
   const bool backs_off = !waiting_.empty() && link_.id == 0 && races_.count(kForLink) == 0;
   if (backs_off && spread_ms_ != 0) return std::min(now_ms_ + kIdle.tick, failover_.not_before_ms);
   return backs_off ? std::min(now_ms_ + kBusy.tick, failover_.not_before_ms) : now_ms_ + kBusy.tick;
@@ -147,7 +151,7 @@ void Engine::watch_link() {
   // Counted by looks, not by the clock: a process that has slept did not listen either.
   if (link_.due)
     link_.silent_ms += std::min(patience.tick, now_ms_ - std::max(last_tick_ms_, link_.asked_ms));
-  if (now_ms_ >= link_.asked_ms + patience.ping + 2 * more_patience_ms()) {
+  if (now_ms_ >= link_.asked_ms + patience.ping + 3 * more_patience_ms()) {
     link_.asked_ms = now_ms_;
     link_.due = true;
     effects_.push_back(Ping{link_.id});

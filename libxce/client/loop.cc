@@ -52,8 +52,9 @@ std::string frame_of(const Envelope& envelope, capnp::MessageBuilder& message) {
 int64_t steady_ms() { return static_cast<int64_t>(uv_hrtime() / 1000000); }
 
 void Loop::Call::tell(News news) {
-  std::lock_guard<std::mutex> lock(mu_);
+  std::unique_lock<std::mutex> lock(mu_);
   news_ = news;
+  lock.unlock();
   changed_.notify_one();
 }
 
@@ -84,11 +85,11 @@ int Loop::start(std::string hello, std::string ping) {
   ping_ = std::move(ping);
   open_standard_files();  // libuv aborts when it is to close one of them
   if (const int rc = uv_loop_init(&uv_); rc != 0) return rc;
-  wake_.data = timer_.data = this;
-  if (const int rc = uv_async_init(
-          &uv_, &wake_, [](uv_async_t* h) { static_cast<Loop*>(h->data)->run_posted(); });
-      rc != 0)
+  timer_.data = this;
+  if (const int rc = waker_.open(&uv_, [this] { run_posted(); }); rc != 0) {
+    uv_loop_close(&uv_);
     return rc;
+  }
   uv_timer_init(&uv_, &timer_);
   names_ = std::make_unique<net::Names>(&uv_);
   started_ = true;
@@ -110,15 +111,17 @@ void Loop::stop() {
   std::lock_guard<std::mutex> lock(mu_);
   if (std::exchange(stopped_, true) || !started_) return;
   posted_.push_back([this] { close_all(); });  // the last thing posted
-  uv_async_send(&wake_);
+  waker_.wake();
 }
 
 int Loop::post(std::function<void()> fn) {
-  std::lock_guard<std::mutex> lock(mu_);
+  std::unique_lock<std::mutex> lock(mu_);
   if (stopped_) return -ECANCELED;
   if (!started_) return -EINVAL;
   posted_.push_back(std::move(fn));
-  if (posted_.size() == 1) uv_async_send(&wake_);
+  if (posted_.size() > 1) return 0;  // the loop has been woken
+  lock.unlock();
+  waker_.wake();
   return 0;
 }
 
@@ -205,7 +208,7 @@ void Loop::close_all() {
   connections_.clear();
   names_.reset();
   uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
-  uv_close(reinterpret_cast<uv_handle_t*>(&wake_), nullptr);
+  waker_.close();
 }
 
 void Loop::on_connected(Connection* connection) { connection->write(hello_); }

@@ -19,6 +19,7 @@
 
 #include "libxce/client/connection.h"
 #include "libxce/client/engine.h"
+#include "libxce/net/loop_waker.h"
 #include "libxce/schema/client.capnp.h"
 
 namespace xce::client {
@@ -121,7 +122,7 @@ class Loop final : public Connection::Events {
 
   // The loop's thread only.
   uv_loop_t uv_;
-  uv_async_t wake_;
+  net::LoopWaker waker_;
   uv_timer_t timer_;
   int64_t timer_at_ms_ = INT64_MAX;
   std::unique_ptr<net::Names> names_;

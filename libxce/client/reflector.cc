@@ -85,7 +85,7 @@ ReflectorState::Outcome Reflector::perform(Step step, Index from) {
   if (step == Step::kHello) outcome.status = member_->hello(&outcome.joined);
   if (step == Step::kJoin) outcome.status = member_->join(&outcome.revision);
   if (step == Step::kTakeState) outcome.status = member_->take_state(from);
-  outcome.later_ms = link_->more_patience_ms();
+  outcome.later_ms = 2 * link_->more_patience_ms();
   return outcome;
 }
 

@@ -30,9 +30,11 @@ absl::Status failed(const std::string& what, int error) {
   return absl::UnavailableError(absl::StrCat("cannot write ", what, ": ", std::strerror(error)));
 }
 
+// Never by way of size 0, here or in keep_spare(): ext4 would write the file to disk at its close.
 absl::Status write_file(const std::string& path, const std::string& bytes, mode_t mode) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  const bool written = fd >= 0 && write_all(fd, bytes);
+  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, mode);
+  const bool written =
+      fd >= 0 && write_all(fd, bytes) && ftruncate(fd, static_cast<off_t>(bytes.size())) == 0;
   const int error = errno;
   // A full disk may show only here on some file systems.
   if (fd >= 0 && close(fd) != 0 && written) return failed(path, errno);
@@ -259,7 +261,7 @@ bool JobStore::keep_spare(Key key) {
   const std::string path = dir(key);
   unlink((path + "/" + kScriptFile).c_str());
   const std::string status = path + "/" + kStatusFile;
-  if (truncate((path + "/" + kSpecFile).c_str(), 0) != 0) return false;
+  if (truncate((path + "/" + kSpecFile).c_str(), 1) != 0) return false;
   if (rename(status.c_str(), (path + "/" + kSpareStatusFile).c_str()) != 0 && errno != ENOENT) {
     return false;
   }

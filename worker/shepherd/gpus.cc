@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
+#include <functional>
 #include <sstream>
 
 #include "worker/shepherd/process_tree.h"
@@ -20,13 +21,15 @@ std::string joined(const std::vector<uint32_t>& numbers) {
   return text;
 }
 
-// In the order of the numbers in them.
-std::vector<std::string> entries(const std::string& path) {
+// Those that are wanted (null: all), in the order of the numbers in them.
+std::vector<std::string> entries(const std::string& path,
+                                 const std::function<bool(const std::string&)>& wanted = nullptr) {
   std::vector<std::string> names;
   DIR* dir = opendir(path.c_str());
   if (dir == nullptr) return names;
   while (const dirent* entry = readdir(dir))
-    if (entry->d_name[0] != '.') names.emplace_back(entry->d_name);
+    if (entry->d_name[0] != '.' && (!wanted || wanted(entry->d_name)))
+      names.emplace_back(entry->d_name);
   closedir(dir);
   std::sort(names.begin(), names.end(), [](const std::string& a, const std::string& b) {
     return a.size() != b.size() ? a.size() < b.size() : a < b;
@@ -113,16 +116,15 @@ std::vector<Gpu> find_gpus(const std::string& root) {
 
 std::vector<std::string> rules_against_gpus(const std::vector<uint32_t>& own,
                                             const std::string& dev) {
-  const std::vector<Gpu> gpus = find_gpus();
+  const std::vector<Gpu> gpus = own.empty() ? std::vector<Gpu>() : find_gpus();
   std::vector<uint32_t> devices;
   for (const uint32_t number : own)
     devices.push_back(number < gpus.size() ? gpus[number].device : number);
   std::vector<std::string> rules;
-  for (const std::string& name : entries(dev)) {
+  const auto closed = [&](const std::string& name) { return is_anothers(name, devices); };
+  for (const std::string& name : entries(dev, closed)) {
     struct stat st;
-    if (!is_anothers(name, devices) || stat((dev + "/" + name).c_str(), &st) != 0 ||
-        !S_ISCHR(st.st_mode))
-      continue;
+    if (stat((dev + "/" + name).c_str(), &st) != 0 || !S_ISCHR(st.st_mode)) continue;
     rules.push_back("c " + std::to_string(major(st.st_rdev)) + ":" +
                     std::to_string(minor(st.st_rdev)) + " rwm");
   }

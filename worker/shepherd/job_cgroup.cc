@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <sstream>
 
 #include "worker/shepherd/process_tree.h"
@@ -14,7 +15,8 @@ namespace xce::worker {
 namespace {
 
 constexpr char kRoot[] = "/sys/fs/cgroup";
-constexpr uint32_t kPeriodUs = 100000;  // in which a job may use its processors' time
+constexpr const char* kHierarchies[] = {"memory", "pids", "cpu", "cpu,cpuacct", "devices"};
+constexpr uint32_t kPeriodUs = 100000;  // of a job's processor time; the kernel's default
 
 bool write_file(const std::string& path, const std::string& text) {
   const int fd = open(path.c_str(), O_WRONLY | O_CLOEXEC);
@@ -22,6 +24,16 @@ bool write_file(const std::string& path, const std::string& text) {
   const bool ok = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
   close(fd);
   return ok;
+}
+
+// Whether the group may have the files of a controller. Version 1 has a hierarchy for each, and
+// looking for a file that is not there costs as much as writing one.
+bool may_have(const std::string& dir, const std::string& controller) {
+  static const bool unified = access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
+  for (const std::string hierarchy : kHierarchies)
+    if (!unified && dir.rfind(kRoot + ("/" + hierarchy + "/"), 0) == 0)
+      return hierarchy.rfind(controller, 0) == 0;
+  return true;
 }
 
 // A directory serves when a group made in it has a limit to set.
@@ -90,8 +102,7 @@ std::vector<std::string> find_job_cgroups(const std::string& given) {
       const std::string unified = own_unified(line.substr(3));
       if (!unified.empty()) return {unified};
     }
-    for (const char* const name : {"memory", "pids", "cpu", "cpu,cpuacct", "devices"}) {
-      const std::string hierarchy = name;
+    for (const std::string hierarchy : kHierarchies) {
       const size_t at = line.find(":" + hierarchy + ":");
       if (at == std::string::npos) continue;
       const std::string own =
@@ -107,7 +118,7 @@ std::vector<std::string> find_job_cgroups(const std::string& given) {
 // Sets the limits of the group `dir`; false: it can keep none of them.
 bool JobCgroup::set_limits(const std::string& dir, const CgroupLimits& limits) {
   bool serves = false;
-  if (limits.memory_mb != 0) {
+  if (limits.memory_mb != 0 && may_have(dir, "memory")) {
     const std::string bytes = std::to_string(limits.memory_mb * 1024 * 1024);
     const bool v2 = write_file(dir + "/memory.max", bytes);
     const bool memory = v2 || write_file(dir + "/memory.limit_in_bytes", bytes);
@@ -117,18 +128,16 @@ bool JobCgroup::set_limits(const std::string& dir, const CgroupLimits& limits) {
     write_file(dir + (v2 ? "/memory.swap.max" : "/memory.memsw.limit_in_bytes"), v2 ? "0" : bytes);
     if (v2) write_file(dir + "/memory.oom.group", "1");
   }
-  if (limits.max_processes != 0 &&
+  if (limits.max_processes != 0 && may_have(dir, "pids") &&
       write_file(dir + "/pids.max", std::to_string(limits.max_processes)))
     serves = limits_processes_ = true;
-  if (limits.cpus != 0) {
+  if (limits.cpus != 0 && may_have(dir, "cpu")) {
     const std::string period = std::to_string(kPeriodUs),
                       quota = std::to_string(uint64_t{limits.cpus} * kPeriodUs);
     std::string quota_and_period = quota;
     quota_and_period.append(" ").append(period);
     serves = write_file(dir + "/cpu.max", quota_and_period) ||
-             (write_file(dir + "/cpu.cfs_period_us", period) &&
-              write_file(dir + "/cpu.cfs_quota_us", quota)) ||
-             serves;
+             write_file(dir + "/cpu.cfs_quota_us", quota) || serves;
   }
   for (const std::string& rule : limits.closed_devices) {
     if (write_file(dir + "/devices.deny", rule)) serves = rules_devices_ = true;
@@ -139,10 +148,12 @@ bool JobCgroup::set_limits(const std::string& dir, const CgroupLimits& limits) {
 
 JobCgroup::JobCgroup(const std::vector<std::string>& parents, const std::string& name,
                      const std::string& inner, const CgroupLimits& limits) {
-  if (limits.memory_mb == 0 && limits.max_processes == 0 && limits.cpus == 0 &&
-      limits.closed_devices.empty())
-    return;
   for (const std::string& parent : parents) {
+    if (!(limits.memory_mb != 0 && may_have(parent, "memory")) &&
+        !(limits.max_processes != 0 && may_have(parent, "pids")) &&
+        !(limits.cpus != 0 && may_have(parent, "cpu")) &&
+        !(!limits.closed_devices.empty() && may_have(parent, "devices")))
+      continue;
     std::string dir = parent;
     dir.append("/").append(name);
     // Somebody else's destructor may take the group away while it is still empty.
@@ -186,7 +197,10 @@ void JobCgroup::kill_all() const {
 }
 
 bool JobCgroup::counts(const char* file, const char* word) const {
-  const auto counted = [&](const std::string& dir) { return count_in(dir + file, word) > 0; };
+  const std::string controller(file + 1, std::strchr(file, '.'));
+  const auto counted = [&](const std::string& dir) {
+    return may_have(dir, controller) && count_in(dir + file, word) > 0;
+  };
   return std::any_of(dirs_.begin(), dirs_.end(), counted) ||
          std::any_of(outer_.begin(), outer_.end(), counted);
 }
@@ -200,6 +214,7 @@ bool JobCgroup::refused_a_process() const { return counts("/pids.events", "max")
 uint64_t JobCgroup::peak_memory_kb() const {
   uint64_t bytes = 0;
   for (const std::string& dir : dirs_) {
+    if (!may_have(dir, "memory")) continue;
     for (const char* file : {"/memory.peak", "/memory.max_usage_in_bytes"})
       bytes = std::max(bytes, number_in(dir + file));
   }

@@ -34,6 +34,7 @@ std::string full_disk_message(const std::string& file, bool root) {
 
 // A file server that is away does not keep the job from its end.
 std::string full_disk(const ShepherdSpec& spec, const std::string& out, const std::string& err) {
+  if (out == "/dev/null" && err == out) return "";
   const bool root = spec.run_as ? spec.uid == 0 : geteuid() == 0;
   return call_within(std::chrono::seconds(1),
                      [out, err, root] {

@@ -276,7 +276,9 @@ void become_job(const FirstProcess& p) {
   if (spec.job.spec.options->slurm) env.push_back("SLURM_TASK_PID=" + std::to_string(getpid()));
   bind_to(spec.processors);
   for (const std::string& procs : p.cgroup_procs) {
-    const int fd = open(procs.c_str(), O_WRONLY | O_CLOEXEC);
+    // Version 1 moves a single thread without the machine-wide lock that moving a process takes.
+    int fd = open((procs.substr(0, procs.rfind('/')) + "/tasks").c_str(), O_WRONLY | O_CLOEXEC);
+    if (fd < 0) fd = open(procs.c_str(), O_WRONLY | O_CLOEXEC);
     if (fd >= 0 && write(fd, "0", 1) < 0)
       errno = 0;  // without the group there is no limit; the job runs all the same
   }

@@ -1,20 +1,41 @@
 #include "controller/consensus/core/failover.h"
 
+#include <algorithm>
 #include <tuple>
 
 namespace xce::consensus {
+
+Failover::Failover(uint64_t self, uint64_t heartbeat_ms, uint64_t election_timeout_ms)
+    : self_(self),
+      look_ms_(2 * heartbeat_ms),
+      most_silent_ms_(std::max(election_timeout_ms * 3 / 4, 7 * heartbeat_ms)) {}
 
 void Failover::observe(uint64_t term, uint64_t primary) {
   if (term == term_ && primary == primary_) return;
   term_ = term;
   primary_ = primary;
   suspecting_ = false;
+  silent_ms_ = 0;
   others_.clear();
 }
 
-void Failover::set_suspecting(bool suspecting) {
-  suspecting_ = suspecting && primary_ != 0 && primary_ != self_;
+void Failover::heard(uint64_t now_ms) {
+  looked_ms_ = now_ms;
+  silent_ms_ = 0;
 }
+
+bool Failover::silent(uint64_t now_ms) {
+  silent_ms_ += std::min(now_ms - looked_ms_, look_ms_);
+  looked_ms_ = now_ms;
+  return follows() && silent_ms_ >= most_silent_ms_;
+}
+
+uint64_t Failover::next_look_ms() const {
+  if (!follows()) return UINT64_MAX;
+  return looked_ms_ + std::min(look_ms_, most_silent_ms_ - std::min(silent_ms_, most_silent_ms_));
+}
+
+void Failover::set_suspecting(bool suspecting) { suspecting_ = suspecting && follows(); }
 
 void Failover::on_suspect(uint64_t from, uint64_t term, uint64_t primary, LogPosition position,
                           uint64_t now_ms) {

@@ -1,6 +1,7 @@
-// When to stop waiting for a primary whose process is gone. PURE.
+// When to stop waiting for a primary whose process is gone or silent. PURE.
 //
-// A standby that has seen for itself that the primary's process is gone suspects it and says so to
+// A standby that has seen for itself that the primary's process is gone, or has heard nothing from it
+// for three quarters of the election timeout, suspects it and says so to
 // the other voters, with the position of its log. When a majority of the voters, itself included,
 // suspect the same primary in the same term, the one with the highest position stands for election
 // at once; the others wait for its request. Of nodes with equal logs that is the one that has
@@ -29,11 +30,18 @@ struct LogPosition {
 
 class Failover {
  public:
-  explicit Failover(uint64_t self) : self_(self) {}
+  Failover(uint64_t self, uint64_t heartbeat_ms, uint64_t election_timeout_ms);
 
   // The primary of a term, as the node knows it; 0: it knows none. A change of either forgets all
   // suspicions.
   void observe(uint64_t term, uint64_t primary);
+
+  // A message of the primary has come.
+  void heard(uint64_t now_ms);
+  // Whether the primary has been silent for too long. To be called by next_look_ms(); a later call
+  // means that this process stood still, and that time does not count as silence.
+  bool silent(uint64_t now_ms);
+  uint64_t next_look_ms() const;  // UINT64_MAX: this node follows no primary
 
   // This node has found the primary's process gone, or has heard from it again.
   void set_suspecting(bool suspecting);
@@ -52,7 +60,12 @@ class Failover {
   uint64_t primary() const { return primary_; }
 
  private:
+  bool follows() const { return primary_ != 0 && primary_ != self_; }
+
   const uint64_t self_;
+  const uint64_t look_ms_;  // between two calls of silent()
+  const uint64_t most_silent_ms_;
+  uint64_t looked_ms_ = 0, silent_ms_ = 0;
   uint64_t term_ = 0;
   uint64_t primary_ = 0;
   bool suspecting_ = false;

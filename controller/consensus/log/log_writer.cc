@@ -32,8 +32,8 @@ uint64_t LogWriter::add(Item item) {
     backlog_ += item.bytes.size();
     item.ticket = ticket = ++last_ticket_;
     queue_.push_back(std::move(item));
-    wanted_.notify_one();
   }
+  wanted_.notify_one();
   if (ask_) ask_();
   return ticket;
 }

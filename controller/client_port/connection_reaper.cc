@@ -1,6 +1,7 @@
-#include "controller/connection_reaper.h"
+#include "controller/client_port/connection_reaper.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <linux/futex.h>
 #include <pthread.h>
 #include <sched.h>
@@ -17,6 +18,9 @@
 
 namespace xce {
 namespace {
+
+// Marks a socket. The kernel keeps this number for each open file, and uses it only with O_ASYNC.
+constexpr int kLeftToKernel = SIGURG;
 
 // Waits until the kernel has marked the futex of a robust mutex as that of a dead thread.
 void wait_for_death(uint32_t* word) {
@@ -37,7 +41,8 @@ void shut_all_sockets() {
   if (dir == nullptr) return;
   while (const dirent* entry = ::readdir(dir)) {
     const int fd = std::atoi(entry->d_name);
-    if (fd > STDERR_FILENO) ::shutdown(fd, SHUT_RDWR);  // no socket: an error, and no harm
+    if (fd > STDERR_FILENO && ::fcntl(fd, F_GETSIG) != kLeftToKernel)
+      ::shutdown(fd, SHUT_RDWR);  // no socket: an error, and no harm
   }
 }
 
@@ -52,6 +57,8 @@ void shut_all_sockets() {
 }
 
 }  // namespace
+
+void leave_to_kernel(int socket) { ::fcntl(socket, F_SETSIG, kLeftToKernel); }
 
 bool start_reaper() {
   void* const page = ::mmap(nullptr, sizeof(pthread_mutex_t), PROT_READ | PROT_WRITE,

@@ -5,8 +5,8 @@
 // The reaper is a small child that shares our table of descriptors and waits for a robust futex,
 // which the kernel releases before it looks at the memory. Then it shuts every socket down, so that
 // peers and clients hear of the death at once. It dies with us, and does nothing else.
-#ifndef XCE_CONTROLLER_CONNECTION_REAPER_H_
-#define XCE_CONTROLLER_CONNECTION_REAPER_H_
+#ifndef XCE_CONTROLLER_CLIENT_PORT_CONNECTION_REAPER_H_
+#define XCE_CONTROLLER_CLIENT_PORT_CONNECTION_REAPER_H_
 
 namespace xce {
 
@@ -15,6 +15,10 @@ namespace xce {
 // end a little later, as for any other process.
 bool start_reaper();
 
+// The reaper leaves this socket to the kernel. For workers: shutting thousands of sockets down takes
+// half a second, and the standbys' might be the last. Any thread.
+void leave_to_kernel(int socket);
+
 }  // namespace xce
 
-#endif  // XCE_CONTROLLER_CONNECTION_REAPER_H_
+#endif  // XCE_CONTROLLER_CLIENT_PORT_CONNECTION_REAPER_H_

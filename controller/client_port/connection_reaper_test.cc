@@ -1,5 +1,5 @@
 // The reaper: a killed process's connections end while the kernel still takes its memory back.
-#include "controller/connection_reaper.h"
+#include "controller/client_port/connection_reaper.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>
