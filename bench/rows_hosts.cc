@@ -23,7 +23,7 @@ constexpr int kHostsAProcess = 5000;  // each may need three descriptors
 // Ten jobs of two processors leave one free on each host.
 constexpr int kRunningAHost = 10, kJobCpus = 2, kHostCpus = kRunningAHost * kJobCpus + 1;
 constexpr int kLongS = 86400;
-constexpr milliseconds kLimit{180'000};
+constexpr milliseconds kLimit{100'000};
 
 JobSpec sleeper(uint32_t cpus, int seconds, int tasks = 0) {
   JobSpec spec;
@@ -75,7 +75,8 @@ class Scale {
       return ready() || (std::this_thread::sleep_for(milliseconds(40)), false);
     };
     if (wait_until(seldom, kLimit)) return true;
-    run_->failed(StrCat("not in time: ", what, "\n", cluster_->log_tails()));
+    run_->failed(StrCat("not in time: ", what, "; ", counts().in_step, " hosts are in step\n",
+                        cluster_->log_tails()));
     return false;
   }
 

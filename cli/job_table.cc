@@ -53,13 +53,21 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
   std::map<JobState, uint64_t> tasks;
   std::string trouble;
   size_t records = 0;
-  const size_t most = std::max(*budget, kCountedOfEach);
-  filter.limit = static_cast<uint32_t>(most);
-  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
-    tasks[record.state] += record.tasks;
-    if (is_unreachable(record)) trouble = "; " + place_of(record);
-    return ++records < most;
-  }));
+  filter.limit = kCountedOfEach;
+  do {
+    const auto read = [&](xcecli_ctx_t ctx, client::JobPage* to) {
+      return client::jobs(ctx, filter, to);
+    };
+    ASSIGN_OR_RETURN(const auto page, session.read<client::JobPage>("cannot list jobs", read));
+    for (const Job& record : page.jobs) {
+      tasks[record.state] += record.tasks;
+      if (is_unreachable(record)) trouble = "; " + place_of(record);
+    }
+    records += page.jobs.size();
+    filter.after_id = page.next_after_id;
+    filter.limit = 0;
+    if (page.total > *budget && records >= kCountedOfEach) break;  // the count cannot be complete
+  } while (filter.after_id != 0 && records < std::max(*budget, kCountedOfEach));
   *budget -= std::min(*budget, records);
   std::vector<Cell> row = job_row(task, now_ms);
   if (records <= 1) return row;
@@ -67,7 +75,7 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
   for (const auto& [state, count] : tasks)
     counts.insert(has_hosts(state) ? counts.begin() : counts.end(),
                   absl::StrCat(count, " ", absl::AsciiStrToLower(name_of(state))));
-  if (records == most) counts.push_back("and more");
+  if (filter.after_id != 0) counts.push_back("and more");
   if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + task.reason + ")";
   // One that has ended is COMPLETED only if all its tasks are.
   const JobState state = is_ended(task.state) ? tasks.rbegin()->first : task.state;

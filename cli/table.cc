@@ -53,8 +53,11 @@ std::string clip(std::string_view text, size_t width) {
 void Table::add_row(std::vector<Cell> cells) {
   cells.resize(columns_.size(), Cell(""));
   for (size_t i = 0; i < cells.size(); ++i) {
-    cells[i].text = printable(cells[i].text);
-    if (columns_[i].max_width > 0) cells[i].text = clip(cells[i].text, columns_[i].max_width);
+    std::string& text = cells[i].text;
+    if (std::any_of(text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }))
+      text = printable(text);
+    const size_t most = columns_[i].max_width;
+    if (most > 0 && text.size() > most) text = clip(text, most);
   }
   rows_.push_back(std::move(cells));
 }
@@ -94,19 +97,20 @@ std::vector<size_t> Table::widths(size_t terminal_width) const {
 
 std::string Table::render(size_t terminal_width, bool colour) const {
   const std::vector<size_t> widths = this->widths(terminal_width);
-  std::string out;
+  std::string out, line, clipped;
   const auto add_line = [&](const auto& cell_at) {
-    std::string line;
+    line.clear();
     for (size_t i = 0; i < columns_.size(); ++i) {
       if (widths[i] == 0) continue;
       if (!line.empty()) line += "  ";
       const Cell& cell = cell_at(i);
-      const std::string text = clip(cell.text, widths[i]);
+      if (cell.text.size() > widths[i]) clipped = clip(cell.text, widths[i]);
+      const std::string& text = cell.text.size() > widths[i] ? clipped : cell.text;
       const size_t width = text_width(text);
-      const std::string space(widths[i] > width ? widths[i] - width : 0, ' ');
-      if (columns_[i].align == Align::kRight) line += space;
+      const size_t space = widths[i] > width ? widths[i] - width : 0;
+      if (columns_[i].align == Align::kRight) line.append(space, ' ');
       line += paint(text, cell.colour, colour);
-      if (columns_[i].align == Align::kLeft) line += space;
+      if (columns_[i].align == Align::kLeft) line.append(space, ' ');
     }
     const size_t end = line.find_last_not_of(' ');
     out.append(line, 0, end == std::string::npos ? 0 : end + 1);

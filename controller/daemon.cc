@@ -9,10 +9,13 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "controller/consensus/recovery.h"
+#include "controller/consensus/snapshots/snapshot_file.h"
 #include "controller/consensus/uv_runtime.h"
 #include "controller/disk_trial.h"
 #include "controller/memory_watch.h"
 #include "controller/saved_state/saved_check.h"
+#include "controller/saved_state/state_codec.h"
 #include "controller/service/describe_entry.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/version.h"
@@ -26,8 +29,9 @@ constexpr uint64_t kDrainMs = 500;
 constexpr uint64_t kPollMs = 5;
 constexpr uint64_t kPublishMs = 200;
 constexpr uint64_t kWatchMs = 1000;
-// Of a snapshot at the start. The rest is decoded while the controller votes and stores entries.
-constexpr size_t kLoadAtOnceBytes = size_t{8} << 20;
+// A start only verifies the checksums of a larger snapshot. It is then read again and decoded
+// while the controller votes and stores entries.
+constexpr size_t kLoadAtOnceBytes = size_t{4} << 20;
 
 uv_loop_t* init(uv_loop_t* loop) {
   if (uv_loop_init(loop) != 0) std::abort();  // out of file descriptors at the start
@@ -41,6 +45,16 @@ consensus::Options with_tls(const DaemonOptions& options) {
 }
 
 }  // namespace
+
+struct Daemon::Loading {
+  absl::Status step() {
+    if (!file.ok()) return file.status();
+    return loader.step([this](char* to, size_t n) { return (*file)->read(to, n); });
+  }
+
+  absl::StatusOr<std::unique_ptr<consensus::SnapshotReader>> file;
+  StateLoader loader = {};
+};
 
 Daemon::Daemon(DaemonOptions options)
     : options_(std::move(options)),
@@ -167,8 +181,8 @@ std::string Daemon::describe(std::string_view entry) const { return describe_ent
 
 namespace {
 struct LoadedState : consensus::StateMachine::Restored {
-  std::unique_ptr<StateLoader> loader = std::make_unique<StateLoader>();
-  std::unique_ptr<StateLoader> overtaken;  // to be destroyed with this one, on another thread
+  StateLoader loader;
+  std::shared_ptr<void> overtaken;  // a Loading, to be destroyed with this one, on another thread
 };
 }  // namespace
 
@@ -188,14 +202,18 @@ absl::Status Daemon::check_saved(const std::function<size_t(char*, size_t)>& rea
 absl::StatusOr<std::unique_ptr<consensus::StateMachine::Restored>> Daemon::load(
     const std::function<size_t(char*, size_t)>& read) {
   const bool starting = std::this_thread::get_id() == thread_;
+  size_t bytes = 0;
   const auto source = [&](char* to, size_t n) {
-    if (starting) heap_.advise();
-    return read(to, n);
+    n = read(to, n);
+    bytes += n;
+    return n;
   };
   auto loaded = std::make_unique<LoadedState>();
-  const absl::Status status = loaded->loader->begin(source, starting ? kLoadAtOnceBytes : SIZE_MAX);
-  if (!status.ok()) return status;
-  if (const Index applied = loaded->loader->applied(); applied > history_.stored_index())
+  while (loaded->loader.loaded() == nullptr && (!starting || bytes <= kLoadAtOnceBytes))
+    if (absl::Status status = loaded->loader.step(source); !status.ok()) return status;
+  if (loaded->loader.loaded() == nullptr)
+    for (char rest[16384]; read(rest, sizeof rest) > 0;) continue;
+  if (const Index applied = loaded->loader.applied(); applied > history_.stored_index())
     return absl::OutOfRangeError(absl::StrCat(
         "the history of ended jobs in ", options_.consensus.data_dir, "/history ends at entry ",
         history_.stored_index(), ", before the snapshot up to entry ", applied));
@@ -204,15 +222,18 @@ absl::StatusOr<std::unique_ptr<consensus::StateMachine::Restored>> Daemon::load(
 
 void Daemon::restore(uint64_t index, Restored* state) {
   auto* const from = static_cast<LoadedState*>(state);
-  if (from->loader->applied() > index) {
+  if (from->loader.applied() > index) {
     spdlog::critical("a snapshot up to entry {} holds entry {}: please report this", index,
-                     from->loader->applied());
+                     from->loader.applied());
     std::abort();  // entries would be applied twice
   }
   from->overtaken = std::move(loading_);
-  if (from->loader->loaded() != nullptr) return use_state(from->loader->loaded());
+  if (from->loader.loaded() != nullptr) return use_state(from->loader.loaded());
   spdlog::info("the state is being loaded; meanwhile this node votes and stores entries");
-  loading_ = std::move(from->loader);
+  const consensus::Options& node = options_.consensus;
+  loading_.reset(new Loading{consensus::SnapshotReader::open(
+      node.fs != nullptr ? node.fs : consensus::posix_file_system(),
+      consensus::snapshot_path(consensus::snapshots_directory(node.data_dir), index))});
   service_.set_loading(true);
   uv_idle_start(&loader_, [](uv_idle_t* i) { static_cast<Daemon*>(i->data)->load_more(); });
 }
@@ -233,8 +254,8 @@ void Daemon::load_more() {
           ". Move the directory aside and rebuild this node with `xce cluster replace ",
           options_.consensus.self, "`")));
     }
-    if (loading_->loaded() == nullptr) return;
-    use_state(std::exchange(loading_, nullptr)->loaded());
+    if (loading_->loader.loaded() == nullptr) return;
+    use_state(std::exchange(loading_, nullptr)->loader.loaded());
   }
   uv_idle_stop(&loader_);
   spdlog::info("the state is loaded");

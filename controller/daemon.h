@@ -22,7 +22,6 @@
 #include "controller/consensus/node.h"
 #include "controller/history/history.h"
 #include "controller/huge_heap.h"
-#include "controller/saved_state/state_codec.h"
 #include "controller/service/service.h"
 #include "controller/service/telemetry.h"
 #include "controller/state/state.h"
@@ -106,7 +105,8 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   HugeHeap heap_;
   const std::thread::id thread_ = std::this_thread::get_id();
   state::State state_;
-  std::unique_ptr<StateLoader> loading_;  // after a start; state_ is empty until it is done
+  struct Loading;
+  std::unique_ptr<Loading> loading_;  // after a start; state_ is empty until it is done
   Mailbox<std::function<void()>> from_history_;
   history::History history_;
   AuditLog audit_;

@@ -97,7 +97,10 @@ void Connection::received(std::string_view bytes) {
 }
 
 void Connection::go_on() {
-  if (uv_read_start(stream(), on_alloc, on_read) != 0) {
+  char byte;
+  const bool has_left =
+      !handshake_begun_ && recv(descriptor_, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+  if (has_left || uv_read_start(stream(), on_alloc, on_read) != 0) {
     close();
     return;
   }
@@ -105,6 +108,7 @@ void Connection::go_on() {
 }
 
 void Connection::received_tls(std::string_view bytes) {
+  handshake_begun_ = true;
   std::string plain;
   const absl::Status status = tls_->feed(bytes, &plain);
   if (!status.ok()) {

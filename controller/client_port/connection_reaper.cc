@@ -47,7 +47,8 @@ void shut_all_sockets() {
 }
 
 [[noreturn]] void run_reaper(pid_t parent, uint32_t* word) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  // Not SIGKILL: the signal comes when the main thread ends, before this process had its turn.
+  ::prctl(PR_SET_PDEATHSIG, SIGCONT);
   ::prctl(PR_SET_NAME, "xce_reaper");
   for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2})
     ::signal(number, SIG_IGN);

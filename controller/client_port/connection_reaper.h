@@ -4,7 +4,7 @@
 // millisecond and more for each MB, during which the standbys hold a dead primary for a live one.
 // The reaper is a small child that shares our table of descriptors and waits for a robust futex,
 // which the kernel releases before it looks at the memory. Then it shuts every socket down, so that
-// peers and clients hear of the death at once. It dies with us, and does nothing else.
+// peers and clients hear of the death at once. Then it ends.
 #ifndef XCE_CONTROLLER_CLIENT_PORT_CONNECTION_REAPER_H_
 #define XCE_CONTROLLER_CLIENT_PORT_CONNECTION_REAPER_H_
 

@@ -467,19 +467,28 @@ void Gateway::take_close(const CloseConn& order) {
     connection->close();
 }
 
+// Handshakes that have begun wait at the front, new ones at the back. Those that have begun go on
+// first, then the newest: under overload the oldest clients are about to give up, and serving them in
+// order would serve nobody.
 bool Gateway::admit_handshake(Connection* connection) {
   if (put_off_.empty() && ++handshakes_ <= kHandshakesATurn) return true;
-  put_off_.push_back(connection->id());
+  put_off_.insert(connection->handshake_begun() ? put_off_.begin() : put_off_.end(),
+                  connection->id());
   uv_idle_start(&more_, [](uv_idle_t*) {});
   return false;
 }
 
 void Gateway::turn() {
-  for (handshakes_ = 0; !put_off_.empty() && handshakes_ < kHandshakesATurn; put_off_.pop_front())
-    if (Connection* connection = find(put_off_.front())) {
-      ++handshakes_;
-      connection->go_on();
-    }
+  for (handshakes_ = 0; !put_off_.empty() && handshakes_ < kHandshakesATurn;) {
+    const Connection* const front = find(put_off_.front());
+    const auto next =
+        front == nullptr || front->handshake_begun() ? put_off_.begin() : put_off_.end() - 1;
+    Connection* const connection = find(*next);
+    put_off_.erase(next);
+    if (connection == nullptr) continue;
+    ++handshakes_;
+    connection->go_on();
+  }
   if (put_off_.empty()) uv_idle_stop(&more_);
   for (ConnId id : dirty_) {
     Connection* connection = find(id);

@@ -21,16 +21,23 @@ class ElectionTimer {
   // Goes off once, at that time of the runtime's clock; anew, if it runs.
   void start(uint64_t at_ms) {
     const uint64_t now = now_ms();
+    // A loop that never waits calls this in every turn, and must not put off what is due.
+    if (running_ && at_ms <= now && due_ms_ <= now + 1) return;
+    running_ = true;
     due_ms_ = at_ms > now ? at_ms : now + 1;
     timer_->start(due_ms_ - now);
   }
-  void stop() { timer_->stop(); }
+  void stop() {
+    running_ = false;
+    timer_->stop();
+  }
 
  private:
   static constexpr uint64_t kLateMs = 20;
 
   uint64_t now_ms() const { return runtime_->now_ns() / 1000000; }
   void on_timer() {
+    running_ = false;
     deferred_ = !deferred_ && now_ms() > due_ms_ + kLateMs;
     if (deferred_) return start(0);
     const auto fire = fire_;  // which may destroy this timer
@@ -41,7 +48,7 @@ class ElectionTimer {
   const std::function<void()> fire_;
   const std::unique_ptr<Runtime::Timer> timer_;
   uint64_t due_ms_ = 0;
-  bool deferred_ = false;
+  bool running_ = false, deferred_ = false;
 };
 
 }  // namespace xce::consensus

@@ -5,7 +5,6 @@
 #include <kj/exception.h>
 
 #include <cstring>
-#include <deque>
 #include <map>
 #include <utility>
 
@@ -549,17 +548,8 @@ absl::StatusOr<std::unique_ptr<state::State>> load_state(const ByteSource& sourc
 }
 
 struct StateLoader::Impl {
-  absl::Status read_next(const ByteSource& source) {
-    RETURN_IF_ERROR(reader.read_next(source));
-    if (reader.more) return absl::OkStatus();
-    ASSIGN_OR_RETURN(state, builder.finish());
-    return absl::OkStatus();
-  }
-
   state::StateBuilder builder;
   RecordReader reader{&builder, nullptr};
-  std::deque<std::string> rest;  // in pieces, whose memory the jobs take over
-  size_t taken = 0;              // of the first piece
   std::unique_ptr<state::State> state;
 };
 
@@ -568,23 +558,11 @@ StateLoader::~StateLoader() = default;
 Index StateLoader::applied() const { return impl_->reader.decoder.applied(); }
 state::State* StateLoader::loaded() const { return impl_->state.get(); }
 
-absl::Status StateLoader::begin(const ByteSource& source, size_t at_once) {
-  while (loaded() == nullptr && impl_->reader.at <= at_once)
-    RETURN_IF_ERROR(impl_->read_next(source));
-  if (loaded() != nullptr) return absl::OkStatus();
-  std::string piece(size_t{64} << 10, '\0');
-  while (const size_t n = source(piece.data(), piece.size())) impl_->rest.emplace_back(piece, 0, n);
+absl::Status StateLoader::step(const ByteSource& source) {
+  RETURN_IF_ERROR(impl_->reader.read_next(source));
+  if (impl_->reader.more) return absl::OkStatus();
+  ASSIGN_OR_RETURN(impl_->state, impl_->builder.finish());
   return absl::OkStatus();
-}
-
-absl::Status StateLoader::step() {
-  return impl_->read_next([&rest = impl_->rest, &taken = impl_->taken](char* to, size_t n) {
-    if (rest.empty()) return size_t{0};
-    n = rest.front().copy(to, n, taken);
-    taken = (taken + n) % rest.front().size();
-    if (taken == 0) rest.pop_front();
-    return n;
-  });
 }
 
 }  // namespace xce::service

@@ -48,12 +48,9 @@ class StateLoader {
   StateLoader();
   ~StateLoader();
 
-  // Reads the source to its end: decodes about `at_once` bytes, at least the first record, and keeps
-  // the rest in memory.
-  absl::Status begin(const ByteSource& source, size_t at_once);
-  Index applied() const;  // the last entry in the state; known after begin()
   // Decodes one more record, a few hundred jobs.
-  absl::Status step();
+  absl::Status step(const ByteSource& source);
+  Index applied() const;         // the last entry in the state; known after the first step
   state::State* loaded() const;  // null: more steps are needed
 
  private:

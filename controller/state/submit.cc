@@ -61,10 +61,10 @@ Result check_texts(const JobSpec& spec) {
   Result result;
   const auto check = [&result](const char* name, const auto& field) {
     if constexpr (std::is_same_v<std::decay_t<decltype(plain(field))>, std::string>)
-      if (result.status == 0) result = check_text(name, plain(field));
+      if (result.status == 0 && !field.empty()) result = check_text(name, plain(field));
   };
   each_field(spec, check);
-  each_field(spec.options.get(), check);
+  if (!spec.options.empty()) each_field(spec.options.get(), check);
   return result;
 }
 

@@ -123,9 +123,12 @@ void Engine::lose_link(const Outcome& why, const std::string& note) {
 // Once in an outage: a worker's lease has room for one such wait. The first tenth of the spread
 // is left to the election.
 void Engine::wait_for_turn() {
-  if (spread_ms_ != 0 && !std::exchange(had_turn_, true))
-    failover_.not_before_ms +=
-        static_cast<int64_t>((0.1 + 0.8 * random_()) * static_cast<double>(spread_ms_));
+  if (spread_ms_ == 0 || std::exchange(had_turn_, true)) return;
+  failover_.not_before_ms +=
+      static_cast<int64_t>((0.1 + 0.8 * random_()) * static_cast<double>(spread_ms_));
+  // Without a hint, half of the workers skip one controller: not all are redirected by the same one.
+  if (failover_.redirects == 0 && config_.candidates > 2 && random_() > 0.5)
+    failover_.target = {(failover_.target.candidate + 1) % config_.candidates, "", 0};
 }
 
 // ---- silence ------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 #ifndef XCE_LIBXCE_WIRE_BY_FIELDS_H_
 #define XCE_LIBXCE_WIRE_BY_FIELDS_H_
 
+#include <capnp/any.h>
 #include <capnp/schema.h>
 
 #include <algorithm>
@@ -127,6 +128,12 @@ void read_value(const From& from, std::vector<T>* to, const char* name) {
 }
 template <typename From, typename T>
 void read_value(const From& from, Rare<T>* to, const char* name) {
+  if constexpr (is_listed<T>::value) {
+    const capnp::AnyStruct::Reader any(from);
+    if (any.getDataSection().size() + any.getPointerSection().size() == 0) return to->clear();
+  } else if (from.size() == 0) {
+    return to->clear();
+  }
   T value;
   read_value(from, &value, name);
   *to = std::move(value);
