@@ -130,3 +130,17 @@ func TestAStreamFromAServerThatIsAheadWaitsForItsEvents(t *testing.T) {
 	require.Nil(t, hub.Subscribe(99))
 	(&Hub{}).CatchUp(99, time.Minute) // nothing is known yet
 }
+
+func TestAFloodThatNobodyReadsBecomesAGap(t *testing.T) {
+	hub, now := &Hub{}, time.Unix(100, 0)
+	for revision := uint64(1); revision <= kept; revision++ {
+		require.False(t, hub.Skips(revision, now))
+		hub.Publish(model.Event{Kind: "job", Revision: revision})
+	}
+	require.True(t, hub.Skips(kept+1, now))
+	require.Nil(t, hub.Subscribe(kept), "a stream cannot resume across it")
+	defer hub.Subscribe(0).Close()
+	for revision := uint64(kept + 2); revision < 3*kept; revision++ {
+		require.False(t, hub.Skips(revision, now), "a subscriber gets every event")
+	}
+}

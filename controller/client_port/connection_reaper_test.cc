@@ -12,6 +12,8 @@
 #include <algorithm>
 #include <chrono>
 #include <cstring>
+#include <filesystem>
+#include <fstream>
 
 namespace xce {
 namespace {
@@ -53,7 +55,7 @@ double lead_ms() {
   return std::chrono::duration<double, std::milli>(Clock::now() - ended).count();
 }
 
-TEST(Keeper, ConnectionsEndBeforeTheMemoryIsFreed) {
+TEST(Reaper, ConnectionsEndBeforeTheMemoryIsFreed) {
   // Half a GB takes tens of milliseconds to free; a busy machine may let the reaper wait now and
   // then.
   double best = 0;
@@ -61,7 +63,35 @@ TEST(Keeper, ConnectionsEndBeforeTheMemoryIsFreed) {
   EXPECT_GE(best, 5);
 }
 
-TEST(Keeper, AnOrdinaryEndLeavesNobodyBehind) {
+// This process keeps both ends open, so only the reaper can end the connections. It is stopped, as one
+// that gets its turn late.
+TEST(Reaper, ALateReaperStillEndsAllConnectionsButTheWorkers) {
+  int worker[2], peer[2];
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, worker), 0);
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, peer), 0);
+  for (const int socket : worker) leave_to_kernel(socket);
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::setsid();
+    if (!start_reaper()) ::_exit(1);
+    // It takes its name once it has asked for the signal.
+    for (pid_t reaper = 0; reaper == 0; ::sched_yield())
+      for (const auto& process : std::filesystem::directory_iterator("/proc")) {
+        pid_t pid = 0, parent = 0;
+        std::string name, state;
+        std::ifstream(process.path() / "stat") >> pid >> name >> state >> parent;
+        if (parent == ::getpid() && name == "(xce_reaper)") ::kill(reaper = pid, SIGSTOP);
+      }
+    ::_exit(0);
+  }
+  ASSERT_EQ(::waitpid(child, nullptr, 0), child);
+  pollfd of_peer{peer[0], POLLIN, 0}, of_worker{worker[0], POLLIN, 0};
+  EXPECT_EQ(::poll(&of_peer, 1, 5000), 1);
+  EXPECT_EQ(::poll(&of_worker, 1, 0), 0);
+  for (const int socket : {worker[0], worker[1], peer[0], peer[1]}) ::close(socket);
+}
+
+TEST(Reaper, AnOrdinaryEndLeavesNobodyBehind) {
   int pair[2];
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair), 0);
   const pid_t child = ::fork();

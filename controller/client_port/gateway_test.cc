@@ -47,6 +47,7 @@ class Dialler {
       flush();
     }
   }
+  void give_up() { shutdown(fd_, SHUT_WR); }
   bool established() const { return tls_.established(); }
 
  private:
@@ -75,8 +76,12 @@ TEST(Gateway, HandshakesThatArePutOffAreDoneAllTheSame) {
   std::vector<std::unique_ptr<Dialler>> diallers;  // all are there before the first is looked at
   for (int i = 0; i < 60; ++i)
     diallers.push_back(std::make_unique<Dialler>(gateway.port(), *context));
+  Dialler impatient(gateway.port(), *context);
+  impatient.give_up();
   gateway.start();
   for (auto& dialler : diallers) dialler->finish();
+  impatient.finish();
+  EXPECT_FALSE(impatient.established()) << "no time is spent on a client that has left";
   for (auto& dialler : diallers) EXPECT_TRUE(dialler->established());
   gateway.stop();
   std::filesystem::remove_all(dir);

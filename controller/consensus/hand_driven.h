@@ -23,6 +23,7 @@ struct Hand {
   LogWriter* writer = nullptr;
   std::function<void()> woken;
   bool wake_due = false;
+  int timer_starts = 0;
 
   // One turn of the loop, in which nothing has come in.
   void turn() {
@@ -62,10 +63,12 @@ class HandDriven final : public Runtime {
   uint64_t random() override { return ++random_; }
   std::unique_ptr<Timer> timer(std::function<void()>) override {
     struct Never final : Timer {
-      void start(uint64_t) override {}
+      explicit Never(Hand* hand) : hand(hand) {}
+      void start(uint64_t) override { ++hand->timer_starts; }
       void stop() override {}
+      Hand* const hand;
     };
-    return std::make_unique<Never>();
+    return std::make_unique<Never>(hand_);
   }
   std::unique_ptr<Turns> turns(std::function<void()> flush, std::function<void()> more) override {
     struct ByHand final : Turns {

@@ -22,6 +22,9 @@ class Slow final : public StateMachine {
  public:
   explicit Slow(Hand* hand) : hand_(hand) {}
   void apply(uint64_t, uint64_t, std::string_view) override { hand_->clock_ns += kEntryNs; }
+  bool can_apply() const override { return !loading; }
+
+  bool loading = false;
 
  private:
   Hand* const hand_;
@@ -157,6 +160,30 @@ TEST_F(Replay, WithTheLongestLogItIsElectedAndHandsOver) {
   ASSERT_NE(now, nullptr);
   EXPECT_EQ(now->term, 2u);
   EXPECT_LT(node_->log().applied, kLast);
+}
+
+TEST_F(Replay, BusyTurnsDoNotPutOffAHeartbeatThatIsDue) {
+  suspected(kLast - 1, 1);
+  elect();
+  hand_.clock_ns += 100'000'000;
+  hand_.turn();
+  const int starts = hand_.timer_starts;
+  for (int i = 0; i < 10; ++i) hand_.turn();
+  ASSERT_TRUE(hand_.busy);
+  EXPECT_EQ(hand_.timer_starts, starts);
+}
+
+TEST_F(Replay, ElectedWhileItLoadsItsStateItHandsOver) {
+  machine_.loading = true;
+  suspected(kLast - 1, 1);
+  elect();
+  hand_.finish_writes();
+  xce_core_message stored{};
+  stored.type = XCE_MSG_APPEND_ENTRIES_RESULT;
+  stored.term = 2;
+  stored.last_log_index = node_->log().last_index;
+  for (const NodeId peer : {1, 2}) hand_.deliver(peer, stored);
+  EXPECT_TRUE(hand_.last_sent(1, XCE_MSG_TIMEOUT_NOW) || hand_.last_sent(2, XCE_MSG_TIMEOUT_NOW));
 }
 
 TEST_F(Replay, WhoHasAppliedLessIsNoBetter) {

@@ -68,6 +68,37 @@ TEST_F(Snapshot, AStandbyThatWasAwayComesBackThroughOneAndCanLead) {
   expect_acknowledged();
 }
 
+// Meanwhile a controller has an empty state, which nobody may see.
+TEST_F(Snapshot, ALargeOneIsLoadedWhileTheControllersVote) {
+  ClusterOptions large;
+  large.controller_args = {"--snapshot-log-bytes", "40000000"};
+  start(large);
+  Client client(cluster_->masters());
+  for (int i = 0; i < 550; ++i) {
+    const std::string name = absl::StrCat("large", i);
+    const int64_t id = client.submit(name + std::string(100'000, ' '), name, "/tmp");
+    ASSERT_GT(id, 0);
+    acknowledged_[id] = name;
+  }
+  ASSERT_TRUE(wait_until(
+      [&] {
+        return said(0).find("is on disk") != std::string::npos &&
+               said(1).find("is on disk") != std::string::npos;
+      },
+      milliseconds(60000)));
+  for (int node = 0; node < 3; ++node) cluster_->controller(node).kill9();
+  for (int node = 0; node < 2; ++node) ASSERT_TRUE(cluster_->start_controller(node).ok());
+  EXPECT_GE(client.jobs().size(), 550u);
+  submit_jobs(&client, 5);
+  for (int node = 0; node < 2; ++node) {
+    ASSERT_TRUE(wait_until([&] { return said(node).find("state is loaded") != std::string::npos; },
+                           milliseconds(20000)));
+    EXPECT_LT(said(node).rfind("ready on"), said(node).find("state is loaded"));
+  }
+  ASSERT_TRUE(cluster_->start_controller(2).ok());
+  expect_acknowledged();
+}
+
 TEST_F(Snapshot, KillsAtAnyMomentLoseNothingAndDoNothingTwice) {
   start(options());
   constexpr int kKills = 15;

@@ -12,9 +12,25 @@ constexpr LogPosition kLong{3, 11};
 constexpr LogPosition kNewer{4, 5};
 
 Failover standby(uint64_t self) {
-  Failover failover(self);
+  Failover failover(self, 30, 300);
   failover.observe(7, 1);
   return failover;
+}
+
+TEST(FailoverTest, APrimaryIsSilentAfterThreeQuartersOfTheElectionTimeout) {
+  Failover failover = standby(2);
+  uint64_t now_ms = 1000;
+  failover.heard(now_ms);
+  while (now_ms < 2000 && !failover.silent(now_ms)) now_ms = failover.next_look_ms();
+  EXPECT_EQ(now_ms, 1225u);
+  failover.heard(now_ms);
+  EXPECT_FALSE(failover.silent(now_ms + 1));
+}
+
+TEST(FailoverTest, APauseOfThisProcessIsNoSilenceOfThePrimary) {
+  Failover failover = standby(2);
+  failover.heard(1000);
+  EXPECT_FALSE(failover.silent(9000));
 }
 
 TEST(FailoverTest, OneAloneNeverStands) {
@@ -54,7 +70,7 @@ TEST(FailoverTest, EqualLogsAreToldApartByTheId) {
 TEST(FailoverTest, OfEqualLogsTheOneThatHasAppliedMoreStands) {
   constexpr LogPosition kReplaying{3, 11, 2}, kApplied{3, 11, 10};
   for (const uint64_t other : {1, 3}) {
-    Failover failover(2);
+    Failover failover(2, 30, 300);
     failover.observe(7, 4);
     failover.set_suspecting(true);
     failover.on_suspect(other, 7, 4, kReplaying, 0);
@@ -97,7 +113,7 @@ TEST(FailoverTest, ASuspicionThatIsNotRepeatedFades) {
 }
 
 TEST(FailoverTest, WithoutAPrimaryOrAsPrimaryThereIsNothingToSuspect) {
-  Failover failover(2);
+  Failover failover(2, 30, 300);
   failover.set_suspecting(true);
   EXPECT_FALSE(failover.suspecting());
   failover.observe(7, 2);
