@@ -53,7 +53,7 @@ class Dialler {
  private:
   void flush() {
     const std::string out = tls_.take_output();
-    EXPECT_EQ(write(fd_, out.data(), out.size()), static_cast<ssize_t>(out.size()));
+    EXPECT_EQ(send(fd_, out.data(), out.size(), MSG_NOSIGNAL), static_cast<ssize_t>(out.size()));
   }
   net::TlsSession tls_;
   const int fd_;

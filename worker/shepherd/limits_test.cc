@@ -119,6 +119,7 @@ TEST_F(ShepherdTest, AJobWhoseOutputOpensAfterItsLeaseNeverStarts) {
   kill(descendants(pid_).front(), SIGCONT);
   EXPECT_EQ(ended().outcome, "LOST");
   EXPECT_FALSE(exists("ran"));
+  EXPECT_FALSE(status().started);
   EXPECT_EQ(output("err"), "of the second attempt\n") << "and leaves what is there";
   close(reader);
 }

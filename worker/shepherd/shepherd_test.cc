@@ -193,8 +193,8 @@ TEST_F(ShepherdTest, ASignalForTheScriptAloneAndEachOnce) {
   launch();
   ASSERT_TRUE(eventually([&] { return output("xce-17.out") == "up\n"; }));
   order("kill 10 1 1");
-  order("kill 10 1 1");  // as a worker does that has started anew
   ASSERT_TRUE(eventually([&] { return output("xce-17.out") == "up\nscript USR1\n"; }));
+  order("kill 10 1 1");  // as a worker does that has started anew; earlier, the kernel merges both
   order("kill 12 2 2");  // its steps hear of it by themselves
   order("kill 12 3 0");
   ASSERT_TRUE(eventually([&] {
