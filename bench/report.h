@@ -1,4 +1,4 @@
-// What a run of the benchmark has found: rows, as a table for people or JSON for programs. PURE but
+// What a run of the benchmark has found: rows, as a table for people or JSON for programs. PURE.
 #ifndef XCE_BENCH_REPORT_H_
 #define XCE_BENCH_REPORT_H_
 

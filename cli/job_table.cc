@@ -46,6 +46,12 @@ uint64_t cpus_of(const Job& job) {
                    : uint64_t{job.spec.cpus} * std::max(job.spec.nodes, job.spec.options->tasks);
 }
 
+absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& filter) {
+  return session.read<client::JobPage>(
+      "cannot list jobs",
+      [&](xcecli_ctx_t ctx, client::JobPage* to) { return client::jobs(ctx, filter, to); });
+}
+
 // The row of `task`, for all tasks of its array that the filter selects.
 absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, const Job& task,
                                             size_t* budget, int64_t now_ms) {
@@ -55,10 +61,7 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
   size_t records = 0;
   filter.limit = kCountedOfEach;
   do {
-    const auto read = [&](xcecli_ctx_t ctx, client::JobPage* to) {
-      return client::jobs(ctx, filter, to);
-    };
-    ASSIGN_OR_RETURN(const auto page, session.read<client::JobPage>("cannot list jobs", read));
+    ASSIGN_OR_RETURN(const auto page, read_page(session, filter));
     for (const Job& record : page.jobs) {
       tasks[record.state] += record.tasks;
       if (is_unreachable(record)) trouble = "; " + place_of(record);
@@ -122,10 +125,7 @@ absl::StatusOr<JobTable> read_job_table(Session& session, const JobFilter& filte
     part.descending = true;
     part.limit = rows == 0 ? 0 : static_cast<uint32_t>(rows + 1);
     do {
-      const auto read = [&](xcecli_ctx_t ctx, client::JobPage* to) {
-        return client::jobs(ctx, part, to);
-      };
-      ASSIGN_OR_RETURN(const auto page, session.read<client::JobPage>("cannot list jobs", read));
+      ASSIGN_OR_RETURN(const auto page, read_page(session, part));
       part.after_id = page.next_after_id;
       for (const Job& job : page.jobs) {
         const JobId id = job.array_id != 0 ? job.array_id : job.id;

@@ -37,7 +37,7 @@ size_t text_width(std::string_view text) {
 }
 
 std::string clip(std::string_view text, size_t width) {
-  if (text_width(text) <= width) return std::string(text);
+  if (text.size() <= width || text_width(text) <= width) return std::string(text);
   if (width == 0) return "";
   size_t end = 0, columns = 0;
   while (end < text.size()) {
@@ -53,11 +53,8 @@ std::string clip(std::string_view text, size_t width) {
 void Table::add_row(std::vector<Cell> cells) {
   cells.resize(columns_.size(), Cell(""));
   for (size_t i = 0; i < cells.size(); ++i) {
-    std::string& text = cells[i].text;
-    if (std::any_of(text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }))
-      text = printable(text);
-    const size_t most = columns_[i].max_width;
-    if (most > 0 && text.size() > most) text = clip(text, most);
+    cells[i].text = printable(cells[i].text);
+    if (columns_[i].max_width > 0) cells[i].text = clip(cells[i].text, columns_[i].max_width);
   }
   rows_.push_back(std::move(cells));
 }
@@ -97,15 +94,14 @@ std::vector<size_t> Table::widths(size_t terminal_width) const {
 
 std::string Table::render(size_t terminal_width, bool colour) const {
   const std::vector<size_t> widths = this->widths(terminal_width);
-  std::string out, line, clipped;
+  std::string out, line;
   const auto add_line = [&](const auto& cell_at) {
     line.clear();
     for (size_t i = 0; i < columns_.size(); ++i) {
       if (widths[i] == 0) continue;
       if (!line.empty()) line += "  ";
       const Cell& cell = cell_at(i);
-      if (cell.text.size() > widths[i]) clipped = clip(cell.text, widths[i]);
-      const std::string& text = cell.text.size() > widths[i] ? clipped : cell.text;
+      const std::string text = clip(cell.text, widths[i]);
       const size_t width = text_width(text);
       const size_t space = widths[i] > width ? widths[i] - width : 0;
       if (columns_[i].align == Align::kRight) line.append(space, ' ');

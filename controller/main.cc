@@ -90,7 +90,8 @@ int main(int argc, char** argv) {
   app.add_option("--heartbeat-ms", flags.heartbeat_ms, "Time between the primary's signs of life")
       ->capture_default_str();
   app.add_option("--election-timeout-ms", flags.election_timeout_ms,
-                 "Silence of the primary until another one is elected")
+                 "Raft's election timeout. A primary that is silent for three quarters of it (and "
+                 "for seven heartbeats) is replaced")
       ->capture_default_str();
   app.add_option("--host-grace-ms", flags.host_grace_ms,
                  "Silence of a worker until its host counts as unreachable")

@@ -39,7 +39,10 @@ class Reads : public testing::Test {
     Answer answer;
     answer_read(state_, request, &answer);
     const int32_t status = answer.status;
-    EXPECT_LE(encode_answer(answer).size(), net::kMaxFrame);
+    const std::string encoded = encode_answer(answer);
+    EXPECT_LE(encoded.size(), net::kMaxFrame);
+    // An answer that is too large is encoded as an error, which fits.
+    EXPECT_EQ(encoded.find("more than a frame holds"), std::string::npos);
     EXPECT_EQ(status, 0) << answer.message;
     return answer;
   }

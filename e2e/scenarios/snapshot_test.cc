@@ -68,7 +68,6 @@ TEST_F(Snapshot, AStandbyThatWasAwayComesBackThroughOneAndCanLead) {
   expect_acknowledged();
 }
 
-// Meanwhile a controller has an empty state, which nobody may see.
 TEST_F(Snapshot, ALargeOneIsLoadedWhileTheControllersVote) {
   ClusterOptions large;
   large.controller_args = {"--snapshot-log-bytes", "40000000"};

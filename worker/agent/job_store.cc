@@ -30,7 +30,7 @@ absl::Status failed(const std::string& what, int error) {
   return absl::UnavailableError(absl::StrCat("cannot write ", what, ": ", std::strerror(error)));
 }
 
-// Never by way of size 0, here or in keep_spare(): ext4 would write the file to disk at its close.
+// Neither this nor keep_spare() truncates a file to size 0: ext4 would then flush it at its close.
 absl::Status write_file(const std::string& path, const std::string& bytes, mode_t mode) {
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, mode);
   const bool written =

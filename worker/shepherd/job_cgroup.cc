@@ -36,6 +36,15 @@ bool may_have(const std::string& dir, const std::string& controller) {
   return true;
 }
 
+// Those of the limits that a group below `parent` may be able to keep.
+CgroupLimits limits_below(const std::string& parent, CgroupLimits limits) {
+  if (!may_have(parent + "/", "memory")) limits.memory_mb = 0;
+  if (!may_have(parent + "/", "pids")) limits.max_processes = 0;
+  if (!may_have(parent + "/", "cpu")) limits.cpus = 0;
+  if (!may_have(parent + "/", "devices")) limits.closed_devices.clear();
+  return limits;
+}
+
 // A directory serves when a group made in it has a limit to set.
 bool usable(const std::string& parent) {
   const std::string probe = parent + "/probe." + std::to_string(getpid());
@@ -118,7 +127,7 @@ std::vector<std::string> find_job_cgroups(const std::string& given) {
 // Sets the limits of the group `dir`; false: it can keep none of them.
 bool JobCgroup::set_limits(const std::string& dir, const CgroupLimits& limits) {
   bool serves = false;
-  if (limits.memory_mb != 0 && may_have(dir, "memory")) {
+  if (limits.memory_mb != 0) {
     const std::string bytes = std::to_string(limits.memory_mb * 1024 * 1024);
     const bool v2 = write_file(dir + "/memory.max", bytes);
     const bool memory = v2 || write_file(dir + "/memory.limit_in_bytes", bytes);
@@ -128,10 +137,10 @@ bool JobCgroup::set_limits(const std::string& dir, const CgroupLimits& limits) {
     write_file(dir + (v2 ? "/memory.swap.max" : "/memory.memsw.limit_in_bytes"), v2 ? "0" : bytes);
     if (v2) write_file(dir + "/memory.oom.group", "1");
   }
-  if (limits.max_processes != 0 && may_have(dir, "pids") &&
+  if (limits.max_processes != 0 &&
       write_file(dir + "/pids.max", std::to_string(limits.max_processes)))
     serves = limits_processes_ = true;
-  if (limits.cpus != 0 && may_have(dir, "cpu")) {
+  if (limits.cpus != 0) {
     const std::string period = std::to_string(kPeriodUs),
                       quota = std::to_string(uint64_t{limits.cpus} * kPeriodUs);
     std::string quota_and_period = quota;
@@ -149,17 +158,16 @@ bool JobCgroup::set_limits(const std::string& dir, const CgroupLimits& limits) {
 JobCgroup::JobCgroup(const std::vector<std::string>& parents, const std::string& name,
                      const std::string& inner, const CgroupLimits& limits) {
   for (const std::string& parent : parents) {
-    if (!(limits.memory_mb != 0 && may_have(parent, "memory")) &&
-        !(limits.max_processes != 0 && may_have(parent, "pids")) &&
-        !(limits.cpus != 0 && may_have(parent, "cpu")) &&
-        !(!limits.closed_devices.empty() && may_have(parent, "devices")))
+    const CgroupLimits here = limits_below(parent, limits);
+    if (here.memory_mb == 0 && here.max_processes == 0 && here.cpus == 0 &&
+        here.closed_devices.empty())
       continue;
     std::string dir = parent;
     dir.append("/").append(name);
     // Somebody else's destructor may take the group away while it is still empty.
     for (int tries = 0; tries < 10; ++tries) {
       if (mkdir(dir.c_str(), 0755) != 0 && errno != EEXIST) break;
-      if (!set_limits(dir, limits)) {
+      if (!set_limits(dir, here)) {
         if (rmdir(dir.c_str()) != 0 && errno == ENOENT) continue;
         break;
       }

@@ -38,8 +38,8 @@ class Failover {
 
   // A message of the primary has come.
   void heard(uint64_t now_ms);
-  // Whether the primary has been silent for too long. To be called by next_look_ms(); a later call
-  // means that this process stood still, and that time does not count as silence.
+  // Whether the primary has been silent for too long. Call it no later than next_look_ms(). A later
+  // call means that this process stood still, and that time does not count as silence.
   bool silent(uint64_t now_ms);
   uint64_t next_look_ms() const;  // UINT64_MAX: this node follows no primary
 
