@@ -152,9 +152,10 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
   app.add_option("--json", json, "write the rows to this file, too: a JSON list of the runs");
-  app.add_option("--only", only,
-                 "these rows: durable-write submissions kill stop term transfer running end-to-end "
-                 "memory listing kill-big etcd slurm")
+  app.add_option(
+         "--only", only,
+         "these rows: durable-write submissions kill stop cut term transfer running end-to-end "
+         "memory listing kill-big etcd slurm")
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);
   using xce::bench::Size;

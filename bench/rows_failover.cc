@@ -1,4 +1,4 @@
-// How long writes are not acknowledged when the primary dies, stands still or hands over.
+// How long writes are not acknowledged when the primary dies, stands still, is cut off or hands over.
 #include "bench/rows_failover.h"
 
 #include <signal.h>
@@ -17,6 +17,7 @@ constexpr milliseconds kLimit{20000};
 void bring_back(Run* run, Cluster* cluster, int node, Fault fault) {
   switch (fault) {
     case Fault::kStop: cluster->controller(node).signal(SIGCONT); return;
+    case Fault::kCut: return cluster->open_ways();
     case Fault::kTransfer: return;
     case Fault::kTerm:
       if (cluster->controller(node).wait(milliseconds(10000)) != 0)
@@ -31,12 +32,24 @@ void strike(Run* run, Cluster* cluster, Client* other, int node, Fault fault) {
   switch (fault) {
     case Fault::kKill: kill(cluster->controller(node).pid(), SIGKILL); return;
     case Fault::kStop: cluster->controller(node).signal(SIGSTOP); return;
+    case Fault::kCut: cluster->set_node(node, e2e::LinkMode::kFrozen); return;
     case Fault::kTerm: cluster->controller(node).signal(SIGTERM); return;
     case Fault::kTransfer:
       if (xcecli_memberctrl(other->ctx(), XCE_MEMBER_TRANSFER, 0, nullptr, 0) < 0)
         run->failed("a hand-over was refused");
       return;
   }
+}
+
+// The writer still reaches the old primary, which answers its pings.
+void cuts(Run* run) {
+  note("the primary is cut off");
+  ClusterOptions options;
+  options.links = true;
+  if (const auto cluster = run->cluster(options))
+    add_gap_row(run, "cut", "primary cut off from the standbys -> next acknowledged write",
+                gaps(run, cluster.get(), Fault::kCut, run->settings.pick(3, 10, 30)), 0, 300,
+                "the silence after which a primary knows that it has no majority");
 }
 
 }  // namespace
@@ -131,6 +144,7 @@ void suspicions(Run* run) {
 
 void failovers(Run* run) {
   const Settings& s = run->settings;
+  if (s.wants({"cut"})) cuts(run);
   if (!s.wants({"kill", "stop", "term", "transfer"})) return;
   const auto cluster = run->cluster({});
   if (cluster == nullptr) return;

@@ -8,7 +8,7 @@
 
 namespace xce::bench {
 
-enum class Fault { kKill, kStop, kTerm, kTransfer };
+enum class Fault { kKill, kStop, kCut, kTerm, kTransfer };
 
 // Does that to the primary so many times, with one writer at work; the longest write each time.
 Samples gaps(Run* run, Cluster* cluster, Fault fault, int times);
