@@ -31,14 +31,14 @@ func issueToken(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("token", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.Usage = func() {}
-	var wish auth.Wish
+	var wanted auth.TokenRequest
 	key := flags.String("key", "", "")
 	hours := flags.Float64("hours", 12, "")
 	uid, gid := flags.Int64("uid", -1, ""), flags.Int64("gid", -1, "")
-	flags.StringVar(&wish.User, "user", "", "")
-	flags.StringVar(&wish.Role, "role", "", "")
-	flags.StringVar(&wish.Issuer, "issuer", "", "")
-	flags.StringVar(&wish.Audience, "audience", "", "")
+	flags.StringVar(&wanted.User, "user", "", "")
+	flags.StringVar(&wanted.Role, "role", "", "")
+	flags.StringVar(&wanted.Issuer, "issuer", "", "")
+	flags.StringVar(&wanted.Audience, "audience", "", "")
 	switch err := flags.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(out, tokenHelp)
@@ -48,7 +48,7 @@ func issueToken(args []string, out io.Writer) error {
 	case flags.NArg() > 0 || *key == "":
 		return errors.New("token: give --key FILE, --user NAME and --role ROLE; xce_apiserver token --help tells more")
 	}
-	for number, to := range map[*int64]**uint32{uid: &wish.UID, gid: &wish.GID} {
+	for number, to := range map[*int64]**uint32{uid: &wanted.UID, gid: &wanted.GID} {
 		if *number > 1<<32-1 {
 			return errors.New("--uid and --gid are below 4294967296")
 		}
@@ -57,8 +57,8 @@ func issueToken(args []string, out io.Writer) error {
 			*to = &value
 		}
 	}
-	wish.For = time.Duration(*hours * float64(time.Hour))
-	token, err := auth.Issue(*key, wish, time.Now())
+	wanted.For = time.Duration(*hours * float64(time.Hour))
+	token, err := auth.Issue(*key, wanted, time.Now())
 	if err != nil {
 		return err
 	}

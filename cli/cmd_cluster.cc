@@ -181,7 +181,7 @@ std::string each_controller(const Connection& connection, const std::vector<std:
 
 absl::StatusOr<int> run_status(const Context& context) {
   Connection connection = context.connection;
-  // Whoever asks wants to know what is wrong now; an election is over by then.
+  // The operator wants to know what is wrong now; an election is over by then.
   if (!connection.deadline_given) connection.deadline_ms = kStatusMs;
   auto session = Session::open(connection);
   absl::Status failure = session.status();

@@ -22,7 +22,7 @@ absl::StatusOr<int> show_array(Session& session, JobId array, Stream stream) {
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
     if (task.start_ms == 0) return true;
     print(absl::StrCat("==> ", id_of(task), " <==\n"));
-    if (const absl::Status status = LogReader(task.id, stream, 1).pump(session, false);
+    if (const absl::Status status = OutputReader(task.id, stream, 1).pump(session, false);
         !status.ok()) {
       complain(std::string(status.message()));
       code = exit_code_of(status);
@@ -40,7 +40,7 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
   if (found.size() > 1 || (job.array && options.follow))
     return resolve_one(*session, options.job).status();
   if (job.array) return show_array(*session, job.id, stream);
-  LogReader reader(job.id, stream, 1);
+  OutputReader reader(job.id, stream, 1);
   if (options.follow) {
     RETURN_IF_ERROR(follow_jobs(*session, {{job.id, {reader}}}, {}).status());
     return kOk;

@@ -23,18 +23,18 @@ constexpr int kLogPauseMs = 200;           // when output cannot be waited for
 constexpr uint32_t kLogWaitMs = 500;       // that a worker keeps a question; Ctrl-C waits as long
 constexpr int kLogPatienceMs = 10000;      // for a worker that looks for the new primary
 constexpr int kLogPatienceEndedMs = 2000;  // for the output of a job that has ended
-constexpr uint32_t kLogChunkBytes = 256 * 1024;
+constexpr uint32_t kOutputChunkBytes = 256 * 1024;
 
 }  // namespace
 
-absl::Status LogReader::pump(Session& session, bool follow, uint32_t wait_ms) {
+absl::Status OutputReader::pump(Session& session, bool follow, uint32_t wait_ms) {
   const std::string what = absl::StrCat("cannot read the output of job ", job_id_);
   while (interrupted() == 0) {
-    LogChunk chunk;
+    OutputChunk chunk;
     bool away = false;  // the worker, not the controllers: the job may end without it
     const auto op = [&](xcecli_ctx_t ctx) {
       const int rc =
-          client::output(ctx, {job_id_, stream_, offset_, kLogChunkBytes, wait_ms}, &chunk);
+          client::output(ctx, {job_id_, stream_, offset_, kOutputChunkBytes, wait_ms}, &chunk);
       away = rc == -E_XCE_BUSY;
       return away ? 0 : rc;
     };
@@ -51,7 +51,7 @@ absl::Status LogReader::pump(Session& session, bool follow, uint32_t wait_ms) {
       write_all(fd_, chunk.data);  // nobody reads our standard error: not worth dying of
     offset_ += chunk.data.size();
     // A short piece ends where the output ends now.
-    if (chunk.data.size() < kLogChunkBytes || chunk.eof) return absl::OkStatus();
+    if (chunk.data.size() < kOutputChunkBytes || chunk.eof) return absl::OkStatus();
   }
   return absl::OkStatus();
 }
@@ -59,9 +59,9 @@ absl::Status LogReader::pump(Session& session, bool follow, uint32_t wait_ms) {
 namespace {
 
 // The first error; the other readers are served all the same.
-absl::Status pump_all(Session& session, std::vector<LogReader>* readers, uint32_t wait_ms) {
+absl::Status pump_all(Session& session, std::vector<OutputReader>* readers, uint32_t wait_ms) {
   absl::Status first;
-  for (LogReader& reader : *readers) {
+  for (OutputReader& reader : *readers) {
     const absl::Status status = reader.pump(session, true, wait_ms);
     if (first.ok()) first = status;
   }
@@ -98,7 +98,7 @@ class Follower {
 
 uint64_t Follower::copied() const {
   uint64_t bytes = 0;
-  for (const LogReader& reader : job_.readers) bytes += reader.offset();
+  for (const OutputReader& reader : job_.readers) bytes += reader.offset();
   return bytes;
 }
 
@@ -115,7 +115,7 @@ absl::Status Follower::look(Session& session) {
   look_again_ = all_read_ = false;
   const Job& job = *seen_;
   if (job.attempt != attempt_ && attempt_ != 0) {  // started anew: its output begins again
-    for (LogReader& reader : job_.readers) reader.restart();
+    for (OutputReader& reader : job_.readers) reader.restart();
   }
   attempt_ = job.attempt;
   has_output_ = job.start_ms != 0 && !is_waiting(job.state) && job.state != JobState::kStarting;

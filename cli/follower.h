@@ -16,9 +16,10 @@
 namespace xce::cli {
 
 // Copies a job's output to a descriptor of this process as it grows.
-class LogReader {
+class OutputReader {
  public:
-  LogReader(uint64_t job_id, Stream stream, int fd) : job_id_(job_id), stream_(stream), fd_(fd) {}
+  OutputReader(uint64_t job_id, Stream stream, int fd)
+      : job_id_(job_id), stream_(stream), fd_(fd) {}
 
   // Copies what is there, or is interrupted. follow: an outage is waited for. wait_ms: with nothing
   // there, waits so long for some, or for the job's end.
@@ -35,7 +36,7 @@ class LogReader {
 
 struct FollowedJob {
   uint64_t id = 0;
-  std::vector<LogReader> readers;
+  std::vector<OutputReader> readers;
 };
 struct FollowOptions {
   bool fail_on_error = true;    // of reading the output; else it is only reported

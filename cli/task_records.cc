@@ -14,7 +14,7 @@
 namespace xce::cli {
 namespace {
 
-constexpr int kPatienceMs = 2000;  // for one question; then whoever wants this to end is heard
+constexpr int kPatienceMs = 2000;  // for one question; then a request to stop is noticed
 constexpr int kLookMs = 5000;      // between two looks at records that cannot all be watched
 constexpr int kPauseMs = 100;
 constexpr size_t kIdsPerPage = 500;

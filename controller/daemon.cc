@@ -349,7 +349,7 @@ void Daemon::drained_or_not_yet() {
 void Daemon::end() {
   if (phase_ == Phase::kStopped) return;
   phase_ = Phase::kStopped;
-  replica_.stop();  // answers whoever still waits
+  replica_.stop();  // answers the waiting callers
   runner_.close();  // hands the last answers to the gateway
   gateway_.stop();
   from_history_.close();

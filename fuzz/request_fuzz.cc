@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   command.client = request.client;
   command.op_seq = request.op_seq;
   command.lowest_unanswered = request.lowest_unanswered;
-  command.birth = request.birth;
+  command.session_start_index = request.session_start_index;
   command.op_hash = request.op_hash;
   command.who = xce::fuzz::identity(role);
   command.op = *op;

@@ -45,8 +45,8 @@ Fields<JobRow> fields() {
 
 absl::Status read_usage(cli::Session& session, Job* job) {
   ASSIGN_OR_RETURN(
-      const LogChunk now,
-      session.read<LogChunk>("cannot ask its host", [&](xcecli_ctx_t ctx, LogChunk* to) {
+      const OutputChunk now,
+      session.read<OutputChunk>("cannot ask its host", [&](xcecli_ctx_t ctx, OutputChunk* to) {
         return client::output(ctx, {job->id, Stream::kUsage}, to);
       }));
   uint64_t cpu_ms = 0, memory_kb = 0, peak_kb = 0;

@@ -31,8 +31,8 @@
 #include "libxce/client/context_link.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/identity.h"
-#include "worker/agent/log_reader.h"
 #include "worker/agent/outbox.h"
+#include "worker/agent/output_reader.h"
 #include "worker/agent/processors.h"
 #include "worker/agent/reporter.h"
 #include "worker/agent/supervisor.h"
@@ -314,7 +314,7 @@ int run(Options options) {
   std::random_device random;
   const uint64_t instance = (uint64_t{random()} << 32) | random();
   std::atomic<int> exit_status{0};
-  LogReader logs(&link, &supervisor, settings);
+  OutputReader logs(&link, &supervisor, settings);
   Connector::Options for_connector;
   for_connector.host = host_attrs(options, *worker, processors.get());
   for_connector.instance = instance;

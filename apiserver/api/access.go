@@ -20,7 +20,7 @@ import (
 	"xce.example/apiserver/model"
 )
 
-// Verifier says whose a bearer token is. Its errors are for whoever sent it.
+// Verifier says whose a bearer token is. Its errors are for the sender.
 type Verifier interface {
 	Verify(token string) (*model.Person, error)
 }

@@ -284,7 +284,7 @@ func (s *Server) pageSorted(ctx context.Context, in *listJobsInput, query jobQue
 		defer func() { <-s.scans }()
 	case <-ctx.Done():
 		return jobList{}, model.NotReady("the request was given up", 0)
-	case <-time.After(scanPatience): // whoever waits keeps a place among the requests
+	case <-time.After(scanPatience): // a waiting caller keeps a place among the requests
 		return jobList{}, model.NotReady("others list by another key than id just now; try again, or sort by id", time.Second)
 	}
 	query.Sort, query.PageToken = in.Sort, in.PageToken

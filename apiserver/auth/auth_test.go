@@ -161,17 +161,17 @@ func TestKeysOfEveryKindIssueAndVerify(t *testing.T) {
 		if name == "secret" {
 			v = newVerifier(t, Options{Issuer: "us", Audience: "xce"})
 		}
-		token, err := Issue(path, Wish{User: "ann", Role: "viewer", For: time.Hour, Issuer: "us", Audience: "xce"}, time.Now())
+		token, err := Issue(path, TokenRequest{User: "ann", Role: "viewer", For: time.Hour, Issuer: "us", Audience: "xce"}, time.Now())
 		require.NoError(t, err, name)
 		person, err := v.Verify(token)
 		require.NoError(t, err, name)
 		require.Equal(t, model.Viewer, person.Role)
 	}
-	for _, bad := range []Wish{{User: "", Role: "user", For: 1}, {User: "a", Role: "x", For: 1}, {User: "a", Role: "user"}, {User: "a", Role: "user", For: 1, UID: new(uint32)}} {
+	for _, bad := range []TokenRequest{{User: "", Role: "user", For: 1}, {User: "a", Role: "x", For: 1}, {User: "a", Role: "user"}, {User: "a", Role: "user", For: 1, UID: new(uint32)}} {
 		_, err := Issue(private["secret"], bad, time.Now())
 		require.Error(t, err)
 	}
-	_, err = Issue(write(t, bundle, 0o600), Wish{User: "a", Role: "user", For: 1}, time.Now())
+	_, err = Issue(write(t, bundle, 0o600), TokenRequest{User: "a", Role: "user", For: 1}, time.Now())
 	require.ErrorContains(t, err, "no private key")
 }
 

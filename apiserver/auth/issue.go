@@ -17,8 +17,8 @@ import (
 	"xce.example/apiserver/model"
 )
 
-// Wish says what token to issue.
-type Wish struct {
+// TokenRequest says what token to issue.
+type TokenRequest struct {
 	User     string
 	Role     string
 	UID, GID *uint32 // both or none; none: the server looks the user up
@@ -28,17 +28,17 @@ type Wish struct {
 }
 
 // Issue makes a token, signed with the secret or the private key in keyFile.
-func Issue(keyFile string, wish Wish, now time.Time) (string, error) {
-	if !goodName(wish.User) {
+func Issue(keyFile string, wanted TokenRequest, now time.Time) (string, error) {
+	if !goodName(wanted.User) {
 		return "", errors.New("--user: give a user's name")
 	}
-	if !slices.Contains(model.RoleNames, wish.Role) {
-		return "", fmt.Errorf("--role %s: it is viewer, user or admin", wish.Role)
+	if !slices.Contains(model.RoleNames, wanted.Role) {
+		return "", fmt.Errorf("--role %s: it is viewer, user or admin", wanted.Role)
 	}
-	if (wish.UID == nil) != (wish.GID == nil) {
+	if (wanted.UID == nil) != (wanted.GID == nil) {
 		return "", errors.New("give both --uid and --gid, or none")
 	}
-	if wish.For <= 0 {
+	if wanted.For <= 0 {
 		return "", errors.New("--hours must be above 0")
 	}
 	data, err := readKeyFile(keyFile)
@@ -49,10 +49,10 @@ func Issue(keyFile string, wish Wish, now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", keyFile, err)
 	}
-	claims := Claims{Role: wish.Role, UID: wish.UID, GID: wish.GID, RegisteredClaims: jwt.RegisteredClaims{Subject: wish.User, Issuer: wish.Issuer,
-		IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(wish.For))}}
-	if wish.Audience != "" {
-		claims.Audience = jwt.ClaimStrings{wish.Audience}
+	claims := Claims{Role: wanted.Role, UID: wanted.UID, GID: wanted.GID, RegisteredClaims: jwt.RegisteredClaims{Subject: wanted.User, Issuer: wanted.Issuer,
+		IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(wanted.For))}}
+	if wanted.Audience != "" {
+		claims.Audience = jwt.ClaimStrings{wanted.Audience}
 	}
 	return jwt.NewWithClaims(method, claims).SignedString(key)
 }

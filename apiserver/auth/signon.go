@@ -154,9 +154,9 @@ func (s *signOn) userOf(ctx context.Context, granted *oauth2.Token, nonce string
 }
 
 func (s *signOn) token(user string) (string, error) {
-	wish := Wish{User: user, Role: "user", Issuer: s.tokens.Issuer, Audience: s.tokens.Audience, For: signedOnFor}
+	wanted := TokenRequest{User: user, Role: "user", Issuer: s.tokens.Issuer, Audience: s.tokens.Audience, For: signedOnFor}
 	if slices.Contains(s.Admins, user) {
-		wish.Role = "admin"
+		wanted.Role = "admin"
 	}
-	return Issue(s.tokens.KeyFile, wish, time.Now())
+	return Issue(s.tokens.KeyFile, wanted, time.Now())
 }

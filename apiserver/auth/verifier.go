@@ -70,7 +70,7 @@ func loadKeys(path string) (*keySet, error) {
 	return keys, nil
 }
 
-// Verify says whose a token is. The error is for whoever sent it and never repeats the token.
+// Verify says whose a token is. The error is for the sender and never repeats the token.
 func (v *Verifier) Verify(token string) (*model.Person, error) {
 	if len(token) > maxTokenBytes {
 		return nil, fmt.Errorf("the token has more than %d bytes", maxTokenBytes)

@@ -86,7 +86,7 @@ func (h *Hub) Publish(event model.Event) {
 }
 
 // Subscribe starts a stream of the events from now on; with after > 0 first those kept whose revision is not lower, because several share
-// one. Nil: what came after that is no longer known. Whoever sees that lists everything anew.
+// one. Nil: what came after that is no longer known. A subscriber that sees that lists everything anew.
 func (h *Hub) Subscribe(after uint64) *Subscription {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -68,7 +68,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kSchedAdmin: request.what = text(op.getSchedAdmin()); break;
     case OpCode::kLimitList: request.what = text(op.getLimitList()); break;
     case OpCode::kJobLog: request.what = read<OutputRequest>(op.getJobLog()); break;
-    case OpCode::kJobLogData: request.what = read<LogChunk>(op.getJobLogData()); break;
+    case OpCode::kJobLogData: request.what = read<OutputChunk>(op.getJobLogData()); break;
     case OpCode::kBackupRead: request.what = read<BackupPosition>(op.getBackupRead()); break;
     case OpCode::kEstimates: request.what = read<EstimateList>(op.getEstimates()); break;
     case OpCode::kMemberCtrl: request.what = read<MemberControl>(op.getMemberCtrl()); break;
@@ -108,7 +108,7 @@ struct BodyWriter {
   void operator()(const ClusterConf& from) { wire::write_fields(from, to.initConf()); }
   void operator()(const ClusterStatus& from) { wire::write_fields(from, to.initCluster()); }
   void operator()(const BackupPart& from) { wire::write_fields(from, to.initBackup()); }
-  void operator()(const LogChunk& from) { wire::write_fields(from, to.initLog()); }
+  void operator()(const OutputChunk& from) { wire::write_fields(from, to.initLog()); }
   void operator()(const std::string& from) { to.setText(from); }
   void operator()(const std::vector<Host>& from) {
     wire::write_list(from, to.initHosts(from.size()));
@@ -168,7 +168,7 @@ struct ItemWriter {
   }
   void operator()(const push::Gap& gap) { to.setGap(gap.revision); }
   void operator()(const push::Wakeup&) { to.setWakeup(); }
-  void operator()(const LogQuery& from) { wire::write_fields(from, to.initLogQuery()); }
+  void operator()(const OutputQuery& from) { wire::write_fields(from, to.initLogQuery()); }
   void operator()(const SchedAdmin& from) { wire::write_fields(from, to.initSchedAdmin()); }
 };
 
@@ -186,7 +186,7 @@ absl::Status decode_request(const std::vector<uint64_t>& payload, Decoded* out) 
     to.client = {from.getClientIdHi(), from.getClientIdLo()};
     to.op_seq = from.getOpSeq();
     to.lowest_unanswered = from.getLowestUnanswered();
-    to.birth = from.getBirth();
+    to.session_start_index = from.getBirth();
     to.deadline_ms = from.getDeadlineMs();
     to.op_hash = from.getOpHash();
     to.resent = from.getResent();

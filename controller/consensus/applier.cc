@@ -15,7 +15,7 @@ namespace {
 // In one turn of the loop: who replays a long log still hears suspicions and votes within a few
 // milliseconds, though it takes some turns until each of these has been read, decided and written.
 constexpr uint64_t kShareNs = 1000000;
-// Of the process, in a row, by one entry: whoever kills a controller again and again may meet the
+// Of the process, in a row, by one entry: an operator who kills a controller again and again may meet the
 // same long entry twice.
 constexpr uint64_t kMostEnds = 3;
 
@@ -114,7 +114,7 @@ bool Applier::stops_at(uint64_t index) const {
 
 void Applier::stop_at(uint64_t index) {
   const std::string what = describe(index);
-  // Whoever starts this controller again wants it tried again.
+  // An operator who starts this controller again wants it tried again.
   mark_->set_ended(index, kMostEnds - 1);
   raft_->fail(absl::AbortedError(absl::StrCat(
       what, " has ended this controller ", kMostEnds,

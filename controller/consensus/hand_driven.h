@@ -70,8 +70,9 @@ class HandDriven final : public Runtime {
     };
     return std::make_unique<Never>(hand_);
   }
-  std::unique_ptr<Turns> turns(std::function<void()> flush, std::function<void()> more) override {
-    struct ByHand final : Turns {
+  std::unique_ptr<LoopHook> loop_hook(std::function<void()> flush,
+                                      std::function<void()> more) override {
+    struct ByHand final : LoopHook {
       explicit ByHand(Hand* hand) : hand(hand) {}
       void set_busy(bool busy) override { hand->busy = busy; }
       Hand* const hand;

@@ -21,7 +21,7 @@ class HandOver {
 
   // See Replica::transfer.
   void begin(NodeId to_or_0, Done done);
-  // Answers whoever waits, once it is known how the hand-over ended.
+  // Answers the waiting callers, once it is known how the hand-over ended.
   void check();
   void refuse(const absl::Status& status);
   bool under_way() const { return transfer_.has_value(); }

@@ -31,34 +31,35 @@ MemberView MemberChanges::view() const {
   return view;
 }
 
-void MemberChanges::request(const MemberChange& wish, Done done) {
+void MemberChanges::request(const MemberChange& request, Done done) {
   if (!raft_->running() || !raft_->role().ready) {
     done(absl::UnavailableError("this node is not the primary"));
     return;
   }
-  if (change_ && same_wish(change_->wish, wish)) {  // asked again, over another connection say
+  if (change_ &&
+      same_request(change_->request, request)) {  // asked again, over another connection say
     change_->done.push_back(std::move(done));
     return;
   }
   if (change_ && change_->step != Change::kCatchingUp) {
     done(absl::AbortedError(
-        absl::StrCat("controller ", change_->wish.node_id,
+        absl::StrCat("controller ", change_->request.node_id,
                      " is being added, removed or replaced just now: try again in a moment")));
     return;
   }
-  const MemberPlan plan = plan_change(view(), wish);
+  const MemberPlan plan = plan_change(view(), request);
   switch (plan.next) {
     case MemberPlan::kDone: done(absl::OkStatus()); return;
     case MemberPlan::kRefuse: done(plan.status); return;
     default: break;
   }
-  if (plan.next == MemberPlan::kRemove && wish.node_id == raft_->options().self) {
+  if (plan.next == MemberPlan::kRemove && request.node_id == raft_->options().self) {
     spdlog::info("consensus: this node is to be removed: handing leadership over first");
     hand_over_to_leave(kHandOvers, done);
     return;
   }
   give_up(absl::AbortedError("it was given up for another change"));
-  if (raft_->running()) begin(wish, plan, std::move(done));
+  if (raft_->running()) begin(request, plan, std::move(done));
 }
 
 // A standby that was just writing may not take over in time; then this node still leads.
@@ -76,19 +77,19 @@ void MemberChanges::hand_over_to_leave(int tries, const Done& done) {
   });
 }
 
-void MemberChanges::begin(const MemberChange& wish, const MemberPlan& plan, Done done) {
+void MemberChanges::begin(const MemberChange& request, const MemberPlan& plan, Done done) {
   change_.emplace();
-  change_->wish = wish;
+  change_->request = request;
   change_->done.push_back(std::move(done));
   PeerRegistry::Candidate candidate;
-  candidate.joins = wish.action != MemberChange::kRemove;
+  candidate.joins = request.action != MemberChange::kRemove;
   candidate.until_ms = raft_->now_ms() + kProbeMs;
-  const Member* const there = raft_->configurations().members().find(wish.node_id);
+  const Member* const there = raft_->configurations().members().find(request.node_id);
   switch (plan.next) {
     case MemberPlan::kWait:
     case MemberPlan::kRemove:
       change_->step = plan.next == MemberPlan::kWait ? Change::kCatchingUp : Change::kTakingOut;
-      candidate.member.id = wish.node_id;
+      candidate.member.id = request.node_id;
       if (there != nullptr) candidate.member = *there;
       break;
     default:
@@ -107,13 +108,13 @@ void MemberChanges::give_up(const absl::Status& status) {
   if (!change_) return;
   const Change change = *std::exchange(change_, std::nullopt);
   if (status.ok())
-    spdlog::info("consensus: the change of controller {} is done", change.wish.node_id);
+    spdlog::info("consensus: the change of controller {} is done", change.request.node_id);
   else
-    spdlog::warn("consensus: the change of controller {} ends here: {}", change.wish.node_id,
+    spdlog::warn("consensus: the change of controller {} ends here: {}", change.request.node_id,
                  std::string(status.message()));
   registry_->candidate().reset();
   // One that was looked at and not taken in; or the old one must be dialled again.
-  if (change.step == Change::kProbing && raft_->running()) registry_->drop(change.wish.node_id);
+  if (change.step == Change::kProbing && raft_->running()) registry_->drop(change.request.node_id);
   registry_->connect();
   for (const Done& done : change.done) done(status);
 }
@@ -139,9 +140,9 @@ bool MemberChanges::step_change() {
   if (change_->step == Change::kProbing) return check_candidate();
   if (!raft_->configurations().all_applied()) return false;
   Members next = raft_->configurations().members();
-  const NodeId id = change_->wish.node_id;
+  const NodeId id = change_->request.node_id;
   const Member* const there = next.find(id);
-  const bool removes = change_->wish.action == MemberChange::kRemove;
+  const bool removes = change_->request.action == MemberChange::kRemove;
   switch (change_->step) {
     case Change::kProbing: break;
     case Change::kTakingOut:
@@ -224,7 +225,7 @@ bool MemberChanges::promote() {
   return true;
 }
 
-// The only member may say where it is to be found: whoever founded it with --single did not.
+// The only member may say where it is to be found: a start with --single did not.
 bool MemberChanges::correct_own_address() {
   const Options& options = raft_->options();
   if (options.advertise_port == 0 || change_ || !raft_->configurations().all_applied() ||

@@ -2,7 +2,7 @@
 //
 // Taking a node in: see who answers at its address; add it as one that gets the log but no vote;
 // when a round of catching up takes no longer than an election, make it a voter. The last step is
-// any leader's, without being asked: so a change that has begun ends, whoever leads. Replacing is
+// any leader's, without being asked: so a change that has begun ends, under any leader. Replacing is
 // taking out and in again: the Raft core must forget how far the old one was.
 //
 // Thread: the consensus thread.
@@ -30,7 +30,7 @@ class MemberChanges {
       : raft_(raft), registry_(registry), hand_over_(hand_over) {}
 
   // See Replica::change_members.
-  void request(const MemberChange& wish, Done done);
+  void request(const MemberChange& request, Done done);
   // Does what has become possible. Whether there is more to do at once.
   bool step();
   // Ends the one under way.
@@ -39,7 +39,7 @@ class MemberChanges {
  private:
   struct Change {
     enum Step { kProbing, kTakingOut, kTakingIn, kCatchingUp } step = kProbing;
-    MemberChange wish;
+    MemberChange request;
     uint64_t index = 0;  // of the newest configuration submitted for it; 0: none
     std::vector<Done> done;
   };
@@ -51,7 +51,7 @@ class MemberChanges {
   };
   MemberView view() const;
   void hand_over_to_leave(int tries, const Done& done);
-  void begin(const MemberChange& wish, const MemberPlan& plan, Done done);
+  void begin(const MemberChange& request, const MemberPlan& plan, Done done);
   bool step_change();
   bool check_candidate();
   bool promote();

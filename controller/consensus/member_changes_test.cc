@@ -11,14 +11,14 @@ class MemberChangesTest : public RaftFixture {
   MemberChangesTest() : RaftFixture(1) { registry_.open(dir_.get(), {}); }
 
   void request(MemberChange::Action action, NodeId id) {
-    MemberChange wish;
-    wish.action = action;
-    wish.node_id = id;
+    MemberChange request;
+    request.action = action;
+    request.node_id = id;
     if (action != MemberChange::kRemove) {
-      wish.host = "10.0.0.2";
-      wish.port = 7000;
+      request.host = "10.0.0.2";
+      request.port = 7000;
     }
-    changes_.request(wish, [this](const absl::Status& status) { ended_ = status; });
+    changes_.request(request, [this](const absl::Status& status) { ended_ = status; });
   }
   // Everything that can happen without node 2.
   void step() {

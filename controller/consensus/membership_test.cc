@@ -311,7 +311,7 @@ TEST_F(MembershipTest, ThePrimaryDiesOnTheWay) {
     first->kill();
     MemberChange again = cluster_->add(4);
     again.resent = true;
-    again.birth = 1;
+    again.session_start_index = 1;
     const absl::Status status = cluster_->change(again);
     // What the dead one had told nobody is gone, and then this is honest: look again.
     if (absl::IsUnknown(status)) {
@@ -341,15 +341,15 @@ TEST_F(MembershipTest, ThePrimaryDiesWhileAMemberIsReplaced) {
         if (peer.id == lost && peer.connected) return false;
       return true;
     }));
-    const MemberChange wish = {MemberChange::kReplace, lost, "127.0.0.1",
-                               cluster_->node(lost).port()};
-    first->consensus->change_members(wish, [](const absl::Status&) {});
+    const MemberChange request = {MemberChange::kReplace, lost, "127.0.0.1",
+                                  cluster_->node(lost).port()};
+    first->consensus->change_members(request, [](const absl::Status&) {});
     ASSERT_TRUE(cluster_->run_until([&] {
       const Member* const member = first->consensus->members().find(lost);
       return late ? member != nullptr && !member->voter : member == nullptr;
     }));
     first->kill();
-    MemberChange again = wish;
+    MemberChange again = request;
     again.resent = true;
     const absl::Status status = cluster_->change(again);
     ASSERT_TRUE(status.ok()) << status;

@@ -88,11 +88,11 @@ absl::Status Node::start() {
     if (raft_->running()) hand_over_.leave_to_a_faster_disk();
     advance();
   });
-  turns_ = runtime_->turns([this] { submit_waiting(); },
-                           [this] {
-                             applier_.begin_turn();
-                             advance();
-                           });
+  loop_hook_ = runtime_->loop_hook([this] { submit_waiting(); },
+                                   [this] {
+                                     applier_.begin_turn();
+                                     advance();
+                                   });
   const unsigned user_timeout_ms =
       static_cast<unsigned>(std::max(1000, 4 * options_.election_timeout_ms));
   raft_->outbox().open(
@@ -133,7 +133,7 @@ void Node::stop() {
   raft_->halt();
   if (raft_->outbox().net() != nullptr) raft_->outbox().net()->close();
   timer_.reset();
-  turns_.reset();
+  loop_hook_.reset();
   compaction_.stop();
   receiver_.stop();
   sender_.end_all();
@@ -150,7 +150,7 @@ void Node::fail(absl::Status status) {
   raft_->halt();
   if (raft_->outbox().net() != nullptr) raft_->outbox().net()->hang_up();
   if (timer_ != nullptr) timer_->stop();
-  if (turns_ != nullptr) turns_->set_busy(false);
+  if (loop_hook_ != nullptr) loop_hook_->set_busy(false);
   compaction_.cancel();
   receiver_.give_up();
   sender_.end_all();
@@ -184,8 +184,8 @@ void Node::barrier(std::function<void(bool)> done) {
 // Sees to it that submit_waiting() runs before the loop blocks again: the caller may itself be a
 // prepare handle that runs after ours.
 void Node::submit_soon() {
-  if (turns_ != nullptr)
-    turns_->set_busy(true);
+  if (loop_hook_ != nullptr)
+    loop_hook_->set_busy(true);
   else
     refuse_all();  // no loop will come round for it
 }
@@ -242,8 +242,9 @@ void Node::tell_cut_off(uint32_t hosts) {
   raft_->outbox().send(role().leader, std::move(frame));
 }
 
-void Node::change_members(const MemberChange& wish, std::function<void(const absl::Status&)> done) {
-  member_changes_.request(wish, std::move(done));
+void Node::change_members(const MemberChange& request,
+                          std::function<void(const absl::Status&)> done) {
+  member_changes_.request(request, std::move(done));
   advance();
 }
 
@@ -456,7 +457,7 @@ void Node::install_received() {
 // ---- after every event --------------------------------------------------------------------------
 
 void Node::advance() {
-  if (turns_ == nullptr) return;  // not started yet, or stopped
+  if (loop_hook_ == nullptr) return;  // not started yet, or stopped
   if (advancing_ != kIdle) {
     advancing_ = kOnceMore;
     return;
@@ -469,7 +470,7 @@ void Node::advance() {
     advancing_ = kAdvancing;
     if (running() && applier_.take_skips_changed()) registry_.reconnect();
     if (running()) applier_.apply();
-    if (running()) turns_->set_busy(applier_.has_more());
+    if (running()) loop_hook_->set_busy(applier_.has_more());
     if (running()) update_role();
     if (running())
       reads_.answer(role(), raft_->applied(),

@@ -80,7 +80,7 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   void barrier(std::function<void(bool)> done) override;
   void transfer(NodeId to, std::function<void(const absl::Status&)> done) override;
   void tell_cut_off(uint32_t hosts) override;
-  void change_members(const MemberChange& wish,
+  void change_members(const MemberChange& request,
                       std::function<void(const absl::Status&)> done) override;
   void backup(BackupReady ready) override;
   void adopt_peer(int fd, std::string already_read, std::shared_ptr<net::TlsSession> tls) override;
@@ -119,7 +119,7 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   const uint64_t boot_;  // names this run of the process
   std::unique_ptr<DataDir> dir_;
   std::unique_ptr<Runtime::Waker> disk_waker_;
-  std::unique_ptr<Runtime::Turns> turns_;  // busy: there is something to do without waiting
+  std::unique_ptr<Runtime::LoopHook> loop_hook_;  // busy: there is something to do without waiting
   std::unique_ptr<ElectionTimer> timer_;
   enum { kAlive, kFailed, kStopped } life_ = kAlive;
   enum { kIdle, kAdvancing, kOnceMore } advancing_ = kIdle;

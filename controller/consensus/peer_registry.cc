@@ -122,7 +122,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
                      "acknowledged work. Give it its old directory, or run `xce cluster replace ",
                      hello.node, "`")};
   }
-  // A founder, seen for the first time. Whoever comes to us may be an impostor, or have been
+  // A founder, seen for the first time. A peer that dials us may be an impostor, or have been
   // started with a wrong id; who answers at the member's address is the member.
   if (dialled) {
     remember_founder(hello.node, hello.instance);
@@ -137,7 +137,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
 }
 
 // While this node knows no members: it waits to be taken in. It learns from those that it was told
-// to ask which cluster this is, and then listens to whoever is of that cluster.
+// to ask which cluster this is, and then listens to any peer of that cluster.
 Greeting PeerRegistry::check_newcomer(const Hello& hello, bool dialled) {
   if (dir_->cluster() == 0 && dialled && hello.cluster != 0) {
     const absl::Status status = dir_->join(hello.cluster);

@@ -33,7 +33,7 @@ class PeerRegistry {
   // dir must outlive the use of this object; founders: their data directories, as the log says.
   void open(DataDir* dir, std::map<NodeId, InstanceId> founders);
 
-  // Dials whoever is to be dialled by now, and drops the others.
+  // Dials the peers that are due, and drops the others.
   void connect();
   void on_configuration();
   // All connections begin anew, with another hello.

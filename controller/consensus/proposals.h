@@ -26,7 +26,7 @@ class Proposals {
   // Answers the new ones: they were not proposed.
   void refuse_new();
 
-  // The entry of that term at `index` is applied: answers whoever waits for it. A proposal whose
+  // The entry of that term at `index` is applied: answers its proposer. A proposal whose
   // index another term's entry has got is lost for good.
   void on_applied(uint64_t index, uint64_t term);
   // Answers those that are in the log: their outcome is not known.

@@ -228,7 +228,7 @@ bool Raft::receive_entries(xce_core_message message) {
   return leads;
 }
 
-// What our newest snapshot holds is committed, so it is the same in the log of whoever leads in our
+// What our newest snapshot holds is committed, so it is the same in the log of the leader of our
 // term or a later one. But our log may no longer begin before it, and then the core would refuse
 // what the primary sends from there, until the primary sent a snapshot that is older than ours, and
 // so on for ever: leave out what we have.

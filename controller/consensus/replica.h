@@ -105,7 +105,7 @@ class Replica {
 
   // Adds, removes or replaces a controller (members.h); for the leader. The answer comes when that
   // is done: for one that was added or replaced, when it is a voter. What has begun goes on,
-  // whoever leads. Errors: InvalidArgument, NotFound and FailedPrecondition (refused, nothing was
+  // under any leader. Errors: InvalidArgument, NotFound and FailedPrecondition (refused, nothing was
   // changed), Aborted (another change is under way), Unknown (see MemberChange::resent),
   // Unavailable (not leader, nothing was changed; also after leadership was handed over because
   // this node is to be removed: ask the new one), Cancelled (the role was lost on the way: ask the

@@ -29,9 +29,9 @@ class Runtime {
     virtual void start(uint64_t delay_ms) = 0;  // anew, if it runs
     virtual void stop() = 0;
   };
-  class Turns {
+  class LoopHook {
    public:
-    virtual ~Turns() = default;
+    virtual ~LoopHook() = default;
     // Until it is told otherwise, the loop does not wait, and `more` is called once a turn.
     virtual void set_busy(bool busy) = 0;
   };
@@ -46,7 +46,8 @@ class Runtime {
   virtual uint64_t random() = 0;        // 64 random bits
   virtual std::unique_ptr<Timer> timer(std::function<void()> fire) = 0;
   // Calls `flush` before and after each time that the loop waits for something to happen.
-  virtual std::unique_ptr<Turns> turns(std::function<void()> flush, std::function<void()> more) = 0;
+  virtual std::unique_ptr<LoopHook> loop_hook(std::function<void()> flush,
+                                              std::function<void()> more) = 0;
   virtual std::unique_ptr<Waker> waker(std::function<void()> run) = 0;
   // Runs something that may take long and that nobody waits for; on a thread of its own.
   virtual void in_background(std::function<void()> work) = 0;

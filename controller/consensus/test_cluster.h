@@ -267,8 +267,8 @@ class TestCluster {
   }
   // From its next start on a node has an empty data directory.
   void lose_disk(NodeId id) { ++disks_[id]; }
-  // The wish, asked of whoever leads, until it is answered by one that may.
-  absl::Status change(const MemberChange& wish, uint64_t timeout_ms = 20000) {
+  // The request, asked of the leader, until it is answered by one that may.
+  absl::Status change(const MemberChange& request, uint64_t timeout_ms = 20000) {
     absl::Status status = absl::UnavailableError("nobody leads");
     bool asked = false, lost = false;
     run_until(
@@ -278,7 +278,7 @@ class TestCluster {
           lost = lost || absl::IsCancelled(status);
           TestNode* const first = leader();
           if (first == nullptr) return false;
-          MemberChange again = wish;
+          MemberChange again = request;
           again.resent = again.resent || lost;
           asked = true;
           first->consensus->change_members(again, [&](absl::Status s) {

@@ -49,10 +49,10 @@ class UvTimer final : public Runtime::Timer {
   Calling<uv_timer_t>* timer_;
 };
 
-class UvTurns final : public Runtime::Turns {
+class UvLoopHook final : public Runtime::LoopHook {
  public:
   // Proposals made in timers and the like must not wait for the poll: flush before it and after it.
-  UvTurns(uv_loop_t* loop, const std::function<void()>& flush, std::function<void()> more)
+  UvLoopHook(uv_loop_t* loop, const std::function<void()>& flush, std::function<void()> more)
       : prepare_(make_calling<uv_prepare_t>(flush)),
         check_(make_calling<uv_check_t>(flush)),
         idle_(make_calling<uv_idle_t>(std::move(more))) {
@@ -62,7 +62,7 @@ class UvTurns final : public Runtime::Turns {
     uv_check_start(check_, run<uv_check_t>);
     uv_idle_init(loop, idle_);
   }
-  ~UvTurns() override {
+  ~UvLoopHook() override {
     close_handle(prepare_);
     close_handle(check_);
     close_handle(idle_);
@@ -100,8 +100,9 @@ class UvRuntime final : public Runtime {
   std::unique_ptr<Timer> timer(std::function<void()> fire) override {
     return std::make_unique<UvTimer>(loop_, std::move(fire));
   }
-  std::unique_ptr<Turns> turns(std::function<void()> flush, std::function<void()> more) override {
-    return std::make_unique<UvTurns>(loop_, flush, std::move(more));
+  std::unique_ptr<LoopHook> loop_hook(std::function<void()> flush,
+                                      std::function<void()> more) override {
+    return std::make_unique<UvLoopHook>(loop_, flush, std::move(more));
   }
   std::unique_ptr<Waker> waker(std::function<void()> run) override {
     return std::make_unique<UvWaker>(loop_, std::move(run));

@@ -37,7 +37,7 @@ void Admin::start(uint64_t until) {
   next();
 }
 
-bool Admin::idle() const { return !wishing_ && members_.joining() == nullptr; }
+bool Admin::idle() const { return !requesting_ && members_.joining() == nullptr; }
 
 void Admin::next() {
   world_->after(random_.between(100, 2500) * kMs, [this] {
@@ -46,7 +46,8 @@ void Admin::next() {
       next();
       return;
     }
-    world_->tell(absl::StrCat("somebody wants to ", word(wish_.action), " node ", wish_.node_id));
+    world_->tell(
+        absl::StrCat("somebody wants to ", word(request_.action), " node ", request_.node_id));
     ask();
   });
 }
@@ -64,15 +65,15 @@ bool Admin::choose() {
   if (action != MemberChange::kAdd && members_.all.size() < 3) return false;
   Machine* const machine = pick(action != MemberChange::kAdd);
   if (machine == nullptr) return false;
-  wish_ = {};
-  wish_.action = action;
-  wish_.node_id = static_cast<uint64_t>(machine->id());
+  request_ = {};
+  request_.action = action;
+  request_.node_id = static_cast<uint64_t>(machine->id());
   if (action != MemberChange::kRemove) {
-    wish_.host = absl::StrCat("node-", wish_.node_id);
-    wish_.port = static_cast<uint16_t>(wish_.node_id);
+    request_.host = absl::StrCat("node-", request_.node_id);
+    request_.port = static_cast<uint16_t>(request_.node_id);
     wipe(machine);
   }
-  wishing_ = true;
+  requesting_ = true;
   return true;
 }
 
@@ -95,8 +96,8 @@ Machine* Admin::serving() const {
 void Admin::ask() {
   const uint64_t asked = ++asked_;
   world_->after(kAnswerWithin, [this, asked] {
-    if (asked == asked_ && wishing_) {
-      wish_.resent = true;
+    if (asked == asked_ && requesting_) {
+      request_.resent = true;
       ask();
     }
   });
@@ -105,33 +106,36 @@ void Admin::ask() {
     look_again();
     return;
   }
-  wish_.birth = wish_.birth == 0 ? primary->consensus()->log().applied : wish_.birth;
-  primary->post([this, asked, primary, wish = wish_] {
-    primary->consensus()->change_members(wish, [this, asked, primary](const absl::Status& status) {
-      if (!primary->dying()) answered(asked, status, primary->consensus()->members());
-    });
+  request_.session_start_index = request_.session_start_index == 0
+                                     ? primary->consensus()->log().applied
+                                     : request_.session_start_index;
+  primary->post([this, asked, primary, request = request_] {
+    primary->consensus()->change_members(
+        request, [this, asked, primary](const absl::Status& status) {
+          if (!primary->dying()) answered(asked, status, primary->consensus()->members());
+        });
   });
 }
 
 void Admin::look_again() {
   const uint64_t asked = asked_;
   world_->after(kAgain, [this, asked] {
-    if (asked == asked_ && wishing_) ask();
+    if (asked == asked_ && requesting_) ask();
   });
 }
 
 void Admin::answered(uint64_t asked, const absl::Status& status,
                      const consensus::Members& members) {
-  if (asked != asked_ || !wishing_) return;
-  world_->tell(absl::StrCat("to ", word(wish_.action), " node ", wish_.node_id, ": ",
+  if (asked != asked_ || !requesting_) return;
+  world_->tell(absl::StrCat("to ", word(request_.action), " node ", request_.node_id, ": ",
                             status.ok() ? "done" : status.ToString()));
   if (status.ok()) {
     check(members);
     finished(members);
   } else if (absl::IsCancelled(status)) {
-    wish_.resent = true;
+    request_.resent = true;
     look_again();
-  } else if (absl::IsFailedPrecondition(status) && wish_.action == MemberChange::kRemove) {
+  } else if (absl::IsFailedPrecondition(status) && request_.action == MemberChange::kRemove) {
     finished(members);
   } else {
     look_again();  // who has lost a disk, or started a new node, asks until it is taken in
@@ -139,15 +143,15 @@ void Admin::answered(uint64_t asked, const absl::Status& status,
 }
 
 void Admin::check(const consensus::Members& members) {
-  const consensus::Member* const member = members.find(wish_.node_id);
+  const consensus::Member* const member = members.find(request_.node_id);
   const bool there = member != nullptr && member->voter;
-  if (there == (wish_.action == MemberChange::kRemove))
-    world_->wrong(absl::StrCat("to ", word(wish_.action), " node ", wish_.node_id,
+  if (there == (request_.action == MemberChange::kRemove))
+    world_->wrong(absl::StrCat("to ", word(request_.action), " node ", request_.node_id,
                                " is said to be done, and is not"));
 }
 
 void Admin::finished(const consensus::Members& members) {
-  wishing_ = false;
+  requesting_ = false;
   members_ = members;
   ++changes_;
   next();

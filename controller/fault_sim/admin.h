@@ -1,4 +1,4 @@
-// A person who adds, removes and replaces controllers while everything else goes on: one wish after
+// A person who adds, removes and replaces controllers while everything else goes on: one request after
 // the other, each asked again until it is known to be done or refused.
 #ifndef XCE_CONTROLLER_FAULT_SIM_ADMIN_H_
 #define XCE_CONTROLLER_FAULT_SIM_ADMIN_H_
@@ -18,11 +18,11 @@ class Admin {
   // Those of `machines` from `founders` on are spare: they wait to be taken in.
   Admin(World* world, std::vector<std::unique_ptr<Machine>>* machines, size_t founders);
 
-  // Now and then a wish, until `until`.
+  // Now and then a request, until `until`.
   void start(uint64_t until);
-  // The last wish has come to its end, and all members are voters.
+  // The last request has come to its end, and all members are voters.
   bool idle() const;
-  // Whether that machine is a member, by what the last wish came to.
+  // Whether that machine is a member, by what the last request came to.
   bool is_member(const Machine& machine) const { return members_.find(machine.id()) != nullptr; }
   uint64_t changes() const { return changes_; }
 
@@ -42,8 +42,8 @@ class Admin {
   std::vector<std::unique_ptr<Machine>>* const machines_;
   Random random_;
   consensus::Members members_;  // as the last answer had them
-  bool wishing_ = false;
-  consensus::MemberChange wish_;
+  bool requesting_ = false;
+  consensus::MemberChange request_;
   uint64_t asked_ = 0;  // counts; answers to older questions do not count
   uint64_t until_ = 0;
   uint64_t changes_ = 0;

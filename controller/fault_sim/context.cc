@@ -139,7 +139,7 @@ void Context::carry_out(const client::Send& what) {
   request.seq = what.envelope.seq;
   request.op_seq = what.envelope.op_seq;
   request.lowest_unanswered = what.envelope.lowest_unanswered;
-  request.birth = what.envelope.birth;
+  request.session_start_index = what.envelope.session_start_index;
   request.resent = what.envelope.resent;
   request.deadline_ms = what.envelope.deadline_ms;
   send(what.connection, std::move(request));

@@ -35,13 +35,13 @@ class Timer final : public consensus::Runtime::Timer {
   const uint64_t id_;
 };
 
-class Turns final : public consensus::Runtime::Turns {
+class LoopHook final : public consensus::Runtime::LoopHook {
  public:
-  Turns(Machine* machine, std::function<void()> flush, std::function<void()> more)
+  LoopHook(Machine* machine, std::function<void()> flush, std::function<void()> more)
       : machine_(machine) {
     machine_->set_turns(std::move(flush), std::move(more));
   }
-  ~Turns() override {
+  ~LoopHook() override {
     if (!machine_->up()) return;
     machine_->set_busy(false);
     machine_->set_turns(nullptr, nullptr);
@@ -244,9 +244,9 @@ class SimRuntime final : public consensus::Runtime {
   std::unique_ptr<Runtime::Timer> timer(std::function<void()> fire) override {
     return std::make_unique<sim::Timer>(machine_, std::move(fire));
   }
-  std::unique_ptr<Runtime::Turns> turns(std::function<void()> flush,
-                                        std::function<void()> more) override {
-    return std::make_unique<sim::Turns>(machine_, std::move(flush), std::move(more));
+  std::unique_ptr<Runtime::LoopHook> loop_hook(std::function<void()> flush,
+                                               std::function<void()> more) override {
+    return std::make_unique<sim::LoopHook>(machine_, std::move(flush), std::move(more));
   }
   std::unique_ptr<Runtime::Waker> waker(std::function<void()> run) override {
     return std::make_unique<sim::Waker>(machine_, std::move(run));

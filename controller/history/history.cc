@@ -116,11 +116,11 @@ void History::add(Index index, std::vector<Job> jobs) {
 }
 
 void History::flush_to(Index index) {
-  Added wish;
-  wish.index = index;
-  wish.sync = true;
+  Added request;
+  request.index = index;
+  request.sync = true;
   const std::lock_guard<std::mutex> lock(mutex_);
-  queue_.push_back(std::move(wish));
+  queue_.push_back(std::move(request));
   to_write_.notify_one();
 }
 

@@ -16,10 +16,10 @@ namespace xce::push {
 
 using ConnId = uint64_t;  // of a client connection; never used again within a process
 
-using xce::Gap, xce::LogQuery, xce::SchedAdmin, xce::Wakeup;
+using xce::Gap, xce::OutputQuery, xce::SchedAdmin, xce::Wakeup;
 
 using EventPtr = std::shared_ptr<const Event>;
-using Item = std::variant<EventPtr, Gap, Wakeup, LogQuery, SchedAdmin>;
+using Item = std::variant<EventPtr, Gap, Wakeup, OutputQuery, SchedAdmin>;
 
 // One Push message. Shared by all consumers that get the same, so that it is encoded once.
 struct Batch {

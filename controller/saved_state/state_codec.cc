@@ -230,7 +230,7 @@ class Encoder final : public state::StateSink {
   static void write_session(const state::SavedSession& from, wire::SavedSession::Builder to) {
     to.setClientHi(from.client.hi);
     to.setClientLo(from.client.lo);
-    to.setBirth(from.birth);
+    to.setBirth(from.session_start_index);
     to.setUsedMs(from.used_ms);
     to.setLowest(from.lowest);
     to.setOwner(from.owner);

@@ -38,8 +38,8 @@ using SubmittedBody = Submitted;
 
 using Body =
     std::variant<std::monostate, HelloReply, JobPageBody, std::vector<Host>, std::vector<Queue>,
-                 std::vector<User>, std::vector<Gres>, ClusterConf, ClusterStatus, LogChunk, Joined,
-                 Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
+                 std::vector<User>, std::vector<Gres>, ClusterConf, ClusterStatus, OutputChunk,
+                 Joined, Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
                  std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>>;
 
 struct Answer {

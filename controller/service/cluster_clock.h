@@ -1,7 +1,7 @@
 // The cluster's time: what the primary writes into the log's entries, and tells daemons. PURE.
 //
 // No machine's clock is believed by itself. The time runs on evenly, on the monotonic clock of
-// whoever leads, within what a majority of the controllers' clocks say: with three of them that is
+// the leader, within what a majority of the controllers' clocks say: with three of them that is
 // the middle one, so a wrong one does not count. Of two that disagree nobody can tell which is
 // right, and the time runs on between them as it did before. docs/decisions/cluster-time.md
 #ifndef XCE_CONTROLLER_SERVICE_CLUSTER_CLOCK_H_

@@ -100,8 +100,8 @@ void Service::ask_worker(const Request& request, const Job& job) {
                     absl::StrCat("; the output is in ", where),
                     clock_.monotonic_us() / 1000 + options_.answer_ms + wait_ms};
   const uint32_t limit = what.limit == 0 || what.limit > kMaxLogBytes ? kMaxLogBytes : what.limit;
-  hub_.send(worker, push::LogQuery{questions_.add(std::move(question)), what.job, what.stream,
-                                   what.offset, limit, wait_ms});
+  hub_.send(worker, push::OutputQuery{questions_.add(std::move(question)), what.job, what.stream,
+                                      what.offset, limit, wait_ms});
 }
 
 // ---- the scheduler ------------------------------------------------------------------------------
@@ -132,7 +132,7 @@ void Service::give_up(const Question& question, const std::string& why) {
 }
 
 void Service::daemon_answered(const Request& request) {
-  const auto& chunk = std::get<LogChunk>(request.what);
+  const auto& chunk = std::get<OutputChunk>(request.what);
   const auto question =
       questions_.take(chunk.query_id, daemon_name(request.who->role, request.who->name));
   if (!question) return;  // too late, or not asked

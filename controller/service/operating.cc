@@ -41,7 +41,7 @@ bool Service::may_operate(const Request& request) {
 // done, or under way.
 void Service::change_members(const Request& request) {
   const consensus::MemberChange change{std::get<MemberControl>(request.what), request.resent,
-                                       request.birth};
+                                       request.session_start_index};
   const std::vector<consensus::Member>& members = replica_->members().all;
   if (change.action == MemberControl::kAdd && members.size() == 1 && own_port_ != 0 &&
       members.front().host == XCE_DEFAULT_HOST && members.front().port != own_port_) {

@@ -89,7 +89,7 @@ struct Request {
   ClientId client;
   uint64_t op_seq = 0;
   uint64_t lowest_unanswered = 0;
-  Index birth = 0;
+  Index session_start_index = 0;
   uint64_t deadline_ms = 0;  // on the clock of now_ms() (uv_hrtime), 0: none
   uint64_t op_hash = 0;      // of a write whose op id the caller chose
   bool resent = false;
@@ -99,7 +99,7 @@ struct Request {
   OpCode ask = OpCode::kNop;
   // Of writes an Op; of jobList and jobHist a JobFilter; of jobInfo a number; of
   // resVal and schedAdmin a text.
-  std::variant<std::monostate, Op, JobFilter, uint64_t, std::string, OutputRequest, LogChunk,
+  std::variant<std::monostate, Op, JobFilter, uint64_t, std::string, OutputRequest, OutputChunk,
                MemberControl, BackupPosition, EstimateList, Subscription>
       what;
   std::shared_ptr<const Identity> who;

@@ -89,7 +89,7 @@ void Service::closed(ConnId conn) {
   if (it != conns_.end()) count_watches(&it->second, "", 0);
   conns_.erase(conn);
   backups_.erase(conn);
-  // Its process has died, or its connection broke: whoever stands by takes over. Should it come
+  // Its process has died, or its connection broke: a standby scheduler takes over. Should it come
   // back meanwhile, there are two who take turns, which costs nothing.
   if (was_active && serving()) scheduler_away();
 }

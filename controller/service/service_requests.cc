@@ -293,7 +293,7 @@ void Service::write(Request request) {
   command.op_hash = request.op_hash;
   command.op_seq = request.op_seq;
   command.lowest_unanswered = request.lowest_unanswered;
-  command.birth = request.birth;
+  command.session_start_index = request.session_start_index;
   command.resent = request.resent;
   command.who = *request.who;
   command.who.groups = std::move(request.groups);

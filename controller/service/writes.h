@@ -2,7 +2,7 @@
 // proposed, and matched with their results. Thread: the consensus thread. No I/O of its own.
 //
 // What is under way is bounded by the time that applying it takes, so that a newcomer's write is
-// soon applied, whoever else sends how many; the rest waits, each sender's behind its own.
+// soon applied, however many others send; the rest waits, each sender's behind its own.
 #ifndef XCE_CONTROLLER_SERVICE_WRITES_H_
 #define XCE_CONTROLLER_SERVICE_WRITES_H_
 

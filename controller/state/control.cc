@@ -41,7 +41,7 @@ struct Verdict {
 Verdict changed() { return {true, 0, ""}; }
 Verdict unchanged(std::string message = "") { return {false, 0, std::move(message)}; }
 
-// The tasks of one record that a wish is about: all of them, or some. Their record is only divided
+// The tasks of one record that a request is about: all of them, or some. Their record is only divided
 // when something changes.
 struct Tasks {
   const Job& job;  // the record that stands for them
@@ -64,7 +64,7 @@ Verdict refused(const Tasks& of, const std::string& why) {
   return {false, E_XCE_INVALID, absl::StrCat(label(of), " is ", name_of(of.job.state), why)};
 }
 
-struct Wish {
+struct Request {
   ApplyContext& context;
   const Command& command;
   const JobControl& control;
@@ -74,15 +74,17 @@ struct Wish {
 };
 
 // The record of these tasks alone, to be changed.
-Job& own(const Wish& wish, const Tasks& of) { return take_out(wish.context, of.first, of.count); }
+Job& own(const Request& request, const Tasks& of) {
+  return take_out(request.context, of.first, of.count);
+}
 
 // The rules of release 0.3: see rules.h.
-bool is_new(const Wish& wish) { return wish.context.tables.version >= kSlurmVersion; }
+bool is_new(const Request& request) { return request.context.tables.version >= kSlurmVersion; }
 
 // Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
-bool is_event(const Wish& wish) {
-  const JobControl& control = wish.control;
-  return control.action == JobAction::kKill && control.signal != 0 && is_new(wish) &&
+bool is_event(const Request& request) {
+  const JobControl& control = request.control;
+  return control.action == JobAction::kKill && control.signal != 0 && is_new(request) &&
          (control.signal != kSignalKill || control.signal_to != SignalTo::kAll);
 }
 
@@ -98,183 +100,184 @@ bool all_hosts_unreachable(const ApplyContext& context, const Job& job) {
   });
 }
 
-Verdict signal(const Wish& wish, const Tasks& of) {
+Verdict signal(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state)) return refused(of, ": neither its script nor steps have started");
-  const bool has_steps = !wish.context.tables.jobs.steps_of(of.first).empty();
-  const SignalTo to = wish.control.signal_to;
+  const bool has_steps = !request.context.tables.jobs.steps_of(of.first).empty();
+  const SignalTo to = request.control.signal_to;
   // Steps are told by control_steps; tasks without a script are what steps are elsewhere.
   if (to == SignalTo::kSteps && !of.job.spec.step && of.job.spec.options->launch != Launch::kTasks)
     return has_steps ? changed() : unchanged(absl::StrCat(label(of), " has no steps now"));
-  Job& job = own(wish, of);
+  Job& job = own(request, of);
   ++job.signals;
-  job.signal = static_cast<uint8_t>(wish.control.signal);
+  job.signal = static_cast<uint8_t>(request.control.signal);
   job.signal_to = to == SignalTo::kScript ? to : SignalTo::kAll;
-  wish.context.touch(job);
+  request.context.touch(job);
   return changed();
 }
 
-Verdict kill(const Wish& wish, const Tasks& of) {
+Verdict kill(const Request& request, const Tasks& of) {
   if (is_ended(of.job.state))
     return unchanged(absl::StrCat(label(of), " has ended already (", name_of(of.job.state), ")"));
   // One that has not started has nobody to catch it.
-  if (is_event(wish) && !(is_waiting(of.job.state) && wish.control.signal_to == SignalTo::kAll))
-    return signal(wish, of);
+  if (is_event(request) &&
+      !(is_waiting(of.job.state) && request.control.signal_to == SignalTo::kAll))
+    return signal(request, of);
   if (is_waiting(of.job.state)) {  // why it waited, it keeps
-    Job& job = own(wish, of);
-    job.ended_by = wish.ender;
-    end_job(wish.context, job, JobState::kKilled, wish.context.now_ms,
-            absl::StrCat("killed by ", wish.who, " before it started"));
+    Job& job = own(request, of);
+    job.ended_by = request.ender;
+    end_job(request.context, job, JobState::kKilled, request.context.now_ms,
+            absl::StrCat("killed by ", request.who, " before it started"));
     return changed();
   }
-  const bool dropped = wish.context.tables.requeue_wanted.erase(of.first) != 0;
-  const uint32_t signal = wish.control.signal;
-  Job& job = own(wish, of);
+  const bool dropped = request.context.tables.requeue_wanted.erase(of.first) != 0;
+  const uint32_t signal = request.control.signal;
+  Job& job = own(request, of);
   job.why = Why::kNone;
   // Nobody else can end a job whose host is gone for good. Should the host come back, its worker
   // finds that the job has ended and kills what still runs.
-  if (signal == 0 && all_hosts_unreachable(wish.context, job)) {
+  if (signal == 0 && all_hosts_unreachable(request.context, job)) {
     const std::string host = job.allocs.front().host;
     job.desired = Desired::kKill;
-    job.ended_by = wish.ender;
-    end_job(wish.context, job, JobState::kKilled, wish.context.now_ms,
-            absl::StrCat("killed by ", wish.who, " while its host ", host,
+    job.ended_by = request.ender;
+    end_job(request.context, job, JobState::kKilled, request.context.now_ms,
+            absl::StrCat("killed by ", request.who, " while its host ", host,
                          " was unreachable; it may run there until the host comes back"));
     return changed();
   }
   if (job.desired == Desired::kKill && job.kill_signal == signal && !dropped) return unchanged();
   job.desired = Desired::kKill;
-  job.ended_by = wish.ender;
+  job.ended_by = request.ender;
   job.kill_signal = signal;
-  job.reason = absl::StrCat("being killed by ", wish.who);
-  wish.context.touch(job);
+  job.reason = absl::StrCat("being killed by ", request.who);
+  request.context.touch(job);
   return changed();
 }
 
-Verdict suspend(const Wish& wish, const Tasks& of) {
+Verdict suspend(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state)) return refused(of, ": it has not started; hold it instead");
   if (is_ended(of.job.state)) return refused(of, ": it has ended");
   if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
-  const bool admin = is_privileged(wish.command.who);
+  const bool admin = is_privileged(request.command.who);
   if (of.job.desired == Desired::kSuspend && (!admin || of.job.admin_hold)) return unchanged();
-  Job& job = own(wish, of);
+  Job& job = own(request, of);
   job.desired = Desired::kSuspend;
   job.admin_hold = admin;
-  job.reason = absl::StrCat("suspended by ", wish.who);
-  wish.context.touch(job);
+  job.reason = absl::StrCat("suspended by ", request.who);
+  request.context.touch(job);
   return changed();
 }
 
 // What an administrator holds or has suspended, its owner cannot let go.
-Verdict check_admin_hold(const Wish& wish, const Tasks& of) {
-  if (!of.job.admin_hold || is_privileged(wish.command.who)) return {};
+Verdict check_admin_hold(const Request& request, const Tasks& of) {
+  if (!of.job.admin_hold || is_privileged(request.command.who)) return {};
   return {false, E_XCE_PERM,
           absl::StrCat(label(of), " was ", of.job.state == JobState::kHeld ? "held" : "suspended",
                        " by an administrator: only an administrator can let it go on")};
 }
 
-Verdict resume(const Wish& wish, const Tasks& of) {
+Verdict resume(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state))
     return refused(of, ": it has not started; release it if it is held");
   if (is_ended(of.job.state)) return refused(of, ": it has ended; requeue it to run it again");
   if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
-  if (Verdict no = check_admin_hold(wish, of); no.status) return no;
-  Job& job = own(wish, of);
+  if (Verdict no = check_admin_hold(request, of); no.status) return no;
+  Job& job = own(request, of);
   job.desired = Desired::kRun;
   job.admin_hold = false;
   job.reason.clear();
-  wish.context.touch(job);
+  request.context.touch(job);
   return changed();
 }
 
-Verdict hold(const Wish& wish, const Tasks& of) {
-  const bool admin = is_privileged(wish.command.who);
+Verdict hold(const Request& request, const Tasks& of) {
+  const bool admin = is_privileged(request.command.who);
   if (of.job.state == JobState::kHeld && (!admin || of.job.admin_hold)) return unchanged();
   if (is_ended(of.job.state)) return refused(of, ": it has ended");
-  const Why why = wish.control.action == JobAction::kRequeueHold ? Why::kRequeuedHeld
-                  : admin                                        ? Why::kHeldByAdmin
-                                                                 : Why::kHeld;
+  const Why why = request.control.action == JobAction::kRequeueHold ? Why::kRequeuedHeld
+                  : admin                                           ? Why::kHeldByAdmin
+                                                                    : Why::kHeld;
   if (!is_waiting(of.job.state)) {
-    if (!is_new(wish) || of.job.spec.step)
+    if (!is_new(request) || of.job.spec.step)
       return refused(of, ": it has started; suspend it instead");
     if (!of.job.spec.options->calendar.empty())
       return refused(of, ": hold the next job of its calendar, once this one has ended");
     if (of.job.why == why) return unchanged();
-    Job& job = own(wish, of);
+    Job& job = own(request, of);
     job.why = why;
-    wish.context.touch(job);
+    request.context.touch(job);
     return {true, 0,
             absl::StrCat(label(of), " runs: it is held if it ever waits again; to stop it now, ",
                          "suspend it")};
   }
   if (of.job.spec.step) return refused(of, " and a command inside a job: kill it instead");
-  Job& job = own(wish, of);
-  wish.context.tables.jobs.set_state(job, JobState::kHeld);
+  Job& job = own(request, of);
+  request.context.tables.jobs.set_state(job, JobState::kHeld);
   job.why = why;
   job.admin_hold = admin;
-  job.reason = absl::StrCat("held by ", wish.who);
+  job.reason = absl::StrCat("held by ", request.who);
   job.eligible_ms = 0;
-  wish.context.touch(job);
+  request.context.touch(job);
   return changed();
 }
 
-Verdict release(const Wish& wish, const Tasks& of) {
+Verdict release(const Request& request, const Tasks& of) {
   if (of.job.state == JobState::kPending) return unchanged();
   if (has_hosts(of.job.state) && is_hold(of.job.why)) {  // for later
-    if (of.job.why == Why::kHeldByAdmin && !is_privileged(wish.command.who))
+    if (of.job.why == Why::kHeldByAdmin && !is_privileged(request.command.who))
       return {false, E_XCE_PERM,
               absl::StrCat(label(of), " is held by an administrator: only one can let it go on")};
-    Job& job = own(wish, of);
+    Job& job = own(request, of);
     job.why = Why::kNone;
-    wish.context.touch(job);
+    request.context.touch(job);
     return changed();
   }
   if (of.job.state != JobState::kHeld) return refused(of, ": only a held job can be released");
-  if (Verdict no = check_admin_hold(wish, of); no.status) return no;
-  if (!wish.context.tables.jobs.steps_of(of.first).empty())
+  if (Verdict no = check_admin_hold(request, of); no.status) return no;
+  if (!request.context.tables.jobs.steps_of(of.first).empty())
     return refused(of, ": what its last attempt started in it still ends");
-  Job& job = own(wish, of);
-  wish.context.tables.jobs.set_state(job, JobState::kPending);
-  job.why = why_waits(job.spec, wish.context.now_ms);
+  Job& job = own(request, of);
+  request.context.tables.jobs.set_state(job, JobState::kPending);
+  job.why = why_waits(job.spec, request.context.now_ms);
   job.admin_hold = false;
   job.reason.clear();
-  job.eligible_ms = job.spec.dependencies.empty() ? wish.context.now_ms : 0;
-  wish.context.touch(job);
+  job.eligible_ms = job.spec.dependencies.empty() ? request.context.now_ms : 0;
+  request.context.touch(job);
   return changed();
 }
 
-Verdict requeue(const Wish& wish, const Tasks& of) {
+Verdict requeue(const Request& request, const Tasks& of) {
   if (of.job.spec.step) {
     const JobId inside = of.job.spec.step->job;
     return refused(of, absl::StrCat(" and a command inside job ", inside,
                                     ": run it there anew with 'xce run --job ", inside, "'"));
   }
-  const bool held = wish.control.action == JobAction::kRequeueHold;
-  if (is_waiting(of.job.state)) return held ? hold(wish, of) : refused(of, ": it waits already");
+  const bool held = request.control.action == JobAction::kRequeueHold;
+  if (is_waiting(of.job.state)) return held ? hold(request, of) : refused(of, ": it waits already");
   if (of.job.spec.options->never_again)
     return refused(of, ": it was submitted with the wish that nobody requeues it; submit it anew");
   if (is_ended(of.job.state)) {
     if (!of.job.spec.options->calendar.empty())
       return refused(of, " and has a calendar, which would then run twice: submit it anew");
-    if (!wish.context.tables.queues.count(of.job.spec.queue))
+    if (!request.context.tables.queues.count(of.job.spec.queue))
       return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
                                       "' is gone: submit it anew to another"));
-    Job& job = own(wish, of);
+    Job& job = own(request, of);
     job.why = held ? Why::kRequeuedHeld : Why::kNone;
-    wait_again(wish.context, job, absl::StrCat("requeued by ", wish.who));
+    wait_again(request.context, job, absl::StrCat("requeued by ", request.who));
     return changed();
   }
-  if (!wish.context.tables.requeue_wanted.insert(of.first).second) return unchanged();
-  Job& job = own(wish, of);
+  if (!request.context.tables.requeue_wanted.insert(of.first).second) return unchanged();
+  Job& job = own(request, of);
   if (held) job.why = Why::kRequeuedHeld;
   job.desired = Desired::kKill;
   job.kill_signal = 0;
-  job.reason = absl::StrCat("being requeued by ", wish.who);
-  wish.context.touch(job);
+  job.reason = absl::StrCat("being requeued by ", request.who);
+  request.context.touch(job);
   return changed();
 }
 
-// The job's wishes with those that the mask names taken from `to`.
+// The job's requests with those that the mask names taken from `to`.
 JobSpec merged(const JobSpec& spec, const JobSpec& to, uint32_t mask) {
   JobSpec out = spec;
   JobOptions options = spec.options;
@@ -292,18 +295,18 @@ JobSpec merged(const JobSpec& spec, const JobSpec& to, uint32_t mask) {
 }
 
 // Whether every asked for modification is right for the job; nothing is changed unless all are.
-Verdict check_modify(const Wish& wish, const Tasks& of) {
+Verdict check_modify(const Request& request, const Tasks& of) {
   const Job& job = of.job;
-  const uint32_t mask = wish.control.modify_mask;
-  const JobSpec& to = wish.control.modify;
+  const uint32_t mask = request.control.modify_mask;
+  const JobSpec& to = request.control.modify;
   if (is_ended(job.state)) return refused(of, ": it has ended; requeue it or submit anew");
   if ((mask & kQueue) && !is_waiting(job.state))
     return refused(of, ": it has started and cannot change its queue");
   if ((mask & ~kWhileRunning) && (!is_waiting(job.state) || job.spec.step))
     return refused(of, ": only its priority, time limit, name and comment can be changed now");
   const std::string& name = mask & kQueue ? to.queue : job.spec.queue;
-  const auto queue = wish.context.tables.queues.find(name);
-  if (queue == wish.context.tables.queues.end())
+  const auto queue = request.context.tables.queues.find(name);
+  if (queue == request.context.tables.queues.end())
     return {false, E_XCE_NOENT,
             absl::StrCat("there is no queue '", name, "': list the queues and name one of them")};
   if ((mask & kQueue) && name != job.spec.queue && !queue->second.open)
@@ -311,16 +314,16 @@ Verdict check_modify(const Wish& wish, const Tasks& of) {
             absl::StrCat("queue '", name,
                          "' is closed: use another queue, or wait until it is opened")};
   if ((mask & kQueue) && name != job.spec.queue) {
-    if (Result r = check_access(queue->second, wish.command.who, job.spec.user); r.status)
+    if (Result r = check_access(queue->second, request.command.who, job.spec.user); r.status)
       return {false, r.status, r.message};
-    if (Result r = check_pending(wish.context.tables, queue->second, job.spec.user, of.count);
+    if (Result r = check_pending(request.context.tables, queue->second, job.spec.user, of.count);
         r.status)
       return {false, r.status, r.message};
   }
   const uint32_t max_s = queue->second.max_time_s;
   const uint32_t time_s = mask & kTimeLimit ? to.time_limit_s : job.spec.time_limit_s;
   if ((mask & (kTimeLimit | kQueue)) && max_s && (time_s == 0 || time_s > max_s) &&
-      !is_privileged(wish.command.who)) {
+      !is_privileged(request.command.who)) {
     return {
         false, E_XCE_INVALID,
         absl::StrCat("queue '", name, "' allows ", max_s, " s and ", label(of), " would ask for ",
@@ -328,70 +331,71 @@ Verdict check_modify(const Wish& wish, const Tasks& of) {
   }
   const uint32_t old_s = job.spec.time_limit_s;
   const bool more = old_s != 0 && (time_s == 0 || time_s > old_s);
-  if ((mask & kTimeLimit) && more && !is_waiting(job.state) && !is_privileged(wish.command.who))
+  if ((mask & kTimeLimit) && more && !is_waiting(job.state) && !is_privileged(request.command.who))
     return {false, E_XCE_PERM,
             absl::StrCat(label(of), " has started: only an administrator may give it more time")};
   if ((mask & kPriority) && to.priority > std::max(0, job.spec.priority) &&
-      !is_privileged(wish.command.who))
+      !is_privileged(request.command.who))
     return {false, E_XCE_PERM,
             absl::StrCat("a priority of ", to.priority, " is for administrators: give ", label(of),
                          " 0 or less")};
   return {};
 }
 
-Verdict modify(const Wish& wish, const Tasks& of) {
-  const uint32_t mask = wish.control.modify_mask;
-  const JobSpec& to = wish.control.modify;
-  Verdict verdict = check_modify(wish, of);
+Verdict modify(const Request& request, const Tasks& of) {
+  const uint32_t mask = request.control.modify_mask;
+  const JobSpec& to = request.control.modify;
+  Verdict verdict = check_modify(request, of);
   if (verdict.status) return verdict;
   JobSpec spec = merged(of.job.spec, to, mask);
-  if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(wish.context.now_ms, spec);
-  if (is_new(wish) && (mask & ~kWhileRunning)) {
-    if (++*wish.checked > kMaxChecked)
+  if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
+  if (is_new(request) && (mask & ~kWhileRunning)) {
+    if (++*request.checked > kMaxChecked)
       return {
           false, E_XCE_BUSY,
           absl::StrCat("at most ", kMaxChecked, " jobs can be changed like this at once: change ",
                        label(of), " and the others after it with another request")};
-    const Result r =
-        settle_change(wish.context.tables, wish.command.who, mask & kHolders ? of.count : 0, spec);
+    const Result r = settle_change(request.context.tables, request.command.who,
+                                   mask & kHolders ? of.count : 0, spec);
     if (r.status) return {false, r.status, r.message, r.why};
   }
-  Job& job = own(wish, of);
-  wish.context.tables.jobs.set_spec(job, std::move(spec));
+  Job& job = own(request, of);
+  request.context.tables.jobs.set_spec(job, std::move(spec));
   if (mask & bit_of(JobChange::dependencies))
-    job.eligible_ms =
-        job.spec.dependencies.empty() && job.state == JobState::kPending ? wish.context.now_ms : 0;
+    job.eligible_ms = job.spec.dependencies.empty() && job.state == JobState::kPending
+                          ? request.context.now_ms
+                          : 0;
   if ((mask & ~kFirstChanges) && job.state == JobState::kPending) {  // the scheduler tells anew
-    job.why = why_waits(job.spec, wish.context.now_ms);
+    job.why = why_waits(job.spec, request.context.now_ms);
     job.reason.clear();
   }
-  if ((mask & kTimeLimit) && has_hosts(job.state)) limit_steps(wish.context, job);
-  wish.context.touch(job);
+  if ((mask & kTimeLimit) && has_hosts(job.state)) limit_steps(request.context, job);
+  request.context.touch(job);
   return changed();
 }
 
 // What is done to a running job is done to the commands that run in it.
-void control_steps(const Wish& wish, const Job& job) {
+void control_steps(const Request& request, const Job& job) {
   if (!has_hosts(job.state)) return;
-  const IdSet steps = wish.context.tables.jobs.steps_of(job.id);  // a copy: some may end here
+  const IdSet steps = request.context.tables.jobs.steps_of(job.id);  // a copy: some may end here
   for (const JobId id : steps) {
-    const Tasks step = all_of(wish.context.tables.jobs.at(id));
-    switch (wish.control.action) {
+    const Tasks step = all_of(request.context.tables.jobs.at(id));
+    switch (request.control.action) {
       case JobAction::kKill:
-        if (is_event(wish)
-                ? wish.control.signal_to != SignalTo::kScript && has_hosts(step.job.state)
-                : wish.control.signal == 0)
-          kill(wish, step);
+        if (is_event(request)
+                ? request.control.signal_to != SignalTo::kScript && has_hosts(step.job.state)
+                : request.control.signal == 0)
+          kill(request, step);
         break;
-      case JobAction::kSuspend: suspend(wish, step); break;
-      case JobAction::kResume: resume(wish, step); break;
+      case JobAction::kSuspend: suspend(request, step); break;
+      case JobAction::kResume: resume(request, step); break;
       default: break;
     }
   }
 }
 
-Verdict check_owner(const Wish& wish, const Tasks& of) {
-  const Identity& who = wish.command.who;
+Verdict check_owner(const Request& request, const Tasks& of) {
+  const Identity& who = request.command.who;
   const bool own = who.role == Role::kUser && who.user == of.job.spec.user;
   if (own || is_privileged(who)) return {};
   return {false, E_XCE_PERM,
@@ -401,33 +405,33 @@ Verdict check_owner(const Wish& wish, const Tasks& of) {
 
 // Tasks that are taken out of an array are records of their own, and what is left on either side of
 // them. What waits anew counts anew.
-Verdict check_room(const Wish& wish, const Tasks& of) {
+Verdict check_room(const Request& request, const Tasks& of) {
   const Job& job = of.job;
-  const JobAction action = wish.control.action;
+  const JobAction action = request.control.action;
   uint64_t more = (of.first > job.id) + (of.first + of.count < job.id + job.tasks);
   if (is_ended(job.state))
     more = action == JobAction::kRequeue || action == JobAction::kRequeueHold;
   else if (more > 0 && action == JobAction::kKill)
     --more;
   if (more == 0) return {};
-  const Tables& tables = wish.context.tables;
-  const Result r = check_limits(tables, wish.command.who, job.spec.user,
+  const Tables& tables = request.context.tables;
+  const Result r = check_limits(tables, request.command.who, job.spec.user,
                                 {more, more * tables.jobs.live().weight(job)});
   return {false, r.status, r.message};
 }
 
-Verdict control_one(const Wish& wish, const Tasks& of) {
-  if (Verdict no = check_room(wish, of); no.status) return no;
-  control_steps(wish, of.job);
-  switch (wish.control.action) {
-    case JobAction::kKill: return kill(wish, of);
-    case JobAction::kSuspend: return suspend(wish, of);
-    case JobAction::kResume: return resume(wish, of);
-    case JobAction::kHold: return hold(wish, of);
-    case JobAction::kRelease: return release(wish, of);
+Verdict control_one(const Request& request, const Tasks& of) {
+  if (Verdict no = check_room(request, of); no.status) return no;
+  control_steps(request, of.job);
+  switch (request.control.action) {
+    case JobAction::kKill: return kill(request, of);
+    case JobAction::kSuspend: return suspend(request, of);
+    case JobAction::kResume: return resume(request, of);
+    case JobAction::kHold: return hold(request, of);
+    case JobAction::kRelease: return release(request, of);
     case JobAction::kRequeue:
-    case JobAction::kRequeueHold: return requeue(wish, of);
-    case JobAction::kModify: return modify(wish, of);
+    case JobAction::kRequeueHold: return requeue(request, of);
+    case JobAction::kModify: return modify(request, of);
     case JobAction::kNotified: break;
   }
   return {false, E_XCE_INVALID, "no such action on a job"};
@@ -473,12 +477,12 @@ class Sum {
   size_t told_ = 0;
 };
 
-void control_tasks(const Wish& wish, const std::vector<JobId>& ids, Sum& sum) {
-  const JobTable& jobs = wish.context.tables.jobs;
+void control_tasks(const Request& request, const std::vector<JobId>& ids, Sum& sum) {
+  const JobTable& jobs = request.context.tables.jobs;
   for (size_t i = 0; i < ids.size();) {
     const Job* job = jobs.find(ids[i]);
     if (job == nullptr) {
-      sum.add(of_none(wish.control.action, ids[i++], jobs.next_id()), 0);
+      sum.add(of_none(request.control.action, ids[i++], jobs.next_id()), 0);
       continue;
     }
     Tasks tasks{*job, ids[i++], 1};
@@ -486,8 +490,8 @@ void control_tasks(const Wish& wish, const std::vector<JobId>& ids, Sum& sum) {
       ++tasks.count;
       ++i;
     }
-    Verdict no = check_owner(wish, tasks);
-    sum.add(no.status ? std::move(no) : control_one(wish, tasks), tasks.count);
+    Verdict no = check_owner(request, tasks);
+    sum.add(no.status ? std::move(no) : control_one(request, tasks), tasks.count);
   }
 }
 
@@ -501,8 +505,8 @@ JobId array_of(const JobTable& jobs, JobId id) {
 }
 
 // All kept tasks of the arrays that the ids belong to; an id of no array stands for itself.
-void control_arrays(const Wish& wish, const std::vector<JobId>& ids, Sum& sum) {
-  JobTable& jobs = wish.context.tables.jobs;
+void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& sum) {
+  JobTable& jobs = request.context.tables.jobs;
   std::set<JobId> arrays;
   std::vector<JobId> others;
   for (const JobId id : ids) {
@@ -515,16 +519,16 @@ void control_arrays(const Wish& wish, const std::vector<JobId>& ids, Sum& sum) {
   for (const JobId array : arrays) {
     const IdSet records = jobs.of_array(array);  // a copy: they change
     const Tasks first = all_of(jobs.at(*records.begin()));
-    if (Verdict no = check_owner(wish, first); no.status) {  // of all of them
+    if (Verdict no = check_owner(request, first); no.status) {  // of all of them
       sum.add(std::move(no), first.count);
       continue;
     }
     for (const JobId id : records) {
       const Tasks tasks = all_of(jobs.at(id));
-      sum.add(control_one(wish, tasks), tasks.count);
+      sum.add(control_one(request, tasks), tasks.count);
     }
   }
-  control_tasks(wish, others, sum);
+  control_tasks(request, others, sum);
 }
 
 }  // namespace
@@ -555,11 +559,12 @@ Result control_jobs(ApplyContext& context, const Command& command, const JobCont
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
   Sum sum;
   size_t checked = 0;
-  const Wish wish{context, command, control, words_for(command.who), ender(command.who), &checked};
+  const Request request{context, command, control, words_for(command.who), ender(command.who),
+                        &checked};
   if (control.whole_array)
-    control_arrays(wish, ids, sum);
+    control_arrays(request, ids, sum);
   else
-    control_tasks(wish, ids, sum);
+    control_tasks(request, ids, sum);
   return sum.result();
 }
 

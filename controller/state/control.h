@@ -21,7 +21,7 @@
 // and message tell the rest; if none, the first refusal is the result. Tasks of an array that are
 // one record are judged and changed as one.
 //
-// Until the cluster's version is 0.3 a signal is a wish to kill, and a running job cannot be held
+// Until the cluster's version is 0.3 a signal is a request to kill, and a running job cannot be held
 // (rules.h).
 //
 // What an administrator holds or suspends, the owner can neither release nor resume; and only an

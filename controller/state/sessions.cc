@@ -29,7 +29,8 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
   if (entry == nullptr) {
     const std::string name = owner_of(command.who);
     const auto owner = owners_.find(name);
-    if (command.birth < std::max(floor_, owner == owners_.end() ? Index{0} : owner->second.floor)) {
+    if (command.session_start_index <
+        std::max(floor_, owner == owners_.end() ? Index{0} : owner->second.floor)) {
       return unknown(
           "this client has been idle for so long that its earlier writes are forgotten; this one "
           "may have been applied: look "
@@ -41,8 +42,9 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
   }
   Session& session = entry->second;
   touch(*entry, now_ms);
-  // A birth from the future would lift the floor above honest clients.
-  session.birth = std::max(session.birth, std::min(command.birth, index));
+  // A start index from the future would lift the floor above honest clients.
+  session.session_start_index =
+      std::max(session.session_start_index, std::min(command.session_start_index, index));
   forget_below(session, std::min(command.lowest_unanswered, command.op_seq));
   const auto known = session.results.find(command.op_seq);
   if (known != session.results.end()) {
@@ -156,7 +158,7 @@ bool Sessions::shrink(Owner& owner) {
 
 void Sessions::evict_oldest(Owner& owner, Index* floor) {
   const auto it = sessions_.find(owner.by_use.begin()->second);
-  *floor = std::max(*floor, it->second.birth + 1);
+  *floor = std::max(*floor, it->second.session_start_index + 1);
   add_places(owner, 0 - it->second.places());
   owner.by_use.erase(owner.by_use.begin());
   sessions_.erase(it);

@@ -12,11 +12,11 @@
 // the most does. So nobody's writes make the cluster forget another's, who has fewer.
 //
 // Sessions also end after kIdleMs without a write. A client that is unknown and might be one of the
-// forgotten (its birth is below the eviction floor) cannot be told from a new one, so its write is
-// refused with E_XCE_OUTCOME_UNKNOWN: it may have been applied in the session that is gone. The
-// birth of a write is a log index that its client knew to be applied before it first sent the
-// write; the birth of a session is the highest of its writes. The floor is the highest birth of an
-// evicted session, plus one: what was born later has certainly not been forgotten. Each user has a
+// forgotten (its start index is below the eviction floor) cannot be told from a new one, so its
+// write is refused with E_XCE_OUTCOME_UNKNOWN: it may have been applied in the session that is gone.
+// A write's session_start_index is a log index that its client knew to be applied before it first
+// sent the write; a session keeps the highest of its writes. The floor is the highest start index of
+// an evicted session, plus one: a later session has certainly not been forgotten. Each user has a
 // floor of his own for what was evicted for want of places. A common one is for what was idle; it
 // takes over the floor of a user with no session left, who has not written for as long either.
 //
@@ -46,7 +46,7 @@ class Sessions {
  public:
   struct Owner;
   struct Session {
-    Index birth = 0;
+    Index session_start_index = 0;
     int64_t used_ms = 0;
     uint64_t lowest = 0;  // writes below this one are answered or forgotten
     std::map<uint64_t, Result> results;

@@ -8,12 +8,12 @@
 namespace xce::state {
 namespace {
 
-Command write(uint64_t client, uint64_t seq, uint64_t lowest = 0, Index birth = 0) {
+Command write(uint64_t client, uint64_t seq, uint64_t lowest = 0, Index session_start_index = 0) {
   Command command;
   command.client = {1, client};
   command.op_seq = seq;
   command.lowest_unanswered = lowest;
-  command.birth = birth;
+  command.session_start_index = session_start_index;
   command.who = alice();
   command.op = a_job();
   return command;
@@ -107,7 +107,7 @@ TEST(ExactlyOnce, AfterAnHourOfSilenceNobodyCanTell) {
   Cluster c;
   c.apply({});
   c.apply({});
-  EXPECT_EQ(send(c, write(1, 1, 1, /*birth=*/2)), "ok 1");
+  EXPECT_EQ(send(c, write(1, 1, 1, /*session_start_index=*/2)), "ok 1");
   c.pass(kIdleMs - 1);
   EXPECT_EQ(c.state.stats().sessions, 1u);
   EXPECT_EQ(send(c, write(1, 1, 1, 2)), "ok 1");  // and is in use again
@@ -120,7 +120,7 @@ TEST(ExactlyOnce, AfterAnHourOfSilenceNobodyCanTell) {
   EXPECT_EQ(c.state.stats().pending, 2u);
 }
 
-TEST(ExactlyOnce, ABirthInTheFutureDoesNotLiftTheFloor) {
+TEST(ExactlyOnce, AStartIndexInTheFutureDoesNotLiftTheFloor) {
   Cluster c;
   EXPECT_EQ(send(c, write(1, 1, 1, ~uint64_t{0})), "ok 1");
   c.pass(kIdleMs);
@@ -148,12 +148,12 @@ struct Writers {
   Index index = 1000;
   size_t most_of_one = 0, most = 0;
 
-  int write(const std::string& user, uint64_t client, Index birth,
+  int write(const std::string& user, uint64_t client, Index session_start_index,
             const std::string& message = "") {
     Command command;
     command.who = a_user(user, 1000);
     command.client = {2, client};
-    command.birth = birth;
+    command.session_start_index = session_start_index;
     command.op_seq = 1;
     const auto now_ms = static_cast<int64_t>(++index);
     if (const auto known = sessions.admit(command, index, now_ms))

@@ -34,8 +34,8 @@ void State::save(StateSink& sink) const {
   for (const auto& [id, job] : tables.jobs.all())
     sink.job(*job, tables.requeue_wanted.count(id) != 0);
   for (const auto& [client, session] : tables.sessions.all())
-    sink.session({client, std::string(session.owner->name), session.owner->floor, session.birth,
-                  session.used_ms, session.lowest, &session.results});
+    sink.session({client, std::string(session.owner->name), session.owner->floor,
+                  session.session_start_index, session.used_ms, session.lowest, &session.results});
   for (const auto& [user, keys] : tables.keys.all())
     for (const auto& [key, made] : keys)
       sink.key({user, key, made.job, made.count, made.kept, made.body_hash});
@@ -109,7 +109,7 @@ void StateBuilder::take_job(Job job, bool requeue_wanted) {
 
 void StateBuilder::session(const SavedSession& session) {
   Sessions::Session kept;
-  kept.birth = session.birth;
+  kept.session_start_index = session.session_start_index;
   kept.used_ms = session.used_ms;
   kept.lowest = session.lowest;
   if (session.results != nullptr) kept.results = *session.results;

@@ -34,7 +34,7 @@ struct SavedSession {
   ClientId client;
   std::string owner;
   Index owners_floor = 0;
-  Index birth = 0;
+  Index session_start_index = 0;
   int64_t used_ms = 0;
   uint64_t lowest = 0;
   const std::map<uint64_t, Result>* results = nullptr;

@@ -83,7 +83,7 @@ class State {
 
   // Applies one entry of the log. Indexes rise; an index that was applied before is a bug of the
   // caller and aborts. Entries without commands are welcome: they advance applied() and now_ms().
-  // skip: nothing that it asks for is done, and whoever repeats one of its requests hears so.
+  // skip: nothing that it asks for is done, and a client that repeats one of its requests hears so.
   Applied apply(Index index, const Entry& entry, bool skip = false);
 
   // The record that stands for the job (Job::tasks), or null: never existed, or it has departed.

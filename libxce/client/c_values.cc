@@ -76,7 +76,7 @@ struct EventFiller {
     named(XCE_EVENT_SCHED_ADMIN, admin.command);
     to->query_id = admin.query_id;
   }
-  void operator()(const LogQuery& query) {
+  void operator()(const OutputQuery& query) {
     to->kind = XCE_EVENT_LOG_QUERY;
     to->query_id = query.query_id;
     to->id = query.job;

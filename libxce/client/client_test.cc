@@ -37,7 +37,7 @@ TEST(Client, HelloSubmitList) {
   const auto seen = master.seen();
   ASSERT_EQ(seen.size(), 3u);
   EXPECT_EQ(seen[0].which, Which::HELLO);
-  EXPECT_EQ(seen[1].birth, 7u);
+  EXPECT_EQ(seen[1].session_start_index, 7u);
   EXPECT_EQ(seen[1].op_seq, 1u);
   EXPECT_EQ(seen[1].lowest, 1u);
   EXPECT_FALSE(seen[1].resent);
@@ -324,7 +324,7 @@ TEST(Client, CutAfterSendIsResentUnderTheSameSequence) {
   ASSERT_EQ(second.which, Which::JOB_SUBMIT);
   EXPECT_EQ(first.op_seq, second.op_seq);
   EXPECT_EQ(first.submit_key, second.submit_key);
-  EXPECT_EQ(first.birth, second.birth);
+  EXPECT_EQ(first.session_start_index, second.session_start_index);
   EXPECT_FALSE(first.resent);
   EXPECT_TRUE(second.resent);
 }
@@ -348,12 +348,12 @@ TEST(Client, DuplicateOfAResentSubmissionIsItsSuccess) {
   }
 }
 
-TEST(Client, ForgottenSessionGetsANewBirth) {
+TEST(Client, ForgottenSessionGetsANewStartIndex) {
   std::atomic<uint64_t> applied{7};
   MockMaster master([&](const Seen& s) {
     Answer a;
     a.applied = applied;
-    if (s.which == Which::JOB_SUBMIT && s.birth < 100) {
+    if (s.which == Which::JOB_SUBMIT && s.session_start_index < 100) {
       applied = 100;
       a.status = E_XCE_OUTCOME_UNKNOWN;
     }
@@ -362,7 +362,7 @@ TEST(Client, ForgottenSessionGetsANewBirth) {
   Client client({master.port()});
   ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(client.submit(), 0) << error().message;
-  EXPECT_EQ(master.seen().back().birth, 100u);
+  EXPECT_EQ(master.seen().back().session_start_index, 100u);
 }
 
 TEST(Client, UnknownOutcomeOfAResentWriteIsTold) {
@@ -375,7 +375,8 @@ TEST(Client, UnknownOutcomeOfAResentWriteIsTold) {
   ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(client.submit(), -E_XCE_OUTCOME_UNKNOWN);
   EXPECT_EQ(error().outcome, XCE_OUTCOME_MAYBE);
-  EXPECT_EQ(master.seen().back().birth, 7u) << "a resent write must keep its birth";
+  EXPECT_EQ(master.seen().back().session_start_index, 7u)
+      << "a resent write must keep its start index";
 }
 
 TEST(Client, PrimaryOfAnOldTermIsNotBelieved) {

@@ -177,7 +177,7 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
                   absl::StrCat("the request is larger than ", net::kMaxFrame, " bytes"));
   }
   call->what.own_id = op->chosen.has_value();
-  call->what.birth = op->chosen ? op->chosen->birth : 0;
+  call->what.session_start_index = op->chosen ? op->chosen->birth : 0;
   const bool sent = op->category == Category::kFireAndForget && loop_->send_at_once(call);
   const int rc = sent ? 0 : loop_->run(call);
   if (rc < 0)

@@ -89,7 +89,7 @@ class Context {
   void set_push_handler(PushHandler handler);
   // On the thread that stops the context, once its calls are being ended; at its end, too.
   void set_stop_handler(std::function<void()> handler);
-  // Runs a call of this context that goes by way of `other`: whoever stops this one stops both.
+  // Runs a call of this context that goes by way of `other`: stopping this one stops both.
   int call_by(Context* other, const std::function<int()>& call);
 
   uint64_t generation();

@@ -58,7 +58,9 @@ class ContextLink : public Link {
   int policies(std::vector<Policy>* out) override { return client::policies(ctx_, out); }
   int cluster_status(ClusterStatus* out) override { return client::cluster_status(ctx_, out); }
   int estimates(const EstimateList& all) override { return client::send_estimates(ctx_, all); }
-  int answer_log(const LogChunk& chunk) override { return client::answer_log(ctx_, chunk); }
+  int answer_output(const OutputChunk& chunk) override {
+    return client::answer_output(ctx_, chunk);
+  }
 
  private:
   const xcecli_ctx_t ctx_;

@@ -49,8 +49,8 @@ CallId Engine::begin(const NewCall& what, int64_t now_ms) {
     admit_writes();
   } else {
     if (call.state.write) call.op_seq = 1;
-    if (what.birth != 0) {
-      call.birth = what.birth;
+    if (what.session_start_index != 0) {
+      call.session_start_index = what.session_start_index;
       call.state.sends = 1;  // perhaps by an earlier process: "sent only once" is not known
     }
     waiting_.insert(id);
@@ -90,10 +90,10 @@ void Engine::send(CallId id, ConnectionId connection) {
   envelope.deadline_ms =
       static_cast<uint32_t>(std::max<int64_t>(1, call.state.deadline_ms - now_ms_));
   if (call.state.write) {
-    if (!call.birth) call.birth = birth_;
+    if (!call.session_start_index) call.session_start_index = session_start_index_;
     envelope.op_seq = call.op_seq;
     envelope.lowest_unanswered = call.what.own_id ? call.op_seq : *open_ops_.begin();
-    envelope.birth = *call.birth;
+    envelope.session_start_index = *call.session_start_index;
     envelope.resent = call.state.maybe_applied;
   }
   ++call.state.sends;
@@ -114,12 +114,13 @@ void Engine::answered(CallId id, const ReplyHeader& reply) {
   call.state.retries = static_cast<int>(passes_ - call.passes_before);
   const Decision d = decide_on(outcome, &call.state, retries_of(call));
   if (d.action == Action::kReturn) {
-    if (reply.status == 0 && !any_node) birth_ = std::max(birth_, reply.index);
+    if (reply.status == 0 && !any_node)
+      session_start_index_ = std::max(session_start_index_, reply.index);
     had_turn_ = false;
     return end(id, d.result, &reply);
   }
   // It is no primary, or needs a new hello. The request was not applied, or will be recognized.
-  if (d.new_birth && call.what.birth == 0) call.birth.reset();
+  if (d.new_start_index && call.what.session_start_index == 0) call.session_start_index.reset();
   call.message = reply.message;
   in_flight_.erase(std::exchange(call.seq, 0));
   waiting_.insert(id);

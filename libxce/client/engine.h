@@ -57,15 +57,15 @@ struct NewCall {
   Category category = Category::kRead;
   int64_t started_ms = 0, deadline_ms = 0;
   // Of a write under an operation id that its caller chose: it is the only write of a client of its
-  // own. birth: of that id; 0: unknown.
+  // own. session_start_index: of that id; 0: unknown.
   bool own_id = false;
-  uint64_t birth = 0;
+  uint64_t session_start_index = 0;
 };
 
 // What a request says beside its operation; the fields of client.capnp's Request.
 struct Envelope {
   uint64_t seq = 0;
-  uint64_t op_seq = 0, lowest_unanswered = 0, birth = 0;  // of a write
+  uint64_t op_seq = 0, lowest_unanswered = 0, session_start_index = 0;  // of a write
   bool resent = false;
   uint32_t deadline_ms = 0;  // from now
 };
@@ -175,9 +175,9 @@ class Engine {
     CallState state;
     uint64_t passes_before = 0, attempts_before = 0;
     uint64_t op_seq = 0;
-    std::optional<uint64_t> birth;  // fixed when the write is first sent
-    uint64_t seq = 0;               // of the request in flight; 0: none is
-    std::string message;            // of the newest refusal
+    std::optional<uint64_t> session_start_index;  // fixed when the write is first sent
+    uint64_t seq = 0;                             // of the request in flight; 0: none is
+    std::string message;                          // of the newest refusal
     // Of kAnyNode, without a primary: the controllers to ask next, and the one that is asked.
     std::vector<Target> to_visit;
     Target visited;
@@ -276,7 +276,7 @@ class Engine {
   // may name none that is still there.
   std::vector<Address> learned_;
   size_t learned_turn_ = 0;
-  uint64_t birth_ = 0;  // of new writes: a log index that the cluster has reached
+  uint64_t session_start_index_ = 0;  // of new writes: a log index that the cluster has reached
   uint64_t generation_ = 0;
   std::string served_by_;                              // the controller of the newest connection
   uint64_t attempts_ = 0;                              // failed ones, ever

@@ -66,9 +66,9 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
   if (old_cluster != 0 && reply.cluster_id != 0 && reply.cluster_id != old_cluster) {
     log(XCE_LOG_WARN,
         absl::StrCat(to_string(address_of(target)), " belongs to another cluster than before"));
-    birth_ = 0;
+    session_start_index_ = 0;
   }
-  birth_ = std::max(birth_, reply.applied);
+  session_start_index_ = std::max(session_start_index_, reply.applied);
   ++generation_;
   ++stats_.reconnects;
   link_ = Link{};

@@ -196,7 +196,7 @@ TEST_F(EngineTest, WhatWasInFlightIsSentAgainUnderItsNumber) {
   EXPECT_EQ(sent_[2].connection, next);
   EXPECT_EQ(sent_[2].call, second);
   EXPECT_EQ(sent_[2].envelope.op_seq, sent_[1].envelope.op_seq);
-  EXPECT_EQ(sent_[2].envelope.birth, sent_[1].envelope.birth);
+  EXPECT_EQ(sent_[2].envelope.session_start_index, sent_[1].envelope.session_start_index);
   EXPECT_NE(sent_[2].envelope.seq, sent_[1].envelope.seq);
   EXPECT_FALSE(sent_[1].envelope.resent);
   EXPECT_TRUE(sent_[2].envelope.resent);
@@ -257,24 +257,24 @@ TEST_F(EngineTest, NoMoreWritesAreUnansweredThanTheClusterRemembers) {
 }
 
 // A write that was sent once, and of whose client the cluster knows nothing, was never applied.
-TEST_F(EngineTest, OnlyAWriteThatWasSentOnceGetsANewBirth) {
+TEST_F(EngineTest, OnlyAWriteThatWasSentOnceGetsANewStartIndex) {
   const CallId id = call(Category::kWrite);
   const ConnectionId first = connect();
   applied_ = 100;
   reply(first, sent_[0].envelope.seq, E_XCE_OUTCOME_UNKNOWN);
   const ConnectionId second = connect();
-  EXPECT_EQ(sent_.back().envelope.birth, 100u);
+  EXPECT_EQ(sent_.back().envelope.session_start_index, 100u);
   applied_ = 200;
   reply(second, sent_.back().envelope.seq, E_XCE_OUTCOME_UNKNOWN);
   connect();
-  EXPECT_EQ(sent_.back().envelope.birth, 100u);
+  EXPECT_EQ(sent_.back().envelope.session_start_index, 100u);
   reply(engine_.primary_connection(), sent_.back().envelope.seq, E_XCE_OUTCOME_UNKNOWN);
   ASSERT_NE(result_of(id), nullptr);
   EXPECT_EQ(result_of(id)->status, -E_XCE_OUTCOME_UNKNOWN);
   EXPECT_EQ(result_of(id)->outcome, XCE_OUTCOME_MAYBE);
 }
 
-// An operation id may have been used by a process that is gone: its write keeps its birth.
+// An operation id may have been used by a process that is gone: its write keeps its start index.
 TEST_F(EngineTest, AWriteUnderAnIdOfItsCallersIsTheOnlyOneOfItsClient) {
   const CallId id = call(NewCall{Category::kWrite, now_, now_ + 10000, true, 5});
   const ConnectionId connection = connect();
@@ -284,7 +284,7 @@ TEST_F(EngineTest, AWriteUnderAnIdOfItsCallersIsTheOnlyOneOfItsClient) {
   reply(connection, sent_[0].envelope.seq, E_XCE_OUTCOME_UNKNOWN);
   until_over(id, [&](const Dial&) {
     connect();
-    EXPECT_EQ(sent_.back().envelope.birth, 5u);
+    EXPECT_EQ(sent_.back().envelope.session_start_index, 5u);
     reply(engine_.primary_connection(), sent_.back().envelope.seq, E_XCE_OUTCOME_UNKNOWN);
   });
   EXPECT_EQ(result_of(id)->status, -E_XCE_OUTCOME_UNKNOWN);

@@ -113,7 +113,7 @@ Decision done(int status) {
 
 // "May or may not have been applied": resend under the same operation sequence, by which the
 // cluster knows whether it was. When the cluster does not know this client's session, a write sent
-// only once was never applied: a new birth makes it good.
+// only once was never applied: a new start index makes it good.
 Decision on_unknown(const FailoverConfig& config, FailoverState* s, CallState* call,
                     const Outcome& o, int64_t now_ms, double random) {
   ++call->unknowns;
@@ -127,7 +127,7 @@ Decision on_unknown(const FailoverConfig& config, FailoverState* s, CallState* c
   if (now_ms >= call->deadline_ms) return give_up();
   Decision d;
   d.action = Action::kConnect;
-  d.new_birth = true;
+  d.new_start_index = true;
   return d;
 }
 

@@ -85,10 +85,11 @@ enum class Action {
 
 struct Decision {
   Action action = Action::kReturn;
-  int delay_ms = 0;        // of kConnect
-  int result = 0;          // 0 or -E_XCE_...; of kReturn and kGiveUp
-  bool new_birth = false;  // of kConnect: take the birth of the write from the next hello
-  bool fenced = false;     // the node believes to be primary in a term that is over
+  int delay_ms = 0;  // of kConnect
+  int result = 0;    // 0 or -E_XCE_...; of kReturn and kGiveUp
+  bool new_start_index =
+      false;            // of kConnect: take the start index of the write from the next hello
+  bool fenced = false;  // the node believes to be primary in a term that is over
 };
 
 // Decides. `random` is in [0, 1). Changes *state and *call to what holds afterwards.

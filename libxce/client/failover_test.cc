@@ -226,7 +226,7 @@ const Story kStories[] = {
      1,
      {{K::kReply, 0, E_XCE_STANDBY, kNoHint, A::kConnect, 1, 0}},
      false},
-    {"unknown outcome of a write sent once: same node, new birth",
+    {"unknown outcome of a write sent once: same node, new start index",
      2,
      20,
      true,

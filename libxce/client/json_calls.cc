@@ -122,7 +122,7 @@ int array_info(JsonCall* call) {
 int job_output(JsonCall* call) {
   const auto request = read_json<OutputRequest>(call->request);
   if (call->ctx == nullptr) return 0;
-  LogChunk chunk;
+  OutputChunk chunk;
   if (const int rc = output(call->ctx, request, &chunk); rc < 0) return rc;
   if (chunk.status != 0)
     return refuse(-std::abs(chunk.status),

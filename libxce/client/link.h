@@ -53,7 +53,7 @@ class Link {
   virtual int policies(std::vector<Policy>*) { return -ENOSYS; }
   virtual int cluster_status(ClusterStatus*) { return -ENOSYS; }
   virtual int estimates(const EstimateList&) { return -ENOSYS; }
-  virtual int answer_log(const LogChunk&) { return -ENOSYS; }
+  virtual int answer_output(const OutputChunk&) { return -ENOSYS; }
 };
 
 }  // namespace xce::client

@@ -41,7 +41,7 @@ std::string frame_of(const Envelope& envelope, capnp::MessageBuilder& message) {
   request.setSeq(envelope.seq);
   request.setOpSeq(envelope.op_seq);
   request.setLowestUnanswered(envelope.lowest_unanswered);
-  request.setBirth(envelope.birth);
+  request.setBirth(envelope.session_start_index);
   request.setResent(envelope.resent);
   request.setDeadlineMs(envelope.deadline_ms);
   std::string frame;

@@ -57,7 +57,7 @@ TEST(OpId, GoesWithTheNextWriteOnlyAndIsTheSameFromEveryProcess) {
   EXPECT_NE(seen[4].op_hash, seen[0].op_hash) << "another request";
 }
 
-TEST(OpId, AMadeIdKeepsItsBirthSoThatAForgottenOneIsNeverDoneAgain) {
+TEST(OpId, AMadeIdKeepsItsStartIndexSoThatAForgottenOneIsNeverDoneAgain) {
   MockMaster master([](const Seen& seen) {
     Answer answer = seen.which == Which::JOB_CTRL ? status(E_XCE_OUTCOME_UNKNOWN) : Answer();
     answer.applied = seen.connection == 1 ? 100 : 900;
@@ -79,7 +79,8 @@ TEST(OpId, AMadeIdKeepsItsBirthSoThatAForgottenOneIsNeverDoneAgain) {
   ASSERT_EQ(xcecli_set_op_id(second, &id), 0);
   EXPECT_EQ(kill_job(second, 5), -E_XCE_OUTCOME_UNKNOWN);
   EXPECT_EQ(error().outcome, XCE_OUTCOME_MAYBE);
-  for (const Seen& seen : of_kind(master, Which::JOB_CTRL)) EXPECT_EQ(seen.birth, 100u);
+  for (const Seen& seen : of_kind(master, Which::JOB_CTRL))
+    EXPECT_EQ(seen.session_start_index, 100u);
 }
 
 TEST(OpId, ASubmissionUnderAnIdFindsItsJobAlsoWhenTheAnswerIsForgotten) {

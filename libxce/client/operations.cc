@@ -213,7 +213,7 @@ int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out) {
       ctx, [](OpBuilder to) { to.setClusterStatus(); }, into(out, XCE_TAKE(Cluster)));
 }
 
-int output(xcecli_ctx_t ctx, const OutputRequest& request, LogChunk* out) {
+int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out) {
   return read(
       ctx, [&](OpBuilder to) { wire::write_fields(request, to.initJobLog()); },
       into(out, XCE_TAKE(Log)));
@@ -250,7 +250,7 @@ void set_push_handler(xcecli_ctx_t ctx, PushHandler handler) {
   });
 }
 
-int answer_log(xcecli_ctx_t ctx, const LogChunk& chunk) {
+int answer_output(xcecli_ctx_t ctx, const OutputChunk& chunk) {
   return fire_and_forget(ctx,
                          [&](OpBuilder to) { wire::write_fields(chunk, to.initJobLogData()); });
 }

@@ -45,7 +45,7 @@ int limits(xcecli_ctx_t ctx, const std::string& user, std::vector<LimitUse>* out
 // Any controller answers these for itself, without a primary.
 int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out);
-int output(xcecli_ctx_t ctx, const OutputRequest& request, LogChunk* out);  // of a job
+int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out);  // of a job
 // A piece of a backup; id 0 begins one. -E_XCE_STALE: the primary has changed, begin anew.
 int backup(xcecli_ctx_t ctx, const BackupPosition& from, BackupPart* out);
 int change_members(xcecli_ctx_t ctx, const MemberControl& change);
@@ -54,7 +54,7 @@ int send_estimates(xcecli_ctx_t ctx, const EstimateList& estimates);  // no repl
 // As xcecli_set_push_handler; null: none.
 using PushHandler = std::function<void(Index revision, Push push)>;
 void set_push_handler(xcecli_ctx_t ctx, PushHandler handler);
-int answer_log(xcecli_ctx_t ctx, const LogChunk& chunk);  // a worker's answer to LogQuery
+int answer_output(xcecli_ctx_t ctx, const OutputChunk& chunk);  // a worker's answer to OutputQuery
 
 }  // namespace xce::client
 

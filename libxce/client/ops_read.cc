@@ -183,7 +183,7 @@ int xcecli_joblog_wait(xcecli_ctx_t ctx, uint64_t id, xce_stream_t stream, uint6
                        uint32_t limit, uint32_t wait_ms, xce_log_chunk_t** out) {
   if (out == nullptr) return -EINVAL;
   *out = nullptr;
-  xce::LogChunk chunk;
+  xce::OutputChunk chunk;
   const int rc = output(ctx,
                         {id, static_cast<xce::Stream>(stream), offset, limit,
                          std::min<uint32_t>(wait_ms, XCE_MAX_LOG_WAIT_MS)},

@@ -186,12 +186,12 @@ int xcecli_notify_jobchkpt(xcecli_ctx_t ctx, uint64_t instance, const xce_report
 
 int xcecli_joblog_answer(xcecli_ctx_t ctx, const xce_log_chunk_t* chunk) {
   if (chunk == nullptr || (chunk->data == nullptr && chunk->len > 0)) return -EINVAL;
-  return answer_log(ctx, {chunk->query_id,
-                          chunk->status,
-                          {reinterpret_cast<const char*>(chunk->data), chunk->len},
-                          chunk->offset,
-                          chunk->eof,
-                          or_empty(chunk->message)});
+  return answer_output(ctx, {chunk->query_id,
+                             chunk->status,
+                             {reinterpret_cast<const char*>(chunk->data), chunk->len},
+                             chunk->offset,
+                             chunk->eof,
+                             or_empty(chunk->message)});
 }
 
 int xcecli_estimates(xcecli_ctx_t ctx, uint64_t epoch, const xce_estimate_t* items, size_t n) {

@@ -174,7 +174,7 @@ constexpr Rule kRules[] = {
     {"JobControl.modify_mask", "", kHidden},  // follows from what is given
     {"MemberControl.node_id", "", 0, "id"},
     {"OutputRequest.job", "", 0, "id"},
-    {"LogChunk.data", "", kBytes},
+    {"OutputChunk.data", "", kBytes},
 };
 
 int64_t read_time(const JsonField& field, const JsonRequest& from) {

@@ -29,7 +29,7 @@ Json json_of(const JobSpec& spec);  // a submission as it was understood
 Json json_of(const LimitUse& use);
 Json json_of(const Policy& policy);  // its kind, with the fields of that one
 Json json_of(const Gres& gres);
-// Host, Queue, Reservation, User, ClusterStatus, LogChunk.
+// Host, Queue, Reservation, User, ClusterStatus, OutputChunk.
 template <typename T>
 Json json_of(const T& value);
 

@@ -72,7 +72,7 @@ template Json json_of(const Queue&);
 template Json json_of(const Reservation&);
 template Json json_of(const User&);
 template Json json_of(const ClusterStatus&);
-template Json json_of(const LogChunk&);
+template Json json_of(const OutputChunk&);
 
 Json json_of(const Job& job, bool full) {
   Json out = Json::object();

@@ -265,7 +265,7 @@ struct Command {
   ClientId client;
   uint64_t op_seq = 0;  // 0: not deduplicated (made by the primary, or idempotent by nature)
   uint64_t lowest_unanswered = 0;
-  Index birth = 0;
+  Index session_start_index = 0;
   uint64_t op_hash = 0;  // of what is asked, when its caller chose the op id; else 0
   bool resent = false;
   Identity who;
@@ -274,7 +274,7 @@ struct Command {
 #define XCE_COMMAND_FIELDS(F)            \
   F(op_seq, OpSeq)                       \
   F(lowest_unanswered, LowestUnanswered) \
-  F(birth, Birth)                        \
+  F(session_start_index, Birth)          \
   F(op_hash, OpHash)                     \
   F(resent, Resent)
 

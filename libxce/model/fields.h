@@ -55,8 +55,8 @@
   S(Report, XCE_REPORT_FIELDS)                          \
   S(Notify, XCE_NOTIFY_FIELDS)                          \
   S(SchedAdmin, XCE_SCHED_ADMIN_FIELDS)                 \
-  S(LogQuery, XCE_LOG_QUERY_FIELDS)                     \
-  S(LogChunk, XCE_LOG_CHUNK_FIELDS)                     \
+  S(OutputQuery, XCE_OUTPUT_QUERY_FIELDS)               \
+  S(OutputChunk, XCE_OUTPUT_CHUNK_FIELDS)               \
   S(OutputRequest, XCE_OUTPUT_REQUEST_FIELDS)           \
   S(Subscription, XCE_SUBSCRIPTION_FIELDS)              \
   S(Estimate, XCE_ESTIMATE_FIELDS)                      \

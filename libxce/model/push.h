@@ -22,7 +22,7 @@ struct SchedAdmin {  // to the active scheduler: a command for it
   F(query_id, QueryId)            \
   F(command, Command)
 
-struct LogQuery {  // to a worker: a piece of a job's output is wanted
+struct OutputQuery {  // to a worker: a piece of a job's output is wanted
   uint64_t query_id = 0;
   JobId job = 0;
   Stream stream = Stream::kStdout;
@@ -30,15 +30,15 @@ struct LogQuery {  // to a worker: a piece of a job's output is wanted
   uint32_t limit = 0;    // bytes
   uint32_t wait_ms = 0;  // for output that is not there yet
 };
-#define XCE_LOG_QUERY_FIELDS(F) \
-  F(query_id, QueryId)          \
-  F(job, JobId)                 \
-  F(stream, Stream)             \
-  F(offset, Offset)             \
-  F(limit, Limit)               \
+#define XCE_OUTPUT_QUERY_FIELDS(F) \
+  F(query_id, QueryId)             \
+  F(job, JobId)                    \
+  F(stream, Stream)                \
+  F(offset, Offset)                \
+  F(limit, Limit)                  \
   F(wait_ms, WaitMs)
 
-struct LogChunk {  // the answer to either of them
+struct OutputChunk {  // the answer to either of them
   uint64_t query_id = 0;
   int32_t status = 0;
   std::string data;
@@ -46,15 +46,15 @@ struct LogChunk {  // the answer to either of them
   bool eof = false;
   std::string message;
 };
-#define XCE_LOG_CHUNK_FIELDS(F) \
-  F(query_id, QueryId)          \
-  F(status, Status)             \
-  F(data, Data)                 \
-  F(offset, Offset)             \
-  F(eof, Eof)                   \
+#define XCE_OUTPUT_CHUNK_FIELDS(F) \
+  F(query_id, QueryId)             \
+  F(status, Status)                \
+  F(data, Data)                    \
+  F(offset, Offset)                \
+  F(eof, Eof)                      \
   F(message, Message)
 
-using Push = std::variant<Event, Gap, Wakeup, SchedAdmin, LogQuery>;
+using Push = std::variant<Event, Gap, Wakeup, SchedAdmin, OutputQuery>;
 
 }  // namespace xce
 

@@ -30,7 +30,7 @@ using absl::InvalidArgumentError;
 using absl::StrCat;
 
 constexpr size_t kMaxName = 255;
-// That whoever opens a connection waits for the files: more than a disk takes.
+// How long a new connection waits for the files: more than a disk takes.
 constexpr std::chrono::milliseconds kLookTime(100);
 constexpr std::chrono::milliseconds kVouchTime(3000);  // the old certificate may have ended
 constexpr char kRolePrefix[] = "xce:role/";

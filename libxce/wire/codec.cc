@@ -172,7 +172,7 @@ xce::Push read_push(Event::Reader from, Index revision) {
     case Event::GAP: return Gap{from.getGap()};
     case Event::WAKEUP: return Wakeup{};
     case Event::SCHED_ADMIN: return read<xce::SchedAdmin>(from.getSchedAdmin());
-    case Event::LOG_QUERY: return read<xce::LogQuery>(from.getLogQuery());
+    case Event::LOG_QUERY: return read<xce::OutputQuery>(from.getLogQuery());
     default: return Gap{revision};
   }
 }

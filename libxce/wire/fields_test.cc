@@ -61,8 +61,8 @@ TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::ClusterConf, ClusterConf>();
   expect_listed<xce::ClusterStatus, ClusterStatus>();
   expect_listed<xce::BackupPart, BackupPart>();
-  expect_listed<xce::LogChunk, LogChunk>();
-  expect_listed<xce::LogQuery, LogQuery>();
+  expect_listed<xce::OutputChunk, LogChunk>();
+  expect_listed<xce::OutputQuery, LogQuery>();
   expect_listed<xce::Report, Report>();
   expect_listed<xce::JobFilter, JobFilter>();
   expect_listed<xce::Policy, Policy>();

@@ -170,7 +170,7 @@ class FakePort : public client::Link {
     Lock lock(mutex_);
     return dispatched_;
   }
-  std::vector<LogChunk> answers() {  // to administrators
+  std::vector<OutputChunk> answers() {  // to administrators
     Lock lock(mutex_);
     return answers_;
   }
@@ -387,7 +387,7 @@ class FakePort : public client::Link {
     *out = policies_;
     return 0;
   }
-  int answer_log(const LogChunk& answer) override {
+  int answer_output(const OutputChunk& answer) override {
     Lock lock(mutex_);
     answers_.push_back(answer);
     return 0;
@@ -445,7 +445,7 @@ class FakePort : public client::Link {
   std::deque<int> results_, after_;
   std::vector<Call> calls_;
   std::vector<JobId> dispatched_;
-  std::vector<LogChunk> answers_;
+  std::vector<OutputChunk> answers_;
   Index revision_ = 1;
   client::Reflector* reflector_ = nullptr;
   std::atomic<uint64_t> generation_{1}, joined_generation_{0};

@@ -56,16 +56,16 @@ void Questions::run() {
     const std::optional<SchedAdmin> question = waiting_.get(std::chrono::seconds(1));
     if (!question) continue;
     const auto began = std::chrono::steady_clock::now();
-    LogChunk reply;
+    OutputChunk reply;
     reply.query_id = question->query_id;
     answer(question->command, &reply);
-    link_->answer_log(reply);
+    link_->answer_output(reply);
     const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
     std::this_thread::sleep_for(std::min<std::chrono::nanoseconds>(kRest * took, kLongestRest));
   }
 }
 
-void Questions::answer(const std::string& command, LogChunk* reply) {
+void Questions::answer(const std::string& command, OutputChunk* reply) {
   try {
     if (command == "status")
       reply->data = status_();

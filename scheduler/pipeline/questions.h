@@ -25,14 +25,14 @@ class Questions {
   Questions(client::Link* link, SharedView* shared, const EstimateLimits& limits, Clock now_ms,
             std::function<std::string()> status);
 
-  // From any thread. Whoever asks when too many wait already gets no answer in time.
+  // From any thread. A question that comes when too many wait gets no answer in time.
   void ask(SchedAdmin question);
   // Works until stop(). Call on one thread.
   void run();
   void stop() { waiting_.close(); }  // any thread
 
  private:
-  void answer(const std::string& command, LogChunk* answer);
+  void answer(const std::string& command, OutputChunk* answer);
   std::string priorities();
   std::string shares();
   std::string try_job(const std::string& text);

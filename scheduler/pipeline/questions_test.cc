@@ -43,7 +43,7 @@ class QuestionsTest : public testing::Test {
       view.put_job(job);
     }
   }
-  LogChunk ask(const std::string& command) {
+  OutputChunk ask(const std::string& command) {
     const size_t before = port_.answers().size();
     questions_.ask(SchedAdmin{before + 1, command});
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
@@ -90,7 +90,7 @@ TEST_F(QuestionsTest, WhatIsWrongIsTold) {
         {"try 17", "JSON"},
         {R"(try {"command": ["true"], "queue": "none"})", "no queue 'none'"},
         {R"(try {"command": ["true"], "cpus": 5})", "no host has 5 cpus"}}) {
-    const LogChunk told = ask(command);
+    const OutputChunk told = ask(command);
     EXPECT_EQ(told.status, E_XCE_INVALID) << command;
     EXPECT_THAT(told.message, HasSubstr(words));
   }

@@ -176,7 +176,7 @@ int SchedulerSession::take_state(Index) {
 }
 
 // What ended before this scheduler came: for fair share, and for how long jobs usually run. The
-// newest first; whoever cannot be asked now is not asked again, since this only improves guesses.
+// newest first; a read that fails is not repeated, since this only improves guesses.
 void SchedulerSession::take_past() {
   if (past_taken_) return;
   past_taken_ = true;

@@ -345,17 +345,17 @@ TEST_F(AgentTest, OutputIsReadThroughTheController) {
   ASSERT_TRUE(eventually([&] { return read_small_file(data_ + "/xce-17.out") == "one\ntwo\n"; }));
   auto ask = [&](uint64_t offset, uint32_t limit) {
     size_t before = 0;
-    with_cluster([&] { before = cluster_.log_answers.size(); });
-    daemon_->link.push(LogQuery{5, 17, Stream::kStdout, offset, limit});
+    with_cluster([&] { before = cluster_.output_answers.size(); });
+    daemon_->link.push(OutputQuery{5, 17, Stream::kStdout, offset, limit});
     EXPECT_TRUE(eventually([&] {
       absl::MutexLock lock(&cluster_.mutex);
-      return cluster_.log_answers.size() > before;
+      return cluster_.output_answers.size() > before;
     }));
     absl::MutexLock lock(&cluster_.mutex);
-    return cluster_.log_answers.empty() ? LogChunk() : cluster_.log_answers.back();
+    return cluster_.output_answers.empty() ? OutputChunk() : cluster_.output_answers.back();
   };
   EXPECT_EQ(ask(0, 3).data, "one");
-  LogChunk chunk = ask(4, 100);
+  OutputChunk chunk = ask(4, 100);
   EXPECT_EQ(chunk.data, "two\n");
   EXPECT_FALSE(chunk.eof);
   EXPECT_EQ(chunk.query_id, 5u);
@@ -372,14 +372,14 @@ TEST_F(AgentTest, WhatAJobUsesIsToldWhileItRuns) {
   ASSERT_TRUE(reaches(17, JobState::kRunning));
   const auto ask = [&](JobId job) {
     size_t before = 0;
-    with_cluster([&] { before = cluster_.log_answers.size(); });
-    daemon_->link.push(LogQuery{5, job, Stream::kUsage, 0, 0});
+    with_cluster([&] { before = cluster_.output_answers.size(); });
+    daemon_->link.push(OutputQuery{5, job, Stream::kUsage, 0, 0});
     EXPECT_TRUE(eventually([&] {
       absl::MutexLock lock(&cluster_.mutex);
-      return cluster_.log_answers.size() > before;
+      return cluster_.output_answers.size() > before;
     }));
     absl::MutexLock lock(&cluster_.mutex);
-    return cluster_.log_answers.empty() ? LogChunk() : cluster_.log_answers.back();
+    return cluster_.output_answers.empty() ? OutputChunk() : cluster_.output_answers.back();
   };
   const std::string usage = ask(17).data;
   unsigned long cpu_ms = 0, memory_kb = 0, peak_kb = 0, processes = 0;
@@ -433,10 +433,10 @@ TEST_F(AgentTest, OutputThatIsNotThereYetIsWaitedFor) {
   ASSERT_TRUE(eventually([&] { return read_small_file(data_ + "/xce-17.out") == "one\n"; }));
   const auto answers = [&] {
     absl::MutexLock lock(&cluster_.mutex);
-    return cluster_.log_answers;
+    return cluster_.output_answers;
   };
   const auto ask = [&](uint64_t query, uint64_t offset, uint32_t wait_ms) {
-    daemon_->link.push(LogQuery{query, 17, Stream::kStdout, offset, 100, wait_ms});
+    daemon_->link.push(OutputQuery{query, 17, Stream::kStdout, offset, 100, wait_ms});
   };
   ask(1, 4, 60000);  // nothing there yet
   ask(2, 0, 60000);  // something is: answered at once, past the one that waits

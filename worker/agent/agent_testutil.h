@@ -16,8 +16,8 @@
 
 #include "worker/agent/connector.h"
 #include "worker/agent/fake_link.h"
-#include "worker/agent/log_reader.h"
 #include "worker/agent/outbox.h"
+#include "worker/agent/output_reader.h"
 #include "worker/agent/reporter.h"
 #include "worker/agent/supervisor.h"
 #include "worker/shepherd/lease.h"
@@ -73,7 +73,7 @@ class Daemon {
   std::unique_ptr<Outbox> outbox;
   FakeLink link;
   Supervisor supervisor;
-  LogReader logs;
+  OutputReader logs;
   Connector connector;
   Reporter reporter;
   absl::Status started;

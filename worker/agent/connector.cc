@@ -24,11 +24,12 @@ constexpr uint32_t kOnHosts =
 
 }  // namespace
 
-Connector::Connector(Options options, client::Link* link, Supervisor* supervisor, LogReader* logs)
+Connector::Connector(Options options, client::Link* link, Supervisor* supervisor,
+                     OutputReader* logs)
     : options_(std::move(options)),
       link_(link),
       supervisor_(supervisor),
-      logs_(logs),
+      outputs_(logs),
       reflector_(link, this, options_.hello_interval_ms) {
   link_->attach(&reflector_);
 }
@@ -43,7 +44,7 @@ void Connector::stop() {
 }
 
 void Connector::event(Index, Push push) {
-  if (const auto* query = std::get_if<LogQuery>(&push)) logs_->ask(*query);
+  if (const auto* query = std::get_if<OutputQuery>(&push)) outputs_->ask(*query);
   auto* event = std::get_if<xce::Event>(&push);
   if (event == nullptr) return;
   if (auto* job = std::get_if<Job>(event))

@@ -13,7 +13,7 @@
 
 #include "libxce/client/reflector.h"
 #include "libxce/model/host.h"
-#include "worker/agent/log_reader.h"
+#include "worker/agent/output_reader.h"
 #include "worker/agent/supervisor.h"
 
 namespace xce::worker {
@@ -29,7 +29,7 @@ class Connector : public client::Reflector::Member {
                                   // that cluster's log went
   };
 
-  Connector(Options options, client::Link* link, Supervisor* supervisor, LogReader* logs);
+  Connector(Options options, client::Link* link, Supervisor* supervisor, OutputReader* logs);
   ~Connector() override { stop(); }
 
   // Called on the connector's thread. on_joined: after every successful join. on_fatal: the worker
@@ -62,7 +62,7 @@ class Connector : public client::Reflector::Member {
   const Options options_;
   client::Link* const link_;
   Supervisor* const supervisor_;
-  LogReader* const logs_;
+  OutputReader* const outputs_;
   client::Reflector reflector_;
   std::function<void()> on_joined_, on_fatal_;
   std::thread thread_;

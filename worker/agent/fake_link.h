@@ -20,7 +20,7 @@ struct FakeCluster {
   absl::Mutex mutex;
   std::map<JobId, Job> jobs;
   std::vector<Report> applied;
-  std::vector<LogChunk> log_answers;
+  std::vector<OutputChunk> output_answers;
   uint64_t outbox_applied = 0, index = 0, cluster_id = 77;
   uint64_t generation = 1;
   int joins = 0, hellos = 0, notifies = 0;
@@ -134,9 +134,9 @@ class FakeLink : public client::Link {
     if (confirmed != 0) push(xce::Event(OutboxApplied{host_, confirmed}));
     return 0;
   }
-  int answer_log(const LogChunk& chunk) override {
+  int answer_output(const OutputChunk& chunk) override {
     absl::MutexLock lock(&c_->mutex);
-    c_->log_answers.push_back(chunk);
+    c_->output_answers.push_back(chunk);
     return 0;
   }
   int64_t time_ms() override {

@@ -123,7 +123,7 @@ TEST_F(JobsAs, FilesThatHangDelayNobodyElsesOutput) {
   std::ofstream(data_ + "/out") << "hello";
   for (JobId id = 100; id < 160; ++id) {
     ended(id, 1234 + id % 12);
-    LogQuery query;
+    OutputQuery query;
     query.query_id = id;
     query.job = id;
     query.wait_ms = 5000;
@@ -131,14 +131,14 @@ TEST_F(JobsAs, FilesThatHangDelayNobodyElsesOutput) {
   }
   ended(17, 7777);
   const auto begin = std::chrono::steady_clock::now();
-  LogQuery query;
+  OutputQuery query;
   query.query_id = 17;
   query.job = 17;
   query.wait_ms = 5000;
   daemon_->logs.ask(query);
   const auto answered = [&] {
     absl::MutexLock lock(&cluster_.mutex);
-    for (const LogChunk& chunk : cluster_.log_answers)
+    for (const OutputChunk& chunk : cluster_.output_answers)
       if (chunk.query_id == 17) return true;
     return false;
   };
@@ -152,7 +152,7 @@ TEST(ReadLog, ShowsNothingOfTheWorkerItself) {
   for (const char* target : {"/proc/self/maps", "/proc/self/environ", "/proc/self/exe"}) {
     unlink(link.c_str());
     ASSERT_EQ(symlink(target, link.c_str()), 0);
-    EXPECT_EQ(read_log(link, 0, 100, true).data, "") << target;
+    EXPECT_EQ(read_output(link, 0, 100, true).data, "") << target;
   }
 }
 

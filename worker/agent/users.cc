@@ -66,7 +66,7 @@ absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid, int error, con
     user.home = found->pw_dir;
     user.shell = found->pw_shell;
     if (!find_groups(user.name, found->pw_gid, &user.groups)) return failed("groups");
-    // Whoever vouches for a user cannot give him a group that this host does not.
+    // A peer that vouches for a user cannot give him a group that this host does not.
     if (std::count(user.groups.begin(), user.groups.end(), gid) == 0)
       user.gid = gid = found->pw_gid;
   }

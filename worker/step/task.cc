@@ -91,7 +91,7 @@ int Task::start(const Plan& plan, size_t task, bool piped, std::vector<std::stri
   if (pid < 0) return error;
   pid_ = pid;
   has_group_ = waited_for;
-  // The task does the same: whoever comes first.
+  // The task does the same: either may come first.
   if (has_group_ && !terminal_) setpgid(pid, pid);
   return 0;
 }

@@ -49,7 +49,7 @@ MemberPlan then(MemberPlan::Next next, Member member = {}) {
 
 std::string name(uint64_t id) { return absl::StrCat("controller ", id); }
 
-// The wish may have been carried out, and undone since: whoever asks must look.
+// The request may have been carried out, and undone since: the caller must look.
 MemberPlan undone() {
   return refuse(absl::UnknownError(
       "the controllers have changed since this command began, and it may have been carried out "
@@ -74,82 +74,82 @@ MemberPlan no_majority(const std::string& what) {
                    "stop: bring the others back first ('xce cluster status' shows them)")));
 }
 
-MemberPlan plan_add(const MemberView& view, const MemberChange& wish) {
-  const Member* const there = view.members.find(wish.node_id);
+MemberPlan plan_add(const MemberView& view, const MemberChange& request) {
+  const Member* const there = view.members.find(request.node_id);
   if (there != nullptr) {
-    if (there->host != wish.host || there->port != wish.port)
+    if (there->host != request.host || there->port != request.port)
       return refuse(absl::FailedPreconditionError(
-          absl::StrCat("there is a controller ", wish.node_id, " already, at ",
+          absl::StrCat("there is a controller ", request.node_id, " already, at ",
                        address_text(there->host, there->port),
                        ": give the new one another id, or use 'xce cluster replace'")));
     return then(there->voter && view.committed ? MemberPlan::kDone : MemberPlan::kWait);
   }
-  if (const Member* const other = view.members.at(wish.host, wish.port); other != nullptr)
+  if (const Member* const other = view.members.at(request.host, request.port); other != nullptr)
     return refuse(absl::FailedPreconditionError(
-        absl::StrCat(address_text(wish.host, wish.port), " is the address of ", name(other->id),
-                     ": each controller needs one of its own")));
-  if (wish.resent && view.index > wish.birth) return undone();
+        absl::StrCat(address_text(request.host, request.port), " is the address of ",
+                     name(other->id), ": each controller needs one of its own")));
+  if (request.resent && view.index > request.session_start_index) return undone();
   if (!view.committed || view.members.joining() != nullptr) return busy(view);
   if (view.members.all.size() >= kMaxMembers)
     return refuse(absl::FailedPreconditionError(absl::StrCat(
         "there are ", view.members.all.size(), " controllers, and no more can be: remove one")));
-  return then(MemberPlan::kAdd, {wish.node_id, wish.host, wish.port, 0, false});
+  return then(MemberPlan::kAdd, {request.node_id, request.host, request.port, 0, false});
 }
 
-MemberPlan plan_remove(const MemberView& view, const MemberChange& wish) {
-  const Member* const there = view.members.find(wish.node_id);
+MemberPlan plan_remove(const MemberView& view, const MemberChange& request) {
+  const Member* const there = view.members.find(request.node_id);
   if (there == nullptr) {
-    if (wish.resent) return then(view.committed ? MemberPlan::kDone : MemberPlan::kWait);
-    return refuse(absl::NotFoundError(absl::StrCat("there is no controller ", wish.node_id,
+    if (request.resent) return then(view.committed ? MemberPlan::kDone : MemberPlan::kWait);
+    return refuse(absl::NotFoundError(absl::StrCat("there is no controller ", request.node_id,
                                                    ": 'xce cluster status' lists them")));
   }
   if (!view.committed) return busy(view);
   if (there->voter && view.members.voters() == 1)
     return refuse(absl::FailedPreconditionError(
-        absl::StrCat(name(wish.node_id),
+        absl::StrCat(name(request.node_id),
                      " is the last one: the cluster would be gone. Stop it instead, "
                      "or add another one first")));
   const Member* const joining = view.members.joining();
-  if (joining != nullptr && joining->id != wish.node_id) return busy(view);
-  if (there->voter && !keeps_majority(view, wish.node_id))
-    return no_majority(absl::StrCat("removing ", name(wish.node_id)));
+  if (joining != nullptr && joining->id != request.node_id) return busy(view);
+  if (there->voter && !keeps_majority(view, request.node_id))
+    return no_majority(absl::StrCat("removing ", name(request.node_id)));
   return then(MemberPlan::kRemove);
 }
 
-MemberPlan plan_replace(const MemberView& view, const MemberChange& wish) {
-  const Member* const there = view.members.find(wish.node_id);
+MemberPlan plan_replace(const MemberView& view, const MemberChange& request) {
+  const Member* const there = view.members.find(request.node_id);
   if (there == nullptr) {
     // It was taken out, and not taken in again: go on where that ended.
-    if (wish.resent && !wish.host.empty()) {
-      MemberChange rest = wish;
+    if (request.resent && !request.host.empty()) {
+      MemberChange rest = request;
       rest.resent = false;
       return plan_add(view, rest);
     }
     return refuse(absl::NotFoundError(
-        absl::StrCat("there is no controller ", wish.node_id,
+        absl::StrCat("there is no controller ", request.node_id,
                      " to replace: 'xce cluster status' lists them; 'xce cluster add' takes in a "
                      "new one")));
   }
-  Member to = {wish.node_id, wish.host.empty() ? there->host : wish.host,
-               wish.host.empty() ? there->port : wish.port, 0, false};
+  Member to = {request.node_id, request.host.empty() ? there->host : request.host,
+               request.host.empty() ? there->port : request.port, 0, false};
   const bool same_place = there->host == to.host && there->port == to.port;
-  if (wish.resent && same_place && view.connected.count(wish.node_id) != 0)
+  if (request.resent && same_place && view.connected.count(request.node_id) != 0)
     return then(there->voter && view.committed ? MemberPlan::kDone : MemberPlan::kWait);
-  if (wish.node_id == view.self || view.connected.count(wish.node_id) != 0)
+  if (request.node_id == view.self || view.connected.count(request.node_id) != 0)
     return refuse(absl::FailedPreconditionError(
-        absl::StrCat(name(wish.node_id),
+        absl::StrCat(name(request.node_id),
                      " is there and in order: there is nothing to replace. To move it to another "
                      "machine, add a new one and remove this one")));
   const Member* const other = view.members.at(to.host, to.port);
-  if (other != nullptr && other->id != wish.node_id)
+  if (other != nullptr && other->id != request.node_id)
     return refuse(absl::FailedPreconditionError(
         absl::StrCat(address_text(to.host, to.port), " is the address of ", name(other->id))));
   const Member* const joining = view.members.joining();
-  if (!view.committed || (joining != nullptr && joining->id != wish.node_id)) return busy(view);
+  if (!view.committed || (joining != nullptr && joining->id != request.node_id)) return busy(view);
   if (there->voter && view.members.voters() == 1)
     return refuse(absl::FailedPreconditionError("the last controller cannot be replaced"));
-  if (there->voter && !keeps_majority(view, wish.node_id))
-    return no_majority(absl::StrCat("replacing ", name(wish.node_id)));
+  if (there->voter && !keeps_majority(view, request.node_id))
+    return no_majority(absl::StrCat("replacing ", name(request.node_id)));
   return then(MemberPlan::kSwap, to);
 }
 
@@ -216,7 +216,7 @@ absl::StatusOr<Members> decode_members(std::string_view bytes) {
   return out;
 }
 
-bool same_wish(const MemberChange& a, const MemberChange& b) {
+bool same_request(const MemberChange& a, const MemberChange& b) {
   return a.action == b.action && a.node_id == b.node_id && a.host == b.host && a.port == b.port;
 }
 
@@ -231,19 +231,19 @@ bool keeps_majority(const MemberView& view, uint64_t leaving) {
   return 2 * reached > voters;
 }
 
-MemberPlan plan_change(const MemberView& view, const MemberChange& wish) {
-  if (wish.node_id == 0)
+MemberPlan plan_change(const MemberView& view, const MemberChange& request) {
+  if (request.node_id == 0)
     return refuse(absl::InvalidArgumentError("a controller's id is a number above 0"));
-  const bool needs_address = wish.action == MemberChange::kAdd;
-  const bool has_address = !wish.host.empty() && wish.port != 0;
-  if ((needs_address && !has_address) || wish.host.empty() != (wish.port == 0) ||
-      wish.host.size() > 255 || wish.host.find('/') != std::string::npos)
+  const bool needs_address = request.action == MemberChange::kAdd;
+  const bool has_address = !request.host.empty() && request.port != 0;
+  if ((needs_address && !has_address) || request.host.empty() != (request.port == 0) ||
+      request.host.size() > 255 || request.host.find('/') != std::string::npos)
     return refuse(absl::InvalidArgumentError(absl::StrCat(
-        "give the address of ", name(wish.node_id), " as ", wish.node_id, "=host:port")));
-  switch (wish.action) {
-    case MemberChange::kAdd: return plan_add(view, wish);
-    case MemberChange::kRemove: return plan_remove(view, wish);
-    case MemberChange::kReplace: return plan_replace(view, wish);
+        "give the address of ", name(request.node_id), " as ", request.node_id, "=host:port")));
+  switch (request.action) {
+    case MemberChange::kAdd: return plan_add(view, request);
+    case MemberChange::kRemove: return plan_remove(view, request);
+    case MemberChange::kReplace: return plan_replace(view, request);
     case MemberChange::kTransfer: break;
   }
   return refuse(absl::InvalidArgumentError("no such change of the controllers"));

@@ -51,10 +51,11 @@ absl::StatusOr<Members> decode_members(std::string_view bytes);
 // A request to add, remove or replace a member. kReplace may leave out the address: then it stays.
 struct MemberChange : MemberControl {
   bool resent = false;  // it may have been carried out before
-  uint64_t birth = 0;  // index of the newest entry that was applied when the client's session began
+  uint64_t session_start_index =
+      0;  // index of the newest entry that was applied when the client's session began
 };
-// Whether two wishes are the same one, asked for twice.
-bool same_wish(const MemberChange& a, const MemberChange& b);
+// Whether two requests are the same one, asked for twice.
+bool same_request(const MemberChange& a, const MemberChange& b);
 
 // How things stand at the primary.
 struct MemberView {
@@ -77,7 +78,7 @@ struct MemberPlan {
   absl::Status status;  // of kRefuse: NotFound, FailedPrecondition, Aborted (try again), Unknown
   Member member;        // of kAdd and kSwap, without a tag
 };
-MemberPlan plan_change(const MemberView& view, const MemberChange& wish);
+MemberPlan plan_change(const MemberView& view, const MemberChange& request);
 
 // Whether more than half of the voters would be within reach without `leaving` (0: nobody leaves).
 bool keeps_majority(const MemberView& view, uint64_t leaving);

@@ -21,19 +21,19 @@ MemberView three() {
   return view;
 }
 
-MemberChange wish(MemberChange::Action action, uint64_t id, const std::string& host = "",
-                  uint16_t port = 0) {
+MemberChange request(MemberChange::Action action, uint64_t id, const std::string& host = "",
+                     uint16_t port = 0) {
   MemberChange out;
   out.action = action;
   out.node_id = id;
   out.host = host;
   out.port = port;
-  out.birth = 10;
+  out.session_start_index = 10;
   return out;
 }
-MemberChange again(MemberChange wish) {
-  wish.resent = true;
-  return wish;
+MemberChange again(MemberChange request) {
+  request.resent = true;
+  return request;
 }
 
 void expect_refused(const MemberPlan& plan, absl::StatusCode code, const std::string& words) {
@@ -70,7 +70,7 @@ TEST(Members, AreWrittenAsTheRaftLibraryWritesThem) {
 
 TEST(Members, ANewOneIsTakenInAndAskedForAgainItIsFound) {
   MemberView view = three();
-  const MemberChange add = wish(MemberChange::kAdd, 4, "host4", 9990);
+  const MemberChange add = request(MemberChange::kAdd, 4, "host4", 9990);
   EXPECT_EQ(plan_change(view, add).next, MemberPlan::kAdd);
   EXPECT_EQ(plan_change(view, again(add)).next, MemberPlan::kAdd) << "nothing has changed since";
   view.members.all.push_back({4, "host4", 9990, 5, false});
@@ -86,76 +86,76 @@ TEST(Members, ANewOneIsTakenInAndAskedForAgainItIsFound) {
 TEST(Members, WhatWasDoneAndUndoneIsNotDoneTwice) {
   MemberView view = three();
   view.index = 12;
-  const MemberChange add = wish(MemberChange::kAdd, 4, "host4", 9990);
+  const MemberChange add = request(MemberChange::kAdd, 4, "host4", 9990);
   expect_refused(plan_change(view, again(add)), absl::StatusCode::kUnknown, "undone");
   EXPECT_EQ(plan_change(view, add).next, MemberPlan::kAdd) << "asked for the first time";
 }
 
 TEST(Members, IdsAndAddressesAreUnique) {
   const MemberView view = three();
-  expect_refused(plan_change(view, wish(MemberChange::kAdd, 3, "host9", 9990)),
+  expect_refused(plan_change(view, request(MemberChange::kAdd, 3, "host9", 9990)),
                  absl::StatusCode::kFailedPrecondition, "another id");
-  expect_refused(plan_change(view, wish(MemberChange::kAdd, 4, "host3", 9990)),
+  expect_refused(plan_change(view, request(MemberChange::kAdd, 4, "host3", 9990)),
                  absl::StatusCode::kFailedPrecondition, "address of controller 3");
-  expect_refused(plan_change(view, wish(MemberChange::kAdd, 0, "host4", 9990)),
+  expect_refused(plan_change(view, request(MemberChange::kAdd, 0, "host4", 9990)),
                  absl::StatusCode::kInvalidArgument, "above 0");
-  expect_refused(plan_change(view, wish(MemberChange::kAdd, 4)), absl::StatusCode::kInvalidArgument,
-                 "4=host:port");
-  expect_refused(plan_change(view, wish(MemberChange::kReplace, 5, "host5", 1)),
+  expect_refused(plan_change(view, request(MemberChange::kAdd, 4)),
+                 absl::StatusCode::kInvalidArgument, "4=host:port");
+  expect_refused(plan_change(view, request(MemberChange::kReplace, 5, "host5", 1)),
                  absl::StatusCode::kNotFound, "no controller 5");
-  expect_refused(plan_change(view, wish(MemberChange::kRemove, 5)), absl::StatusCode::kNotFound,
+  expect_refused(plan_change(view, request(MemberChange::kRemove, 5)), absl::StatusCode::kNotFound,
                  "no controller 5");
 }
 
 TEST(Members, OneChangeAtATime) {
   MemberView view = three();
   view.committed = false;
-  expect_refused(plan_change(view, wish(MemberChange::kRemove, 3)), absl::StatusCode::kAborted,
+  expect_refused(plan_change(view, request(MemberChange::kRemove, 3)), absl::StatusCode::kAborted,
                  "try again");
   view = three();
   view.members.all.push_back({4, "host4", 9990, 5, false});
-  expect_refused(plan_change(view, wish(MemberChange::kAdd, 5, "host5", 9990)),
+  expect_refused(plan_change(view, request(MemberChange::kAdd, 5, "host5", 9990)),
                  absl::StatusCode::kAborted, "controller 4 is still joining");
-  expect_refused(plan_change(view, wish(MemberChange::kRemove, 3)), absl::StatusCode::kAborted,
+  expect_refused(plan_change(view, request(MemberChange::kRemove, 3)), absl::StatusCode::kAborted,
                  "controller 4 is still joining");
-  EXPECT_EQ(plan_change(view, wish(MemberChange::kRemove, 4)).next, MemberPlan::kRemove)
+  EXPECT_EQ(plan_change(view, request(MemberChange::kRemove, 4)).next, MemberPlan::kRemove)
       << "the one that joins can be given up";
 }
 
 TEST(Members, RemovalsKeepAMajorityWithinReach) {
   MemberView view = three();
-  EXPECT_EQ(plan_change(view, wish(MemberChange::kRemove, 3)).next, MemberPlan::kRemove);
+  EXPECT_EQ(plan_change(view, request(MemberChange::kRemove, 3)).next, MemberPlan::kRemove);
   view.connected.erase(3);
-  EXPECT_EQ(plan_change(view, wish(MemberChange::kRemove, 3)).next, MemberPlan::kRemove);
-  expect_refused(plan_change(view, wish(MemberChange::kRemove, 2)),
+  EXPECT_EQ(plan_change(view, request(MemberChange::kRemove, 3)).next, MemberPlan::kRemove);
+  expect_refused(plan_change(view, request(MemberChange::kRemove, 2)),
                  absl::StatusCode::kFailedPrecondition, "majority");
   view.members.all.resize(1);
-  expect_refused(plan_change(view, wish(MemberChange::kRemove, 1)),
+  expect_refused(plan_change(view, request(MemberChange::kRemove, 1)),
                  absl::StatusCode::kFailedPrecondition, "last one");
-  EXPECT_EQ(plan_change(three(), again(wish(MemberChange::kRemove, 8))).next, MemberPlan::kDone);
+  EXPECT_EQ(plan_change(three(), again(request(MemberChange::kRemove, 8))).next, MemberPlan::kDone);
 }
 
 TEST(Members, OnlyOneThatIsGoneIsReplaced) {
   MemberView view = three();
-  expect_refused(plan_change(view, wish(MemberChange::kReplace, 3)),
+  expect_refused(plan_change(view, request(MemberChange::kReplace, 3)),
                  absl::StatusCode::kFailedPrecondition, "in order");
-  expect_refused(plan_change(view, wish(MemberChange::kReplace, 1)),
+  expect_refused(plan_change(view, request(MemberChange::kReplace, 1)),
                  absl::StatusCode::kFailedPrecondition, "in order");
   view.connected.erase(3);
-  const MemberPlan plan = plan_change(view, wish(MemberChange::kReplace, 3));
+  const MemberPlan plan = plan_change(view, request(MemberChange::kReplace, 3));
   EXPECT_EQ(plan.next, MemberPlan::kSwap);
   EXPECT_EQ(plan.member.host, "host3");
-  EXPECT_EQ(plan_change(view, wish(MemberChange::kReplace, 3, "new", 1)).member.host, "new");
-  expect_refused(plan_change(view, wish(MemberChange::kReplace, 3, "host2", 9990)),
+  EXPECT_EQ(plan_change(view, request(MemberChange::kReplace, 3, "new", 1)).member.host, "new");
+  expect_refused(plan_change(view, request(MemberChange::kReplace, 3, "host2", 9990)),
                  absl::StatusCode::kFailedPrecondition, "address of controller 2");
   view.connected.erase(2);
-  expect_refused(plan_change(view, wish(MemberChange::kReplace, 3)),
+  expect_refused(plan_change(view, request(MemberChange::kReplace, 3)),
                  absl::StatusCode::kFailedPrecondition, "majority");
   // The primary died between taking it out and in: the next one goes on.
   view = three();
   view.members.all.pop_back();
   view.index = 11;
-  EXPECT_EQ(plan_change(view, again(wish(MemberChange::kReplace, 3, "host3", 9990))).next,
+  EXPECT_EQ(plan_change(view, again(request(MemberChange::kReplace, 3, "host3", 9990))).next,
             MemberPlan::kAdd);
 }
 

@@ -34,7 +34,7 @@ class FileSystem {
   // Names in a directory, without "." and "..".
   virtual int list(const std::string& path, std::vector<std::string>* names) = 0;
   // Maps the first n bytes of a file, which is made if need be, readable and writable and shared
-  // with whoever opens it later. *to stays null where that cannot be done.
+  // with a process that opens it later. *to stays null where that cannot be done.
   virtual int map(const std::string& path, size_t n, void** to) {
     (void)path, (void)n, (void)to;
     return 0;

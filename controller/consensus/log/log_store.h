@@ -1,7 +1,7 @@
 // The log's files in data_dir/log: segments, and the mark. Format and recovery rules are in
 // log_format.h.
 //
-// Calls block on the disk. Not thread safe: it belongs to whoever opened it, then to the log
+// Calls block on the disk. Not thread safe: it belongs to the thread that opened it, then to the log
 // writer's thread. A helper thread of its own makes the next segment in advance, so that an append
 // never waits for 8 MiB of zeros.
 #ifndef XCE_CONTROLLER_CONSENSUS_LOG_LOG_STORE_H_

@@ -203,7 +203,7 @@ void PeerLinks::on_dialled_hello(LinkId id, const Hello& hello) {
   }
   links_.at(id).said_hello = true;
   peer.pause_ms = kFirstPauseMs;
-  io_->write(id, ping_frame());  // so that whoever is elected knows a majority's clocks
+  io_->write(id, ping_frame());  // so that the next leader knows a majority's clocks
   events_->on_connected(peer_id);
 }
 

@@ -77,7 +77,7 @@ uint64_t TestClient::send(const std::function<void(wire::Request::Builder)>& fil
   request.setSeq(++seq_);
   request.setClientIdHi(client_hi);
   request.setClientIdLo(client_lo);
-  request.setBirth(birth);
+  request.setBirth(session_start_index);
   fill(request);
   std::string frame;
   net::append_frame(wire::flatten(message), &frame);
@@ -170,7 +170,7 @@ int TestClient::hello(Role role, const std::string& its_name, const std::string&
   });
   if (answer == nullptr) return -1;
   if (answer->reply().getBody().isHello())
-    birth = answer->reply().getBody().getHello().getApplied();
+    session_start_index = answer->reply().getBody().getHello().getApplied();
   return answer->reply().getStatus();
 }
 

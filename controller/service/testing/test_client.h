@@ -72,7 +72,7 @@ class TestClient {
   std::unique_ptr<Message> join(Role role);
   std::unique_ptr<Message> submit(const std::string& name);
 
-  uint64_t client_hi = 0, client_lo = 0, birth = 0;
+  uint64_t client_hi = 0, client_lo = 0, session_start_index = 0;
   std::string name;
 
  private:

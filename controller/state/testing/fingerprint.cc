@@ -59,8 +59,8 @@ void add_sessions(Digest& digest, const Sessions& sessions) {
   digest.all(sessions.floor(), sessions.size());
   for (const auto& [name, owner] : sessions.owners()) digest.all(name, owner.floor);
   for (const auto& [client, session] : sessions.all()) {
-    digest.all(client, std::string(session.owner->name), session.birth, session.used_ms,
-               session.lowest, session.results.size());
+    digest.all(client, std::string(session.owner->name), session.session_start_index,
+               session.used_ms, session.lowest, session.results.size());
     for (const auto& [seq, result] : session.results) {
       digest.add(seq);
       digest.add(result);

@@ -243,7 +243,7 @@ bool MockMaster::handle(int fd, uint64_t connection, const std::vector<uint64_t>
   seen.seq = request.getSeq();
   seen.op_seq = request.getOpSeq();
   seen.lowest = request.getLowestUnanswered();
-  seen.birth = request.getBirth();
+  seen.session_start_index = request.getBirth();
   seen.client_hi = request.getClientIdHi();
   seen.client_lo = request.getClientIdLo();
   seen.op_hash = request.getOpHash();

@@ -72,7 +72,7 @@ expect:
   resent: [false]
   applied: 0
 ---
-name: a write of a forgotten client that was sent once gets a new birth
+name: a write of a forgotten client that was sent once gets a new start index
 covers: [L5.2]
 masters: 2
 steps:

@@ -1,4 +1,4 @@
-#include "worker/agent/log_reader.h"
+#include "worker/agent/output_reader.h"
 
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -47,8 +47,8 @@ bool holds_output(int fd) {
 
 }  // namespace
 
-LogChunk read_log(const std::string& file, uint64_t offset, uint32_t limit, bool ended) {
-  LogChunk chunk;
+OutputChunk read_output(const std::string& file, uint64_t offset, uint32_t limit, bool ended) {
+  OutputChunk chunk;
   chunk.offset = offset;
   const int fd = open_output(file);
   if (fd < 0) {
@@ -78,18 +78,18 @@ LogChunk read_log(const std::string& file, uint64_t offset, uint32_t limit, bool
   return chunk;
 }
 
-LogReader::~LogReader() {
+OutputReader::~OutputReader() {
   stop();
   for (std::thread& thread : threads_) thread.join();
 }
 
-void LogReader::start() {
+void OutputReader::start() {
   sampler_.start(supervisor_);
   absl::MutexLock lock(&mutex_);
   add_thread();
 }
 
-void LogReader::add_thread() {
+void OutputReader::add_thread() {
   try {
     threads_.emplace_back([this] { run(); });
     ++running_;
@@ -98,7 +98,7 @@ void LogReader::add_thread() {
   }
 }
 
-void LogReader::ask(LogQuery query) {
+void OutputReader::ask(OutputQuery query) {
   const int64_t now = monotonic_ms();
   absl::MutexLock lock(&mutex_);
   if (questions_.size() >= kMaxWaiting) return;
@@ -107,7 +107,7 @@ void LogReader::ask(LogQuery query) {
   due_.Signal();  // all others may be busy
 }
 
-bool LogReader::stop() {
+bool OutputReader::stop() {
   absl::MutexLock lock(&mutex_);
   stopping_ = true;
   asked_.SignalAll();
@@ -116,7 +116,7 @@ bool LogReader::stop() {
   return mutex_.AwaitWithTimeout(absl::Condition(&ended), absl::Milliseconds(kStopMs));
 }
 
-std::optional<LogReader::Question> LogReader::next() {
+std::optional<OutputReader::Question> OutputReader::next() {
   absl::MutexLock lock(&mutex_);
   while (!stopping_) {
     const auto first = std::min_element(
@@ -140,7 +140,7 @@ std::optional<LogReader::Question> LogReader::next() {
   return std::nullopt;
 }
 
-void LogReader::run() {
+void OutputReader::run() {
   while (std::optional<Question> question = next()) {
     look(*std::move(question));
     absl::MutexLock lock(&mutex_);
@@ -150,19 +150,19 @@ void LogReader::run() {
   --running_;
 }
 
-void LogReader::look(Question question) {
+void OutputReader::look(Question question) {
   const bool usage = question.query.stream >= Stream::kUsage;
   Reading reading = usage ? read_usage(question.query) : read(&question);
   if (reading.again && monotonic_ms() < question.until_ms) {
     keep(std::move(question));
     return;
   }
-  const int status = link_->answer_log(reading.chunk);
+  const int status = link_->answer_output(reading.chunk);
   if (status < 0)
     spdlog::debug("the output of job {} could not be sent: {}", question.query.job, status);
 }
 
-void LogReader::keep(Question question) {
+void OutputReader::keep(Question question) {
   absl::MutexLock lock(&mutex_);
   question.look_at_ms = monotonic_ms() + question.pause_ms;
   // Less often after a while, and when many are kept.
@@ -173,7 +173,7 @@ void LogReader::keep(Question question) {
   due_.Signal();
 }
 
-bool LogReader::take_place(uint64_t whose) {
+bool OutputReader::take_place(uint64_t whose) {
   absl::MutexLock lock(&mutex_);
   int& taken = places_[whose];
   if (taken >= kPlaces) return false;
@@ -181,12 +181,12 @@ bool LogReader::take_place(uint64_t whose) {
   return true;
 }
 
-void LogReader::leave_place(uint64_t whose) {
+void OutputReader::leave_place(uint64_t whose) {
   absl::MutexLock lock(&mutex_);
   if (--places_[whose] == 0) places_.erase(whose);
 }
 
-LogReader::Reading LogReader::read_usage(const LogQuery& query) const {
+OutputReader::Reading OutputReader::read_usage(const OutputQuery& query) const {
   Reading out;
   out.chunk.query_id = query.query_id;
   out.chunk.data =
@@ -199,8 +199,8 @@ LogReader::Reading LogReader::read_usage(const LogQuery& query) const {
   return out;
 }
 
-LogReader::Reading LogReader::read(Question* question) {
-  const LogQuery& query = question->query;
+OutputReader::Reading OutputReader::read(Question* question) {
+  const OutputQuery& query = question->query;
   auto files = supervisor_->output_files(query.job);
   Reading out;
   const bool runs = files && !files->ended;
@@ -213,7 +213,7 @@ LogReader::Reading LogReader::read(Question* question) {
   if (!files && job)
     files = Supervisor::OutputFiles{job->stdout_file, job->stderr_file, is_ended(job->state)};
   if (whose_matters && !job) files.reset();  // whose it is must be known
-  LogChunk& chunk = out.chunk;
+  OutputChunk& chunk = out.chunk;
   chunk.offset = query.offset;
   if (!files) {
     chunk.status = E_XCE_NOENT;
@@ -239,10 +239,10 @@ LogReader::Reading LogReader::read(Question* question) {
 }
 
 // With the rights of the user that the job runs as.
-void LogReader::read_file(const Question& question, const std::string& file, bool ended,
-                          Reading* out) {
-  const LogQuery& query = question.query;
-  const auto read = [&] { out->chunk = read_log(file, query.offset, query.limit, ended); };
+void OutputReader::read_file(const Question& question, const std::string& file, bool ended,
+                             Reading* out) {
+  const OutputQuery& query = question.query;
+  const auto read = [&] { out->chunk = read_output(file, query.offset, query.limit, ended); };
   std::optional<UserOnHost> user = jobs_.all_as;
   if (jobs_.submitters != nullptr) {
     const JobSpec& spec = question.owner->spec;

@@ -4,8 +4,8 @@
 // Where a job writes is known here while it lives; afterwards the controller's record tells. A
 // question for output that is not there yet is kept, and the file looked at again every few
 // milliseconds, until there is some or its time is over.
-#ifndef XCE_WORKER_AGENT_LOG_READER_H_
-#define XCE_WORKER_AGENT_LOG_READER_H_
+#ifndef XCE_WORKER_AGENT_OUTPUT_READER_H_
+#define XCE_WORKER_AGENT_OUTPUT_READER_H_
 
 #include <cstdint>
 #include <deque>
@@ -29,34 +29,34 @@ inline constexpr uint32_t kMaxLogBytes = 1 << 20;  // of one answer
 // Reads up to min(limit, kMaxLogBytes) bytes of `file` from `offset` on. `ended`: nothing will be
 // added any more, so that the file's end is the end. A missing file of a job that has not ended is
 // empty so far. I/O; thread safe.
-LogChunk read_log(const std::string& file, uint64_t offset, uint32_t limit, bool ended);
+OutputChunk read_output(const std::string& file, uint64_t offset, uint32_t limit, bool ended);
 
-class LogReader {
+class OutputReader {
  public:
   // `jobs`: as whom they run. Their output is read with the rights of the same user, who may have
   // put anything in its place.
-  LogReader(client::Link* link, Supervisor* supervisor, JobSettings jobs = {})
+  OutputReader(client::Link* link, Supervisor* supervisor, JobSettings jobs = {})
       : link_(link), supervisor_(supervisor), jobs_(std::move(jobs)) {}
-  ~LogReader();
+  ~OutputReader();
 
   void start();
   // From any thread. Questions beyond the first thousand waiting are dropped: their askers ask
   // again.
-  void ask(LogQuery query);
+  void ask(OutputQuery query);
   // False: some threads are still waiting for a file that hangs. The destructor would wait for
   // them; end the process without it.
   bool stop();
 
  private:
   struct Question {
-    LogQuery query;
+    OutputQuery query;
     int64_t until_ms = 0;      // on the steady clock, as the others: to be answered by then
     int64_t look_at_ms = 0;    // not before
     int64_t pause_ms = 0;      // between the last look and the next
     std::optional<Job> owner;  // as the controllers know it, once they were asked
   };
   struct Reading {
-    LogChunk chunk;
+    OutputChunk chunk;
     bool again = false;  // later: there was nothing and the job runs, or too many of its user hang
   };
 
@@ -67,7 +67,7 @@ class LogReader {
   std::optional<Question> next();
   void keep(Question question);
   Reading read(Question* question);
-  Reading read_usage(const LogQuery& query) const;
+  Reading read_usage(const OutputQuery& query) const;
   void read_file(const Question& question, const std::string& file, bool ended, Reading* out);
   // Of all threads only some may be busy with the files of one user (or job, where all run as the
   // same user).
@@ -92,4 +92,4 @@ class LogReader {
 
 }  // namespace xce::worker
 
-#endif  // XCE_WORKER_AGENT_LOG_READER_H_
+#endif  // XCE_WORKER_AGENT_OUTPUT_READER_H_
