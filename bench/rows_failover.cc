@@ -49,7 +49,7 @@ void cuts(Run* run) {
   if (const auto cluster = run->cluster(options))
     add_gap_row(run, "cut", "primary cut off from the standbys -> next acknowledged write",
                 gaps(run, cluster.get(), Fault::kCut, run->settings.pick(3, 10, 30)), 0, 300,
-                "the silence after which a primary knows that it has no majority");
+                "the 250 ms without an answer after which a writer asks the other controllers");
 }
 
 }  // namespace

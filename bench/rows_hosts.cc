@@ -118,7 +118,10 @@ class Scale {
                                        StrCat(1000 + hosts_ * (tls ? 5 : 1))};
       if (tls) argv.push_back(cluster_->dir() + "/pki");
       const std::string log = StrCat(cluster_->dir(), "/logs/hollow", hollow_.size(), ".log");
-      if (!hollow_.emplace_back().start(argv, log).ok()) run_->failed("xce_hollow does not start");
+      // One thread does the handshakes of thousands of machines. They offer OpenSSL's default key
+      // exchange, also where this machine prefers a costlier one.
+      if (!hollow_.emplace_back().start(argv, log, {"OPENSSL_CONF=/dev/null"}).ok())
+        run_->failed("xce_hollow does not start");
     }
     return until("all hosts have joined", [&] { return counts().in_step == hosts_; });
   }

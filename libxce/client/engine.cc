@@ -100,6 +100,7 @@ void Engine::send(CallId id, ConnectionId connection) {
   effects_.push_back(Send{connection, id, envelope});
   if (call.what.category == Category::kFireAndForget) return end(id, 0);
   call.seq = envelope.seq;
+  call.sent_ms = now_ms_;
   if (connection != link_.id) return;
   if (in_flight_.empty()) link_.asked_ms = now_ms_;
   in_flight_[call.seq] = id;
@@ -116,6 +117,7 @@ void Engine::answered(CallId id, const ReplyHeader& reply) {
   if (d.action == Action::kReturn) {
     if (reply.status == 0 && !any_node)
       session_start_index_ = std::max(session_start_index_, reply.index);
+    if (!any_node) link_.answered_ms = now_ms_;
     had_turn_ = false;
     return end(id, d.result, &reply);
   }

@@ -11,6 +11,8 @@
 //   of them is primary, the silent connection is given up. (The kernel of a stopped process still
 //   acknowledges; only this finds it.) An idle connection is watched likewise, more slowly, where
 //   pushes are expected.
+// - A primary that is cut off from its standbys still answers pings. So the other controllers are
+//   also asked, less and less often, when a write has waited for 250 ms and no call was answered.
 // - The workers of a large cluster must not all do that at the same moment. The primary tells them a
 //   spread: each waits a random part of it before it dials again, and is more patient with silence.
 //
@@ -177,6 +179,7 @@ class Engine {
     uint64_t op_seq = 0;
     std::optional<uint64_t> session_start_index;  // fixed when the write is first sent
     uint64_t seq = 0;                             // of the request in flight; 0: none is
+    int64_t sent_ms = 0;                          // of that request
     std::string message;                          // of the newest refusal
     // Of kAnyNode, without a primary: the controllers to ask next, and the one that is asked.
     std::vector<Target> to_visit;
@@ -187,11 +190,12 @@ class Engine {
     ConnectionId id = 0;
     Target target;
     uint64_t term = 0;
-    bool serving = false;   // false: the hook runs
-    bool broken = false;    // while the hook ran
-    bool due = false;       // a reply is, or the answer to a ping
-    int64_t asked_ms = 0;   // when the newest ping was sent, or a request after all were answered
-    int64_t silent_ms = 0;  // for so long nothing was heard although something is due
+    bool serving = false;     // false: the hook runs
+    bool broken = false;      // while the hook ran
+    bool due = false;         // a reply is, or the answer to a ping
+    int64_t asked_ms = 0;     // when the newest ping was sent, or a request after all were answered
+    int64_t silent_ms = 0;    // for so long nothing was heard although something is due
+    int64_t answered_ms = 0;  // when the newest call was answered
     int64_t next_probe_ms = 0;
   };
   // Connections that compete for the first answer to hello.
@@ -231,6 +235,7 @@ class Engine {
   void lose_link(const Outcome& why, const std::string& note);
   void wait_for_turn();
   void watch_link();
+  bool writes_stall() const;
   void probe();
   void start_race(Purpose purpose, std::vector<Target> targets, int64_t give_up_ms);
   void launch(Race* race);

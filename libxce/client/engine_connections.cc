@@ -163,10 +163,20 @@ void Engine::watch_link() {
     Outcome outcome;
     outcome.from = link_.target;
     lose_link(outcome, xce_errname(ETIMEDOUT));
-  } else if (link_.silent_ms >= patience.silence + more_patience_ms() &&
+  } else if ((link_.silent_ms >= patience.silence + more_patience_ms() || writes_stall()) &&
              races_.count(kForProbe) == 0 && now_ms_ >= link_.next_probe_ms) {
     probe();
   }
+}
+
+// Not for the workers of a large cluster: their joins queue up after each failover.
+bool Engine::writes_stall() const {
+  const auto oldest = absl::c_find_if(
+      in_flight_, [&](const auto& sent) { return calls_.at(sent.second).state.write; });
+  if (spread_ms_ != 0 || oldest == in_flight_.end()) return false;
+  const int64_t overdue_ms =
+      now_ms_ - std::max(calls_.at(oldest->second).sent_ms, link_.answered_ms) - kBusy.silence;
+  return overdue_ms >= 0 && now_ms_ >= link_.next_probe_ms + overdue_ms / 2;
 }
 
 // Asks all other controllers at once whether one of them is the primary now.
@@ -207,7 +217,9 @@ void Engine::race_answered(Purpose purpose, ConnectionId id, const ReplyHeader& 
   Race& race = races_.at(purpose);
   const Target target = race.running.at(id);
   if (purpose == kForProbe) {
-    if (reply.status != 0 || reply.term < link_.term) {
+    // The same term is the same primary at another address: better only than a silent connection.
+    const bool same = reply.term == link_.term && link_.silent_ms < kBusy.silence;
+    if (reply.status != 0 || reply.term < link_.term || same) {
       effects_.push_back(HangUp{id});
       return racer_failed(purpose, id, ENOTCONN);
     }

@@ -45,7 +45,7 @@ class Driver {
     ReplyHeader header;
     header.seq = seq;
     header.status = status;
-    header.term = 3;
+    header.term = term_;
     header.applied = applied_;
     header.redirect = std::move(redirect);
     header.members = members_;
@@ -103,7 +103,7 @@ class Driver {
 
   Engine engine_;
   int64_t now_ = 1000;
-  uint64_t applied_ = 7;
+  uint64_t term_ = 3, applied_ = 7;
   int64_t spread_ms_ = 0;
   std::vector<Address> members_;
   std::vector<Dial> dialled_;
@@ -575,6 +575,30 @@ TEST_F(EngineTest, ASlowPrimaryIsKeptWhileItAnswersPings) {
   pass(2900);
   EXPECT_EQ(losses_, 0) << "nobody else serves";
   pass(200);
+  EXPECT_EQ(losses_, 1);
+}
+
+TEST_F(EngineTest, APrimaryThatAnswersOnlyPingsIsLeftForANewerTerm) {
+  call(Category::kWrite, 100000);
+  const ConnectionId cut_off = connect();
+  size_t answered = 1;
+  const auto answer_for = [&](int ms) {
+    for (; ms > 0 && losses_ == 0; ms -= 25) {
+      pass(25);
+      reply(cut_off, kPingSeq);
+      while (answered < dialled_.size() && losses_ == 0)
+        reply(dialled_[answered++].connection, kHelloSeq);
+    }
+  };
+  answer_for(225);
+  EXPECT_EQ(dialled(), "a");
+  answer_for(50);
+  EXPECT_EQ(dialled(), "abc");
+  answer_for(10000);
+  EXPECT_EQ(losses_, 0) << "the same term is the same primary";
+  EXPECT_LT(dialled_.size(), 20u) << "a slow primary does not bring a flood on the standbys";
+  ++term_;
+  answer_for(20000);
   EXPECT_EQ(losses_, 1);
 }
 
