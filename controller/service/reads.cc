@@ -20,11 +20,11 @@ constexpr size_t kMaxPageBytes = 3 << 20;  // a page: fits a frame
 constexpr size_t kMaxOwners = 10'000;      // of jobs whose steps are asked for
 constexpr char kLast[] = "\xff";           // comes behind all names
 
-Job shown(Job copy, bool full, const Identity& who) {
-  const bool sees = may_see(copy, who);
-  if (!full || !sees) copy.spec.body = nullptr;
-  if (!sees) copy.spec.submit_key.clear();
-  return copy;
+// Removes what was not asked for, and what the caller may not see.
+void redact(Job* job, bool full, const Identity& who) {
+  const bool sees = may_see(*job, who);
+  if (!full || !sees) job->spec.body = nullptr;
+  if (!sees) job->spec.submit_key.clear();
 }
 
 // As many of the jobs as a page may hold.
@@ -34,17 +34,16 @@ void answer_page(std::vector<Job> jobs, bool full, JobId next_after_id, uint64_t
   page.full = full;
   page.next_after_id = next_after_id;
   page.total = total;
-  page.jobs.reserve(jobs.size());
   size_t bytes = 0;
-  for (Job& job : jobs) {
-    Job copy = shown(std::move(job), full, who);
-    bytes += encoded_bytes(copy, full);
-    if (!page.jobs.empty() && bytes > kMaxPageBytes) {
-      page.next_after_id = page.jobs.back().id;
-      break;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    redact(&jobs[i], full, who);
+    bytes += encoded_bytes(jobs[i], full);
+    if (i > 0 && bytes > kMaxPageBytes) {
+      page.next_after_id = jobs[i - 1].id;
+      jobs.resize(i);
     }
-    page.jobs.push_back(std::move(copy));
   }
+  page.jobs = std::move(jobs);
   answer->bytes = static_cast<int64_t>(bytes + page.jobs.size() * sizeof(Job));
   answer->body = std::move(page);
 }
@@ -107,7 +106,7 @@ void answer_job(const state::State& state, JobId id, const Identity& who, Answer
   JobPageBody page;
   page.full = true;
   page.total = 1;
-  page.jobs.push_back(shown(part_of(*job, id, 1), true, who));
+  redact(&page.jobs.emplace_back(part_of(*job, id, 1)), true, who);
   answer->body = std::move(page);
 }
 

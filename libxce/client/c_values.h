@@ -48,7 +48,7 @@ XCE_LISTED_STRUCTS(XCE_STRUCT_TO_C)
 template <typename From, typename To>
 void to_c(const From& from, To* to, Arena* arena) {
   if constexpr (std::is_same_v<From, std::string>) {
-    *to = arena->text(from.data(), from.size());
+    *to = from.empty() ? "" : arena->text(from.data(), from.size());
   } else if constexpr (std::is_same_v<From, std::shared_ptr<const Step>>) {
     if (from != nullptr) fields_to_c(*from, to, arena);
   } else if constexpr (is_listed<From>::value) {

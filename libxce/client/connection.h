@@ -82,7 +82,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t next_address_ = 0;
   int last_error_ = 0;
   std::string rejection_;
-  net::FrameDecoder decoder_{net::kMaxFrame};
+  net::FrameDecoder decoder_{net::kMaxFrame, 1 << 20};  // keeps room for the next page of a list
 };
 
 }  // namespace xce::client

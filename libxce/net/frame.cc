@@ -8,8 +8,6 @@
 namespace xce::net {
 namespace {
 
-constexpr size_t kKeptBytes = 64 * 1024;  // of the buffer, while no frame is under way
-
 // Host order is little endian on every machine that XCE builds for; the static assertion keeps it
 // so.
 static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "frames are written in host order");
@@ -46,7 +44,7 @@ void append_frame(std::string_view payload, std::string* out) {
 }
 
 void FrameDecoder::feed(std::string_view bytes) {
-  if (offset_ > 0 && (offset_ == buffer_.size() || offset_ >= kKeptBytes)) {
+  if (offset_ > 0 && (offset_ == buffer_.size() || offset_ >= kept_bytes_)) {
     buffer_.erase(0, offset_);
     offset_ = 0;
   }
@@ -74,7 +72,7 @@ absl::StatusOr<std::optional<std::vector<uint64_t>>> FrameDecoder::next() {
   if (header.length > 0)
     std::memcpy(words.data(), buffer_.data() + offset_ + sizeof header, header.length);
   offset_ += sizeof header + header.length;
-  if (pending() == 0 && buffer_.capacity() > kKeptBytes) {
+  if (pending() == 0 && buffer_.capacity() > kept_bytes_) {
     std::string().swap(buffer_);
     offset_ = 0;
   }

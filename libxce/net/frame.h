@@ -43,7 +43,9 @@ void append_frame(std::string_view payload, std::string* out);
 // Cuts a byte stream into frames. Not thread safe. After an error the connection must be closed.
 class FrameDecoder {
  public:
-  explicit FrameDecoder(size_t max_payload = kMaxFrameBeforeHello) : max_payload_(max_payload) {}
+  // kept_bytes: a buffer up to this size is kept for the next frame.
+  explicit FrameDecoder(size_t max_payload = kMaxFrameBeforeHello, size_t kept_bytes = 64 * 1024)
+      : max_payload_(max_payload), kept_bytes_(kept_bytes) {}
 
   void set_max_payload(size_t bytes) { max_payload_ = bytes; }
 
@@ -60,7 +62,7 @@ class FrameDecoder {
   size_t pending() const { return buffer_.size() - offset_; }
 
  private:
-  size_t max_payload_;
+  size_t max_payload_, kept_bytes_;
   std::string buffer_;
   size_t offset_ = 0;  // bytes of buffer_ already handed out
 };

@@ -1,6 +1,7 @@
 // Encoding and decoding by the lists of libxce/model/fields.h: write_fields(value, builder),
-// read_fields(reader, &value) and read<Value>(reader). For codecs only: it brings templates and generated code. What is
-// read is never trusted: lists are bounded, enumerations checked; what is wrong throws CodecError.
+// read_fields(reader, &value) and read<Value>(reader). For codecs only: it brings templates and
+// generated code. What is read is never trusted: lists are bounded, enumerations checked; what is
+// wrong throws CodecError.
 #ifndef XCE_LIBXCE_WIRE_BY_FIELDS_H_
 #define XCE_LIBXCE_WIRE_BY_FIELDS_H_
 
@@ -116,7 +117,9 @@ XCE_LISTED_STRUCTS(XCE_DECLARE_READER)
 template <typename From, typename To>
 void read_value(const From& from, To* to, const char* name);
 
-inline void read_value(capnp::Text::Reader from, std::string* to, const char*) { *to = text(from); }
+inline void read_value(capnp::Text::Reader from, std::string* to, const char*) {
+  if (from.size() != 0 || !to->empty()) *to = text(from);
+}
 inline void read_value(capnp::Data::Reader from, std::string* to, const char*) {
   to->assign(reinterpret_cast<const char*>(from.begin()), from.size());
 }

@@ -57,6 +57,16 @@ xce::Dispatches read_dispatches(Dispatches::Reader from) {
   return read<xce::Dispatches>(from);
 }
 
+void read_spec_into(JobSpec::Reader from, xce::JobSpec* to) {
+  static const auto* const none = new auto(std::make_shared<const JobBody>());  // of summaries
+  read_fields(from, to);
+  read_value(from.getArray(), &to->array, "array");
+#define XCE_HAS(member, Name) || from.has##Name()
+  const bool has_body = false XCE_JOB_BODY_FIELDS(XCE_HAS);
+#undef XCE_HAS
+  to->body = has_body ? std::make_shared<const JobBody>(read<JobBody>(from)) : *none;
+}
+
 // The short form of a submission.
 xce::JobSpec read_task(RunTask::Reader from) {
   xce::JobSpec to;
@@ -90,9 +100,8 @@ void write_spec(const xce::JobSpec& from, Detail detail, JobSpec::Builder to) {
 }
 
 xce::JobSpec read_spec(JobSpec::Reader from) {
-  auto to = read<xce::JobSpec>(from);
-  read_value(from.getArray(), &to.array, "array");
-  to.body = std::make_shared<const JobBody>(read<JobBody>(from));
+  xce::JobSpec to;
+  read_spec_into(from, &to);
   return to;
 }
 
@@ -109,7 +118,7 @@ void write_job(const xce::Job& from, Detail detail, Job::Builder to) {
 
 xce::Job read_job(Job::Reader from) {
   auto to = read<xce::Job>(from);
-  to.spec = read_spec(from.getSpec());
+  read_spec_into(from.getSpec(), &to.spec);
   if (from.getTasks() > 1) {
     to.tasks = from.getTasks();
     std::vector<xce::IndexRange> ranges;
@@ -258,9 +267,10 @@ xce::Job decode_job(std::string_view bytes) {
 }
 
 std::string flatten(capnp::MessageBuilder& message) {
-  kj::Array<capnp::word> words = capnp::messageToFlatArray(message);
-  auto bytes = words.asBytes();
-  return std::string(reinterpret_cast<const char*>(bytes.begin()), bytes.size());
+  std::string bytes(capnp::computeSerializedSizeInWords(message) * sizeof(capnp::word), '\0');
+  kj::ArrayOutputStream out(kj::arrayPtr(bytes.data(), bytes.size()).asBytes());
+  capnp::writeMessage(out, message);
+  return bytes;
 }
 
 void read_message(std::string_view bytes,
