@@ -62,7 +62,8 @@ struct PeopleOptions {
 // `port` is 0.
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
                                          uint16_t port, const PeopleOptions& people = {});
-// Vouches likewise for each process that connects to the local socket `path`. own: of a controller or worker.
+// Vouches likewise for each process that connects to the local socket `path`. own: of a controller
+// or worker.
 absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own);
 
 }  // namespace xce::cli

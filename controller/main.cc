@@ -52,6 +52,11 @@ void keep_secrets() {
   setrlimit(RLIMIT_CORE, &none);
 }
 
+// Until the daemon serves there is nothing to hand over, and its files bear an end at any moment.
+void end_at_once_on_signals() {
+  for (const int number : {SIGTERM, SIGINT}) signal(number, [](int) { _exit(0); });
+}
+
 int complain(const std::string& what) {
   std::fprintf(stderr, "xce_controller: %s\nTry 'xce_controller --help'.\n", what.c_str());
   return kBadUsage;
@@ -200,6 +205,7 @@ int main(int argc, char** argv) {
         "no process to end connections when this one dies; a failover may take longer by the "
         "time that the kernel needs to free its memory");
   for (bool again = true; again;) {
+    end_at_once_on_signals();
     xce::service::Daemon daemon(*options);
     const absl::Status status = daemon.start();
     if (!status.ok()) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/script.h"
 #include "cli/terminal.h"
+#include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/words.h"
 
@@ -56,9 +57,7 @@ absl::StatusOr<Given> parse(const Command& command, const std::vector<std::strin
 
   std::vector<std::string> texts = {command.name};
   texts.insert(texts.end(), words.begin(), words.end());
-  std::vector<char*> argv;
-  for (std::string& text : texts) argv.push_back(text.data());
-  argv.push_back(nullptr);
+  std::vector<char*> argv = argv_of(&texts);
   const int argc = static_cast<int>(texts.size());
 
   Given given;

@@ -99,7 +99,7 @@ void Connection::received(std::string_view bytes) {
 void Connection::go_on() {
   char byte;
   const bool has_left =
-      !handshake_begun_ && recv(descriptor_, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+      !handshake_begun() && recv(descriptor_, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
   if (has_left || uv_read_start(stream(), on_alloc, on_read) != 0) {
     close();
     return;
@@ -108,7 +108,11 @@ void Connection::go_on() {
 }
 
 void Connection::received_tls(std::string_view bytes) {
-  handshake_begun_ = true;
+  // A handshake that has begun goes before new ones, so it may not come byte by byte. Two steps
+  // are usual.
+  constexpr int kMostHandshakeSteps = 32;
+  if (!tls_->established() && ++handshake_steps_ > kMostHandshakeSteps)
+    return end_with_alert("its TLS handshake comes in too many pieces");
   std::string plain;
   const absl::Status status = tls_->feed(bytes, &plain);
   if (!status.ok()) {

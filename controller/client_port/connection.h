@@ -83,7 +83,7 @@ class Connection {
   // Closes when a deadline has passed (now: uv_now). Returns why, or null.
   const char* check_deadlines(uint64_t now_ms);
 
-  bool handshake_begun() const { return handshake_begun_; }
+  bool handshake_begun() const { return handshake_steps_ > 0; }
   void go_on();  // with a handshake that was put off
 
   void open(std::shared_ptr<const Identity> who);  // hello was accepted: larger frames from now on
@@ -143,7 +143,7 @@ class Connection {
   bool loopback_ = false;
   std::shared_ptr<net::TlsSession> tls_;
   bool first_ = true;  // nothing has been received yet
-  bool handshake_begun_ = false;
+  int handshake_steps_ = 0;
   std::string put_off_;  // received during the handshake, not yet looked at
   std::string preamble_;
   net::FrameDecoder decoder_;

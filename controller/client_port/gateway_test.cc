@@ -6,10 +6,12 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <future>
 #include <memory>
@@ -28,6 +30,8 @@ class Dialler {
   Dialler(uint16_t port, std::shared_ptr<const net::TlsContext> context)
       : tls_(std::move(context), net::TlsSession::Side::kClient),
         fd_(socket(AF_INET, SOCK_STREAM, 0)) {
+    const int on = 1;
+    setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     sockaddr_in to{};
     to.sin_family = AF_INET;
     to.sin_port = htons(port);
@@ -46,6 +50,14 @@ class Dialler {
       if (n <= 0 || !tls_.feed({buffer, static_cast<size_t>(n)}, &plain).ok()) return;
       flush();
     }
+  }
+  // Sends a long record byte by byte; whether the other side ends the connection meanwhile.
+  bool dribble() {
+    const std::string record = std::string("\x17\x03\x03\x3f\x01") + std::string(300, 'x');
+    return std::any_of(record.begin(), record.end(), [&](char byte) {
+      pollfd ended{fd_, POLLRDHUP, 0};
+      return send(fd_, &byte, 1, MSG_NOSIGNAL) < 0 || poll(&ended, 1, 10) == 1;
+    });
   }
   void give_up() { shutdown(fd_, SHUT_WR); }
   bool established() const { return tls_.established(); }
@@ -83,6 +95,7 @@ TEST(Gateway, HandshakesThatArePutOffAreDoneAllTheSame) {
   impatient.finish();
   EXPECT_FALSE(impatient.established()) << "no time is spent on a client that has left";
   for (auto& dialler : diallers) EXPECT_TRUE(dialler->established());
+  EXPECT_TRUE(Dialler(gateway.port(), *context).dribble());
   gateway.stop();
   std::filesystem::remove_all(dir);
 }

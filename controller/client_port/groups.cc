@@ -43,7 +43,8 @@ std::optional<Groups> look_up_groups(const std::string& user) {
   return names;
 }
 
-// What the asking threads and the one that looks up have in common; it outlives the thread that ends first.
+// What the asking threads and the one that looks up have in common; it outlives the thread that
+// ends first.
 struct GroupFinder::Shared {
   struct Known {
     std::optional<Groups> groups;

@@ -15,8 +15,8 @@ namespace {
 // In one turn of the loop: who replays a long log still hears suspicions and votes within a few
 // milliseconds, though it takes some turns until each of these has been read, decided and written.
 constexpr uint64_t kShareNs = 1000000;
-// Of the process, in a row, by one entry: an operator who kills a controller again and again may meet the
-// same long entry twice.
+// Of the process, in a row, by one entry: an operator who kills a controller again and again may
+// meet the same long entry twice.
 constexpr uint64_t kMostEnds = 3;
 
 }  // namespace

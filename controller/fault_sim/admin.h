@@ -1,5 +1,5 @@
-// A person who adds, removes and replaces controllers while everything else goes on: one request after
-// the other, each asked again until it is known to be done or refused.
+// A person who adds, removes and replaces controllers while everything else goes on: one request
+// after the other, each asked again until it is known to be done or refused.
 #ifndef XCE_CONTROLLER_FAULT_SIM_ADMIN_H_
 #define XCE_CONTROLLER_FAULT_SIM_ADMIN_H_
 

@@ -33,10 +33,12 @@ std::vector<std::string> Liveness::gone(const std::map<std::string, Host>& hosts
 
 void Liveness::heard(std::string_view host, uint64_t now_ms) {
   const auto it = heard_ms_.find(host);
-  if (it != heard_ms_.end())
+  if (it != heard_ms_.end()) {
     it->second = now_ms;
-  else
+  } else {
     heard_ms_.emplace(host, now_ms);
+    arriving_until_ms_ = now_ms + spread_ms_ / 4;
+  }
 }
 
 std::vector<std::string> Liveness::lost(const std::map<std::string, Host>& hosts, uint64_t now_ms) {
@@ -46,6 +48,7 @@ std::vector<std::string> Liveness::lost(const std::map<std::string, Host>& hosts
   for (const auto& [name, host] : hosts) {
     if (host.state != HostState::kUp && host.state != HostState::kDrained) continue;
     if (now_ms - last_heard(name) < grace_ms_ + 2 * spread_ms_) continue;
+    if (now_ms < arriving_until_ms_ && !heard_ms_.contains(name)) continue;
     uint64_t& named = named_ms_[name];
     if (named != 0 && now_ms - named < grace_ms_) continue;
     named = now_ms;

@@ -24,7 +24,8 @@ class Liveness {
   explicit Liveness(uint64_t grace_ms) : grace_ms_(grace_ms) {}
 
   // Workers wait up to so long before they connect again, and may then queue as long: both are added
-  // to the grace time.
+  // to the grace time. With a spread, no host that has yet to come back is lost while others are
+  // still arriving: it may stand in the same queue.
   void set_spread(uint64_t spread_ms) { spread_ms_ = spread_ms; }
   // Every host counts as heard now.
   void restart(uint64_t now_ms);
@@ -50,6 +51,7 @@ class Liveness {
   uint64_t spread_ms_ = 0;
   uint64_t since_ms_ = 0;
   uint64_t looked_ms_ = 0;
+  uint64_t arriving_until_ms_ = 0;  // shortly after a host was last heard for the first time
   absl::btree_map<std::string, uint64_t, std::less<>> heard_ms_;
   std::map<std::string, uint64_t, std::less<>> named_ms_;
   std::map<std::string, uint64_t, std::less<>> gone_ms_;  // when gone() last named them

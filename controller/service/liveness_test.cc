@@ -23,6 +23,19 @@ TEST(Liveness, AHostUnheardForTheGraceTimeIsLostOnce) {
   EXPECT_TRUE(liveness.lost(all, 1100).empty());
 }
 
+TEST(Liveness, AHostIsNotLostWhileOthersAreStillComingBack) {
+  Liveness liveness(1000);
+  liveness.set_spread(800);
+  const auto all = hosts({"last"});
+  liveness.restart(0);
+  for (uint64_t now = 100; now <= 9000; now += 100) {
+    liveness.heard(std::to_string(now), now);
+    ASSERT_TRUE(liveness.lost(all, now).empty()) << now;
+  }
+  liveness.heard("100", 9200);  // not for the first time
+  EXPECT_EQ(liveness.lost(all, 9200), std::vector<std::string>{"last"});
+}
+
 TEST(Liveness, UnreachableHostsAreNotLostAgain) {
   Liveness liveness(1000);
   auto all = hosts({"a"});

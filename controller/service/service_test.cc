@@ -94,6 +94,12 @@ TEST(Service, AnyoneTellsTheClustersStatusAndStaleReads) {
   });
   EXPECT_EQ(stale->reply().getStatus(), 0);
   EXPECT_EQ(harness.replica().barriers, 0u);
+  harness.on_loop([&] { harness.service().set_loading(true); });
+  stale = client.call([](Request r) {
+    r.setStaleOk(true);
+    job_list(r);
+  });
+  EXPECT_NE(stale->reply().getStatus(), 0) << "a state that is not loaded yet would show no jobs";
 }
 
 TEST(Service, AWriteIsAnsweredAfterItIsApplied) {

@@ -95,6 +95,13 @@ TEST_F(Snapshot, ALargeOneIsLoadedWhileTheControllersVote) {
     EXPECT_LT(said(node).rfind("ready on"), said(node).find("state is loaded"));
   }
   ASSERT_TRUE(cluster_->start_controller(2).ok());
+  const std::string io = absl::StrCat("/proc/", cluster_->controller(2).pid(), "/io");
+  const auto reads_its_files = [&] {
+    return std::stoll(read_file(io).substr(sizeof "rchar:")) > 1'000'000;
+  };
+  ASSERT_TRUE(wait_until(reads_its_files, milliseconds(20000)));
+  EXPECT_EQ(cluster_->controller(2).terminate(), 0) << "SIGTERM during recovery is a clean stop";
+  ASSERT_TRUE(cluster_->start_controller(2).ok());
   expect_acknowledged();
 }
 
