@@ -17,7 +17,10 @@ constexpr milliseconds kLimit{20000};
 void bring_back(Run* run, Cluster* cluster, int node, Fault fault) {
   switch (fault) {
     case Fault::kStop: cluster->controller(node).signal(SIGCONT); return;
-    case Fault::kCut: return cluster->open_ways();
+    case Fault::kCut:
+      cluster->open_ways();
+      cluster->wait_primary(node, kLimit);  // until then it still calls itself the primary
+      return;
     case Fault::kTransfer: return;
     case Fault::kTerm:
       if (cluster->controller(node).wait(milliseconds(10000)) != 0)
@@ -59,8 +62,8 @@ Samples gaps(Run* run, Cluster* cluster, Fault fault, int times) {
   const auto client = run->client(cluster);
   const auto other = run->client(cluster);
   for (int round = 0; round < times; ++round) {
-    const int node = cluster->wait_primary(-1, kLimit);
-    if (node < 0 || !wait_whole(client.get(), kLimit)) {
+    const int node = wait_whole(client.get(), kLimit) ? cluster->wait_primary(-1, kLimit) : -1;
+    if (node < 0) {
       run->failed("no whole cluster before the next fault");
       break;
     }
