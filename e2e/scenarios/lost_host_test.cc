@@ -27,13 +27,13 @@ constexpr milliseconds kLimit{20000};
 
 class LostHost : public ClusterTest {
  protected:
-  void start_lost(int controllers, int workers = 2) {
+  void start_lost(int controllers, int workers = 2, int lease_ms = kLeaseMs) {
     ClusterOptions options;
     options.controllers = controllers;
     options.workers = workers;
     options.schedulers = 1;
     options.worker_links = controllers == 1;
-    options.controller_args = {"--lease-ms", absl::StrCat(kLeaseMs), "--host-grace-ms",
+    options.controller_args = {"--lease-ms", absl::StrCat(lease_ms), "--host-grace-ms",
                                absl::StrCat(kGraceMs)};
     options.worker_args = {"--hello-interval-ms", "200"};
     ASSERT_NO_FATAL_FAILURE(start(options));
@@ -153,10 +153,11 @@ TEST_F(LostHost, APartitionedHostsJobIsFencedThereAndStartedElsewhereOnce) {
 }
 
 TEST_F(LostHost, AShortPartitionChangesNothing) {
-  ASSERT_NO_FATAL_FAILURE(start_lost(1));
+  // The lease must cover the worker's backoff, too, which can be as long as the partition.
+  ASSERT_NO_FATAL_FAILURE(start_lost(1, 2, 3 * kLeaseMs));
   ASSERT_NO_FATAL_FAILURE(submit_beating_job(true));
   link_of_first_worker(LinkMode::kCut);
-  EXPECT_TRUE(host_is("host1", "UNREACHABLE"));  // after kGraceMs, well before kLeaseMs
+  EXPECT_TRUE(host_is("host1", "UNREACHABLE"));  // after kGraceMs, well before the lease ends
   link_of_first_worker(LinkMode::kOpen);
   EXPECT_TRUE(host_is("host1", "UP"));
   const std::string before = read_file(work() + "/beats");

@@ -25,6 +25,8 @@ class SiteTest : public AgentTest {
     site_.prolog = program("prolog", prolog);
     site_.epilog = program("epilog", epilog);
     restart();
+    // A join drops the launches that wait for their prologs, which then run again.
+    ASSERT_TRUE(eventually([&] { return daemon_->connector.joined(); }));
   }
   std::string log() const { return read_small_file(data_ + "/log"); }
   bool log_becomes(const std::string& text) {
