@@ -19,7 +19,9 @@ os.dup2(2, 1)  # the server prints a table
 jobs = [Job() for _ in range(int(sys.argv[1]))]
 for job in jobs:
     job.program(["/bin/true"], stdout=None, stderr=None)
-with tempfile.TemporaryDirectory() as folder, LocalCluster(folder, WorkerConfig(cores=64)) as cluster:
+folder = tempfile.TemporaryDirectory()
+os.environ["TMPDIR"] = folder.name  # the worker leaves a socket there
+with folder, LocalCluster(folder.name, WorkerConfig(cores=64)) as cluster:
     client = cluster.client()
     before = sum(os.times()[:4])
     for submitted in [client.submit(job) for job in jobs][::-1]:
