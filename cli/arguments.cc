@@ -5,7 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "cli/parse.h"
+#include "frontend/text/parse.h"
 
 namespace xce::cli {
 namespace {

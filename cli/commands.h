@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/exit_code.h"
-#include "cli/parse.h"
-#include "cli/session.h"
-#include "cli/table.h"
-#include "cli/terminal.h"
+#include "frontend/session/exit_code.h"
+#include "frontend/session/session.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/parse.h"
+#include "frontend/text/table.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/json/json.h"
 

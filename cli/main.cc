@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/arguments.h"
 #include "cli/commands.h"
-#include "cli/exit_code.h"
-#include "cli/parse.h"
-#include "cli/terminal.h"
+#include "frontend/session/exit_code.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/parse.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
 

@@ -1,6 +1,6 @@
 // A job script: is it one, and what do its #XCE lines ask for, up to the job that they make.
-#include "cli/script.h"
-#include "cli/submit_options.h"
+#include "cli/commands/jobs/submit_options.h"
+#include "frontend/text/script.h"
 #include "fuzz/fuzz.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -1,5 +1,5 @@
 // What people type: durations, sizes, arrays, job ids, resources, signals, quoted words.
-#include "cli/parse.h"
+#include "frontend/text/parse.h"
 #include "fuzz/fuzz.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

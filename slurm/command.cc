@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cli/script.h"
-#include "cli/terminal.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/script.h"
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
-#include "slurm/words.h"
+#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/session.h"
-#include "slurm/options.h"
+#include "frontend/session/session.h"
+#include "slurm/submit/options.h"
 
 namespace xce::slurm {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/terminal.h"
+#include "frontend/session/terminal.h"
 #include "slurm/commands.h"
 
 namespace xce::slurm {

@@ -1,0 +1,286 @@
+// xce hosts, drain, undrain, cluster: the machines rather than the jobs.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands.h"
+#include "frontend/text/labels.h"
+#include "frontend/text/words.h"
+#include "libxce/base/host_port.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr int kStatusMs = 5000;  // until 'xce cluster status' asks each controller by itself
+constexpr int kProbeMs = 500;    // for each controller, when none serves
+
+// Raft's words in those of the rest of XCE.
+std::string role_word(const std::string& role) {
+  return role == "leader" ? "primary" : role == "follower" ? "standby" : role;
+}
+
+absl::StatusOr<int> run_hosts(const Context& context) {
+  return show_list<Host>(
+      context, "hosts", client::hosts,
+      {{"HOST", Align::kLeft, 40},
+       {"STATE"},
+       {"CPUS", Align::kRight},
+       {"MEMORY", Align::kRight},
+       {"GRES"},
+       {"FEATURES", Align::kLeft, 30, 2},
+       {"JOBS", Align::kRight, 0, 1},
+       {"REASON"}},
+      [](const Host& host) -> std::vector<Cell> {
+        return {host.attrs.name,
+                Cell(name_of(host.state), colour_of(host.state)),
+                absl::StrCat(host.used_cpus, "/", host.attrs.cpus),
+                absl::StrCat(memory_words(host.used_memory_mb), "/",
+                             memory_words(host.attrs.memory_mb)),
+                host.attrs.gres.empty() ? "-" : gres_use_words(host),
+                absl::StrJoin(host.attrs.features, ","),
+                absl::StrCat(host.running_jobs),
+                host.drain_reason};
+      },
+      "no host has joined yet; start xcecd on a machine");
+}
+
+struct HostOptions {
+  std::vector<std::string> names;
+  std::string reason;
+  bool lost = false;
+};
+
+absl::StatusOr<int> control_hosts(const Context& context, HostAction action,
+                                  const HostOptions& options) {
+  const auto change = [&](const std::string& name) -> Change {
+    const Op op = HostControl{action, name, options.reason};
+    switch (action) {
+      case HostAction::kDrain:
+        return {op, "drain " + name,
+                absl::StrCat("Draining ", name, ": no job starts there; running ones go on")};
+      case HostAction::kResume:
+        return {op, "undrain " + name, absl::StrCat("Undrained ", name, ": jobs may start there")};
+      default:
+        return {op, "remove " + name,
+                absl::StrCat("Removed ", name, options.lost ? ": its jobs are given up" : "")};
+    }
+  };
+  return change_each(context, "hosts", options.names, false, change);
+}
+
+std::string status_text(const ClusterStatus& s, int64_t now_ms) {
+  std::string out;
+  const bool colour = use_colour();
+  if (s.leader_id == 0) {
+    absl::StrAppend(&out, "Primary    ", paint("none", Colour::kRed, colour), "\n");
+  } else {
+    absl::StrAppend(&out, "Primary    controller ", s.leader_id, ", term ", s.term,
+                    s.ready ? "" : " (not ready yet)", "\n");
+  }
+  absl::StrAppend(&out, "Log        commit ", s.commit, ", applied ", s.applied, ", last ",
+                  s.last_index, "\n");
+  if (s.last_election_ms != 0) {
+    absl::StrAppend(&out, "Elected    ", relative_time(now_ms, s.last_election_ms), ", in ",
+                    long_duration(s.last_election_took_ms), "\n");
+  }
+  absl::StrAppend(&out, "Jobs       ", s.jobs_pending, " pending, ", s.jobs_running, " running, ",
+                  s.jobs_finished, " ended\n");
+  const std::string scheduler = printable(s.scheduler);
+  absl::StrAppend(&out, "Scheduler  ",
+                  scheduler.empty()
+                      ? paint("none: jobs wait until an xce_scheduler joins", Colour::kRed, colour)
+                      : scheduler,
+                  "\n");
+  absl::StrAppend(&out, "Version    ", printable(s.version), "\n");
+  const std::string trouble = printable(s.disk);
+  absl::StrAppend(&out, trouble == "ok" ? "Disk       " : "Trouble    ", trouble, "\n\n");
+  Table table({{"CONTROLLER"},
+               {"ADDRESS"},
+               {"ROLE"},
+               {"CONNECTED"},
+               {"MATCH", Align::kRight, 0, 1},
+               {"BEHIND", Align::kRight},
+               {"LAST HEARD"},
+               {"RELEASE"}});
+  for (const NodeStatus& node : s.nodes) {
+    const bool self = node.id == s.node_id;
+    const bool up = self || node.connected;
+    const uint64_t match = self ? s.last_index : node.match_index;
+    table.add_row({absl::StrCat(node.id), address_text(node.host, node.port),
+                   role_word(node.id == s.leader_id ? "leader" : node.role),
+                   Cell(up ? "yes" : "no", up ? Colour::kGreen : Colour::kRed), absl::StrCat(match),
+                   absl::StrCat(s.last_index > match ? s.last_index - match : 0),
+                   self                       ? std::string("-")
+                   : node.last_contact_ms < 0 ? std::string("never")
+                                              : long_duration(node.last_contact_ms) + " ago",
+                   printable(node.release)});
+  }
+  return out + table.render(terminal_width(), colour);
+}
+
+// What a controller is doing, from the class of libxce's last attempt on it.
+std::string condition_of(const std::string& trail) {
+  const size_t at = trail.rfind("; ");
+  const std::string last =
+      at == std::string::npos ? trail : trail.substr(at + 2);  // "host:port CLASS at 7 ms"
+  const size_t from = last.find(' ');
+  if (from == std::string::npos) return "unreachable";
+  std::string name = last.substr(from + 1, last.find(" at ", from) - from - 1);
+  if (name == "ECONNREFUSED") return "not running: nothing listens there";
+  if (name == "EHOSTUNREACH" || name == "ENETUNREACH")
+    return "out of reach: no such name, no name server, or no way there";
+  if (name == "ECONNRESET") return "ends connections at once: its log says why";
+  if (name == "E_XCE_NOMASTER") return "runs, knows no primary";
+  if (name == "E_XCE_NOT_READY") return "runs, is electing a primary or catching up";
+  if (name == "E_XCE_STANDBY" || name == "E_XCE_REDIRECT") return "runs, follows a primary";
+  if (name == "ETIMEDOUT") return "does not answer: paused, overloaded or cut off";
+  return name;
+}
+
+// The same in its own words.
+std::string condition_of(const ClusterStatus& s) {
+  if (s.leader_id == s.node_id) return s.ready ? "primary" : "runs, was elected and is catching up";
+  if (s.leader_id != 0) return "runs, follows a primary";
+  const std::string role = printable(s.role);
+  if (role == "unknown") return printable(s.disk) == "ok" ? "runs, is starting" : "serves nothing";
+  return role == "candidate" ? "runs, is electing a primary" : "runs, knows no primary";
+}
+
+// Asks each controller by itself: is it there, what is it doing, and what is its fault?
+std::string each_controller(const Connection& connection, const std::vector<std::string>& addresses,
+                            bool only_faults) {
+  Table table({{"ADDRESS"}, {"CONDITION"}});
+  std::string troubles;
+  for (const std::string& address : addresses) {
+    Connection alone = connection;
+    alone.masters.text = address;
+    alone.deadline_ms = std::min(connection.deadline_ms, kProbeMs);
+    alone.notice = false;
+    alone.any_controller = true;
+    const auto session = Session::open(alone);
+    ClusterStatus status;
+    if (session.ok() && client::cluster_status((*session)->ctx(), &status) >= 0) {
+      if (only_faults && status.node_id == status.leader_id) continue;  // it has sent us there
+      const std::string trouble = printable(status.disk);
+      if (trouble != "ok") absl::StrAppend(&troubles, "\n", address, ": ", trouble, "\n");
+      table.add_row({address, Cell(condition_of(status), status.ready      ? Colour::kGreen
+                                                         : trouble == "ok" ? Colour::kYellow
+                                                                           : Colour::kRed)});
+      continue;
+    }
+    xce_error_t last{};
+    xcecli_last_error(&last);
+    const std::string condition = condition_of(last.trail);
+    if (only_faults) absl::StrAppend(&troubles, "\n", address, ": ", condition, "\n");
+    table.add_row({address, Cell(condition, condition.rfind("runs", 0) == 0 ? Colour::kYellow
+                                                                            : Colour::kRed)});
+  }
+  return only_faults ? troubles : table.render(terminal_width(), use_colour()) + troubles;
+}
+
+absl::StatusOr<int> run_status(const Context& context) {
+  Connection connection = context.connection;
+  // The operator wants to know what is wrong now; an election is over by then.
+  if (!connection.deadline_given) connection.deadline_ms = kStatusMs;
+  auto session = Session::open(connection);
+  absl::Status failure = session.status();
+  if (session.ok()) {
+    const auto status =
+        (*session)->read<ClusterStatus>("cannot tell the cluster's status", client::cluster_status);
+    failure = status.status();
+    if (status.ok()) {
+      if (context.json) {
+        print_json(json_of(*status));
+        return kOk;
+      }
+      ASSIGN_OR_RETURN(const auto now, (*session)->now_ms());
+      print(status_text(*status, now));
+      std::vector<std::string> others;
+      for (const NodeStatus& node : status->nodes)
+        if (node.id != status->node_id) others.push_back(address_text(node.host, node.port));
+      print(each_controller(connection, others, true));
+      return kOk;
+    }
+  }
+  if (failure.code() != absl::StatusCode::kUnavailable) return failure;
+  if (!context.json)
+    print(each_controller(connection, split_commas(connection.masters.text), false));
+  return absl::UnavailableError(
+      "there is no primary now; more than half of the controllers must run and reach one another");
+}
+
+absl::StatusOr<int> run_transfer(const Context& context, uint64_t to) {
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  const auto rc = session->call("cannot hand the primary role over", [&](xcecli_ctx_t ctx) {
+    return client::change_members(ctx, {MemberControl::kTransfer, to, "", 0});
+  });
+  if (!rc.ok()) return rc.status();
+  // Who it is now is only news: the hand-over itself has succeeded.
+  const auto status = session->read<ClusterStatus>("cannot ask who leads", client::cluster_status);
+  const uint64_t leader = status.ok() ? status->leader_id : to;
+  if (context.json) {
+    print_json(Json{{"leader_id", leader}, {"term", status.ok() ? status->term : 0}});
+  } else if (leader == 0) {
+    print("Handed the primary role over\n");
+  } else {
+    print(absl::StrCat("Handed the primary role over: controller ", leader, " is the primary",
+                       status.ok() ? absl::StrCat(", term ", status->term) : "", "\n"));
+  }
+  return kOk;
+}
+
+}  // namespace
+
+void register_cluster(Registry* registry) {
+  registry->add("hosts", "list the hosts that run jobs", "  xce hosts\n  xce hosts --output json")
+      .run = run_hosts;
+  const auto control = [](HostAction action) {
+    return [action](const Context& context, const HostOptions& options) {
+      return control_hosts(context, action, options);
+    };
+  };
+  auto [drain, drained] = registry->add_with<HostOptions>(
+      "drain", "start no more jobs on hosts; running ones go on",
+      "  xce drain n1 --reason 'new disk'", control(HostAction::kDrain));
+  drain.app->add_option("HOST", drained.names, "hosts")->required();
+  drain.app->add_option("--reason", drained.reason, "why, for others to read")->type_name("TEXT");
+  auto [undrain, back] = registry->add_with<HostOptions>(
+      "undrain", "let jobs start on hosts again", "  xce undrain n1", control(HostAction::kResume));
+  undrain.app->add_option("HOST", back.names, "hosts")->required();
+
+  Command& host = registry->add("host", "a host's place in the cluster", "  xce host remove n1");
+  host.app->require_subcommand(1);
+  const auto forget = [](const Context& context, const HostOptions& options) {
+    return control_hosts(context, options.lost ? HostAction::kRemoveLost : HostAction::kRemove,
+                         options);
+  };
+  auto [remove, gone] = registry->add_with<HostOptions>(
+      "remove", "forget a host, and free its name for another worker",
+      "  xce host remove n1          a host that runs nothing\n"
+      "  xce host remove n1 --lost   one that does not answer: its jobs end as LOST, or are "
+      "requeued "
+      "if they asked for it",
+      forget, host.app);
+  remove.app->add_option("HOST", gone.names, "the host")->required()->expected(1);
+  remove.app->add_flag(
+      "--lost", gone.lost,
+      "it is lost for good, and so are its jobs: make sure that it is switched off");
+
+  Command& cluster = registry->add("cluster", "the controllers", "  xce cluster status");
+  cluster.app->require_subcommand(1);
+  registry
+      ->add("status", "who leads, who is connected, how far behind", "  xce cluster status",
+            cluster.app)
+      .run = run_status;
+  auto [transfer, to] = registry->add_with<uint64_t>(
+      "transfer", "hand the primary role over; nothing is lost and nobody sees an error",
+      "  xce cluster transfer\n  xce cluster transfer --to 2", run_transfer, cluster.app);
+  transfer.app
+      ->add_option("--to", to, "id of the controller that takes over (default: the best one)")
+      ->type_name("ID")
+      ->check(CLI::PositiveNumber);
+  register_members(registry, cluster.app);
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,304 @@
+// xce account, qos and license: what jobs are charged to, and what these may have.
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/policy.h"
+
+namespace xce::cli {
+namespace {
+
+struct PolicyOptions {
+  std::string name;
+  std::vector<std::string> users;                      // of an account: they are meant, not it
+  std::vector<std::function<void(Policy*)>> settings;  // what is given, to be set
+  bool quiet = false;
+};
+
+struct Kind {
+  PolicyKind kind;
+  const char* name;
+  const char* list;  // in JSON
+  const char* help;
+  const char* examples;
+  std::vector<Column> (*columns)();
+  std::vector<Cell> (*row)(const Policy& policy);
+  void (*add_options)(CLI::App* app, PolicyOptions* options);
+};
+
+enum Verb { kAdd, kModify, kRemove };
+constexpr const char* kVerbs[][3] = {
+    {"add", "Added", "a new one"},
+    {"modify", "Modified", "change what is given, and nothing else"},
+    {"remove", "Removed", "take it away; jobs that have it keep its name"},
+};
+
+// An option for what `member` gives of a record.
+template <typename Member, typename Parse>
+void add_setting(CLI::App* app, PolicyOptions* options, const std::string& name,
+                 const Member& member, const Parse& parse, const char* type,
+                 const std::string& help) {
+  const auto read = [=](const std::string& text) {
+    const auto value = parse(text);
+    if (!value.ok()) throw CLI::ValidationError(name, std::string(value.status().message()));
+    options->settings.push_back(
+        [member, value = *value](Policy* policy) { member(*policy) = value; });
+  };
+  app->add_option_function<std::string>(name, read, help)->type_name(type);
+}
+
+// ---- quotas
+
+struct Limit {
+  const char* name;
+  uint32_t Quota::*value;
+  const char* help;
+  const char* words;  // after the number, in lists
+};
+constexpr Limit kLimits[] = {
+    {"--max-running", &Quota::max_running, "running jobs at once", "running"},
+    {"--max-pending", &Quota::max_pending, "waiting jobs; more submissions are refused", "pending"},
+    {"--max-cpus", &Quota::max_cpus, "cpus that the running jobs hold", "cpus"},
+    {"--max-gpus", &Quota::max_gpus, "gpus that the running jobs hold", "gpus"},
+    {"--max-nodes", &Quota::max_nodes, "hosts of one job", "hosts a job"},
+    {"--max-time", &Quota::max_time_s, "time limit of one job: 8h", "a job"},
+};
+bool is_time(const Limit& limit) { return limit.value == &Quota::max_time_s; }
+
+// suffix: "-per-user", of the same limits for each user.
+void add_quota(CLI::App* app, PolicyOptions* options, const std::string& suffix,
+               Quota& (*quota)(Policy& policy)) {
+  for (const Limit& limit : kLimits) {
+    const auto parse = [&limit](const std::string& text) -> absl::StatusOr<uint32_t> {
+      if (text == "none") return 0;
+      if (is_time(limit)) return parse_duration_s(text);
+      return number<uint32_t>(0, UINT32_MAX)(text);
+    };
+    const auto member = [quota, value = limit.value](Policy& policy) -> uint32_t& {
+      return quota(policy).*value;
+    };
+    add_setting(app, options, limit.name + suffix, member, parse, is_time(limit) ? "TIME" : "N",
+                absl::StrCat(limit.help, suffix.empty() ? "" : ", of each user", "; or none"));
+  }
+}
+
+std::string quota_words(const Quota& quota) {
+  std::vector<std::string> parts;
+  for (const Limit& limit : kLimits) {
+    const uint32_t value = quota.*limit.value;
+    if (value != 0)
+      parts.push_back(
+          absl::StrCat(is_time(limit) ? clock_duration(int64_t{value} * 1000) : absl::StrCat(value),
+                       " ", limit.words));
+  }
+  return parts.empty() ? "-" : absl::StrJoin(parts, ", ");
+}
+
+// ---- the three kinds
+
+void add_account_options(CLI::App* app, PolicyOptions* options) {
+  const auto names = [](const std::string& text) { return parse_names(text == "all" ? "" : text); };
+  const auto parent = [](const std::string& text) -> absl::StatusOr<std::string> {
+    return text == "none" ? "" : text;
+  };
+  add_setting(
+      app, options, "--parent",
+      [](Policy& policy) -> std::string& { return policy.association.parent; }, parent, "ACCOUNT",
+      "the account that it is a part of, or none");
+  add_setting(
+      app, options, "--shares",
+      [](Policy& policy) -> uint32_t& { return policy.association.shares; },
+      number<uint32_t>(1, UINT32_MAX), "N", "of what its parent has, beside its siblings'");
+  add_setting(
+      app, options, "--qos",
+      [](Policy& policy) -> std::vector<std::string>& { return policy.association.qos; }, names,
+      "LIST", "that its jobs may name, the first by default; or all");
+  add_quota(app, options, "", [](Policy& policy) -> Quota& { return policy.association.quota; });
+  app->add_flag_callback(
+      "--default",
+      [options] {
+        options->settings.push_back([](Policy* policy) { policy->association.is_default = true; });
+      },
+      "of a user: for jobs that name no account");
+}
+
+void add_qos_options(CLI::App* app, PolicyOptions* options) {
+  constexpr int64_t kMax = INT32_MAX;
+  add_setting(
+      app, options, "--priority", [](Policy& policy) -> int32_t& { return policy.qos.priority; },
+      number<int32_t>(-kMax, kMax), "N", "its jobs go before those of lower ones");
+  add_quota(app, options, "", [](Policy& policy) -> Quota& { return policy.qos.all; });
+  add_quota(app, options, "-per-user",
+            [](Policy& policy) -> Quota& { return policy.qos.each_user; });
+}
+
+void add_license_options(CLI::App* app, PolicyOptions* options) {
+  add_setting(
+      app, options, "--total", [](Policy& policy) -> uint32_t& { return policy.license.total; },
+      number<uint32_t>(0, UINT32_MAX), "N", "how many there are");
+  add_setting(
+      app, options, "--elsewhere",
+      [](Policy& policy) -> uint32_t& { return policy.license.elsewhere; },
+      number<uint32_t>(0, UINT32_MAX), "N", "of them in use outside this cluster");
+}
+
+constexpr Kind kKinds[] = {
+    {PolicyKind::kAssociation, "account", "accounts",
+     "accounts and their users: show, add, modify, remove",
+     "  xce account add physics --shares 30 --max-cpus 2000\n"
+     "  xce account add lab --parent physics\n"
+     "  xce account add lab --user ann,bob --max-running 50\n"
+     "  xce account show\n"
+     "From the first one on, only users of an account may submit jobs.",
+     []() -> std::vector<Column> {
+       return {{"ACCOUNT", Align::kLeft, 30}, {"USER", Align::kLeft, 20},
+               {"PART OF", Align::kLeft, 30}, {"SHARES", Align::kRight},
+               {"QOS", Align::kLeft, 30},     {"AT MOST"}};
+     },
+     [](const Policy& policy) -> std::vector<Cell> {
+       const Association& of = policy.association;
+       return {of.account,
+               absl::StrCat(of.user, of.is_default ? " (default)" : ""),
+               of.parent,
+               absl::StrCat(of.shares == 0 ? 1 : of.shares),
+               of.qos.empty() ? "all" : absl::StrJoin(of.qos, ","),
+               quota_words(of.quota)};
+     },
+     add_account_options},
+    {PolicyKind::kQos, "qos", "qos", "qualities of service: show, add, modify, remove",
+     "  xce qos add urgent --priority 100 --max-running-per-user 2 --max-time 1h\n"
+     "  xce account modify physics --qos normal,urgent",
+     []() -> std::vector<Column> {
+       return {{"QOS", Align::kLeft, 30},
+               {"PRIORITY", Align::kRight},
+               {"AT MOST"},
+               {"OF EACH USER AT MOST"}};
+     },
+     [](const Policy& policy) -> std::vector<Cell> {
+       const Qos& qos = policy.qos;
+       return {qos.name, absl::StrCat(qos.priority), quota_words(qos.all),
+               quota_words(qos.each_user)};
+     },
+     add_qos_options},
+    {PolicyKind::kLicense, "license", "licenses",
+     "licences that the cluster's jobs share: show, add, modify, remove",
+     "  xce license add matlab --total 10\n"
+     "  xce submit --license matlab:2 job.sh",
+     []() -> std::vector<Column> {
+       return {{"LICENSE", Align::kLeft, 30},
+               {"TOTAL", Align::kRight},
+               {"USED", Align::kRight},
+               {"USED ELSEWHERE", Align::kRight}};
+     },
+     [](const Policy& policy) -> std::vector<Cell> {
+       const License& license = policy.license;
+       return {license.name, absl::StrCat(license.total), absl::StrCat(license.used),
+               absl::StrCat(license.elsewhere)};
+     },
+     add_license_options},
+};
+
+// ---- commands
+
+Policy named(const Kind& kind, const std::string& name, const std::string& user = "") {
+  Policy policy;
+  policy.kind = kind.kind;
+  if (kind.kind == PolicyKind::kAssociation) policy.association.account = name;
+  policy.association.user = user;
+  if (kind.kind == PolicyKind::kQos) policy.qos.name = name;
+  if (kind.kind == PolicyKind::kLicense) policy.license.name = name;
+  return policy;
+}
+
+const std::string& name_of(const Policy& policy) {
+  return policy.kind == PolicyKind::kQos       ? policy.qos.name
+         : policy.kind == PolicyKind::kLicense ? policy.license.name
+                                               : policy.association.account;
+}
+
+absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb verb,
+                               const PolicyOptions& options) {
+  if (verb == kModify && options.settings.empty())
+    return absl::InvalidArgumentError(
+        absl::StrCat("nothing to change; see 'xce ", kind.name, " modify --help'"));
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const auto all, session->read<std::vector<Policy>>(
+                                       absl::StrCat("cannot list ", kind.list), client::policies));
+  std::map<std::string, Policy> there;
+  for (const Policy& policy : all) there[key_of(policy)] = policy;
+
+  const bool users = !options.users.empty();
+  const std::vector<std::string> names = users ? options.users : std::vector{options.name};
+  const auto record = [&](const std::string& name) {
+    return users ? named(kind, options.name, name) : named(kind, name);
+  };
+  for (const std::string& name : names) {
+    const std::string key = key_of(record(name));
+    if (verb == kAdd && there.count(key) != 0)
+      return absl::AlreadyExistsError(absl::StrCat(key, " is there already; modify it"));
+    if (verb == kModify && there.count(key) == 0)
+      return absl::NotFoundError(
+          absl::StrCat("there is no ", key, "; see 'xce ", kind.name, " show'"));
+  }
+  return change_each(context, *session, users ? "users" : kind.list, names, options.quiet,
+                     [&](const std::string& name) -> Change {
+                       Policy policy = record(name);
+                       const std::string key = key_of(policy);
+                       if (verb == kModify) policy = there[key];  // with its modify_index
+                       for (const auto& set : options.settings) set(&policy);
+                       return {PolicyControl{verb == kRemove, policy},
+                               absl::StrCat(kVerbs[verb][0], " ", key),
+                               absl::StrCat(kVerbs[verb][1], " ", key)};
+                     });
+}
+
+absl::StatusOr<int> run_show(const Context& context, const Kind& kind, const std::string& name) {
+  const auto read = [&](xcecli_ctx_t ctx, std::vector<Policy>* out) {
+    std::vector<Policy> all;
+    const int rc = client::policies(ctx, &all);
+    for (Policy& policy : all)
+      if (policy.kind == kind.kind && (name.empty() || name_of(policy) == name))
+        out->push_back(std::move(policy));
+    return rc;
+  };
+  return show_list<Policy>(context, kind.list, read, kind.columns(), kind.row, "there are none");
+}
+
+}  // namespace
+
+void register_policies(Registry* registry) {
+  for (const Kind& kind : kKinds) {
+    Command& group = registry->add(kind.name, kind.help, kind.examples);
+    group.app->require_subcommand(1);
+    const auto show = [&kind](const Context& context, const std::string& name) {
+      return run_show(context, kind, name);
+    };
+    auto [list, name] = registry->add_with<std::string>(
+        "show", "list them", absl::StrCat("  xce ", kind.name, " show"), show, group.app);
+    list.app->add_option("NAME", name, "only this one");
+    for (const Verb verb : {kAdd, kModify, kRemove}) {
+      const auto run = [&kind, verb](const Context& context, const PolicyOptions& options) {
+        return run_change(context, kind, verb, options);
+      };
+      auto [command, options] = registry->add_with<PolicyOptions>(
+          kVerbs[verb][0], absl::StrCat(kVerbs[verb][2], "; for root"), kind.examples, run,
+          group.app);
+      command.app->add_option("NAME", options.name, "its name")->required();
+      if (kind.kind == PolicyKind::kAssociation)
+        add_parsed(command.app, "--user", &options.users, parse_names,
+                   "these users of the account instead of itself", "LIST");
+      if (verb != kRemove) kind.add_options(command.app, &options);
+      command.app->add_flag("--quiet", options.quiet, "print nothing");
+    }
+  }
+}
+
+}  // namespace xce::cli

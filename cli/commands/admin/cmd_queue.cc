@@ -1,0 +1,246 @@
+// xce queues, xce queue add|modify|remove|open|close|start|stop|show: the queues and who may do
+// what in them.
+#include <algorithm>
+#include <limits>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/host_names.h"
+
+namespace xce::cli {
+namespace {
+
+struct QueueOptions {
+  std::vector<std::string> names;
+  QueueControl control{QueueAction::kCreate, {}, 0};  // but for the name
+  bool quiet = false;
+};
+
+// "none", for 0, or what `parse` makes of a text.
+template <typename Parse>
+auto or_none(Parse parse) {
+  return [parse](const std::string& text) -> decltype(parse(text)) {
+    if (text == "none") return 0;
+    return parse(text);
+  };
+}
+
+struct Verb {
+  const char* name;
+  QueueAction action;
+  const char* done;
+  const char* help;
+};
+constexpr Verb kAdd = {"add", QueueAction::kCreate, "Added", "a new queue"};
+constexpr Verb kModify = {"modify", QueueAction::kUpdate, "Modified",
+                          "change what is given of a queue, and nothing else"};
+constexpr Verb kVerbs[] = {
+    {"remove", QueueAction::kRemove, "Removed", "remove queues that have no jobs left"},
+    {"open", QueueAction::kOpen, "Opened", "let people submit to queues again"},
+    {"close", QueueAction::kClose, "Closed",
+     "take no more submissions; jobs that are there still run"},
+    {"start", QueueAction::kStart, "Started", "let jobs of stopped queues start again"},
+    {"stop", QueueAction::kStop, "Stopped", "start no more jobs of queues; running ones go on"},
+};
+
+// Makes the same change of each queue that the options name.
+absl::StatusOr<int> change_queues(const Context& context, const QueueOptions& options,
+                                  const Verb& verb, QueueControl control) {
+  return change_each(context, "queues", options.names, options.quiet,
+                     [&](const std::string& name) -> Change {
+                       control.queue.name = name;
+                       return {control, absl::StrCat(verb.name, " queue ", name),
+                               absl::StrCat(verb.done, " queue ", name)};
+                     });
+}
+
+absl::StatusOr<int> run_add(const Context& context, const QueueOptions& options) {
+  QueueControl control = options.control;
+  control.mask = 0;
+  return change_queues(context, options, kAdd, control);
+}
+
+absl::StatusOr<int> run_modify(const Context& context, const QueueOptions& options) {
+  QueueControl control = options.control;
+  control.action = QueueAction::kUpdate;
+  if (control.mask == 0)
+    return absl::InvalidArgumentError("nothing to change; see 'xce queue modify --help'");
+  return change_queues(context, options, kModify, control);
+}
+
+// ---- listing
+
+std::string time_words(uint32_t s) {
+  return s == 0 ? std::string("-") : clock_duration(static_cast<int64_t>(s) * 1000);
+}
+std::string count_or(uint32_t n, const char* none) {
+  return n == 0 ? std::string(none) : absl::StrCat(n);
+}
+
+Cell yes_no(bool yes) { return {yes ? "yes" : "no", yes ? Colour::kGreen : Colour::kRed}; }
+
+absl::StatusOr<int> run_list(const Context& context) {
+  return show_list<Queue>(context, "queues", client::queues,
+                          {{"QUEUE", Align::kLeft, 30},
+                           {"PRIORITY", Align::kRight, 0, 1},
+                           {"OPEN"},
+                           {"STARTS JOBS"},
+                           {"PENDING", Align::kRight},
+                           {"RUNNING", Align::kRight},
+                           {"MAX TIME", Align::kRight},
+                           {"DEFAULT TIME", Align::kRight, 0, 2}},
+                          [](const Queue& queue) -> std::vector<Cell> {
+                            return {absl::StrCat(queue.name, queue.is_default ? " (default)" : ""),
+                                    absl::StrCat(queue.priority),
+                                    yes_no(queue.open),
+                                    yes_no(queue.active),
+                                    absl::StrCat(queue.pending),
+                                    absl::StrCat(queue.running),
+                                    time_words(queue.max_time_s),
+                                    time_words(queue.default_time_s)};
+                          });
+}
+
+std::string sheet_of(const Queue& queue) {
+  Sheet sheet(absl::StrCat("Queue ", queue.name, queue.is_default ? " (the default)" : ""), 21);
+  sheet.line("Open", queue.open ? "yes" : "no: takes no submissions");
+  sheet.line("Starts jobs", queue.active ? "yes" : "no: stopped");
+  sheet.line("Jobs", absl::StrCat(queue.pending, " pending, ", queue.running, " running"));
+  sheet.line("Priority", absl::StrCat(queue.priority));
+  sheet.line("Default time", queue.default_time_s == 0 ? "none" : time_words(queue.default_time_s));
+  sheet.line("Longest time", queue.max_time_s == 0 ? "any" : time_words(queue.max_time_s));
+  sheet.line("Running jobs", count_or(queue.max_running, "any number"));
+  sheet.line("Running jobs a user", count_or(queue.max_running_per_user, "any number"));
+  sheet.line("Cpus a user", count_or(queue.max_cpus_per_user, "any number"));
+  sheet.line("Pending jobs a user", count_or(queue.max_pending_per_user, "any number"));
+  if (queue.allowed_users.empty() && queue.allowed_groups.empty()) sheet.line("For", "everybody");
+  if (!queue.allowed_users.empty())
+    sheet.line("For users", absl::StrJoin(queue.allowed_users, ", "));
+  if (!queue.allowed_groups.empty())
+    sheet.line("For groups", absl::StrJoin(queue.allowed_groups, ", "));
+  sheet.line("Accounts", absl::StrJoin(queue.allowed_accounts, ", "));
+  sheet.line("Qualities of service", absl::StrJoin(queue.allowed_qos, ", "));
+  sheet.line("Hosts", queue.hosts.empty() ? "all" : queue.hosts);
+  sheet.line("Hosts a job", count_or(queue.max_nodes, "any number"));
+  if (queue.default_memory_per_cpu_mb != 0)
+    sheet.line("Memory a cpu", memory_words(queue.default_memory_per_cpu_mb) + " unless asked for");
+  sheet.line("Gives way", queue.preemptible ? "to queues of higher priority" : "no");
+  return sheet.text();
+}
+
+absl::StatusOr<int> run_show(const Context& context, const std::string& name) {
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const auto queues,
+                   session->read<std::vector<Queue>>("cannot list queues", client::queues));
+  for (const Queue& queue : queues) {
+    if (queue.name != name) continue;
+    if (context.json)
+      print_json(json_of(queue));
+    else
+      print(printable(sheet_of(queue)));
+    return kOk;
+  }
+  return absl::NotFoundError(absl::StrCat("there is no queue '", name, "'; see 'xce queues'"));
+}
+
+void add_fields(CLI::App* app, QueueOptions* options) {
+  constexpr int64_t kMax = std::numeric_limits<int32_t>::max();
+  Queue& queue = options->control.queue;
+  // An option for a field, which has that bit in the mask.
+  const auto add = [&](const char* names, uint32_t bit, auto* field, const auto& parse,
+                       const char* type, const char* help) {
+    const auto read = [=](const std::string& text) {
+      options->control.mask |= bit;
+      return parse(text);
+    };
+    return add_parsed(app, names, field, read, help, type);
+  };
+  const auto time = or_none(parse_duration_s);
+  const auto count = or_none(number<uint32_t>(0, UINT32_MAX));
+  const auto names = [](const std::string& text) { return parse_names(text == "all" ? "" : text); };
+  const auto hosts = [](const std::string& text) -> absl::StatusOr<std::string> {
+    RETURN_IF_ERROR(HostNames::parse(text).status());
+    return text == "all" ? "" : text;
+  };
+  const auto memory = [](const std::string& text) -> absl::StatusOr<uint32_t> {
+    ASSIGN_OR_RETURN(const uint64_t mb, parse_memory_mb(text));
+    return static_cast<uint32_t>(std::min<uint64_t>(mb, UINT32_MAX));
+  };
+  const auto yes = [](const std::string& text) -> absl::StatusOr<bool> { return text == "yes"; };
+  app->add_option("NAME", options->names, "the queue")->required()->expected(1);
+  add("-p,--priority", XCE_QUEUE_PRIORITY, &queue.priority, number<int32_t>(-kMax, kMax), "N",
+      "its jobs go before those of lower ones");
+  add("--default-time", XCE_QUEUE_DEFAULT_TIME, &queue.default_time_s, time, "TIME",
+      "time limit of jobs that ask for none: 90, 10:00, 2h, or none");
+  add("--max-time", XCE_QUEUE_MAX_TIME, &queue.max_time_s, time, "TIME",
+      "longest time limit that a job may ask for");
+  add("--max-running", XCE_QUEUE_MAX_RUNNING, &queue.max_running, count, "N",
+      "running jobs at once, or none");
+  add("--max-running-per-user", XCE_QUEUE_MAX_RUNNING_PER_USER, &queue.max_running_per_user, count,
+      "N", "running jobs of one user at once");
+  add("--max-cpus-per-user", XCE_QUEUE_MAX_CPUS_PER_USER, &queue.max_cpus_per_user, count, "N",
+      "cpus that the running jobs of one user hold at once");
+  add("--max-pending-per-user", XCE_QUEUE_MAX_PENDING_PER_USER, &queue.max_pending_per_user, count,
+      "N", "waiting jobs of one user; more submissions are refused");
+  add("--allow-users", XCE_QUEUE_ALLOWED_USERS, &queue.allowed_users, names, "LIST",
+      "only these may submit: ann,bob, or all");
+  add("--allow-groups", XCE_QUEUE_ALLOWED_GROUPS, &queue.allowed_groups, names, "LIST",
+      "members of these may submit, too: physics,staff, or all");
+  add("--allow-accounts", XCE_QUEUE_ALLOWED_ACCOUNTS, &queue.allowed_accounts, names, "LIST",
+      "only jobs of these accounts: physics,lab, or all");
+  add("--allow-qos", XCE_QUEUE_ALLOWED_QOS, &queue.allowed_qos, names, "LIST",
+      "only jobs of these qualities of service, or all");
+  add("--hosts", XCE_QUEUE_HOSTS, &queue.hosts, hosts, "LIST",
+      "its jobs run only there: n[1-64], or all");
+  add("--max-nodes", XCE_QUEUE_MAX_NODES, &queue.max_nodes, count, "N", "hosts of one job");
+  add("--memory-per-cpu", XCE_QUEUE_DEFAULT_MEMORY_PER_CPU, &queue.default_memory_per_cpu_mb,
+      or_none(memory), "SIZE", "of jobs that ask for no memory: 2G, or none");
+  add("--preemptible", XCE_QUEUE_PREEMPTIBLE, &queue.preemptible, yes, "yes|no",
+      "its running jobs are requeued when jobs of queues of higher priority need their hosts")
+      ->check(CLI::IsMember({"yes", "no"}));
+  app->add_flag_callback(
+      "--default",
+      [options] {
+        options->control.queue.is_default = true;
+        options->control.mask |= XCE_QUEUE_DEFAULT;
+      },
+      "where jobs go that name no queue");
+  app->add_flag("--quiet", options->quiet, "print nothing");
+}
+
+}  // namespace
+
+void register_queues(Registry* registry) {
+  registry->add("queues", "list the queues", "  xce queues").run = run_list;
+  Command& queue =
+      registry->add("queue", "one queue: show, add, modify, remove, open, close, start, stop",
+                    "  xce queue add night --priority -10 --max-time 8h\n"
+                    "  xce queue modify lab --allow-groups physics --hosts n[1-64]\n"
+                    "  xce queue show night");
+  queue.app->require_subcommand(1);
+  auto [add, added] = registry->add_with<QueueOptions>(
+      kAdd.name, kAdd.help, "  xce queue add night --priority -10 --preemptible yes", run_add,
+      queue.app);
+  add_fields(add.app, &added);
+  auto [modify, modified] = registry->add_with<QueueOptions>(
+      kModify.name, kModify.help, "  xce queue modify night --max-running 20", run_modify,
+      queue.app);
+  add_fields(modify.app, &modified);
+  auto [show, shown] = registry->add_with<std::string>(
+      "show", "all about a queue", "  xce queue show night", run_show, queue.app);
+  show.app->add_option("NAME", shown, "the queue")->required();
+  for (const Verb& verb : kVerbs) {
+    const auto run = [&verb](const Context& context, const QueueOptions& options) {
+      return change_queues(context, options, verb, {verb.action, {}, 0});
+    };
+    auto [command, options] = registry->add_with<QueueOptions>(
+        verb.name, verb.help, absl::StrCat("  xce queue ", verb.name, " night"), run, queue.app);
+    command.app->add_option("NAME", options.names, "queues")->required();
+    command.app->add_flag("--quiet", options.quiet, "print nothing");
+  }
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,121 @@
+// xce import: the queues, licences and accounts of a Slurm cluster.
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <set>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/commands.h"
+#include "cli/commands/import/slurm_import.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+struct ImportOptions {
+  std::string conf, gres, accounts;
+  bool apply = false;
+};
+
+absl::StatusOr<std::string> read_file(const std::string& path) {
+  std::ifstream in(path, std::ios::binary);
+  std::stringstream text;
+  if (in) text << in.rdbuf();
+  if (in) return text.str();
+  return absl::InvalidArgumentError(absl::StrCat("cannot read ", path, ": ", std::strerror(errno)));
+}
+
+const char* word_of(SlurmImport::Fate fate) {
+  return fate == SlurmImport::kMade ? "made" : fate == SlurmImport::kByHand ? "by hand" : "missing";
+}
+
+void show(const Context& context, const SlurmImport& import) {
+  if (context.json) {
+    Json rows = Json::array();
+    for (const SlurmImport::Row& row : import.rows())
+      rows.push_back(Json{{"fate", word_of(row.fate)},
+                          {"where", row.where},
+                          {"slurm", row.slurm},
+                          {"xce", row.xce}});
+    return print_json(Json{{"import", rows}});
+  }
+  constexpr struct {
+    SlurmImport::Fate fate;
+    const char* title;
+  } kParts[] = {{SlurmImport::kMade, "WHAT IT BECOMES"},
+                {SlurmImport::kByHand, "WHAT IS LEFT TO DO"},
+                {SlurmImport::kMissing, "XCE HAS NO SUCH THING"}};
+  for (const auto& part : kParts) {
+    Table table({{"WHERE"}, {"SLURM", Align::kLeft, 60}, {part.title}});
+    for (const SlurmImport::Row& row : import.rows())
+      if (row.fate == part.fate) table.add_row({row.where, row.slurm, row.xce});
+    if (table.rows() != 0) print(table.render(terminal_width(), use_colour()) + "\n");
+  }
+}
+
+absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  std::set<std::string> queues, policies;
+  ASSIGN_OR_RETURN(const auto all_queues,
+                   session->read<std::vector<Queue>>("cannot list queues", client::queues));
+  for (const Queue& queue : all_queues) queues.insert(queue.name);
+  ASSIGN_OR_RETURN(const auto all_policies,
+                   session->read<std::vector<Policy>>("cannot list accounts", client::policies));
+  for (const Policy& policy : all_policies) policies.insert(key_of(policy));
+  absl::Status last;
+  size_t done = 0;
+  for (const SlurmImport::Change& change : import.changes(queues, policies)) {
+    const absl::Status status = session->write("cannot make " + change.name, change.op).status();
+    if (status.ok()) {
+      ++done;
+      continue;
+    }
+    if (!last.ok()) complain(std::string(last.message()));
+    last = status;
+    if (absl::IsUnavailable(status)) break;
+  }
+  if (!context.json) print(absl::StrCat("Made ", count_words(done, "change", "changes"), "\n"));
+  if (!last.ok()) return last;
+  return kOk;
+}
+
+absl::StatusOr<int> run_import(const Context& context, const ImportOptions& options) {
+  SlurmImport import;
+  ASSIGN_OR_RETURN(const std::string conf, read_file(options.conf));
+  import.read_conf(options.conf, conf);
+  if (!options.gres.empty()) {
+    ASSIGN_OR_RETURN(const std::string text, read_file(options.gres));
+    import.read_gres(options.gres, text);
+  }
+  if (!options.accounts.empty()) {
+    ASSIGN_OR_RETURN(const std::string text, read_file(options.accounts));
+    import.read_accounts(options.accounts, text);
+  }
+  show(context, import);
+  if (options.apply) return apply(context, import);
+  if (!context.json) print("Nothing has been changed; --apply makes the first part.\n");
+  return kOk;
+}
+
+}  // namespace
+
+void register_import(Registry* registry) {
+  auto [command, options] = registry->add_with<ImportOptions>(
+      "import", "show what a Slurm cluster's configuration becomes, and make it so",
+      "  xce import /etc/slurm/slurm.conf            changes nothing\n"
+      "  sacctmgr dump CLUSTER file=accounts\n"
+      "  xce import slurm.conf --accounts accounts --apply\n"
+      "docs/coming-from-slurm.md tells the rest.",
+      run_import);
+  CLI::App* const app = command.app;
+  app->add_option("FILE", options.conf, "slurm.conf")->required();
+  app->add_option("--gres", options.gres, "gres.conf")->type_name("FILE");
+  app->add_option("--accounts", options.accounts, "what 'sacctmgr dump' wrote")->type_name("FILE");
+  app->add_flag("--apply", options.apply, "make the queues, licences and accounts; for root");
+}
+
+}  // namespace xce::cli

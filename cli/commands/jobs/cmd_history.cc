@@ -1,0 +1,98 @@
+// xce history: jobs that have ended, however long ago.
+#include "absl/strings/str_cat.h"
+#include "cli/commands/jobs/job_list.h"
+#include "frontend/text/labels.h"
+#include "frontend/text/when.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr uint64_t kTableRows = 50;
+
+struct HistoryOptions : JobSelection {
+  std::string since, until;
+};
+
+std::string exit_of(const Job& job) {
+  if (job.start_ms == 0) return "-";
+  return job.exit_signal != 0 ? signal_name(job.exit_signal) : absl::StrCat(job.exit_code);
+}
+
+std::vector<Cell> row_of(const Job& job) {
+  const int64_t ran = run_ms(job, job.end_ms);
+  return {id_of(job),
+          job.spec.name,
+          job.spec.user,
+          job.spec.queue,
+          Cell(name_of(job.state), colour_of(job.state)),
+          exit_of(job),
+          absl::StrCat(job.spec.cpus * job.spec.nodes),
+          ran < 0 ? std::string("-") : clock_duration(ran),
+          job.end_ms == 0 ? std::string("-") : local_time(job.end_ms, "%Y-%m-%d %H:%M"),
+          hosts_of(job)};
+}
+
+absl::StatusOr<JobFilter> ended_filter_of(const HistoryOptions& options, int64_t now_ms) {
+  JobFilter filter = options.filter;
+  if (filter.states != 0) {
+    filter.states &= kEndedStates;
+    if (filter.states == 0)
+      return absl::InvalidArgumentError("only jobs that have ended are history: see 'xce jobs'");
+  }
+  for (const auto& [text, to] :
+       {std::pair{&options.since, &filter.since_ms}, std::pair{&options.until, &filter.until_ms}}) {
+    if (text->empty()) continue;
+    ASSIGN_OR_RETURN(const int64_t when, parse_when(*text, now_ms));
+    *to = std::max<int64_t>(1, when);
+  }
+  return filter;
+}
+
+absl::StatusOr<int> run_history(const Context& context, const HistoryOptions& options) {
+  // Before anything is asked: what makes no sense should not wait for a controller.
+  RETURN_IF_ERROR(ended_filter_of(options, 0).status());
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const int64_t now_ms, session->now_ms());
+  const uint64_t usual = context.json || !options.refs.empty() ? 0 : kTableRows;
+  JobList list(context, options.limit.value_or(usual),
+               {{"ID"},
+                {"NAME", Align::kLeft, 24},
+                {"USER", Align::kLeft, 12, 2},
+                {"QUEUE", Align::kLeft, 12, 4},
+                {"STATE"},
+                {"EXIT", Align::kRight},
+                {"CPUS", Align::kRight, 0, 3},
+                {"TIME", Align::kRight},
+                {"ENDED"},
+                {"HOSTS"}},
+               row_of);
+  RETURN_IF_ERROR(list.add(*session,
+                           for_caller(*ended_filter_of(options, now_ms), context.connection),
+                           options.refs, true));
+  return list.finish();
+}
+
+}  // namespace
+
+void register_history(Registry* registry) {
+  auto [command, options] = registry->add_with<HistoryOptions>(
+      "history", "list jobs that have ended, however long ago, newest first",
+      "  xce history                            at most 50 rows\n"
+      "  xce history -u ada --since 7d          of a user, ended in the last seven days\n"
+      "  xce history -s failed,timeout --since yesterday --until today\n"
+      "  xce history -w n17 -q night --limit 0  that ran on a host, from a queue; all of them\n"
+      "  xce history 17 20[0-4]                 these\n"
+      "  xce history --output json              for programs; no limit unless --limit says one",
+      run_history);
+  add_selection(command.app, &options,
+                {"states, with commas", "from this queue", "that ran on this host"});
+  command.app
+      ->add_option("-S,--since", options.since,
+                   "ended then or later: 2h (ago), today, yesterday, 14:30, 2026-11-30, ...")
+      ->type_name("WHEN");
+  command.app->add_option("-E,--until", options.until, "ended before then")->type_name("WHEN");
+}
+
+}  // namespace xce::cli

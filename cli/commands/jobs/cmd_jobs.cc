@@ -1,0 +1,315 @@
+// xce jobs and xce job: what there is, and everything about one.
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands/jobs/job_list.h"
+#include "cli/commands/jobs/job_table.h"
+#include "frontend/text/labels.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr uint64_t kTableRows = 50;
+
+struct JobsOptions : JobSelection {
+  bool all = false;
+};
+
+absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options) {
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  JobFilter filter = for_caller(options.filter, context.connection);
+  // Unless told otherwise the jobs alive, then those that ended in the last hour.
+  const bool usual = filter.states == 0 && !options.all && options.refs.empty();
+  const uint64_t rows = options.limit.value_or(context.json ? 0 : kTableRows);
+  if (!context.json && options.refs.empty()) {
+    ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(*session, filter, usual, rows));
+    print(jobs.table.render(terminal_width(), use_colour()));
+    if (jobs.more) complain(absl::StrCat("only ", rows, " jobs are shown; --limit 0 shows all"));
+    return kOk;
+  }
+  ASSIGN_OR_RETURN(const int64_t now, session->now_ms());
+  JobList list(context, rows, job_columns(), [&](const Job& job) { return job_row(job, now); });
+  if (usual) filter.states = kAliveStates;
+  RETURN_IF_ERROR(list.add(*session, filter, options.refs, false));
+  if (usual) {
+    filter.states = kEndedStates;
+    filter.since_ms = now - kRecentMs;
+    RETURN_IF_ERROR(list.add(*session, filter, options.refs, false));
+  }
+  return list.finish();
+}
+
+// ---- xce job ID ----
+
+std::string why(const Job& job) {
+  std::string reason = printable(job.reason);
+  if (job.state == JobState::kHeld) {
+    return absl::StrCat(reason.empty() ? "held" : reason, "; 'xce release ", id_of(job),
+                        "' lets it start");
+  }
+  if (job.state == JobState::kPending && reason.empty())
+    return "no scheduler has looked at it yet, or thousands of jobs are before it";
+  return reason;
+}
+
+std::string quoted(const std::string& word) {
+  if (!word.empty() && word.find_first_of(" \t\n'\"\\$`;&|<>()*?[]#~") == std::string::npos)
+    return word;
+  std::string out = "'";
+  for (char c : word) {
+    if (c == '\'') {
+      out += "'\\''";
+    } else {
+      out += c;
+    }
+  }
+  return out + "'";
+}
+
+std::string command_of(const JobSpec& spec) {
+  if (spec.body == nullptr) return "";
+  std::vector<std::string> words;
+  if (!spec.body->script.empty())
+    words.push_back(
+        absl::StrCat("a script of ", count_words(spec.body->script.size(), "byte", "bytes")));
+  for (const std::string& word : spec.body->args) words.push_back(quoted(word));
+  return printable(absl::StrJoin(words, " "));
+}
+
+void add_request(const JobSpec& spec, Sheet* sheet) {
+  const JobOptions& options = spec.options;
+  std::string request;
+  if (options.tasks != 0)
+    absl::StrAppend(&request, count_words(options.tasks, "task", "tasks"), " with ");
+  absl::StrAppend(&request, count_words(spec.cpus, "cpu", "cpus"));
+  if (!options.task_gres.empty()) absl::StrAppend(&request, ", ", gres_words(options.task_gres));
+  if (options.tasks != 0) absl::StrAppend(&request, " each");
+  if (spec.memory_mb != 0) absl::StrAppend(&request, ", ", memory_words(spec.memory_mb), " memory");
+  if (options.memory_per_cpu_mb != 0)
+    absl::StrAppend(&request, ", ", memory_words(options.memory_per_cpu_mb), " memory a cpu");
+  if (options.all_memory) absl::StrAppend(&request, ", all memory");
+  if (!spec.gres.empty()) absl::StrAppend(&request, ", ", gres_words(spec.gres));
+  absl::StrAppend(&request, " on ",
+                  options.max_nodes > spec.nodes
+                      ? absl::StrCat(spec.nodes, " to ", options.max_nodes, " hosts")
+                      : count_words(spec.nodes, "host", "hosts"),
+                  spec.exclusive ? ", exclusively" : "");
+  sheet->line("Asks for", printable(request));
+  sheet->line("Features", printable(options.features));
+  sheet->line("On", printable(options.wanted_hosts));
+  sheet->line("Not on", printable(options.refused_hosts));
+  sheet->line("Licences", printable(gres_words(options.licenses)));
+  sheet->line("Reservation", printable(options.reservation));
+  sheet->line("Calendar", printable(options.calendar));
+  sheet->line("Mail to", printable(options.mail));
+  sheet->line("Webhook", printable(options.webhook));
+  if (options.begin_ms != 0 && options.calendar.empty())
+    sheet->line("Not before", local_time(options.begin_ms));
+  std::string limit =
+      spec.time_limit_s == 0 ? "none" : clock_duration(int64_t{spec.time_limit_s} * 1000);
+  if (spec.warn_signal != 0)
+    absl::StrAppend(&limit, ", ", signal_name(spec.warn_signal), " ", spec.warn_before_s,
+                    " s before");
+  sheet->line("Time limit", limit);
+  sheet->line("Priority", absl::StrCat(spec.priority));
+  if (spec.requeue) sheet->line("Requeue", "when its host is lost");
+  sheet->line("Depends on",
+              absl::StrJoin(spec.dependencies, ", ", [](std::string* out, const Dependency& one) {
+                absl::StrAppend(out, name_of(one.kind));
+                if (one.job != 0) absl::StrAppend(out, " ", one.job);
+              }));
+}
+
+void add_timeline(const Job& job, int64_t now_ms, Sheet* sheet) {
+  const auto at = [&](int64_t ms) {
+    return absl::StrCat(local_time(ms), " (", relative_time(now_ms, ms), ")");
+  };
+  sheet->line("Submitted", at(job.submit_ms));
+  if (job.eligible_ms > job.submit_ms + 1000) sheet->line("Eligible", at(job.eligible_ms));
+  if (job.estimated_start_ms > now_ms) {
+    sheet->line("Starts", absl::StrCat("at about ", local_time(job.estimated_start_ms), " (",
+                                       relative_time(now_ms, job.estimated_start_ms),
+                                       "), by the time limits or earlier run times of other jobs"));
+  }
+  if (job.start_ms != 0) {
+    const int64_t since = job.eligible_ms != 0 ? job.eligible_ms : job.submit_ms;
+    sheet->line(
+        "Started",
+        absl::StrCat(at(job.start_ms), ", after waiting ", long_duration(job.start_ms - since),
+                     job.starts > 1 ? absl::StrCat(", start number ", job.starts) : ""));
+  }
+  if (job.end_ms != 0) {
+    const int64_t ran = run_ms(job, now_ms);
+    sheet->line("Ended", absl::StrCat(at(job.end_ms), ran < 0 ? ", never started"
+                                                              : ", after " + long_duration(ran)));
+  }
+}
+
+std::string sheet_of(const Job& job, int64_t now_ms) {
+  Sheet sheet(absl::StrCat(paint(absl::StrCat("Job ", id_of(job)), Colour::kBold, use_colour()),
+                           " ", printable(job.spec.name)));
+  std::string state = paint(name_of(job.state), colour_of(job.state), use_colour());
+  if (!is_ended(job.state) && job.desired == Desired::kKill)
+    absl::StrAppend(&state, " (being killed)");
+  if (job.desired == Desired::kSuspend && job.state == JobState::kRunning)
+    absl::StrAppend(&state, " (being suspended)");
+  sheet.line("State", state);
+  sheet.line(is_ended(job.state) ? "Outcome" : "Why", why(job));
+  // Nobody knows how a lost job ended.
+  if (is_ended(job.state) && job.start_ms != 0 && job.state != JobState::kLost)
+    sheet.line("Exit code", exit_code_words(job.exit_code, job.exit_signal));
+  if (job.array_id != 0) {
+    sheet.line("Array", absl::StrCat("task ", job.array_index, " of array ", job.array_id, " (job ",
+                                     job.id, ")"));
+  }
+  if (job.spec.step != nullptr)
+    sheet.line("Inside", absl::StrCat("job ", job.spec.step->job, ", with which it ends"));
+  sheet.line("User", printable(job.spec.user));
+  sheet.line("Queue", printable(job.spec.queue));
+  sheet.line("Account", printable(job.spec.account.get()));
+  sheet.line("QOS", printable(job.spec.options->qos));
+  sheet.line("Hosts", printable(hosts_of(job)));
+  for (const Alloc& alloc : job.allocs)
+    if (!alloc.gres.empty())
+      sheet.line("Has", printable(absl::StrCat(gres_words(alloc.gres), " on ", alloc.host)));
+  add_timeline(job, now_ms, &sheet);
+  if (job.usage->wall_ms != 0 || job.usage->cpu_ms != 0) {
+    sheet.line(
+        "Used",
+        absl::StrCat(long_duration(static_cast<int64_t>(job.usage->cpu_ms)), " processor time, ",
+                     memory_words((job.usage->peak_memory_kb + 1023) / 1024), " memory at most"));
+  }
+  add_request(job.spec, &sheet);
+  sheet.line("Runs", command_of(job.spec));
+  sheet.line("In", printable(job.spec.work_dir));
+  const auto opened = [](const std::string& file, const std::string& asked) {
+    return printable(file.empty() ? asked : file);
+  };
+  const std::string output = opened(job.stdout_file, job.spec.stdout_path);
+  const std::string errors = opened(job.stderr_file, job.spec.stderr_path);
+  sheet.line("Output", output);
+  if (errors != output) sheet.line("Errors to", errors);
+  if (job.spec.submit_key.rfind("xce-", 0) != 0)  // libxce's own say nothing to people
+    sheet.line("Submit key", printable(job.spec.submit_key));
+  sheet.line("Comment", printable(job.spec.comment.get()));
+  return sheet.text();
+}
+
+struct InState {                  // an array's tasks in one state
+  std::vector<uint32_t> indices;  // of very many ranges only the first few are known
+  uint32_t tasks = 0;
+
+  void add(const Job& row) {
+    tasks += row.tasks;
+    if (row.tasks == 1) indices.push_back(row.array_index);
+    const TaskIndices& all = row.indices;
+    for (uint32_t i = row.indices_at; row.tasks > 1 && i < row.indices_at + row.tasks; ++i)
+      if (i < all.size()) indices.push_back(all.at(i));
+  }
+  std::string text() const {
+    const TaskIndices all(indices);
+    return text_of(all.part(0, all.size(), all.size()), tasks);
+  }
+};
+
+absl::StatusOr<Job> job_in_full(Session& session, JobId id) {
+  auto page = session.read<client::JobPage>(
+      absl::StrCat("cannot look at job ", id),
+      [id](xcecli_ctx_t ctx, client::JobPage* to) { return client::job(ctx, id, to); });
+  if (absl::IsNotFound(page.status()) || (page.ok() && page->jobs.empty()))
+    return no_such_job(absl::StrCat(id));
+  if (!page.ok()) return page.status();
+  return std::move(page->jobs[0]);
+}
+
+absl::StatusOr<int> show_array(const Context& context, Session& session, const Job& first,
+                               int64_t now_ms) {
+  std::map<JobState, InState> states;
+  ArraySummary array;
+  JobFilter filter;
+  filter.array_id = first.array_id;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& row) {
+    array.add(row);
+    states[row.state].add(row);
+    return true;
+  }));
+  Json json = array.json();
+  if (context.json) {
+    for (const auto& [state, all] : states) json["indices"][name_of(state)] = all.text();
+    json["first_task"] = json_of(first, true);
+    print_json(json);
+    return kOk;
+  }
+  Sheet sheet(
+      absl::StrCat(paint(absl::StrCat("Job array ", first.array_id), Colour::kBold, use_colour()),
+                   " ", printable(first.spec.name)));
+  std::string limit;
+  if (first.spec.array_limit != 0)
+    limit = absl::StrCat(", at most ", first.spec.array_limit, " at once");
+  sheet.line("Tasks", absl::StrCat(json["tasks"].get<uint64_t>(), limit));
+  for (const auto& [state, all] : states) {
+    const std::string word = name_of(state);
+    sheet.line(paint(word, colour_of(state), use_colour()) +
+                   std::string(word.size() < 12 && use_colour() ? 12 - word.size() : 0, ' '),
+               absl::StrCat(all.tasks, " (", all.text(), ")"));
+  }
+  sheet.line("User", printable(first.spec.user));
+  sheet.line("Queue", printable(first.spec.queue));
+  sheet.line("Submitted", absl::StrCat(local_time(first.submit_ms), " (",
+                                       relative_time(now_ms, first.submit_ms), ")"));
+  if (is_waiting(first.state)) sheet.line("Why", why(first));
+  add_request(first.spec, &sheet);
+  sheet.line("Runs", command_of(first.spec));
+  sheet.line("In", printable(first.spec.work_dir));
+  print(absl::StrCat(sheet.text(), "One task: xce job ", id_of(first), "   All: xce jobs ",
+                     first.array_id, "\n"));
+  return kOk;
+}
+
+absl::StatusOr<int> run_job(const Context& context, const JobRef& ref) {
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  uint64_t id = ref.id;
+  if (ref.indices.has_value()) {
+    ASSIGN_OR_RETURN(const auto task, resolve_one(*session, ref));
+    id = task.id;
+  }
+  ASSIGN_OR_RETURN(const auto job, job_in_full(*session, id));
+  ASSIGN_OR_RETURN(const auto now, session->now_ms());
+  if (job.array_id == job.id && !ref.indices.has_value())
+    return show_array(context, *session, job, now);
+  if (context.json)
+    print_json(json_of(job, true));
+  else
+    print(sheet_of(job, now));
+  return kOk;
+}
+
+}  // namespace
+
+void register_jobs(Registry* registry) {
+  auto [jobs, options] = registry->add_with<JobsOptions>(
+      "jobs", "list jobs: those that run, those that wait, then those that ended in the last hour",
+      "  xce jobs                          at most 50 rows\n"
+      "  xce jobs --all --limit 0          also those that ended before; all: xce history\n"
+      "  xce jobs -s failed,timeout        in these states, whenever they ended\n"
+      "  xce jobs -u ada -q night          of a user, in a queue\n"
+      "  xce jobs 17 20[0-4]               these, each task of an array in a row\n"
+      "  xce jobs --output json            for programs; no limit unless --limit says one",
+      run_jobs);
+  add_selection(jobs.app, &options, {});
+  jobs.app->add_flag("-a,--all", options.all,
+                     "also those that ended before the last hour, as far as they are no history");
+
+  auto [job, ref] = registry->add_with<JobRef>(
+      "job", "show everything about one job, with why it waits or how it ended",
+      "  xce job 17       a job, or the summary of an array\n"
+      "  xce job 20[3]    a task of an array",
+      run_job);
+  add_parsed(job.app, "ID", &ref, parse_job_ref, "a job, an array, or a task (17[3])", "")
+      ->required();
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,74 @@
+// xce logs: a job's output, from wherever it runs.
+#include "absl/strings/str_cat.h"
+#include "cli/commands.h"
+#include "frontend/session/follower.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+struct LogsOptions {
+  JobRef job;
+  bool follow = false;
+  bool error = false;
+};
+
+// The output of each task that has started, under its name.
+absl::StatusOr<int> show_array(Session& session, JobId array, Stream stream) {
+  JobFilter filter;
+  filter.array_id = array;
+  int code = kOk;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
+    if (task.start_ms == 0) return true;
+    print(absl::StrCat("==> ", id_of(task), " <==\n"));
+    if (const absl::Status status = OutputReader(task.id, stream, 1).pump(session, false);
+        !status.ok()) {
+      complain(std::string(status.message()));
+      code = exit_code_of(status);
+    }
+    return true;
+  }));
+  return code;
+}
+
+absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options) {
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  const Stream stream = options.error ? Stream::kStderr : Stream::kStdout;
+  ASSIGN_OR_RETURN(const auto found, resolve_all(*session, {options.job}));
+  const Resolved& job = found[0];
+  if (found.size() > 1 || (job.array && options.follow))
+    return resolve_one(*session, options.job).status();
+  if (job.array) return show_array(*session, job.id, stream);
+  OutputReader reader(job.id, stream, 1);
+  if (options.follow) {
+    RETURN_IF_ERROR(follow_jobs(*session, {{job.id, {reader}}}, {}).status());
+    return kOk;
+  }
+  if (is_waiting(job.state)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("job ", job.text, " is ", name_of(job.state),
+                     ": no output yet; wait for it with 'xce logs -f ", job.text,
+                     "', or see why with 'xce job ", job.text, "'"));
+  }
+  RETURN_IF_ERROR(reader.pump(*session, false));
+  return kOk;
+}
+
+}  // namespace
+
+void register_logs(Registry* registry) {
+  auto [command, options] = registry->add_with<LogsOptions>(
+      "logs", "show a job's output",
+      "  xce logs 17        what there is\n"
+      "  xce logs -f 17     as it grows, until the job has ended\n"
+      "  xce logs -e 17     its standard error, when that is a file of its own\n"
+      "  xce logs 20[3]     a task of an array; 20: all, one after the other",
+      run_logs);
+  add_parsed(command.app, "ID", &options.job, parse_job_ref, "a job, or a task (17[3])", "")
+      ->required();
+  command.app->add_flag("-f,--follow", options.follow, "go on until the job has ended");
+  command.app->add_flag("-e,--stderr", options.error, "standard error instead of standard output");
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,283 @@
+// xce submit and xce run: a script or a command becomes a job.
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands.h"
+#include "cli/commands/jobs/submitting.h"
+#include "frontend/session/follower.h"
+#include "frontend/session/waiter.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr char kTail[] = "SCRIPT [ARGS...] | [OPTIONS] -- COMMAND [ARGS...";
+
+constexpr char kSubmitExamples[] =
+    "  xce submit job.sh in.txt            run a script with an argument\n"
+    "  xce submit -c 2 -m 2G -t 10m job.sh two processors, 2 GiB, ten minutes\n"
+    "  xce submit -a 0-9%2 job.sh          ten tasks, two at once; XCE_ARRAY_INDEX tells which\n"
+    "  xce submit --afterok 17 next.sh     when job 17 has completed\n"
+    "  xce submit -- gcc -O2 a.c           run a command\n"
+    "  xce submit --quiet --wait job.sh    exit with the job's own exit code\n"
+    "A script may begin with lines such as\n"
+    "  #XCE --cpus 2 --time 10:00 --name simulation\n"
+    "with the same options; the command line wins. Options go before the script; what follows is "
+    "the script's.\n"
+    "'--output json' prints JSON here too (write ./json for a file of that name); so does --json.";
+
+constexpr char kRunExamples[] =
+    "  xce run -- make test                run a command on the cluster, see its output, exit with "
+    "its code\n"
+    "  xce run -- sort < words             standard input reaches the command\n"
+    "  xce run -c 4 job.sh in.txt          a script likewise\n"
+    "  xce run --job 17 -- nvidia-smi      inside job 17, on its first host\n"
+    "  xce run --job 17 --all-hosts -- sh -c 'echo $XCE_HOST $XCE_HOST_INDEX'\n"
+    "                                      on each of its hosts; exits with the highest code\n"
+    "  xce run --tasks 8 -- ./solver       eight processes that start together: MPI, or "
+    "$XCE_RANK\n"
+    "  xce run --pty -- bash               a shell on a host of the cluster\n"
+    "With --job the command starts at once, has what the job has (processors, memory, user, "
+    "environment, directory)\n"
+    "and ends with it at the latest. Ctrl-C kills the job and exits with 130; a second Ctrl-C "
+    "leaves at once. To let a job run on "
+    "without you, use\n"
+    "'xce submit' and 'xce logs -f'. Its own failures are at 120+code: 122 usage, 124 permission, "
+    "125 no leader,\n"
+    "126 outcome unknown.";
+
+// How many jobs a submission of `spec` made, of which `first` is the first.
+uint32_t count_of(const JobSpec& spec, const Job& first) {
+  if (spec.step == nullptr) return static_cast<uint32_t>(std::max<size_t>(spec.array.size(), 1));
+  if (first.array_id == 0 || first.spec.step == nullptr) return 1;
+  const bool all = spec.step->hosts[0] == "*";
+  return static_cast<uint32_t>((all ? first.spec.step : spec.step)->hosts.size());
+}
+
+// How many jobs there are that run what `spec` says, from this one on; 0: it runs something else.
+// If any, a second submission of its key is a repetition, not a mistake. The environment may
+// differ: it does between two shells.
+absl::StatusOr<uint32_t> runs_the_same(Session& session, JobId id, const JobSpec& spec) {
+  ASSIGN_OR_RETURN(
+      const auto page,
+      session.read<client::JobPage>(
+          absl::StrCat("cannot look at job ", id, ", which has this submit key"),
+          [id](xcecli_ctx_t ctx, client::JobPage* out) { return client::job(ctx, id, out); }));
+  if (page.jobs.empty() || page.jobs[0].spec.body == nullptr) return 0;
+  const Job& job = page.jobs[0];
+  const auto inside = [](const JobSpec& of) { return of.step == nullptr ? 0 : of.step->job; };
+  const bool same = job.spec.body->args == spec.body->args &&
+                    job.spec.body->script == spec.body->script && inside(job.spec) == inside(spec);
+  return same ? count_of(spec, job) : 0;
+}
+
+absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
+  RETURN_IF_ERROR(find_awaited(session, job));
+  ASSIGN_OR_RETURN(const auto spec, job->spec());
+  set_interrupt_note(
+      "\nxce: interrupted while submitting; the job may be in the queue all the same: look with "
+      "'xce jobs'\n");
+  Result result;
+  const auto rc = session.write("cannot submit", spec, &result);
+  set_interrupt_note("");
+  // Whether libxce's own resending found it there is no business of a person's.
+  if (rc.ok()) return Submitted{result.job, result.count, false};
+  xce_error_t last{};
+  xcecli_last_error(&last);
+  if (rc.status().code() != absl::StatusCode::kAlreadyExists || last.job == 0) return rc.status();
+  ASSIGN_OR_RETURN(const auto same, runs_the_same(session, last.job, spec));
+  if (same > 0) return Submitted{last.job, same, true};
+  return absl::AlreadyExistsError(
+      absl::StrCat("the submit key is that of job ", last.job, ", which runs something else; ",
+                   "use another --submit-key, or see 'xce job ", last.job, "'"));
+}
+
+void report(const Context& context, const SubmitCommand& command, bool array,
+            const Submitted& submitted) {
+  if (context.json) {
+    print_json(json_of(submitted, array));
+  } else if (command.quiet) {
+    print(absl::StrCat(submitted.job, "\n"));
+  } else {
+    const std::string there = submitted.existing ? " (it was there already: same submit key)" : "";
+    print(array ? absl::StrCat("Submitted job array ", submitted.job, " (", submitted.count,
+                               submitted.count == 1 ? " task)" : " tasks)", there, "\n")
+                : absl::StrCat("Submitted job ", submitted.job, there, "\n"));
+  }
+}
+
+absl::StatusOr<int> run_submit(const Context& context, const SubmitCommand& command) {
+  Submission job;
+  RETURN_IF_ERROR(prepare(context, command.options, &job));
+  ASSIGN_OR_RETURN(const auto checked, job.spec());
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const auto submitted, submit(*session, &job));
+  const bool array = !checked.array.empty();
+  report(context, command, array, submitted);
+  if (!command.wait) return kOk;
+  Resolved target{absl::StrCat(submitted.job), submitted.job, array, JobState::kPending};
+  int code = kOk;
+  RETURN_IF_ERROR(wait_for(
+      *session, {target}, 0,
+      [&](const EndedJob& job) {
+        if (code == kOk) code = job.exit_code;
+        if (!command.quiet && !context.json) print(outcome_words(job) + "\n");
+      },
+      [&](const Job& job) {
+        if (!command.quiet) complain(stuck_words(job));
+      }));
+  return code;
+}
+
+// After Ctrl-C: kills the jobs, whatever the cluster is doing, and tells.
+int kill_and_leave(Session& session, const std::vector<JobId>& ids) {
+  const int signal = interrupted();
+  const std::string jobs =
+      absl::StrCat(ids.size() == 1 ? "job " : "jobs ", absl::StrJoin(ids, " "));
+  JobControl kill;
+  kill.ids = ids;
+  const auto rc = session.write("cannot kill " + jobs, kill);
+  if (rc.ok()) {
+    complain(absl::StrCat("interrupted: ", jobs, ids.size() == 1 ? " is" : " are", " killed"));
+  } else {
+    complain(absl::StrCat("interrupted, but ", jobs,
+                          " may run on: ", std::string(rc.status().message()),
+                          "; kill it with 'xce kill ", absl::StrJoin(ids, " "), "'"));
+  }
+  return 128 + signal;
+}
+
+std::string words_of(const JobRef& ref) {
+  return ref.indices ? format_job_id(ref.id, ref.id, ref.indices->front()) : absl::StrCat(ref.id);
+}
+
+// Names the job that the command is to run in.
+absl::Status step_into(Session& session, const SubmitCommand& command, Submission* job) {
+  const JobRef& ref = *command.job;
+  JobId id = ref.id;
+  if (ref.indices.has_value()) {
+    ASSIGN_OR_RETURN(const auto task, resolve_one(session, ref));
+    id = task.id;
+  }
+  std::vector<std::string> hosts = command.hosts;
+  std::sort(hosts.begin(), hosts.end());
+  hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
+  if (command.all_hosts) hosts = {"*"};
+  return job->set_step(command.options, id, std::move(hosts));
+}
+
+absl::Status check_run(const SubmitCommand& command) {
+  if (command.options.has("--array"))
+    return absl::InvalidArgumentError("run follows one job; submit an array with 'xce submit'");
+  if (!command.job && (command.all_hosts || !command.hosts.empty()))
+    return absl::InvalidArgumentError("--host and --all-hosts are of the job that --job names");
+  if (command.all_hosts && !command.hosts.empty())
+    return absl::InvalidArgumentError("give --host or --all-hosts, not both");
+  if (command.has_tasks() && (command.all_hosts || !command.hosts.empty()))
+    return absl::InvalidArgumentError("tasks are on all hosts of the job; choose some by --hosts");
+  return absl::OkStatus();
+}
+
+// Follows what was started to its end. The code that stands for it is the highest.
+absl::StatusOr<int> follow(Session& session, const SubmitCommand& command, bool own_errors,
+                           const Submitted& submitted) {
+  std::vector<JobId> ids;
+  std::vector<FollowedJob> jobs;
+  for (uint32_t i = 0; i < submitted.count; ++i) {
+    const JobId id = ids.emplace_back(submitted.job + i);
+    FollowedJob& job = jobs.emplace_back(FollowedJob{id, {{id, Stream::kStdout, 1}}});
+    if (own_errors) job.readers.emplace_back(id, Stream::kStderr, 2);
+  }
+  if (!command.quiet) {
+    complain(absl::StrCat(ids.size() == 1 ? "job " : "jobs ", absl::StrJoin(ids, " "),
+                          !command.job ? "" : absl::StrCat(" inside job ", words_of(*command.job)),
+                          " (Ctrl-C kills ", ids.size() == 1 ? "it)" : "them)"));
+  }
+  const auto ended = follow_jobs(session, std::move(jobs), {false, !command.quiet});
+  if (interrupted() != 0 && !ended.ok()) return kill_and_leave(session, ids);
+  if (!ended.ok()) return ended.status();
+  int code = 0;
+  for (const EndedJob& job : *ended) {
+    if (!command.quiet && job.state != JobState::kCompleted) complain(outcome_words(job));
+    code = std::max(code, job.exit_code);
+  }
+  return code;
+}
+
+// Whether standard input, a file or a pipe, is passed to the command. The command then runs as one
+// task, as with srun. Scripts, and options that only a batch job has, rule that out.
+bool passes_input(const Context& context, const SubmitCommand& command) {
+  struct stat input {};
+  if (command.options.has("--input") || fstat(0, &input) != 0 || S_ISCHR(input.st_mode) ||
+      (S_ISREG(input.st_mode) && input.st_size == 0))
+    return false;
+  std::string obstacle = !context.tail.after_dashes                    ? "a script"
+                         : command.all_hosts || !command.hosts.empty() ? "a choice of hosts"
+                                                                       : "";
+  for (const char* option :
+       {"--requeue", "--submit-key", "--output", "--error", "--warn", "--calendar"})
+    if (command.options.has(option)) obstacle = option;
+  if (!obstacle.empty() && !command.quiet)
+    complain(
+        absl::StrCat("with ", obstacle, " standard input is not passed on; --input names a file"));
+  return obstacle.empty();
+}
+
+absl::StatusOr<int> run_run(const Context& context, const SubmitCommand& command) {
+  RETURN_IF_ERROR(check_run(command));
+  if (command.has_tasks() || passes_input(context, command))
+    return run_with_tasks(context, command);
+  Submission job;
+  RETURN_IF_ERROR(prepare(context, command.options, &job, command.job.has_value()));
+  ASSIGN_OR_RETURN(const auto spec, job.spec());
+  if (!spec.array.empty())
+    return absl::InvalidArgumentError("run follows one job; submit an array with 'xce submit'");
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  if (command.job.has_value()) {
+    RETURN_IF_ERROR(step_into(*session, command, &job));
+  }
+  ASSIGN_OR_RETURN(const auto submitted, submit(*session, &job));
+  remember_interrupt();
+  return follow(*session, command, !spec.stderr_path.empty(), submitted);
+}
+
+}  // namespace
+
+void register_submit(Registry* registry) {
+  auto [submit, submitted] = registry->add_with<SubmitCommand>(
+      "submit", "submit a script or a command as a job", kSubmitExamples, run_submit);
+  add_submit_options(submit.app, &submitted.options);
+  submit.app->add_flag("--wait,-W", submitted.wait, "wait for its end; exits like 'xce wait'");
+  submit.app->add_flag("--quiet", submitted.quiet, "print only the id");
+  submit.takes_tail = true;
+  show_tail(submit.app, kTail);
+  submit.own_codes = [&wait = submitted.wait] { return wait; };
+
+  auto [run, followed] = registry->add_with<SubmitCommand>(
+      "run", "submit, show the output, exit with the job's exit code", kRunExamples, run_run);
+  add_submit_options(run.app, &followed.options);
+  run.app->add_flag("--quiet", followed.quiet, "print nothing but the job's output");
+  add_parsed(run.app, "-J,--job", &followed.job, parse_job_ref,
+             "run inside this running job (17 or 20[3])", "ID");
+  run.app
+      ->add_option("-w,--host", followed.hosts,
+                   "with --job: on this host of it (default: its first); may be repeated")
+      ->type_name("HOST")
+      ->expected(1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  run.app->add_flag("--all-hosts", followed.all_hosts, "with --job: on each of its hosts");
+  run.app->add_flag("--label", followed.label, "with tasks: each line begins with its rank");
+  run.app->add_flag("--pty", followed.pty, "a terminal for the first task, connected to this one");
+  run.takes_tail = true;
+  show_tail(run.app, kTail);
+  run.own_codes = [] { return true; };
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,142 @@
+// xce alloc and xce run --tasks: hosts that are held for commands here, and processes that start
+// together on them.
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "cli/commands/jobs/submitting.h"
+#include "frontend/launch/tasks.h"
+#include "frontend/text/labels.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+// Scripts are for `xce submit`: here the first word is always a command.
+Context with_command(const Context& context) {
+  Context out = context;
+  out.tail.after_dashes = true;
+  return out;
+}
+
+absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submission* job,
+                                                     bool quiet) {
+  RETURN_IF_ERROR(find_awaited(session, job));
+  ASSIGN_OR_RETURN(JobSpec spec, job->spec());
+  return Allocation::get(session, std::move(spec), [quiet](const Job& waiting) {
+    if (!quiet && !waiting.reason.empty())
+      complain(absl::StrCat("job ", waiting.id, " waits: ", printable(waiting.reason)));
+  });
+}
+
+void read_input(const std::string& text, TaskRun* run) {
+  if (text == "none")
+    run->input = TaskRun::kNone;
+  else if (absl::SimpleAtoi(text, &run->input_rank))
+    run->input = TaskRun::kOne;
+  else if (text != "all")
+    run->in = text;
+}
+
+// The tasks that the options ask for, in that job.
+TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
+  const JobOptions& options = spec.options;
+  TaskRun run;
+  run.step.name = spec.name;
+  run.step.work_dir = spec.work_dir;
+  run.step.umask = spec.umask;
+  run.step.time_limit_s = spec.time_limit_s;
+  run.step.cpus = spec.cpus;
+  run.step.body = spec.body;
+  Step step;
+  step.job = job;
+  if (command.options.has("--cpus")) step.share = StepShare::kExact;
+  run.step.step = std::make_shared<const Step>(std::move(step));
+  run.tasks = (command.pty || !command.has_tasks()) && options.tasks == 0 ? 1 : options.tasks;
+  run.tasks_per_host = options.tasks_per_host;
+  if (!options.task_gres.empty()) run.gpus_per_task = options.task_gres[0].count;
+  if (command.job) {  // which has more than is asked for
+    if (command.options.has("--nodes")) run.hosts = spec.nodes;
+    run.wanted_hosts = options.wanted_hosts;
+    run.refused_hosts = options.refused_hosts;
+  }
+  read_input(spec.stdin_path.get(), &run);
+  run.out = spec.stdout_path.get();
+  run.err = spec.stderr_path.empty() ? run.out : spec.stderr_path.get();
+  run.append = options.append;
+  run.label = command.label;
+  run.pty = command.pty;
+  return run;
+}
+
+absl::StatusOr<int> run_alloc(const Context& context, const SubmitCommand& command) {
+  Context own = with_command(context);
+  if (own.tail.words.empty()) {
+    const char* const shell = std::getenv("SHELL");
+    own.tail.words = {shell == nullptr ? "/bin/sh" : shell};
+  }
+  Submission job;
+  RETURN_IF_ERROR(prepare(own, command.options, &job));
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
+  const Job& held = allocation->job();
+  if (!command.quiet)
+    complain(absl::StrCat("job ", held.id, " holds ", hosts_of(held),
+                          " until this command ends: ", own.tail.words[0]));
+  bool revoked = false;
+  ASSIGN_OR_RETURN(const int code, allocation->run(own.tail.words, &revoked));
+  if (revoked)
+    complain(absl::StrCat("job ", held.id, " has ended; 'xce job ", held.id, "' says why"));
+  allocation->end(code);
+  return code;
+}
+
+}  // namespace
+
+absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& command) {
+  Submission job;
+  RETURN_IF_ERROR(prepare(with_command(context), command.options, &job, command.job.has_value()));
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  const auto tell = [&command](const TaskEnd& end) {
+    if (command.quiet || (end.exit_code == 0 && end.words.empty())) return;
+    complain(absl::StrCat("task ", end.rank, " on ", end.host, ": ",
+                          end.words.empty()
+                              ? "exit code " + exit_code_words(end.exit_code, end.signal)
+                              : printable(end.words)));
+  };
+  if (command.job) {
+    ASSIGN_OR_RETURN(const Resolved inside, resolve_one(*session, *command.job));
+    RETURN_IF_ERROR(job.set_step(command.options, inside.id, {}, true));
+    ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
+    return run_tasks(*session, tasks_of(command, spec, inside.id), tell);
+  }
+  ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
+  ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
+  TaskRun tasks = tasks_of(command, spec, allocation->job().id);
+  tasks.allocation = allocation.get();
+  ASSIGN_OR_RETURN(const int code, run_tasks(*session, tasks, tell));
+  allocation->end(code);
+  return code;
+}
+
+void register_alloc(Registry* registry) {
+  auto [alloc, command] = registry->add_with<SubmitCommand>(
+      "alloc", "hold hosts while a command, or a shell, runs here",
+      "  xce alloc -N 2 -t 1h                a shell; XCE_JOB_ID and XCE_NODELIST say what it has\n"
+      "  xce alloc --tasks 8 -- mpirun ./solver\n"
+      "  xce run --job $XCE_JOB_ID --tasks 8 -- ./solver\n"
+      "                                      in it: on its hosts\n"
+      "Its own failures are at 120+code, as those of 'xce run'.",
+      run_alloc);
+  add_submit_options(alloc.app, &command.options);
+  alloc.app->add_flag("--quiet", command.quiet, "say only what went wrong");
+  alloc.takes_tail = true;
+  show_tail(alloc.app, "[-- COMMAND [ARGS...]");
+  alloc.own_codes = [] { return true; };
+}
+
+}  // namespace xce::cli

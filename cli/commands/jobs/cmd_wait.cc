@@ -1,0 +1,72 @@
+// xce wait: until jobs have ended; exits with the job's own code.
+#include <map>
+
+#include "cli/commands.h"
+#include "frontend/session/waiter.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+struct WaitOptions {
+  std::vector<JobRef> refs;
+  int64_t timeout_ms = 0;  // 0: none
+  bool quiet = false;
+};
+
+absl::StatusOr<int> run_wait(const Context& context, const WaitOptions& options) {
+  const long long until = options.timeout_ms == 0 ? 0 : steady_ms() + options.timeout_ms;
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const auto targets, resolve_all(*session, options.refs));
+
+  Json jobs = Json::array();
+  std::map<uint64_t, int> codes;  // of every job that ended
+  const absl::Status status = wait_for(
+      *session, targets, until,
+      [&](const EndedJob& job) {
+        codes[job.id] = job.exit_code;
+        if (context.json) {
+          jobs.push_back(Json{{"id", job.id},
+                              {"job", job.text},
+                              {"state", name_of(job.state)},
+                              {"exit_code", job.exit_code},
+                              {"reason", job.reason}});
+        } else if (!options.quiet) {
+          print(outcome_words(job) + "\n");
+        }
+      },
+      [&](const Job& job) {
+        if (!options.quiet) complain(stuck_words(job));
+      });
+  if (!status.ok()) return status;
+  // The first that did not succeed, in the order given; an array's tasks follow its id in the map.
+  int code = kOk;
+  for (const Resolved& target : targets) {
+    if (code != kOk) break;
+    if (!target.array) code = codes[target.id];
+  }
+  for (auto it = codes.begin(); code == kOk && it != codes.end(); ++it) code = it->second;
+  if (context.json) print_json(Json{{"jobs", jobs}, {"exit_code", code}});
+  return code;
+}
+
+}  // namespace
+
+void register_wait(Registry* registry) {
+  auto [command, options] = registry->add_with<WaitOptions>(
+      "wait", "wait until jobs have ended; exits with the job's exit code",
+      "  xce wait 17                  exit code of job 17 (128+signal when a signal ended it)\n"
+      "  xce wait 17 18 19            all of them; the code of the first that did not succeed\n"
+      "  xce wait 20                  an array: all its tasks\n"
+      "  xce wait --timeout 10m 17    127 when it has not ended by then\n"
+      "Its own failures are at 120+code: 122 usage, 123 no such job, 125 no leader, 127 timeout.\n"
+      "It lives through failovers: an outage is waited for, unless --deadline is given.",
+      run_wait);
+  add_job_refs(command.app, &options.refs, "jobs, arrays, or tasks (17[3])")->required();
+  add_parsed(command.app, "--timeout", &options.timeout_ms, parse_duration_ms,
+             "wait no longer than this: 90, 10m", "TIME");
+  command.app->add_flag("--quiet", options.quiet, "print nothing");
+  command.own_codes = [] { return true; };
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,107 @@
+#include "cli/commands/jobs/job_list.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/net/tls.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr size_t kFlushBytes = 1 << 16;
+constexpr uint64_t kPageRows = 500;
+
+}  // namespace
+
+void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help) {
+  filter->descending = true;
+  add_parsed(command, command->get_option_no_throw("-s") ? "--state" : "-s,--state",
+             &filter->states, parse_states, help.state, "STATE,...");
+  // An empty text, as of a variable that is not set, must not select all jobs.
+  add_parsed(command, "-u,--user", &filter->user, parse_text, "of this user", "USER");
+  command->add_flag_callback(
+      "--mine", [filter] { filter->user = kCaller; }, "of yours");
+  add_parsed(command, "-q,--queue", &filter->queue, parse_text, help.queue, "QUEUE");
+  add_parsed(command, "-w,--host", &filter->host, parse_text, help.host, "HOST");
+  add_parsed(command, "-n,--name", &filter->name, parse_text, "of this name", "NAME");
+}
+
+JobFilter for_caller(JobFilter filter, const Connection& connection) {
+  if (filter.user != kCaller) return filter;
+  filter.user = user_name();
+  if (const Tls& tls = connection.tls; !tls.cert.empty())
+    if (const auto own = net::TlsContext::load({tls.ca, tls.cert, tls.key, ""}); own.ok())
+      filter.user = (*own)->own().name;
+  return filter;
+}
+
+void add_selection(CLI::App* command, JobSelection* selection, const SelectionHelp& help) {
+  add_job_refs(command, &selection->refs, "only these jobs, arrays or tasks");
+  add_filter(command, &selection->filter, help);
+  add_parsed(command, "-l,--limit", &selection->limit, number<uint64_t>(0, 1000000000),
+             "rows at most; 0: all", "N");
+}
+
+absl::Status JobList::add(Session& session, const JobFilter& filter,
+                          const std::vector<JobRef>& refs, bool history) {
+  std::vector<JobFilter> filters;
+  if (refs.empty()) {
+    filters.push_back(filter);
+  } else {
+    ASSIGN_OR_RETURN(const auto found, resolve(session, refs, &missing_));
+    JobFilter jobs = filter;
+    for (const Resolved& one : found) {
+      if (!one.array) {
+        jobs.ids.push_back(one.id);
+        continue;
+      }
+      filters.push_back(filter);
+      filters.back().array_id = one.id;
+    }
+    if (!jobs.ids.empty()) filters.insert(filters.begin(), jobs);
+  }
+  for (JobFilter& one : filters) {
+    if (more_) break;
+    if (limit_ != 0) one.limit = static_cast<uint32_t>(std::min(limit_ + 1, kPageRows));
+    const auto each = [&](const Job& job) {
+      return (!history && !shown_.insert(job.id).second) || add(job);
+    };
+    RETURN_IF_ERROR(history ? session.ended_jobs(one, each) : session.all_jobs(one, each));
+  }
+  return absl::OkStatus();
+}
+
+bool JobList::add(const Job& job) {
+  if (limit_ != 0 && rows_ == limit_) {
+    more_ = true;
+    return false;
+  }
+  const bool first = rows_++ == 0;
+  if (!json_) {
+    table_.add_row(row_(job));
+    return true;
+  }
+  absl::StrAppend(&buffer_, first ? "{\"jobs\":[" : ",", json_text(json_of(job, false)));
+  if (buffer_.size() >= kFlushBytes) {
+    print(buffer_);
+    buffer_.clear();
+  }
+  return true;
+}
+
+absl::StatusOr<int> JobList::finish() {
+  if (json_) {
+    print(absl::StrCat(buffer_, rows_ == 0 ? "{\"jobs\":[" : "",
+                       "],\"truncated\":", more_ ? "true" : "false", "}\n"));
+  } else {
+    print(table_.render(terminal_width(), use_colour()));
+    if (more_)
+      complain(absl::StrCat("only the newest ", limit_, " jobs are shown; --limit 0 shows all"));
+  }
+  if (!missing_.empty()) return no_such_job(missing_[0]);
+  return kOk;
+}
+
+}  // namespace xce::cli

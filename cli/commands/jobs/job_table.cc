@@ -1,0 +1,146 @@
+#include "cli/commands/jobs/job_table.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "frontend/text/labels.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr uint32_t kWaitingStates = (1u << static_cast<int>(JobState::kStarting)) - 1;
+// Records of arrays that are counted for one table, and beyond these for each array.
+constexpr size_t kCounted = 2000, kCountedOfEach = 100;
+constexpr size_t kStateColumn = 4;
+
+// Where it runs, or when it may start and why it waits.
+std::string start_words(const Job& job, int64_t now_ms) {
+  std::string place = place_of(job);
+  if (job.estimated_start_ms <= now_ms) return place;
+  return absl::StrCat("starts ", relative_time(now_ms, job.estimated_start_ms),
+                      place.empty() ? "" : " ", place);
+}
+
+std::vector<JobFilter> running_first(const JobFilter& filter, bool recent, int64_t now_ms) {
+  std::vector<JobFilter> parts;
+  for (const uint32_t states : {kAliveStates & ~kWaitingStates, kWaitingStates, kEndedStates}) {
+    JobFilter part = filter;
+    part.states = filter.states == 0 ? states : filter.states & states;
+    if (recent && states == kEndedStates) part.since_ms = now_ms - kRecentMs;
+    if (part.states != 0) parts.push_back(part);
+  }
+  return parts;
+}
+
+// What it holds, or asks for.
+uint64_t cpus_of(const Job& job) {
+  uint64_t held = 0;
+  for (const Alloc& alloc : job.allocs) held += alloc.cpus;
+  return held != 0 ? held
+                   : uint64_t{job.spec.cpus} * std::max(job.spec.nodes, job.spec.options->tasks);
+}
+
+absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& filter) {
+  return session.read<client::JobPage>(
+      "cannot list jobs",
+      [&](xcecli_ctx_t ctx, client::JobPage* to) { return client::jobs(ctx, filter, to); });
+}
+
+// The row of `task`, for all tasks of its array that the filter selects.
+absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, const Job& task,
+                                            size_t* budget, int64_t now_ms) {
+  filter.array_id = task.array_id;
+  std::map<JobState, uint64_t> tasks;
+  std::string trouble;
+  size_t records = 0;
+  filter.limit = kCountedOfEach;
+  do {
+    ASSIGN_OR_RETURN(const auto page, read_page(session, filter));
+    for (const Job& record : page.jobs) {
+      tasks[record.state] += record.tasks;
+      if (is_unreachable(record)) trouble = "; " + place_of(record);
+    }
+    records += page.jobs.size();
+    filter.after_id = page.next_after_id;
+    filter.limit = 0;
+    if (page.total > *budget && records >= kCountedOfEach) break;  // the count cannot be complete
+  } while (filter.after_id != 0 && records < std::max(*budget, kCountedOfEach));
+  *budget -= std::min(*budget, records);
+  std::vector<Cell> row = job_row(task, now_ms);
+  if (records <= 1) return row;
+  std::vector<std::string> counts;
+  for (const auto& [state, count] : tasks)
+    counts.insert(has_hosts(state) ? counts.begin() : counts.end(),
+                  absl::StrCat(count, " ", absl::AsciiStrToLower(name_of(state))));
+  if (filter.after_id != 0) counts.push_back("and more");
+  if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + task.reason + ")";
+  // One that has ended is COMPLETED only if all its tasks are.
+  const JobState state = is_ended(task.state) ? tasks.rbegin()->first : task.state;
+  row.front() = absl::StrCat(task.array_id, "[]");
+  row[kStateColumn] = Cell(name_of(state), colour_of(state));
+  row.back() = absl::StrJoin(counts, ", ") + trouble;
+  return row;
+}
+
+}  // namespace
+
+std::vector<Column> job_columns() {
+  return {{"ID"},
+          {"NAME", Align::kLeft, 24},
+          {"USER", Align::kLeft, 12, 1},
+          {"QUEUE", Align::kLeft, 12, 3},
+          {"STATE"},
+          {"CPUS", Align::kRight, 0, 2},
+          {"TIME", Align::kRight},
+          {"SUBMITTED", Align::kRight, 0, 4},
+          {"WHERE OR WHY"}};
+}
+
+std::vector<Cell> job_row(const Job& job, int64_t now_ms) {
+  const int64_t ran = run_ms(job, now_ms);
+  return {id_of(job),
+          job.spec.name,
+          job.spec.user,
+          job.spec.queue,
+          Cell(name_of(job.state), colour_of(job.state)),
+          absl::StrCat(cpus_of(job)),
+          ran < 0 ? std::string("-") : clock_duration(ran),
+          relative_time(now_ms, job.submit_ms),
+          start_words(job, now_ms)};
+}
+
+absl::StatusOr<JobTable> read_job_table(Session& session, const JobFilter& filter, bool recent,
+                                        uint64_t rows) {
+  ASSIGN_OR_RETURN(const int64_t now_ms, session.now_ms());
+  JobTable out;
+  std::set<JobId> shown;
+  size_t budget = kCounted;
+  for (JobFilter part : running_first(filter, recent, now_ms)) {
+    part.descending = true;
+    part.limit = rows == 0 ? 0 : static_cast<uint32_t>(rows + 1);
+    do {
+      ASSIGN_OR_RETURN(const auto page, read_page(session, part));
+      part.after_id = page.next_after_id;
+      for (const Job& job : page.jobs) {
+        const JobId id = job.array_id != 0 ? job.array_id : job.id;
+        part.after_id = std::min(part.after_id, id);  // the ids of an array follow its own
+        if (!shown.insert(id).second) continue;
+        out.more = rows != 0 && out.table.rows() == rows;
+        if (out.more) return out;
+        ASSIGN_OR_RETURN(auto row, job.array_id != 0
+                                       ? array_row(session, filter, job, &budget, now_ms)
+                                       : job_row(job, now_ms));
+        out.table.add_row(std::move(row));
+      }
+    } while (part.after_id != 0);
+  }
+  return out;
+}
+
+}  // namespace xce::cli

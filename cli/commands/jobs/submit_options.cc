@@ -1,0 +1,489 @@
+#include "cli/commands/jobs/submit_options.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <functional>
+#include <limits>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "frontend/text/script.h"
+#include "frontend/text/when.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/calendar/calendar.h"
+#include "libxce/model/command.h"
+#include "libxce/model/host_choice.h"
+#include "libxce/model/host_names.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr size_t kMaxRequestBytes =
+    4 * 1024 * 1024 - 64 * 1024;  // a frame of the protocol, with room for the rest
+constexpr int64_t kMax32 = std::numeric_limits<int32_t>::max();
+
+// What an option can fill in.
+struct Draft {
+  JobSpec* spec;
+  std::vector<DependencyRef>* dependencies;
+};
+// Turns a text into a part of the job. InvalidArgument: it makes no sense.
+using Read = std::function<absl::Status(const std::string& text, const Draft& job)>;
+
+enum Use : unsigned {
+  kFlag = 1,    // no value: the text is "1", or "" if its opposite takes it back
+  kMany = 2,    // may be given again
+  kSum = 4,     // of a script and of the command line, both count
+  kOwn = 8,     // only a job of its own can have it, no step
+  kTasks = 16,  // nor a step without tasks
+};
+
+struct Option {
+  const char* names;  // a short one and the long one, or a flag and its opposite
+  const char* type;
+  unsigned use;
+  Read read;  // null: of the environment
+  const char* help;
+  uint32_t changes = 0;  // of JobChange: what of a waiting job can be changed by it
+
+  std::string name() const {
+    const std::string all = names;
+    const size_t comma = all.find(',');
+    return comma == std::string::npos || (use & kFlag) != 0 ? all.substr(0, comma)
+                                                            : all.substr(comma + 1);
+  }
+};
+
+// Sets a field of the job, or of its options.
+template <typename Field, typename Value>
+void put(const Draft& job, Field JobSpec::*field, Value value) {
+  job.spec->*field = std::move(value);
+}
+template <typename Field, typename Value>
+void put(const Draft& job, Field JobOptions::*field, Value value) {
+  JobOptions options = job.spec->options;
+  options.*field = std::move(value);
+  job.spec->options = std::move(options);
+}
+
+template <typename Of, typename Field, typename Parse>
+Read value(Field Of::*field, Parse parse) {
+  return [=](const std::string& text, const Draft& job) {
+    ASSIGN_OR_RETURN(const auto parsed, parse(text));
+    const auto fits = static_cast<Field>(parsed);
+    if (fits != parsed) return absl::InvalidArgumentError("is too much");
+    put(job, field, fits);
+    return absl::OkStatus();
+  };
+}
+
+template <typename Of, typename Field>
+Read number(Field Of::*field, int64_t least) {
+  return value(field,
+               [least](const std::string& text) { return parse_number(text, least, kMax32); });
+}
+
+template <typename Of, typename Field>
+Read text(Field Of::*field) {
+  return [field](const std::string& text, const Draft& job) {
+    if (text.empty()) return absl::InvalidArgumentError("must not be empty");
+    put(job, field, text);
+    return absl::OkStatus();
+  };
+}
+
+template <typename Of>
+Read flag(bool Of::*field) {
+  return [field](const std::string& text, const Draft& job) {
+    put(job, field, !text.empty());
+    return absl::OkStatus();
+  };
+}
+
+// "2", "2-4".
+absl::Status read_nodes(const std::string& text, const Draft& job) {
+  ASSIGN_OR_RETURN(const NodeRange nodes, parse_nodes(text));
+  job.spec->nodes = nodes.least;
+  put(job, &JobOptions::max_nodes, nodes.most == nodes.least ? 0 : nodes.most);
+  return absl::OkStatus();
+}
+
+// Also "all" that a host has.
+absl::Status read_memory(const std::string& text, const Draft& job) {
+  put(job, &JobOptions::all_memory, text == "all");
+  if (text == "all") return absl::OkStatus();
+  ASSIGN_OR_RETURN(job.spec->memory_mb, parse_memory_mb(text));
+  return absl::OkStatus();
+}
+
+// "none" takes back what a waiting job asks for.
+absl::Status read_gres(const std::string& text, const Draft& job) {
+  if (text == "none") return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto all, parse_gres(text));
+  for (const auto& [name, count] : all) job.spec->gres.push_back({name, count});
+  return absl::OkStatus();
+}
+
+// "2", "h100:2".
+absl::Status read_task_gpus(const std::string& text, const Draft& job) {
+  ASSIGN_OR_RETURN(const auto all, parse_gres("gpu:" + text));
+  put(job, &JobOptions::task_gres, std::vector<Gres>{{all[0].first, all[0].second}});
+  return absl::OkStatus();
+}
+
+absl::Status read_licenses(const std::string& text, const Draft& job) {
+  if (text == "none") return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto all, parse_gres(text));
+  std::vector<Gres> licenses = job.spec->options->licenses;
+  for (const auto& [name, count] : all) licenses.push_back({name, count});
+  put(job, &JobOptions::licenses, std::move(licenses));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> check_hosts(const std::string& text) {
+  RETURN_IF_ERROR(HostNames::parse(text).status());
+  return text;
+}
+
+absl::StatusOr<std::string> check_features(const std::string& text) {
+  RETURN_IF_ERROR(FeatureRule::parse(text).status());
+  return text;
+}
+
+absl::StatusOr<std::string> check_calendar(const std::string& text) {
+  RETURN_IF_ERROR(Calendar::parse(text).status());
+  return text;
+}
+
+absl::StatusOr<int64_t> parse_begin(const std::string& text) {
+  return parse_ahead(text, absl::ToUnixMillis(absl::Now()));
+}
+
+// "USR1@30", "script:USR1@30".
+absl::Status read_warning(const std::string& text, const Draft& job) {
+  SignalTo to = SignalTo::kAll;
+  std::string_view rest = text;
+  for (const auto& [whom, it] :
+       {std::pair<std::string_view, SignalTo>{"script:", SignalTo::kScript},
+        std::pair<std::string_view, SignalTo>{"steps:", SignalTo::kSteps}})
+    if (rest.substr(0, whom.size()) == whom) {
+      rest.remove_prefix(whom.size());
+      to = it;
+    }
+  ASSIGN_OR_RETURN(const Warning warning, parse_warning(rest));
+  job.spec->warn_signal = static_cast<uint8_t>(warning.signal);
+  job.spec->warn_before_s = warning.before_s;
+  put(job, &JobOptions::warn_to, to);
+  return absl::OkStatus();
+}
+
+absl::Status read_array(const std::string& text, const Draft& job) {
+  ASSIGN_OR_RETURN(ArraySpec array, parse_array(text));
+  job.spec->array = std::move(array.indices);
+  job.spec->array_limit = array.limit;
+  return absl::OkStatus();
+}
+
+absl::Status read_comment(const std::string& text, const Draft& job) {
+  job.spec->comment = text;
+  return absl::OkStatus();
+}
+
+Read after(DependencyKind kind) {
+  return [kind](const std::string& text, const Draft& job) {
+    if (text == "none") return absl::OkStatus();
+    for (const std::string& part : split_commas(text)) {
+      ASSIGN_OR_RETURN(JobRef ref, parse_job_ref(part));
+      job.dependencies->push_back({kind, std::move(ref)});
+    }
+    return absl::OkStatus();
+  };
+}
+
+absl::Status read_singleton(const std::string& text, const Draft& job) {
+  if (!text.empty()) job.spec->dependencies.push_back({DependencyKind::kSingleton, 0});
+  return absl::OkStatus();
+}
+
+absl::Status check_env(const std::string& text, const Draft&) {
+  if (!text.empty() && text[0] != '=') return absl::OkStatus();
+  return absl::InvalidArgumentError("write KEY=VALUE, or KEY for its value here");
+}
+
+constexpr uint32_t kNodes = bit_of(JobChange::nodes) | bit_of(JobChange::max_nodes);
+
+// In the order of --help.
+const std::vector<Option>& options() {
+  static const auto* const kOptions = new std::vector<Option>{
+      {"-n,--name", "NAME", 0, text(&JobSpec::name),
+       "name of the job (default: of the script or command)", bit_of(JobChange::name)},
+      {"-q,--queue", "QUEUE", kOwn, text(&JobSpec::queue), "queue (default: the cluster's)",
+       bit_of(JobChange::queue)},
+      {"-c,--cpus", "N", kTasks, number(&JobSpec::cpus, 1),
+       "processors of each task; without --tasks on each host", bit_of(JobChange::cpus)},
+      {"-N,--nodes", "N[-M]", kTasks, read_nodes, "hosts, at least and at most", kNodes},
+      {"--tasks", "N", kTasks, number(&JobOptions::tasks, 1),
+       "room for so many processes that start together, over all hosts", bit_of(JobChange::tasks)},
+      {"--tasks-per-node", "N", kTasks, number(&JobOptions::tasks_per_host, 1),
+       "at most so many of them on a host"},
+      {"-m,--memory", "SIZE", kOwn, read_memory, "memory on each host: 512 (MiB), 2G, 1.5G, all",
+       bit_of(JobChange::memory_mb)},
+      {"--memory-per-cpu", "SIZE", kOwn, value(&JobOptions::memory_per_cpu_mb, parse_memory_mb),
+       "memory for each processor instead", bit_of(JobChange::memory_per_cpu_mb)},
+      {"--gres", "NAME:N", kMany | kOwn, read_gres,
+       "other resources on each host: gpu:1, gpu:h100:2", bit_of(JobChange::gres)},
+      {"--gpus-per-task", "[TYPE:]N", kTasks, read_task_gpus, "gpus of each task"},
+      {"--license", "NAME:N", kMany | kOwn, read_licenses, "licences of the cluster: matlab:1",
+       bit_of(JobChange::licenses)},
+      {"--features", "EXPR", kOwn, value(&JobOptions::features, check_features),
+       "of its hosts: intel&(ib|opa); [rack1|rack2]: all of them the same",
+       bit_of(JobChange::features)},
+      {"--hosts", "LIST", kTasks, value(&JobOptions::wanted_hosts, check_hosts),
+       "these must be among its hosts: n[1-3,7]", bit_of(JobChange::wanted_hosts)},
+      {"--not-hosts", "LIST", kTasks, value(&JobOptions::refused_hosts, check_hosts),
+       "never on these", bit_of(JobChange::refused_hosts)},
+      {"--spread,--no-spread", "", kFlag | kOwn, flag(&JobOptions::spread),
+       "over many hosts instead of few"},
+      {"-t,--time", "TIME", 0, value(&JobSpec::time_limit_s, parse_duration_s),
+       "time limit: 90, 10:00, 1:00:00, 1-00:00:00, 10m, 2h", bit_of(JobChange::time_limit_s)},
+      {"--warn", "SIG@TIME", 0, read_warning,
+       "send a signal before the time limit: USR1@30; script:USR1@30, steps:USR1@30 to these "
+       "alone"},
+      {"--begin", "WHEN", kOwn, value(&JobOptions::begin_ms, parse_begin),
+       "not before: 2h (from now), 18:00, 2026-11-30, '2026-11-30 14:30'",
+       bit_of(JobChange::begin_ms)},
+      {"-a,--array", "SPEC", kOwn, read_array,
+       "one task for each index: 0-9, 1,3,5, 0-9:2, 0-99%4"},
+      {"-p,--priority", "N", kOwn, number(&JobSpec::priority, -kMax32), "higher starts earlier",
+       bit_of(JobChange::priority)},
+      {"-i,--input", "PATH", 0, text(&JobSpec::stdin_path), "standard input"},
+      {"-o,--output", "PATH", 0, text(&JobSpec::stdout_path),
+       "standard output: %j job, %A array, %a index, %x name, %u user (default xce-%j.out)"},
+      {"-e,--error", "PATH", 0, text(&JobSpec::stderr_path),
+       "standard error (default: with the output)"},
+      {"--append,--no-append", "", kFlag, flag(&JobOptions::append),
+       "add to these files instead of emptying them"},
+      {"-D,--workdir", "DIR", 0, text(&JobSpec::work_dir), "working directory (default: this one)"},
+      {"--env", "KEY=VALUE", kMany | kSum, check_env,
+       "add to the environment; KEY alone takes its value here"},
+      {"--export-none,--export-all", "", kFlag, nullptr, "do not pass this environment on"},
+      {"--hold,--no-hold", "", kFlag | kOwn, flag(&JobSpec::hold),
+       "do not start it before 'xce release'"},
+      {"--requeue,--no-requeue", "", kFlag | kOwn, flag(&JobSpec::requeue),
+       "start it again when its host is lost", bit_of(JobChange::requeue)},
+      {"--exclusive,--no-exclusive", "", kFlag | kOwn, flag(&JobSpec::exclusive),
+       "share its hosts with no other job"},
+      {"--after", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfter),
+       "start after these jobs have started", bit_of(JobChange::dependencies)},
+      {"--afterok", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterOk),
+       "start after these jobs have completed", bit_of(JobChange::dependencies)},
+      {"--afternotok", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterNotOk),
+       "start after these jobs have failed", bit_of(JobChange::dependencies)},
+      {"--afterany", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterAny),
+       "start after these jobs have ended", bit_of(JobChange::dependencies)},
+      {"--aftercorr", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterCorr),
+       "start each task of an array after the same one of these arrays has completed",
+       bit_of(JobChange::dependencies)},
+      {"--singleton,--no-singleton", "", kFlag | kOwn, read_singleton,
+       "one job of this name and user at a time", bit_of(JobChange::dependencies)},
+      {"--submit-key", "KEY", 0, text(&JobSpec::submit_key),
+       "two submissions of one key are one job"},
+      {"--comment", "TEXT", 0, read_comment, "a note to keep with the job",
+       bit_of(JobChange::comment)},
+      {"--mail", "ADDRESS,...", kOwn, text(&JobOptions::mail),
+       "send a mail when it has ended; one for an array"},
+      {"--webhook", "URL|NAME", kOwn, text(&JobOptions::webhook),
+       "POST the job there as JSON when it has ended"},
+      {"--notify-failure-only,--notify-always", "", kFlag | kOwn,
+       flag(&JobOptions::notify_failure_only), "no mail and no webhook when it has completed"},
+      {"--calendar", "TIMES", kOwn, value(&JobOptions::calendar, check_calendar),
+       "run at each of these times, until it is killed: '0 3 * * mon-fri', @daily"},
+      {"--account", "NAME", 0, text(&JobSpec::account), "what the job is charged to",
+       bit_of(JobChange::account)},
+      {"--qos", "NAME", kOwn, text(&JobOptions::qos), "quality of service", bit_of(JobChange::qos)},
+      {"--reservation", "NAME", kOwn, text(&JobOptions::reservation),
+       "start only in what this one keeps", bit_of(JobChange::reservation)},
+  };
+  return *kOptions;
+}
+
+// Words of a CLI11 error, in one line.
+std::string words_of(const CLI::ParseError& error) {
+  std::string text = error.what();
+  std::replace(text.begin(), text.end(), '\n', ' ');
+  return text;
+}
+
+}  // namespace
+
+void add_submit_options(CLI::App* app, SubmitOptions* out, bool changes) {
+  for (const Option& option : options()) {
+    if (changes && option.changes == 0) continue;
+    const std::string name = option.name();
+    std::vector<std::string>& texts = out->given[name];
+    if ((option.use & kFlag) != 0) {  // its opposite takes back what a script asks for
+      const std::string opposite = std::string(option.names).substr(name.size() + 1);
+      app->add_flag_callback(
+          name, [&texts] { texts = {"1"}; },
+          absl::StrCat(option.help, " (", opposite, " takes it back)"));
+      app->add_flag_callback(opposite, [&texts] { texts = {""}; })->group("");  // not listed
+      continue;
+    }
+    const auto check = [&option](const std::string& text) -> std::string {
+      JobSpec spec;
+      std::vector<DependencyRef> dependencies;
+      return std::string(option.read(text, {&spec, &dependencies}).message());
+    };
+    app->add_option(option.names, texts, option.help)
+        ->type_name(option.type)
+        ->expected(1)
+        ->allow_extra_args(false)  // "--name my job" has a word too many
+        ->multi_option_policy((option.use & kMany) != 0 ? CLI::MultiOptionPolicy::TakeAll
+                                                        : CLI::MultiOptionPolicy::TakeLast)
+        ->check(check);
+  }
+}
+
+uint32_t changes_of(const SubmitOptions& given) {
+  uint32_t changes = 0;
+  for (const Option& option : options())
+    if (given.has(option.name())) changes |= option.changes;
+  return changes;
+}
+
+SubmitOptions merge(const SubmitOptions& over, const SubmitOptions& under) {
+  SubmitOptions out = under;
+  for (const Option& option : options()) {
+    const std::vector<std::string> texts = over.texts(option.name());
+    if (texts.empty()) continue;
+    std::vector<std::string>& all = out.given[option.name()];
+    if ((option.use & kSum) == 0) all.clear();
+    all.insert(all.end(), texts.begin(), texts.end());
+  }
+  const char* const memory[] = {"--memory", "--memory-per-cpu"};  // one takes the other's place
+  for (int i = 0; i < 2; ++i)
+    if (over.has(memory[i]) && !over.has(memory[1 - i])) out.given.erase(memory[1 - i]);
+  return out;
+}
+
+absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes) {
+  ASSIGN_OR_RETURN(const auto directives, read_directives(name, bytes));
+  SubmitOptions all;
+  for (const Directive& line : directives.lines) {
+    SubmitOptions given;
+    CLI::App app("#XCE", "#XCE");
+    app.set_help_flag();
+    app.allow_extras();
+    add_submit_options(&app, &given);
+    std::vector<std::string> words(line.words.rbegin(),
+                                   line.words.rend());  // CLI11 takes them from the back
+    try {
+      app.parse(words);
+    } catch (const CLI::ParseError& error) {
+      return absl::InvalidArgumentError(absl::StrCat(name, ":", line.line, ": #XCE ",
+                                                     words_of(error), "; see 'xce submit --help'"));
+    }
+    const std::vector<std::string> extras = app.remaining();
+    if (!extras.empty()) {
+      std::vector<std::string> known;
+      for (const CLI::Option* option : app.get_options()) {
+        for (const std::string& word : option->get_lnames()) known.push_back("--" + word);
+      }
+      const std::string hint = nearest(extras[0], known);
+      return absl::InvalidArgumentError(absl::StrCat(
+          name, ":", line.line, ": #XCE does not know ", extras[0],
+          hint.empty() ? "" : "; did you mean " + hint + "?", "; see 'xce submit --help'"));
+    }
+    all = merge(given, all);
+  }
+  return all;
+}
+
+absl::Status Submission::set_options(const SubmitOptions& given) {
+  for (const Option& option : options())
+    for (const std::string& text : given.texts(option.name()))
+      if (option.read) RETURN_IF_ERROR(option.read(text, {&spec_, &dependency_refs_}));
+  if (spec_.time_limit_s != 0 && spec_.warn_before_s >= spec_.time_limit_s)
+    return absl::InvalidArgumentError(
+        "--warn comes before the job starts; warn later than the time limit is long");
+  if (given.has("--memory") && given.has("--memory-per-cpu"))
+    return absl::InvalidArgumentError("give --memory or --memory-per-cpu, not both");
+  return absl::OkStatus();
+}
+
+void Submission::set_default_name(const std::string& name) {
+  if (spec_.name.empty()) spec_.name = name.substr(name.rfind('/') + 1);
+}
+
+absl::Status Submission::set_environment(const SubmitOptions& options, const char* const* environ) {
+  std::vector<std::string> env;
+  const auto put = [&](const std::string& entry) {
+    const size_t key_len = entry.find('=') + 1;
+    for (std::string& old : env) {
+      if (old.compare(0, key_len, entry, 0, key_len) == 0) {
+        old = entry;
+        return;
+      }
+    }
+    env.push_back(entry);
+  };
+  if (!options.is_on("--export-none")) {
+    for (; environ != nullptr && *environ != nullptr; ++environ) {
+      if (std::strchr(*environ, '=') != nullptr) env.push_back(*environ);
+    }
+  }
+  for (const std::string& text : options.texts("--env")) {
+    if (text.find('=') != std::string::npos) {
+      put(text);
+      continue;
+    }
+    const char* value = std::getenv(text.c_str());
+    if (value == nullptr) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--env ", text, ": no such variable here; write ", text, "=VALUE"));
+    }
+    put(text + "=" + value);
+  }
+  body_.env = std::move(env);
+  return absl::OkStatus();
+}
+
+absl::Status Submission::set_step(const SubmitOptions& given, JobId job,
+                                  std::vector<std::string> hosts, bool tasks) {
+  for (const Option& option : options())
+    if ((option.use & (tasks ? kOwn : kOwn | kTasks)) != 0 && given.has(option.name()))
+      return absl::InvalidArgumentError(
+          absl::StrCat(option.name(), " is for jobs of their own; what runs inside job ", job,
+                       " starts at once and has what that job has"));
+  spec_.step = std::make_shared<const Step>(Step{job, std::move(hosts)});
+  return absl::OkStatus();
+}
+
+void Submission::set_current_dir(const std::string& dir) {
+  if (spec_.work_dir.empty()) {
+    spec_.work_dir = dir;
+  } else if (spec_.work_dir[0] != '/') {
+    spec_.work_dir = dir + "/" + spec_.work_dir;
+  }
+}
+
+absl::StatusOr<JobSpec> Submission::spec() const {
+  size_t bytes = body_.script.size() + spec_.array.size() * sizeof(uint32_t);
+  for (const std::vector<std::string>* texts : {&body_.args, &body_.env.list()})
+    for (const std::string& text : *texts) bytes += text.size() + 16;
+  if (bytes > kMaxRequestBytes) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("script, arguments and environment have ", bytes,
+                     " bytes together, more than the limit of ", kMaxRequestBytes,
+                     "; keep data in files, or leave the environment out with --export-none"));
+  }
+  JobSpec spec = spec_;
+  spec.body = std::make_shared<const JobBody>(body_);
+  return spec;
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,130 @@
+#include "cli/commands/jobs/submitting.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xce/config.h>
+
+#include <cerrno>
+#include <climits>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "frontend/text/script.h"
+#include "libxce/base/status_macros.h"
+
+extern char** environ;  // POSIX
+
+namespace xce::cli {
+namespace {
+
+absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
+  const std::string& path = words[0];
+  if (path == "-") return std::string(std::istreambuf_iterator<char>(std::cin), {});
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0) {
+    const std::string advice =
+        errno == ENOENT
+            ? "; check the name, or write '-- " + absl::StrJoin(words, " ") + "' to run a command"
+            : std::string("; check its permissions");
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read the script ", path, ": ", std::strerror(errno), advice));
+  }
+  if (S_ISDIR(info.st_mode)) {
+    return absl::InvalidArgumentError(absl::StrCat(path, " is a directory; name the script in it"));
+  }
+  std::ifstream in(path, std::ios::binary);
+  if (!in) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "cannot read the script ", path, ": ", std::strerror(errno), "; check its permissions"));
+  }
+  // One byte more than may be, to see that it is too much.
+  std::string bytes;
+  char buffer[65536];
+  while (in && bytes.size() <= XCE_MAX_SCRIPT_BYTES) {
+    in.read(buffer, sizeof(buffer));
+    bytes.append(buffer, static_cast<size_t>(in.gcount()));
+  }
+  return bytes;
+}
+
+}  // namespace
+
+absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,
+                     bool inside_a_job) {
+  const Tail& tail = context.tail;
+  if (tail.words.empty()) {
+    return absl::InvalidArgumentError(
+        "nothing to run; name a script, or a command after --, as in 'xce submit -- hostname'");
+  }
+  if (tail.after_dashes) {
+    job->set_what("", tail.words);
+  } else {
+    const std::string& path = tail.words[0];
+    ASSIGN_OR_RETURN(auto script, read_script(tail.words));
+    const std::string name = path == "-" ? "the script on standard input" : path;
+    RETURN_IF_ERROR(check_script(name, script, XCE_MAX_SCRIPT_BYTES));
+    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script));
+    const auto head = read_directives(path, script);
+    for (int line : head->ignored) {
+      complain(absl::StrCat(path, ":", line,
+                            ": #XCE below the first command is ignored; move it to the top"));
+    }
+    if (head->lines.empty() && script.find("\n#SBATCH") != script.npos)
+      complain(absl::StrCat(path,
+                            ": its #SBATCH lines are ignored; submit it with sbatch (package "
+                            "xce-slurm), or write #XCE lines"));
+    options = merge(options, directives);
+    job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
+  }
+  RETURN_IF_ERROR(job->set_options(options));
+  for (const std::string& time : options.texts("--time"))
+    if (isatty(2) == 1 && time.find_first_not_of("0123456789") == time.npos)
+      complain(absl::StrCat("--time ", time, " is seconds; write ", time, "m for minutes, or ",
+                            time, "s"));
+  job->set_default_name(tail.words[0] == "-" ? "stdin" : tail.words[0]);
+  RETURN_IF_ERROR(job->set_environment(options, inside_a_job ? nullptr : environ));
+  const mode_t mask = umask(022);  // there is no other way to ask
+  umask(mask);
+  job->set_umask(mask);
+  if (inside_a_job &&
+      (options.has("--workdir") ? options.texts("--workdir")[0] : "/").front() == '/')
+    return absl::OkStatus();
+  char dir[PATH_MAX];
+  if (::getcwd(dir, sizeof(dir)) == nullptr) {
+    return absl::InvalidArgumentError(
+        "this directory does not exist any more; go to another one, or give --workdir");
+  }
+  job->set_current_dir(dir);
+  return absl::OkStatus();
+}
+
+absl::Status find_awaited(Session& session, Submission* job) {
+  const std::vector<DependencyRef> refs = job->dependency_refs();
+  for (const DependencyRef& dependency : refs) {
+    if (!dependency.job.indices.has_value()) {
+      job->add_dependency(dependency.kind, dependency.job.id);
+      continue;
+    }
+    std::vector<std::string> missing;
+    ASSIGN_OR_RETURN(const auto jobs, resolve(session, {dependency.job}, &missing));
+    if (!missing.empty())
+      return absl::NotFoundError(absl::StrCat("there is no job ", missing[0], " to wait for"));
+    for (const Resolved& one : jobs) job->add_dependency(dependency.kind, one.id);
+  }
+  return absl::OkStatus();
+}
+
+void show_tail(CLI::App* app, const std::string& tail) {
+  auto formatter = std::make_shared<CLI::Formatter>();
+  formatter->column_width(34);
+  formatter->label("OPTIONS", "OPTIONS] " + tail);
+  app->formatter(formatter);
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,48 @@
+// What `xce submit`, `run`, `alloc` and `modify` do alike with a job to be. Main thread.
+#ifndef XCE_CLI_COMMANDS_JOBS_SUBMITTING_H_
+#define XCE_CLI_COMMANDS_JOBS_SUBMITTING_H_
+
+#include <CLI/CLI.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/commands.h"
+#include "cli/commands/jobs/submit_options.h"
+
+namespace xce::cli {
+
+struct SubmitCommand {
+  SubmitOptions options;
+  bool wait = false;
+  bool quiet = false;
+  std::optional<JobRef> job;       // to run inside
+  std::vector<std::string> hosts;  // of that job
+  bool all_hosts = false;
+  bool label = false, pty = false;  // of tasks
+
+  // Processes that start together and are connected to this terminal.
+  bool has_tasks() const {
+    return label || pty || options.has("--tasks") || options.has("--tasks-per-node");
+  }
+};
+
+// Fills in the job from the command line, the script and this process's surroundings; these are
+// left out of what runs inside a job.
+absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,
+                     bool inside_a_job = false);
+
+// The jobs that it waits for become its dependencies: only the cluster knows the numbers of tasks.
+absl::Status find_awaited(Session& session, Submission* job);
+
+// `xce run` with tasks: see frontend/launch/tasks.h. Gives the highest exit code.
+absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& command);
+
+// For --help: what stands after the options, "SCRIPT [ARGS...]". CLI11 does not know.
+void show_tail(CLI::App* app, const std::string& tail);
+
+}  // namespace xce::cli
+
+#endif  // XCE_CLI_COMMANDS_JOBS_SUBMITTING_H_

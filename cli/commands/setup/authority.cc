@@ -1,0 +1,316 @@
+#include "cli/commands/setup/authority.h"
+
+#include <netdb.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <pwd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <ctime>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "cli/commands/setup/machine_file.h"
+#include "frontend/session/terminal.h"
+#include "libxce/base/detached.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/json/json.h"
+#include "libxce/net/exchange.h"
+#include "libxce/net/voucher.h"
+#include "libxce/stream/socket.h"
+
+namespace xce::cli {
+namespace {
+
+using net::Deadline;
+using net::TlsContext;
+using Side = net::TlsSession::Side;
+
+constexpr int kExchangeMs = 10000;
+constexpr int kConnectMs = 3500;
+constexpr size_t kMostAtOnce = 256, kMostOfOne = 32;  // connections
+constexpr size_t kMostBytes = 64 * 1024;  // of a line; lists of revoked certificates grow
+constexpr char kRenew[] = "renew", kJoin[] = "join ", kLogin[] = "login";
+
+absl::Status broken(int error) {
+  return error == EKEYREJECTED ? absl::UnauthenticatedError("the other side does not accept this")
+                               : absl::UnavailableError(std::strerror(error));
+}
+
+absl::StatusOr<std::string> receive(stream::Socket* socket, Deadline until) {
+  std::string line;
+  while (!absl::StrContains(line, "\n")) {
+    if (line.size() > kMostBytes) return absl::InvalidArgumentError("the line is too long");
+    if (!net::wait_ready(socket->fd(), socket->events(), until)) return broken(ETIMEDOUT);
+    const int error = socket->move(&line);
+    if (error != 0 && !absl::StrContains(line, "\n")) return broken(error);
+  }
+  return line;
+}
+
+absl::Status send(stream::Socket* socket, const Json& value, Deadline until) {
+  socket->write(value.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
+  std::string ignored;
+  while (socket->has_output()) {
+    if (!net::wait_ready(socket->fd(), POLLOUT, until)) return broken(ETIMEDOUT);
+    if (const int error = socket->move(&ignored); error != 0) return broken(error);
+  }
+  return absl::OkStatus();
+}
+
+std::string text_of(const Json& value, const char* key) {
+  if (!value.is_object()) return "";
+  const auto found = value.find(key);
+  return found != value.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+absl::StatusOr<Json> ask(const std::string& address, const std::string& greeting,
+                         std::shared_ptr<const TlsContext> context, const Json& request) {
+  const Deadline until = net::deadline_in(kExchangeMs);
+  const absl::StatusOr<int> fd = net::dial(address, net::deadline_in(kConnectMs));
+  if (!fd.ok())
+    return absl::UnavailableError(
+        absl::StrCat("nobody answers at ", address, ": ", fd.status().message(),
+                     "; does xce-certificates run there, and does a firewall let that port pass?"));
+  stream::Socket socket(*fd, std::move(context), Side::kClient);
+  if (!net::send_line(*fd, greeting)) return broken(errno);
+  RETURN_IF_ERROR(send(&socket, request, until));
+  ASSIGN_OR_RETURN(const std::string text, receive(&socket, until));
+  const Json answer = Json::parse(text, nullptr, false);
+  if (const std::string error = text_of(answer, "error"); !error.empty())
+    return absl::FailedPreconditionError(error);
+  return absl::StatusOr<Json>(absl::in_place, answer);
+}
+
+absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
+  if (!answer.ok()) return answer.status();
+  return Signed{text_of(*answer, "certificate"), text_of(*answer, "revoked")};
+}
+
+// ---- the authority's side ----
+
+absl::StatusOr<std::string> chain_for(int fd, const std::string& line, const net::TlsFiles& own) {
+  ASSIGN_OR_RETURN(const net::Applicant who, net::read_applicant(fd, line));
+  passwd entry, *found = nullptr;
+  char buffer[16384];
+  if (getpwuid_r(who.uid, &entry, buffer, sizeof buffer, &found) != 0 || found == nullptr)
+    return absl::NotFoundError(absl::StrCat("its user database has no user ", who.uid));
+  return net::pki_vouch(own, {Role::kUser, found->pw_name, true, who.uid, who.gid}, who.open_key,
+                        net::kVouchedLifeS);
+}
+
+// Who is at the other end of a connection: a local user, or an address.
+std::string caller_of(int fd, const sockaddr_storage& from) {
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (from.ss_family == AF_UNIX && getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0)
+    return absl::StrCat(peer.uid);
+  char host[NI_MAXHOST] = "";
+  getnameinfo(reinterpret_cast<const sockaddr*>(&from), sizeof from, host, sizeof host, nullptr, 0,
+              NI_NUMERICHOST);
+  return host;
+}
+
+// Gives each connection a thread, which closes it. No caller can take all places.
+absl::Status serve_each(int listener, std::function<void(int fd)> serve) {
+  const bool runs = run_detached([listener, serve] {
+    std::mutex mutex;
+    std::multiset<std::string> served;
+    while (true) {
+      net::wait_ready(listener, POLLIN, net::deadline_in(kExchangeMs));
+      sockaddr_storage from{};
+      socklen_t size = sizeof from;
+      const int fd = accept4(listener, reinterpret_cast<sockaddr*>(&from), &size,
+                             SOCK_CLOEXEC | SOCK_NONBLOCK);
+      if (fd < 0) {
+        if (errno != EAGAIN) sleep_ms(100);  // perhaps there are no descriptors
+        continue;
+      }
+      const std::string caller = caller_of(fd, from);
+      std::lock_guard<std::mutex> lock(mutex);
+      const bool taken = served.size() < kMostAtOnce && served.count(caller) < kMostOfOne &&
+                         run_detached([&, fd, caller] {
+                           serve(fd);
+                           std::lock_guard<std::mutex> again(mutex);
+                           served.erase(served.find(caller));
+                         });
+      if (taken)
+        served.insert(caller);
+      else
+        close(fd);
+    }
+  });
+  return runs ? absl::OkStatus() : absl::UnavailableError("cannot make a thread");
+}
+
+class Authority {
+ public:
+  Authority(std::string dir, net::TlsFiles files, std::shared_ptr<net::TlsCredentials> own,
+            PeopleOptions people)
+      : dir_(std::move(dir)),
+        files_(std::move(files)),
+        own_(std::move(own)),
+        people_(std::move(people)) {}
+
+  void serve(int fd) {
+    const Deadline until = net::deadline_in(kExchangeMs);
+    const std::string greeting = net::receive_line(fd, until);
+    std::shared_ptr<const TlsContext> context;
+    if (int64_t until_s = 0; greeting == kRenew || greeting == kLogin) {
+      std::string complaint;
+      context = own_->current(&complaint);
+      if (!complaint.empty()) complain(complaint);
+    } else if (absl::StartsWith(greeting, kJoin) &&
+               absl::SimpleAtoi(greeting.substr(sizeof kJoin - 1), &until_s) &&
+               until_s > std::time(nullptr)) {
+      if (const auto token = make_token(dir_, until_s); token.ok())
+        context = TlsContext::of_key(token->secret);
+    } else if (absl::StartsWith(greeting, "munge ")) {
+      net::send_line(fd, people_.munge ? net::answer_line(chain_for(fd, greeting, files_))
+                                       : "munge is turned off");
+    }
+    if (context == nullptr) {
+      close(fd);
+      return;
+    }
+    stream::Socket socket(fd, context, Side::kServer);
+    const auto text = receive(&socket, until);
+    if (!text.ok()) return;
+    const Json request = Json::parse(*text, nullptr, false);
+    send(&socket, greeting == kLogin ? token_for(socket.peer()) : answer(request, socket.peer()),
+         until)
+        .IgnoreError();
+  }
+
+ private:
+  Json token_for(const net::CertIdentity& who) const {
+    const bool root = who.uid == 0 || who.name == "root";
+    if (who.role != Role::kUser || !who.has_ids)
+      return error_of("tokens are for people with a uid");
+    if (root && who.voucher != Role::kNone)
+      return error_of("no host vouches for root: do this on a controller");
+    if (who.voucher == Role::kWorker && !people_.login_hosts.contains(who.voucher_name))
+      return error_of(absl::StrCat(
+          who.voucher_name, " is none of the cluster's login_hosts: do this on one of them"));
+    const std::string secret = read_all(people_.token_key);
+    if (secret.empty())
+      return error_of(absl::StrCat("the controller cannot read ", people_.token_key));
+    return Json{
+        {"token", web_token(secret, who, who.uid == 0 && who.name == "root", net::kVouchedLifeS)}};
+  }
+
+  Json answer(const Json& request, const net::CertIdentity& known) {
+    if (known.voucher != Role::kNone)
+      return error_of("a host's word is not enough for a certificate");
+    net::CertIdentity identity = known;
+    const bool joins = known.role == Role::kNone;
+    if (joins) {
+      identity.role = Role::kWorker;
+      identity.name = text_of(request, "name");
+    }
+    const std::string key = text_of(request, "key"), name = net::to_string(identity);
+    if (!net::valid_cert_name(identity.name)) return error_of("that is no name of a host");
+    std::lock_guard<std::mutex> lock(mutex_);  // two hosts may say the same name
+    if (joins == net::pki_has_issued(dir_, identity))
+      return error_of(joins ? absl::StrCat("there is a ", name,
+                                           " already. If this is that host, installed anew, first "
+                                           "run on the first controller: xce pki revoke ",
+                                           dir_, " --role worker --name ", identity.name)
+                            : absl::StrCat("the certificates of ", name, " were revoked"));
+    Json out{{"revoked", read_all(dir_ + "/ca.crl")}};
+    if (key.empty() && !joins) return out;
+    const auto certificate = net::pki_certify(dir_, identity, key);
+    if (!certificate.ok()) return error_of(std::string(certificate.status().message()));
+    complain(absl::StrCat("a certificate for ", name, joins ? ", which joins" : ", renewed"));
+    out["certificate"] = *certificate;
+    return out;
+  }
+  static Json error_of(const std::string& words) { return Json{{"error", words}}; }
+
+  const std::string dir_;
+  const net::TlsFiles files_;
+  const std::shared_ptr<net::TlsCredentials> own_;
+  const PeopleOptions people_;
+  std::mutex mutex_;
+};
+
+}  // namespace
+
+absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s) {
+  Token token{until_s, net::pki_secret(dir, absl::StrCat(kJoin, until_s))};
+  if (token.secret.empty())
+    return absl::NotFoundError(absl::StrCat("cannot read ", dir,
+                                            "/ca.key: run this as root on the "
+                                            "machine of the authority, the first controller"));
+  return token;
+}
+
+absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
+                                 const std::string& name, const std::string& open_key) {
+  const auto answer =
+      ask(address, absl::StrCat(kJoin, token.until_s), TlsContext::of_key(token.secret),
+          Json{{"name", name}, {"key", open_key}});
+  // An authority that knows no such token says nothing.
+  if (!answer.ok() && token.until_s <= std::time(nullptr))
+    return absl::UnauthenticatedError(
+        "the token in this file is over: make a new one on the first controller with 'xce pki "
+        "token'");
+  return signed_of(answer);
+}
+
+absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
+                             const std::string& open_key) {
+  ASSIGN_OR_RETURN(auto context, TlsContext::load(files));
+  return signed_of(ask(address, kRenew, std::move(context), Json{{"key", open_key}}));
+}
+
+absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files) {
+  ASSIGN_OR_RETURN(auto context, TlsContext::load(files));
+  const absl::StatusOr<Json> answer = ask(address, kLogin, std::move(context), Json::object());
+  if (!answer.ok()) return answer.status();
+  return text_of(*answer, "token");
+}
+
+absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
+                                         uint16_t port, const PeopleOptions& people) {
+  ASSIGN_OR_RETURN(auto credentials, net::TlsCredentials::load(own));
+  const int listener = stream::open_listener(port);
+  sockaddr_in6 bound{};  // the port is where IPv4 has it
+  socklen_t size = sizeof bound;
+  if (listener < 0 || getsockname(listener, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
+    return absl::UnavailableError(
+        absl::StrCat("cannot listen on port ", port, ": ", std::strerror(errno)));
+  const auto authority = std::make_shared<Authority>(dir, own, std::move(credentials), people);
+  RETURN_IF_ERROR(serve_each(listener, [authority](int fd) { authority->serve(fd); }));
+  return ntohs(bound.sin6_port);
+}
+
+absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own) {
+  sockaddr_un local{AF_UNIX};
+  path.copy(local.sun_path, sizeof local.sun_path - 1);
+  mkdir(path.substr(0, path.rfind('/')).c_str(), 0755);
+  unlink(path.c_str());
+  const int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (listener < 0 || bind(listener, reinterpret_cast<sockaddr*>(&local), sizeof local) != 0 ||
+      chmod(path.c_str(), 0666) != 0 || listen(listener, SOMAXCONN) != 0)
+    return absl::UnavailableError(
+        absl::StrCat("cannot listen at ", path, ": ", std::strerror(errno)));
+  return serve_each(listener, [own](int fd) {
+    const std::string line = net::receive_line(fd, net::deadline_in(kExchangeMs));
+    if (absl::StartsWith(line, "key "))
+      net::send_line(fd, net::answer_line(chain_for(fd, line, own)));
+    close(fd);
+  });
+}
+
+}  // namespace xce::cli

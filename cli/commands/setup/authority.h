@@ -1,0 +1,71 @@
+// The cluster's certificate authority (libxce/net/pki.h) on the network. It signs keys: those of
+// hosts that join with a token, and new ones of everybody who has a good certificate. Private keys
+// never leave their machine. I/O; any thread.
+//
+// A connection begins with a line, "join UNTIL" or "renew". Then it is TLS: for "join" by the
+// secret of the token that is good until then, for "renew" by certificates on both sides. Over it
+// goes one line of JSON each way:
+//   {"name": "host1", "key": "PEM"}      name: of a host that joins
+//   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
+// After "login" it is TLS by certificates, and the answer is {"token": "..."}. Any other first line
+// is for a voucher (libxce/net/voucher.h). Every controller serves logins and vouchers: they
+// need no CA key.
+#ifndef XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
+#define XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "libxce/model/host_names.h"
+#include "libxce/net/pki.h"
+
+namespace xce::cli {
+
+inline constexpr uint16_t kAuthorityPort = 9989;
+// Its address on the machine of the controller "host:port".
+inline std::string authority_beside(const std::string& master) {
+  return master.substr(0, master.rfind(':')) + ":" + std::to_string(kAuthorityPort);
+}
+
+// Lets a host join, as a worker and nothing else, under a name that no other host has.
+struct Token {
+  int64_t until_s = 0;  // since the epoch
+  std::string secret;   // 32 bytes
+};
+// NotFound: no authority is in `dir`.
+absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s);
+
+struct Signed {
+  std::string certificate;  // PEM
+  std::string revoked;      // the list of revoked certificates in PEM; "": there is none
+};
+// Asks the authority at "host:port" to sign the public key of a new host; within 10 s.
+// Unavailable: nobody answers there; Unauthenticated: the token is over, or another cluster's.
+absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
+                                 const std::string& name, const std::string& open_key);
+// Asks it to sign a new key of who has these files; without a key it only tells what is revoked.
+absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
+                             const std::string& open_key);
+
+// Asks a controller's machine for a token of the REST interface, for the user of these files.
+absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files);
+
+struct PeopleOptions {
+  std::string token_key;  // file of the secret that signs tokens of the REST interface
+  HostNames login_hosts;  // workers whose users may get a token
+  bool munge = true;      // munge credentials are accepted
+};
+// Answers all of them, in threads of their own, for as long as the process lives. dir: of the
+// authority, if it is on this machine. own: of a controller. Returns the port, which it chooses when
+// `port` is 0.
+absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
+                                         uint16_t port, const PeopleOptions& people = {});
+// Vouches likewise for each process that connects to the local socket `path`. own: of a controller
+// or worker.
+absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own);
+
+}  // namespace xce::cli
+
+#endif  // XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_

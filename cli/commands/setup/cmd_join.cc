@@ -1,0 +1,237 @@
+// xce join: puts a file of `xce setup` in place on its machine, and starts the daemons. xce pki
+// renew, xce pki serve: keep the machine's certificates good from then on.
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands.h"
+#include "cli/commands/setup/machine_file.h"
+#include "libxce/base/new_file.h"
+
+namespace xce::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kLookEveryMs = 3600 * 1000;
+
+struct JoinOptions {
+  std::string file;
+  bool again = false, login = false;
+};
+
+std::string host_name() {
+  char name[256] = "";
+  gethostname(name, sizeof name - 1);
+  return name;
+}
+
+absl::Status put_in_place(const Json& files) {
+  for (const auto& [path, file] : files.items()) {  // before anything is changed
+    const std::string owner = file.at("owner");
+    if (getpwnam(owner.c_str()) == nullptr)
+      return absl::FailedPreconditionError(
+          absl::StrCat("there is no user ", owner, ": install the package ", owner, " first"));
+  }
+  for (const auto& [path, file] : files.items()) {
+    std::error_code error;
+    fs::create_directories(fs::path(path).parent_path(), error);  // the next line tells
+    const passwd* const owner = getpwnam(file.at("owner").get<std::string>().c_str());
+    RETURN_IF_ERROR(write_for(owner->pw_uid, owner->pw_gid, path, file.at("text"),
+                              file.at("mode").get<mode_t>()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status join(const JoinOptions& options) {
+  umask(022);  // daemons go through these folders
+  MachineFile machine(read_all(options.file));
+  if (machine.json().contains("token")) {
+    const Json& token = machine.json().at("token");
+    const Token secret{token.at("until"),
+                       absl::HexStringToBytes(token.at("secret").get<std::string>())};
+    ASSIGN_OR_RETURN(const net::KeyPair key, net::pki_new_key());
+    ASSIGN_OR_RETURN(const Signed made,
+                     join_host(token.at("authority"), secret, host_name(), key.open));
+    machine.add_certificate("worker", made.certificate, key.secret);
+  }
+  if (options.login) machine.start({"xce-certificates"});
+  RETURN_IF_ERROR(put_in_place(machine.json().at("files")));
+  const std::vector<std::string> units = machine.json().at("start");
+  const std::string names = absl::StrJoin(units, " ");
+  const std::string start =
+      absl::StrCat("systemctl enable ", names, " && systemctl restart ", names);
+  print(start + "\n");
+  if (std::system(start.c_str()) == 0) {
+    // The next command may be a person's.
+    for (int i = 0; i < 100 && access(kVoucherSocket.c_str(), F_OK) != 0; ++i) sleep_ms(50);
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "certificates and settings are in place, but the daemons could not be started: see above; "
+      "without systemd, start those that it names by other means");
+}
+
+absl::StatusOr<int> run_join(const Context& context, const JoinOptions& options) {
+  if (geteuid() != 0)
+    return absl::PermissionDeniedError("only root can do that: sudo xce join " + options.file);
+  if (access(options.file.c_str(), R_OK) != 0)
+    return absl::NotFoundError(
+        absl::StrCat("cannot read ", options.file, ": ", std::strerror(errno)));
+  if (!options.again && access((kPki + "/ca.crt").c_str(), F_OK) == 0)
+    return absl::AlreadyExistsError(
+        "this machine belongs to a cluster already; with --again it gets the settings and "
+        "certificates of this file instead");
+  try {
+    RETURN_IF_ERROR(join(options));
+  } catch (const Json::exception&) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(options.file, " is no file of 'xce setup' or 'xce pki token'"));
+  }
+  if (context.json) print_json(Json{{"host", host_name()}});
+  return kOk;
+}
+
+// ---- renewal ----
+
+// What the authority answers to the owner of these files. On its own machine nobody is asked.
+absl::StatusOr<Signed> sign(const std::string& address, const net::TlsFiles& files,
+                            const std::string& open_key) {
+  if (access((kAuthority + "/ca.key").c_str(), F_OK) != 0) return renew(address, files, open_key);
+  Signed made{"", read_all(kAuthority + "/ca.crl")};
+  if (open_key.empty()) return made;
+  ASSIGN_OR_RETURN(const auto context, net::TlsContext::load(files));
+  ASSIGN_OR_RETURN(made.certificate, net::pki_certify(kAuthority, context->own(), open_key));
+  return made;
+}
+
+// Renews what is due of /etc/xce/pki, or everything, and fetches the list of what was revoked.
+absl::StatusOr<int> renew_all(bool everything) {
+  ASSIGN_OR_RETURN(const std::string address, find_text("authority", "ctl1:9989", {kSettings}));
+  int renewed = 0;
+  std::vector<std::string> certificates;  // before any is replaced
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(kPki, error))
+    if (entry.path().extension() == ".crt") certificates.push_back(entry.path());
+  for (const std::string& path : certificates) {
+    const std::string key_path = fs::path(path).replace_extension(".key");
+    const net::TlsFiles files{kPki + "/ca.crt", path, key_path};
+    struct stat owner {};
+    if (stat(files.key.c_str(), &owner) != 0) continue;
+    ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
+    net::KeyPair key;
+    if (due || everything) {
+      ASSIGN_OR_RETURN(key, net::pki_new_key());
+    }
+    ASSIGN_OR_RETURN(const Signed made, sign(address, files, key.open));
+    if (const std::string list = kPki + "/ca.crl"; made.revoked != read_all(list))
+      RETURN_IF_ERROR(write_new_file(list, made.revoked, 0644));
+    if (made.certificate.empty()) continue;
+    RETURN_IF_ERROR(write_for(owner.st_uid, owner.st_gid, files.key, key.secret, 0600));
+    RETURN_IF_ERROR(write_for(0, 0, files.cert, made.certificate, 0644));
+    ++renewed;
+  }
+  return renewed;
+}
+
+struct RenewOptions {
+  bool all = false;
+};
+
+absl::StatusOr<int> run_renew(const Context& context, const RenewOptions& options) {
+  ASSIGN_OR_RETURN(const int renewed, renew_all(options.all));
+  if (context.json)
+    print_json(Json{{"renewed", renewed}});
+  else
+    print(absl::StrCat(renewed, renewed == 1 ? " certificate" : " certificates", " renewed\n"));
+  return kOk;
+}
+
+absl::StatusOr<std::string> new_token(const Connection& connection) {
+  if (connection.masters.origin == up_file()) {
+    ASSIGN_OR_RETURN(const std::string file, find_text("token_file", "", {up_file()}));
+    return std::string(absl::StripAsciiWhitespace(read_all(file)));
+  }
+  const Tls& tls = connection.tls;
+  if (tls.ca.empty())
+    return absl::FailedPreconditionError(
+        "without TLS the cluster cannot know who you are: 'xce_apiserver token' makes a token");
+  absl::StatusOr<std::string> token;
+  for (const std::string& master : split_commas(connection.masters.text)) {
+    token = log_in(authority_beside(master), {tls.ca, tls.cert, tls.key});
+    if (!absl::IsUnavailable(token.status())) break;
+  }
+  return token;
+}
+
+absl::StatusOr<int> run_login(const Context& context) {
+  ASSIGN_OR_RETURN(const std::string token, new_token(context.connection));
+  if (context.json)
+    print_json(Json{{"token", token}});
+  else
+    print(token + "\n");
+  return kOk;
+}
+
+absl::StatusOr<int> run_serve(const Context&) {
+  const bool controller = access((kPki + "/controller.key").c_str(), F_OK) == 0;
+  const std::string stem = kPki + (controller ? "/controller" : "/worker");
+  const net::TlsFiles own{kPki + "/ca.crt", stem + ".crt", stem + ".key"};
+  if (controller) {
+    ASSIGN_OR_RETURN(const std::string hosts,
+                     find_text("controller.login_hosts", "login[1-2]", {kSettings}));
+    ASSIGN_OR_RETURN(const HostNames login_hosts, HostNames::parse(hosts));
+    ASSIGN_OR_RETURN(const std::string munge, find_text("munge", "off", {kSettings}));
+    RETURN_IF_ERROR(serve_authority(kAuthority, own, kAuthorityPort,
+                                    {kPki + "/token.key", login_hosts, munge != "off"})
+                        .status());
+  }
+  RETURN_IF_ERROR(serve_voucher(kVoucherSocket, own));
+  while (true) {
+    if (const auto renewed = renew_all(false); !renewed.ok())
+      complain(absl::StrCat("certificates are not renewed now: ",
+                            std::string(renewed.status().message())));
+    sleep_ms(kLookEveryMs);
+  }
+}
+
+}  // namespace
+
+void register_join(Registry* registry, CLI::App* pki) {
+  auto [join, options] = registry->add_with<JoinOptions>(
+      "join", "make this machine a part of a cluster, by a file of 'xce setup'",
+      "  xce join ctl1.xce      a controller's own file\n"
+      "  xce join worker.xce    any new worker",
+      run_join);
+  join.app->add_option("FILE", options.file, "of 'xce setup' or 'xce pki token'")->required();
+  join.app->add_flag("--again", options.again, "also where there are settings of a cluster");
+  join.app->add_flag("--login", options.login,
+                     "people log in here, and no jobs run: start no worker");
+
+  registry
+      ->add("login", "print a token for the REST interface and the web page, good for 12 hours",
+            "  curl -H \"Authorization: Bearer $(xce login)\" localhost:9980/api/v1/jobs")
+      .run = run_login;
+
+  auto [renew, renewal] = registry->add_with<RenewOptions>(
+      "renew", "renew this machine's certificates where less than a third of their time is left",
+      "  xce pki renew --all    new keys and certificates at once", run_renew, pki);
+  renew.app->add_flag("--all", renewal.all, "the others, too");
+
+  registry
+      ->add("serve",
+            "the daemon that vouches for users, renews certificates, and issues them on the first "
+            "controller",
+            "  systemctl enable --now xce-certificates", pki)
+      .run = run_serve;
+}
+
+}  // namespace xce::cli

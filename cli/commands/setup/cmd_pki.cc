@@ -1,0 +1,181 @@
+// xce pki: the cluster's own certificate authority. No controller is asked.
+#include <grp.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "cli/commands.h"
+#include "cli/commands/setup/machine_file.h"
+#include "libxce/base/new_file.h"
+
+namespace xce::cli {
+namespace {
+
+struct PkiOptions {
+  std::string dir, role, name;
+  int days = net::kCertDays;
+  int64_t uid = -1, gid = -1;
+  bool install = false;
+};
+
+absl::StatusOr<int> run_init(const Context& context, const PkiOptions& options) {
+  RETURN_IF_ERROR(net::pki_init(options.dir));
+  const std::string certificate = options.dir + "/ca.crt", key = options.dir + "/ca.key";
+  if (context.json)
+    print_json(Json{{"ca", certificate}, {"key", key}});
+  else
+    print(absl::StrCat("authority made: ", certificate, "\nkeep ", key,
+                       " where only administrators can read it; no daemon needs it\n"));
+  return kOk;
+}
+
+absl::StatusOr<Role> role_of(const std::string& word) {
+  for (const Role role :
+       {Role::kUser, Role::kWorker, Role::kScheduler, Role::kApiserver, Role::kController})
+    if (word == name_of(role)) return role;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--role '", word, "' is none of user, worker, scheduler, apiserver, controller"));
+}
+
+// A user's numbers: as given, or as this machine knows them.
+absl::Status add_ids(const PkiOptions& options, net::CertIdentity* identity) {
+  if (identity->role != Role::kUser) {
+    if (options.uid < 0 && options.gid < 0) return absl::OkStatus();
+    return absl::InvalidArgumentError("--uid and --gid are for --role user");
+  }
+  int64_t uid = options.uid, gid = options.gid;
+  if (uid < 0 || gid < 0) {
+    passwd entry, *found = nullptr;
+    char buffer[4096];
+    if (getpwnam_r(options.name.c_str(), &entry, buffer, sizeof buffer, &found) != 0 ||
+        found == nullptr)
+      return absl::InvalidArgumentError(absl::StrCat("this machine knows no user '", options.name,
+                                                     "': give --uid and --gid as well"));
+    if (uid < 0) uid = found->pw_uid;
+    if (gid < 0) gid = found->pw_gid;
+  }
+  identity->has_ids = true;
+  identity->uid = static_cast<uint32_t>(uid);
+  identity->gid = static_cast<uint32_t>(gid);
+  return absl::OkStatus();
+}
+
+// Puts a person's certificate into the home directory, where `xce` looks for it. As that person:
+// root must not follow somebody's links.
+absl::StatusOr<std::string> install(const std::string& name, const net::TlsFiles& files) {
+  const passwd* const user = getpwnam(name.c_str());
+  if (user == nullptr)
+    return absl::NotFoundError(absl::StrCat("this machine knows no user '", name, "'"));
+  const std::string folder = absl::StrCat(user->pw_dir, "/.config/xce");
+  const std::string ca = read_all(files.ca), cert = read_all(files.cert), key = read_all(files.key);
+  ASSIGN_OR_RETURN(const Masters masters, find_masters("", {kSettings}));
+  if (geteuid() != user->pw_uid && (initgroups(name.c_str(), user->pw_gid) != 0 ||
+                                    setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0))
+    return absl::PermissionDeniedError("only root can install another user's certificate");
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);  // the next line tells
+  RETURN_IF_ERROR(write_new_file(folder + "/ca.crt", ca, 0644));
+  RETURN_IF_ERROR(write_new_file(absl::StrCat(folder, "/", name, ".key"), key, 0600));
+  RETURN_IF_ERROR(write_new_file(absl::StrCat(folder, "/", name, ".crt"), cert, 0644));
+  const std::string settings = folder + "/config.toml";
+  const std::string lines =
+      absl::StrCat("masters = \"", masters.text, "\"\n", tls_lines(folder, name));
+  const std::string old = read_all(settings);
+  if (!old.empty() && old != lines)
+    return absl::AlreadyExistsError(absl::StrCat(
+        settings, " exists; what is missing there: ", absl::StrReplaceAll(lines, {{"\n", " "}})));
+  RETURN_IF_ERROR(write_new_file(settings, lines, 0600));
+  return folder;
+}
+
+absl::StatusOr<int> run_issue(const Context& context, const PkiOptions& options) {
+  ASSIGN_OR_RETURN(const auto role, role_of(options.role));
+  net::CertIdentity identity;
+  identity.role = role;
+  identity.name = options.name;
+  RETURN_IF_ERROR(add_ids(options, &identity));
+  if (options.install && role != Role::kUser)
+    return absl::InvalidArgumentError("--install is for --role user");
+  ASSIGN_OR_RETURN(const auto files, net::pki_issue(options.dir, identity, options.days));
+  if (options.install) {
+    ASSIGN_OR_RETURN(const std::string folder, install(options.name, files));
+    print(absl::StrCat(options.name, " can use the cluster now: ", folder, "\n"));
+  } else if (context.json)
+    print_json(Json{{"ca", files.ca}, {"cert", files.cert}, {"key", files.key}});
+  else
+    print(absl::StrCat("--tls-ca ", files.ca, " --tls-cert ", files.cert, " --tls-key ", files.key,
+                       "\n"));
+  return kOk;
+}
+
+absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options) {
+  ASSIGN_OR_RETURN(const auto role, role_of(options.role));
+  net::CertIdentity identity;
+  identity.role = role;
+  identity.name = options.name;
+  ASSIGN_OR_RETURN(const auto revoked, net::pki_revoke(options.dir, identity));
+  const std::string list = options.dir + "/ca.crl";
+  if (context.json)
+    print_json(Json{{"crl", list}, {"revoked", revoked}});
+  else
+    print(absl::StrCat(revoked, revoked == 1 ? " certificate" : " certificates", " of ",
+                       net::to_string(identity), " revoked: copy ", list,
+                       " beside ca.crt on each controller; no restart is needed\n"));
+  return kOk;
+}
+
+}  // namespace
+
+void register_pki(Registry* registry) {
+  Command& pki = registry->add(
+      "pki", "certificates for TLS: an authority of the cluster's own",
+      "  xce pki init /etc/xce/pki\n"
+      "  xce pki issue /etc/xce/pki --role controller --name 1    the name is the node id\n"
+      "  xce pki issue /etc/xce/pki --role worker --name host1    the name is the host\n"
+      "  xce pki issue /etc/xce/pki --role user --name ann        the name is the user\n"
+      "  xce pki revoke /etc/xce/pki --role user --name ann       her key is lost\n"
+      "Issuing prints the flags that use what it made. Issuing the same again renews it; daemons "
+      "take\n"
+      "the new one from their next connection on.");
+  pki.app->require_subcommand(1);
+  CLI::App* const parent = pki.app;
+
+  auto [init, made] =
+      registry->add_with<PkiOptions>("init", "make an authority: DIR/ca.crt and DIR/ca.key",
+                                     "  xce pki init /etc/xce/pki", run_init, parent);
+  init.app->add_option("DIR", made.dir, "where it is kept")->required();
+
+  auto [issue, issued] = registry->add_with<PkiOptions>(
+      "issue", "issue a certificate: DIR/ROLE-NAME.crt and DIR/ROLE-NAME.key",
+      "  xce pki issue /etc/xce/pki --role worker --name host1 --days 90", run_issue, parent);
+  const CLI::Range any_id(int64_t{0}, int64_t{UINT32_MAX});
+  issue.app->add_option("DIR", issued.dir, "the authority's directory")->required();
+  issue.app->add_option("--role", issued.role, "user, worker, scheduler, apiserver, controller")
+      ->required();
+  issue.app->add_option("--name", issued.name, "host, user, daemon's name or node id")->required();
+  issue.app->add_option("--days", issued.days, "how long it is valid")
+      ->check(CLI::Range(1, net::kCaDays))
+      ->capture_default_str();
+  issue.app->add_option("--uid", issued.uid, "of a user; default: as this machine knows it")
+      ->check(any_id);
+  issue.app->add_option("--gid", issued.gid, "of a user; default: as this machine knows it")
+      ->check(any_id);
+
+  issue.app->add_flag("--install", issued.install,
+                      "of a user: put it into the home directory, where xce finds it");
+
+  auto [revoke, revoked] = registry->add_with<PkiOptions>(
+      "revoke", "revoke all certificates issued for somebody until now: DIR/ca.crl lists them",
+      "  xce pki revoke /etc/xce/pki --role user --name ann", run_revoke, parent);
+  revoke.app->add_option("DIR", revoked.dir, "the authority's directory")->required();
+  revoke.app->add_option("--role", revoked.role, "as it was issued")->required();
+  revoke.app->add_option("--name", revoked.name, "as it was issued")->required();
+
+  register_token(registry, parent);
+  register_join(registry, parent);
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,214 @@
+// xce setup, xce pki token: the certificates and settings of a cluster, as a file for each machine.
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands.h"
+#include "cli/commands/setup/machine_file.h"
+#include "libxce/base/new_file.h"
+#include "xce/config.h"
+
+namespace xce::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int64_t kTokenHours = 7 * 24;
+
+// What the settings of all machines begin with.
+std::string common_lines(const std::string& masters, const std::string& authority) {
+  std::string vouchers;
+  for (const std::string& master : split_commas(masters))
+    absl::StrAppend(&vouchers, authority_beside(master), ",");
+  return absl::StrCat("masters = \"", masters, "\"\nauthority = \"", authority, "\"\ntls_ca = \"",
+                      kPki, "/ca.crt\"\nvouchers = \"", vouchers, kVoucherSocket, "\"\n");
+}
+
+// New workers: all that they need but their certificates.
+absl::StatusOr<MachineFile> workers_file(const std::string& authority, const std::string& masters,
+                                         const std::string& address, int64_t hours) {
+  ASSIGN_OR_RETURN(const Token token, make_token(authority, std::time(nullptr) + hours * 3600));
+  MachineFile file;
+  file.start({"xce-worker", "xce-certificates"});
+  file.add(kPki + "/ca.crt", read_all(authority + "/ca.crt"));
+  file.add(kSettings,
+           absl::StrCat(common_lines(masters, address), "\n[worker]\n", tls_lines(kPki, "worker")));
+  file.add_token(address, token);
+  return file;
+}
+
+struct SetupOptions {
+  std::vector<std::string> controllers;
+  std::string dir = "xce-setup", login_hosts;
+};
+
+class Setup {
+ public:
+  explicit Setup(const SetupOptions& options)
+      : hosts_(options.controllers),
+        dir_(options.dir),
+        authority_(dir_ + "/authority"),
+        login_hosts_(options.login_hosts) {
+    for (const std::string& host : hosts_)
+      addresses_.push_back(absl::StrCat(host, ":", XCE_DEFAULT_PORT));
+    masters_ = absl::StrJoin(addresses_, ",");
+    address_ = absl::StrCat(hosts_[0], ":", kAuthorityPort);
+  }
+
+  // The paths of the files.
+  absl::StatusOr<std::vector<std::string>> run() {
+    std::error_code error;
+    if (!fs::create_directories(dir_, error))
+      return absl::FailedPreconditionError(
+          error ? absl::StrCat("cannot make ", dir_, ": ", error.message())
+                : absl::StrCat(dir_,
+                               " exists: a new setup makes a new cluster; if you want that, "
+                               "remove the folder first. For more workers, run 'xce pki "
+                               "token' on the first controller"));
+    fs::permissions(dir_, fs::perms::owner_all, error);
+    RETURN_IF_ERROR(net::pki_init(authority_));
+    // The first one comes last: it gets the authority, which then knows all certificates.
+    for (size_t i = hosts_.size(); i-- > 0;) RETURN_IF_ERROR(write_controller(i));
+    ASSIGN_OR_RETURN(const MachineFile workers,
+                     workers_file(authority_, masters_, address_, kTokenHours));
+    RETURN_IF_ERROR(write("worker", workers));
+    fs::remove_all(authority_, error);
+    return written_;
+  }
+
+ private:
+  absl::Status certify(Role role, const std::string& name, const std::string& file_name,
+                       const std::string& owner, MachineFile* file) {
+    ASSIGN_OR_RETURN(const net::KeyPair key, net::pki_new_key());
+    const net::CertIdentity identity{role, name, role == Role::kUser, 0, 0};
+    ASSIGN_OR_RETURN(const std::string certificate,
+                     net::pki_certify(authority_, identity, key.open));
+    file->add_certificate(file_name, certificate, key.secret, owner);
+    return absl::OkStatus();
+  }
+
+  absl::Status write_controller(size_t i) {
+    MachineFile file;
+    file.start({"xce-controller", "xce-scheduler", "xce-apiserver", "xce-certificates"});
+    file.add(kPki + "/ca.crt", read_all(authority_ + "/ca.crt"));
+    const std::string id = absl::StrCat(i + 1), &host = hosts_[i];
+    RETURN_IF_ERROR(certify(Role::kController, id, "controller", "xce-controller", &file));
+    RETURN_IF_ERROR(certify(Role::kScheduler, host, "scheduler", "xce-scheduler", &file));
+    RETURN_IF_ERROR(certify(Role::kApiserver, host, "apiserver", "xce-apiserver", &file));
+    RETURN_IF_ERROR(certify(Role::kUser, "root", "root", "root", &file));
+    file.add("/root/.config/xce/config.toml", tls_lines(kPki, "root"));
+    std::vector<std::string> peers;
+    for (const std::string& address : addresses_)
+      peers.push_back(absl::StrCat(peers.size() + 1, "=", address));
+    file.add(
+        kSettings,
+        absl::StrCat(common_lines(masters_, address_), "\n[controller]\nid = ", id, "\npeers = \"",
+                     absl::StrJoin(peers, ","), "\"\nlogin_hosts = \"", login_hosts_,
+                     "\"\nmetrics_listen = \"127.0.0.1:9991\"\n", tls_lines(kPki, "controller"),
+                     "\n[scheduler]\nname = \"", host, "\"\n", tls_lines(kPki, "scheduler")));
+    file.add("/etc/xce/apiserver.yaml",
+             absl::StrCat("# Beyond loopback it needs https: docs/rest.md\n"
+                          "listen: 127.0.0.1:9980\nauth:\n  key_file: ",
+                          kPki, "/token.key\nbackend:\n  peers: [\"", masters_, "\"]\n  name: ",
+                          host, "\n  tls_ca: ", kPki, "/ca.crt\n  tls_cert: ", kPki,
+                          "/apiserver.crt\n  tls_key: ", kPki, "/apiserver.key\n"));
+    file.add(kPki + "/token.key", web_secret_, "xce-apiserver", 0600);
+    for (const char* part : {"/ca.crt", "/ca.key", "/issued.txt"})
+      if (i == 0) file.add(kAuthority + part, read_all(authority_ + part), "root", 0600);
+    return write(host, file);
+  }
+
+  absl::Status write(const std::string& name, const MachineFile& file) {
+    written_.push_back(absl::StrCat(dir_, "/", name, ".xce"));
+    return write_new_file(written_.back(), file.json().dump(1) + "\n", 0600);
+  }
+
+  const std::vector<std::string> hosts_;
+  const std::string dir_, authority_, login_hosts_;
+  std::vector<std::string> addresses_, written_;
+  const std::string web_secret_ = new_web_secret();
+  std::string masters_, address_;
+};
+
+absl::StatusOr<int> run_setup(const Context& context, const SetupOptions& options) {
+  if (options.controllers.size() != 1 && options.controllers.size() != 3)
+    return absl::InvalidArgumentError(
+        "--controllers: name three machines, of which any two carry on, or one");
+  for (const std::string& host : options.controllers)
+    if (!net::valid_cert_name(host) || host == "worker" ||
+        std::count(options.controllers.begin(), options.controllers.end(), host) > 1)
+      return absl::InvalidArgumentError(
+          absl::StrCat("--controllers: '", host, "' is no host name, or is there twice"));
+  RETURN_IF_ERROR(HostNames::parse(options.login_hosts).status());
+  ASSIGN_OR_RETURN(const std::vector<std::string> files, Setup(options).run());
+  if (context.json) {
+    print_json(Json{{"files", files}});
+    return kOk;
+  }
+  print(absl::StrCat("Copy each file to its machine, and run there, as root: xce join FILE\n  ",
+                     absl::StrJoin(files, "\n  "), "    for every worker, within ",
+                     kTokenHours / 24, " days\nThen remove ", options.dir,
+                     ": who has it has the cluster.\n"));
+  return kOk;
+}
+
+struct TokenOptions {
+  std::string file = "worker.xce";
+  int64_t hours = kTokenHours;
+};
+
+absl::StatusOr<int> run_token(const Context& context, const TokenOptions& options) {
+  ASSIGN_OR_RETURN(const std::string address, find_text("authority", "ctl1:9989", {kSettings}));
+  ASSIGN_OR_RETURN(const Masters masters, find_masters("", {kSettings}));
+  ASSIGN_OR_RETURN(const MachineFile file,
+                   workers_file(kAuthority, masters.text, address, options.hours));
+  RETURN_IF_ERROR(write_new_file(options.file, file.json().dump(1) + "\n", 0600));
+  if (context.json)
+    print_json(Json{{"file", options.file}});
+  else
+    print(absl::StrCat("Copy ", options.file,
+                       " to each new worker, and run there, as root, within ", options.hours,
+                       " hours: xce join ", options.file, "\n"));
+  return kOk;
+}
+
+}  // namespace
+
+void register_setup(Registry* registry) {
+  auto [setup, options] = registry->add_with<SetupOptions>(
+      "setup", "make a cluster of several machines: a file for each",
+      "  xce setup --controllers ctl1,ctl2,ctl3\n"
+      "Then copy each file to its machine and run 'xce join FILE' there. docs/production.md has "
+      "the\nwhole of it.",
+      run_setup);
+  add_parsed(setup.app, "--controllers", &options.controllers, parse_names,
+             "the machines that keep the queue, by the names that all others know them by: three, "
+             "or one",
+             "HOST,...")
+      ->required();
+  setup.app
+      ->add_option(
+          "--login-hosts", options.login_hosts,
+          "the machines, beside the controllers, from which people submit jobs: login[1-2]")
+      ->type_name("HOSTS");
+  setup.app->add_option("--dir", options.dir, "where the files go")
+      ->type_name("DIR")
+      ->capture_default_str();
+}
+
+void register_token(Registry* registry, CLI::App* pki) {
+  auto [token, options] = registry->add_with<TokenOptions>(
+      "token", "make a file with which new workers join",
+      "  xce pki token              on the first controller; then 'xce join worker.xce' on the "
+      "worker\n"
+      "Who has the file can add workers, and nothing else, until it is over.",
+      run_token, pki);
+  token.app->add_option("FILE", options.file, "the file")->capture_default_str();
+  token.app->add_option("--hours", options.hours, "how long it is good for")
+      ->check(CLI::Range(int64_t{1}, int64_t{24 * 365}))
+      ->capture_default_str();
+}
+
+}  // namespace xce::cli

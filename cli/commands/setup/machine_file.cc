@@ -1,0 +1,59 @@
+#include "cli/commands/setup/machine_file.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <fstream>
+#include <iterator>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/base/new_file.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+
+std::string read_all(const std::string& path) {
+  std::ifstream in(path);
+  return {std::istreambuf_iterator<char>(in), {}};
+}
+
+absl::Status write_for(uid_t uid, gid_t gid, const std::string& path, const std::string& text,
+                       mode_t mode) {
+  const std::string fresh = path + ".new";
+  RETURN_IF_ERROR(write_new_file(fresh, text, mode));
+  if (chown(fresh.c_str(), uid, gid) == 0 && std::rename(fresh.c_str(), path.c_str()) == 0)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("cannot write ", path, ": ", std::strerror(errno)));
+}
+
+std::string tls_lines(const std::string& folder, const std::string& name) {
+  return absl::StrCat("tls_ca = \"", folder, "/ca.crt\"\ntls_cert = \"", folder, "/", name,
+                      ".crt\"\ntls_key = \"", folder, "/", name, ".key\"\n");
+}
+
+std::string new_web_secret() {
+  std::string secret(32, '\0');
+  if (getentropy(secret.data(), secret.size()) != 0) std::abort();  // since Linux 3.17 it works
+  return absl::BytesToHexString(secret);
+}
+
+std::string web_token(const std::string& secret, const net::CertIdentity& user, bool administrator,
+                      int64_t life_s) {
+  const int64_t now_s = std::time(nullptr);
+  const Json claims{{"sub", user.name},    {"xce_role", administrator ? "admin" : "user"},
+                    {"xce_uid", user.uid}, {"xce_gid", user.gid},
+                    {"iat", now_s},        {"exp", now_s + life_s}};
+  const std::string text = absl::StrCat(absl::WebSafeBase64Escape(R"({"alg":"HS256","typ":"JWT"})"),
+                                        ".", absl::WebSafeBase64Escape(json_text(claims)));
+  return text + "." +
+         absl::WebSafeBase64Escape(
+             net::hmac_sha256(std::string(absl::StripAsciiWhitespace(secret)), text));
+}
+
+}  // namespace xce::cli

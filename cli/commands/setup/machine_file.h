@@ -1,0 +1,67 @@
+// What `xce setup` writes for a machine, and `xce join` puts in place there. JSON:
+//   {"start": ["xce-controller", ...],    units of systemd
+//    "files": {"/etc/xce/xce.toml": {"owner": "root", "mode": 420, "text": "..."}, ...},
+//    "token": {"authority": "ctl1:9989", "until": 1767225600, "secret": "hex"}}
+// With a token the machine gets its certificate from the authority. The file is then good for any
+// number of workers, until that time (seconds since the epoch).
+#ifndef XCE_CLI_COMMANDS_SETUP_MACHINE_FILE_H_
+#define XCE_CLI_COMMANDS_SETUP_MACHINE_FILE_H_
+
+#include <sys/types.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/escaping.h"
+#include "cli/commands/setup/authority.h"
+#include "libxce/json/json.h"
+
+namespace xce::cli {
+
+inline const std::string kSettings = "/etc/xce/xce.toml";
+inline const std::string kPki = "/etc/xce/pki";              // this machine's certificates
+inline const std::string kAuthority = "/etc/xce/authority";  // on the first controller
+inline const std::string kVoucherSocket = "/run/xce/voucher";
+
+std::string read_all(const std::string& path);  // "": it cannot be read
+// As write_new_file, and its new owner can read it from the first moment on.
+absl::Status write_for(uid_t uid, gid_t gid, const std::string& path, const std::string& text,
+                       mode_t mode);
+// The lines of a settings file that name a certificate of `folder`, NAME.crt, and its key.
+std::string tls_lines(const std::string& folder, const std::string& name);
+// What tokens of the REST interface are signed with.
+std::string new_web_secret();
+// A token of the REST interface (a JWT, as apiserver/auth reads it) that is good for `life_s` seconds.
+std::string web_token(const std::string& secret, const net::CertIdentity& user, bool administrator,
+                      int64_t life_s);
+
+class MachineFile {
+ public:
+  MachineFile() = default;
+  explicit MachineFile(const std::string& text) : json_(Json::parse(text)) {}  // Json::exception
+
+  void start(const std::vector<std::string>& units) { json_["start"] = units; }
+  void add(const std::string& path, const std::string& text, const std::string& owner = "root",
+           mode_t mode = 0644) {
+    json_["files"][path] = Json{{"owner", owner}, {"mode", mode}, {"text", text}};
+  }
+  void add_certificate(const std::string& name, const std::string& certificate,
+                       const std::string& key, const std::string& owner = "root") {
+    add(kPki + "/" + name + ".crt", certificate);
+    add(kPki + "/" + name + ".key", key, owner, 0600);
+  }
+  void add_token(const std::string& authority, const Token& token) {
+    json_["token"] = Json{{"authority", authority},
+                          {"until", token.until_s},
+                          {"secret", absl::BytesToHexString(token.secret)}};
+  }
+  const Json& json() const { return json_; }
+
+ private:
+  Json json_;
+};
+
+}  // namespace xce::cli
+
+#endif  // XCE_CLI_COMMANDS_SETUP_MACHINE_FILE_H_

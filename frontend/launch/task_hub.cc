@@ -1,0 +1,211 @@
+#include "frontend/launch/task_hub.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/base/host_port.h"
+
+namespace xce::cli {
+namespace {
+
+using stream::steady_ms;
+
+constexpr size_t kKeyBytes = 32;
+constexpr size_t kMaxAddresses = 8;
+constexpr size_t kMaxCallers = 1000;      // beside one a host
+constexpr int64_t kCallerMs = 60 * 1000;  // to say who they are
+
+// In digits; "" of one that other hosts cannot use.
+std::string text_of(const sockaddr* address) {
+  char text[NI_MAXHOST];
+  const bool six = address->sa_family == AF_INET6;
+  if (!six && address->sa_family != AF_INET) return "";
+  if (six && IN6_IS_ADDR_LINKLOCAL(&reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr))
+    return "";
+  const socklen_t size = six ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
+  if (getnameinfo(address, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) != 0) return "";
+  return text;
+}
+
+bool is_loopback(const std::string& address) {
+  return absl::StartsWith(address, "127.") || address == "::1";
+}
+
+// The address of this machine for packets to "host:port". Sends nothing.
+std::string own_address(const std::string& towards) {
+  std::string host;
+  uint16_t port = 0;
+  if (!parse_host_port(towards, &host, &port)) return "";
+  addrinfo wanted{}, *found = nullptr;
+  wanted.ai_socktype = SOCK_DGRAM;
+  if (getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found) != 0) return "";
+  const int fd = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  sockaddr_storage own{};
+  socklen_t size = sizeof own;
+  const bool known = fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
+                     getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size) == 0;
+  if (fd >= 0) close(fd);
+  freeaddrinfo(found);
+  return known ? text_of(reinterpret_cast<sockaddr*>(&own)) : "";
+}
+
+}  // namespace
+
+TaskHub::TaskHub(size_t hosts) {
+  hosts_.reserve(hosts);
+  for (size_t i = 0; i < hosts; ++i) hosts_.emplace_back(stream::window_of(hosts));
+}
+
+TaskHub::~TaskHub() {
+  if (fd_ >= 0) close(fd_);
+}
+
+absl::StatusOr<std::unique_ptr<TaskHub>> TaskHub::open(size_t hosts, Ports ports,
+                                                       const std::string& towards) {
+  rlimit files{};  // one a host, and those of the tasks' output
+  if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
+  std::unique_ptr<TaskHub> hub(new TaskHub(hosts));
+  std::string& key = hub->meeting_.key;
+  key.resize(kKeyBytes);
+  if (getrandom(key.data(), key.size(), 0) != static_cast<ssize_t>(key.size()))
+    return absl::InternalError("this machine gives no random numbers");
+  hub->context_ = net::TlsContext::of_key(key);
+  const absl::Status listens = hub->listen(ports);
+  if (!listens.ok()) return listens;
+  hub->find_addresses(towards);
+  return hub;
+}
+
+absl::Status TaskHub::listen(Ports ports) {
+  const uint32_t count = ports.last - ports.first + 1;
+  const uint32_t begin = static_cast<uint32_t>(getpid()) % count;  // commands rarely collide
+  for (uint32_t i = 0; i < count && fd_ < 0; ++i)
+    fd_ = stream::open_listener(static_cast<uint16_t>(ports.first + (begin + i) % count));
+  sockaddr_storage bound{};
+  socklen_t size = sizeof bound;
+  if (fd_ < 0 || getsockname(fd_, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
+    return absl::UnavailableError(absl::StrCat(
+        "cannot listen for the hosts of the step: ", std::strerror(errno),
+        ports.first == 0 ? "" : "; step_ports in xce.toml says which ports may be used"));
+  meeting_.port =
+      ntohs(bound.ss_family == AF_INET6 ? reinterpret_cast<sockaddr_in6*>(&bound)->sin6_port
+                                        : reinterpret_cast<sockaddr_in*>(&bound)->sin_port);
+  return absl::OkStatus();
+}
+
+// Loopback last: it serves where all hosts are this machine.
+void TaskHub::find_addresses(const std::string& towards) {
+  std::vector<std::string>& out = meeting_.addresses;
+  const auto add = [&out](const std::string& address) {
+    if (!address.empty() && !is_loopback(address) && out.size() + 1 < kMaxAddresses &&
+        std::find(out.begin(), out.end(), address) == out.end())
+      out.push_back(address);
+  };
+  add(own_address(towards));
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) == 0) {
+    for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next)
+      if (one->ifa_addr != nullptr && (one->ifa_flags & IFF_UP) != 0) add(text_of(one->ifa_addr));
+    freeifaddrs(all);
+  }
+  out.push_back("127.0.0.1");
+}
+
+void TaskHub::send_all(const stream::Link::Message& message) {
+  for (Host& host : hosts_) host.link.send(message);
+}
+
+bool TaskHub::full() const {
+  return std::any_of(hosts_.begin(), hosts_.end(),
+                     [](const Host& host) { return host.link.full(); });
+}
+
+void TaskHub::hold(bool held) {
+  for (Host& host : hosts_) host.link.hold(held);
+}
+
+void TaskHub::accept_all() {
+  for (int fd; (fd = accept4(fd_, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0;) {
+    if (callers_.size() >= hosts_.size() + kMaxCallers) {
+      close(fd);
+      continue;
+    }
+    callers_.push_back(std::make_unique<Caller>(
+        Caller{std::make_unique<stream::Socket>(fd, context_, net::TlsSession::Side::kServer), "",
+               steady_ms()}));
+  }
+}
+
+void TaskHub::feed(uint32_t place, std::string_view bytes, const Hear& each) {
+  Host& host = hosts_[place];
+  std::vector<std::string> messages;
+  if (!host.link.feed(bytes, &messages).ok()) host.socket.reset();
+  for (const std::string& text : messages)
+    if (auto message = stream::decode(text)) each(place, *std::move(message));
+}
+
+// Its first four bytes name the host. A new connection takes the place of an old one, whose end may
+// not have been noticed yet.
+void TaskHub::hear_caller(Caller* caller, const Hear& each) {
+  uint32_t place = 0;
+  const int error = caller->socket->move(&caller->said);
+  if (caller->said.size() < sizeof place) {
+    if (error != 0) caller->socket.reset();
+    return;
+  }
+  std::memcpy(&place, caller->said.data(), sizeof place);
+  std::unique_ptr<stream::Socket> socket = std::move(caller->socket);
+  if (place >= hosts_.size()) return;
+  Host& host = hosts_[place];
+  host.socket = std::move(socket);
+  host.met = true;
+  host.link.connected();
+  feed(place, std::string_view(caller->said).substr(sizeof place), each);
+  if (error != 0) host.socket.reset();
+}
+
+void TaskHub::hear_host(uint32_t place, const Hear& each) {
+  std::string received;
+  const int error = hosts_[place].socket->move(&received);
+  feed(place, received, each);
+  if (error != 0) hosts_[place].socket.reset();
+}
+
+void TaskHub::join(stream::Turn* turn, const Hear& each) {
+  const int64_t oldest_ms = steady_ms() - kCallerMs;
+  const auto is_over = [&](const std::unique_ptr<Caller>& caller) {
+    return caller->socket == nullptr || caller->since_ms < oldest_ms;
+  };
+  callers_.erase(std::remove_if(callers_.begin(), callers_.end(), is_over), callers_.end());
+  turn->add(fd_, POLLIN, [this] { accept_all(); });
+  for (const auto& caller : callers_)
+    turn->add(caller->socket->fd(), caller->socket->events(),
+              [this, one = caller.get(), &each] { hear_caller(one, each); });
+  for (uint32_t place = 0; place < hosts_.size(); ++place) {
+    Host& host = hosts_[place];
+    if (host.socket == nullptr) continue;
+    if (!host.socket->has_output()) host.socket->write(host.link.take_output());
+    turn->add(host.socket->fd(), host.socket->events(),
+              [this, place, &each, fd = host.socket->fd()] {
+                if (hosts_[place].socket && hosts_[place].socket->fd() == fd)
+                  hear_host(place, each);
+              });
+  }
+}
+
+}  // namespace xce::cli

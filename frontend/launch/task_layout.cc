@@ -1,0 +1,61 @@
+#include "frontend/launch/task_layout.h"
+
+#include <algorithm>
+#include <numeric>
+
+#include "absl/strings/str_cat.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/host_names.h"
+#include "libxce/stream/layout.h"
+
+namespace xce::cli {
+
+using absl::InvalidArgumentError;
+using absl::StrCat;
+
+absl::StatusOr<TaskPlaces> place_tasks(const std::vector<Alloc>& allocs, const TaskNeed& need) {
+  ASSIGN_OR_RETURN(const HostNames wanted, HostNames::parse(need.wanted_hosts));
+  ASSIGN_OR_RETURN(const HostNames refused, HostNames::parse(need.refused_hosts));
+  TaskPlaces out;
+  std::vector<uint32_t> room;  // for tasks
+  for (const Alloc& alloc : allocs) {
+    if (refused.contains(alloc.host) || !(wanted.empty() || wanted.contains(alloc.host))) continue;
+    uint32_t fit =
+        need.overlap ? stream::kMaxHostTasks : std::max(1u, alloc.cpus / std::max(1u, need.cpus));
+    if (need.tasks_per_host != 0) fit = std::min(fit, need.tasks_per_host);
+    out.hosts.push_back(alloc.host);
+    room.push_back(std::min(fit, stream::kMaxHostTasks));
+  }
+  for (const std::string& name : wanted.expand(allocs.size() + 1))
+    if (std::find(out.hosts.begin(), out.hosts.end(), name) == out.hosts.end())
+      return InvalidArgumentError(StrCat("the job does not have host ", name));
+  size_t hosts = need.hosts != 0 ? need.hosts : out.hosts.size();
+  uint32_t tasks = need.tasks;
+  if (tasks == 0) tasks = static_cast<uint32_t>(hosts) * std::max(1u, need.tasks_per_host);
+  if (need.hosts == 0) hosts = std::min<size_t>(hosts, tasks);
+  if (hosts == 0 || hosts > out.hosts.size())
+    return InvalidArgumentError(StrCat("the job has ", out.hosts.size(), " such hosts, fewer than ",
+                                       std::max<size_t>(hosts, 1)));
+  if (tasks < hosts)
+    return InvalidArgumentError(StrCat(tasks, " tasks cannot run on ", hosts, " hosts"));
+  out.hosts.resize(hosts);
+  room.resize(hosts);
+  const uint64_t fit = std::accumulate(room.begin(), room.end(), uint64_t{0});
+  if (tasks > fit || tasks > stream::kMaxTasks)
+    return InvalidArgumentError(StrCat("the job has room for ", fit, " tasks of ", need.cpus,
+                                       " processors there, not for ", tasks));
+  out.tasks.assign(hosts, 1);
+  uint32_t left = tasks - static_cast<uint32_t>(hosts);
+  if (need.overlap) {  // evenly: no host is ever full
+    for (size_t i = 0; i < hosts; ++i) out.tasks[i] += left / hosts + (i < left % hosts ? 1 : 0);
+    return out;
+  }
+  for (size_t i = 0; i < hosts && left > 0; ++i) {
+    const uint32_t more = std::min(left, room[i] - 1);
+    out.tasks[i] += more;
+    left -= more;
+  }
+  return out;
+}
+
+}  // namespace xce::cli

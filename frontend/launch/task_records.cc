@@ -1,0 +1,120 @@
+#include "frontend/launch/task_records.h"
+
+#include <sys/eventfd.h>
+#include <unistd.h>
+#include <xce/config.h>
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "frontend/session/terminal.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr int kPatienceMs = 2000;  // for one question; then a request to stop is noticed
+constexpr int kLookMs = 5000;      // between two looks at records that cannot all be watched
+constexpr int kPauseMs = 100;
+constexpr size_t kIdsPerPage = 500;
+
+}  // namespace
+
+TaskRecords::TaskRecords(Session& session, JobId first, uint32_t count)
+    : session_(session), ids_(count), fd_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  std::iota(ids_.begin(), ids_.end(), first);
+}
+
+absl::StatusOr<std::unique_ptr<TaskRecords>> TaskRecords::watch(Session& session, JobId first,
+                                                                uint32_t count) {
+  std::unique_ptr<TaskRecords> records(new TaskRecords(session, first, count));
+  const size_t watched = std::min<size_t>(count, XCE_MAX_WATCHED_JOBS);
+  const auto begin = records->ids_.begin();
+  records->watched_.assign(begin, begin + static_cast<std::ptrdiff_t>(watched));
+  RETURN_IF_ERROR(session.changed_jobs(records->watched_, 0, 0).status());  // only subscribes
+  records->thread_ = std::thread([all = records.get()] { all->run(); });
+  return records;
+}
+
+TaskRecords::~TaskRecords() {
+  if (thread_.joinable()) {
+    {
+      std::lock_guard<std::mutex> lock(mutex_);
+      stop_ = true;
+    }
+    session_.wake();
+    thread_.join();
+  }
+  close(fd_);
+}
+
+std::vector<Job> TaskRecords::take() {
+  eventfd_t ignored = 0;
+  (void)eventfd_read(fd_, &ignored);
+  std::lock_guard<std::mutex> lock(mutex_);
+  return std::exchange(news_, {});
+}
+
+void TaskRecords::kill() {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    kill_ = true;
+  }
+  session_.wake();
+}
+
+void TaskRecords::kill_all() {
+  JobControl kill;
+  kill.ids = {ids_.front()};
+  kill.whole_array = ids_.size() > 1;
+  const auto killed = session_.write("cannot kill the tasks", kill);
+  if (!killed.ok()) complain(std::string(killed.status().message()));
+}
+
+absl::Status TaskRecords::read(const std::vector<JobId>& ids) {
+  for (size_t at = 0; at < ids.size(); at += kIdsPerPage) {
+    JobFilter filter;
+    const size_t end = std::min(ids.size(), at + kIdsPerPage);
+    filter.ids.assign(ids.begin() + static_cast<std::ptrdiff_t>(at),
+                      ids.begin() + static_cast<std::ptrdiff_t>(end));
+    RETURN_IF_ERROR(
+        session_.follow_all_jobs(filter, steady_ms() + kPatienceMs, [this](const Job& job) {
+          std::lock_guard<std::mutex> lock(mutex_);
+          news_.push_back(job);
+          return true;
+        }));
+  }
+  (void)eventfd_write(fd_, 1);
+  return absl::OkStatus();
+}
+
+void TaskRecords::run() {
+  const int look_ms = watched_.size() < ids_.size() ? kLookMs : Session::kLookAnywayMs;
+  long long look_at = 0;  // when all are read, whatever is heard
+  std::vector<JobId> changed;
+  while (true) {
+    bool kill = false, stop = false;
+    {
+      std::lock_guard<std::mutex> lock(mutex_);
+      kill = std::exchange(kill_, false);
+      stop = stop_;
+    }
+    if (kill) kill_all();
+    if (stop) return;
+    if (steady_ms() >= look_at) {
+      changed = ids_;
+      look_at = steady_ms() + look_ms;
+    }
+    if (!changed.empty() && !read(changed).ok()) {
+      look_at = 0;
+      sleep_ms(kPauseMs);
+      continue;
+    }
+    const auto heard = session_.changed_jobs(watched_, steady_ms() + kPatienceMs, look_ms);
+    changed = heard.ok() ? *heard : std::vector<JobId>();
+    if (!heard.ok()) sleep_ms(kPauseMs);
+  }
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,50 @@
+// How the records of a step, one a host, or of an allocation stand with the controllers. They are
+// asked on a thread of its own: an outage does not hold up the tasks. I/O.
+#ifndef XCE_FRONTEND_LAUNCH_TASK_RECORDS_H_
+#define XCE_FRONTEND_LAUNCH_TASK_RECORDS_H_
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/session/session.h"
+#include "libxce/model/job.h"
+
+namespace xce::cli {
+
+class TaskRecords {
+ public:
+  // Watches these jobs of consecutive ids. Until this goes, nothing else may use the session.
+  static absl::StatusOr<std::unique_ptr<TaskRecords>> watch(Session& session, JobId first,
+                                                            uint32_t count);
+  ~TaskRecords();  // after the kill that was asked for; in an outage it takes two seconds more
+  TaskRecords(const TaskRecords&) = delete;
+  TaskRecords& operator=(const TaskRecords&) = delete;
+
+  int fd() const { return fd_; }  // readable when take() has something
+  // The jobs that have changed, as they are now; at first all.
+  std::vector<Job> take();
+  // Has the controllers kill them all, soon.
+  void kill();
+
+ private:
+  TaskRecords(Session& session, JobId first, uint32_t count);
+  void run();
+  absl::Status read(const std::vector<JobId>& ids);
+  void kill_all();
+
+  Session& session_;
+  std::vector<JobId> ids_, watched_;  // watched_: the first of them
+  const int fd_;
+  std::mutex mutex_;  // guards the three below
+  std::vector<Job> news_;
+  bool kill_ = false, stop_ = false;
+  std::thread thread_;
+};
+
+}  // namespace xce::cli
+
+#endif  // XCE_FRONTEND_LAUNCH_TASK_RECORDS_H_

@@ -1,0 +1,471 @@
+#include "frontend/launch/tasks.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/launch/task_hub.h"
+#include "frontend/launch/task_layout.h"
+#include "frontend/launch/task_output.h"
+#include "frontend/launch/task_records.h"
+#include "frontend/launch/task_terminal.h"
+#include "frontend/session/exit_code.h"
+#include "frontend/session/settings.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/stream/layout.h"
+
+namespace xce::cli {
+namespace {
+
+using absl::InvalidArgumentError;
+using absl::StrCat;
+using stream::Message;
+
+constexpr int64_t kKillWaitMs = 5000;  // from TERM to KILL
+// That a connection may still bring news of a host whose record has ended.
+constexpr int64_t kLastWordsMs = 5000;
+constexpr int64_t kGoodbyeMs = 2000;  // for the hosts' processes, after their last task
+constexpr int64_t kLookMs = 1000;     // whether this process is in the foreground again
+constexpr size_t kMostGathered = size_t{64} << 20;
+
+absl::StatusOr<Ports> step_ports() {
+  constexpr char kExample[] = "60001-63000";
+  ASSIGN_OR_RETURN(const auto text, find_text("step_ports", kExample, config_files()));
+  unsigned first = 0, last = 0;
+  if (text.empty()) return Ports{};
+  if (std::sscanf(text.c_str(), "%u-%u", &first, &last) != 2 || first == 0 || first > last ||
+      last > 65535)
+    return InvalidArgumentError(StrCat("step_ports is ", text, "; write ", kExample));
+  return Ports{static_cast<uint16_t>(first), static_cast<uint16_t>(last)};
+}
+
+// "%s" or "%J" is in it: what only the controllers know.
+bool needs_number(const std::string& pattern) {
+  return file_name(pattern, {{'s', "\1"}, {'J', "\1"}}).find('\1') != std::string::npos;
+}
+
+// One run, from the submission of the step to its end.
+class TaskRunner {
+ public:
+  using Tell = std::function<void(const TaskEnd&)>;
+  TaskRunner(Session& session, const TaskRun& run, const Tell& tell)
+      : session_(session), run_(run), tell_(tell) {}
+
+  absl::StatusOr<int> run();
+
+ private:
+  struct Host {
+    std::string name;
+    uint32_t left = 0;          // tasks that have not ended
+    std::optional<Job> record;  // when that has ended
+    int64_t record_ms = 0;
+  };
+  struct Input {
+    int fd = -1;
+    uint32_t rank = stream::kAllTasks;
+    bool over = false;
+  };
+
+  absl::StatusOr<Job> find_job();
+  absl::Status submit(const Job& job);
+  absl::StatusOr<JobSpec> spec_of(const TaskPlaces& places) const;
+  absl::Status open_files(const Job& job);
+  absl::Status open_input(const NameParts& parts);
+  void join_input(stream::Turn* turn);
+  void read_input(Input* input);
+  void give(uint32_t rank, const std::string& bytes);
+
+  void hear(uint32_t host, const stream::Message& message);
+  void gather(uint32_t host, const stream::Message& message);
+  void take_records();
+  void look_at_hosts(stream::Turn* turn);
+  void look_at_output();
+  void ended(uint32_t rank, int code, uint32_t signal, const std::string& words);
+  void take_signal(int number);
+  void signal_all(int number);
+  void end_all();
+  bool over() const;
+
+  Session& session_;
+  const TaskRun& run_;
+  const Tell& tell_;
+  std::unique_ptr<TaskHub> hub_;
+  std::unique_ptr<TaskRecords> records_;
+  std::unique_ptr<TaskOutput> output_;
+  std::optional<stream::Layout> layout_;
+  std::vector<Host> hosts_;
+  std::vector<Input> inputs_;
+  std::vector<bool> ended_;      // by rank
+  std::vector<TaskEnd> untold_;  // while the terminal is raw
+  JobId first_ = 0;              // record
+  uint32_t left_ = 0;            // tasks that have not ended
+  int64_t ended_ms_ = 0, kill_at_ms_ = INT64_MAX;
+  int code_ = 0, interrupts_ = 0;
+  bool ending_ = false, output_failed_ = false;
+  absl::Status status_;
+  std::vector<std::string> parts_;  // for the next meeting of all tasks, by host
+  size_t gathered_ = 0, whole_parts_ = 0;
+};
+
+absl::StatusOr<Job> TaskRunner::find_job() {
+  if (run_.allocation != nullptr) return run_.allocation->job();
+  const JobId id = run_.step.step->job;
+  ASSIGN_OR_RETURN(auto page,
+                   session_.read<client::JobPage>(StrCat("cannot look at job ", id),
+                                                  [id](xcecli_ctx_t ctx, client::JobPage* out) {
+                                                    return client::job(ctx, id, out);
+                                                  }));
+  if (page.jobs.empty()) return no_such_job(StrCat(id));
+  return std::move(page.jobs[0]);
+}
+
+absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
+  JobSpec spec = run_.step;
+  Step step = *spec.step;
+  step.hosts = places.hosts;
+  step.tasks = places.tasks;
+  step.cyclic = run_.cyclic;
+  spec.step = std::make_shared<const Step>(std::move(step));
+
+  std::string mpi = run_.mpi;
+  if (mpi.empty()) {
+    ASSIGN_OR_RETURN(mpi, find_text("mpi", "pmix", config_files()));
+  }
+  if (mpi.empty()) mpi = "pmi";
+  if (mpi != "none" && mpi != "pmi" && mpi != "pmix")
+    return InvalidArgumentError(StrCat("there is no MPI start ", mpi, ": use none, pmi or pmix"));
+  std::vector<std::string> args = {"--mpi=" + mpi};
+  if (!run_.bind) args.push_back("--no-bind");
+  if (run_.gpus_per_task != 0) args.push_back(StrCat("--gpus=", run_.gpus_per_task));
+  if (run_.pty)
+    args.push_back(StrCat("--pty=", terminal_size().rows, "x", terminal_size().columns));
+  args.push_back("--");
+  JobBody body = *spec.body;
+  args.insert(args.end(), body.args.begin(), body.args.end());
+  body.args = std::move(args);
+  std::vector<std::string> env = body.env;
+  env.push_back(StrCat(stream::kStepLink, "=", to_text(hub_->meeting())));
+  if (const char* term = std::getenv("TERM"); run_.pty && term != nullptr)
+    env.push_back(StrCat("TERM=", term));  // which colours and keys it has
+  body.env = std::move(env);
+  spec.body = std::make_shared<const JobBody>(std::move(body));
+
+  JobOptions options = spec.options;
+  options.launch = Launch::kTasks;
+  options.tasks = layout_->tasks();
+  spec.options = std::move(options);
+  spec.stdin_path = spec.stdout_path = std::string("/dev/null");
+  spec.stderr_path.clear();
+  return spec;
+}
+
+absl::Status TaskRunner::submit(const Job& job) {
+  TaskNeed need{run_.tasks, run_.hosts, run_.tasks_per_host, run_.step.cpus};
+  need.overlap = run_.step.step->share == StepShare::kNone;
+  need.wanted_hosts = run_.wanted_hosts;
+  need.refused_hosts = run_.refused_hosts;
+  ASSIGN_OR_RETURN(const TaskPlaces places, place_tasks(job.allocs, need));
+  layout_.emplace(places.tasks, run_.cyclic);
+  left_ = layout_->tasks();
+  ended_.resize(left_);
+  for (size_t i = 0; i < places.hosts.size(); ++i)
+    hosts_.push_back({places.hosts[i], places.tasks[i], std::nullopt, 0});
+  parts_.resize(hosts_.size());
+  ASSIGN_OR_RETURN(hub_, open_hub(session_, hosts_.size()));
+  ASSIGN_OR_RETURN(const JobSpec spec, spec_of(places));
+  Result result;
+  RETURN_IF_ERROR(session_.write("cannot start the tasks", spec, &result).status());
+  first_ = result.job;
+  if (absl::Status opened = open_files(job); !opened.ok()) {
+    JobControl kill;
+    kill.ids = {first_};
+    kill.whole_array = hosts_.size() > 1;
+    (void)session_.write("cannot kill the tasks", kill);
+    return opened;
+  }
+  ASSIGN_OR_RETURN(records_,
+                   TaskRecords::watch(session_, first_, static_cast<uint32_t>(hosts_.size())));
+  return absl::OkStatus();
+}
+
+absl::Status TaskRunner::open_files(const Job& job) {
+  NameParts parts = {{'j', StrCat(job.id)},
+                     {'A', StrCat(job.array_id != 0 ? job.array_id : job.id)},
+                     {'a', StrCat(job.array_index)},
+                     {'x', run_.step.name},
+                     {'u', job.spec.user}};
+  if (needs_number(run_.in) || needs_number(run_.out) || needs_number(run_.err)) {
+    ASSIGN_OR_RETURN(const auto page,
+                     session_.read<client::JobPage>("cannot look at the step",
+                                                    [this](xcecli_ctx_t ctx, client::JobPage* out) {
+                                                      return client::job(ctx, first_, out);
+                                                    }));
+    const uint32_t number =
+        page.jobs.empty() || !page.jobs[0].spec.step ? 0 : page.jobs[0].spec.step->number;
+    parts['s'] = StrCat(number);
+    parts['J'] = StrCat(job.id, ".", number);
+  }
+  const auto path_of = [this, parts](uint32_t rank, uint32_t stream) {
+    const std::string& pattern = stream == 1 ? run_.out : run_.err;
+    if (pattern.empty()) return pattern;
+    NameParts all = parts;
+    const uint32_t host = layout_->host_of(rank);
+    all['t'] = StrCat(rank);
+    all['n'] = StrCat(host);
+    all['N'] = hosts_[host].name;
+    return file_name(pattern, all);
+  };
+  output_ = std::make_unique<TaskOutput>(layout_->tasks(), run_.label, run_.append, path_of);
+  for (uint32_t rank = 0; rank < layout_->tasks() && !(run_.out.empty() && run_.err.empty());
+       ++rank)
+    output_->open(rank);
+  RETURN_IF_ERROR(output_->status());
+  return open_input(parts);
+}
+
+absl::Status TaskRunner::open_input(const NameParts& parts) {
+  const uint32_t reader = run_.input == TaskRun::kOne ? run_.input_rank : stream::kAllTasks;
+  if (reader != stream::kAllTasks && reader >= layout_->tasks())
+    return InvalidArgumentError(StrCat("there is no task ", reader, " to read the input"));
+  if (run_.input != TaskRun::kAll)
+    for (uint32_t rank = 0; rank < layout_->tasks(); ++rank)
+      if (run_.input == TaskRun::kNone || rank != reader) give(rank, "");
+  if (run_.input == TaskRun::kNone) return absl::OkStatus();
+  if (run_.in.empty()) {
+    inputs_.push_back({0, reader});
+    return absl::OkStatus();
+  }
+  // One file for all, unless its name depends on the task.
+  const bool each = file_name(run_.in, {{'t', "\1"}}).find('\1') != std::string::npos;
+  for (uint32_t rank = 0; rank < (each ? layout_->tasks() : 1); ++rank) {
+    NameParts all = parts;
+    all['t'] = StrCat(rank);
+    const std::string path = file_name(run_.in, all);
+    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY);
+    if (fd < 0)
+      return InvalidArgumentError(StrCat("cannot read ", path, ": ", std::strerror(errno)));
+    inputs_.push_back({fd, each ? rank : reader});
+  }
+  return absl::OkStatus();
+}
+
+void TaskRunner::give(uint32_t rank, const std::string& bytes) {
+  const auto message = stream::encode({Message::kInput, rank, 0, bytes});
+  if (rank == stream::kAllTasks)
+    hub_->send_all(message);
+  else
+    hub_->send(layout_->host_of(rank), message);
+}
+
+void TaskRunner::join_input(stream::Turn* turn) {
+  for (Input& input : inputs_) {
+    const bool all = input.rank == stream::kAllTasks;
+    if (input.over || left_ == 0) continue;
+    if (all ? hub_->full() : hub_->full(layout_->host_of(input.rank))) continue;
+    if (input.fd == 0 && !may_read_input())
+      turn->until(stream::steady_ms() + kLookMs);
+    else
+      turn->add(input.fd, POLLIN, [this, &input] { read_input(&input); });
+  }
+}
+
+void TaskRunner::read_input(Input* input) {
+  std::string bytes(stream::kPiece, '\0');
+  const ssize_t n = read(input->fd, bytes.data(), bytes.size());
+  if (n < 0 && (errno == EINTR || errno == EAGAIN)) return;
+  input->over = n <= 0;
+  bytes.resize(static_cast<size_t>(std::max<ssize_t>(n, 0)));
+  give(input->rank, bytes);
+  if (input->over && input->fd > 0) close(input->fd);
+}
+
+void TaskRunner::hear(uint32_t host, const Message& message) {
+  if (message.rank >= ended_.size()) return;
+  const int status = static_cast<int>(message.value);
+  switch (message.kind) {
+    case Message::kOutput:
+      return output_->take(message.rank, message.value == 2 ? 2 : 1, message.bytes);
+    case Message::kEnded:
+      if (WIFSIGNALED(status))
+        return ended(message.rank, 128 + WTERMSIG(status), WTERMSIG(status), "");
+      return ended(message.rank, WEXITSTATUS(status), 0, "");
+    case Message::kAbort: code_ = std::max(code_, status & 0xff); return end_all();
+    case Message::kGather: return gather(host, message);
+    default: return;  // of a newer version
+  }
+}
+
+// What the tasks of one host tell the others. When all hosts have spoken, all hear it.
+void TaskRunner::gather(uint32_t host, const Message& message) {
+  parts_[host] += message.bytes;
+  gathered_ += message.bytes.size();
+  whole_parts_ += message.value;
+  if (gathered_ > kMostGathered) {
+    status_ = absl::ResourceExhaustedError("the tasks tell each other more than 64 MiB");
+    return end_all();
+  }
+  if (whole_parts_ < hosts_.size()) return;
+  std::string all;
+  for (std::string& part : parts_) all += std::exchange(part, "");
+  gathered_ = whole_parts_ = 0;
+  stream::send_pieces(Message::kGathered, all,
+                      [this](const stream::Link::Message& piece) { hub_->send_all(piece); });
+}
+
+void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::string& words) {
+  if (ended_[rank]) return;
+  ended_[rank] = true;
+  Host& host = hosts_[layout_->host_of(rank)];
+  --host.left;
+  if (--left_ == 0) {
+    ended_ms_ = stream::steady_ms();
+    ending_ = true;
+    kill_at_ms_ = INT64_MAX;
+  } else if (run_.wait_s != 0) {
+    kill_at_ms_ = std::min(kill_at_ms_, stream::steady_ms() + int64_t{run_.wait_s} * 1000);
+  }
+  output_->ended(rank);
+  code_ = std::max(code_, code);
+  untold_.push_back({rank, host.name, code, signal, words});
+  if ((code != 0 && run_.end_all_on_failure) || (!words.empty() && !run_.keep_on_host_loss))
+    end_all();
+}
+
+void TaskRunner::take_records() {
+  for (Job& job : records_->take()) {
+    if (!is_ended(job.state) || job.id < first_ || job.id - first_ >= hosts_.size()) continue;
+    Host& host = hosts_[job.id - first_];
+    if (!host.record) host.record_ms = stream::steady_ms();
+    host.record = std::move(job);
+  }
+}
+
+// A host whose record has ended before its tasks have: it is lost, or could not start them.
+void TaskRunner::look_at_hosts(stream::Turn* turn) {
+  for (uint32_t place = 0; place < hosts_.size(); ++place) {
+    Host& host = hosts_[place];
+    if (!host.record || host.left == 0) continue;
+    const int64_t give_up_ms = host.record_ms + kLastWordsMs;
+    if (hub_->connected(place) && stream::steady_ms() < give_up_ms) {
+      turn->until(give_up_ms);
+      continue;
+    }
+    const Job& job = *host.record;
+    const int code = exit_code_of_job(job.state, job.exit_code, job.exit_signal);
+    for (const uint32_t rank : layout_->ranks(place))
+      ended(rank, std::max(code, 1), job.exit_signal,
+            job.reason.empty() ? std::string(name_of(job.state)) : job.reason);
+  }
+}
+
+void TaskRunner::look_at_output() {
+  if (output_->status().ok() || std::exchange(output_failed_, true)) return;
+  if (absl::IsCancelled(output_->status())) return signal_all(SIGPIPE);  // as if they wrote there
+  status_ = output_->status();
+  end_all();
+}
+
+void TaskRunner::signal_all(int number) {
+  hub_->send_all(stream::encode({Message::kSignal, 0, static_cast<uint32_t>(number), ""}));
+}
+
+void TaskRunner::end_all() {
+  if (std::exchange(ending_, true)) return;
+  kill_at_ms_ = stream::steady_ms() + kKillWaitMs;
+  signal_all(SIGTERM);
+  signal_all(SIGCONT);
+}
+
+void TaskRunner::take_signal(int number) {
+  if (number == SIGWINCH) {
+    const TerminalSize size = terminal_size();
+    if (run_.pty)
+      hub_->send(layout_->host_of(0),
+                 stream::encode({Message::kSize, size.columns, size.rows, ""}));
+    return;
+  }
+  if (number == SIGINT && ++interrupts_ > 2) _exit(128 + SIGINT);
+  const bool again = number == SIGINT && interrupts_ == 2;
+  bool any_runs = false;
+  for (uint32_t place = 0; place < hosts_.size(); ++place)
+    any_runs = any_runs || hub_->ever_connected(place);
+  signal_all(again ? SIGKILL : number);
+  if (!again && any_runs) return;
+  if (number != SIGUSR1 && number != SIGUSR2) {  // also of a step that still waits
+    code_ = std::max(code_, 128 + number);
+    records_->kill();
+  }
+}
+
+bool TaskRunner::over() const {
+  if (left_ != 0 || !output_->empty()) return false;
+  bool connected = false;
+  for (uint32_t place = 0; place < hosts_.size(); ++place)
+    connected = connected || hub_->connected(place);
+  return !connected || stream::steady_ms() >= ended_ms_ + kGoodbyeMs;
+}
+
+absl::StatusOr<int> TaskRunner::run() {
+  ASSIGN_OR_RETURN(const Job job, find_job());
+  RETURN_IF_ERROR(submit(job));
+  TaskSignals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH});
+  std::optional<RawTerminal> terminal;
+  if (run_.pty) terminal.emplace();
+  const TaskHub::Hear hear_it = [this](uint32_t host, const Message& message) {
+    hear(host, message);
+  };
+  while (!over()) {
+    stream::Turn turn;
+    look_at_hosts(&turn);
+    hub_->join(&turn, hear_it);
+    if (run_.allocation != nullptr) run_.allocation->join(&turn);
+    output_->join(&turn);
+    join_input(&turn);
+    turn.add(records_->fd(), POLLIN, [this] { take_records(); });
+    turn.add(signals.fd(), POLLIN, [&] {
+      for (const int number : signals.take()) take_signal(number);
+    });
+    turn.until(kill_at_ms_);
+    if (left_ == 0 && output_->empty()) turn.until(ended_ms_ + kGoodbyeMs);
+    turn.run();
+    look_at_output();
+    hub_->hold(output_->full());
+    if (stream::steady_ms() >= kill_at_ms_) {
+      kill_at_ms_ = INT64_MAX;
+      signal_all(SIGKILL);
+      records_->kill();
+    }
+    if (!run_.pty)
+      for (const TaskEnd& end : std::exchange(untold_, {})) tell_(end);
+  }
+  terminal.reset();
+  for (const TaskEnd& end : untold_) tell_(end);
+  if (!status_.ok()) return status_;
+  return code_;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<TaskHub>> open_hub(Session& session, size_t hosts) {
+  ASSIGN_OR_RETURN(const Ports ports, step_ports());
+  char master[300] = "";
+  xcecli_current_master(session.ctx(), master, sizeof master);
+  return TaskHub::open(hosts, ports, master);
+}
+
+absl::StatusOr<int> run_tasks(Session& session, const TaskRun& run,
+                              const std::function<void(const TaskEnd&)>& each) {
+  return TaskRunner(session, run, each).run();
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,99 @@
+// Tasks inside a running job, with this process's terminal and files, and allocations: what srun,
+// salloc, `xce run --tasks` and `xce alloc` share. The hosts connect to this process
+// (libxce/stream/messages.h), which goes on through failovers and broken connections. I/O; for the
+// main thread, which must be the only one to use the session.
+#ifndef XCE_FRONTEND_LAUNCH_TASKS_H_
+#define XCE_FRONTEND_LAUNCH_TASKS_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/session/session.h"
+#include "libxce/model/job.h"
+
+namespace xce::stream {
+class Turn;
+}
+
+namespace xce::cli {
+
+class Allocation;
+
+struct TaskRun {
+  // The command; `step` names the running job, and with it the share of it; `cpus` are of each task.
+  JobSpec step;
+  uint32_t tasks = 0;                       // 0: one a host
+  uint32_t hosts = 0;                       // 0: all of the job's that get a task
+  uint32_t tasks_per_host = 0;              // at most; without `tasks` as many on each; 0: any
+  std::string wanted_hosts, refused_hosts;  // of the job's: "n[1-3]"; "": any
+  bool cyclic = false;                      // ranks go round the hosts
+
+  enum { kAll, kOne, kNone } input = kAll;  // who reads this process's input
+  uint32_t input_rank = 0;                  // with kOne
+  // Files instead of this process's own input and output; "": its own. %t is the rank, %n the
+  // number and %N the name of its host, %j the job, %s the step, %x its name, %u the user; %4t has
+  // four digits.
+  std::string in, out, err;
+  bool append = false;  // to these files
+  bool label = false;   // the rank before each line
+  bool pty = false;     // a terminal for rank 0
+
+  bool end_all_on_failure = false;   // of one task
+  uint32_t wait_s = 0;               // for the others after the first task has ended; 0: for ever
+  bool keep_on_host_loss = false;    // else the other tasks end, too
+  std::string mpi;                   // none, pmi or pmix; "": as xce.toml says, else pmi
+  bool bind = true;                  // tasks to processors
+  uint32_t gpus_per_task = 0;        // 0: each has all of the step's
+  Allocation* allocation = nullptr;  // that was made for it, if any
+};
+
+struct TaskEnd {
+  uint32_t rank = 0;
+  std::string host;
+  int exit_code = 0;    // as a shell tells it: 128 + signal
+  uint32_t signal = 0;  // that ended it
+  std::string words;    // why, when the task itself could not tell: its host was lost
+};
+
+// Runs the tasks to their end and tells `each` of each end. Returns the highest exit code. Signals
+// go to the tasks; the second Ctrl-C kills them, the third leaves at once. InvalidArgument: the job
+// has no such hosts, or is too small.
+absl::StatusOr<int> run_tasks(Session& session, const TaskRun& run,
+                              const std::function<void(const TaskEnd&)>& each);
+
+// A job that holds hosts for commands that run here. It ends with this object, or with this process.
+class Allocation {
+ public:
+  // Submits the job and waits until it runs. `waits` is told each time when it still does not.
+  // Cancelled: by a signal, after the job was killed.
+  static absl::StatusOr<std::unique_ptr<Allocation>> get(
+      Session& session, JobSpec job, const std::function<void(const Job&)>& waits);
+  ~Allocation();
+  Allocation(const Allocation&) = delete;
+  Allocation& operator=(const Allocation&) = delete;
+
+  const Job& job() const;                             // as it began to run
+  const std::vector<std::string>& variables() const;  // "XCE_JOB_ID=17"
+
+  // Runs a command here, with these variables added to this process's own; it has the terminal.
+  // Returns its exit code, 128 + signal. When the job ends before it, it gets SIGHUP, and *revoked
+  // becomes true.
+  absl::StatusOr<int> run(const std::vector<std::string>& command, bool* revoked);
+  // Has a poll loop keep it, while this process does something else: for run_tasks.
+  void join(stream::Turn* turn);
+  // Gives the hosts back. The job ends with this exit code, also while no controller answers.
+  void end(int exit_code);
+
+ private:
+  struct Holder;
+  explicit Allocation(std::unique_ptr<Holder> holder);
+  const std::unique_ptr<Holder> holder_;
+};
+
+}  // namespace xce::cli
+
+#endif  // XCE_FRONTEND_LAUNCH_TASKS_H_

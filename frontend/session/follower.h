@@ -1,0 +1,55 @@
+// Copies the output of jobs as it grows, until they have ended, through any number of failovers:
+// for `xce logs -f` and `xce run`. I/O.
+#ifndef XCE_FRONTEND_SESSION_FOLLOWER_H_
+#define XCE_FRONTEND_SESSION_FOLLOWER_H_
+
+#include <xce/types.h>
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "frontend/session/session.h"
+#include "frontend/session/waiter.h"
+
+namespace xce::cli {
+
+// Copies a job's output to a descriptor of this process as it grows.
+class OutputReader {
+ public:
+  OutputReader(uint64_t job_id, Stream stream, int fd)
+      : job_id_(job_id), stream_(stream), fd_(fd) {}
+
+  // Copies what is there, or is interrupted. follow: an outage is waited for. wait_ms: with nothing
+  // there, waits so long for some, or for the job's end.
+  absl::Status pump(Session& session, bool follow, uint32_t wait_ms = 0);
+  uint64_t offset() const { return offset_; }
+  void restart() { offset_ = 0; }
+
+ private:
+  const uint64_t job_id_;
+  const Stream stream_;
+  const int fd_;
+  uint64_t offset_ = 0;
+};
+
+struct FollowedJob {
+  uint64_t id = 0;
+  std::vector<OutputReader> readers;
+};
+struct FollowOptions {
+  bool fail_on_error = true;    // of reading the output; else it is only reported
+  bool explain_waiting = true;  // once, of a job that will not start by itself
+};
+
+// Copies the output of these jobs (at most XCE_MAX_WATCHED_JOBS) as it grows until all have ended
+// and all was copied; then tells how they ended, in their order. Output that cannot be read for a
+// while is waited for; then it is an error, or a complaint. A worker that is away is complained of,
+// and waited for until the job has ended.
+absl::StatusOr<std::vector<EndedJob>> follow_jobs(Session& session, std::vector<FollowedJob> jobs,
+                                                  FollowOptions options);
+
+}  // namespace xce::cli
+
+#endif  // XCE_FRONTEND_SESSION_FOLLOWER_H_

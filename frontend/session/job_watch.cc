@@ -1,0 +1,85 @@
+#include "frontend/session/job_watch.h"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "frontend/session/terminal.h"
+
+namespace xce::cli {
+
+JobWatch::JobWatch(xcecli_ctx_t ctx)
+    : ctx_(ctx), link_(ctx), reflector_(&link_, this, 0), wake_fd_(::eventfd(0, EFD_CLOEXEC)) {
+  link_.attach(&reflector_);
+}
+
+JobWatch::~JobWatch() { ::close(wake_fd_); }
+
+int JobWatch::join(Index*) { return xcecli_subscribe_jobs(ctx_, ids_.data(), ids_.size()); }
+
+void JobWatch::wake() {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    woken_ = true;
+  }
+  (void)::eventfd_write(wake_fd_, 1);
+}
+
+void JobWatch::lost() { (void)::eventfd_write(wake_fd_, 1); }
+
+void JobWatch::event(Index, Push push) {
+  const auto* event = std::get_if<Event>(&push);
+  if (event == nullptr) return;
+  JobRemoved about;  // the jobs that it tells of
+  if (const auto* job = std::get_if<Job>(event))
+    about = {job->id, job->tasks};
+  else if (const auto* removed = std::get_if<JobRemoved>(event))
+    about = *removed;
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    for (auto id = std::lower_bound(ids_.begin(), ids_.end(), about.id);
+         id != ids_.end() && *id - about.id < std::max(about.tasks, 1u); ++id)
+      if (std::find(changed_.begin(), changed_.end(), *id) == changed_.end())
+        changed_.push_back(*id);
+  }
+  (void)::eventfd_write(wake_fd_, 1);
+}
+
+bool JobWatch::covers(const std::vector<JobId>& ids) {
+  return reflector_.in_step() && std::all_of(ids.begin(), ids.end(), [this](JobId id) {
+           return std::binary_search(ids_.begin(), ids_.end(), id);
+         });
+}
+
+int JobWatch::subscribe(std::vector<JobId> ids) {
+  std::sort(ids.begin(), ids.end());
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    changed_.clear();
+    ids_ = std::move(ids);
+  }
+  reflector_.rejoin();
+  return reflector_.sync();
+}
+
+std::vector<JobId> JobWatch::wait(long long timeout_ms) {
+  const long long end = steady_ms() + timeout_ms;
+  while (true) {
+    {
+      std::lock_guard<std::mutex> lock(mutex_);
+      if (std::exchange(woken_, false) || !changed_.empty()) return std::exchange(changed_, {});
+    }
+    const long long left = end - steady_ms();
+    if (!reflector_.in_step() || interrupted() != 0 || left <= 0) return {};
+    pollfd fds[] = {{wake_fd_, POLLIN, 0}, {interrupt_fd(), POLLIN, 0}};
+    ::poll(fds, 2, static_cast<int>(left));
+    eventfd_t ignored = 0;
+    if ((fds[0].revents & POLLIN) != 0) (void)::eventfd_read(wake_fd_, &ignored);
+  }
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,382 @@
+#include "frontend/session/session.h"
+
+#include <netdb.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/session/exit_code.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/labels.h"
+#include "frontend/text/words.h"
+#include "libxce/base/detached.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/client/settings.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr int kNoticeAfterMs = 1000;
+constexpr size_t kIdsPerPage = 500;
+constexpr std::chrono::milliseconds kNamesMs(300);
+
+bool worth_waiting(int rc) {
+  return xce_is_retriable(rc) || code_of(rc) == absl::StatusCode::kUnavailable;
+}
+
+const char* next_step(absl::StatusCode code) {
+  switch (code) {
+    case absl::StatusCode::kUnavailable:
+      return "see 'xce cluster status', or name the controllers with --masters";
+    case absl::StatusCode::kUnknown: return "look with 'xce jobs' before you do it again";
+    case absl::StatusCode::kResourceExhausted: return "try again later";
+    default: return "";
+  }
+}
+
+// A controller's name, when all of them are unknown for sure and at once. Name servers that are
+// silent or in trouble may tell later: then the connection waits for them.
+std::string unknown_name(const xce_client_config_t& config) {
+  for (int i = 0; i < config.nmasters; ++i) {
+    const auto answer = call_within(kNamesMs, [host = std::string(config.masters[i])] {
+      addrinfo* found = nullptr;
+      const int rc = getaddrinfo(host.c_str(), nullptr, nullptr, &found);
+      if (rc == 0) freeaddrinfo(found);
+      return rc;
+    });
+    if (answer != EAI_NONAME) return "";
+  }
+  return config.masters[0];
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Session>> Session::open(const Connection& connection) {
+  std::unique_ptr<Session> session(new Session(connection));
+  RETURN_IF_ERROR(session->start());
+  return session;
+}
+
+absl::Status Session::start() {
+  const Tls& tls = connection_.tls;
+  auto config = client::config_of({connection_.masters.text, Role::kUser, "", tls.ca, tls.cert,
+                                   tls.key, connection_.deadline_ms});
+  if (!config.ok())
+    return absl::InvalidArgumentError(absl::StrCat("masters from ", connection_.masters.origin,
+                                                   ": ", std::string(config.status().message()),
+                                                   "; write host:port,host:port"));
+  if (const std::string name = unknown_name(*config); !name.empty() && !connection_.any_controller)
+    return absl::UnavailableError(absl::StrCat("the name ", name, " (from ",
+                                               connection_.masters.origin,
+                                               ") does not resolve: correct it, or /etc/hosts or "
+                                               "the name server"));
+  if (connection_.patient) config->retry.max_retries = 1000 * 1000 * 1000;
+  const int made = xcecli_ctx_init(&ctx_, &*config);
+  if (made < 0) return error("cannot set up the connection", made);
+  watcher_ = std::thread([this] { watch(); });
+  const int rc = watched([](xcecli_ctx_t ctx) { return xcecli_start(ctx); });
+  if (rc < 0 && !connection_.any_controller) {
+    return error(absl::StrCat(code_of(rc) == absl::StatusCode::kUnavailable ? "no primary at "
+                                                                            : "cannot use ",
+                              connection_.masters.text, " (from ", connection_.masters.origin, ")"),
+                 rc);
+  }
+  return absl::OkStatus();
+}
+
+Session::~Session() {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_all();
+  if (watcher_.joinable()) watcher_.join();
+  if (ctx_ != nullptr) {
+    xcecli_stop(ctx_);
+    xcecli_ctx_free(ctx_);
+  }
+}
+
+void Session::watch() {
+  std::unique_lock<std::mutex> lock(mutex_);
+  while (!stopping_) {
+    if (call_since_ == 0 || noticed_) {
+      changed_.wait(lock);
+      continue;
+    }
+    const long long left = call_since_ + kNoticeAfterMs - steady_ms();
+    if (left > 0) {
+      changed_.wait_for(lock, std::chrono::milliseconds(left));
+      continue;
+    }
+    noticed_ = true;
+    if (connection_.notice) complain("no primary yet, still trying (Ctrl-C to stop)");
+  }
+}
+
+int Session::watched(const std::function<int(xcecli_ctx_t)>& op) {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    call_since_ = steady_ms();
+  }
+  changed_.notify_all();
+  const int rc = op(ctx_);
+  std::lock_guard<std::mutex> lock(mutex_);
+  call_since_ = 0;
+  if (rc >= 0) noticed_ = false;
+  return rc;
+}
+
+absl::Status Session::error(const std::string& what, int rc) const {
+  xce_error_t last{};
+  xcecli_last_error(&last);
+  const absl::StatusCode code = code_of(rc);
+  std::string text = what;
+  const std::string detail =
+      last.status == rc && last.message[0] != '\0' ? last.message : xce_strerror(rc);
+  absl::StrAppend(&text, ": ", printable(detail));
+  const std::string step = next_step(code);
+  if (!step.empty()) absl::StrAppend(&text, "; ", step);
+  if (connection_.verbose && last.trail[0] != '\0')
+    absl::StrAppend(&text, " [attempts: ", printable(last.trail), "]");
+  return absl::Status(code, text);
+}
+
+absl::StatusOr<int> Session::call(const std::string& what,
+                                  const std::function<int(xcecli_ctx_t)>& op) {
+  const int rc = watched(op);
+  if (rc < 0) return error(what, rc);
+  return rc;
+}
+
+absl::StatusOr<int> Session::follow(const std::string& what, long long until_steady_ms,
+                                    const std::function<int(xcecli_ctx_t)>& op) {
+  while (true) {
+    if (until_steady_ms != 0) {
+      const long long left = until_steady_ms - steady_ms();
+      if (left <= 0)
+        return absl::DeadlineExceededError(absl::StrCat(what, ": the timeout has passed"));
+      xcecli_set_deadline(ctx_,
+                          static_cast<int>(std::min<long long>(left, connection_.deadline_ms)));
+    }
+    const int rc = watched(op);
+    if (until_steady_ms != 0) xcecli_set_deadline(ctx_, 0);
+    if (rc >= 0) return rc;
+    if (!worth_waiting(rc)) return error(what, rc);
+    const bool out_of_time = until_steady_ms != 0 && steady_ms() >= until_steady_ms;
+    if (!out_of_time && connection_.deadline_given) return error(what, rc);
+    if (interrupted() != 0) return absl::CancelledError("interrupted");
+    if (!out_of_time) sleep_ms(100);
+  }
+}
+
+absl::StatusOr<int> Session::write(const std::string& what, const Op& op, Result* result) {
+  return call(what, [&](xcecli_ctx_t ctx) { return client::write(ctx, op, result); });
+}
+
+absl::Status Session::all_jobs(JobFilter filter, const std::function<bool(const Job&)>& each) {
+  return pages(client::jobs, std::move(filter), each);
+}
+
+absl::Status Session::ended_jobs(JobFilter filter, const std::function<bool(const Job&)>& each) {
+  return pages(client::history, std::move(filter), each);
+}
+
+absl::Status Session::follow_all_jobs(JobFilter filter, long long until_steady_ms,
+                                      const std::function<bool(const Job&)>& each) {
+  return pages(client::jobs, std::move(filter), each, until_steady_ms);
+}
+
+absl::Status Session::pages(ReadPage read_page, JobFilter filter,
+                            const std::function<bool(const Job&)>& each,
+                            std::optional<long long> until_steady_ms) {
+  do {
+    client::JobPage page;
+    const auto read = [&](xcecli_ctx_t ctx) { return read_page(ctx, filter, &page, false); };
+    RETURN_IF_ERROR((until_steady_ms ? follow("cannot follow the job", *until_steady_ms, read)
+                                     : call("cannot list jobs", read))
+                        .status());
+    for (const Job& job : page.jobs)
+      if (!each(job)) return absl::OkStatus();
+    filter.after_id = page.next_after_id;
+  } while (filter.after_id != 0);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<JobId>> Session::changed_jobs(const std::vector<JobId>& ids,
+                                                         long long until_steady_ms, int wait_ms) {
+  if (watch_ == nullptr) watch_ = std::make_unique<JobWatch>(ctx_);
+  if (!watch_->covers(ids)) {
+    RETURN_IF_ERROR(follow("cannot follow the job", until_steady_ms, [&](xcecli_ctx_t) {
+                      return watch_->subscribe(ids);
+                    }).status());
+    return ids;
+  }
+  const long long left = until_steady_ms == 0 ? wait_ms : until_steady_ms - steady_ms();
+  const std::vector<JobId> changed = watch_->wait(std::min<long long>(left, wait_ms));
+  if (interrupted() != 0) return absl::CancelledError("interrupted");
+  if (until_steady_ms != 0 && steady_ms() >= until_steady_ms)
+    return absl::DeadlineExceededError("the timeout has passed");
+  return changed.empty() && wait_ms == kLookAnywayMs ? ids : changed;
+}
+
+absl::StatusOr<int64_t> Session::now_ms() {
+  if (!clock_known_) {
+    xce_hello_t hello{};
+    RETURN_IF_ERROR(call("cannot ask for the time", [&](xcecli_ctx_t ctx) {
+                      return xcecli_hello(ctx, &hello);
+                    }).status());
+    clock_offset_ms_ = hello.server_ms - steady_ms();
+    clock_known_ = true;
+  }
+  return clock_offset_ms_ + steady_ms();
+}
+
+namespace {
+
+Resolved resolved(const Job& job) {
+  const bool array = job.array_id == job.id;
+  return {array ? absl::StrCat(job.id) : id_of(job), job.id, array, job.state};
+}
+
+// The id of an array's last task that is remembered; 0: there is none.
+absl::StatusOr<JobId> last_task(Session& session, JobId array) {
+  JobFilter filter;
+  filter.array_id = array;
+  filter.limit = 1;
+  filter.descending = true;
+  JobId last = 0;
+  const absl::Status status = session.all_jobs(filter, [&](const Job& row) {
+    last = row.id + row.tasks - 1;
+    return false;
+  });
+  if (!status.ok()) return status;
+  return last;
+}
+
+// Where the task of an index must be, if there is one: among these ids, of which `at` is asked for
+// next.
+struct Search {
+  uint32_t index;
+  JobId low, high, at;
+};
+
+// Tasks of an array, by index. Indices rise with the ids, mostly by one, so that few questions find
+// any of them.
+absl::StatusOr<std::map<uint32_t, Resolved>> find_tasks(Session& session, JobId array,
+                                                        const std::vector<uint32_t>& indices) {
+  ASSIGN_OR_RETURN(const auto last, last_task(session, array));
+  std::map<uint32_t, Resolved> found;
+  std::vector<Search> open;
+  for (const uint32_t index : indices) {
+    const JobId high = std::min(last, array + index);
+    if (last != 0) open.push_back({index, array, high, high});
+  }
+  for (bool first = true; !open.empty(); first = false) {
+    JobFilter filter;
+    const size_t n = std::min(open.size(), kIdsPerPage);
+    for (size_t i = 0; i < n; ++i) filter.ids.push_back(open[i].at);
+    std::map<JobId, Job> tasks;
+    const absl::Status status = session.all_jobs(filter, [&](const Job& task) {
+      if (task.array_id == array) tasks[task.id] = task;
+      return true;
+    });
+    if (!status.ok()) return status;
+    std::vector<Search> next(open.begin() + static_cast<std::ptrdiff_t>(n), open.end());
+    for (size_t i = 0; i < n; ++i) {
+      Search search = open[i];
+      const auto task = tasks.find(search.at);
+      if (task != tasks.end() && task->second.array_index == search.index) {
+        found[search.index] = resolved(task->second);
+        found[search.index].array = false;
+        found[search.index].text = format_job_id(search.at, array, search.index);
+        continue;
+      }
+      if (task == tasks.end() ||
+          task->second.array_index < search.index) {  // the oldest are forgotten first
+        search.low = search.at + 1;
+      } else {
+        const JobId ahead = task->second.array_index - search.index;
+        search.high = search.at - 1;
+        if (search.at - search.low > ahead) search.low = search.at - ahead;
+      }
+      if (search.low > search.high) continue;
+      search.at = first ? search.low : search.low + (search.high - search.low) / 2;
+      next.push_back(search);
+    }
+    open = std::move(next);
+  }
+  return found;
+}
+
+}  // namespace
+
+absl::Status no_such_job(const std::string& names) {
+  return absl::NotFoundError(absl::StrCat("there is no job ", names, "; see 'xce jobs --all'"));
+}
+
+absl::StatusOr<std::vector<Resolved>> resolve(Session& session, const std::vector<JobRef>& refs,
+                                              std::vector<std::string>* missing) {
+  std::vector<JobId> ids;
+  for (const JobRef& ref : refs)
+    if (!ref.indices.has_value()) ids.push_back(ref.id);
+  std::map<JobId, Resolved> known;
+  for (size_t at = 0; at < ids.size(); at += kIdsPerPage) {
+    JobFilter filter;
+    filter.ids.assign(
+        ids.begin() + static_cast<std::ptrdiff_t>(at),
+        ids.begin() + static_cast<std::ptrdiff_t>(std::min(at + kIdsPerPage, ids.size())));
+    const absl::Status status = session.all_jobs(filter, [&](const Job& job) {
+      known[job.id] = resolved(job);
+      return true;
+    });
+    if (!status.ok()) return status;
+  }
+  std::vector<Resolved> out;
+  for (const JobRef& ref : refs) {
+    if (ref.indices.has_value()) {
+      ASSIGN_OR_RETURN(const auto tasks, find_tasks(session, ref.id, *ref.indices));
+      for (const uint32_t index : *ref.indices) {
+        const auto task = tasks.find(index);
+        if (task == tasks.end())
+          missing->push_back(format_job_id(ref.id, ref.id, index));
+        else
+          out.push_back(task->second);
+      }
+      continue;
+    }
+    if (known.count(ref.id) == 0) {  // perhaps an array whose first task is no longer remembered
+      ASSIGN_OR_RETURN(const auto last, last_task(session, ref.id));
+      if (last != 0) known[ref.id] = {absl::StrCat(ref.id), ref.id, true, JobState::kPending};
+    }
+    const auto it = known.find(ref.id);
+    if (it == known.end())
+      missing->push_back(absl::StrCat(ref.id));
+    else
+      out.push_back(it->second);
+  }
+  return out;
+}
+
+absl::StatusOr<std::vector<Resolved>> resolve_all(Session& session,
+                                                  const std::vector<JobRef>& refs) {
+  std::vector<std::string> missing;
+  auto found = resolve(session, refs, &missing);
+  if (found.ok() && !missing.empty()) return no_such_job(missing[0]);
+  return found;
+}
+
+absl::StatusOr<Resolved> resolve_one(Session& session, const JobRef& ref) {
+  ASSIGN_OR_RETURN(const auto found, resolve_all(session, {ref}));
+  if (found.size() > 1) return absl::InvalidArgumentError("name one job, as in 17[3]");
+  const Resolved& one = (found)[0];
+  if (one.array) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(one.text, " is an array; name one of its tasks, as in ", one.text, "[0]"));
+  }
+  return one;
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,124 @@
+#include "frontend/text/labels.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "frontend/text/parse.h"
+#include "frontend/text/words.h"
+
+namespace xce::cli {
+
+absl::StatusOr<uint32_t> parse_states(std::string_view text) {
+  uint32_t bits = 0;
+  for (const std::string& word : split_commas(text)) {
+    JobState state;
+    if (word == "alive") {
+      bits |= kAliveStates;
+    } else if (word == "ended") {
+      bits |= kEndedStates;
+    } else if (parse_job_state(word, &state)) {
+      bits |= 1u << static_cast<int>(state);
+    } else {
+      std::string all;
+      for (int i = 0; i < kJobStates; ++i)
+        absl::StrAppend(&all, name_of(static_cast<JobState>(i)), ", ");
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", word, "' is no state; the states are ", all, "alive, ended"));
+    }
+  }
+  if (bits == 0)
+    return absl::InvalidArgumentError("no state is named; write running or pending,held");
+  return bits;
+}
+
+Colour colour_of(JobState state) {
+  switch (state) {
+    case JobState::kPending:
+    case JobState::kHeld: return Colour::kYellow;
+    case JobState::kStarting:
+    case JobState::kRunning: return Colour::kGreen;
+    case JobState::kSuspended: return Colour::kCyan;
+    case JobState::kCompleted: return Colour::kDim;
+    case JobState::kKilled: return Colour::kMagenta;
+    default: return Colour::kRed;
+  }
+}
+
+Colour colour_of(HostState state) {
+  return state == HostState::kUp        ? Colour::kGreen
+         : state == HostState::kDrained ? Colour::kYellow
+                                        : Colour::kRed;
+}
+
+std::string indices_of(const Job& job) {
+  return text_of(job.indices.get().part(job.indices_at, job.tasks, kShownRanges), job.tasks);
+}
+
+std::string id_of(const Job& job) {
+  constexpr size_t kShown = 30;
+  if (job.tasks == 1 || job.indices.empty())
+    return format_job_id(job.id, job.array_id, job.array_index);
+  std::string indices = indices_of(job);
+  if (indices.size() > kShown) indices = indices.substr(0, indices.rfind(',', kShown)) + ",...";
+  return absl::StrCat(job.array_id, "[", indices, "]");
+}
+
+int64_t run_ms(const Job& job, int64_t now_ms) {
+  if (job.start_ms == 0 || is_waiting(job.state)) return -1;
+  const int64_t end = job.end_ms != 0 ? job.end_ms : now_ms;
+  return end > job.start_ms ? end - job.start_ms : 0;
+}
+
+std::string hosts_of(const Job& job) {
+  return absl::StrJoin(job.allocs, ",",
+                       [](std::string* out, const Alloc& alloc) { out->append(alloc.host); });
+}
+
+bool is_stuck(const Job& job) {
+  if (job.state == JobState::kHeld) return true;
+  if (job.state != JobState::kPending) return false;
+  for (const char* start : {"dependency can never be met", "no host has ", "no single host "})
+    if (job.reason.rfind(start, 0) == 0) return true;
+  return false;
+}
+
+bool is_unreachable(const Job& job) {
+  return has_hosts(job.state) && job.reason.find("unreachable") != std::string::npos;
+}
+
+std::string place_of(const Job& job) {
+  std::string out = job.tasks > 1 ? absl::StrCat(job.tasks, " tasks") : hosts_of(job);
+  const auto add = [&out](const std::string& why) {
+    if (!why.empty()) absl::StrAppend(&out, out.empty() ? "" : " ", "(", why, ")");
+  };
+  if (is_waiting(job.state)) {
+    add(job.reason);
+    return out;
+  }
+  if (job.spec.step != nullptr) absl::StrAppend(&out, " in job ", job.spec.step->job);
+  if (!is_ended(job.state)) {
+    if (is_unreachable(job)) add("unreachable");
+    if (job.desired == Desired::kKill) add("being killed");
+  } else if (job.state == JobState::kFailed && (job.reason.empty() || job.exit_code != 0)) {
+    add("exit " + exit_code_words(job.exit_code, job.exit_signal));
+  } else if (job.state != JobState::kCompleted) {
+    add(job.reason);
+  }
+  return out;
+}
+
+std::string gres_words(const std::vector<Gres>& gres) {
+  return absl::StrJoin(gres, ",", [](std::string* out, const Gres& one) {
+    absl::StrAppend(out, one.name, ":", one.count);
+    if (!one.indices.empty()) absl::StrAppend(out, " (", absl::StrJoin(one.indices, ","), ")");
+  });
+}
+
+std::string gres_use_words(const Host& host) {
+  return absl::StrJoin(host.attrs.gres, ",", [&host](std::string* out, const Gres& all) {
+    uint32_t used = 0;
+    for (const Gres& one : host.used_gres) used += one.name == all.name ? one.count : 0;
+    absl::StrAppend(out, all.name, ":", used, "/", all.count);
+  });
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,54 @@
+#include "frontend/text/labels.h"
+
+#include <gtest/gtest.h>
+
+namespace xce::cli {
+namespace {
+
+Job job_in(JobState state) {
+  Job job;
+  job.id = 17;
+  job.state = state;
+  return job;
+}
+
+TEST(Labels, States) {
+  EXPECT_EQ(*parse_states("running,FAILED"), (1u << 3) | (1u << 6));
+  EXPECT_EQ(*parse_states("alive"), kAliveStates);
+  EXPECT_EQ(*parse_states("ended"), kEndedStates);
+  EXPECT_EQ(kAliveStates | kEndedStates, (1u << kJobStates) - 1);
+  EXPECT_FALSE(parse_states("asleep").ok());
+  EXPECT_FALSE(parse_states("").ok());
+}
+
+TEST(Labels, RunTime) {
+  Job job = job_in(JobState::kRunning);
+  EXPECT_EQ(run_ms(job, 5000), -1);
+  job.start_ms = 2000;
+  EXPECT_EQ(run_ms(job, 5000), 3000);
+  EXPECT_EQ(run_ms(job, 1000), 0);  // clocks of two primaries may differ a little
+  job.end_ms = 4000;
+  EXPECT_EQ(run_ms(job, 9000), 2000);
+}
+
+TEST(Labels, PlaceTellsWhereOrWhy) {
+  Job job = job_in(JobState::kPending);
+  job.reason = "needs 8 cpus, 2 are free";
+  EXPECT_EQ(place_of(job), "(needs 8 cpus, 2 are free)");
+  job = job_in(JobState::kRunning);
+  job.allocs.push_back({"n1", 1, 0, {}});
+  EXPECT_EQ(place_of(job), "n1");
+  job.desired = Desired::kKill;
+  EXPECT_EQ(place_of(job), "n1 (being killed)");
+  job.state = JobState::kFailed;
+  job.exit_code = 3;
+  EXPECT_EQ(place_of(job), "n1 (exit 3)");
+  job.state = JobState::kCompleted;
+  EXPECT_EQ(place_of(job), "n1");
+  job.state = JobState::kTimeout;
+  job.reason = "time limit of 1 s";
+  EXPECT_EQ(place_of(job), "n1 (time limit of 1 s)");
+}
+
+}  // namespace
+}  // namespace xce::cli

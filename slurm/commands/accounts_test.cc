@@ -1,0 +1,100 @@
+#include "slurm/commands/accounts.h"
+
+#include <gtest/gtest.h>
+
+#include <sstream>
+
+namespace xce::slurm {
+namespace {
+
+Policy member(const char* account, const char* user, bool is_default = false) {
+  Policy policy;
+  policy.association.account = account;
+  policy.association.user = user;
+  policy.association.is_default = is_default;
+  return policy;
+}
+Policy quality(const char* name) {
+  Policy policy;
+  policy.kind = PolicyKind::kQos;
+  policy.qos.name = name;
+  return policy;
+}
+
+const std::vector<Policy>& all() {
+  static const auto* const kAll = new std::vector<Policy>{
+      member("lab", ""),        member("lab", "ann", true),     member("physics", ""),
+      member("physics", "ann"), member("physics", "bob", true), quality("high")};
+  return *kAll;
+}
+
+AccountRequest request_of(const std::string& text) {
+  std::istringstream in(text);
+  std::vector<std::string> words;
+  for (std::string word; in >> word;) words.push_back(word);
+  const auto request = AccountRequest::of(words);
+  EXPECT_TRUE(request.ok()) << request.status();
+  return request.value_or(AccountRequest());
+}
+
+std::string text_of(const std::string& text,
+                    std::vector<const char*> options = {"noheader", "parsable2"}) {
+  Given given;
+  for (const char* option : options) given.add(option);
+  const auto shows = shown(request_of(text), given, all());
+  return shows.ok() ? *shows : std::string(shows.status().message());
+}
+
+std::string keys_of(const std::string& text, AccountChange change) {
+  const auto records = changed(request_of(text), change, all());
+  if (!records.ok()) return std::string(records.status().message());
+  std::string out;
+  for (const Policy& record : *records) out += key_of(record) + "\n";
+  return out;
+}
+
+TEST(Accounts, AreListedAsClientsAsk) {
+  EXPECT_EQ(text_of("user ann format=account%256", {"noheader", "parsable2", "associations"}),
+            "lab\nphysics\n");
+  EXPECT_EQ(text_of("users withassoc format=account,user where user=ann cluster=any"),
+            "lab|ann\nphysics|ann\n");
+  EXPECT_EQ(text_of("user format=user,defaultaccount"), "ann|lab\nbob|physics\n");
+  EXPECT_EQ(text_of("user nobody"), "");
+  EXPECT_EQ(text_of("qos format=name"), "high\n");
+  EXPECT_EQ(text_of("cluster format=cluster"), "xce\n");
+  EXPECT_EQ(text_of("account format=colour"), "Unknown field 'colour'");
+  EXPECT_EQ(text_of("account colour=red"), "Unknown condition: colour");
+  EXPECT_FALSE(AccountRequest::of({"planet"}).ok());
+}
+
+TEST(Accounts, AUserHasARecordInEachAccount) {
+  EXPECT_EQ(keys_of("user eve,bob account=lab,physics", AccountChange::kAdd),
+            "account lab user eve\naccount physics user eve\naccount lab user bob\n")
+      << "the other one is there";
+  EXPECT_NE(keys_of("user eve", AccountChange::kAdd).find("account=lab"), std::string::npos);
+  EXPECT_EQ(keys_of("user ann where account=lab set maxjobs=5", AccountChange::kModify),
+            "account lab user ann\n");
+}
+
+TEST(Accounts, WhatIsSetIsChanged) {
+  const auto records = changed(request_of("user ann set defaultaccount=physics fairshare=3"),
+                               AccountChange::kModify, all());
+  ASSERT_TRUE(records.ok()) << records.status();
+  ASSERT_EQ(records->size(), 2u);
+  EXPECT_FALSE((*records)[0].association.is_default);
+  EXPECT_TRUE((*records)[1].association.is_default);
+  EXPECT_EQ((*records)[1].association.shares, 3u);
+  const auto qos = changed(request_of("qos low priority=-5"), AccountChange::kAdd, all());
+  EXPECT_EQ(qos->at(0).qos.priority, -5);
+  EXPECT_NE(keys_of("qos high set preempt=low", AccountChange::kModify).find("preempt=low"),
+            std::string::npos);
+}
+
+TEST(Accounts, TheUsersOfAnAccountGoFirst) {
+  EXPECT_EQ(keys_of("account physics", AccountChange::kRemove),
+            "account physics user ann\naccount physics user bob\naccount physics\n");
+  EXPECT_NE(keys_of("account", AccountChange::kRemove), "") << "never all of them";
+}
+
+}  // namespace
+}  // namespace xce::slurm

@@ -1,0 +1,370 @@
+// sacct: what became of jobs and their steps, however long ago.
+#include <grp.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <limits>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/commands.h"
+#include "slurm/display/json.h"
+#include "slurm/display/show.h"
+#include "slurm/display/words.h"
+#include "slurm/submit/when.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr char kCall[] = "slurm_load_jobs";
+constexpr size_t kJobsAtOnce = 500;
+
+constexpr char kUsual[] = "jobid,jobname,partition,account,alloccpus,state,exitcode";
+constexpr char kBrief[] = "jobid,state,exitcode";
+constexpr char kLong[] =
+    "jobid,jobidraw,jobname,partition,maxvmsize,maxvmsizenode,maxvmsizetask,avevmsize,maxrss,"
+    "maxrssnode,maxrsstask,averss,maxpages,maxpagesnode,maxpagestask,avepages,mincpu,mincpunode,"
+    "mincputask,avecpu,ntasks,alloccpus,elapsed,state,exitcode,avecpufreq,reqcpufreqmin,"
+    "reqcpufreqmax,reqcpufreqgov,reqmem,consumedenergy,maxdiskread,maxdiskreadnode,"
+    "maxdiskreadtask,avediskread,maxdiskwrite,maxdiskwritenode,maxdiskwritetask,avediskwrite,"
+    "reqtres,alloctres,tresusageinave,tresusageinmax,tresusageinmaxnode,tresusageinmaxtask,"
+    "tresusageinmin,tresusageinminnode,tresusageinmintask,tresusageintot,tresusageoutmax,"
+    "tresusageoutmaxnode,tresusageoutmaxtask,tresusageoutave,tresusageouttot";
+
+struct Range {
+  uint64_t least = 0, most = std::numeric_limits<uint64_t>::max();
+  bool has(uint64_t value) const { return least <= value && value <= most; }
+};
+
+struct Question {
+  Choice choice;  // but for the states, which a job may have had within the time
+  Window window;
+  std::vector<StepRef> refs;
+  std::vector<std::string> features, reasons, groups;
+  Range nodes, cpus, minutes;
+  bool steps = true, cut = false;
+};
+
+// "4", "2-4".
+bool read_range(const std::string& text, Range* to) {
+  const size_t dash = text.find('-');
+  if (text.empty()) return true;
+  if (!absl::SimpleAtoi(text.substr(0, dash), &to->least)) return false;
+  to->most = to->least;
+  return dash == text.npos || absl::SimpleAtoi(text.substr(dash + 1), &to->most);
+}
+
+bool takes(const Question& question, const Job& job) {
+  const auto has = [](const std::vector<std::string>& list, const std::string& value) {
+    return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
+  };
+  const std::string& features = job.spec.options->features;
+  const bool featured =
+      std::all_of(question.features.begin(), question.features.end(),
+                  [&](const std::string& one) { return features.find(one) != features.npos; });
+  const bool in_time =
+      (question.window.states.empty() && !question.refs.empty()) || question.window.has(job);
+  return in_time && featured && question.choice.takes(job) &&
+         (has(question.groups, group_text(job)) ||
+          has(question.groups, absl::StrCat(job.spec.gid))) &&
+         has(question.reasons, reason_word(job)) && question.nodes.has(nodes_of(job)) &&
+         question.cpus.has(cpus_of(job)) && question.minutes.has((limit_s(job) + 59) / 60);
+}
+
+int read_time(const Given& given, int64_t now_ms, Question* question) {
+  const bool jobs = !question->refs.empty(), states = !question->window.states.empty();
+  const auto read = [&](const char* option, int64_t usual, int64_t* to) {
+    *to = usual;
+    if (!given.has(option)) return true;
+    const auto when = parse_when(given.text(option), now_ms);
+    if (!when.ok()) return cli::write_all(2, std::string(when.status().message()) + "\n"), false;
+    *to = *when;
+    return true;
+  };
+  const auto midnight = parse_when("today", now_ms);
+  const int64_t since = jobs ? 0 : states ? now_ms : midnight.ok() ? *midnight : now_ms;
+  if (!read("starttime", since, &question->window.since_ms)) return 1;
+  const bool moment = states && given.has("starttime");
+  if (!read("endtime", moment ? question->window.since_ms : now_ms, &question->window.until_ms))
+    return 1;
+  if (question->window.since_ms <= question->window.until_ms) return 0;
+  Facts facts;
+  return complain(absl::StrCat("Start time (", time_text(facts, question->window.since_ms, ""),
+                               ") requested is after end time (",
+                               time_text(facts, question->window.until_ms, ""), ")."));
+}
+
+int read_question(const Given& given, Question* question) {
+  if (!given.words.empty()) {
+    complain("Unknown arguments:");
+    return complain(" " + absl::StrJoin(given.words, " "));
+  }
+  auto refs = parse_steps(absl::StrJoin(given.texts("jobs"), ","));
+  if (!refs.ok())
+    return complain("Bad job/step specified: " + std::string(refs.status().message()));
+  question->refs = *std::move(refs);
+  auto states = parse_states(given.text("state"));
+  if (!states.ok())
+    return complain(absl::StrCat("unrecognized job state value '",
+                                 std::string(states.status().message()), "'"));
+  question->window.states = *std::move(states);
+  question->steps = !given.has("allocations");
+  question->cut = given.has("truncate");
+  question->features = cli::split_commas(given.text("constraints"));
+  question->reasons = cli::split_commas(given.text("reason"));
+  question->groups = cli::split_commas(given.text("gid") + "," + given.text("group"));
+  if (!read_range(given.text("nnodes"), &question->nodes))
+    return complain("Bad --nnodes: " + given.text("nnodes"));
+  if (!read_range(given.text("ncpus"), &question->cpus))
+    return complain("Bad --ncpus: " + given.text("ncpus"));
+  if (!read_range(given.text("timelimit-min"), &question->minutes))
+    return complain("Bad --timelimit-min: " + given.text("timelimit-min"));
+  if (given.has("timelimit-min") && given.has("timelimit-max") &&
+      !absl::SimpleAtoi(given.text("timelimit-max"), &question->minutes.most))
+    return complain("Bad --timelimit-max: " + given.text("timelimit-max"));
+
+  Choice& choice = question->choice;
+  choice.users = users_of(given);
+  for (const std::string& user : choice.users)
+    if (user.find_first_not_of("0123456789") != user.npos && ::getpwnam(user.c_str()) == nullptr)
+      return complain("Invalid user id: " + user);
+  const bool own = ::getuid() != 0 && !given.has("allusers") && question->refs.empty();
+  if (choice.users.empty() && own) choice.users = {user_name(::getuid())};
+  choice.names = cli::split_commas(given.text("name"));
+  choice.accounts = cli::split_commas(given.text("accounts"));
+  choice.queues = cli::split_commas(given.text("partition"));
+  choice.qos = cli::split_commas(given.text("qos"));
+  if (!given.has("nodelist")) return 0;
+  auto hosts = HostNames::parse(given.text("nodelist"));
+  if (!hosts.ok()) return complain("Invalid node name " + given.text("nodelist"));
+  choice.hosts = *std::move(hosts);
+  return 0;
+}
+
+// How the rows are shown.
+struct Form {
+  std::vector<Column<JobRow>> columns;
+  Look look;
+  bool json = false;
+};
+
+int read_form(const Given& given, Form* form) {
+  const char* const variable = std::getenv("SACCT_FORMAT");
+  const std::string format = given.has("format")   ? absl::StrJoin(given.texts("format"), ",")
+                             : given.has("brief")  ? kBrief
+                             : given.has("long")   ? kLong
+                             : variable != nullptr ? variable
+                                                   : kUsual;
+  std::vector<std::string> unknown;
+  form->columns = columns_of(account_fields(), Spelling::kBeginnings, format, &unknown);
+  if (!unknown.empty())
+    return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
+  form->json = given.has("json") || given.has("yaml");
+  form->look = parsed_look(given, &form->columns);
+  return 0;
+}
+
+// Prints jobs as they come: a year of them needs no memory here.
+class Printer {
+ public:
+  Printer(cli::Session& session, const Question& question, Form form, const Facts& facts)
+      : session_(session), question_(question), form_(std::move(form)), facts_(facts) {}
+
+  void add(Job job) {
+    if (status_.ok() && takes(question_, job)) jobs_.push_back(std::move(job));
+    if (jobs_.size() == kJobsAtOnce) print();
+  }
+  absl::Status finish() {
+    print();
+    if (status_.ok() && form_.json) cli::print(account_json(kept_));
+    return status_;
+  }
+
+ private:
+  void print() {
+    if (!status_.ok()) return;
+    std::vector<Job> records;
+    const bool derived = std::any_of(
+        form_.columns.begin(), form_.columns.end(),
+        [](const auto& column) { return same_name(column.field->name, "DerivedExitCode"); });
+    if (question_.steps || derived || form_.json) {
+      auto steps = read_steps(session_, jobs_, true);
+      status_ = steps.status();
+      if (!steps.ok()) return;
+      records = *std::move(steps);
+    }
+    std::vector<JobRow> rows = rows_of(jobs_, records, facts_);
+    jobs_.clear();
+    const auto unwanted = [&](const JobRow& row) {
+      return !(question_.steps || row.step.empty()) || !is_meant(row, question_.refs);
+    };
+    rows.erase(std::remove_if(rows.begin(), rows.end(), unwanted), rows.end());
+    for (JobRow& row : rows) cut(&row.job);
+    if (form_.json) {
+      kept_.insert(kept_.end(), rows.begin(), rows.end());
+      return;
+    }
+    cli::print(render(form_.columns, rows, form_.look));
+    form_.look.header = form_.look.rule = false;
+  }
+
+  // --truncate: only what was within the time.
+  void cut(Job* job) const {
+    if (!question_.cut || job->start_ms == 0) return;
+    job->start_ms = std::max(job->start_ms, question_.window.since_ms);
+    const int64_t end = job->end_ms != 0 ? job->end_ms : facts_.now_ms;
+    job->end_ms = std::min(end, question_.window.until_ms);
+  }
+
+  cli::Session& session_;
+  const Question& question_;
+  Form form_;
+  const Facts& facts_;
+  std::vector<Job> jobs_;
+  std::vector<JobRow> kept_;  // of a JSON document
+  absl::Status status_;
+};
+
+absl::Status show(cli::Session& session, const Question& question, Printer* printer) {
+  JobFilter filter = question.choice.filter();
+  std::map<JobId, Job> alive;  // until their turn among those that have ended
+  const auto keep = [&](const Job& job) { alive[job.id] = job; };
+  if (!question.refs.empty()) {
+    RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, keep));
+  } else {
+    filter.states = cli::kAliveStates;
+    RETURN_IF_ERROR(read_jobs(session, filter, {}, false, keep));
+    filter.states = 0;
+    filter.since_ms = std::max<int64_t>(question.window.since_ms, 1);
+    RETURN_IF_ERROR(read_jobs(session, filter, {}, true, [&](const Job& job) {
+      alive.erase(job.id);
+      for (; !alive.empty() && alive.begin()->first < job.id; alive.erase(alive.begin()))
+        printer->add(std::move(alive.begin()->second));
+      printer->add(job);
+    }));
+  }
+  for (auto& [id, job] : alive) printer->add(std::move(job));
+  return printer->finish();
+}
+
+// What a job ran, or with which environment.
+int show_body(cli::Session& session, const Question& question, bool script) {
+  if (question.refs.empty())
+    return complain(
+        "When requesting job scripts you must also request specific jobs with the '-j' option.");
+  std::vector<JobId> ids;
+  const auto keep = [&](const Job& job) { ids.push_back(job.id); };
+  const absl::Status status = read_jobs(session, {}, question.refs, false, keep);
+  if (!status.ok()) return complain(kCall, status);
+  for (const JobId id : ids) {
+    const auto page = session.read<client::JobPage>(
+        "cannot read the job",
+        [id](xcecli_ctx_t ctx, client::JobPage* to) { return client::job(ctx, id, to); });
+    if (!page.ok()) return complain(kCall, page.status());
+    std::string text;
+    if (!page->jobs.empty() && page->jobs[0].spec.body != nullptr) {
+      const JobBody& body = *page->jobs[0].spec.body;
+      text = script ? body.script : absl::StrJoin(body.env.list(), "\n");
+    }
+    cli::print(absl::StrCat(script ? "Batch Script for " : "Environment used for ", id,
+                            script ? "\n" : " (must be batch to display)\n", std::string(80, '-'),
+                            "\n", text.empty() ? "NONE" : text, "\n\n"));
+  }
+  return 0;
+}
+
+int run(const Given& given) {
+  if (given.has("helpformat")) return cli::print(names_of(account_fields())), 0;
+  Question question;
+  if (const int code = read_question(given, &question); code != 0) return code;
+  Form form;
+  if (const int code = read_form(given, &form); code != 0) return code;
+  const auto session = connect();
+  if (!session.ok()) return complain(kCall, session.status());
+  auto facts = read_facts(**session);
+  if (!facts.ok()) return complain(kCall, facts.status());
+  if (const int code = read_time(given, facts->now_ms, &question); code != 0) return code;
+  if (given.has("noconvert")) facts->unit = '-';
+  if (given.has("units")) facts->unit = given.text("units")[0];
+  if (given.has("batch-script")) return show_body(**session, question, true);
+  if (given.has("env-vars")) return show_body(**session, question, false);
+  Printer printer(**session, question, std::move(form), *facts);
+  const absl::Status status = show(**session, question, &printer);
+  return status.ok() ? 0 : complain(kCall, status);
+}
+
+}  // namespace
+
+Command sacct() {
+  constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded, kMay = Option::kMay;
+  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless,
+                   kRefused = Effect::kRefused;
+  Command command{
+      "sacct",
+      {
+          {"accounts", 'A', kNeeded, kHonoured, "", "jobs of these accounts"},
+          {"allclusters", 'L', kNo, kHarmless, "", "there is one"},
+          {"allocations", 'X', kNo, kHonoured, "", "jobs without their steps"},
+          {"allusers", 'a', kNo, kHonoured, "", "jobs of all users"},
+          {"associations", 'x', kNeeded, kRefused, "", "use --accounts and --user"},
+          {"batch-script", 'B', kNo, kHonoured, "", "the scripts of jobs"},
+          {"brief", 'b', kNo, kHonoured, "", "fewer columns"},
+          {"clusters", 'M', kNeeded, kHarmless, "", "there is one"},
+          {"completion", 'c', kNo, kRefused, "", "leave it out: there is one history"},
+          {"constraints", 'C', kNeeded, kHonoured, "", "jobs that asked for these features"},
+          {"delimiter", 0, kNeeded, kHonoured, "", "between the columns of -p and -P"},
+          {"duplicates", 'D', kNo, kHarmless, "", "ids are never used again"},
+          {"endtime", 'E', kNeeded, kHonoured, "", "as it was until then: 14:30, now-1hour"},
+          {"env-vars", 0, kNo, kHonoured, "", "the environments of jobs"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
+          {"file", 'f', kNeeded, kRefused, "", "leave it out: the cluster has the history"},
+          {"flags", 'F', kNeeded, kRefused, "", "there is one way in which jobs are started"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns: jobid,jobname%30,state"},
+          {"gid", 'g', kNeeded, kHonoured, "", "jobs of these groups"},
+          {"group", 0, kNeeded, kHonoured, "", "the same"},
+          {"helpformat", 'e', kNo, kHonoured, "", "the names of all columns"},
+          {"jobs", 'j', kNeeded, kHonoured, "", "these jobs, arrays, tasks and steps: 17,18_3.0"},
+          {"json", 0, kNo, kHonoured, "", "for programs"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"long", 'l', kNo, kHonoured, "", "more columns"},
+          {"name", 0, kNeeded, kHonoured, "", "jobs of these names"},
+          {"ncpus", 'I', kNeeded, kHonoured, "", "jobs with so many processors: 4, 2-8"},
+          {"nnodes", 'i', kNeeded, kHonoured, "", "jobs on so many hosts: 4, 2-8"},
+          {"noconvert", 0, kNo, kHonoured, "", "sizes as they are kept"},
+          {"nodelist", 'N', kNeeded, kHonoured, "", "jobs on these hosts: n[1-3]"},
+          {"noheader", 'n', kNo, kHonoured, "", "without the lines of titles"},
+          {"parsable", 'p', kNo, kHonoured, "", "a '|' after each column"},
+          {"parsable2", 'P', kNo, kHonoured, "", "a '|' between the columns"},
+          {"partition", 'r', kNeeded, kHonoured, "", "jobs of these queues"},
+          {"qos", 'q', kNeeded, kHonoured, "", "jobs of these qualities of service"},
+          {"reason", 'R', kNeeded, kHonoured, "", "jobs that wait for these reasons"},
+          {"starttime", 'S', kNeeded, kHonoured, "", "as it was from then on: 14:30, now-1hour"},
+          {"state", 's', kNeeded, kHonoured, "", "jobs that were in these states"},
+          {"timelimit-max", 'K', kNeeded, kHonoured, "", "with --timelimit-min: at most"},
+          {"timelimit-min", 'k', kNeeded, kHonoured, "", "jobs of such a time limit, in minutes"},
+          {"truncate", 'T', kNo, kHonoured, "", "times are within those that are asked for"},
+          {"uid", 0, kNeeded, kHonoured, "", "as --user"},
+          {"units", 0, kNeeded, kHonoured, "", "sizes in K, M, G, T or P"},
+          {"use-local-uid", 0, kNo, kHarmless, "", "numbers are those of the jobs"},
+          {"user", 'u', kNeeded, kHonoured, "", "jobs of these users"},
+          {"verbose", 'v', kNo, kHarmless, "", "nothing more is said"},
+          {"wckeys", 'W', kNeeded, kRefused, "", "choose the jobs by --name or --accounts"},
+          {"whole-hetjob", 0, kMay, kHarmless, "", "there are none"},
+          {"yaml", 0, kNo, kHonoured, "", "as --json, which is YAML, too"},
+      },
+      run};
+  command.variables = "SACCT_";
+  return command;
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,106 @@
+// sacctmgr: accounts, their users and qualities of service.
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/session/terminal.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/commands.h"
+#include "slurm/commands/accounts.h"
+#include "slurm/display/format.h"
+
+namespace xce::slurm {
+namespace {
+
+struct Verb {
+  const char* name;
+  AccountChange change;
+  const char* doing;
+  const char* done;
+};
+constexpr Verb kVerbs[] = {{"add", AccountChange::kAdd, "Adding", "new added"},
+                           {"create", AccountChange::kAdd, "Adding", "new added"},
+                           {"modify", AccountChange::kModify, "Modifying", "modified"},
+                           {"delete", AccountChange::kRemove, "Deleting", "deleted"},
+                           {"remove", AccountChange::kRemove, "Deleting", "deleted"}};
+
+bool agreed(const Given& given) {
+  if (given.has("immediate")) return true;
+  cli::print("Would you like to commit changes?\n(N/y): ");
+  std::string answer;
+  if (std::getline(std::cin, answer) && (answer == "y" || answer == "Y")) return true;
+  cli::print(" Changes Discarded\n");
+  return false;
+}
+
+absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb& verb,
+                          const AccountRequest& request, const std::vector<Policy>& all) {
+  if (request.entity->kind == AccountEntity::kCluster) {
+    if (verb.change == AccountChange::kAdd) return 0;  // it is this one
+    return absl::InvalidArgumentError("there is one cluster, and it has no settings here");
+  }
+  ASSIGN_OR_RETURN(const auto records, changed(request, verb.change, all));
+  if (records.empty()) return cli::print(absl::StrCat(" Nothing ", verb.done, "\n")), 1;
+  std::string text = absl::StrCat(" ", verb.doing, " ", request.entity->title, "\n");
+  for (const Policy& record : records) absl::StrAppend(&text, "  ", key_of(record), "\n");
+  if (!given.has("quiet")) cli::print(text);
+  if (!agreed(given)) return 0;
+  const bool remove = verb.change == AccountChange::kRemove;
+  for (const Policy& record : records)
+    RETURN_IF_ERROR(
+        session.write("cannot change " + key_of(record), PolicyControl{remove, record}).status());
+  return 0;
+}
+
+// Gives the exit code.
+absl::StatusOr<int> answer(const Given& given) {
+  const std::string what = given.words.empty() ? "" : given.words[0];
+  const auto is = [&what](const char* verb) { return what.size() > 2 && begins_with(verb, what); };
+  const Verb* verb = nullptr;
+  for (const Verb& known : kVerbs)
+    if (is(known.name)) verb = &known;
+  if (verb == nullptr && !is("show") && !is("list"))
+    return absl::InvalidArgumentError(
+        absl::StrCat("invalid keyword: ", what, "; use show, add, modify or delete"));
+  ASSIGN_OR_RETURN(const AccountRequest request,
+                   AccountRequest::of({given.words.begin() + 1, given.words.end()}));
+  ASSIGN_OR_RETURN(const auto session, connect());
+  ASSIGN_OR_RETURN(const auto all,
+                   session->read<std::vector<Policy>>("cannot list accounts", client::policies));
+  if (verb != nullptr) return apply(*session, given, *verb, request, all);
+  ASSIGN_OR_RETURN(const std::string text, shown(request, given, all));
+  cli::print(text);
+  return 0;
+}
+
+int run(const Given& given) {
+  const auto code = answer(given);
+  return code.ok() ? *code : complain(std::string(code.status().message()));
+}
+
+}  // namespace
+
+Command sacctmgr() {
+  constexpr Option::Value kNo = Option::kNo;
+  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
+  Command command{"sacctmgr",
+                  {
+                      {"associations", 's', kNo, kHonoured, "", "show users with their accounts"},
+                      {"immediate", 'i', kNo, kHonoured, "", "change without asking"},
+                      {"json", 0, kNo, Effect::kRefused, "", "use xce account show --json"},
+                      {"noheader", 'n', kNo, kHonoured, "", "without the lines of titles"},
+                      {"oneliner", 'o', kNo, kHarmless, "", "a line for each thing"},
+                      {"parsable", 'p', kNo, kHonoured, "", "a '|' after each column"},
+                      {"parsable2", 'P', kNo, kHonoured, "", "a '|' between the columns"},
+                      {"quiet", 'Q', kNo, kHonoured, "", "say only what went wrong"},
+                      {"readonly", 'r', kNo, kHarmless, "", "the cluster says who may change what"},
+                      {"verbose", 'v', kNo, kHarmless, "", "nothing more is said"},
+                      {"yaml", 0, kNo, Effect::kRefused, "", "use xce account show --json"},
+                  },
+                  run};
+  command.words = "show|add|modify|delete user|account|association|qos|cluster [...]";
+  return command;
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,75 @@
+// salloc: holds hosts while a command, or a shell, runs here.
+#include <unistd.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/session/terminal.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/commands.h"
+#include "slurm/submit/submitting.h"
+
+namespace xce::slurm {
+namespace {
+
+// An allocation that nobody waits for: a job that sleeps until it is cancelled. Returns when it has
+// its hosts.
+absl::StatusOr<JobId> hold_without_shell(cli::Session& session, JobSpec job) {
+  JobBody body = *job.body;
+  body.args = {"sleep", "infinity"};
+  job.body = std::make_shared<const JobBody>(std::move(body));
+  job.stdout_path = std::string("/dev/null");
+  ASSIGN_OR_RETURN(const JobId id, submit(session, std::move(job)));
+  JobFilter filter;
+  filter.ids = {id};
+  while (true) {
+    RETURN_IF_ERROR(session.changed_jobs(filter.ids, 0).status());
+    JobState state = JobState::kLost;
+    RETURN_IF_ERROR(session.follow_all_jobs(filter, 0, [&state](const Job& found) {
+      state = found.state;
+      return false;
+    }));
+    if (is_ended(state)) return absl::CancelledError(absl::StrCat("job ", id, " has ended"));
+    if (state == JobState::kRunning) return id;
+  }
+}
+
+int run(const Given& given) {
+  const char* const shell = std::getenv("SHELL");
+  const std::vector<std::string> command =
+      !given.words.empty() ? given.words
+                           : std::vector<std::string>{shell == nullptr ? "/bin/sh" : shell};
+  const auto say = [&given](const std::string& text) {
+    if (!given.has("quiet")) cli::complain(text);
+  };
+  return submit_with(
+      given, {"interactive", "", {}, ""}, "Job submit/allocate failed",
+      [&](cli::Session& session, JobSpec job) -> absl::StatusOr<int> {
+        const std::string dir = given.has("chdir") ? job.work_dir : ".";
+        if (given.has("no-shell")) {
+          ASSIGN_OR_RETURN(const JobId id, hold_without_shell(session, std::move(job)));
+          say(absl::StrCat("Granted job allocation ", id));
+          return 0;
+        }
+        ASSIGN_OR_RETURN(const auto allocation, allocate(session, std::move(job), given));
+        const JobId id = allocation->job().id;
+        say(absl::StrCat("Granted job allocation ", id));
+        if (::chdir(dir.c_str()) != 0) complain("cannot change to " + dir);
+        bool revoked = false;
+        const auto code = allocation->run(command, &revoked);
+        say(absl::StrCat(revoked ? "Job allocation " : "Relinquishing job allocation ", id,
+                         revoked ? " has been revoked." : ""));
+        if (!code.ok()) return complain(std::string(code.status().message()));
+        allocation->end(*code);
+        return *code;
+      });
+}
+
+}  // namespace
+
+Command salloc() {
+  return {"salloc", salloc_options(), run, "SALLOC_", kUsage, true, "[COMMAND [ARGUMENT...]]"};
+}
+
+}  // namespace xce::slurm

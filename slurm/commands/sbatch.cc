@@ -1,0 +1,80 @@
+// sbatch: a script becomes a job.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/session/terminal.h"
+#include "frontend/session/waiter.h"
+#include "frontend/text/script.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/commands.h"
+#include "slurm/submit/submitting.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr char kRefused[] = "Batch job submission failed";
+
+// Waits for its end. Gives the highest exit code of its tasks; 1 for one that did not end by itself.
+int wait_for(cli::Session& session, JobId id, bool array) {
+  int code = 0;
+  const absl::Status status = cli::wait_for(
+      session, {{absl::StrCat(id), id, array, JobState::kPending}}, 0,
+      [&code](const cli::EndedJob& job) {
+        const bool by_itself = job.state == JobState::kCompleted || job.state == JobState::kFailed;
+        code = std::max(code, by_itself && job.exit_signal == 0 ? job.exit_code : 1);
+      });
+  return status.ok() ? code : complain(std::string(status.message()));
+}
+
+int run(const Given& typed) {
+  Program program;
+  Given given;  // the script's first: they count least
+  if (typed.has("wrap")) {
+    if (!typed.words.empty()) return complain("Script arguments not permitted with --wrap option");
+    program.name = "wrap";
+    program.script = absl::StrCat("#!/bin/sh\n", typed.text("wrap"), "\n");
+  } else {
+    const std::string path = typed.words.empty() ? "/dev/stdin" : typed.words[0];
+    auto script = read_file(path);
+    if (!script.ok()) return complain(std::string(script.status().message()));
+    const absl::Status right = cli::check_script(path, *script, XCE_MAX_SCRIPT_BYTES);
+    if (!right.ok()) return complain(std::string(right.message()));
+    const Command command = sbatch();
+    const auto lines = parse_script(command, path, *script);
+    if (!lines.ok()) return complain_of_usage(command, lines.status());
+    given = *lines;
+    program.script = *std::move(script);
+    program.name = typed.words.empty() ? "sbatch" : path.substr(path.rfind('/') + 1);
+    if (!typed.words.empty()) program.args.assign(typed.words.begin() + 1, typed.words.end());
+    for (const std::string& word : typed.words)
+      absl::StrAppend(&program.typed, program.typed.empty() ? "" : " ", word);
+  }
+  given.add(typed);
+  return submit_with(
+      given, std::move(program), kRefused,
+      [&](cli::Session& session, JobSpec job) -> absl::StatusOr<int> {
+        if (given.has("test-only")) return tell_start(session, std::move(job));
+        const bool array = !job.array.empty();
+        if (job.stdout_path.empty())
+          job.stdout_path = std::string(array ? "slurm-%A_%a.out" : "slurm-%j.out");
+        for (Rare<std::string>* path : {&job.stdin_path, &job.stdout_path, &job.stderr_path})
+          *path = script_pattern(*path);
+        ASSIGN_OR_RETURN(const JobId id, submit(session, std::move(job)));
+        const std::string cluster = given.text("clusters");
+        if (given.has("parsable"))
+          cli::print(absl::StrCat(id, cluster.empty() ? "" : ";" + cluster, "\n"));
+        else if (!given.has("quiet"))
+          cli::print(absl::StrCat("Submitted batch job ", id,
+                                  cluster.empty() ? "" : " on cluster " + cluster, "\n"));
+        return given.has("wait") ? wait_for(session, id, array) : 0;
+      });
+}
+
+}  // namespace
+
+Command sbatch() {
+  return {"sbatch", sbatch_options(), run, "SBATCH_", kUsage, true, "[SCRIPT [ARGUMENT...]]"};
+}
+
+}  // namespace xce::slurm

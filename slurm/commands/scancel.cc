@@ -1,0 +1,251 @@
+// scancel: ends jobs, arrays, tasks and steps, or signals them.
+#include <signal.h>
+
+#include <algorithm>
+#include <iostream>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/host_names.h"
+#include "slurm/commands.h"
+#include "slurm/display/choice.h"
+#include "slurm/display/show.h"
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr size_t kIdsACall = 1000;  // the controllers take no more than 2,000
+
+struct Target {
+  std::string text;  // as people write it: "17", "17_3", "17.2"
+  JobId id = 0;
+  bool array = false;  // all of it
+  JobState state = JobState::kPending;
+};
+using Targets = std::vector<Target>;
+
+// Not meant to end a job: those that have not started get none.
+bool is_signal(const JobControl& control) {
+  return control.signal != 0 && control.signal != SIGKILL;
+}
+
+absl::StatusOr<Choice> choice_of(const Given& given) {
+  Choice choice;
+  choice.users = users_of(given);
+  choice.names = cli::split_commas(given.text(given.has("name") ? "name" : "jobname"));
+  choice.accounts = cli::split_commas(given.text("account"));
+  choice.queues = cli::split_commas(given.text("partition"));
+  choice.qos = cli::split_commas(given.text("qos"));
+  choice.reservations = cli::split_commas(given.text("reservation"));
+  auto states = parse_states(given.text("state"));
+  if (!states.ok())
+    return absl::InvalidArgumentError(
+        absl::StrCat("Invalid job state specified: ", std::string(states.status().message())));
+  choice.states = *std::move(states);
+  if (given.has("nodelist")) {
+    ASSIGN_OR_RETURN(choice.hosts, HostNames::parse(given.text("nodelist")));
+  }
+  return choice;
+}
+
+// Whether the options say which jobs are meant.
+bool chooses(const Given& given) {
+  for (const char* option : {"user", "me", "name", "jobname", "partition", "account", "qos",
+                             "reservation", "state", "nodelist"})
+    if (given.has(option)) return true;
+  return false;
+}
+
+// Adds the jobs that are meant. of: among these; null: among all. started: those that wait are not.
+absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
+                       bool started, Targets* to) {
+  JobFilter filter = choice.filter();
+  filter.states = cli::kAliveStates;
+  filter.steps = Steps::kNone;
+  if (of != nullptr && of->array) filter.array_id = of->id;
+  if (of != nullptr && !of->array) filter.ids = {of->id};
+  // Otherwise all tasks of an array are alike.
+  const bool by_task = started || !choice.states.empty() || choice.hosts || !filter.ids.empty();
+  std::set<JobId> arrays;
+  return session.all_jobs(filter, [&](const Job& row) {
+    if (!choice.takes(row) || (started && is_waiting(row.state))) return true;
+    if (row.array_id != 0 && !by_task) {
+      if (arrays.insert(row.array_id).second)
+        to->push_back({absl::StrCat(row.array_id), row.array_id, true, row.state});
+      return true;
+    }
+    for (JobId id = row.id; id < row.id + row.tasks; ++id)
+      to->push_back({absl::StrCat(id), id, false, row.state});
+    return true;
+  });
+}
+
+// Adds the records of a step, one a host.
+absl::Status list_step(cli::Session& session, const cli::Resolved& job, uint32_t number,
+                       Targets* to) {
+  JobFilter filter;
+  filter.states = cli::kAliveStates;
+  filter.steps = Steps::kOnly;
+  filter.steps_of = {job.id};
+  return session.all_jobs(filter, [&](const Job& row) {
+    if (row.spec.step != nullptr && row.spec.step->number == number)
+      to->push_back({absl::StrCat(job.id, ".", number), row.id, false, row.state});
+    return true;
+  });
+}
+
+// "17_3", which is "17[3]" elsewhere in XCE.
+std::string words_of(const std::string& job) {
+  return absl::StrReplaceAll(job, {{"[", "_"}, {"]", ""}});
+}
+
+class Canceller {
+ public:
+  Canceller(cli::Session& session, const Given& given, JobControl control)
+      : session_(session), given_(given), control_(std::move(control)) {}
+
+  // Gives the exit code.
+  int run(const Targets& targets) {
+    Targets singles, arrays;
+    for (const Target& target : targets) {
+      if (given_.has("interactive") && !agreed(target)) continue;
+      tell(target.text);
+      // Of an array the state is that of its first task alone.
+      if (is_ended(target.state) && !target.array)
+        nothing_to_end(target.text, "Job/step already completing or completed");
+      else if (is_waiting(target.state) && is_signal(control_))
+        nothing_to_end(target.text, "Job is pending execution");
+      else
+        (target.array ? arrays : singles).push_back(target);
+    }
+    apply(singles, kIdsACall);
+    control_.whole_array = true;
+    apply(arrays, kIdsACall);
+    return code_;
+  }
+
+  void unknown(const std::string& job) const {
+    tell(job);
+    nothing_to_end(job, "Invalid job id specified");
+  }
+
+ private:
+  // Ends or signals them, `most` in one call; where that is refused each by itself.
+  void apply(const Targets& targets, size_t most) {
+    for (size_t at = 0; at < targets.size(); at += most) {
+      const auto begin = targets.begin() + static_cast<std::ptrdiff_t>(at);
+      const Targets some(begin,
+                         begin + static_cast<std::ptrdiff_t>(std::min(most, targets.size() - at)));
+      control_.ids.clear();
+      for (const Target& target : some) control_.ids.push_back(target.id);
+      const absl::Status status = session_.write("cannot cancel", control_).status();
+      if (status.ok()) continue;
+      if (some.size() > 1 && !absl::IsUnavailable(status)) {
+        apply(some, 1);
+        continue;
+      }
+      complain_of(some[0].text, refusal_words(status, Why::kNone));
+      code_ = 1;
+    }
+  }
+
+  static void complain_of(const std::string& job, const std::string& why) {
+    complain(absl::StrCat("Kill job error on job id ", job, ": ", why));
+  }
+  // That is no failure, and told only on request.
+  void nothing_to_end(const std::string& job, const std::string& why) const {
+    if (given_.has("verbose")) complain_of(job, why);
+  }
+  void tell(const std::string& job) const {
+    if (!given_.has("verbose")) return;
+    cli::complain(control_.signal == 0 ? "Terminating job " + job
+                                       : absl::StrCat("Signal ", control_.signal, " to job ", job));
+  }
+  static bool agreed(const Target& target) {
+    cli::print(absl::StrCat("Cancel job_id=", target.text, " [y/n]? "));
+    std::string answer;
+    return std::getline(std::cin, answer) && (answer[0] == 'y' || answer[0] == 'Y');
+  }
+
+  cli::Session& session_;
+  const Given& given_;
+  JobControl control_;
+  int code_ = 0;
+};
+
+absl::StatusOr<JobControl> control_of(const Given& given) {
+  JobControl control;
+  control.action = JobAction::kKill;
+  if (!given.has("signal")) return control;
+  const auto signal = cli::parse_signal(given.text("signal"));
+  if (!signal.ok())
+    return absl::InvalidArgumentError("Unknown job signal: " + given.text("signal"));
+  control.signal = *signal;
+  if (is_signal(control) && !given.has("full"))
+    control.signal_to = given.has("batch") ? SignalTo::kScript : SignalTo::kSteps;
+  return control;
+}
+
+absl::StatusOr<int> cancel(const Given& given) {
+  ASSIGN_OR_RETURN(JobControl control, control_of(given));
+  ASSIGN_OR_RETURN(const Choice choice, choice_of(given));
+  std::vector<cli::JobRef> jobs;
+  std::vector<std::pair<cli::JobRef, uint32_t>> steps;
+  for (const std::string& word : given.words) {
+    const auto refs = parse_steps(word);
+    if (!refs.ok()) return absl::InvalidArgumentError("Invalid job id " + word);
+    for (const StepRef& ref : *refs) {
+      uint32_t number = 0;
+      if (absl::SimpleAtoi(ref.step, &number)) {
+        steps.emplace_back(ref.job, number);
+        control.signal_to = SignalTo::kAll;  // of the step
+        continue;
+      }
+      if (ref.step == "batch") control.signal_to = SignalTo::kScript;
+      jobs.push_back(ref.job);
+    }
+  }
+  if (given.words.empty() && !chooses(given))
+    return absl::InvalidArgumentError("No job identification provided");
+
+  ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
+  const bool signals = is_signal(control);
+  Canceller canceller(*session, given, std::move(control));
+  Targets targets;
+  std::vector<std::string> missing;
+  if (given.words.empty()) RETURN_IF_ERROR(list_jobs(*session, choice, nullptr, signals, &targets));
+  ASSIGN_OR_RETURN(const auto found, cli::resolve(*session, jobs, &missing));
+  for (const cli::Resolved& job : found) {
+    if (chooses(given) || (job.array && signals))
+      RETURN_IF_ERROR(list_jobs(*session, choice, &job, signals, &targets));
+    else
+      targets.push_back({words_of(job.text), job.id, job.array, job.state});
+  }
+  for (const auto& [ref, number] : steps) {
+    ASSIGN_OR_RETURN(const auto of, cli::resolve(*session, {ref}, &missing));
+    for (const cli::Resolved& job : of) RETURN_IF_ERROR(list_step(*session, job, number, &targets));
+  }
+  for (const std::string& job : missing) canceller.unknown(words_of(job));
+  return canceller.run(targets);
+}
+
+int run(const Given& given) {
+  const auto code = cancel(given);
+  return code.ok() ? *code : complain(refusal_words(code.status(), Why::kNone));
+}
+
+}  // namespace
+
+Command scancel() {
+  return {"scancel", scancel_options(), run, "SCANCEL_", 1, false, "[JOB[_TASK][.STEP]...]"};
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,458 @@
+#include "slurm/commands/scontrol_change.h"
+
+#include <algorithm>
+#include <fstream>
+#include <functional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/slurm_settings.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/host_names.h"
+#include "slurm/command.h"
+#include "slurm/display/choice.h"
+#include "slurm/display/format.h"
+#include "slurm/display/words.h"
+#include "slurm/submit/job_update.h"
+#include "slurm/submit/submitting.h"
+#include "slurm/submit/when.h"
+
+namespace xce::slurm {
+namespace {
+
+using cli::Session;
+using cli::Setting;
+using Words = std::vector<std::string>;
+using Settings = std::vector<Setting>;
+
+constexpr int kSettleMs = 20000;  // for hosts to stop a job, or to let it go on
+constexpr int kLookMs = 50;
+constexpr size_t kMostHosts = 10000;
+constexpr uint32_t kYearS = 365 * 86400;  // of reservations without an end
+
+int unsupported(const Setting& setting, const std::string& why = "") {
+  cli::write_all(2,
+                 absl::StrCat("Update of this parameter is not supported: ", setting.key, "=",
+                              setting.value, why.empty() ? "" : "\n", why, "\nRequest aborted\n"));
+  return 1;
+}
+
+// One write. Gives the exit code. call: as Slurm names it.
+int change(Session& session, const std::string& call, const Op& op) {
+  const absl::Status status = session.write("cannot change it", op).status();
+  if (status.ok()) return 0;
+  cli::write_all(2, absl::StrCat(call, " error: ", refusal_words(status, last_refusal()), "\n"));
+  return 1;
+}
+
+// Connects, and calls `run` with the session. Gives the exit code.
+int with_cluster(const std::string& call, const std::function<absl::StatusOr<int>(Session&)>& run) {
+  const auto session = connect(cli::kPeopleDeadlineMs);
+  if (!session.ok()) return complain(call, session.status());
+  const auto code = run(**session);
+  return code.ok() ? *code : complain(call, code.status());
+}
+
+// ---- jobs
+
+// Calls `each` for every job, array and task of the lists. Gives the exit code.
+absl::StatusOr<int> each_job(Session& session, const Words& lists,
+                             const std::function<int(const cli::Resolved& job)>& each) {
+  std::vector<cli::JobRef> refs;
+  int code = 0;
+  for (const std::string& list : lists) {
+    const auto parsed = parse_steps(list);
+    if (!parsed.ok()) code = complain("Invalid job id specified for job " + list);
+    if (parsed.ok())
+      for (const StepRef& one : *parsed) refs.push_back(one.job);
+  }
+  Words missing;
+  ASSIGN_OR_RETURN(const auto jobs, cli::resolve(session, refs, &missing));
+  for (const std::string& job : missing) code = complain("Invalid job id specified for job " + job);
+  for (const cli::Resolved& job : jobs) code = std::max(code, each(job));
+  return code;
+}
+
+JobFilter filter_of(const cli::Resolved& job) {
+  JobFilter filter;
+  filter.steps = Steps::kNone;
+  if (job.array)
+    filter.array_id = job.id;
+  else
+    filter.ids = {job.id};
+  return filter;
+}
+
+// Until its hosts have suspended the job, or let it go on.
+void wait_until_settled(Session& session, const cli::Resolved& job) {
+  const long long until = cli::steady_ms() + kSettleMs;
+  while (cli::steady_ms() < until) {
+    bool settled = true;
+    const absl::Status read = session.all_jobs(filter_of(job), [&](const Job& now) {
+      const bool suspended = now.state == JobState::kSuspended;
+      settled = !has_hosts(now.state) || now.desired == Desired::kKill ||
+                suspended == (now.desired == Desired::kSuspend);
+      return settled;
+    });
+    if (settled && read.ok()) return;
+    cli::sleep_ms(kLookMs);
+  }
+}
+
+template <JobAction action>
+int control_jobs(const Words& words) {
+  const std::string call =
+      action == JobAction::kSuspend || action == JobAction::kResume ? "slurm_suspend"
+      : action == JobAction::kHold || action == JobAction::kRelease ? "slurm_update_job"
+                                                                    : "slurm_requeue";
+  Words lists;
+  for (const std::string& word : words)  // "17", "jobid=17"
+    lists.push_back(word.substr(word.find('=') + 1));
+  if (lists.empty()) return complain("name the jobs");
+  return with_cluster(call, [&](Session& session) {
+    return each_job(session, lists, [&](const cli::Resolved& job) {
+      JobControl control;
+      control.ids = {job.id};
+      control.action = action;
+      control.whole_array = job.array;
+      const int code = change(session, call, control);
+      if (code == 0 && (action == JobAction::kSuspend || action == JobAction::kResume))
+        wait_until_settled(session, job);
+      return code;
+    });
+  });
+}
+
+int update_jobs(const std::string& ids, const Settings& settings) {
+  constexpr char kCall[] = "slurm_update_job";
+  auto update = JobUpdate::of(settings, surroundings());
+  if (absl::IsUnimplemented(update.status()))
+    return unsupported(cli::read_setting(std::string(update.status().message())));
+  if (!update.ok()) return complain(kCall, update.status());
+  return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
+    RETURN_IF_ERROR(find_awaited(session, update->awaited(), update->spec()));
+    return each_job(session, {ids}, [&](const cli::Resolved& target) {
+      Job first;
+      const absl::Status read = session.all_jobs(filter_of(target), [&](const Job& job) {
+        first = job;
+        return false;
+      });
+      if (!read.ok()) return complain(kCall, read);
+      JobControl control = update->for_job(first);
+      control.ids = {target.id};
+      control.whole_array = target.array;
+      const int code = control.modify_mask == 0 ? 0 : change(session, kCall, control);
+      if (!update->holds()) return code;
+      control.action = JobAction::kHold;
+      control.modify_mask = 0;
+      return std::max(code, change(session, kCall, control));
+    });
+  });
+}
+
+// Before all other waiting jobs of its user in its queue.
+int put_on_top(const Words& words) {
+  constexpr char kCall[] = "slurm_top_job";
+  return with_cluster(kCall, [&](Session& session) {
+    return each_job(session, words, [&](const cli::Resolved& target) {
+      JobControl control;
+      control.ids = {target.id};
+      control.whole_array = target.array;
+      control.action = JobAction::kModify;
+      control.modify_mask = bit_of(JobChange::priority);
+      JobFilter others;
+      absl::Status read = session.all_jobs(filter_of(target), [&](const Job& job) {
+        others.user = job.spec.user;
+        others.queue = job.spec.queue;
+        control.modify.priority = job.spec.priority;
+        return false;
+      });
+      others.states = bit_of(JobState::kPending);
+      const int32_t own = control.modify.priority;
+      if (read.ok())
+        read = session.all_jobs(others, [&](const Job& job) {
+          const bool other = job.id != target.id && job.array_id != target.id;
+          if (other && job.spec.priority >= control.modify.priority)
+            control.modify.priority = job.spec.priority + 1;
+          return true;
+        });
+      if (!read.ok()) return complain(kCall, read);
+      return control.modify.priority == own ? 0 : change(session, kCall, control);
+    });
+  });
+}
+
+// "batch_script 17 [FILE]".
+int write_script(const Words& words) {
+  const auto ref = cli::parse_job_ref(words.size() > 1 ? words[1] : "");
+  if (!same_name(words.empty() ? "" : words[0], "batch_script") || !ref.ok())
+    return complain("write what? batch_script JOB [FILE]");
+  return with_cluster("slurm_load_job_script", [&](Session& session) -> absl::StatusOr<int> {
+    ASSIGN_OR_RETURN(const auto job, cli::resolve_one(session, *ref));
+    ASSIGN_OR_RETURN(const auto page,
+                     session.read<client::JobPage>("", [&](xcecli_ctx_t ctx, client::JobPage* out) {
+                       return client::job(ctx, job.id, out);
+                     }));
+    const std::string script = page.jobs.empty() || page.jobs[0].spec.body == nullptr
+                                   ? ""
+                                   : page.jobs[0].spec.body->script;
+    if (script.empty()) return complain("job " + words[1] + " has no script");
+    const std::string path = words.size() > 2 ? words[2] : absl::StrCat("slurm-", words[1], ".sh");
+    if (path == "-") return cli::print(script), 0;
+    if (!(std::ofstream(path, std::ios::binary) << script << std::flush))
+      return complain("cannot write " + path);
+    cli::print(absl::StrCat("batch script for job ", words[1], " written to ", path, "\n"));
+    return 0;
+  });
+}
+
+// ---- hosts
+
+int update_hosts(const std::string& list, const Settings& settings) {
+  HostControl control;
+  bool given = false;
+  for (const Setting& setting : settings) {
+    const auto state = [&](std::initializer_list<const char*> words) {
+      return cli::same_word(setting.key, "State") &&
+             std::any_of(words.begin(), words.end(),
+                         [&](const char* word) { return cli::same_word(word, setting.value); });
+    };
+    if (cli::same_word(setting.key, "Reason")) {
+      control.reason = setting.value;
+    } else if (state({"DRAIN", "FAIL"})) {
+      given = true;
+    } else if (state({"RESUME", "UNDRAIN", "IDLE"})) {
+      given = true;
+      control.action = HostAction::kResume;
+    } else if (state({"DOWN"})) {
+      return unsupported(setting, "use State=DRAIN, and scancel -w " + list + " to end its jobs");
+    } else {
+      return unsupported(setting, "what a host has, its xcecd says");
+    }
+  }
+  const auto hosts = HostNames::parse(list);
+  if (!hosts.ok()) return complain("Invalid node name specified: " + list);
+  if (!given) return complain("give State=DRAIN or State=RESUME");
+  const bool resumes = control.action == HostAction::kResume;
+  if (!resumes && control.reason.empty()) {
+    cli::write_all(2,
+                   "You must specify a reason when DOWNING or DRAINING a node. Request denied\n");
+    return 1;
+  }
+  constexpr char kCall[] = "slurm_update";
+  return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
+    ASSIGN_OR_RETURN(const auto all, session.read<std::vector<Host>>("", client::hosts));
+    const auto runs = [&all](const std::string& name) {
+      return std::any_of(all.begin(), all.end(), [&name](const Host& host) {
+        return host.attrs.name == name && host.state == HostState::kUp;
+      });
+    };
+    int code = 0;
+    for (const std::string& host : hosts->expand(kMostHosts)) {
+      control.name = host;
+      code = std::max(
+          code, resumes && runs(host)
+                    ? complain(kCall, absl::InvalidArgumentError("Invalid node state specified"))
+                    : change(session, kCall, control));
+    }
+    return code;
+  });
+}
+
+// ---- queues
+
+int put_queue(QueueAction action, const std::string& name, const Settings& settings) {
+  cli::QueueSettings queue;
+  queue.queue.name = name;
+  for (const Setting& setting : settings)
+    if (const absl::Status taken = take_setting(setting, &queue); !taken.ok())
+      return unsupported(setting, std::string(taken.message()));
+  const std::string call =
+      action == QueueAction::kCreate ? "slurm_create_partition" : "slurm_update_partition";
+  return with_cluster(call, [&](Session& session) {
+    int code = 0;
+    const bool first = action == QueueAction::kCreate || queue.mask != 0;
+    if (first) code = change(session, call, QueueControl{action, queue.queue, queue.mask});
+    for (const QueueAction next : queue.actions)
+      if (code == 0) code = change(session, call, QueueControl{next, queue.queue, 0});
+    return code;
+  });
+}
+int create_queue(const std::string& name, const Settings& settings) {
+  return put_queue(QueueAction::kCreate, name, settings);
+}
+int update_queue(const std::string& name, const Settings& settings) {
+  return put_queue(QueueAction::kUpdate, name, settings);
+}
+
+int delete_queue(const std::string& name, const Settings&) {
+  return with_cluster("slurm_delete_partition", [&](Session& session) {
+    QueueControl control{QueueAction::kRemove, {}, 0};
+    control.queue.name = name;
+    return change(session, "slurm_delete_partition", control);
+  });
+}
+
+// ---- reservations
+
+// Reads one setting; InvalidArgument: its value is wrong, Unimplemented: there is no such thing.
+absl::Status take_reservation(const Setting& setting, int64_t now_ms, Reservation* to,
+                              uint32_t* duration_s) {
+  const auto is = [&](const char* key) { return cli::same_word(key, setting.key); };
+  const std::string& value = setting.value;
+  if (is("StartTime")) {
+    ASSIGN_OR_RETURN(to->start_ms, parse_when(value, now_ms, true));
+  } else if (is("EndTime")) {
+    ASSIGN_OR_RETURN(to->end_ms, parse_when(value, now_ms, true));
+  } else if (is("Duration")) {
+    ASSIGN_OR_RETURN(*duration_s, cli::parse_slurm_time(value));
+    if (*duration_s == 0) *duration_s = kYearS;
+  } else if (is("Users") || is("User")) {
+    to->users = cli::split_commas(value);
+  } else if (is("Accounts") || is("Account")) {
+    to->accounts = cli::split_commas(value);
+  } else if (is("Comment")) {
+    to->comment = value;
+  } else if (is("Nodes")) {
+    ASSIGN_OR_RETURN(const HostNames hosts, HostNames::parse(value));
+    to->hosts = hosts.expand(kMostHosts + 1);
+  } else if (is("Flags")) {
+    for (const std::string& flag : cli::split_commas(value))
+      if (!cli::same_word(flag, "MAINT") && !cli::same_word(flag, "IGNORE_JOBS") &&
+          !cli::same_word(flag, "SPEC_NODES"))
+        return absl::UnimplementedError("a reservation has no flag " + flag);
+  } else {
+    return absl::UnimplementedError("name the hosts with Nodes=n[1-4], or Nodes=ALL");
+  }
+  return absl::OkStatus();
+}
+
+int create_reservation(const std::string& name, const Settings& settings) {
+  constexpr char kCall[] = "slurm_create_reservation";
+  return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
+    ASSIGN_OR_RETURN(const int64_t now_ms, session.now_ms());
+    ReservationControl control;
+    Reservation& made = control.reservation;
+    made.name = name.empty() ? absl::StrCat("reservation-", now_ms) : name;
+    uint32_t duration_s = 0;
+    for (const Setting& setting : settings)
+      if (const auto taken = take_reservation(setting, now_ms, &made, &duration_s); !taken.ok())
+        return unsupported(setting, std::string(taken.message()));
+    if (made.hosts == Words{"ALL"}) {
+      made.hosts.clear();
+      ASSIGN_OR_RETURN(const auto hosts, session.read<std::vector<Host>>("", client::hosts));
+      for (const Host& host : hosts) made.hosts.push_back(host.attrs.name);
+    }
+    if (duration_s != 0) made.end_ms = std::max(made.start_ms, now_ms) + int64_t{duration_s} * 1000;
+    if (made.start_ms <= now_ms) made.start_ms = 0;  // at once
+    const int code = change(session, kCall, control);
+    if (code == 0) cli::print("Reservation created: " + made.name + "\n");
+    return code;
+  });
+}
+
+int update_reservation(const std::string& name, const Settings&) {
+  return complain("a reservation is not changed: scontrol delete ReservationName=" + name +
+                  ", then create it anew");
+}
+
+int delete_reservation(const std::string& name, const Settings&) {
+  return with_cluster("slurm_delete_reservation", [&](Session& session) {
+    ReservationControl control{ReservationAction::kRemove, {}};
+    control.reservation.name = name;
+    return change(session, "slurm_delete_reservation", control);
+  });
+}
+
+// ---- words
+
+// In the order in which they are looked for: of a job a partition can be given, too.
+using Do = int (*)(const std::string& name, const Settings& settings);
+struct Entity {
+  const char* key;
+  Do update, create, remove;
+};
+constexpr Entity kEntities[] = {
+    {"JobId", update_jobs, nullptr, nullptr},
+    {"NodeName", update_hosts, nullptr, nullptr},
+    {"ReservationName", update_reservation, create_reservation, delete_reservation},
+    {"PartitionName", update_queue, create_queue, delete_queue},
+};
+
+// "JobId=17 Comment=x", "job 17 Comment=x", "reservation Nodes=n1 Users=ann".
+template <Do Entity::*run>
+int change_entity(const Words& words) {
+  constexpr size_t kLeastLetters = 3;
+  Settings settings;
+  for (size_t i = 0; i < words.size(); ++i) {
+    settings.push_back(cli::read_setting(words[i]));
+    const bool apart = words[i].find('=') == std::string::npos && i + 1 < words.size() &&
+                       words[i + 1].find('=') == std::string::npos;
+    if (apart) settings.back().value = words[++i];
+  }
+  for (const Entity& entity : kEntities) {
+    bool named = false;
+    std::string name;
+    Settings rest;
+    for (const Setting& setting : settings) {
+      if (setting.key.size() < kLeastLetters || !begins_with(entity.key, setting.key)) {
+        rest.push_back(setting);
+        continue;
+      }
+      named = true;
+      if (!setting.value.empty()) name = setting.value;
+    }
+    if (named && entity.*run == nullptr) return unsupported({entity.key, name});
+    if (named) return (entity.*run)(name, rest);
+  }
+  return complain("name a job, node, partition or reservation: JobId=17");
+}
+
+int nothing(const Words&) { return 0; }
+
+struct Verb {
+  const char* name;
+  int (*run)(const Words& words);  // null: XCE does it otherwise
+  const char* instead = "";
+};
+constexpr Verb kVerbs[] = {
+    {"hold", control_jobs<JobAction::kHold>},
+    {"uhold", control_jobs<JobAction::kHold>},
+    {"release", control_jobs<JobAction::kRelease>},
+    {"suspend", control_jobs<JobAction::kSuspend>},
+    {"resume", control_jobs<JobAction::kResume>},
+    {"requeue", control_jobs<JobAction::kRequeue>},
+    {"requeuehold", control_jobs<JobAction::kRequeueHold>},
+    {"top", put_on_top},
+    {"update", change_entity<&Entity::update>},
+    {"create", change_entity<&Entity::create>},
+    {"delete", change_entity<&Entity::remove>},
+    {"write", write_script},
+    {"reconfigure", nothing},  // daemons read their settings when they start
+    {"wait_job", nothing},     // hosts are up when a job starts
+    {"abort", nullptr, "stop the daemons with systemctl"},
+    {"cancel_reboot", nullptr, "reboot hosts by hand"},
+    {"notify", nullptr, "write to the person"},
+    {"reboot", nullptr, "drain the host, then reboot it by hand"},
+    {"setdebug", nullptr, "start the daemon with --log-level"},
+    {"shutdown", nullptr, "stop the daemons with systemctl"},
+    {"takeover", nullptr, "see xce cluster transfer"},
+    {"token", nullptr, "see xce_apiserver token"},
+};
+
+}  // namespace
+
+std::optional<int> scontrol_change(const std::string& verb, const Words& words) {
+  for (const bool exact : {true, false}) {
+    for (const Verb& known : kVerbs) {
+      if (exact ? !same_name(known.name, verb) : !begins_with(known.name, verb)) continue;
+      if (known.run != nullptr) return known.run(words);
+      return complain(absl::StrCat(known.name, " is not possible here; ", known.instead));
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace xce::slurm

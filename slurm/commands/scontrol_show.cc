@@ -1,0 +1,276 @@
+#include "slurm/commands/scontrol_show.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/array_spec.h"
+#include "libxce/model/host_names.h"
+#include "slurm/display/records.h"
+#include "slurm/display/show.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr size_t kMostHosts = 1000000;  // that a list is spelled out to
+constexpr char kNoJob[] = "Invalid job id specified";
+
+struct Request {
+  cli::Session& session;
+  const Facts& facts;
+  std::string id;  // "": all
+  bool one_line, details;
+};
+
+// For things of which there may be none, or not the one that is asked for.
+int none_found(const Request& request, const std::string& none, const std::string& what) {
+  cli::print(request.id.empty() ? none + "\n" : what + " " + request.id + " not found\n");
+  return request.id.empty() ? 0 : 1;
+}
+
+int show_jobs(const Request& request) {
+  const auto refs = parse_steps(request.id);
+  std::vector<Job> jobs;
+  size_t missing = refs.ok() ? 0 : 1;
+  absl::Status status;
+  const auto keep = [&](const Job& job) { jobs.push_back(job); };
+  if (refs.ok()) status = read_jobs(request.session, {}, *refs, false, keep, &missing);
+  if (missing != 0) status = absl::NotFoundError(kNoJob);
+  if (!status.ok()) return complain("slurm_load_jobs", status);
+  if (jobs.empty()) cli::print("No jobs in the system\n");
+  for (const Job& job : jobs)
+    cli::print(job_record({job, "", &request.facts}, request.one_line, request.details));
+  return 0;
+}
+
+int show_steps(const Request& request) {
+  const auto refs = parse_steps(request.id);
+  std::vector<Job> jobs;
+  size_t missing = refs.ok() ? 0 : 1;
+  absl::Status status;
+  JobFilter filter;
+  filter.states = cli::kAliveStates;
+  const auto keep = [&](const Job& job) { jobs.push_back(job); };
+  if (refs.ok()) status = read_jobs(request.session, filter, *refs, false, keep, &missing);
+  if (missing != 0) status = absl::NotFoundError(kNoJob);
+  if (!status.ok()) return complain("slurm_get_job_steps", status);
+  const auto records = read_steps(request.session, jobs, false);
+  if (!records.ok()) return complain("slurm_get_job_steps", records.status());
+  for (const JobRow& row : rows_of(jobs, *records, request.facts))
+    if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, *refs))
+      cli::print(step_record(row, request.one_line));
+  return 0;
+}
+
+struct Cluster {
+  std::vector<Queue> queues;
+  std::vector<Host> hosts;
+};
+
+absl::StatusOr<Cluster> read_cluster(cli::Session& session) {
+  Cluster cluster;
+  ASSIGN_OR_RETURN(cluster.queues,
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
+  ASSIGN_OR_RETURN(cluster.hosts,
+                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  return cluster;
+}
+
+int show_hosts(const Request& request) {
+  const auto cluster = read_cluster(request.session);
+  if (!cluster.ok()) return complain("slurm_load_node", cluster.status());
+  std::vector<std::string> names;
+  if (request.id.empty()) {
+    for (const Host& host : cluster->hosts) names.push_back(host.attrs.name);
+  } else if (const auto asked = HostNames::parse(request.id); asked.ok()) {
+    names = asked->expand(kMostHosts);
+  }
+  const std::vector<HostRow> rows = rows_of(cluster->queues, cluster->hosts, request.facts);
+  int code = 0;
+  for (const std::string& name : names) {
+    std::vector<std::string> queues;
+    for (const HostRow& row : rows)
+      if (!row.hosts.empty() && row.hosts[0]->attrs.name == name) queues.push_back(row.queue->name);
+    const auto host = std::find_if(cluster->hosts.begin(), cluster->hosts.end(),
+                                   [&](const Host& one) { return one.attrs.name == name; });
+    if (host == cluster->hosts.end()) code = 1;
+    cli::print(host == cluster->hosts.end()
+                   ? "Node " + name + " not found\n"
+                   : host_record(*host, queues, request.facts, request.one_line));
+  }
+  return code;
+}
+
+int show_queues(const Request& request) {
+  const auto cluster = read_cluster(request.session);
+  if (!cluster.ok()) return complain("slurm_load_partitions", cluster.status());
+  std::vector<HostRow> queues;
+  for (HostRow& row : rows_of(cluster->queues, cluster->hosts, request.facts)) {
+    if (!queues.empty() && queues.back().queue == row.queue)
+      queues.back().hosts.push_back(row.hosts[0]);
+    else
+      queues.push_back(std::move(row));
+  }
+  bool found = false;
+  for (const HostRow& row : queues) {
+    if (!request.id.empty() && request.id != row.queue->name) continue;
+    found = true;
+    cli::print(queue_record(row, request.one_line));
+  }
+  return found ? 0 : none_found(request, "No partitions in the system", "Partition");
+}
+
+int show_reservations(const Request& request) {
+  const auto all = request.session.read<std::vector<Reservation>>("cannot list reservations",
+                                                                  client::reservations);
+  if (!all.ok()) return complain("slurm_load_reservations", all.status());
+  const auto hosts = request.session.read<std::vector<Host>>("cannot list hosts", client::hosts);
+  if (!hosts.ok()) return complain("slurm_load_reservations", hosts.status());
+  bool found = false;
+  for (const Reservation& one : *all) {
+    if (!request.id.empty() && request.id != one.name) continue;
+    found = true;
+    cli::print(reservation_record({&one, &request.facts}, *hosts, request.one_line));
+  }
+  return found ? 0 : none_found(request, "No reservations in the system", "Reservation");
+}
+
+int show_licenses(const Request& request) {
+  const auto all =
+      request.session.read<std::vector<Policy>>("cannot list licences", client::policies);
+  if (!all.ok()) return complain("slurm_load_licenses", all.status());
+  bool found = false;
+  for (const Policy& policy : *all) {
+    if (policy.kind != PolicyKind::kLicense) continue;
+    if (!request.id.empty() && request.id != policy.license.name) continue;
+    found = true;
+    cli::print(license_record(policy.license, request.one_line));
+  }
+  return found ? 0 : none_found(request, "No licenses configured in Slurm.", "License");
+}
+
+int show_config(const Request& request) {
+  const auto conf =
+      request.session.read<ClusterConf>("cannot list controllers", client::cluster_conf);
+  if (!conf.ok()) return complain("slurm_load_ctl_conf", conf.status());
+  std::string out = absl::StrCat("Configuration data as of ",
+                                 time_text(request.facts, request.facts.now_ms, ""), "\n");
+  const auto line = [&](std::string name, const std::string& value) {
+    name.resize(std::max<size_t>(name.size(), 23), ' ');
+    absl::StrAppend(&out, name, " = ", value, "\n");
+  };
+  line("AccountingStorageType", "accounting_storage/slurmdbd");
+  line("ClusterName", request.facts.cluster);
+  line("EnforcePartLimits", "ALL");
+  line("JobRequeue", "1");
+  line("MaxArraySize", absl::StrCat(kMaxArrayTasks + 1));
+  line("MinJobAge", "3600 sec");
+  line("PriorityType", "priority/multifactor");
+  line("SchedulerType", "sched/backfill");
+  line("SelectType", "select/cons_tres");
+  line("SelectTypeParameters", "CR_CPU_MEMORY");
+  for (size_t i = 0; i < conf->nodes.size(); ++i)
+    line(absl::StrCat("SlurmctldHost[", i, "]"), conf->nodes[i].host);
+  line("SLURM_VERSION", "22.05.8");
+  cli::print(out);
+  return 0;
+}
+
+// Those that need no cluster.
+int show_hostnames(const std::string& id) {
+  const char* const own = std::getenv("SLURM_NODELIST");
+  const std::string list = !id.empty() ? id : own == nullptr ? "" : own;
+  if (list.empty()) return complain("host list is empty"), 0;
+  const auto names = HostNames::parse(list);
+  if (!names.ok()) return complain("Invalid hostlist: " + list);
+  std::string out;
+  for (const std::string& name : names->expand(kMostHosts)) absl::StrAppend(&out, name, "\n");
+  cli::print(out);
+  return 0;
+}
+
+// id: a list, or the path of a file with names.
+int show_hostlist(const std::string& id, bool sorted) {
+  std::string list = id, word;
+  if (!id.empty() && id[0] == '/') {
+    list.clear();
+    for (std::ifstream file(id); file >> word;)
+      absl::StrAppend(&list, list.empty() ? "" : ",", word);
+  }
+  const auto parsed = HostNames::parse(list);
+  if (list.empty() || !parsed.ok()) return complain("Invalid hostlist: " + id);
+  std::vector<std::string> names = parsed->expand(kMostHosts);
+  if (sorted) std::stable_sort(names.begin(), names.end(), is_before);
+  cli::print(fold(names) + "\n");
+  return 0;
+}
+
+struct Entity {
+  const char* name;
+  int (*show)(const Request& request);
+  const char* instead = "";  // of what XCE has not
+};
+constexpr Entity kEntities[] = {
+    {"jobs", show_jobs},
+    {"nodes", show_hosts},
+    {"partitions", show_queues},
+    {"steps", show_steps},
+    {"config", show_config},
+    {"licenses", show_licenses},
+    {"reservations", show_reservations},
+    {"aliases", nullptr, "a host has one name"},
+    {"assoc_mgr", nullptr, "see sacctmgr show associations, and sshare"},
+    {"bbstat", nullptr, "there are no burst buffers"},
+    {"burstbuffer", nullptr, "there are no burst buffers"},
+    {"daemons", nullptr, "see xce cluster status"},
+    {"dwstat", nullptr, "there are no burst buffers"},
+    {"federation", nullptr, "there is one cluster"},
+    {"frontend", nullptr, "there are no front ends"},
+    {"slurmd", nullptr, "see scontrol show node"},
+    {"topology", nullptr, "XCE knows of no switches"},
+};
+
+}  // namespace
+
+int scontrol_show(const Given& given, const std::vector<std::string>& words) {
+  const size_t equals = words.empty() ? std::string::npos : words[0].find('=');
+  const std::string what = words.empty() ? "" : words[0].substr(0, equals);
+  const std::string id = equals != what.npos ? words[0].substr(equals + 1)
+                         : words.size() > 1  ? words[1]
+                                             : "";
+  if (what.empty()) return cli::write_all(2, "too few arguments for keyword:show\n"), 1;
+  if (same_name(what, "hostlist")) return show_hostlist(id, false);
+  if (same_name(what, "hostlistsorted")) return show_hostlist(id, true);
+  if (begins_with("hostnames", what)) return show_hostnames(id);
+  for (const Entity& entity : kEntities) {
+    if (!begins_with(entity.name, what)) continue;
+    if (entity.show == nullptr) return complain(absl::StrCat(entity.name, ": ", entity.instead));
+    const std::string call = absl::StrCat("slurm_load_", entity.name);
+    const auto session = connect();
+    if (!session.ok()) return complain(call, session.status());
+    const auto facts = read_facts(**session);
+    if (!facts.ok()) return complain(call, facts.status());
+    return entity.show({**session, *facts, id, given.has("oneliner"), given.has("details")});
+  }
+  cli::write_all(2, "invalid entity:" + what + " for keyword:show \n");
+  return 1;
+}
+
+int scontrol_ping() {
+  const auto session = connect();
+  if (!session.ok()) return complain("slurm_ping", session.status());
+  const auto status =
+      (*session)->read<ClusterStatus>("cannot list controllers", client::cluster_status);
+  if (!status.ok()) return complain("slurm_ping", status.status());
+  for (const NodeStatus& node : status->nodes)
+    if (node.id == status->leader_id) cli::print("Slurmctld(primary) at " + node.host + " is UP\n");
+  return 0;
+}
+
+}  // namespace xce::slurm

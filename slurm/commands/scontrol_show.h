@@ -1,0 +1,19 @@
+// scontrol show: everything about one thing, as KEY=VALUE. I/O; main thread.
+#ifndef XCE_SLURM_COMMANDS_SCONTROL_SHOW_H_
+#define XCE_SLURM_COMMANDS_SCONTROL_SHOW_H_
+
+#include <string>
+#include <vector>
+
+#include "slurm/submit/options.h"
+
+namespace xce::slurm {
+
+// words: what follows `show`: "job 17", "node=n1", "hostnames n[1-3]". Gives the exit code.
+int scontrol_show(const Given& given, const std::vector<std::string>& words);
+// "Slurmctld(primary) at c1 is UP". Gives the exit code.
+int scontrol_ping();
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_COMMANDS_SCONTROL_SHOW_H_

@@ -1,0 +1,232 @@
+// sinfo: queues and their hosts.
+#include <algorithm>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "frontend/session/terminal.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/commands.h"
+#include "slurm/display/host_rows.h"
+#include "slurm/display/json.h"
+#include "slurm/display/show.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr char kCall[] = "slurm_load_partitions";
+
+struct Question {
+  std::vector<std::string> queues;
+  std::vector<std::vector<std::string>> states;  // one of these; of each all
+  std::optional<HostNames> hosts;
+  bool by_host = false, exact = false, reasons = false;
+  bool header = true, date = false, up = false, down = false;
+  Spelling spelling = Spelling::kLetters;
+  std::string format, sort;
+};
+
+// Words of states, as people ask for them, and as they are shown.
+struct State {
+  const char *asked, *shown;
+};
+constexpr State kStates[] = {
+    {"alloc", "allocated"},
+    {"allocated", "allocated"},
+    {"idle", "idle"},
+    {"mix", "mixed"},
+    {"mixed", "mixed"},
+    {"down", "down"},
+    {"drain", "drain"},
+    {"drained", "drained"},
+    {"draining", "draining"},
+    {"no_respond", "down*"},
+    {"unk", "?"},
+    {"unknown", "?"},
+    {"cloud", "?"},
+    {"comp", "?"},
+    {"completing", "?"},
+    {"fail", "?"},
+    {"future", "?"},
+    {"futr", "?"},
+    {"maint", "?"},
+    {"npc", "?"},
+    {"perfctrs", "?"},
+    {"planned", "?"},
+    {"power_down", "?"},
+    {"powering_down", "?"},
+    {"powered_down", "?"},
+    {"powering_up", "?"},
+    {"reboot_issued", "?"},
+    {"reboot_requested", "?"},
+    {"resv", "?"},
+    {"reserved", "?"},
+};
+
+bool is_in(const Host& host, const std::string& state) {
+  const std::string own = host_state(host, false);
+  return own.rfind(state, 0) == 0 ||  // "down" is also "down*"; "drain" both of its kinds
+         (state == "allocated" && own == "mixed") ||
+         full_host_state(host).rfind(state + "+", 0) == 0;
+}
+
+bool is_wanted(const Host& host, const Question& question) {
+  const std::string state = host_state(host, false);
+  const bool down = state.rfind("down", 0) == 0;
+  if ((question.up && down) || (question.down && !down)) return false;
+  if (question.reasons && !down && state.rfind("drain", 0) != 0) return false;
+  if (question.hosts.has_value() && !question.hosts->contains(host.attrs.name)) return false;
+  const auto in_all = [&](const std::vector<std::string>& states) {
+    return std::all_of(states.begin(), states.end(),
+                       [&](const std::string& one) { return is_in(host, one); });
+  };
+  return question.states.empty() ||
+         std::any_of(question.states.begin(), question.states.end(), in_all);
+}
+
+void read_look(const Given& given, Question* question) {
+  const bool is_long = given.has("long");
+  question->header = !given.has("noheader");
+  question->date = question->header && (is_long || given.has("iterate"));
+  question->by_host = given.has("Node");
+  question->reasons = given.has("list-reasons");
+  question->exact = given.has("exact");
+  question->up = given.has("responding");
+  question->down = given.has("dead");
+  question->sort = given.text("sort");
+  const char* const variable = std::getenv("SINFO_FORMAT");
+  if (given.has("Format")) {
+    question->format = given.text("Format");
+    question->spelling = Spelling::kNames;
+  } else if (given.has("format")) {
+    question->format = given.text("format");
+  } else if (question->reasons) {
+    question->format = is_long ? "%20E %12U %19H %6t %N" : "%20E %9u %19H %N";
+  } else if (question->by_host) {
+    question->format =
+        is_long ? "%#N %.6D %.#P %.11T %4c %.8z %.6m %.8d %.6w %.8f %20E" : "%#N %.6D %.#P %6t";
+  } else if (given.has("summarize")) {
+    question->format = "%#P %.5a %.10l %.16F %N";
+  } else if (is_long) {
+    question->format = "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %N";
+  } else {
+    question->format = variable != nullptr ? variable : "%#P %.5a %.10l %.6D %.6t %N";
+  }
+}
+
+int read_question(const Given& given, Question* question) {
+  read_look(given, question);
+  question->queues = cli::split_commas(given.text("partition"));
+  for (std::string states : cli::split_commas(given.text("states"))) {
+    std::replace(states.begin(), states.end(), '&', ',');
+    question->states.emplace_back();
+    for (const std::string& word : cli::split_commas(states)) {
+      const auto* const found =
+          std::find_if(std::begin(kStates), std::end(kStates),
+                       [&](const State& one) { return same_name(one.asked, word); });
+      if (found == std::end(kStates)) return complain("Bad state string: \"" + word + "\"");
+      question->states.back().emplace_back(found->shown);
+    }
+  }
+  if (!given.has("nodes")) return 0;
+  auto hosts = HostNames::parse(given.text("nodes"));
+  if (!hosts.ok()) return complain("Invalid node name " + given.text("nodes"));
+  question->hosts = *std::move(hosts);
+  return 0;
+}
+
+int show_reservations(cli::Session& session, const Question& question, Facts facts) {
+  const auto all =
+      session.read<std::vector<Reservation>>("cannot list reservations", client::reservations);
+  if (!all.ok()) return complain("slurm_load_reservations", all.status());
+  if (all->empty()) return cli::print("No reservations in the system\n"), 0;
+  std::vector<ReservationRow> rows;
+  for (const Reservation& one : *all) rows.push_back({&one, &facts});
+  return print_rows(reservation_fields(), Spelling::kLetters, "%#n  %.8s  %.19b  %.19e  %.11d  %N",
+                    "", question.header, &facts, &rows);
+}
+
+int show(cli::Session& session, const Given& given, const Question& question) {
+  auto facts = read_facts(session);
+  if (!facts.ok()) return complain(kCall, facts.status());
+  if (given.has("reservation")) return show_reservations(session, question, *facts);
+  auto queues = session.read<std::vector<Queue>>("cannot list queues", client::queues);
+  if (!queues.ok()) return complain(kCall, queues.status());
+  auto hosts = session.read<std::vector<Host>>("cannot list hosts", client::hosts);
+  if (!hosts.ok()) return complain("slurm_load_node", hosts.status());
+  facts->gres = kinds_of_gres(*hosts);
+  const auto other_queue = [&](const Queue& queue) {
+    return !question.queues.empty() && std::find(question.queues.begin(), question.queues.end(),
+                                                 queue.name) == question.queues.end();
+  };
+  queues->erase(std::remove_if(queues->begin(), queues->end(), other_queue), queues->end());
+  hosts->erase(std::remove_if(hosts->begin(), hosts->end(),
+                              [&](const Host& host) { return !is_wanted(host, question); }),
+               hosts->end());
+  std::vector<HostRow> rows = rows_of(*queues, *hosts, *facts);
+  if (given.has("json") || given.has("yaml")) return cli::print(host_json(rows)), 0;
+
+  std::string sort = question.sort;
+  if (question.by_host) {
+    const auto empty = [](const HostRow& row) { return row.hosts.empty(); };
+    rows.erase(std::remove_if(rows.begin(), rows.end(), empty), rows.end());
+    if (sort.empty()) sort = "N";
+  } else {
+    std::vector<std::string> unknown;  // print_rows tells them
+    rows = joined(rows, columns_of(host_fields(), question.spelling, question.format, &unknown),
+                  question.exact);
+  }
+  if (question.date) cli::print(date_line(facts->now_ms));
+  return print_rows(host_fields(), question.spelling, question.format, sort, question.header,
+                    &*facts, &rows);
+}
+
+int run(const Given& given) {
+  Question question;
+  if (const int code = read_question(given, &question); code != 0) return code;
+  const auto session = connect();
+  if (!session.ok()) return complain(kCall, session.status());
+  return repeat(given, [&] { return show(**session, given, question); });
+}
+
+}  // namespace
+
+Command sinfo() {
+  constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded;
+  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
+  Command command{
+      "sinfo",
+      {
+          {"all", 'a', kNo, kHarmless, "ALL", "no queue is hidden"},
+          {"clusters", 'M', kNeeded, kHarmless, "", "there is one"},
+          {"dead", 'd', kNo, kHonoured, "", "hosts that do not respond"},
+          {"exact", 'e', kNo, kHonoured, "", "hosts share a line only if they are alike"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns by letters: '%P %D'"},
+          {"Format", 'O', kNeeded, kHonoured, "", "columns by names: nodelist:20,cpus"},
+          {"hide", 0, kNo, kHarmless, "", "no queue is hidden"},
+          {"iterate", 'i', kNeeded, kHonoured, "", "again and again, after so many seconds"},
+          {"json", 0, kNo, kHonoured, "", "hosts, for programs"},
+          {"list-reasons", 'R', kNo, kHonoured, "", "why hosts take no jobs"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"long", 'l', kNo, kHonoured, "", "more columns"},
+          {"noconvert", 0, kNo, kHarmless, "", "sizes are in MiB"},
+          {"Node", 'N', kNo, kHonoured, "", "a line for each host and queue"},
+          {"nodes", 'n', kNeeded, kHonoured, "", "these hosts: n[1-3]"},
+          {"noheader", 'h', kNo, kHonoured, "", "without the line of titles"},
+          {"partition", 'p', kNeeded, kHonoured, "PARTITION", "these queues"},
+          {"reservation", 'T', kNo, kHonoured, "", "reservations instead of hosts"},
+          {"responding", 'r', kNo, kHonoured, "", "hosts that respond"},
+          {"sort", 'S', kNeeded, kHonoured, "SORT", "by these letters of --format: P,-t"},
+          {"states", 't', kNeeded, kHonoured, "", "hosts in these states: idle,mix"},
+          {"summarize", 's', kNo, kHonoured, "", "a line for each queue"},
+          {"verbose", 'v', kNo, kHarmless, "", "nothing more is said"},
+          {"yaml", 0, kNo, kHonoured, "", "as --json, which is YAML, too"},
+      },
+      run};
+  command.variables = "SINFO_";
+  return command;
+}
+
+}  // namespace xce::slurm

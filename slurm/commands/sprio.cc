@@ -1,0 +1,137 @@
+// sprio: the order in which waiting jobs would start, and what makes it.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "frontend/session/terminal.h"
+#include "slurm/commands.h"
+#include "slurm/display/show.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr char kCall[] = "slurm_load_job_prio";
+
+struct PriorityRow {
+  Json job;           // as the scheduler tells it
+  size_t place, all;  // in the line, counted from 0; jobs in the line
+
+  int64_t number(const char* name) const { return job.value(name, int64_t{0}); }
+  std::string text(const char* name) const { return job.value(name, std::string()); }
+};
+
+std::string part(double value) { return absl::StrFormat("%.7f", value); }
+
+#define TEXT(...) []([[maybe_unused]] const PriorityRow& row) -> std::string { return __VA_ARGS__; }
+constexpr auto kZero = TEXT("0");
+constexpr auto kNoPart = TEXT("0.0000000");
+constexpr Field<PriorityRow> kFields[] = {
+    {"job", 'i', "JOBID", 0, TEXT(absl::StrCat(row.number("id")))},
+    {"user", 'u', "USER", 0, TEXT(row.text("user"))},
+    {"partition", 'r', "PARTITION", 0, TEXT(row.text("queue"))},
+    // More is earlier: XCE compares the parts one after the other, and adds nothing up.
+    {"priority", 'Y', "PRIORITY", 0, TEXT(absl::StrCat(row.all - row.place))},
+    {"", 'y', "PRIORITY", 0,
+     TEXT(absl::StrFormat("%.14f", static_cast<double>(row.all - row.place) / row.all))},
+    {"", 'P', "PARTITION", 0, TEXT(absl::StrCat(row.number("queue_priority")))},
+    {"", 'p', "PARTITION", 0, TEXT(part(row.number("queue_priority")))},
+    {"", 'Q', "QOS", 0, TEXT(absl::StrCat(row.number("qos_priority")))},
+    {"", 'q', "QOS", 0, TEXT(part(row.number("qos_priority")))},
+    {"", 'S', "SITE", 0, TEXT(absl::StrCat(std::max<int64_t>(row.number("priority"), 0)))},
+    {"", 'N', "NICE", 0, TEXT(absl::StrCat(std::max<int64_t>(-row.number("priority"), 0)))},
+    {"", 'F', "FAIRSHARE", 0,
+     TEXT(absl::StrCat(static_cast<int64_t>(row.job.value("fair_share", 1.0) * 10000)))},
+    {"", 'f', "FAIRSHARE", 0, TEXT(part(row.job.value("fair_share", 1.0)))},
+    {"", 'A', "AGE", 0, kZero},
+    {"", 'a', "AGE", 0, kNoPart},
+    {"", 'B', "ASSOC", 0, kZero},
+    {"", 'b', "ASSOC", 0, kNoPart},
+    {"", 'J', "JOBSIZE", 0, kZero},
+    {"", 'j', "JOBSIZE", 0, kNoPart},
+    {"", 'T', "TRES", 0, TEXT("")},
+    {"", 't', "TRES", 0, TEXT("")},
+    {"", 'c', "CLUSTER", 0, TEXT("(null)")},
+};
+#undef TEXT
+
+int run(const Given& given) {
+  std::vector<std::string> words = given.words;
+  std::string ids = given.text("jobs");
+  if (ids.empty() && given.has("jobs") && !words.empty()) {
+    ids = words[0];
+    words.erase(words.begin());
+  }
+  if (!words.empty()) return complain("Unrecognized option: " + words[0]);
+  const auto refs = parse_steps(ids);
+  if (!refs.ok()) return complain("Invalid job id: " + std::string(refs.status().message()));
+  const std::vector<std::string> users = users_of(given);
+  const std::vector<std::string> queues = cli::split_commas(given.text("partition"));
+
+  const auto session = connect();
+  if (!session.ok()) return complain(kCall, session.status());
+  const auto answer = ask_scheduler(**session, "priorities");
+  if (!answer.ok()) return complain(kCall, answer.status());
+  const Json jobs = answer->value("jobs", Json::array());
+  std::vector<PriorityRow> rows;
+  const auto has = [](const std::vector<std::string>& list, const std::string& value) {
+    return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
+  };
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    const PriorityRow row{jobs[i], i, jobs.size()};
+    const auto id = static_cast<JobId>(row.number("id"));
+    const bool named = std::any_of(refs->begin(), refs->end(), [&](const StepRef& ref) {
+      return ref.job.id <= id && id < ref.job.id + static_cast<JobId>(row.number("tasks"));
+    });
+    if ((refs->empty() || named) && has(users, row.text("user")) && has(queues, row.text("queue")))
+      rows.push_back(row);
+  }
+  if (rows.empty() && !(refs->empty() && users.empty())) {
+    cli::print("Unable to find jobs matching user/id(s) specified\n");
+    return 0;
+  }
+  const char* const variable = std::getenv("SPRIO_FORMAT");
+  const std::string format = given.has("format") ? given.text("format")
+                             : given.has("norm") ? "%.15i %9r %10y %10f %10p %10q"
+                             : given.has("long")
+                                 ? "%.15i %9r %.8u %.10Y %.10S %.10F %.10P %.10Q %.11N"
+                             : variable != nullptr ? variable
+                                                   : "%.15i %9r %.10Y %.10S %.10F %.10P %.10Q";
+  Facts facts;
+  return print_rows(Fields<PriorityRow>(kFields), Spelling::kLetters, format,
+                    given.has("sort") ? given.text("sort") : "i", !given.has("noheader"), &facts,
+                    &rows);
+}
+
+}  // namespace
+
+Command sprio() {
+  constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded, kMay = Option::kMay;
+  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
+  Command command{
+      "sprio",
+      {
+          {"clusters", 'M', kNeeded, kHarmless, "", "there is one"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns by letters: '%i %Y'"},
+          {"jobs", 'j', kMay, kHonoured, "", "these jobs"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"long", 'l', kNo, kHonoured, "", "more columns"},
+          {"noheader", 'h', kNo, kHonoured, "", "without the line of titles"},
+          {"norm", 'n', kNo, kHonoured, "", "parts as fractions"},
+          {"partition", 'p', kNeeded, kHonoured, "", "jobs of these queues"},
+          {"sibling", 0, kNo, kHarmless, "SIBLING", "there is one cluster"},
+          {"sort", 'S', kNeeded, kHonoured, "", "by these letters of --format: r,-Y"},
+          {"user", 'u', kNeeded, kHonoured, "", "jobs of these users"},
+          {"users", 0, kNeeded, kHonoured, "", "the same"},
+          {"verbose", 'v', kNo, kHarmless, "", "nothing more is said"},
+          {"weights", 'w', kNo, Effect::kRefused, "",
+           "the queue's priority counts first, then that of the QOS, the job's, and fair share"},
+      },
+      run};
+  command.variables = "SPRIO_";
+  return command;
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,232 @@
+// squeue: jobs that wait, run and have ended within the last hour; their steps.
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/commands.h"
+#include "slurm/display/json.h"
+#include "slurm/display/show.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr char kCall[] = "slurm_load_jobs";
+constexpr int64_t kRecentMs = 3600 * 1000;  // scontrol show config says so: MinJobAge
+
+struct Question {
+  Choice choice;
+  std::vector<StepRef> refs;
+  bool steps = false, one_a_task = false, header = true, date = false, json = false, exact = false;
+  Spelling spelling = Spelling::kLetters;
+  std::string format, sort;
+};
+
+// What the options ask for, but for who and which.
+void read_look(const Given& given, Question* question) {
+  const bool is_long = given.has("long"), start = given.has("start");
+  const char* const letters = std::getenv("SQUEUE_FORMAT");
+  const char* const names = std::getenv("SQUEUE_FORMAT2");
+  question->steps = given.has("steps");
+  question->header = !given.has("noheader");
+  question->date = question->header && (is_long || given.has("iterate"));
+  question->one_a_task = given.has("array");
+  question->json = given.has("json") || given.has("yaml");
+  question->exact = given.has("noconvert");
+  question->sort = given.has("sort") ? given.text("sort") : question->steps ? "P,i" : "P,t,-p";
+  if (start && !given.has("sort")) question->sort = "S";
+  question->format = question->steps ? "%.15i %.8j %.9P %.8u %.9M %N"
+                     : start         ? "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
+                     : is_long       ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
+                                     : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
+  const bool usual = !question->steps && !start && !is_long;
+  if (given.has("format")) {
+    question->format = given.text("format");
+  } else if (given.has("Format") || (usual && letters == nullptr && names != nullptr)) {
+    question->format = given.has("Format") ? given.text("Format") : names;
+    question->spelling = Spelling::kNames;
+  } else if (usual && letters != nullptr) {
+    question->format = letters;
+  }
+}
+
+// 0, or the exit code after what was wrong has been said.
+int read_question(const Given& given, Question* question) {
+  read_look(given, question);
+  Choice& choice = question->choice;
+  if (given.has("format") && given.has("Format"))
+    return complain("-O (--Format) is incompatible with -o (--format)");
+
+  // The ids may stand apart from -j and -s, which need none.
+  std::vector<std::string> words = given.words;
+  std::string ids = given.text("jobs") + "," + given.text("steps");
+  if (ids == "," && !words.empty() && (given.has("jobs") || question->steps)) {
+    ids = words[0];
+    words.erase(words.begin());
+  }
+  if (!words.empty()) return complain("Unrecognized option: " + words[0]);
+  auto refs = parse_steps(ids);
+  if (!refs.ok()) return complain("Invalid job id: " + std::string(refs.status().message()));
+  question->refs = *std::move(refs);
+
+  std::string states = given.text("states");
+  if (states.empty()) states = given.has("start") ? "PD" : question->json ? "all" : "PD,R,S,CF";
+  auto words_of_states = parse_states(states);
+  if (!words_of_states.ok()) {
+    complain("Invalid job state specified: " + std::string(words_of_states.status().message()));
+    return complain("Valid job states include: " + all_states());
+  }
+  choice.states = *std::move(words_of_states);
+  choice.users = users_of(given);
+  choice.names = cli::split_commas(given.text("name"));
+  choice.accounts = cli::split_commas(given.text("account"));
+  choice.queues = cli::split_commas(given.text("partition"));
+  choice.qos = cli::split_commas(given.text("qos"));
+  choice.reservations = cli::split_commas(given.text("reservation"));
+  choice.licenses = cli::split_commas(given.text("licenses"));
+  if (given.has("nodelist")) {
+    auto hosts = HostNames::parse(given.text("nodelist"));
+    if (!hosts.ok()) return complain("Invalid node name " + given.text("nodelist"));
+    choice.hosts = *std::move(hosts);
+  }
+  return 0;
+}
+
+// Of an array's tasks that were cancelled before they could start, only those stay in the list that
+// were cancelled last.
+void forget_cancelled_tasks(std::vector<Job>* jobs) {
+  const auto never_ran = [](const Job& job) {
+    return job.array_id != 0 && job.state == JobState::kKilled && job.start_ms == 0;
+  };
+  std::map<JobId, int64_t> last_ms;  // by array
+  for (const Job& job : *jobs)
+    if (never_ran(job)) last_ms[job.array_id] = std::max(last_ms[job.array_id], job.end_ms);
+  const auto earlier = [&](const Job& job) {
+    return never_ran(job) && job.end_ms < last_ms[job.array_id];
+  };
+  jobs->erase(std::remove_if(jobs->begin(), jobs->end(), earlier), jobs->end());
+}
+
+absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& question,
+                                      const Facts& facts) {
+  std::map<JobId, Job> found;  // a job may end between two questions
+  const auto take = [&](const Job& job) {
+    if (question.choice.takes(job)) found[job.id] = job;
+  };
+  JobFilter filter = question.choice.filter();
+  size_t missing = 0;
+  if (!question.refs.empty()) {
+    RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, take, &missing));
+    if (missing == 1 && question.refs.size() == 1 && !question.refs[0].job.indices.has_value())
+      return absl::NotFoundError("Invalid job id specified");
+  } else {
+    const uint32_t states = filter.states == 0 ? ~0u : filter.states;
+    filter.states = states & cli::kAliveStates;
+    if (filter.states != 0) RETURN_IF_ERROR(read_jobs(session, filter, {}, false, take));
+    filter.states = states & cli::kEndedStates;
+    filter.since_ms = facts.now_ms - kRecentMs;
+    if (filter.states != 0) RETURN_IF_ERROR(read_jobs(session, filter, {}, false, take));
+  }
+  std::vector<Job> jobs;
+  for (auto& [id, job] : found) jobs.push_back(std::move(job));
+  forget_cancelled_tasks(&jobs);
+  if (question.one_a_task) {
+    RETURN_IF_ERROR(split_arrays(session, &jobs));
+  } else {
+    join_arrays(&jobs);
+  }
+  return jobs;
+}
+
+int show(cli::Session& session, const Question& question) {
+  auto facts = read_facts(session);
+  if (!facts.ok()) return complain(kCall, facts.status());
+  if (question.exact) facts->unit = '-';
+  auto jobs = read(session, question, *facts);
+  if (!jobs.ok()) return complain(kCall, jobs.status());
+  std::vector<JobRow> rows;
+  if (question.steps) {
+    const auto records = read_steps(session, *jobs, false);
+    if (!records.ok()) return complain(kCall, records.status());
+    for (JobRow& row : rows_of(*jobs, *records, *facts))
+      if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, question.refs))
+        rows.push_back(std::move(row));
+  } else {
+    for (const Job& job : *jobs) rows.push_back({job, "", &*facts});
+  }
+  if (question.json) return cli::print(queue_json(rows)), 0;
+  if (question.date) cli::print(date_line(facts->now_ms));
+  return print_rows(question.steps ? step_fields() : queue_fields(), question.spelling,
+                    question.format, question.sort, question.header, &*facts, &rows);
+}
+
+int run(const Given& given) {
+  Question question;
+  if (const int code = read_question(given, &question); code != 0) return code;
+  // An unknown user has no jobs, which is no failure.
+  for (const std::string& user : question.choice.users)
+    if (user.find_first_not_of("0123456789") != user.npos && ::getpwnam(user.c_str()) == nullptr)
+      complain("Invalid user: " + user);
+  const auto session = connect();
+  if (!session.ok()) return complain(kCall, session.status());
+  return repeat(given, [&] { return show(**session, question); });
+}
+
+}  // namespace
+
+Command squeue() {
+  constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded, kMay = Option::kMay;
+  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
+  Command command{
+      "squeue",
+      {
+          {"account", 'A', kNeeded, kHonoured, "ACCOUNT", "jobs of these accounts"},
+          {"all", 'a', kNo, kHarmless, "ALL", "no queue is hidden"},
+          {"array", 'r', kNo, kHonoured, "ARRAY", "a line for each task that waits"},
+          {"array-unique", 0, kNo, kHarmless, "ARRAY_UNIQUE", "tasks that wait share a line"},
+          {"clusters", 'M', kNeeded, kHarmless, "", "there is one"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns by letters: '%i %t'"},
+          {"Format", 'O', kNeeded, kHonoured, "", "columns by names: jobid:10,state"},
+          {"hide", 0, kNo, kHarmless, "", "no queue is hidden"},
+          {"iterate", 'i', kNeeded, kHonoured, "", "again and again, after so many seconds"},
+          {"jobs", 'j', kMay, kHonoured, "", "these jobs, arrays and tasks: 17,18_3"},
+          {"json", 0, kNo, kHonoured, "", "all jobs, for programs"},
+          {"licenses", 'L', kNeeded, kHonoured, "LICENSES", "jobs that ask for these licences"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"long", 'l', kNo, kHonoured, "", "more columns"},
+          {"me", 0, kNo, kHonoured, "", "your jobs"},
+          {"name", 'n', kNeeded, kHonoured, "NAMES", "jobs of these names"},
+          {"noconvert", 0, kNo, kHonoured, "", "sizes in MiB"},
+          {"nodelist", 'w', kNeeded, kHonoured, "", "jobs on these hosts: n[1-3]"},
+          {"noheader", 'h', kNo, kHonoured, "", "without the line of titles"},
+          {"only-job-state", 0, kNo, kHarmless, "", "the format says what is shown"},
+          {"partition", 'p', kNeeded, kHonoured, "PARTITION", "jobs of these queues"},
+          {"priority", 'P', kNo, kHarmless, "PRIORITY", "a job is in one queue"},
+          {"qos", 'q', kNeeded, kHonoured, "QOS", "jobs of these qualities of service"},
+          {"reservation", 'R', kNeeded, kHonoured, "", "jobs of this reservation"},
+          {"sibling", 0, kNo, kHarmless, "SIBLING", "there is one cluster"},
+          {"sort", 'S', kNeeded, kHonoured, "SORT", "by these letters of --format: P,-p"},
+          {"start", 0, kNo, kHonoured, "", "when waiting jobs may start"},
+          {"states", 't', kNeeded, kHonoured, "STATES", "jobs in these states, or all"},
+          {"steps", 's', kMay, kHonoured, "", "steps instead of jobs"},
+          {"user", 'u', kNeeded, kHonoured, "USERS", "jobs of these users"},
+          {"users", 0, kNeeded, kHonoured, "", "the same"},
+          {"verbose", 'v', kNo, kHarmless, "", "nothing more is said"},
+          {"yaml", 0, kNo, kHonoured, "", "as --json, which is YAML, too"},
+      },
+      run};
+  command.variables = "SQUEUE_";
+  return command;
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,130 @@
+// sshare: what accounts and users may have of the cluster, and what they had.
+#include <unistd.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "frontend/session/terminal.h"
+#include "slurm/commands.h"
+#include "slurm/display/show.h"
+
+namespace xce::slurm {
+namespace {
+
+struct ShareRow {
+  Json share;    // as the scheduler tells it
+  size_t depth;  // in the tree of accounts
+  std::string account, user;
+
+  double number(const char* name) const { return share.value(name, 0.0); }
+};
+
+#define TEXT(...) []([[maybe_unused]] const ShareRow& row) -> std::string { return __VA_ARGS__; }
+constexpr auto kNothing = TEXT("");
+
+std::string level_text(const ShareRow& row) {
+  const double used = row.number("used");
+  return used == 0 ? "inf" : absl::StrFormat("%.6f", row.number("share") / used);
+}
+
+std::string fair_text(const ShareRow& row) {
+  const auto share = row.share.find("fair_share");
+  return share == row.share.end() || share->is_null()
+             ? ""
+             : absl::StrFormat("%.6f", share->get<double>());
+}
+
+constexpr Field<ShareRow> kFields[] = {
+    {"Account", 0, "Account", -20, TEXT(std::string(row.depth, ' ') + row.account)},
+    {"Cluster", 0, "Cluster", 10, TEXT(kClusterName)},
+    {"EffectvUsage", 0, "EffectvUsage", 13, TEXT(absl::StrFormat("%.6f", row.number("used")))},
+    {"FairShare", 0, "FairShare", 10, fair_text},
+    {"GrpTRESMins", 0, "GrpTRESMins", 30, kNothing},
+    {"GrpTRESRaw", 0, "GrpTRESRaw", 30,
+     TEXT(absl::StrFormat("cpu=%.0f", row.number("used_cpu_s")))},
+    {"ID", 0, "ID", 6, kNothing},
+    {"LevelFS", 0, "LevelFS", 10, level_text},
+    {"NormShares", 0, "NormShares", 11, TEXT(absl::StrFormat("%.6f", row.number("share")))},
+    {"NormUsage", 0, "NormUsage", 11, TEXT(absl::StrFormat("%.6f", row.number("used")))},
+    {"Partition", 0, "Partition", 12, kNothing},
+    {"RawShares", 0, "RawShares", 10, TEXT(absl::StrFormat("%.0f", row.number("shares")))},
+    {"RawUsage", 0, "RawUsage", 11, TEXT(absl::StrFormat("%.0f", row.number("used_cpu_s")))},
+    {"TRESRunMins", 0, "TRESRunMins", 30, kNothing},
+    {"User", 0, "User", 10, TEXT(row.user)},
+};
+#undef TEXT
+
+int run(const Given& given) {
+  if (given.has("helpformat")) return cli::print(names_of(Fields<ShareRow>(kFields))), 0;
+  if (!given.words.empty()) return complain("Unrecognized option: " + given.words[0]);
+  std::string format = absl::StrJoin(given.texts("format"), ",");
+  if (format.empty()) {
+    format = absl::StrCat("account,user,", given.has("partition") ? "partition," : "",
+                          "rawshares,normshares,rawusage,", given.has("long") ? "normusage," : "",
+                          "effectvusage,fairshare",
+                          given.has("long") ? ",levelfs,grptresmins,tresrunmins" : "");
+  }
+  std::vector<std::string> unknown;
+  auto columns = columns_of(Fields<ShareRow>(kFields), Spelling::kBeginnings, format, &unknown);
+  if (!unknown.empty())
+    return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
+  const Look look = parsed_look(given, &columns);
+
+  const auto session = connect();
+  if (!session.ok()) return complain("slurm_associations_get_shares", session.status());
+  const auto answer = ask_scheduler(**session, "shares");
+  if (!answer.ok()) return complain("slurm_associations_get_shares", answer.status());
+  // Of the users only the one who asks, unless others are named.
+  std::vector<std::string> users = users_of(given);
+  const std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
+  if (users.empty() && !given.has("all") && accounts.empty()) users = {user_name(::getuid())};
+  const auto has = [](const std::vector<std::string>& list, const std::string& value) {
+    return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
+  };
+  std::map<std::string, size_t> depths;  // of accounts
+  std::vector<ShareRow> rows;
+  for (const Json& share : answer->value("shares", Json::array())) {
+    ShareRow row{share, 0, share.value("account", std::string()),
+                 share.value("user", std::string())};
+    const auto above =
+        depths.find(row.user.empty() ? share.value("parent", std::string()) : row.account);
+    if (above != depths.end()) row.depth = above->second + 1;
+    if (row.user.empty()) depths[row.account] = row.depth;
+    const bool wanted = row.user.empty() ? !given.has("Users") : has(users, row.user);
+    if (wanted && has(accounts, row.account)) rows.push_back(std::move(row));
+  }
+  cli::print(render(columns, rows, look));
+  return 0;
+}
+
+}  // namespace
+
+Command sshare() {
+  constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded;
+  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
+  return {"sshare",
+          {
+              {"accounts", 'A', kNeeded, kHonoured, "", "these accounts"},
+              {"all", 'a', kNo, kHonoured, "", "all users"},
+              {"clusters", 'M', kNeeded, kHarmless, "", "there is one"},
+              {"format", 'o', kNeeded, kHonoured, "", "columns: account,rawusage%12"},
+              {"helpformat", 'e', kNo, kHonoured, "", "the names of all columns"},
+              {"long", 'l', kNo, kHonoured, "", "more columns"},
+              {"noheader", 'n', kNo, kHonoured, "", "without the lines of titles"},
+              {"parsable", 'p', kNo, kHonoured, "", "a '|' after each column"},
+              {"parsable2", 'P', kNo, kHonoured, "", "a '|' between the columns"},
+              {"partition", 'm', kNo, kHonoured, "", "a column for queues, which have no shares"},
+              {"user", 0, kNeeded, kHonoured, "", "as --users"},
+              {"users", 'u', kNeeded, kHonoured, "", "these users"},
+              {"Users", 'U', kNo, kHonoured, "", "users without the accounts above them"},
+              {"verbose", 'v', kNo, kHarmless, "", "nothing more is said"},
+          },
+          run};
+}
+
+}  // namespace xce::slurm

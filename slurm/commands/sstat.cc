@@ -1,0 +1,138 @@
+// sstat: what running jobs and steps use now.
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/commands.h"
+#include "slurm/display/show.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr char kUsual[] =
+    "jobid,maxvmsize,maxvmsizenode,maxvmsizetask,avevmsize,maxrss,maxrssnode,maxrsstask,averss,"
+    "maxpages,maxpagesnode,maxpagestask,avepages,mincpu,mincpunode,mincputask,avecpu,ntasks,"
+    "avecpufreq,reqcpufreqmin,reqcpufreqmax,reqcpufreqgov,consumedenergy,maxdiskread,"
+    "maxdiskreadnode,maxdiskreadtask,avediskread,maxdiskwrite,maxdiskwritenode,maxdiskwritetask,"
+    "avediskwrite,tresusageinave,tresusageinmax,tresusageinmaxnode,tresusageinmaxtask,"
+    "tresusageinmin,tresusageinminnode,tresusageinmintask,tresusageintot,tresusageoutave,"
+    "tresusageoutmax,tresusageoutmaxnode,tresusageoutmaxtask,tresusageoutmin,tresusageoutminnode,"
+    "tresusageoutmintask,tresusageouttot";
+
+// sacct's columns about usage, and two more.
+Fields<JobRow> fields() {
+  static const auto* const all = [] {
+    auto* const made = new std::vector<Field<JobRow>>;
+    for (const Field<JobRow>& field : account_fields()) {
+      const std::string_view name = field.name;
+      for (const char* const begin : {"Ave", "Max", "Min", "Consumed", "ReqCPUF", "TRESU"})
+        if (begins_with(name, begin)) made->push_back(field);
+      if (name == "JobID" || name == "NTasks") made->push_back(field);
+    }
+    made->push_back(
+        {"Nodelist", 0, "Nodelist", 20, [](const JobRow& row) { return hosts_text(row.job); }});
+    made->push_back({"Pids", 0, "Pids", 20, [](const JobRow&) { return std::string(); }});
+    return made;
+  }();
+  return *all;
+}
+
+absl::Status read_usage(cli::Session& session, Job* job) {
+  ASSIGN_OR_RETURN(
+      const OutputChunk now,
+      session.read<OutputChunk>("cannot ask its host", [&](xcecli_ctx_t ctx, OutputChunk* to) {
+        return client::output(ctx, {job->id, Stream::kUsage}, to);
+      }));
+  uint64_t cpu_ms = 0, memory_kb = 0, peak_kb = 0;
+  std::istringstream(now.data) >> cpu_ms >> memory_kb >> peak_kb;
+  job->usage = Usage{cpu_ms, peak_kb, 0};
+  return absl::OkStatus();
+}
+
+// Without -a: of each job the step that is named, else its first.
+void choose(const std::vector<StepRef>& refs, bool all, std::vector<JobRow>* rows) {
+  std::vector<JobRow> chosen;
+  for (const StepRef& ref : refs) {
+    std::vector<JobRow> own;
+    for (const JobRow& row : *rows) {
+      if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, {ref})) own.push_back(row);
+    }
+    // The script is the first; what it has started says more.
+    if (!all && ref.step.empty() && own.size() > 1) own = {own[1]};
+    chosen.insert(chosen.end(), own.begin(), own.end());
+  }
+  *rows = std::move(chosen);
+}
+
+int run(const Given& given) {
+  if (given.has("helpformat")) return cli::print(names_of(fields())), 0;
+  auto refs = parse_steps(absl::StrJoin(given.texts("jobs"), ","));
+  if (!refs.ok())
+    return complain("Bad job/step specified: " + std::string(refs.status().message()));
+  if (refs->empty()) return complain("You didn't give me any jobs to stat.");
+  std::string format = absl::StrJoin(given.texts("format"), ",");
+  absl::StrAppend(&format, format.empty() ? "" : ",", absl::StrJoin(given.texts("fields"), ","));
+  if (format.empty()) format = given.has("pidformat") ? "jobid,nodelist,pids" : kUsual;
+  std::vector<std::string> unknown;
+  auto columns = columns_of(fields(), Spelling::kBeginnings, format, &unknown);
+  if (!unknown.empty())
+    return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
+  const Look look = parsed_look(given, &columns);
+
+  const auto session = connect();
+  if (!session.ok()) return complain("slurm_job_step_stat", session.status());
+  auto facts = read_facts(**session);
+  if (!facts.ok()) return complain("slurm_job_step_stat", facts.status());
+  if (given.has("noconvert")) facts->unit = '-';
+  std::vector<Job> jobs;
+  JobFilter filter;
+  filter.states = cli::kAliveStates;
+  const auto keep = [&](const Job& job) {
+    if (has_hosts(job.state)) jobs.push_back(job);
+  };
+  const absl::Status status = read_jobs(**session, filter, *refs, false, keep);
+  if (!status.ok()) return complain("slurm_job_step_stat", status);
+  auto records = read_steps(**session, jobs, false);
+  if (!records.ok()) return complain("slurm_job_step_stat", records.status());
+  if (jobs.empty()) complain(absl::StrCat("couldn't get steps for job ", given.text("jobs")));
+  for (std::vector<Job>* const some : {&jobs, &*records}) {
+    for (Job& job : *some)
+      if (const absl::Status read = read_usage(**session, &job);
+          !read.ok() && !absl::IsNotFound(read))  // it has ended meanwhile
+        return complain("slurm_job_step_stat", read);
+  }
+  std::vector<JobRow> rows = rows_of(jobs, *records, *facts);
+  choose(*refs, given.has("allsteps"), &rows);
+  cli::print(render(columns, rows, look));
+  return 0;
+}
+
+}  // namespace
+
+Command sstat() {
+  constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded;
+  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
+  return {"sstat",
+          {
+              {"allsteps", 'a', kNo, kHonoured, "", "all steps of the jobs"},
+              {"fields", 0, kNeeded, kHonoured, "", "as --format"},
+              {"format", 'o', kNeeded, kHonoured, "", "columns: jobid,maxrss%12"},
+              {"helpformat", 'e', kNo, kHonoured, "", "the names of all columns"},
+              {"jobs", 'j', kNeeded, kHonoured, "", "these jobs and steps: 17,18.0"},
+              {"noconvert", 0, kNo, kHonoured, "", "sizes as they are kept"},
+              {"noheader", 'n', kNo, kHonoured, "", "without the lines of titles"},
+              {"parsable", 'p', kNo, kHonoured, "", "a '|' after each column"},
+              {"parsable2", 'P', kNo, kHonoured, "", "a '|' between the columns"},
+              {"pidformat", 'i', kNo, kHonoured, "", "where the steps run"},
+              {"verbose", 'v', kNo, kHarmless, "", "nothing more is said"},
+          },
+          run};
+}
+
+}  // namespace xce::slurm

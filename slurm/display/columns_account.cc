@@ -1,0 +1,231 @@
+// The columns of sacct and sstat.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "frontend/text/parse.h"
+#include "slurm/display/rows.h"
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+namespace {
+
+#define TEXT(...)                                     \
+  [](const JobRow& row) -> std::string {              \
+    [[maybe_unused]] const Job& job = row.job;        \
+    [[maybe_unused]] const Facts& facts = *row.facts; \
+    return __VA_ARGS__;                               \
+  }
+// Of a job alone, and of its steps alone.
+#define JOB_TEXT(...) TEXT(!row.step.empty() ? "" : __VA_ARGS__)
+#define STEP_TEXT(...) TEXT(row.step.empty() ? "" : __VA_ARGS__)
+constexpr auto kNothing = TEXT("");  // XCE does not know it
+
+// "00:00.043", "12:07.500", "2-03:04:05".
+std::string cpu_text(const Facts& facts, uint64_t ms) {
+  if (ms == 0 || ms >= 3600 * 1000) return long_duration(facts, static_cast<int64_t>(ms / 1000));
+  return absl::StrFormat("%02d:%02d.%03d", ms / 60000, ms / 1000 % 60, ms % 1000);
+}
+
+std::string by_name(const std::string& tres) {
+  std::vector<std::string> parts = cli::split_commas(tres);
+  std::sort(parts.begin(), parts.end());
+  return absl::StrJoin(parts, ",");
+}
+
+std::string held_text(const JobRow& row) {
+  const Job& job = row.job;
+  if (job.allocs.empty()) return "";
+  return by_name(tres_text(*row.facts, cpus_of(job), memory_mb_of(job), nodes_of(job), gres_of(job),
+                           row.step.empty()));
+}
+
+std::string asked_text(const JobRow& row) {
+  Job job = row.job;
+  job.allocs.clear();
+  return by_name(
+      tres_text(*row.facts, cpus_of(job), memory_mb_of(job), nodes_of(job), gres_of(job)));
+}
+
+std::string state_text(const JobRow& row) {
+  const std::string word = state_word(row.job);
+  const bool by = row.step.empty() && row.job.state == JobState::kKilled && row.job.ended_by != 0;
+  return by ? absl::StrCat(word, " by ", row.job.ended_by - 1) : word;
+}
+
+// What a signal did is told of the steps.
+std::string code_text(const JobRow& row) {
+  const JobState state = row.job.state;
+  return row.step.empty() && (state == JobState::kKilled || state == JobState::kTimeout)
+             ? "0:0"
+             : exit_text(row.job);
+}
+
+int64_t ran_s(const JobRow& row) { return elapsed_s(row.job, row.facts->now_ms); }
+int64_t held_s(const JobRow& row) { return ran_s(row) * cpus_of(row.job); }
+
+int64_t waited_s(const JobRow& row) {
+  const Job& job = row.job;
+  const int64_t since = job.eligible_ms != 0 ? job.eligible_ms : job.submit_ms;
+  const int64_t until = job.start_ms != 0 ? job.start_ms
+                        : job.end_ms != 0 ? job.end_ms
+                                          : row.facts->now_ms;
+  return std::max<int64_t>(until - since, 0) / 1000;
+}
+
+std::string memory_text(const JobRow& row) {
+  return row.step.empty() ? "" : size_text(*row.facts, row.job.usage->peak_memory_kb, 'K');
+}
+
+// A task's share of what all of them used.
+std::string task_cpu_text(const JobRow& row) {
+  if (row.step.empty()) return "";
+  const int64_t s = static_cast<int64_t>(row.job.usage->cpu_ms / 1000);
+  return long_duration(*row.facts, s / std::max(tasks_of(row.job), 1u));
+}
+
+std::string usage_text(const JobRow& row) {
+  if (row.step.empty()) return "";
+  return absl::StrCat(
+      "cpu=", long_duration(*row.facts, static_cast<int64_t>(row.job.usage->cpu_ms / 1000)),
+      ",mem=", memory_text(row));
+}
+
+std::string limit_text(const JobRow& row, bool minutes) {
+  const uint32_t limit = limit_s(row.job);
+  if (!row.step.empty()) return "";
+  if (limit == 0) return "UNLIMITED";
+  return minutes ? absl::StrCat((limit + 59) / 60) : long_duration(*row.facts, limit);
+}
+
+constexpr Field<JobRow> field(const char* name, int width, std::string (*text)(const JobRow&)) {
+  return {name, '\0', name, width, text};
+}
+
+constexpr Field<JobRow> kFields[] = {
+    field("Account", 10, TEXT(job.spec.account)),
+    field("AdminComment", 15, kNothing),
+    field("AllocCPUS", 10, TEXT(absl::StrCat(cpus_of(job)))),
+    field("AllocNodes", 10, TEXT(absl::StrCat(job.allocs.size()))),
+    field("AllocTRES", 10, held_text),
+    field("AssocID", 7, kNothing),
+    field("AveCPU", 10, task_cpu_text),
+    field("AveCPUFreq", 10, kNothing),
+    field("AveDiskRead", 14, kNothing),
+    field("AveDiskWrite", 14, kNothing),
+    field("AvePages", 10, kNothing),
+    field("AveRSS", 10, memory_text),
+    field("AveVMSize", 10, kNothing),
+    field("BlockID", 16, kNothing),
+    field("Cluster", 10, TEXT(facts.cluster)),
+    field("Comment", 14, JOB_TEXT(job.spec.comment.get())),
+    field("Constraints", 19, JOB_TEXT(job.spec.options->features)),
+    field("ConsumedEnergy", 14, kNothing),
+    field("ConsumedEnergyRaw", 17, kNothing),
+    field("Container", 19, kNothing),
+    field("CPUTime", 10, TEXT(long_duration(facts, held_s(row)))),
+    field("CPUTimeRAW", 10, TEXT(absl::StrCat(held_s(row)))),
+    field("DBIndex", -10, TEXT(absl::StrCat(place_of(job).job))),
+    field("DerivedExitCode", 15, JOB_TEXT(absl::StrCat(row.worst_step, ":0"))),
+    field("Elapsed", 10, TEXT(long_duration(facts, ran_s(row)))),
+    field("ElapsedRaw", 10, TEXT(absl::StrCat(ran_s(row)))),
+    field("Eligible", 19, TEXT(time_text(facts, job.eligible_ms, "Unknown"))),
+    field("End", 19, TEXT(time_text(facts, job.end_ms, "Unknown"))),
+    field("ExitCode", 8, code_text),
+    field("Flags", 19, kNothing),
+    field("GID", 6, JOB_TEXT(absl::StrCat(job.spec.gid))),
+    field("Group", 9, JOB_TEXT(group_text(job))),
+    field("JobID", -12, id_text),
+    field("JobIDRaw", -12,
+          TEXT(absl::StrCat(place_of(job).job, row.step.empty() ? "" : ".", row.step))),
+    field("JobName", 10, TEXT(job.spec.name)),
+    field("Layout", 9,
+          STEP_TEXT(job.spec.step == nullptr ? "Unknown"
+                    : job.spec.step->cyclic  ? "Cyclic"
+                                             : "Block")),
+    field("MaxDiskRead", 12, kNothing),
+    field("MaxDiskReadNode", 15, kNothing),
+    field("MaxDiskReadTask", 15, kNothing),
+    field("MaxDiskWrite", 12, kNothing),
+    field("MaxDiskWriteNode", 16, kNothing),
+    field("MaxDiskWriteTask", 16, kNothing),
+    field("MaxPages", 8, kNothing),
+    field("MaxPagesNode", 12, kNothing),
+    field("MaxPagesTask", 14, kNothing),
+    field("MaxRSS", 10, memory_text),
+    field("MaxRSSNode", 10, kNothing),
+    field("MaxRSSTask", 10, kNothing),
+    field("MaxVMSize", 10, kNothing),
+    field("MaxVMSizeNode", 14, kNothing),
+    field("MaxVMSizeTask", 14, kNothing),
+    field("McsLabel", 12, kNothing),
+    field("MinCPU", 10, kNothing),
+    field("MinCPUNode", 10, kNothing),
+    field("MinCPUTask", 10, kNothing),
+    field("NCPUS", 10, TEXT(absl::StrCat(cpus_of(job)))),
+    field("NNodes", 8, TEXT(absl::StrCat(nodes_of(job)))),
+    field("NodeList", 15, TEXT(job.allocs.empty() ? "None assigned" : hosts_text(job))),
+    field("NTasks", 8, STEP_TEXT(absl::StrCat(tasks_of(job)))),
+    field("Partition", 10, JOB_TEXT(job.spec.queue)),
+    field("Priority", 10, JOB_TEXT(absl::StrCat(priority_of(job)))),
+    field("QOS", 10, JOB_TEXT(job.spec.options->qos)),
+    field("QOSRAW", 6, kNothing),
+    field("Reason", 22, JOB_TEXT(is_waiting(job.state) ? reason_word(job) : "None")),
+    field("ReqCPUFreq", 10, TEXT("Unknown")),
+    field("ReqCPUFreqGov", 13, TEXT("Unknown")),
+    field("ReqCPUFreqMax", 13, TEXT("Unknown")),
+    field("ReqCPUFreqMin", 13, TEXT("Unknown")),
+    field("ReqCPUS", 8, TEXT(absl::StrCat(tasks_of(job) * std::max(job.spec.cpus, 1u)))),
+    field("ReqMem", 10, JOB_TEXT(size_text(facts, memory_mb_of(job), 'M'))),
+    field("ReqNodes", 8, TEXT(absl::StrCat(std::max(job.spec.nodes, 1u)))),
+    field("ReqTRES", 10, JOB_TEXT(asked_text(row))),
+    field("Reservation", 20, JOB_TEXT(job.spec.options->reservation)),
+    field("ReservationId", 8, kNothing),
+    field("Reserved", 10, JOB_TEXT(long_duration(facts, waited_s(row)))),
+    field("ResvCPU", 10, JOB_TEXT(long_duration(facts, waited_s(row) * cpus_of(job)))),
+    field("ResvCPURAW", 10, JOB_TEXT(absl::StrCat(waited_s(row) * cpus_of(job)))),
+    field("Start", 19, TEXT(time_text(facts, job.start_ms, "Unknown"))),
+    field("State", 10, state_text),
+    field("Submit", 19, TEXT(time_text(facts, job.submit_ms, "Unknown"))),
+    field("SubmitLine", 20, JOB_TEXT(job.spec.options->command)),
+    field("Suspended", 10, TEXT("00:00:00")),
+    field("SystemComment", 15, kNothing),
+    field("SystemCPU", 10, kNothing),
+    field("Timelimit", 10, TEXT(limit_text(row, false))),
+    field("TimelimitRaw", 10, TEXT(limit_text(row, true))),
+    field("TotalCPU", 10, TEXT(cpu_text(facts, job.usage->cpu_ms))),
+    field("TRESUsageInAve", 14, usage_text),
+    field("TRESUsageInMax", 14, usage_text),
+    field("TRESUsageInMaxNode", 18, kNothing),
+    field("TRESUsageInMaxTask", 18, kNothing),
+    field("TRESUsageInMin", 14, kNothing),
+    field("TRESUsageInMinNode", 18, kNothing),
+    field("TRESUsageInMinTask", 18, kNothing),
+    field("TRESUsageInTot", 14, usage_text),
+    field("TRESUsageOutAve", 15, kNothing),
+    field("TRESUsageOutMax", 15, kNothing),
+    field("TRESUsageOutMaxNode", 19, kNothing),
+    field("TRESUsageOutMaxTask", 19, kNothing),
+    field("TRESUsageOutMin", 15, kNothing),
+    field("TRESUsageOutMinNode", 19, kNothing),
+    field("TRESUsageOutMinTask", 19, kNothing),
+    field("TRESUsageOutTot", 15, kNothing),
+    field("UID", 6, JOB_TEXT(absl::StrCat(job.spec.uid))),
+    field("User", 9, JOB_TEXT(job.spec.user)),
+    field("UserCPU", 10, kNothing),
+    field("WCKey", 10, kNothing),
+    field("WCKeyID", 10, kNothing),
+    field("WorkDir", 20, JOB_TEXT(job.spec.work_dir)),
+};
+#undef STEP_TEXT
+#undef JOB_TEXT
+#undef TEXT
+
+}  // namespace
+
+Fields<JobRow> account_fields() { return kFields; }
+
+}  // namespace xce::slurm

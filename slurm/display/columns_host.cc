@@ -1,0 +1,311 @@
+// Hosts of queues as rows, and the columns of sinfo.
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "libxce/model/host_names.h"
+#include "slurm/display/host_rows.h"
+
+namespace xce::slurm {
+namespace {
+
+bool takes_jobs(const Host& host) {
+  return host.state == HostState::kUp && !host.drained && host.attrs.fault.empty();
+}
+bool is_down(const Host& host) {
+  return host.state == HostState::kUnreachable || host.state == HostState::kGone;
+}
+bool is_used(const Host& host) { return host.used_cpus > 0 || host.running_jobs > 0; }
+
+// Rows of a queue are in this order.
+int rank_of(const HostRow& row) {
+  if (row.hosts.empty()) return 9;
+  const Host& host = *row.hosts[0];
+  if (is_down(host)) return 8;
+  if (!takes_jobs(host)) return is_used(host) ? 0 : 1;
+  if (!is_used(host)) return 4;
+  return host.used_cpus < host.attrs.cpus ? 2 : 3;
+}
+
+#define TEXT(...)                                     \
+  [](const HostRow& row) -> std::string {             \
+    [[maybe_unused]] const Queue& queue = *row.queue; \
+    [[maybe_unused]] const Facts& facts = *row.facts; \
+    return __VA_ARGS__;                               \
+  }
+// Of the one host that the row has, or of hosts that are alike in it.
+#define HOST_TEXT(none, ...)                           \
+  [](const HostRow& row) -> std::string {              \
+    if (row.hosts.empty()) return none;                \
+    [[maybe_unused]] const Host& host = *row.hosts[0]; \
+    [[maybe_unused]] const Facts& facts = *row.facts;  \
+    return __VA_ARGS__;                                \
+  }
+
+// "16", or "16+" when some have more.
+template <typename Number>
+std::string least(const HostRow& row, const Number& number) {
+  std::set<uint64_t> all;
+  for (const Host* host : row.hosts) all.insert(number(*host));
+  if (all.empty()) return "0";
+  return absl::StrCat(*all.begin(), all.size() > 1 ? "+" : "");
+}
+#define LEAST(member) \
+  [](const HostRow& row) { return least(row, [](const Host& host) { return host.attrs.member; }); }
+
+std::string names_text(const HostRow& row) {
+  std::vector<std::string> names;
+  for (const Host* host : row.hosts) names.push_back(host->attrs.name);
+  std::sort(names.begin(), names.end(), is_before);
+  return fold(names);
+}
+
+// "allocated/idle/other/total", of hosts or of their processors.
+struct Counts {
+  uint64_t used = 0, idle = 0, other = 0;
+  void add(uint64_t of_it, uint64_t all, bool up) {
+    used += of_it;
+    (up ? idle : other) += all > of_it ? all - of_it : 0;
+  }
+  std::string text() const {
+    return absl::StrCat(used, "/", idle, "/", other, "/", used + idle + other);
+  }
+};
+
+std::string cpus_text(const HostRow& row) {
+  Counts counts;
+  for (const Host* host : row.hosts)
+    counts.add(host->used_cpus, host->attrs.cpus, takes_jobs(*host));
+  return counts.text();
+}
+
+Counts hosts_of(const HostRow& row) {
+  Counts counts;
+  for (const Host* host : row.hosts) counts.add(is_used(*host) ? 1 : 0, 1, takes_jobs(*host));
+  return counts;
+}
+
+std::string reason_of(const Host& host) {
+  if (takes_jobs(host)) return "none";
+  if (!host.drain_reason.empty()) return host.drain_reason;
+  if (!host.attrs.fault.empty()) return host.attrs.fault;
+  return is_down(host) ? "Not responding" : "none";
+}
+
+std::string queue_state(const Queue& queue) {
+  if (queue.active) return queue.open ? "up" : "drain";
+  return queue.open ? "down" : "inact";
+}
+
+std::string names_or(const std::vector<std::string>& names, const char* none) {
+  return names.empty() ? none : absl::StrJoin(names, ",");
+}
+
+std::string limit_text(const Facts& facts, uint32_t seconds, const char* none) {
+  return seconds == 0 ? none : short_duration(facts, seconds);
+}
+
+// "2:16:1": the number at that place.
+std::string part_of(const std::string& text, size_t place) {
+  size_t at = 0;
+  for (; place > 0; --place) at = text.find(':', at) + 1;
+  return text.substr(at, text.find(':', at) - at);
+}
+
+bool is_active(const ReservationRow& row) {
+  return row.reservation->start_ms <= row.facts->now_ms &&
+         row.facts->now_ms < row.reservation->end_ms;
+}
+
+constexpr Apart kQueue = Apart::kQueue, kApart = Apart::kAlways, kExact = Apart::kExact;
+constexpr auto kUnknown = TEXT("Unknown");
+
+constexpr Field<HostRow> kFields[] = {
+    // of the queue
+    {"Partition", 'P', "PARTITION", 0, TEXT(queue.name + (queue.is_default ? "*" : "")), kQueue},
+    {"PartitionName", 'R', "PARTITION", 0, TEXT(queue.name), kQueue},
+    {"Available", 'a', "AVAIL", 0, TEXT(queue_state(queue)), kQueue},
+    {"Time", 'l', "TIMELIMIT", 0, TEXT(limit_text(facts, queue.max_time_s, "infinite")), kQueue},
+    {"DefaultTime", 'L', "DEFAULTTIME", 0, TEXT(limit_text(facts, queue.default_time_s, "n/a")),
+     kQueue},
+    {"Size", 's', "JOB_SIZE", 0,
+     TEXT(queue.max_nodes == 0   ? "1-infinite"
+          : queue.max_nodes == 1 ? "1"
+                                 : absl::StrCat("1-", queue.max_nodes)),
+     kQueue},
+    {"Groups", 'g', "GROUPS", 0, TEXT(names_or(queue.allowed_groups, "all")), kQueue},
+    {"PriorityTier", 'p', "PRIO_TIER", 0, TEXT(absl::StrCat(std::max(queue.priority, 1))), kQueue},
+    {"Priority", 0, "PRIO_TIER", 0, TEXT(absl::StrCat(std::max(queue.priority, 1))), kQueue},
+    {"PriorityJobFactor", 'I', "PRIO_JOB_FACTOR", 0, TEXT("1"), kQueue},
+    {"PreemptMode", 'M', "PREEMPT_MODE", 0, TEXT(queue.preemptible ? "REQUEUE" : "OFF"), kQueue},
+    {"Root", 'r', "ROOT", 0, TEXT("no"), kQueue},
+    {"OverSubscribe", 'h', "OVERSUBSCRIBE", 0, TEXT("NO"), kQueue},
+    {"AllocNodes", 'S', "ALLOCNODES", 0, TEXT("all"), kQueue},
+    {"MaxCPUsPerNode", 'B', "MAX_CPUS_PER_NODE", 0, TEXT("UNLIMITED"), kQueue},
+    // of its hosts
+    {"NodeList", 'N', "NODELIST", 0, names_text},
+    {"Nodes", 'D', "NODES", 0, TEXT(absl::StrCat(row.hosts.size()))},
+    {"NodeAIOT", 'F', "NODES(A/I/O/T)", 0, TEXT(hosts_of(row).text())},
+    {"NodeAI", 'A', "NODES(A/I)", 0,
+     TEXT(absl::StrCat(hosts_of(row).used, "/", hosts_of(row).idle))},
+    {"CPUsState", 'C', "CPUS(A/I/O/T)", 0, cpus_text},
+    {"StateCompact", 't', "STATE", 0, HOST_TEXT("n/a", host_state(host, true)), kApart},
+    {"StateLong", 'T', "STATE", 0, HOST_TEXT("n/a", host_state(host, false)), kApart},
+    {"StateComplete", 0, "STATECOMPLETE", 0, HOST_TEXT("n/a", full_host_state(host)), kApart},
+    {"Reason", 'E', "REASON", 0, HOST_TEXT("none", reason_of(host)), kApart},
+    {"User", 'u', "USER", 0, kUnknown},
+    {"UserLong", 'U', "USER", 0, kUnknown},
+    {"TimeStamp", 'H', "TIMESTAMP", 0, kUnknown},
+    {"NodeHost", 'n', "HOSTNAMES", 0, HOST_TEXT("", host.attrs.name), kApart},
+    {"NodeAddr", 'o', "NODE_ADDR", 0, HOST_TEXT("", host.attrs.address), kApart},
+    {"Features", 'f', "AVAIL_FEATURES", 0,
+     HOST_TEXT("(null)", names_or(host.attrs.features, "(null)")), kApart},
+    {"features_act", 'b', "ACTIVE_FEATURES", 0,
+     HOST_TEXT("(null)", names_or(host.attrs.features, "(null)")), kApart},
+    {"Gres", 'G', "GRES", 0, HOST_TEXT("(null)", or_null(gres_text(host.attrs.gres))), kApart},
+    {"GresUsed", 0, "GRES_USED", 0, HOST_TEXT("(null)", used_gres_text(host, facts)), kApart},
+    {"CPUs", 'c', "CPUS", 0, LEAST(cpus), kExact},
+    {"Memory", 'm', "MEMORY", 0, LEAST(memory_mb), kExact},
+    {"AllocMem", 0, "ALLOCMEM", 0, HOST_TEXT("0", absl::StrCat(host.used_memory_mb)), kApart},
+    {"SocketCoreThread", 'z', "S:C:T", 0, HOST_TEXT("0:0:0", cores_text(host)), kApart},
+    {"Sockets", 'X', "SOCKETS", 0, HOST_TEXT("0", part_of(cores_text(host), 0)), kApart},
+    {"Cores", 'Y', "CORES", 0, HOST_TEXT("0", part_of(cores_text(host), 1)), kApart},
+    {"Threads", 'Z', "THREADS", 0, HOST_TEXT("0", part_of(cores_text(host), 2)), kApart},
+    {"Version", 'v', "VERSION", 0, HOST_TEXT("", host.attrs.version), kApart},
+    // what XCE does not have or know
+    {"Disk", 'd', "TMP_DISK", 0, TEXT("0")},
+    {"Weight", 'w', "WEIGHT", 0, TEXT("1")},
+    {"FreeMem", 'e', "FREE_MEM", 0, TEXT("N/A")},
+    {"CPUsLoad", 'O', "CPU_LOAD", 0, TEXT("N/A")},
+    {"Cluster", 'V', "CLUSTER", 0, TEXT("N/A")},
+    {"Port", 0, "PORT", 0, TEXT("0")},
+    {"Comment", 0, "COMMENT", 0, TEXT("(null)")},
+    {"Extra", 0, "EXTRA", 0, TEXT("(null)")},
+};
+
+#undef LEAST
+#undef HOST_TEXT
+#undef TEXT
+
+#define TEXT(...) \
+  []([[maybe_unused]] const ReservationRow& row) -> std::string { return __VA_ARGS__; }
+constexpr Field<ReservationRow> kReservationFields[] = {
+    {"Name", 'n', "RESV_NAME", 0, TEXT(row.reservation->name)},
+    {"State", 's', "STATE", 0, TEXT(is_active(row) ? "ACTIVE" : "INACTIVE")},
+    {"StartTime", 'b', "START_TIME", 0,
+     TEXT(time_text(*row.facts, row.reservation->start_ms, "N/A"))},
+    {"EndTime", 'e', "END_TIME", 0, TEXT(time_text(*row.facts, row.reservation->end_ms, "N/A"))},
+    {"Duration", 'd', "DURATION", 0,
+     TEXT(long_duration(*row.facts, (row.reservation->end_ms - row.reservation->start_ms) / 1000))},
+    {"Nodes", 'N', "NODELIST", 0, TEXT(fold(row.reservation->hosts))},
+    {"NodeCnt", 0, "NODES", 0, TEXT(absl::StrCat(row.reservation->hosts.size()))},
+    {"Users", 0, "USERS", 0, TEXT(names_or(row.reservation->users, "(null)"))},
+    {"Accounts", 0, "ACCOUNTS", 0, TEXT(names_or(row.reservation->accounts, "(null)"))},
+    {"PartitionName", 0, "PARTITION", 0, TEXT(names_or(row.reservation->queues, "(null)"))},
+};
+#undef TEXT
+
+}  // namespace
+
+std::vector<HostRow> rows_of(const std::vector<Queue>& queues, const std::vector<Host>& hosts,
+                             const Facts& facts) {
+  std::vector<HostRow> rows;
+  for (const Queue& queue : queues) {
+    const auto names = HostNames::parse(queue.hosts);
+    const size_t own = rows.size();
+    for (const Host& host : hosts)
+      if (queue.hosts.empty() || (names.ok() && names->contains(host.attrs.name)))
+        rows.push_back({&queue, {&host}, &facts});
+    if (rows.size() == own) rows.push_back({&queue, {}, &facts});
+  }
+  return rows;
+}
+
+std::vector<HostRow> joined(const std::vector<HostRow>& rows,
+                            const std::vector<Column<HostRow>>& columns, bool exact) {
+  std::map<std::vector<std::string>, size_t> places;
+  std::set<std::pair<size_t, const Host*>> known;  // one host may be in several queues
+  std::vector<HostRow> out;
+  const bool of_queues = std::any_of(columns.begin(), columns.end(), [](const auto& column) {
+    return column.field != nullptr && column.field->apart == Apart::kQueue;
+  });
+  for (const HostRow& row : rows) {
+    if (row.hosts.empty() && !of_queues) continue;
+    std::vector<std::string> key;
+    for (const Column<HostRow>& column : columns)
+      if (column.field != nullptr &&
+          column.field->apart >= (exact ? Apart::kExact : Apart::kAlways))
+        key.push_back(column.field->text(row));
+    const auto [place, first] = places.emplace(std::move(key), out.size());
+    if (first) out.push_back({row.queue, {}, row.facts});
+    for (const Host* host : row.hosts)
+      if (known.emplace(place->second, host).second) out[place->second].hosts.push_back(host);
+  }
+  // Queues stay in their order.
+  for (auto from = out.begin(); from != out.end();) {
+    const auto to =
+        std::find_if(from, out.end(), [&](const HostRow& row) { return row.queue != from->queue; });
+    std::stable_sort(from, to,
+                     [](const HostRow& a, const HostRow& b) { return rank_of(a) < rank_of(b); });
+    from = to;
+  }
+  return out;
+}
+
+std::string host_state(const Host& host, bool in_short) {
+  if (is_down(host)) return host.state == HostState::kGone ? "down" : "down*";
+  if (!takes_jobs(host) && is_used(host)) return in_short ? "drng" : "draining";
+  if (!takes_jobs(host)) return in_short ? "drain" : "drained";
+  if (!is_used(host)) return "idle";
+  if (host.used_cpus < host.attrs.cpus) return in_short ? "mix" : "mixed";
+  return in_short ? "alloc" : "allocated";
+}
+
+std::string full_host_state(const Host& host) {
+  if (is_down(host)) return host.state == HostState::kGone ? "down" : "down+not_responding";
+  Host willing = host;
+  willing.drained = false;
+  willing.state = HostState::kUp;
+  willing.attrs.fault.clear();
+  return host_state(willing, false) + (takes_jobs(host) ? "" : "+drain");
+}
+
+std::string used_gres_text(const Host& host, const Facts& facts) {
+  std::vector<Gres> all;
+  for (const Gres& gres : host.attrs.gres) all.push_back({gres.name, 0});
+  for (const std::string& kind : facts.gres)
+    if (std::none_of(all.begin(), all.end(), [&](const Gres& gres) {
+          return gres.name.substr(0, gres.name.find(':')) == kind;
+        }))
+      all.push_back({kind, 0});
+  for (Gres& gres : all)
+    for (const Gres& used : host.used_gres)
+      if (used.name == gres.name) gres.count = used.count;
+  return or_null(gres_text(all));
+}
+
+std::set<std::string> kinds_of_gres(const std::vector<Host>& hosts) {
+  std::set<std::string> kinds;
+  for (const Host& host : hosts)
+    for (const Gres& gres : host.attrs.gres) kinds.insert(gres.name.substr(0, gres.name.find(':')));
+  return kinds;
+}
+
+std::string cores_text(const Host& host) {
+  const HostAttrs& attrs = host.attrs;
+  // A host may pretend to have other processors than it has.
+  const bool known = attrs.sockets * attrs.cores * attrs.threads == attrs.cpus;
+  return known ? absl::StrCat(attrs.sockets, ":", attrs.cores, ":", attrs.threads)
+               : absl::StrCat("1:", attrs.cpus, ":1");
+}
+
+Fields<HostRow> host_fields() { return kFields; }
+Fields<ReservationRow> reservation_fields() { return kReservationFields; }
+
+}  // namespace xce::slurm

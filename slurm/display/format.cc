@@ -1,0 +1,231 @@
+#include "slurm/display/format.h"
+
+#include <strings.h>
+
+#include <algorithm>
+#include <numeric>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/text/parse.h"
+#include "frontend/text/table.h"
+#include "frontend/text/words.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr int kMaxWidth = 1000000;
+
+bool is_digit(char c) { return c >= '0' && c <= '9'; }
+
+bool take(std::string_view* text, char c) {
+  const bool there = !text->empty() && text->front() == c;
+  if (there) text->remove_prefix(1);
+  return there;
+}
+
+std::string stripped(std::string_view text) {
+  const size_t first = text.find_first_not_of(' ');
+  if (first == std::string_view::npos) return "";
+  return std::string(text.substr(first, text.find_last_not_of(' ') - first + 1));
+}
+
+// ".18": takes it away from `text`.
+void read_size(std::string_view* text, Asked* to) {
+  if (take(text, '.')) to->right = true;
+  if (take(text, '#')) to->width = kWidest;
+  for (; !text->empty() && is_digit(text->front()); text->remove_prefix(1))
+    to->width = std::min(std::max(to->width, 0) * 10 + (text->front() - '0'), kMaxWidth);
+}
+
+std::string fit(std::string text, const Asked& column, size_t width, bool mark) {
+  const size_t long_it_is = cli::text_width(text);
+  if (width == 0) return text;
+  if (long_it_is <= width) {
+    const std::string blanks(width - long_it_is, ' ');
+    return column.right ? blanks + text : text + blanks;
+  }
+  size_t end = 0;  // of the character that still has room
+  for (size_t left = width - (mark ? 1 : 0); left > 0; --left) do
+      ++end;
+    while (end < text.size() && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80);
+  return text.substr(0, end) + (mark ? "+" : "");
+}
+
+// Less than 0: a comes first.
+int compare(std::string_view a, std::string_view b) {
+  while (!a.empty() && !b.empty()) {
+    if (!is_digit(a.front()) || !is_digit(b.front())) {
+      if (a.front() != b.front()) return a.front() < b.front() ? -1 : 1;
+      a.remove_prefix(1);
+      b.remove_prefix(1);
+      continue;
+    }
+    const auto number = [](std::string_view* text) {
+      const size_t end = std::min(text->find_first_not_of("0123456789"), text->size());
+      const size_t zeros = std::min(text->find_first_not_of('0'), end);
+      const std::string_view digits = text->substr(zeros, end - zeros);
+      text->remove_prefix(end);
+      return digits;
+    };
+    const std::string_view x = number(&a), y = number(&b);
+    if (x.size() != y.size()) return x.size() < y.size() ? -1 : 1;
+    if (x != y) return x < y ? -1 : 1;
+  }
+  return a.empty() ? (b.empty() ? 0 : -1) : 1;
+}
+
+}  // namespace
+
+std::vector<Asked> by_letters(std::string_view format) {
+  if (same_name(format, "%all")) return {{"all"}};
+  std::vector<Asked> all;
+  const size_t first = std::min(format.find('%'), format.size());
+  std::string before(format.substr(0, first));
+  format.remove_prefix(first);
+  while (!format.empty()) {
+    format.remove_prefix(std::min(format.find_first_not_of('%'), format.size()));
+    Asked asked;
+    read_size(&format, &asked);
+    if (format.empty()) break;
+    asked.field = std::string(1, format.front());
+    asked.before = std::exchange(before, "");
+    const size_t next = std::min(format.find('%'), format.size());
+    asked.after = std::string(format.substr(1, next - 1));
+    format.remove_prefix(next);
+    all.push_back(std::move(asked));
+  }
+  if (!before.empty()) all.push_back({"", 0, false, before});
+  return all;
+}
+
+std::vector<Asked> by_names(std::string_view format) {
+  constexpr int kWidth = 20;
+  std::vector<Asked> all;
+  for (const std::string& piece : cli::split_commas(format)) {
+    const size_t colon = std::min(piece.find(':'), piece.size());
+    Asked asked{stripped(piece.substr(0, colon))};
+    std::string_view size = std::string_view(piece).substr(colon);
+    if (!take(&size, ':')) asked.width = kWidth;
+    read_size(&size, &asked);
+    asked.after = std::string(size);
+    all.push_back(std::move(asked));
+  }
+  return all;
+}
+
+std::vector<Asked> by_beginnings(std::string_view format) {
+  std::vector<Asked> all;
+  for (const std::string& piece : cli::split_commas(format)) {
+    const size_t percent = std::min(piece.find('%'), piece.size());
+    Asked asked{stripped(piece.substr(0, percent)), kUsual};
+    std::string_view size = std::string_view(piece).substr(percent);
+    take(&size, '%');
+    const bool left = take(&size, '-');
+    if (!size.empty() && is_digit(size.front())) {
+      read_size(&size, &asked);
+      asked.right = !left;
+    }
+    asked.after = " ";
+    all.push_back(std::move(asked));
+  }
+  return all;
+}
+
+std::string lay_out(const std::vector<Asked>& columns,
+                    const std::vector<std::vector<std::string>>& rows, const Look& look) {
+  std::vector<std::vector<std::string>> cells;
+  std::vector<size_t> widths;
+  for (const Asked& column : columns) widths.push_back(std::max(column.width, 0));
+  for (const auto& row : rows) {
+    cells.emplace_back();
+    for (size_t i = 0; i < columns.size(); ++i) {
+      cells.back().push_back(cli::printable(row[i]));
+      if (columns[i].width == kWidest)
+        widths[i] = std::max(widths[i], cli::text_width(cells.back()[i]));
+    }
+  }
+  std::string out;
+  for (size_t r = 0; r < cells.size(); ++r) {
+    const bool is_header = look.header && r == 0;
+    for (size_t i = 0; i < columns.size(); ++i) {
+      absl::StrAppend(
+          &out, columns[i].before,
+          fit(std::move(cells[r][i]), columns[i], widths[i], look.mark_cuts && !is_header),
+          columns[i].after);
+    }
+    out += '\n';
+    if (!is_header || !look.rule) continue;
+    for (size_t i = 0; i < columns.size(); ++i)
+      absl::StrAppend(&out, std::string(widths[i], '-'), columns[i].after);
+    out += '\n';
+  }
+  return out;
+}
+
+bool same_name(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && begins_with(a, b);
+}
+bool begins_with(std::string_view name, std::string_view beginning) {
+  return name.size() >= beginning.size() &&
+         ::strncasecmp(name.data(), beginning.data(), beginning.size()) == 0;
+}
+
+std::vector<Order> order_of(std::string_view sort) {
+  std::vector<Order> all;
+  bool descending = false;
+  for (const char c : sort) {
+    if (c == '+' || c == '-') {
+      descending = c == '-';
+    } else if (c != ',' && c != '#' && c != ' ') {
+      all.push_back({c, descending});
+      descending = false;
+    }
+  }
+  return all;
+}
+
+bool is_before(std::string_view a, std::string_view b) { return compare(a, b) < 0; }
+
+std::vector<size_t> sorted_places(const std::vector<std::vector<std::string>>& keys,
+                                  const std::vector<Order>& order) {
+  std::vector<size_t> places(keys.size());
+  std::iota(places.begin(), places.end(), size_t{0});
+  std::stable_sort(places.begin(), places.end(), [&](size_t a, size_t b) {
+    for (size_t i = 0; i < order.size(); ++i)
+      if (const int c = compare(keys[a][i], keys[b][i]); c != 0)
+        return order[i].descending ? c > 0 : c < 0;
+    return false;
+  });
+  return places;
+}
+
+std::string fill(std::string_view text,
+                 const std::function<std::string(std::string_view name)>& value, bool one_line) {
+  std::string out;
+  while (!text.empty()) {
+    const size_t end = std::min(text.find('\n'), text.size());
+    std::string_view line = text.substr(0, end);
+    text.remove_prefix(std::min(end + 1, text.size()));
+    bool show = !take(&line, '?');
+    std::string filled;
+    while (!line.empty()) {
+      const size_t open = std::min(line.find('{'), line.size());
+      const size_t close = std::min(line.find('}', open), line.size());
+      filled += line.substr(0, open);
+      if (close > open) {
+        const std::string one = cli::printable(value(line.substr(open + 1, close - open - 1)));
+        show = show || !one.empty();
+        filled += one;
+      }
+      line.remove_prefix(std::min(close + 1, line.size()));
+    }
+    if (!show) continue;
+    if (one_line)
+      absl::StrAppend(&out, out.empty() ? "" : " ", stripped(filled));
+    else
+      absl::StrAppend(&out, filled, "\n");
+  }
+  return one_line ? out + "\n" : out;
+}
+
+}  // namespace xce::slurm

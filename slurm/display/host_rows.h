@@ -1,0 +1,52 @@
+// What Slurm's commands show of hosts, queues and reservations. Reads the time zone, else values
+// alone.
+#ifndef XCE_SLURM_DISPLAY_HOST_ROWS_H_
+#define XCE_SLURM_DISPLAY_HOST_ROWS_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "libxce/model/host.h"
+#include "slurm/display/rows.h"
+
+namespace xce::slurm {
+
+// Hosts of a queue that are alike in what is shown of them.
+struct HostRow {
+  const Queue* queue;
+  std::vector<const Host*> hosts;
+  const Facts* facts;
+};
+
+// One row a queue and host, in the order of the queues; a queue without hosts has one, too.
+std::vector<HostRow> rows_of(const std::vector<Queue>& queues, const std::vector<Host>& hosts,
+                             const Facts& facts);
+// Joins those that are alike in the columns: hosts that drain first, then those with jobs.
+std::vector<HostRow> joined(const std::vector<HostRow>& rows,
+                            const std::vector<Column<HostRow>>& columns, bool exact);
+
+// "idle", "mixed", "allocated", "draining", "drained", "down*"; in short "mix", "alloc", "drng",
+// "drain".
+std::string host_state(const Host& host, bool in_short);
+// "idle+drain": what it does, and what is wished of it.
+std::string full_host_state(const Host& host);
+// Every kind of resource, with how many of it are taken: "gpu:0" also where there are none.
+std::string used_gres_text(const Host& host, const Facts& facts);
+std::string cores_text(const Host& host);  // "2:16:1": sockets, their cores, threads of a core
+
+// "gpu": those that any host has.
+std::set<std::string> kinds_of_gres(const std::vector<Host>& hosts);
+
+struct ReservationRow {
+  const Reservation* reservation;
+  const Facts* facts;
+};
+
+Fields<HostRow> host_fields();                // sinfo
+Fields<ReservationRow> reservation_fields();  // sinfo --reservation
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_HOST_ROWS_H_

@@ -1,0 +1,132 @@
+// Rows in, text out: what sinfo and scontrol show of hosts and queues.
+#include "slurm/display/host_rows.h"
+
+#include <gtest/gtest.h>
+
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "slurm/display/records.h"
+
+namespace xce::slurm {
+namespace {
+
+Host host(const std::string& name, const std::string& feature) {
+  Host host;
+  host.attrs.name = name;
+  host.attrs.cpus = 16;
+  host.attrs.memory_mb = 64000;
+  host.attrs.features = {feature};
+  return host;
+}
+
+class HostRows : public ::testing::Test {
+ protected:
+  HostRows() {
+    hosts_ = {host("n1", "small"), host("n2", "small"), host("n3", "small"), host("n4", "big")};
+    hosts_[3].attrs.gres = {{"gpu", 2}};
+    Queue day, night;
+    day.name = "day";
+    day.is_default = true;
+    day.max_time_s = 86400;
+    night.name = "night";
+    night.hosts = "n[1-2]";
+    night.max_time_s = 600;
+    queues_ = {day, night};
+    facts_.gres = kinds_of_gres(hosts_);
+  }
+
+  std::string text(const std::string& format, bool exact = false) {
+    std::vector<std::string> unknown;
+    const auto columns = columns_of(host_fields(), Spelling::kLetters, format, &unknown);
+    return render(columns, joined(rows_of(queues_, hosts_, facts_), columns, exact), {false});
+  }
+
+  Facts facts_;
+  std::vector<Host> hosts_;
+  std::vector<Queue> queues_;
+};
+
+TEST_F(HostRows, HostsOfAQueueInTheSameStateAreOneLine) {
+  EXPECT_EQ(text("%#P %.5a %.10l %.6D %.6t %N"),
+            "day*     up 1-00:00:00      4   idle n[1-4]\n"
+            "night    up      10:00      2   idle n[1-2]\n");
+  hosts_[1].used_cpus = 4;
+  hosts_[2].drained = true;
+  hosts_[2].drain_reason = "bad fan";
+  EXPECT_EQ(text("%P %t %N"),
+            "day* drain n3\nday* mix n2\nday* idle n[1,4]\n"
+            "night mix n2\nnight idle n1\n");
+  EXPECT_EQ(text("%E|%T|%N"), "bad fan|drained|n3\nnone|mixed|n2\nnone|idle|n[1,4]\n");
+}
+
+TEST_F(HostRows, HostsOfSeveralQueuesCountOnce) {
+  EXPECT_EQ(text("%D %F %C"), "4 0/4/0/4 0/64/0/64\n");
+  EXPECT_EQ(text("%N"), "n[1-4]\n");
+}
+
+TEST_F(HostRows, HostsWithOtherFeaturesAreLinesOfTheirOwn) {
+  EXPECT_EQ(text("%P %f %G %D"), "day* small (null) 3\nday* big gpu:2 1\nnight small (null) 2\n");
+}
+
+TEST_F(HostRows, NumbersThatDifferAreTheLeastWithAPlusSign) {
+  hosts_[0].attrs.cpus = 8;
+  EXPECT_EQ(text("%P %c"), "day* 8+\nnight 8+\n");
+  EXPECT_EQ(text("%P %c %D", true), "day* 8 1\nday* 16 3\nnight 8 1\nnight 16 1\n");
+}
+
+TEST_F(HostRows, AQueueWithoutHostsIsThereIfQueuesAreShown) {
+  queues_[1].hosts = "n9";
+  EXPECT_EQ(text("%P %D %t"), "day* 4 idle\nnight 0 n/a\n");
+  EXPECT_EQ(text("%D"), "4\n");
+}
+
+TEST_F(HostRows, AHostTellsOfEveryKindOfResourceHowMuchIsTaken) {
+  hosts_[3].used_gres = {{"gpu", 1}};
+  EXPECT_EQ(used_gres_text(hosts_[0], facts_), "gpu:0");
+  EXPECT_EQ(used_gres_text(hosts_[3], facts_), "gpu:1");
+}
+
+TEST_F(HostRows, StatesTellWhatAHostDoesAndWhatIsWished) {
+  Host one = hosts_[0];
+  one.used_cpus = 16;
+  one.running_jobs = 1;
+  EXPECT_EQ(host_state(one, true), "alloc");
+  one.drained = true;
+  EXPECT_EQ(host_state(one, true), "drng");
+  EXPECT_EQ(full_host_state(one), "allocated+drain");
+  one.state = HostState::kUnreachable;
+  EXPECT_EQ(host_state(one, true), "down*");
+}
+
+TEST_F(HostRows, EveryColumnOfSinfosManualIsKnown) {
+  std::istringstream names(
+      "AllocMem AllocNodes Available Cluster Comment Cores CPUs CPUsLoad CPUsState DefaultTime "
+      "Disk Extra Features features_act FreeMem Gres GresUsed Groups MaxCPUsPerNode Memory "
+      "NodeAddr NodeAI NodeAIOT NodeHost NodeList Nodes OverSubscribe Partition PartitionName "
+      "Port PreemptMode PriorityJobFactor PriorityTier Priority Reason Root Size "
+      "SocketCoreThread Sockets StateCompact StateLong StateComplete Threads Time TimeStamp "
+      "User UserLong Version Weight");
+  for (std::string name; names >> name;) EXPECT_TRUE(find_name(host_fields(), name)) << name;
+  for (const char letter : std::string("aAbBcCdDeEfFgGhHIlLmMnNoOpPrRsStTuUvVwXYZz"))
+    EXPECT_TRUE(find_letter(host_fields(), letter)) << letter;
+}
+
+TEST_F(HostRows, RecordsHaveTheKeysThatClientsRead) {
+  const std::string one = host_record(hosts_[3], {"day"}, facts_, true);
+  for (const char* const part : {"NodeName=n4 ", " CPUTot=16 ", " ActiveFeatures=big ",
+                                 " Gres=gpu:2 ", " State=IDLE ", " Partitions=day "})
+    EXPECT_NE(one.find(part), one.npos) << part << " is not in " << one;
+
+  std::vector<HostRow> rows = rows_of(queues_, hosts_, facts_);
+  const HostRow night{&queues_[1], {&hosts_[0], &hosts_[1]}, &facts_};
+  const std::string queue = queue_record(night, false);
+  for (const char* const part :
+       {"PartitionName=night\n", " Default=NO ", " MaxTime=00:10:00 ", "Nodes=n[1-2]\n",
+        " TotalCPUs=32 ", " TotalNodes=2 ", "AllowAccounts=ALL"})
+    EXPECT_NE(queue.find(part), queue.npos) << part << " is not in " << queue;
+}
+
+}  // namespace
+}  // namespace xce::slurm

@@ -1,0 +1,324 @@
+#include "slurm/display/json.h"
+
+#include <map>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "libxce/json/json.h"
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+namespace {
+
+// Keys of squeue's jobs that XCE never has a value for.
+constexpr char kJobDefaults[] = R"({
+  "admin_comment": "", "association_id": 0, "batch_features": "", "flags": [], "burst_buffer": "",
+  "burst_buffer_state": "", "cluster_features": "", "container": "", "contiguous": false,
+  "core_spec": null, "thread_spec": null, "cores_per_socket": null, "billable_tres": null,
+  "cpu_frequency_minimum": null, "cpu_frequency_maximum": null, "cpu_frequency_governor": null,
+  "cpus_per_tres": "", "deadline": 0, "delay_boot": 0, "federation_origin": "",
+  "federation_siblings_active": "", "federation_siblings_viable": "", "mcs_label": "",
+  "memory_per_tres": "", "tasks_per_core": null, "tasks_per_socket": null, "tasks_per_board": 0,
+  "het_job_id": 0, "het_job_id_set": "", "het_job_offset": 0, "prefer": "",
+  "minimum_tmp_disk_per_node": 0, "preempt_time": 0, "pre_sus_time": 0, "profile": null,
+  "reboot": false, "resize_time": 0, "show_flags": [], "sockets_per_board": 0,
+  "sockets_per_node": null, "suspend_time": 0, "system_comment": "", "time_minimum": 0,
+  "threads_per_core": null, "tres_bind": "", "tres_freq": "", "tres_per_job": "",
+  "tres_per_socket": "", "wckey": ""})";
+
+constexpr char kHostDefaults[] = R"({
+  "architecture": "", "burstbuffer_network_address": "", "boards": 1, "comment": "",
+  "cpu_binding": 0, "cpu_load": 0, "extra": "", "free_memory": 0, "last_busy": 0,
+  "gres_drained": "N/A", "mcs_label": "", "next_state_after_reboot": "invalid",
+  "next_state_after_reboot_flags": [], "operating_system": "", "owner": null, "port": 0,
+  "reason_changed_at": 0, "reason_set_by_user": null, "temporary_disk": 0, "weight": 1})";
+
+// The document around a list.
+std::string document(const char* name, Json list, const char* plugin) {
+  const Json meta = {
+      {"plugin", {{"type", plugin}, {"name", "XCE"}}},
+      {"Slurm",
+       {{"version", {{"major", 22}, {"micro", 8}, {"minor", 5}}}, {"release", "22.05.8"}}}};
+  Json all = {{"meta", meta}, {"errors", Json::array()}};
+  all[name] = std::move(list);
+  return json_text(all, true) + "\n";
+}
+
+Json none_for(uint64_t value) { return value == 0 ? Json(nullptr) : Json(value); }
+
+Json job_json(const JobRow& row) {
+  static const Json defaults = Json::parse(kJobDefaults);
+  const Job& job = row.job;
+  const JobOptions& options = job.spec.options.get();
+  const Facts& facts = *row.facts;
+  const std::string asked =
+      tres_text(facts, cpus_of(job), memory_mb_of(job), nodes_of(job), gres_of(job));
+  Json out = {
+      {"job_id", job.id},
+      {"name", job.spec.name},
+      {"job_state", state_word(job)},
+      {"state_reason", reason_word(job)},
+      {"state_description", job.reason},
+      {"array_job_id", job.array_id},
+      {"array_task_id", job.array_id == 0 || job.tasks > 1 ? Json(nullptr) : Json(job.array_index)},
+      {"array_max_tasks", job.spec.array_limit},
+      {"array_task_string", job.tasks > 1 ? indices_text(row) : ""},
+      {"user_id", job.spec.uid},
+      {"user_name", job.spec.user},
+      {"group_id", job.spec.gid},
+      {"group_name", group_text(job)},
+      {"account", job.spec.account.get()},
+      {"qos", options.qos},
+      {"partition", job.spec.queue},
+      {"cluster", facts.cluster},
+      {"resv_name", options.reservation},
+      {"priority", priority_of(job)},
+      {"nice", job.spec.priority < 0 ? Json(-int64_t{job.spec.priority}) : Json(nullptr)},
+      {"comment", job.spec.comment.get()},
+      {"command", options.command},
+      {"current_working_directory", job.spec.work_dir},
+      {"standard_input", file_text(job, kStdin)},
+      {"standard_output", file_text(job, kStdout)},
+      {"standard_error", file_text(job, kStderr)},
+      {"batch_flag", options.launch != Launch::kHold},
+      {"batch_host", job.allocs.empty() ? "" : job.allocs[0].host},
+      {"nodes", hosts_text(job)},
+      {"node_count", nodes_of(job)},
+      {"max_nodes", options.max_nodes},
+      {"cpus", cpus_of(job)},
+      {"max_cpus", 0},
+      {"tasks", tasks_of(job)},
+      {"tasks_per_node", options.tasks_per_host},
+      {"cpus_per_task", job.spec.cpus},
+      {"minimum_cpus_per_node", job.spec.cpus},
+      {"memory_per_node", none_for(options.memory_per_cpu_mb != 0 ? 0 : job.spec.memory_mb)},
+      {"memory_per_cpu", none_for(options.memory_per_cpu_mb)},
+      {"required_nodes", options.wanted_hosts},
+      {"excluded_nodes", options.refused_hosts},
+      {"features", options.features},
+      {"licenses", gres_text(options.licenses)},
+      {"shared", job.spec.exclusive ? Json("none") : Json(nullptr)},
+      {"tres_per_node", gres_text(job.spec.gres, "gres:")},
+      {"tres_per_task", gres_text(options.task_gres, "gres:")},
+      {"tres_req_str", asked},
+      {"tres_alloc_str", job.allocs.empty() ? "" : asked},
+      {"dependency", dependency_text(job)},
+      {"requeue", !options.never_again},
+      {"restart_cnt", restarts_of(job)},
+      {"exit_code", job.exit_signal != 0 ? int64_t{job.exit_signal} : job.exit_code * 256},
+      {"derived_exit_code", row.worst_step},
+      {"submit_time", job.submit_ms / 1000},
+      {"eligible_time", job.eligible_ms / 1000},
+      {"accrue_time", job.eligible_ms / 1000},
+      {"last_sched_evaluation", job.eligible_ms / 1000},
+      {"start_time", (is_waiting(job.state) ? job.estimated_start_ms : job.start_ms) / 1000},
+      {"end_time", expected_end_ms(job) / 1000},
+      {"time_limit", none_for((limit_s(job) + 59) / 60)},
+  };
+  Json held = Json::array(), gres = Json::array();
+  for (const Alloc& alloc : job.allocs) {
+    held.push_back({{"nodename", alloc.host},
+                    {"cpus_used", alloc.cpus},
+                    {"memory_allocated", alloc.memory_mb}});
+    gres.push_back(gres_text(alloc.gres));
+  }
+  out["gres_detail"] = std::move(gres);
+  out["job_resources"] = {{"nodes", hosts_text(job)},
+                          {"allocated_cpus", job.allocs.empty() ? 0 : cpus_of(job)},
+                          {"allocated_hosts", job.allocs.size()},
+                          {"allocated_nodes", std::move(held)}};
+  out.update(defaults);
+  return out;
+}
+
+Json seconds_json(uint64_t ms) {
+  return {{"seconds", ms / 1000}, {"microseconds", ms % 1000 * 1000}};
+}
+
+Json exit_json(const Job& job) {
+  if (job.exit_signal != 0)
+    return {{"status", "SIGNALED"},
+            {"return_code", nullptr},
+            {"signal", {{"signal_id", job.exit_signal}, {"name", ""}}}};
+  return {{"status", !is_ended(job.state) ? "PENDING"
+                     : job.exit_code == 0 ? "SUCCESS"
+                                          : "ERROR"},
+          {"return_code", job.exit_code}};
+}
+
+Json tres_json(const Job& job) {
+  Json out = Json::array();
+  const auto add = [&](const char* type, int id, uint64_t count) {
+    out.push_back({{"type", type}, {"name", nullptr}, {"id", id}, {"count", count}});
+  };
+  add("cpu", 1, cpus_of(job));
+  add("mem", 2, memory_mb_of(job));
+  add("node", 4, nodes_of(job));
+  for (const Gres& gres : gres_of(job))
+    out.push_back({{"type", "gres"}, {"name", gres.name}, {"id", 1001}, {"count", gres.count}});
+  return out;
+}
+
+Json times_json(const JobRow& row) {
+  const Job& job = row.job;
+  return {{"elapsed", elapsed_s(job, row.facts->now_ms)},
+          {"start", job.start_ms / 1000},
+          {"end", job.end_ms / 1000},
+          {"suspended", 0},
+          {"total", seconds_json(job.usage->cpu_ms)}};
+}
+
+Json ended_json(const JobRow& row) {
+  const Job& job = row.job;
+  const JobOptions& options = job.spec.options.get();
+  Json times = times_json(row);
+  times["submission"] = job.submit_ms / 1000;
+  times["eligible"] = job.eligible_ms / 1000;
+  times["limit"] = none_for((limit_s(job) + 59) / 60);
+  const Json killer = job.ended_by == 0 ? Json(nullptr) : Json(std::to_string(job.ended_by - 1));
+  return {
+      {"job_id", job.id},
+      {"name", job.spec.name},
+      {"state", {{"current", state_word(job)}, {"reason", reason_word(job)}}},
+      {"exit_code", exit_json(job)},
+      {"derived_exit_code", {{"status", "SUCCESS"}, {"return_code", row.worst_step}}},
+      {"time", std::move(times)},
+      {"user", job.spec.user},
+      {"group", group_text(job)},
+      {"account", job.spec.account.get()},
+      {"association",
+       {{"account", job.spec.account.get()},
+        {"cluster", row.facts->cluster},
+        {"partition", nullptr},
+        {"user", job.spec.user}}},
+      {"cluster", row.facts->cluster},
+      {"partition", job.spec.queue},
+      {"qos", options.qos},
+      {"priority", priority_of(job)},
+      {"array",
+       {{"job_id", job.array_id},
+        {"limits", {{"max", {{"running", {{"tasks", job.spec.array_limit}}}}}}},
+        {"task", job.tasks > 1 ? Json(indices_text(row)) : Json(nullptr)},
+        {"task_id", job.array_id == 0 || job.tasks > 1 ? Json(nullptr) : Json(job.array_index)}}},
+      {"nodes", job.allocs.empty() ? "None assigned" : hosts_text(job)},
+      {"allocation_nodes", job.allocs.size()},
+      {"required", {{"CPUs", tasks_of(job) * job.spec.cpus}, {"memory", memory_mb_of(job)}}},
+      {"tres",
+       {{"allocated", job.allocs.empty() ? Json::array() : tres_json(job)},
+        {"requested", tres_json(job)}}},
+      {"constraints", options.features},
+      {"reservation", {{"id", 0}, {"name", options.reservation}}},
+      {"comment",
+       {{"administrator", nullptr}, {"job", job.spec.comment.get()}, {"system", nullptr}}},
+      {"kill_request_user", killer},
+      {"working_directory", job.spec.work_dir},
+      {"container", nullptr},
+      {"flags", Json::array()},
+      {"het", {{"job_id", 0}, {"job_offset", nullptr}}},
+      {"mcs", {{"label", ""}}},
+      {"wckey", {{"wckey", ""}, {"flags", Json::array()}}},
+      {"steps", Json::array()},
+  };
+}
+
+Json step_json(const JobRow& row) {
+  const Job& job = row.job;
+  Json hosts = Json::array();
+  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
+  const Json memory = Json::array({{{"type", "mem"},
+                                    {"name", nullptr},
+                                    {"id", 2},
+                                    {"count", job.usage->peak_memory_kb * 1024}}});
+  return {
+      {"step",
+       {{"job_id", place_of(job).job},
+        {"het", {{"component", nullptr}}},
+        {"id", row.step},
+        {"name", job.spec.name}}},
+      {"state", state_word(job)},
+      {"exit_code", exit_json(job)},
+      {"time", times_json(row)},
+      {"nodes", {{"list", std::move(hosts)}, {"count", nodes_of(job)}, {"range", hosts_text(job)}}},
+      {"tasks", {{"count", tasks_of(job)}}},
+      {"tres",
+       {{"requested", {{"max", memory}, {"total", memory}}}, {"allocated", tres_json(job)}}},
+      {"kill_request_user", nullptr},
+      {"pid", nullptr},
+  };
+}
+
+}  // namespace
+
+std::string queue_json(const std::vector<JobRow>& rows) {
+  Json jobs = Json::array();
+  for (const JobRow& row : rows) jobs.push_back(job_json(row));
+  return document("jobs", std::move(jobs), "openapi/v0.0.38");
+}
+
+std::string account_json(const std::vector<JobRow>& rows) {
+  Json jobs = Json::array();
+  for (const JobRow& row : rows) {
+    if (row.step.empty())
+      jobs.push_back(ended_json(row));
+    else if (!jobs.empty())
+      jobs.back()["steps"].push_back(step_json(row));
+  }
+  return document("jobs", std::move(jobs), "openapi/dbv0.0.38");
+}
+
+std::string host_json(const std::vector<HostRow>& rows) {
+  static const Json defaults = Json::parse(kHostDefaults);
+  std::map<std::string, Json> hosts;
+  for (const HostRow& row : rows) {
+    for (const Host* const host : row.hosts) {
+      const HostAttrs& attrs = host->attrs;
+      const auto [at, first] = hosts.emplace(attrs.name, Json());
+      Json& out = at->second;
+      if (!first) {
+        out["partitions"].push_back(row.queue->name);
+        continue;
+      }
+      const std::string full = full_host_state(*host);
+      const size_t plus = full.find('+');
+      const bool up = host->state == HostState::kUp && !host->drained;
+      out = {
+          {"name", attrs.name},
+          {"hostname", attrs.name},
+          {"address", attrs.address},
+          {"state", full.substr(0, plus)},
+          {"state_flags", plus == full.npos
+                              ? Json::array()
+                              : Json::array({absl::AsciiStrToUpper(full.substr(plus + 1))})},
+          {"reason", host->drain_reason},
+          {"partitions", Json::array({row.queue->name})},
+          {"cpus", attrs.cpus},
+          {"alloc_cpus", host->used_cpus},
+          {"idle_cpus", up ? attrs.cpus - host->used_cpus : 0},
+          {"real_memory", attrs.memory_mb},
+          {"alloc_memory", host->used_memory_mb},
+          {"sockets", std::max(attrs.sockets, 1u)},
+          {"cores", attrs.cores == 0 ? attrs.cpus : attrs.cores},
+          {"threads", std::max(attrs.threads, 1u)},
+          {"features", absl::StrJoin(attrs.features, ",")},
+          {"active_features", absl::StrJoin(attrs.features, ",")},
+          {"gres", gres_text(attrs.gres)},
+          {"gres_used", used_gres_text(*host, *row.facts)},
+          {"tres", tres_text(*row.facts, attrs.cpus, attrs.memory_mb, 0, attrs.gres)},
+          {"tres_used", host->used_cpus == 0
+                            ? ""
+                            : tres_text(*row.facts, host->used_cpus, host->used_memory_mb, 0,
+                                        host->used_gres, false)},
+          {"slurmd_start_time", host->joined_ms / 1000},
+          {"boot_time", host->joined_ms / 1000},
+          {"slurmd_version", attrs.version},
+      };
+      out.update(defaults);
+    }
+  }
+  Json list = Json::array();
+  for (auto& [name, host] : hosts) list.push_back(std::move(host));
+  return document("nodes", std::move(list), "openapi/v0.0.38");
+}
+
+}  // namespace xce::slurm

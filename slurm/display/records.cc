@@ -1,0 +1,259 @@
+// What `scontrol show` prints of one thing.
+#include "slurm/display/records.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace xce::slurm {
+namespace {
+
+// Names in braces are of the functions below, or of the columns of squeue and sinfo.
+constexpr char kJob[] =
+    "JobId={JobID}{Array} JobName={Name}\n"
+    "   UserId={UserName}({UserID}) GroupId={GroupName}({GroupID}) MCS_label=N/A\n"
+    "   Priority={PriorityLong} Nice={Nice} Account={Account} QOS={QOS}\n"
+    "   JobState={State} Reason={Why} Dependency={Dependency}\n"
+    "   Requeue={Requeue} Restarts={RestartCnt} BatchFlag={BatchFlag} Reboot=0 ExitCode={Code}\n"
+    "   RunTime={RunTime} TimeLimit={Limit} TimeMin=N/A\n"
+    "   SubmitTime={SubmitTime} EligibleTime={Eligible}\n"
+    "   AccrueTime={Eligible}\n"
+    "   StartTime={Start} EndTime={End} Deadline=N/A\n"
+    "   SuspendTime=None SecsPreSuspend=0 LastSchedEval={Eligible} Scheduler=Main\n"
+    "   Partition={Partition} AllocNode:Sid=(null):0\n"
+    "   ReqNodeList={Wanted} ExcNodeList={Refused}\n"
+    "   NodeList={NodeList}\n"
+    "?   BatchHost={FirstHost}\n"
+    "   NumNodes={Nodes} NumCPUs={NumCPUs} NumTasks={NumTasks} CPUs/Task={cpus-per-task} "
+    "ReqB:S:C:T=0:0:*:*\n"
+    "   TRES={tres-alloc}\n"
+    "   Socks/Node=* NtasksPerN:B:S:C={NTPerNode}:0:*:* CoreSpec=*\n"
+    "   MinCPUsNode={MinCpus} {MemoryKey}={MinMemory} MinTmpDiskNode=0\n"
+    "   Features={Feature} DelayBoot=00:00:00\n"
+    "   OverSubscribe={OverSubscribe} Contiguous=0 Licenses={Licenses} Network=(null)\n"
+    "   Command={Command}\n"
+    "   WorkDir={WorkDir}\n"
+    "?   Comment={Note}\n"
+    "   StdErr={STDERR}\n"
+    "   StdIn={STDIN}\n"
+    "   StdOut={STDOUT}\n"
+    "   Power=\n"
+    "?   TresPerNode={PerNode}\n"
+    "?   TresPerTask={PerTask}";
+
+constexpr char kStep[] =
+    "StepId={StepID} UserId={UserID} StartTime={StartTime} TimeLimit={TimeLimit}\n"
+    "   State={StepState} Partition={Partition} NodeList={Nodes}\n"
+    "   Nodes={HostCount} CPUs={NumCPUs} Tasks={NumTasks} Name={StepName} Network=(null)\n"
+    "   TRES={Tres}\n"
+    "   ResvPorts=(null)\n"
+    "   CPUFreqReq=Default\n"
+    "   SrunHost:Pid=(null):0";
+
+constexpr char kHost[] =
+    "NodeName={NodeList} Arch=x86_64 CoresPerSocket={Cores}\n"
+    "   CPUAlloc={UsedCpus} CPUEfctv={CPUs} CPUTot={CPUs} CPULoad=N/A\n"
+    "   AvailableFeatures={Features}\n"
+    "   ActiveFeatures={Features}\n"
+    "   Gres={Gres}\n"
+    "   NodeAddr={NodeAddr} NodeHostName={NodeHost} Port=0 Version={Version}\n"
+    "   OS=Linux\n"
+    "   RealMemory={Memory} AllocMem={AllocMem} FreeMem=N/A Sockets={Sockets} Boards=1\n"
+    "   State={State} ThreadsPerCore={Threads} TmpDisk=0 Weight=1 Owner=N/A MCS_label=N/A\n"
+    "   Partitions={Queues}\n"
+    "   BootTime=None SlurmdStartTime={Joined}\n"
+    "   LastBusyTime=Unknown\n"
+    "   CfgTRES={AllTres}\n"
+    "   AllocTRES={UsedTres}\n"
+    "   CapWatts=n/a\n"
+    "   CurrentWatts=0 AveWatts=0\n"
+    "   ExtSensorsJoules=n/s ExtSensorsWatts=0 ExtSensorsTemp=n/s\n"
+    "?   Reason={Why}";
+
+constexpr char kPartition[] =
+    "PartitionName={PartitionName}\n"
+    "   AllowGroups={Groups} AllowAccounts={Accounts} AllowQos={Qos}\n"
+    "   AllocNodes=ALL Default={Default} QoS=N/A\n"
+    "   DefaultTime={DefaultLimit} DisableRootJobs=NO ExclusiveUser=NO GraceTime=0 Hidden=NO\n"
+    "   MaxNodes={MaxNodes} MaxTime={Limit} MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED\n"
+    "   Nodes={Nodes}\n"
+    "   PriorityJobFactor=1 PriorityTier={PriorityTier} RootOnly=NO ReqResv=NO OverSubscribe=NO\n"
+    "   OverTimeLimit=NONE PreemptMode={PreemptMode}\n"
+    "   State={State} TotalCPUs={Cpus} TotalNodes={Count} SelectTypeParameters=NONE\n"
+    "   JobDefaults=(null)\n"
+    "   {MemoryKey}={DefaultMemory} MaxMemPerNode=UNLIMITED\n"
+    "   TRES={AllTres}";
+
+constexpr char kReservation[] =
+    "ReservationName={Name} StartTime={StartTime} EndTime={EndTime} Duration={Duration}\n"
+    "   Nodes={Nodes} NodeCnt={NodeCnt} CoreCnt={Cores} Features=(null) "
+    "PartitionName={PartitionName} Flags=SPEC_NODES\n"
+    "   TRES=cpu={Cores}\n"
+    "   Users={Users} Groups=(null) Accounts={Accounts} Licenses=(null) State={State} "
+    "BurstBuffer=(null) Watts=n/a\n"
+    "   MaxStartDelay=(null)";
+
+constexpr char kLicense[] =
+    "LicenseName={Name}\n"
+    "    Total={Total} Used={Used} Free={Free} Reserved=0 Remote=no";
+
+template <typename Row>
+std::string column(Fields<Row> fields, std::string_view name, const Row& row) {
+  const Field<Row>* const field = find_name(fields, name);
+  return field == nullptr ? "" : field->text(row);
+}
+
+template <typename Value>
+std::string record(const char* text, const Value& value, bool one_line) {
+  return fill(text, value, one_line) + (one_line ? "" : "\n");
+}
+
+std::string job_value(const JobRow& row, std::string_view name) {
+  const Job& job = row.job;
+  const Facts& facts = *row.facts;
+  const uint32_t nodes = nodes_of(job);
+  const auto unknown = [&](int64_t ms) { return time_text(facts, ms, "Unknown"); };
+  if (name == "Array") {
+    if (job.array_id == 0) return "";
+    return absl::StrCat(
+        " ArrayJobId=", job.array_id, " ArrayTaskId=", indices_text(row),
+        job.spec.array_limit == 0 ? "" : absl::StrCat(" ArrayTaskThrottle=", job.spec.array_limit));
+  }
+  if (name == "Code") return exit_text(job);
+  if (name == "RunTime") return long_duration(facts, elapsed_s(job, facts.now_ms));
+  if (name == "Limit") return limit_s(job) == 0 ? "UNLIMITED" : long_duration(facts, limit_s(job));
+  if (name == "Why") {  // no value has a blank
+    std::string why = reason_text(job);
+    std::replace(why.begin(), why.end(), ' ', '_');
+    return why;
+  }
+  if (name == "Eligible") return unknown(job.state == JobState::kHeld ? 0 : job.eligible_ms);
+  if (name == "Start") return unknown(job.start_ms != 0 ? job.start_ms : job.estimated_start_ms);
+  if (name == "End") return unknown(expected_end_ms(job));
+  if (name == "Wanted") return or_null(job.spec.options->wanted_hosts);
+  if (name == "Refused") return or_null(job.spec.options->refused_hosts);
+  if (name == "FirstHost") return job.allocs.empty() ? "" : job.allocs[0].host;
+  if (name == "Nodes") {
+    const uint32_t most = std::max(nodes, job.spec.options->max_nodes);
+    return job.allocs.empty() && most > 1 ? absl::StrCat(nodes, "-", most) : absl::StrCat(nodes);
+  }
+  if (name == "MemoryKey")
+    return job.spec.options->memory_per_cpu_mb != 0 ? "MinMemoryCPU" : "MinMemoryNode";
+  if (name == "Note") return job.spec.comment;
+  if (name == "PerNode") return gres_text(job.spec.gres, "gres:");
+  if (name == "PerTask") return gres_text(job.spec.options->task_gres, "gres:");
+  return column(queue_fields(), name, row);
+}
+
+std::string queue_value(const HostRow& row, std::string_view name) {
+  const Queue& queue = *row.queue;
+  const Facts& facts = *row.facts;
+  const auto all_or = [](const std::vector<std::string>& names) {
+    return names.empty() ? "ALL" : absl::StrJoin(names, ",");
+  };
+  if (name == "Groups") return all_or(queue.allowed_groups);
+  if (name == "Accounts") return all_or(queue.allowed_accounts);
+  if (name == "Qos") return all_or(queue.allowed_qos);
+  if (name == "Default") return queue.is_default ? "YES" : "NO";
+  if (name == "DefaultLimit")
+    return queue.default_time_s == 0 ? "NONE" : long_duration(facts, queue.default_time_s);
+  if (name == "Limit")
+    return queue.max_time_s == 0 ? "UNLIMITED" : long_duration(facts, queue.max_time_s);
+  if (name == "MaxNodes") return queue.max_nodes == 0 ? "UNLIMITED" : absl::StrCat(queue.max_nodes);
+  if (name == "MemoryKey")
+    return queue.default_memory_per_cpu_mb == 0 ? "DefMemPerNode" : "DefMemPerCPU";
+  if (name == "DefaultMemory")
+    return queue.default_memory_per_cpu_mb == 0 ? "UNLIMITED"
+                                                : absl::StrCat(queue.default_memory_per_cpu_mb);
+  if (name == "Count") return absl::StrCat(row.hosts.size());
+  if (name == "Nodes") return or_null(column(host_fields(), "NodeList", row));
+  if (name == "State") return absl::AsciiStrToUpper(column(host_fields(), "Available", row));
+  if (name != "Cpus" && name != "AllTres") return column(host_fields(), name, row);
+  uint64_t cpus = 0, memory_mb = 0;
+  std::vector<Gres> gres;
+  for (const Host* host : row.hosts) {
+    cpus += host->attrs.cpus;
+    memory_mb += host->attrs.memory_mb;
+    gres.insert(gres.end(), host->attrs.gres.begin(), host->attrs.gres.end());
+  }
+  return name == "Cpus" ? absl::StrCat(cpus)
+                        : tres_text(facts, cpus, memory_mb, row.hosts.size(), gres);
+}
+
+}  // namespace
+
+std::string job_record(const JobRow& row, bool one_line, bool details) {
+  std::string text = kJob;
+  if (details)
+    for (const Alloc& alloc : row.job.allocs)
+      absl::StrAppend(&text, "\n     Nodes=", alloc.host, " CPU_IDs=(null) Mem=", alloc.memory_mb,
+                      " GRES=", gres_text(alloc.gres));
+  return record(
+      text.c_str(), [&](std::string_view name) { return job_value(row, name); }, one_line);
+}
+
+std::string step_record(const JobRow& row, bool one_line) {
+  const Job& job = row.job;
+  const auto value = [&](std::string_view name) -> std::string {
+    if (name == "HostCount") return absl::StrCat(nodes_of(job));
+    if (name != "Tres") return column(step_fields(), name, row);
+    return tres_text(*row.facts, cpus_of(job), memory_mb_of(job), nodes_of(job), gres_of(job),
+                     false);
+  };
+  return record(kStep, value, one_line);
+}
+
+std::string host_record(const Host& host, const std::vector<std::string>& queues,
+                        const Facts& facts, bool one_line) {
+  const Queue none;
+  const HostRow row{&none, {&host}, &facts};
+  const HostAttrs& attrs = host.attrs;
+  const auto value = [&](std::string_view name) -> std::string {
+    if (name == "UsedCpus") return absl::StrCat(host.used_cpus);
+    if (name == "State") return absl::AsciiStrToUpper(full_host_state(host));
+    if (name == "Queues") return absl::StrJoin(queues, ",");
+    if (name == "Joined") return time_text(facts, host.joined_ms, "None");
+    if (name == "AllTres") return tres_text(facts, attrs.cpus, attrs.memory_mb, 0, attrs.gres);
+    if (name == "UsedTres" && host.used_cpus == 0) return "";
+    if (name == "UsedTres")
+      return tres_text(facts, host.used_cpus, host.used_memory_mb, 0, host.used_gres, false);
+    const std::string text = column(host_fields(), name == "Why" ? "Reason" : name, row);
+    return name == "Why" && text == "none" ? "" : text;
+  };
+  return record(kHost, value, one_line);
+}
+
+std::string queue_record(const HostRow& row, bool one_line) {
+  return record(
+      kPartition, [&](std::string_view name) { return queue_value(row, name); }, one_line);
+}
+
+std::string reservation_record(const ReservationRow& row, const std::vector<Host>& hosts,
+                               bool one_line) {
+  const Reservation& one = *row.reservation;
+  uint64_t cpus = 0;
+  for (const Host& host : hosts)
+    if (std::count(one.hosts.begin(), one.hosts.end(), host.attrs.name) > 0)
+      cpus += one.cpus == 0 ? host.attrs.cpus : one.cpus;
+  const auto value = [&](std::string_view name) {
+    return name == "Cores" ? absl::StrCat(cpus) : column(reservation_fields(), name, row);
+  };
+  return record(kReservation, value, one_line);
+}
+
+std::string license_record(const License& license, bool one_line) {
+  const uint32_t used = license.used + license.elsewhere;
+  const auto value = [&](std::string_view name) {
+    if (name == "Name") return license.name;
+    return absl::StrCat(name == "Total"  ? license.total
+                        : name == "Used" ? used
+                                         : license.total - std::min(license.total, used));
+  };
+  return record(kLicense, value, one_line);
+}
+
+}  // namespace xce::slurm

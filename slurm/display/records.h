@@ -1,0 +1,26 @@
+// What `scontrol show` prints of one thing: KEY=VALUE, as a paragraph or on one line.
+#ifndef XCE_SLURM_DISPLAY_RECORDS_H_
+#define XCE_SLURM_DISPLAY_RECORDS_H_
+
+#include <string>
+#include <vector>
+
+#include "libxce/model/policy.h"
+#include "slurm/display/host_rows.h"
+#include "slurm/display/rows.h"
+
+namespace xce::slurm {
+
+std::string job_record(const JobRow& row, bool one_line, bool details);
+std::string step_record(const JobRow& row, bool one_line);
+// queues: the names of those whose jobs run there.
+std::string host_record(const Host& host, const std::vector<std::string>& queues,
+                        const Facts& facts, bool one_line);
+std::string queue_record(const HostRow& row, bool one_line);  // with all of the queue's hosts
+std::string reservation_record(const ReservationRow& row, const std::vector<Host>& hosts,
+                               bool one_line);
+std::string license_record(const License& license, bool one_line);
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_RECORDS_H_

@@ -1,0 +1,362 @@
+#include "slurm/display/rows.h"
+
+#include <grp.h>
+#include <time.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "frontend/text/words.h"
+#include "libxce/model/host_names.h"
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+namespace {
+
+// What the script itself did, on the job's first host.
+JobRow batch_row(const Job& job, const Facts& facts) {
+  JobRow row{job, "batch", &facts};
+  row.job.spec.name = "batch";
+  if (!row.job.allocs.empty()) row.job.allocs.resize(1);
+  JobOptions options = job.spec.options;
+  options.tasks = 1;
+  row.job.spec.options = std::move(options);
+  return row;
+}
+
+// At the job's time limit its parts are cancelled.
+JobState state_of_part(const Job& part, const Job& job) {
+  const bool both = part.state == JobState::kTimeout && job.state == JobState::kTimeout;
+  return both ? JobState::kKilled : part.state;
+}
+
+void add_usage(const Usage& more, Rare<Usage>* to) {
+  Usage sum = *to;
+  sum.cpu_ms += more.cpu_ms;
+  sum.peak_memory_kb = std::max(sum.peak_memory_kb, more.peak_memory_kb);
+  *to = sum;
+}
+
+// Adds what one more host did in a step.
+void add_record(const Job& record, Job* step) {
+  const bool worse =
+      !is_ended(record.state) || (is_ended(step->state) && (record.exit_code > step->exit_code ||
+                                                            (step->state == JobState::kCompleted)));
+  if (worse) {
+    step->state = record.state;
+    step->why = record.why;
+    step->exit_code = record.exit_code;
+    step->exit_signal = record.exit_signal;
+  }
+  step->allocs.insert(step->allocs.end(), record.allocs.begin(), record.allocs.end());
+  add_usage(record.usage, &step->usage);
+  if (step->start_ms == 0 || (record.start_ms != 0 && record.start_ms < step->start_ms))
+    step->start_ms = record.start_ms;
+  step->end_ms = is_ended(step->state) ? std::max(step->end_ms, record.end_ms) : 0;
+}
+
+std::string relative_time(tm now, tm when) {
+  const auto days = [](tm day) {  // since the epoch, by the calendar
+    day.tm_hour = 12;
+    day.tm_min = day.tm_sec = 0;
+    return ::timegm(&day) / 86400;
+  };
+  const int64_t ahead = days(when) - days(now);
+  const char* const format = ahead == 0                    ? "%H:%M:%S"
+                             : ahead == 1                  ? "Tomorr %H:%M"
+                             : ahead == -1                 ? "Ystday %H:%M"
+                             : ahead > 0 && ahead < 7      ? "%a %H:%M"
+                             : when.tm_year == now.tm_year ? "%-d %b %H:%M"
+                                                           : "%-d %b %Y";
+  char text[64];
+  return std::string(text, ::strftime(text, sizeof(text), format, &when));
+}
+
+}  // namespace
+
+std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>& records,
+                            const Facts& facts) {
+  // By job, its attempt, and number: a job that starts again counts its steps anew.
+  std::map<std::tuple<JobId, uint32_t, uint32_t>, Job> steps;
+  for (const Job& record : records) {
+    const Step& of = *record.spec.step;
+    const auto [step, first] = steps.emplace(std::tuple{of.job, of.attempt, of.number}, record);
+    if (!first) add_record(record, &step->second);
+    JobOptions options = step->second.spec.options;
+    const uint32_t tasks = record.allocs.empty() ? 1 : std::max(record.allocs[0].tasks, 1u);
+    options.tasks = tasks + (first ? 0 : options.tasks);
+    step->second.spec.options = std::move(options);
+  }
+  std::vector<JobRow> rows;
+  for (const Job& job : jobs) {
+    const size_t own = rows.size();
+    const auto add_part = [&](JobRow row) {
+      row.job.state = state_of_part(row.job, job);
+      rows.push_back(std::move(row));
+    };
+    rows.push_back({job, "", &facts});
+    if (job.start_ms != 0 && job.spec.options->launch != Launch::kHold)
+      add_part(batch_row(job, facts));
+    for (auto at = steps.lower_bound({job.id, job.attempt, 0});
+         at != steps.end() && at->second.spec.step->job == job.id &&
+         at->second.spec.step->attempt == job.attempt;
+         ++at) {
+      const Job& step = at->second;
+      add_part({step, absl::StrCat(step.spec.step->number), &facts});
+      rows[own].worst_step = std::max<int>(rows[own].worst_step, step.exit_code);
+      add_usage(step.usage, &rows[own].job.usage);
+    }
+  }
+  return rows;
+}
+
+void join_arrays(std::vector<Job>* jobs) {
+  const auto add_indices = [](const Job& job, std::vector<uint32_t>* to) {
+    if (job.indices.empty()) to->push_back(job.array_index);
+    for (uint32_t i = job.indices_at; i < job.indices_at + job.tasks && i < job.indices->size();
+         ++i)
+      to->push_back(job.indices->at(i));
+  };
+  std::map<std::tuple<JobId, JobState, std::string>, size_t> first;
+  std::map<size_t, std::vector<uint32_t>> joined;  // by place
+  std::vector<Job> out;
+  for (Job& job : *jobs) {
+    if (job.array_id != 0 && is_waiting(job.state)) {
+      const auto [at, alone] =
+          first.emplace(std::tuple{job.array_id, job.state, reason_word(job)}, out.size());
+      if (!alone) {
+        std::vector<uint32_t>& indices = joined[at->second];
+        if (indices.empty()) add_indices(out[at->second], &indices);
+        add_indices(job, &indices);
+        out[at->second].tasks += job.tasks;
+        continue;
+      }
+    }
+    out.push_back(std::move(job));
+  }
+  for (auto& [place, indices] : joined) {
+    std::sort(indices.begin(), indices.end());
+    out[place].indices = TaskIndices(indices);
+    out[place].indices_at = 0;
+  }
+  *jobs = std::move(out);
+}
+
+std::string indices_text(const JobRow& row) {
+  const Job& job = row.job;
+  if (job.array_id == 0) return "";
+  if (job.tasks == 1) return absl::StrCat(job.array_index);
+  std::string text = text_of(job.indices->part(job.indices_at, job.tasks, kShownRanges), job.tasks);
+  if (row.facts->most_indices != 0 && text.size() > row.facts->most_indices)
+    text = text.substr(0, text.rfind(',', row.facts->most_indices)) + ",...";
+  if (job.spec.array_limit != 0) absl::StrAppend(&text, "%", job.spec.array_limit);
+  return text;
+}
+
+std::string reason_text(const Job& job) {
+  return job.why == Why::kRequeuedHeld ? "job requeued in held state" : reason_word(job);
+}
+
+Place place_of(const Job& job) {
+  const Step* const step = job.spec.step.get();
+  if (step != nullptr) return {step->job, step->array_id, step->array_index};
+  return {job.id, job.array_id, job.array_index};
+}
+
+std::string id_text(const JobRow& row) {
+  const Place place = place_of(row.job);
+  const std::string end = row.step.empty() ? "" : "." + row.step;
+  if (place.array == 0) return absl::StrCat(place.job, end);
+  if (row.job.tasks > 1 && row.step.empty())
+    return absl::StrCat(place.array, "_[", indices_text(row), "]");
+  return absl::StrCat(place.array, "_", place.index, end);
+}
+
+uint32_t nodes_of(const Job& job) {
+  return job.allocs.empty() ? std::max(job.spec.nodes, 1u)
+                            : static_cast<uint32_t>(job.allocs.size());
+}
+
+uint32_t tasks_of(const Job& job) {
+  return job.spec.options->tasks != 0 ? job.spec.options->tasks : nodes_of(job);
+}
+
+uint32_t cpus_of(const Job& job) {
+  uint32_t held = 0;
+  for (const Alloc& alloc : job.allocs) held += alloc.cpus;
+  return held != 0 ? held : tasks_of(job) * std::max(job.spec.cpus, 1u);
+}
+
+uint64_t memory_mb_of(const Job& job) {
+  uint64_t held = 0;
+  for (const Alloc& alloc : job.allocs) held += alloc.memory_mb;
+  if (held != 0) return held;
+  const uint64_t of_cpu = job.spec.options->memory_per_cpu_mb;
+  return of_cpu != 0 ? of_cpu * cpus_of(job) : job.spec.memory_mb * nodes_of(job);
+}
+
+std::vector<Gres> gres_of(const Job& job) {
+  std::vector<Gres> all;
+  const auto add = [&all](const std::vector<Gres>& some, uint32_t times) {
+    for (const Gres& gres : some) {
+      const auto same =
+          std::find_if(all.begin(), all.end(), [&](const Gres& a) { return a.name == gres.name; });
+      if (same == all.end())
+        all.push_back({gres.name, gres.count * times});
+      else
+        same->count += gres.count * times;
+    }
+  };
+  for (const Alloc& alloc : job.allocs) add(alloc.gres, 1);
+  if (job.allocs.empty()) add(job.spec.gres, nodes_of(job));
+  if (job.allocs.empty()) add(job.spec.options->task_gres, tasks_of(job));
+  return all;
+}
+
+std::string hosts_text(const Job& job) {
+  std::vector<std::string> hosts;
+  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
+  std::sort(hosts.begin(), hosts.end(), is_before);
+  return fold(hosts);
+}
+
+int64_t elapsed_s(const Job& job, int64_t now_ms) {
+  if (job.start_ms == 0 || is_waiting(job.state)) return 0;
+  const int64_t end = job.end_ms != 0 ? job.end_ms : now_ms;
+  return std::max<int64_t>(end / 1000 - job.start_ms / 1000, 0);
+}
+
+uint32_t limit_s(const Job& job) {
+  return job.spec.time_limit_s == kUnlimitedS ? 0 : job.spec.time_limit_s;
+}
+
+int64_t expected_end_ms(const Job& job) {
+  if (is_ended(job.state)) return job.end_ms;
+  const int64_t start = is_waiting(job.state) ? job.estimated_start_ms : job.start_ms;
+  return start == 0 || limit_s(job) == 0 ? 0 : start + int64_t{limit_s(job)} * 1000;
+}
+
+uint64_t least_memory_mb(const Job& job) {
+  const uint32_t of_cpu = job.spec.options->memory_per_cpu_mb;
+  return of_cpu != 0 ? of_cpu : job.spec.memory_mb;
+}
+
+uint32_t restarts_of(const Job& job) {
+  return is_waiting(job.state) || job.starts == 0 ? job.starts : job.starts - 1u;
+}
+
+int64_t priority_of(const Job& job) {
+  return job.state == JobState::kHeld ? 0 : std::max(job.spec.priority, 1);
+}
+
+std::string dependency_text(const Job& job) {
+  const bool never = job.why == Why::kNeverDependency;
+  // A job that waits for something else has no open ones.
+  const bool open = job.state == JobState::kHeld || job.why == Why::kDependency ||
+                    job.why == Why::kNone || job.why == Why::kBegin;
+  if (!never && !(is_waiting(job.state) && open)) return "";
+  return absl::StrJoin(job.spec.dependencies, job.spec.options->any_dependency ? "?" : ",",
+                       [&](std::string* out, const Dependency& one) {
+                         absl::StrAppend(out, name_of(one.kind));
+                         if (one.job != 0) absl::StrAppend(out, ":", one.job);
+                         if (one.delay_s != 0) absl::StrAppend(out, "+", one.delay_s / 60);
+                         absl::StrAppend(out, never ? "(failed)" : "(unfulfilled)");
+                       });
+}
+
+std::string file_text(const Job& job, File file) {
+  if (file == kStdin && job.spec.stdin_path.empty()) return "/dev/null";
+  const bool error = file == kStderr && !job.spec.stderr_path.empty();
+  const std::string& opened = error ? job.stderr_file : job.stdout_file;
+  if (file != kStdin && !opened.empty()) return opened;
+  const std::string& asked = file == kStdin ? job.spec.stdin_path
+                             : error        ? job.spec.stderr_path
+                                            : job.spec.stdout_path;
+  return asked.empty() || asked[0] == '/' ? asked : job.spec.work_dir + "/" + asked;
+}
+
+std::string group_text(const Job& job) {
+  static auto* const known = new std::map<uint32_t, std::string>;
+  const auto [name, first] = known->emplace(job.spec.gid, absl::StrCat(job.spec.gid));
+  const group* const found = first ? ::getgrgid(job.spec.gid) : nullptr;
+  if (found != nullptr) name->second = found->gr_name;
+  return name->second;
+}
+
+std::string time_text(const Facts& facts, int64_t ms, const char* none) {
+  if (ms == 0) return none;
+  if (facts.sorting) return absl::StrCat(ms / 1000);
+  const time_t seconds = ms / 1000, now = facts.now_ms / 1000;
+  tm local{}, today{};
+  ::localtime_r(&seconds, &local);
+  ::localtime_r(&now, &today);
+  if (facts.time_format == "relative") return relative_time(today, local);
+  const bool own = !facts.time_format.empty() && facts.time_format != "standard";
+  char text[256];
+  return std::string(
+      text, ::strftime(text, sizeof(text), own ? facts.time_format.c_str() : "%Y-%m-%dT%H:%M:%S",
+                       &local));
+}
+
+std::string short_duration(const Facts& facts, int64_t s) {
+  return facts.sorting ? absl::StrCat(s) : cli::clock_duration(s * 1000);
+}
+
+std::string long_duration(const Facts& facts, int64_t s) {
+  if (facts.sorting) return absl::StrCat(s);
+  return absl::StrCat(s >= 86400 ? absl::StrCat(s / 86400, "-") : "",
+                      absl::StrFormat("%02d:%02d:%02d", s / 3600 % 24, s / 60 % 60, s % 60));
+}
+
+std::string size_text(const Facts& facts, uint64_t size, char unit) {
+  constexpr std::string_view kUnits = "KMGTP";
+  if (size == 0) return "0";
+  size_t at = kUnits.find(unit);
+  double number = static_cast<double>(size);
+  const size_t wanted = facts.sorting ? 0 : kUnits.find(facts.unit);
+  if (wanted != std::string_view::npos) {
+    for (; at > wanted; --at) number *= 1024;
+    for (; at < wanted; ++at) number /= 1024;
+  } else if (facts.unit != '-') {
+    for (; number >= 1024 && std::fmod(number, 512) == 0 && at + 1 < kUnits.size(); ++at)
+      number /= 1024;
+  }
+  return absl::StrFormat(number == std::floor(number) ? "%.0f%c" : "%.2f%c", number, kUnits[at]);
+}
+
+std::string or_null(const std::string& text) { return text.empty() ? "(null)" : text; }
+
+std::string tres_text(const Facts& facts, uint64_t cpus, uint64_t mb, uint64_t nodes,
+                      const std::vector<Gres>& gres, bool billing) {
+  std::string out = absl::StrCat("cpu=", cpus);
+  if (mb != 0) absl::StrAppend(&out, ",mem=", size_text(facts, mb, 'M'));
+  if (nodes != 0) absl::StrAppend(&out, ",node=", nodes);
+  if (billing) absl::StrAppend(&out, ",billing=", cpus);
+  std::map<std::string, uint64_t> kinds;  // a type's count is also that of its kind
+  for (const Gres& one : gres) {
+    const size_t colon = one.name.find(':');
+    kinds[one.name] += one.count;
+    if (colon != std::string::npos) kinds[one.name.substr(0, colon)] += one.count;
+  }
+  for (const auto& [name, count] : kinds) absl::StrAppend(&out, ",gres/", name, "=", count);
+  return out;
+}
+
+std::string gres_text(const std::vector<Gres>& gres, const std::string& begin) {
+  return absl::StrJoin(gres, ",", [&](std::string* out, const Gres& one) {
+    absl::StrAppend(out, begin, one.name, ":", one.count);
+  });
+}
+
+std::string exit_text(const Job& job) {
+  const int code = job.exit_signal != 0 ? 0 : job.exit_code;
+  return absl::StrCat(code, ":", job.exit_signal);
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,99 @@
+// What Slurm's commands show of jobs and their steps. Reads the time zone, else values alone.
+#ifndef XCE_SLURM_DISPLAY_ROWS_H_
+#define XCE_SLURM_DISPLAY_ROWS_H_
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "libxce/model/host.h"
+#include "libxce/model/job.h"
+#include "slurm/display/format.h"
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+
+// What rows need to know beside their own records.
+struct Facts {
+  int64_t now_ms = 0;
+  std::string cluster = kClusterName;
+  std::string time_format;          // as SLURM_TIME_FORMAT has it
+  char unit = '\0';                 // of sizes: 'K', 'M', ...; '-': as they are; 0: what fits
+  size_t most_indices = 64;         // bytes for the tasks of an array; 0: any
+  bool sorting = false;             // durations and times as plain numbers
+  std::set<std::string> gres = {};  // kinds that any host has: "gpu"
+};
+
+// A job, or a step of one.
+struct JobRow {
+  Job job;           // of a step: what all its hosts did
+  std::string step;  // "0", "batch"; "": the job
+  const Facts* facts;
+  int worst_step = 0;  // of a job: the highest exit code of its steps
+};
+
+// The steps of these jobs, in their order, each job before its own. records: jobs that are steps,
+// one a host.
+std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>& records,
+                            const Facts& facts);
+
+// Waiting records of one array become one if nothing but their tasks tells them apart.
+void join_arrays(std::vector<Job>* jobs);
+
+// ---- values -------------------------------------------------------------------------------------
+
+// "17", "17_3", "17_[3-9%2]", "17_3.batch".
+std::string id_text(const JobRow& row);
+// "3-9%2", "3"; "": no array.
+std::string indices_text(const JobRow& row);
+// As reason_word, in the words that squeue has for some.
+std::string reason_text(const Job& job);
+
+uint32_t cpus_of(const Job& job);   // held, or asked for
+uint32_t nodes_of(const Job& job);  // the same
+uint32_t tasks_of(const Job& job);
+uint64_t memory_mb_of(const Job& job);      // on all hosts
+std::vector<Gres> gres_of(const Job& job);  // the same
+std::string hosts_text(const Job& job);     // "n[1-3]"
+int64_t elapsed_s(const Job& job, int64_t now_ms);
+uint32_t limit_s(const Job& job);         // of its time; 0: none
+int64_t expected_end_ms(const Job& job);  // 0: not known
+
+uint64_t least_memory_mb(const Job& job);  // a processor or a host, as it was asked for
+uint32_t restarts_of(const Job& job);
+int64_t priority_of(const Job& job);          // 0: it is held; nothing else has 0
+std::string dependency_text(const Job& job);  // "afterok:17(unfulfilled)"; "": none is open
+enum File { kStdin, kStdout, kStderr };
+std::string file_text(const Job& job, File file);
+std::string group_text(const Job& job);  // its name, by this machine
+// The job of a step, with its array and index there; a job's own.
+struct Place {
+  JobId job = 0, array = 0;
+  uint32_t index = 0;
+};
+Place place_of(const Job& job);
+
+std::string time_text(const Facts& facts, int64_t ms, const char* none);
+std::string short_duration(const Facts& facts, int64_t s);  // "0:07", "1:02:03", "2-03:04:05"
+std::string long_duration(const Facts& facts, int64_t s);   // "00:00:07", "2-03:04:05"
+// "2880K", "2G", "62.50G": in a larger unit if it comes out even. unit: of `size`, K or M.
+std::string size_text(const Facts& facts, uint64_t size, char unit);
+std::string or_null(const std::string& text);  // "(null)" for nothing
+// "cpu=2,mem=200M,node=1,billing=2,gres/gpu=1"; of a step without billing.
+std::string tres_text(const Facts& facts, uint64_t cpus, uint64_t mb, uint64_t nodes,
+                      const std::vector<Gres>& gres, bool billing = true);
+// "gpu:2,gpu:h100:1"; begin: before each.
+std::string gres_text(const std::vector<Gres>& gres, const std::string& begin = "");
+// "3:0": its code and the signal that ended it.
+std::string exit_text(const Job& job);
+
+// ---- tables -------------------------------------------------------------------------------------
+
+Fields<JobRow> queue_fields();    // squeue
+Fields<JobRow> step_fields();     // squeue --steps
+Fields<JobRow> account_fields();  // sacct
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_ROWS_H_

@@ -1,0 +1,172 @@
+#include "slurm/display/show.h"
+
+#include <pwd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr size_t kIdsPerQuestion = 500;
+
+// Calls ask(ids) for all of them, some at a time.
+template <typename Ask>
+absl::Status for_ids(const std::vector<JobId>& ids, const Ask& ask) {
+  for (size_t at = 0; at < ids.size(); at += kIdsPerQuestion) {
+    const auto from = ids.begin() + static_cast<std::ptrdiff_t>(at);
+    const size_t count = std::min(kIdsPerQuestion, ids.size() - at);
+    RETURN_IF_ERROR(ask(std::vector<JobId>(from, from + static_cast<std::ptrdiff_t>(count))));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<Facts> read_facts(cli::Session& session) {
+  Facts facts;
+  ASSIGN_OR_RETURN(facts.now_ms, session.now_ms());
+  if (const char* const format = std::getenv("SLURM_TIME_FORMAT")) facts.time_format = format;
+  if (const char* const most = std::getenv("SLURM_BITSTR_LEN"))
+    facts.most_indices = std::strtoul(most, nullptr, 10);
+  return facts;
+}
+
+absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
+                       const std::vector<StepRef>& refs, bool history,
+                       const std::function<void(const Job&)>& each, size_t* missing) {
+  JobFilter base = filter;
+  base.steps = Steps::kNone;
+  const auto ask = [&](const JobFilter& one) {
+    const auto take = [&](const Job& job) {
+      if (job.spec.step == nullptr) each(job);
+      return true;
+    };
+    return history ? session.ended_jobs(one, take) : session.all_jobs(one, take);
+  };
+  if (refs.empty()) return ask(base);
+
+  std::vector<cli::JobRef> jobs;
+  for (const StepRef& ref : refs) jobs.push_back(ref.job);
+  std::vector<std::string> unknown;
+  ASSIGN_OR_RETURN(const std::vector<cli::Resolved> found, cli::resolve(session, jobs, &unknown));
+  if (missing != nullptr) *missing = unknown.size();
+  std::vector<JobId> ids;
+  for (const cli::Resolved& one : found) {
+    if (!one.array) {
+      ids.push_back(one.id);
+      continue;
+    }
+    JobFilter array = base;
+    array.array_id = one.id;
+    RETURN_IF_ERROR(ask(array));
+  }
+  return for_ids(ids, [&](std::vector<JobId> some) {
+    JobFilter one = base;
+    one.ids = std::move(some);
+    return ask(one);
+  });
+}
+
+absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::vector<Job>& jobs,
+                                            bool ended) {
+  std::vector<Job> records;
+  std::vector<JobId> ids;
+  for (const Job& job : jobs)
+    if (job.start_ms != 0) ids.push_back(job.id);
+  RETURN_IF_ERROR(for_ids(ids, [&](std::vector<JobId> some) {
+    JobFilter filter;
+    filter.steps = Steps::kOnly;
+    filter.steps_of = std::move(some);
+    filter.states = ended ? 0 : cli::kAliveStates;
+    return session.all_jobs(filter, [&](const Job& step) {
+      if (step.spec.step != nullptr) records.push_back(step);
+      return true;
+    });
+  }));
+  return records;
+}
+
+bool is_meant(const JobRow& row, const std::vector<StepRef>& refs) {
+  const Place place = place_of(row.job);
+  return refs.empty() || std::any_of(refs.begin(), refs.end(), [&](const StepRef& ref) {
+           return (ref.job.id == place.job || ref.job.id == place.array) &&
+                  (ref.step.empty() || ref.step == row.step);
+         });
+}
+
+absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs) {
+  std::vector<Job> out;
+  std::vector<JobId> unknown;  // lists tell the indices of an array's first tasks alone
+  for (const Job& job : *jobs) {
+    const uint32_t known = job.tasks == 1 ? 1 : job.indices->size() - job.indices_at;
+    for (uint32_t i = 0; i < job.tasks; ++i) {
+      if (i < known)
+        out.push_back(job.tasks == 1 ? job : part_of(job, job.id + i, 1));
+      else
+        unknown.push_back(job.id + i);
+    }
+  }
+  RETURN_IF_ERROR(for_ids(unknown, [&](std::vector<JobId> some) {
+    JobFilter filter;
+    filter.ids = std::move(some);
+    return session.all_jobs(filter, [&](const Job& job) { return out.push_back(job), true; });
+  }));
+  *jobs = std::move(out);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question) {
+  constexpr size_t kLongest = (size_t{1} << 20) + 1;
+  std::string answer(kLongest, '\0');
+  RETURN_IF_ERROR(session
+                      .call("the scheduler does not answer",
+                            [&](xcecli_ctx_t ctx) {
+                              return xcecli_schedadmin(ctx, question.c_str(), answer.data(),
+                                                       answer.size());
+                            })
+                      .status());
+  Json json = Json::parse(answer.c_str(), nullptr, false);
+  if (json.is_discarded()) return absl::InternalError("the scheduler's answer makes no sense");
+  return json;
+}
+
+std::string user_name(uint32_t uid) {
+  const passwd* const user = ::getpwuid(uid);
+  return user != nullptr ? user->pw_name : std::to_string(uid);
+}
+
+std::vector<std::string> users_of(const Given& given) {
+  if (given.has("me")) return {user_name(::getuid())};
+  std::vector<std::string> users;
+  for (const char* const option : {"user", "users", "uid"})
+    for (const std::string& user : cli::split_commas(given.text(option))) {
+      uint32_t uid = 0;
+      users.push_back(absl::SimpleAtoi(user, &uid) ? user_name(uid) : user);
+    }
+  return users;
+}
+
+int repeat(const Given& given, const std::function<int()>& show) {
+  if (!given.has("iterate")) return show();
+  int every_s = 0;
+  if (!absl::SimpleAtoi(given.text("iterate"), &every_s) || every_s < 1)
+    return complain("--iterate=" + given.text("iterate") + ": write a number of seconds");
+  for (;; cli::sleep_ms(std::min(every_s, 86400) * 1000))
+    if (const int code = show(); code != 0) return code;
+}
+
+std::string date_line(int64_t now_ms) {
+  const time_t now = now_ms / 1000;
+  char text[64];
+  return ::ctime_r(&now, text);
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,100 @@
+// How the commands that show something read it and print it. I/O; main thread.
+#ifndef XCE_SLURM_DISPLAY_SHOW_H_
+#define XCE_SLURM_DISPLAY_SHOW_H_
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "frontend/session/session.h"
+#include "frontend/session/terminal.h"
+#include "libxce/json/json.h"
+#include "slurm/command.h"
+#include "slurm/display/choice.h"
+#include "slurm/display/rows.h"
+
+namespace xce::slurm {
+
+// What every row needs. The time format is the environment's.
+absl::StatusOr<Facts> read_facts(cli::Session& session);
+
+// Calls `each` for the jobs that the filter selects: for those of `refs`, if there are any. Steps
+// are no jobs. history: those that have ended, however long ago; else those that the controllers
+// hold in memory. missing: is set to how many references are of no job; may be null.
+absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
+                       const std::vector<StepRef>& refs, bool history,
+                       const std::function<void(const Job&)>& each, size_t* missing = nullptr);
+
+// The records of the steps of these jobs; ended: also of steps that have ended.
+absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::vector<Job>& jobs,
+                                            bool ended);
+
+// Whether the row is a job or step that one of `refs` means; without any, all are.
+bool is_meant(const JobRow& row, const std::vector<StepRef>& refs);
+
+// One job for each task that waits.
+absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs);
+
+// What the active scheduler answers to a question of docs/decisions/slurm.md, section 7.
+absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question);
+
+std::string user_name(uint32_t uid);  // its number, if this machine does not know it
+// Whom --user, --users, --uid and --me mean, by name.
+std::vector<std::string> users_of(const Given& given);
+// Calls `show` once, or after every --iterate seconds. Gives its exit code.
+int repeat(const Given& given, const std::function<int()>& show);
+// "Mon Dec 21 16:30:53 2026", over lists that are long or repeated.
+std::string date_line(int64_t now_ms);
+
+// "Account             AdminComment        ...": four on each line, as --helpformat has them.
+template <typename Row>
+std::string names_of(Fields<Row> fields) {
+  std::string out;
+  for (size_t i = 0; i < fields.size(); ++i) {
+    std::string name = fields[i].name;
+    name.resize(std::max<size_t>(name.size() + 1, 20), ' ');
+    out += name + (i % 4 == 3 || i + 1 == fields.size() ? "\n" : "");
+  }
+  return out;
+}
+
+// --noheader, --parsable, --parsable2 and --delimiter, as sacct, sstat, sshare and sreport have
+// them.
+template <typename Row>
+Look parsed_look(const Given& given, std::vector<Column<Row>>* columns) {
+  Look look;
+  look.header = !given.has("noheader");
+  if (!given.has("parsable") && !given.has("parsable2")) {
+    look.rule = look.mark_cuts = true;
+    return look;
+  }
+  for (Column<Row>& column : *columns) {
+    column.asked.width = 0;
+    column.asked.after = given.has("delimiter") ? given.text("delimiter") : "|";
+  }
+  if (given.has("parsable2") && !columns->empty()) columns->back().asked.after.clear();
+  return look;
+}
+
+// Sorts and prints rows; gives the exit code. What the format names and nobody knows is said, and
+// printed as it is.
+template <typename Row>
+int print_rows(Fields<Row> fields, Spelling spelling, const std::string& format,
+               const std::string& sort, bool header, Facts* facts, std::vector<Row>* rows) {
+  char letter = 0;
+  facts->sorting = true;
+  const bool sorted = sort_rows(fields, sort, rows, &letter);
+  facts->sorting = false;
+  if (!sorted) return complain(std::string("Invalid sort specification: ") + letter);
+  std::vector<std::string> unknown;
+  const auto columns = columns_of(fields, spelling, format, &unknown);
+  for (const std::string& name : unknown) complain("Invalid format specification: " + name);
+  cli::print(render(columns, *rows, {header}));
+  return 0;
+}
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_SHOW_H_

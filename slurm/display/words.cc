@@ -1,0 +1,99 @@
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+namespace {
+
+struct StateWords {
+  const char* word;
+  const char* short_word;
+};
+// In the order of JobState.
+constexpr StateWords kStates[kJobStates] = {
+    {"PENDING", "PD"},  {"PENDING", "PD"},   {"CONFIGURING", "CF"}, {"RUNNING", "R"},
+    {"SUSPENDED", "S"}, {"COMPLETED", "CD"}, {"FAILED", "F"},       {"CANCELLED", "CA"},
+    {"TIMEOUT", "TO"},  {"NODE_FAIL", "NF"},
+};
+
+StateWords words_of(const Job& job) {
+  if (job.state == JobState::kFailed && job.why == Why::kMemory) return {"OUT_OF_MEMORY", "OOM"};
+  return kStates[static_cast<int>(job.state)];
+}
+
+// Of jobs that ended before XCE 0.3, which tell no reason.
+Why why_of(const Job& job) {
+  if (job.why != Why::kNone) return job.why;
+  switch (job.state) {
+    case JobState::kHeld: return job.admin_hold ? Why::kHeldByAdmin : Why::kHeld;
+    case JobState::kFailed: return job.exit_signal != 0 ? Why::kSignal : Why::kExitCode;
+    case JobState::kTimeout: return Why::kTimeLimit;
+    case JobState::kLost: return Why::kHostLost;
+    default: return Why::kNone;
+  }
+}
+
+}  // namespace
+
+const char* state_word(const Job& job) { return words_of(job).word; }
+const char* short_state_word(const Job& job) { return words_of(job).short_word; }
+
+const char* reason_word(const Job& job) {
+  switch (why_of(job)) {
+    case Why::kHeld: return "JobHeldUser";
+    case Why::kHeldByAdmin: return "JobHeldAdmin";
+    case Why::kRequeuedHeld: return "JobHoldMaxRequeue";
+    case Why::kBegin: return "BeginTime";
+    case Why::kDependency: return "Dependency";
+    case Why::kNeverDependency: return "DependencyNeverSatisfied";
+    case Why::kResources: return "Resources";
+    case Why::kPriority: return "Priority";
+    case Why::kArrayLimit: return "JobArrayTaskLimit";
+    case Why::kQueueStopped: return "PartitionInactive";
+    case Why::kQueueLimit: return "QOSMaxJobsPerUserLimit";
+    case Why::kAccountLimit: return "AssocGrpJobsLimit";
+    case Why::kQosLimit: return "QOSGrpJobsLimit";
+    case Why::kLicense: return "Licenses";
+    case Why::kReservation: return "Reservation";
+    case Why::kNoHost: return "ReqNodeNotAvail";
+    case Why::kExitCode:
+    case Why::kProcesses: return "NonZeroExitCode";
+    case Why::kSignal:
+    case Why::kLaunch: return "JobLaunchFailure";
+    case Why::kTimeLimit: return "TimeLimit";
+    case Why::kMemory: return "OutOfMemory";
+    case Why::kHostLost: return "NodeDown";
+    default: return "None";
+  }
+}
+
+std::string refusal_words(const absl::Status& status, Why why) {
+  switch (why) {
+    case Why::kQueueStopped: return "Required partition not available (inactive or drain)";
+    case Why::kQueueLimit:
+    case Why::kAccountLimit:
+    case Why::kQosLimit:
+      return "Job violates accounting/QOS policy (job submit limit, user's size and/or time "
+             "limits)";
+    case Why::kBadQueue: return "Invalid partition name specified";
+    case Why::kBadTime: return "Requested time limit is invalid (missing or exceeds some limit)";
+    case Why::kBadNodes: return "Node count specification invalid";
+    case Why::kBadHost: return "Invalid node name specified";
+    case Why::kBadFeature: return "Invalid feature specification";
+    case Why::kNoHost:
+    case Why::kBadResources: return "Requested node configuration is not available";
+    case Why::kBadReservation: return "Requested reservation is invalid";
+    case Why::kBadDependency: return "Job dependency problem";
+    case Why::kBadArray: return "Invalid job array specification";
+    case Why::kBadAccount: return "Invalid account or account/partition combination specified";
+    case Why::kBadQos: return "Invalid qos specification";
+    default: break;
+  }
+  switch (status.code()) {
+    case absl::StatusCode::kUnavailable:
+      return "Unable to contact slurm controller (connect failure)";
+    case absl::StatusCode::kNotFound: return "Invalid job id specified";
+    case absl::StatusCode::kPermissionDenied: return "Access/permission denied";
+    default: return std::string(status.message());
+  }
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,27 @@
+// XCE's states, reasons and refusals in the words that clients of Slurm know. PURE.
+#ifndef XCE_SLURM_DISPLAY_WORDS_H_
+#define XCE_SLURM_DISPLAY_WORDS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "libxce/model/job.h"
+
+namespace xce::slurm {
+
+// "CANCELLED", "OUT_OF_MEMORY"; short: "CA", "OOM".
+const char* state_word(const Job& job);
+const char* short_state_word(const Job& job);
+// Why it waits or how it ended, in one word: "JobHeldUser", "Resources"; "None".
+const char* reason_word(const Job& job);
+// What the controller of Slurm answers to a refused request: "Invalid partition name specified".
+// kNone: the status's own words.
+std::string refusal_words(const absl::Status& status, Why why);
+
+inline constexpr char kClusterName[] = "xce";        // programs want one
+inline constexpr uint32_t kUnlimitedS = UINT32_MAX;  // a job's time limit: UNLIMITED
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_WORDS_H_

@@ -1,0 +1,114 @@
+#include "slurm/submit/job_update.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+namespace {
+
+// A parameter of a job, and the option of sbatch that reads it.
+struct JobSetting {
+  const char* key;
+  const char* option;  // "": it has no effect
+  uint32_t changes = 0;
+};
+constexpr uint32_t kNodes = bit_of(JobChange::nodes) | bit_of(JobChange::max_nodes);
+constexpr JobSetting kJobSettings[] = {
+    {"Account", "account", bit_of(JobChange::account)},
+    {"Comment", "comment", bit_of(JobChange::comment)},
+    {"CPUsPerTask", "cpus-per-task", bit_of(JobChange::cpus)},
+    {"Dependency", "dependency", bit_of(JobChange::dependencies)},
+    {"EligibleTime", "begin", bit_of(JobChange::begin_ms)},
+    {"ExcNodeList", "exclude", bit_of(JobChange::refused_hosts)},
+    {"Features", "constraint", bit_of(JobChange::features)},
+    {"Gres", "gres", bit_of(JobChange::gres)},
+    {"JobName", "job-name", bit_of(JobChange::name)},
+    {"Licenses", "licenses", bit_of(JobChange::licenses)},
+    {"MinMemoryCPU", "mem-per-cpu", bit_of(JobChange::memory_per_cpu_mb)},
+    {"MinMemoryNode", "mem", bit_of(JobChange::memory_mb)},
+    {"Name", "job-name", bit_of(JobChange::name)},
+    {"Nice", "nice", bit_of(JobChange::priority)},
+    {"NodeList", "nodelist", bit_of(JobChange::wanted_hosts)},
+    {"NumCPUs", "cpus-per-task", bit_of(JobChange::cpus)},  // of all tasks: see for_job
+    {"NumNodes", "nodes", kNodes},
+    {"NumTasks", "ntasks", bit_of(JobChange::tasks)},
+    {"Partition", "partition", bit_of(JobChange::queue)},
+    {"Priority", "priority", bit_of(JobChange::priority)},
+    {"QOS", "qos", bit_of(JobChange::qos)},
+    {"ReqNodeList", "nodelist", bit_of(JobChange::wanted_hosts)},
+    {"Requeue", "requeue", bit_of(JobChange::requeue)},
+    {"ReservationName", "reservation", bit_of(JobChange::reservation)},
+    {"StartTime", "begin", bit_of(JobChange::begin_ms)},
+    {"TimeLimit", "time", bit_of(JobChange::time_limit_s)},
+    {"WCKey", ""},
+};
+
+}  // namespace
+
+absl::StatusOr<JobUpdate> JobUpdate::of(const std::vector<cli::Setting>& settings,
+                                        const Surroundings& around) {
+  JobUpdate update;
+  Given given;
+  for (const cli::Setting& setting : settings) {
+    const auto known =
+        std::find_if(std::begin(kJobSettings), std::end(kJobSettings),
+                     [&](const JobSetting& one) { return cli::same_word(one.key, setting.key); });
+    if (known == std::end(kJobSettings))
+      return absl::UnimplementedError(absl::StrCat(setting.key, "=", setting.value));
+    std::string option = known->option, value = setting.value;
+    if (option.empty()) continue;
+    if (option == "time" && value.find_first_of("+-") == 0 && value != "-1") {
+      update.time_sign_ = value[0] == '+' ? 1 : -1;
+      value.erase(0, 1);
+    }
+    if (option == "requeue" && value == "0") option = "no-requeue";
+    if (cli::same_word(setting.key, "NumCPUs")) {  // "4", "4-8"
+      value.resize(std::min(value.find('-'), value.size()));
+      if (!absl::SimpleAtoi(value, &update.all_cpus_) || update.all_cpus_ == 0)
+        return absl::InvalidArgumentError("Invalid NumCPUs specification: " + setting.value);
+    }
+    const bool taken_back = value.empty() && (option == "dependency" || option == "begin");
+    if (!taken_back) given.add(option, value);
+    update.control_.modify_mask |= known->changes;
+  }
+  Why why = Why::kNone;
+  ASSIGN_OR_RETURN(Submission asked, submission_of(given, around, {}, &why));
+  JobSpec& spec = asked.spec;
+  if (!asked.queues.empty()) spec.queue = asked.queues[0];
+  spec.body = nullptr;
+  update.holds_ = spec.hold;
+  if (spec.hold) update.control_.modify_mask &= ~bit_of(JobChange::priority);
+  update.control_.action = JobAction::kModify;
+  update.control_.modify = std::move(spec);
+  update.awaited_ = std::move(asked.awaited);
+  return update;
+}
+
+JobControl JobUpdate::for_job(const Job& job) const {
+  JobControl control = control_;
+  JobSpec& to = control.modify;
+  const auto will_have = [&](JobChange what, uint32_t given, uint32_t there) {
+    return (control.modify_mask & bit_of(what)) != 0 ? given : there;
+  };
+  if (all_cpus_ != 0) {  // a job without tasks has one a host
+    const uint32_t tasks =
+        std::max({will_have(JobChange::tasks, to.options->tasks, job.spec.options->tasks),
+                  will_have(JobChange::nodes, to.nodes, job.spec.nodes), 1u});
+    to.cpus = (all_cpus_ + tasks - 1) / tasks;
+  }
+  if (time_sign_ != 0) {
+    const int64_t limit =
+        job.spec.time_limit_s + int64_t{time_sign_} * control_.modify.time_limit_s;
+    to.time_limit_s = static_cast<uint32_t>(std::clamp<int64_t>(limit, 60, kUnlimitedS));
+  }
+  return control;
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,74 @@
+// The options of Slurm's commands as tables, and what was given of them. PURE.
+#ifndef XCE_SLURM_SUBMIT_OPTIONS_H_
+#define XCE_SLURM_SUBMIT_OPTIONS_H_
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace xce::slurm {
+
+enum class Effect {
+  kHonoured,
+  kHarmless,  // accepted; it cannot change the result
+  kRefused,   // it would change where, when or how much, and XCE cannot: `note` says what to use
+};
+
+struct Option {
+  const char* name;  // without its dashes
+  char letter;       // '\0': none
+  enum Value { kNo, kNeeded, kMay } value;
+  Effect effect = Effect::kHonoured;
+  const char* variable = "";  // after the command's beginning: "FORMAT" of SQUEUE_FORMAT
+  const char* note = "";      // what it does; of a refused one: what to use instead
+};
+
+// What was given, in the order in which it counts: later ones win.
+class Given {
+ public:
+  // Options without a value have the text "".
+  void add(std::string option, std::string text = "") {
+    options_.emplace_back(std::move(option), std::move(text));
+  }
+  // Those of `later` count after these; its words are the words.
+  void add(const Given& later) {
+    options_.insert(options_.end(), later.options_.begin(), later.options_.end());
+    words = later.words;
+  }
+  bool has(std::string_view option) const {
+    for (const auto& [name, text] : options_)
+      if (name == option) return true;
+    return false;
+  }
+  // As given last; "": not at all.
+  std::string text(std::string_view option) const {
+    std::string last;
+    for (const auto& [name, text] : options_)
+      if (name == option) last = text;
+    return last;
+  }
+  // Each time, for options that add up.
+  std::vector<std::string> texts(std::string_view option) const {
+    std::vector<std::string> all;
+    for (const auto& [name, text] : options_)
+      if (name == option) all.push_back(text);
+    return all;
+  }
+  const std::vector<std::pair<std::string, std::string>>& options() const { return options_; }
+
+  std::vector<std::string> words;  // that are no options
+
+ private:
+  std::vector<std::pair<std::string, std::string>> options_;
+};
+
+// All that the manuals of Slurm 22.05 list.
+std::vector<Option> sbatch_options();
+std::vector<Option> srun_options();
+std::vector<Option> salloc_options();
+std::vector<Option> scancel_options();
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_SUBMIT_OPTIONS_H_

@@ -1,0 +1,32 @@
+// What the options of srun ask for inside a job. Values alone.
+#ifndef XCE_SLURM_SUBMIT_STEPS_H_
+#define XCE_SLURM_SUBMIT_STEPS_H_
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/launch/tasks.h"
+#include "slurm/submit/options.h"
+#include "slurm/submit/submit.h"
+
+namespace xce::slurm {
+
+// But for the job. hosts: the job's, for --relative. InvalidArgument: an option has a wrong value.
+absl::StatusOr<cli::TaskRun> tasks_of(const Given& given, const Surroundings& around,
+                                      const std::vector<std::string>& hosts);
+
+// --multi-prog: the command that runs in each task what the file says of its rank:
+//
+//   0      ./coupler
+//   1-3,5  ./ocean --part %o of %t
+//   *      ./air
+//
+// arguments: of all programs, beside their own. InvalidArgument names a line.
+absl::StatusOr<std::vector<std::string>> programs_by_rank(
+    std::string_view file, const std::vector<std::string>& arguments);
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_SUBMIT_STEPS_H_

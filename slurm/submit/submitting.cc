@@ -1,0 +1,239 @@
+#include "slurm/submit/submitting.h"
+
+#include <pwd.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <climits>
+#include <fstream>
+#include <random>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "frontend/session/terminal.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/json/json.h"
+#include "libxce/model/host_names.h"
+#include "slurm/command.h"
+#include "slurm/display/show.h"
+#include "slurm/display/words.h"
+
+extern char** environ;  // POSIX
+
+namespace xce::slurm {
+namespace {
+
+constexpr int kBusyMs = 60000;  // so long a busy cluster is asked again
+constexpr int kPauseMs = 200;
+
+}  // namespace
+
+absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
+                          JobSpec* job) {
+  std::vector<Dependency> found;
+  bool all = true;
+  for (const Awaited& one : awaited) {
+    std::vector<JobId> ids;
+    if (one.kind == DependencyKind::kSingleton) {
+      ids = {0};
+    } else if (one.job.indices) {
+      std::vector<std::string> missing;
+      ASSIGN_OR_RETURN(const auto tasks, cli::resolve(session, {one.job}, &missing));
+      for (const cli::Resolved& task : tasks) ids.push_back(task.id);
+    } else {
+      const auto page = session.read<client::JobPage>(
+          "cannot look for a job to wait for", [&one](xcecli_ctx_t ctx, client::JobPage* out) {
+            return client::job(ctx, one.job.id, out);
+          });
+      if (!page.ok() && !absl::IsNotFound(page.status())) return page.status();
+      if (page.ok() && !page->jobs.empty()) ids = {one.job.id};
+    }
+    all = all && !ids.empty();
+    for (const JobId id : ids) found.push_back({one.kind, id, one.delay_s});
+  }
+  if (all || !job->options->any_dependency) job->dependencies = std::move(found);
+  return absl::OkStatus();
+}
+
+namespace {
+
+// "sbatch: error: Batch job submission failed: Invalid partition name specified", after a line that
+// says more.
+int say_refused(const std::string& call, const JobSpec& job, const absl::Status& status, Why why) {
+  if (why == Why::kBadQueue)
+    complain("invalid partition specified: " + job.queue);
+  else if (why != Why::kNone)
+    complain(std::string(status.message()));
+  const bool gres = why == Why::kBadResources && !job.gres.empty();
+  return complain(absl::StrCat(
+      call, ": ",
+      gres ? "Invalid generic resource (gres) specification" : refusal_words(status, why)));
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> read_file(const std::string& path) {
+  std::ifstream in(path, std::ios::binary);
+  if (!in) return absl::NotFoundError("Unable to open file " + path);
+  std::string text;
+  char piece[65536];
+  while (in && text.size() <= XCE_MAX_SCRIPT_BYTES) {
+    in.read(piece, sizeof piece);
+    text.append(piece, static_cast<size_t>(in.gcount()));
+  }
+  return text;
+}
+
+absl::StatusOr<Given> with_files(const Given& given) {
+  Given out;
+  for (const auto& [option, text] : given.options()) {
+    const bool hosts = option == "nodefile" || ((option == "nodelist" || option == "exclude") &&
+                                                text.find('/') != text.npos);
+    if (!hosts && option != "export-file") {
+      out.add(option, text);
+      continue;
+    }
+    const bool number = text.find_first_not_of("0123456789") == text.npos;  // of a descriptor
+    ASSIGN_OR_RETURN(const std::string content, read_file(number ? "/dev/fd/" + text : text));
+    const std::vector<std::string> names =
+        absl::StrSplit(content, absl::ByAnyChar(", \t\r\n"), absl::SkipEmpty());
+    out.add(option == "nodefile" ? "nodelist" : option,
+            hosts ? absl::StrJoin(names, ",") : content);
+  }
+  out.words = given.words;
+  return out;
+}
+
+Surroundings surroundings() {
+  Surroundings around;
+  char text[PATH_MAX] = "";
+  around.dir = ::getcwd(text, sizeof text) == nullptr ? "/" : text;
+  if (::gethostname(text, sizeof text - 1) == 0) around.host = text;
+  for (char** entry = environ; *entry != nullptr; ++entry)
+    if (std::string_view(*entry).find('=') != std::string_view::npos)
+      around.environment.emplace_back(*entry);
+  if (const passwd* const me = ::getpwuid(::getuid()); me != nullptr) {
+    around.user = me->pw_name;
+    around.login = {absl::StrCat("HOME=", me->pw_dir), absl::StrCat("USER=", me->pw_name),
+                    absl::StrCat("LOGNAME=", me->pw_name), absl::StrCat("SHELL=", me->pw_shell)};
+  }
+  // A job that gets no environment from here finds these commands nevertheless.
+  const ssize_t size = ::readlink("/proc/self/exe", text, sizeof text);
+  const std::string program(text, size < 0 ? 0 : static_cast<size_t>(size));
+  around.login.push_back(absl::StrCat("PATH=", program.substr(0, program.rfind('/')),
+                                      ":/usr/local/bin:/usr/bin:/bin"));
+  around.umask = static_cast<uint16_t>(::umask(022));  // there is no other way to ask
+  ::umask(around.umask);
+  around.now_ms = absl::ToUnixMillis(absl::Now());
+  return around;
+}
+
+Why last_refusal() {
+  xce_error_t last{};
+  xcecli_last_error(&last);
+  return static_cast<Why>(last.why);
+}
+
+int submit_with(const Given& typed, Program program, const std::string& call, const Go& go) {
+  const auto given = with_files(typed);
+  if (!given.ok()) return complain(std::string(given.status().message()));
+  Why why = Why::kNone;
+  auto asked = submission_of(*given, surroundings(), std::move(program), &why);
+  if (!asked.ok() && why == Why::kNone)
+    return complain(std::string(asked.status().message())), kUsage;
+  if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
+  JobSpec& job = asked->spec;
+  const auto session = connect(kPatientMs);
+  absl::Status status = session.status();
+  if (status.ok()) status = find_awaited(**session, asked->awaited, &job);
+  if (!status.ok()) return say_refused(call, job, status, why);
+  if (asked->queues.empty()) asked->queues = {""};
+  for (const std::string& queue : asked->queues) {
+    job.queue = queue;
+    const absl::StatusOr<int> code = go(**session, job);
+    if (code.ok()) return *code;
+    status = code.status();
+    why = absl::IsCancelled(status) || absl::IsAborted(status) ? Why::kNone : last_refusal();
+    if (why == Why::kNone) break;
+  }
+  return say_refused(call, job, status, why);
+}
+
+absl::StatusOr<JobId> submit(cli::Session& session, JobSpec job) {
+  std::random_device random;
+  job.submit_key = "slurm";
+  for (int i = 0; i < 4; ++i) absl::StrAppend(&job.submit_key, "-", random());
+  const int64_t busy_until = cli::steady_ms() + kBusyMs;
+  cli::set_interrupt_note("\ninterrupted: the job may be there all the same, see squeue --me\n");
+  while (true) {
+    Result result;
+    const absl::Status status = session.write("cannot submit", job, &result).status();
+    if (status.ok()) {
+      cli::set_interrupt_note("");
+      return result.job;
+    }
+    xce_error_t last{};
+    xcecli_last_error(&last);
+    if (absl::IsAlreadyExists(status) && last.same_body) return last.job;
+    const bool busy = absl::IsResourceExhausted(status) && last.why == XCE_WHY_NONE &&
+                      cli::steady_ms() < busy_until;
+    if (!busy && !absl::IsUnavailable(status) && !absl::IsUnknown(status)) return status;
+    cli::sleep_ms(kPauseMs);
+  }
+}
+
+absl::StatusOr<std::unique_ptr<cli::Allocation>> allocate(cli::Session& session, JobSpec job,
+                                                          const Given& given) {
+  const bool limited = given.has("immediate"), quiet = given.has("quiet");
+  timer_t timer = nullptr;
+  if (limited) {  // a signal ends the wait, and with it the job
+    uint32_t seconds = 1;
+    (void)absl::SimpleAtoi(given.text("immediate"), &seconds);
+    sigevent event{};
+    event.sigev_notify = SIGEV_SIGNAL;
+    event.sigev_signo = SIGTERM;
+    ::timer_create(CLOCK_MONOTONIC, &event, &timer);
+    const itimerspec once{{}, {static_cast<time_t>(std::max(seconds, 1u)), 0}};
+    ::timer_settime(timer, 0, &once, nullptr);
+  }
+  bool waited = false;
+  auto allocation = cli::Allocation::get(session, std::move(job), [&](const Job& waiting) {
+    // Without a reason the scheduler has not looked at it yet.
+    if (!quiet && waiting.why != Why::kNone && !std::exchange(waited, true))
+      cli::complain(absl::StrCat("job ", waiting.id, " queued and waiting for resources"));
+  });
+  if (limited) ::timer_delete(timer);
+  if (limited && absl::IsCancelled(allocation.status()))
+    return absl::CancelledError("Requested nodes are busy");
+  if (allocation.ok() && waited)
+    cli::complain(absl::StrCat("job ", (*allocation)->job().id, " has been allocated resources"));
+  return allocation;
+}
+
+absl::StatusOr<int> tell_start(cli::Session& session, JobSpec job) {
+  job.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n", {}, {}});  // any will do
+  Json question = json_of(job);
+  if (job.array.empty()) question.erase("array");
+  question["user"] = user_name(::getuid());
+  ASSIGN_OR_RETURN(const Json start, ask_scheduler(session, "try " + json_text(question)));
+  const int64_t ms = start.value("start_ms", int64_t{0});
+  cli::complain(absl::StrCat(
+      "Job 0 to start at ",
+      ms == 0
+          ? "an unknown time"
+          : absl::FormatTime("%Y-%m-%dT%H:%M:%S", absl::FromUnixMillis(ms), absl::LocalTimeZone()),
+      " using ", start.value("cpus", 0), " processors on nodes ",
+      fold(start.value("hosts", std::vector<std::string>())), " in partition ",
+      start.value("queue", "")));
+  return 0;
+}
+
+}  // namespace xce::slurm
