@@ -3,6 +3,7 @@
 Includes are written from the workspace root ("libxce/model/job.h"). Visibility is private unless said otherwise.
 """
 
+load("//tools/build:combine.bzl", "combined")
 load("//tools/build:pure.bzl", "pure_mark")
 
 _WARNINGS = [
@@ -18,6 +19,9 @@ _CXX_WARNINGS = [
     "-Woverloaded-virtual",
 ]
 
+_ALONE = ".alone"
+_GTEST_MAIN = "//third_party/gtest:gtest_main"
+
 def _copts(srcs, copts):
     # g++ refuses C++ warnings for C only with a warning, which -Werror would raise: ask for them only when no C file is there.
     has_c = any([type(s) == "string" and s.endswith(".c") for s in srcs])
@@ -27,7 +31,7 @@ def xce_cc_library(name, srcs = [], hdrs = [], deps = [], copts = [], **kwargs):
     """A cc_library with XCE's warnings as errors."""
     native.cc_library(
         name = name,
-        srcs = srcs,
+        srcs = combined(name, srcs, kwargs.get("testonly", False)),
         hdrs = hdrs,
         copts = _copts(srcs, copts),
         deps = deps,
@@ -52,7 +56,7 @@ def xce_pure_library(name, srcs = [], hdrs = [], deps = [], copts = [], tags = [
     )
     native.cc_library(
         name = name,
-        srcs = srcs,
+        srcs = combined(name, srcs, kwargs.get("testonly", False)),
         hdrs = hdrs,
         copts = _copts(srcs, copts),
         tags = tags,
@@ -64,7 +68,7 @@ def xce_cc_binary(name, srcs = [], deps = [], copts = [], **kwargs):
     """A cc_binary with XCE's warnings as errors."""
     native.cc_binary(
         name = name,
-        srcs = srcs,
+        srcs = combined(name, srcs, kwargs.get("testonly", False)),
         copts = _copts(srcs, copts),
         deps = deps,
         **kwargs
@@ -79,10 +83,52 @@ def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, 
     native.cc_test(
         name = name,
         size = size,
-        srcs = srcs,
+        srcs = combined(name, srcs, testonly = True),
         copts = _copts(srcs, copts),
-        deps = deps + (["//third_party/gtest:gtest_main"] if main else []),
+        deps = deps + ([_GTEST_MAIN] if main else []),
         **kwargs
+    )
+
+def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [], **kwargs):
+    """A GoogleTest target that shares one binary with the other such tests of its package.
+
+    It still runs in its own process, and runs only the tests of its `srcs`. The BUILD file must end
+    with xce_folder_test_binary(). NAME.alone is the same test in a binary of its own, which is
+    quicker to rebuild while you work on one file. Use xce_cc_test for a test that needs its own
+    main(), optimisation, or replacements for library functions.
+    """
+    native.cc_test(
+        name = name + _ALONE,
+        size = size,
+        srcs = srcs,
+        copts = _copts(srcs, ["-O0"]),
+        data = data,
+        tags = tags + ["manual"],
+        deps = deps + [_GTEST_MAIN],
+        **kwargs
+    )
+    files = [native.package_name() + "/" + src for src in srcs if src.endswith(".cc")]
+    native.sh_test(
+        name = name,
+        size = size,
+        srcs = [":folder_tests"],
+        data = data,
+        env = {"XCE_TEST_FILES": " ".join(files)},
+        tags = tags,
+        **kwargs
+    )
+
+def xce_folder_test_binary():
+    """The binary of every xce_folder_test that the BUILD file has declared before this call."""
+    tests = [rule for name, rule in native.existing_rules().items() if name.endswith(_ALONE)]
+    srcs = {src.lstrip(":"): None for test in tests for src in test["srcs"]}.keys()
+    deps = {dep: None for test in tests for dep in test["deps"] if not dep.endswith(_GTEST_MAIN)}
+    xce_cc_binary(
+        name = "folder_tests",
+        testonly = True,
+        srcs = sorted(srcs),
+        copts = ["-O0"],
+        deps = deps.keys() + ["//tools/build:folder_test_main"],
     )
 
 def xce_capnp_library(name, srcs, deps = [], **kwargs):
