@@ -138,7 +138,7 @@ typedef struct {
   int status;            /* what the call returned */
   xce_outcome_t outcome; /* of the write */
   int attempts;
-  uint64_t job;      /* of -E_XCE_DUP_JOB */
+  XCE_JOB_MEMBER;    /* of -E_XCE_DUP_JOB */
   bool same_body;    /* of -E_XCE_DUP_JOB: that job was submitted with the same body */
   char message[512]; /* for people */
   char trail[1024];  /* attempts: endpoint, class, milliseconds */

@@ -1,6 +1,9 @@
 /* Values that operations take and give. Strings are NUL-terminated UTF-8; NULL in an input means
  * "not given", outputs never hold NULL strings. What a call gives is freed with the xce_free_...
- * function of its type, by any thread. */
+ * function of its type, by any thread.
+ *
+ * The layout of every struct in these headers is frozen, so that compiled programs keep working
+ * with newer libraries. Fields added after release 0.3 are accessed by name: see xce/fields.h. */
 #ifndef XCE_TYPES_H_
 #define XCE_TYPES_H_
 
@@ -9,6 +12,27 @@
 #include <stdint.h>
 
 #include "xce/config.h"
+
+/* A job id member: one uint64_t named both `job` and `job_id` (its name in release 0.1). The names
+ * share an anonymous union. -Wmissing-braces is turned off, because it would reject positional
+ * initializers such as {id, 1}. Define XCE_NO_JOB_ID to get a plain `job` member and keep that
+ * warning. cgo cannot access anonymous unions and always gets the plain member. */
+#if defined(XCE_NO_JOB_ID) || defined(GO_CGO_GOSTRING_TYPEDEF)
+#define XCE_JOB_MEMBER uint64_t job
+#elif defined(__GNUC__)
+#pragma GCC diagnostic ignored "-Wmissing-braces"
+#define XCE_JOB_MEMBER  \
+  __extension__ union { \
+    uint64_t job;       \
+    uint64_t job_id;    \
+  }
+#else
+#define XCE_JOB_MEMBER \
+  union {              \
+    uint64_t job;      \
+    uint64_t job_id;   \
+  }
+#endif
 
 #ifdef __cplusplus
 extern "C" {
@@ -123,14 +147,14 @@ typedef struct {
 } xce_gres_t;
 typedef struct {
   xce_dependency_kind_t kind;
-  uint64_t job;
+  XCE_JOB_MEMBER;
   uint32_t delay_s; /* so much later */
 } xce_dependency_t;
 
 /* Which running job's allocation a command runs in. job 0: none, it is a job of its own. The
  * rest but hosts is the controllers' to fill in. */
 typedef struct {
-  uint64_t job;
+  XCE_JOB_MEMBER;
   const char* const* hosts; /* submitting: where, one step a host; "*": on each of the job's; none:
                                on its first. Of a job: all hosts of the job that it belongs to */
   size_t nhosts;
@@ -472,31 +496,31 @@ typedef struct {
   bool active;
 } xce_joined_t;
 typedef struct {
-  uint64_t job;
+  XCE_JOB_MEMBER;
   uint32_t count;
   bool existing;
 } xce_submitted_t;
 
 typedef struct {
-  uint64_t job;
+  XCE_JOB_MEMBER;
   uint32_t attempt;
   const xce_alloc_t* allocs;
   size_t nallocs;
 } xce_dispatch_t;
 typedef struct {
-  uint64_t job;
+  XCE_JOB_MEMBER;
   const char* reason;
   bool hopeless; /* a dependency can never be met: the job is ended with that reason */
   xce_why_t why;
   uint32_t tasks; /* of its record, from `job` on; 0: all */
 } xce_pend_reason_t;
 typedef struct { /* a running job is stopped and waits again, like a requeued one */
-  uint64_t job;
+  XCE_JOB_MEMBER;
   uint32_t attempt;
   const char* reason;
 } xce_eviction_t;
 typedef struct {
-  uint64_t job;
+  XCE_JOB_MEMBER;
   int64_t start_ms; /* milliseconds since the epoch; 0: not known any more */
 } xce_estimate_t;
 
@@ -511,7 +535,7 @@ typedef enum {
 typedef struct {          /* a worker's report of a job */
   uint64_t outbox_seq;    /* rises by one a report of a host, over restarts */
   xce_notify_kind_t kind; /* set by xcecli_notify_* */
-  uint64_t job;
+  XCE_JOB_MEMBER;
   uint32_t attempt;
   int32_t exit_code;
   uint32_t exit_signal;
