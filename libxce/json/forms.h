@@ -341,7 +341,7 @@ template <typename T>
 bool JsonReader::read_member(const JsonField& field, T* member) {
   using Value = std::decay_t<decltype(plain(*member))>;
   if constexpr (std::is_same_v<Value, std::shared_ptr<const Step>>) {
-    Step step;
+    Step step = *member == nullptr ? Step{} : **member;
     read_fields(&step);
     if (step.job == 0 && !step.hosts.empty())
       throw BadRequest("step_hosts are of the job that step_of names");

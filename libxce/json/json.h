@@ -72,6 +72,8 @@ class BadRequest : public std::runtime_error {
 JsonRequest parse_request(const char* text);
 
 JobSpec read_submission(const JsonRequest& from);
+// Overwrites the fields of `spec` that `from` names. Refuses the script, args, env and array.
+void read_spec_fields(const JsonRequest& from, JobSpec* spec);
 struct JobQuery {
   JobFilter filter;
   bool stale_ok = false;

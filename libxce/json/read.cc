@@ -167,6 +167,12 @@ JobSpec read_submission(const JsonRequest& from) {
   return spec;
 }
 
+void read_spec_fields(const JsonRequest& from, JobSpec* spec) {
+  JsonReader in(from);
+  in.read_fields(spec);
+  in.finish();
+}
+
 JobQuery read_job_query(const JsonRequest& from) {
   JsonReader in(from);
   JobQuery query;
