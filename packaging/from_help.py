@@ -2,6 +2,7 @@
 """Makes manual pages and completions of what programs say with --help, so that each thing is written once.
 
 from_help.py man PROGRAM SECTION RELEASE   a manual page of PROGRAM and its commands
+from_help.py markdown PROGRAM              the same as sections of a Markdown page
 from_help.py bash|zsh|fish PROGRAM         completions of its commands and options
 """
 
@@ -87,6 +88,12 @@ def man(pages, section, release):
         print(f".SS {roff(page.path)}\n{roff(page.lines[0])}\n{body(page)}")
 
 
+def markdown(pages):
+    for page in pages:
+        level = "#" * min(len(page.words) + 1, 4)
+        print(f"{level} {page.path}\n\n```text", *page.lines, "```\n", sep="\n")
+
+
 def quoted(text):
     return "'" + text.replace("'", "'\\''") + "'"
 
@@ -143,7 +150,7 @@ def main(kind, program, *rest):
     if kind == "man":
         man(pages, *rest)
     else:
-        {"bash": bash, "zsh": zsh, "fish": fish}[kind](pages)
+        {"bash": bash, "zsh": zsh, "fish": fish, "markdown": markdown}[kind](pages)
 
 
 if __name__ == "__main__":

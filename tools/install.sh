@@ -88,8 +88,8 @@ if [ $part = all ]; then
   done
   put 644 packaging/systemd/xce.sysusers lib/sysusers.d/xce.conf
   for example in packaging/etc/*; do put 644 "$example" "share/doc/xce/etc/${example##*/}"; done
-  for page in README.md ARCHITECTURE.md docs/*.md docs/tools/*.md; do
-    [ ! -f "$page" ] || put 644 "$page" "share/doc/xce/${page#docs/}"
+  for page in *.md docs/*.md docs/*/*.md docs/*/*/*.md docs/images/*; do
+    [ ! -f "$page" ] || put 644 "$page" "share/doc/xce/$page"
   done
   for example in examples/* examples/slurm/* libxce/examples/*.c libxce/examples/*_wait.cc; do
     [ ! -f "$example" ] || put 644 "$example" "share/doc/xce/examples/${example##*examples/}"

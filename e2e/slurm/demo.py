@@ -12,7 +12,7 @@ import tempfile
 import cases
 import packages
 
-# Those of docs/tools/snakemake.md, to be fetched once for both.
+# Those of docs/slurm/tools/snakemake.md, to be fetched once for both.
 PACKAGES = ["snakemake", "snakemake-executor-plugin-slurm", "snakemake-executor-plugin-cluster-generic"]
 PARTS = 12
 PIPELINE = f"""

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Does what the pages in docs/tools/ tell their readers to do, in a site.
+"""Does what the pages in docs/slurm/tools/ tell their readers to do, in a site.
 
 usage: pages.py [--install] [PAGE...]      default: all; --install only fetches what they need
 
 A page's fenced blocks, from top to bottom:
-  ```python Snakefile      is the file of that name
+  ```python title="NAME"   is the file of that name
   ```sh                    is typed; what installs a client fetches it once, in a folder for tests, or skips the page
   ```text                  is what the commands before it have printed, among other things
 """
@@ -17,8 +17,8 @@ import sys
 import cases
 import packages
 
-PAGES = pathlib.Path("docs/tools").absolute()
-BLOCK = re.compile(r"^```(\w+)(?: (\S+))?\n(.*?)^```$", re.M | re.S)
+PAGES = pathlib.Path("docs/slurm/tools").absolute()
+BLOCK = re.compile(r"^```(\w+)(?: title="(\S+)")?\n(.*?)^```$", re.M | re.S)
 
 
 # Tests run as root, on fewer processors than they ask for.

@@ -87,7 +87,7 @@ TEST(Options, EveryOneOfTheManualHasAnEffect) {
   EXPECT_EQ(names_of(scancel_options()), names_of(kScancel));
 }
 
-// The tables of docs/slurm-options.md, one for each effect.
+// The tables of docs/reference/slurm-options.md, one for each effect.
 std::string tables() {
   const std::pair<const char*, std::vector<Option>> commands[] = {{"sbatch", sbatch_options()},
                                                                   {"srun", srun_options()},
@@ -121,9 +121,9 @@ std::string tables() {
 }
 
 TEST(Options, ThePageAboutThemHasTheSameTables) {
-  std::ifstream page("docs/slurm-options.md");
+  std::ifstream page("docs/reference/slurm-options.md");
   const std::string text(std::istreambuf_iterator<char>(page), {});
-  EXPECT_NE(text.find(tables()), text.npos) << "docs/slurm-options.md should have\n\n" << tables();
+  EXPECT_NE(text.find(tables()), text.npos) << "docs/reference/slurm-options.md should have\n\n" << tables();
 }
 
 }  // namespace

@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""Runs the examples of the README and the manual against `xce up` and compares their output.
+
+usage: pages_test.py [--built DIR] [--update] [PAGE...]
+
+Each page gets a new cluster and one shell. A fenced block with title="NAME" is written to the file
+NAME. In a `console` block, a line that starts with "$ " is a command, which must succeed, and the
+lines after it are its output. Times may differ from the page, and so may all numbers in a block
+that follows the line "<!-- numbers vary -->". --update writes the actual output into the page.
+"""
+
+import argparse
+import contextlib
+import dataclasses
+import getpass
+import os
+import pathlib
+import re
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+
+PAGE_TIMEOUT_S = 120
+END_JOBS = "xce kill --state alive; xce wait $(xce jobs --state alive | grep -o '^[0-9]*')"
+FILE = re.compile(r'^```\w+ title="([^"]+)"\n(.*?)^```$', re.M | re.S)
+CONSOLE = re.compile(r"^(<!-- numbers vary -->\n)?```console\n(.*?)^```$", re.M | re.S)
+COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.M)
+TIME = re.compile(
+    r"\d{4}-\d\d-\d\d(T[\d:.]+Z)?|\b\d+(:\d\d)+\b|\b[\d.]+ ?(ms|s|min)\b( ago)?|\bnow\b"
+)
+
+
+@dataclasses.dataclass
+class Example:
+    command: str
+    output: str
+    output_span: tuple[int, int]  # in the page's text
+    numbers_vary: bool
+
+
+def examples(text: str) -> list[Example]:
+    return [
+        Example(match[1], match[2], match.span(2), bool(block[1]))
+        for block in CONSOLE.finditer(text)
+        for match in COMMAND.finditer(text, *block.span(2))
+    ]
+
+
+def comparable(output: str, numbers_vary: bool) -> list[list[str]]:
+    output = TIME.sub("TIME", output)
+    if numbers_vary:
+        output = re.sub(r"\d+(\.\d+)?[KMGT]?", "N", output)
+    return [line.split() for line in output.splitlines()]
+
+
+def substitute(text: str, names: dict[str, str]) -> str:
+    """Replaces whole words, and keeps the columns of tables aligned."""
+
+    def replacement(match: re.Match[str]) -> str:
+        word = names[match[1]]
+        return (word + "  ").ljust(len(match[0])) if match[2] else word
+
+    return re.sub(rf"(?<!\w)({'|'.join(map(re.escape, names))})(?!\w)(  +)?", replacement, text)
+
+
+@contextlib.contextmanager
+def cluster(env: dict[str, str]) -> Iterator[str]:
+    """Runs `xce up` and yields the address of its API server."""
+    with subprocess.Popen(["xce", "up"], env=env, stdout=subprocess.PIPE, text=True) as up:
+        try:
+            addresses = (re.search(r"http://([\d.:]+)/", line) for line in up.stdout or [])
+            address = next((match[1] for match in addresses if match), None)
+            if address is None:
+                sys.exit("xce up did not start")
+            try:
+                ready = "until xce hosts | grep -qw UP; do sleep 0.02; done"
+                subprocess.run(["sh", "-c", ready], env=env, check=True, timeout=PAGE_TIMEOUT_S)
+                yield address
+            finally:
+                subprocess.run(["sh", "-c", END_JOBS], env=env, check=False, capture_output=True)
+        finally:
+            up.terminate()
+
+
+def run(text: str, built: pathlib.Path) -> list[tuple[str, str]]:
+    """Returns the exit code and the output of each command of a page, with the page's names."""
+    # A short path, because the daemons make Unix sockets below it.
+    with tempfile.TemporaryDirectory(prefix="xce-", dir="/tmp") as scratch:
+        home = pathlib.Path(scratch, "home")
+        home.mkdir()
+        folders = [built / name for name in ("cli", "controller", "scheduler", "worker", "apiserver")]
+        env = {
+            "HOME": str(home),
+            "PATH": ":".join([*map(str, folders), "/usr/bin", "/bin"]),
+            "LD_LIBRARY_PATH": str(built / "libxce/abi"),
+            "PYTHONPATH": str(pathlib.Path("python").absolute()),
+            "PYTHONDONTWRITEBYTECODE": "1",
+            "TZ": "UTC",
+        }
+        for name, content in FILE.findall(text):
+            (home / name).write_text(content)
+        with cluster(env) as address:
+            names = {
+                "/home/ann": str(home),
+                "ann": getpass.getuser(),
+                "node1": socket.gethostname(),
+                "127.0.0.1:9980": address,
+            }
+            commands = [substitute(example.command, names) for example in examples(text)]
+            script = "".join(
+                f"{{ {command}\n}} >{scratch}/{i}.out 2>&1; echo $? >{scratch}/{i}.code\n"
+                for i, command in enumerate(commands)
+            )
+            with subprocess.Popen(
+                ["bash", "-c", script],
+                env=env,
+                cwd=home,
+                stdin=subprocess.DEVNULL,
+                start_new_session=True,
+            ) as shell:
+                try:
+                    shell.wait(PAGE_TIMEOUT_S)
+                except subprocess.TimeoutExpired:
+                    os.killpg(shell.pid, signal.SIGKILL)
+
+        def read(name: str) -> str:
+            path = pathlib.Path(scratch, name)
+            return path.read_text() if path.exists() else "(timed out)"
+
+        examples_of = {actual: example for example, actual in names.items()}
+        return [
+            (read(f"{i}.code").strip(), substitute(read(f"{i}.out"), examples_of))
+            for i in range(len(commands))
+        ]
+
+
+def check(page: pathlib.Path, built: pathlib.Path, update: bool) -> bool:
+    if page.parent.name == "admin" and os.geteuid() != 0:
+        print(f"skipped {page}: only root can administer a cluster")
+        return True
+    text = page.read_text()
+    passed = True
+    edits = []
+    for example, (code, output) in zip(examples(text), run(text, built), strict=True):
+        vary = example.numbers_vary
+        differs = comparable(output, vary) != comparable(example.output, vary)
+        if code != "0" or (differs and not update):
+            print(f"{page}: $ {example.command}\nexpected:\n{example.output}", end="")
+            print(f"got, with exit code {code}:\n{output}")
+            passed = False
+        elif differs:
+            lines = "".join(line.rstrip() + "\n" for line in output.splitlines())
+            edits.append((example.output_span, lines))
+    for (start, end), lines in reversed(edits):
+        text = text[:start] + lines + text[end:]
+    if edits:
+        page.write_text(text)
+    print("ok  " if passed else "FAIL", page, flush=True)
+    return passed
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--built", type=pathlib.Path, default="bazel-bin")
+    parser.add_argument("--update", action="store_true")
+    parser.add_argument("pages", type=pathlib.Path, nargs="*")
+    options = parser.parse_args()
+    candidates = [pathlib.Path("README.md"), *sorted(pathlib.Path("docs").rglob("*.md"))]
+    pages = options.pages or [page for page in candidates if examples(page.read_text())]
+    if not pages:
+        sys.exit("no page has a console block; run this from the root of the repository")
+    results = [check(page, options.built.absolute(), options.update) for page in pages]
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
