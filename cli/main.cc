@@ -1,4 +1,4 @@
-// xce: the tool with which people submit jobs and see what became of them. docs/cli.md describes
+// xce: the tool with which people submit jobs and see what became of them. docs/reference/cli.md describes
 // every command.
 #include <algorithm>
 #include <string>

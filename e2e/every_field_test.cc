@@ -1,5 +1,5 @@
 // Every field of the schema, set in turn, comes through every form that its value takes on its way: a
-// field that was forgotten somewhere fails by name. See docs/adding-a-field.md.
+// field that was forgotten somewhere fails by name. See docs/internals/extending.md.
 #include <capnp/dynamic.h>
 #include <capnp/message.h>
 #include <gtest/gtest.h>

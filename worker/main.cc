@@ -133,7 +133,7 @@ class SignalThread {
   std::thread thread_;
 };
 
-// As whom jobs run. An identity that nobody has proven never becomes a uid: docs/security.md.
+// As whom jobs run. An identity that nobody has proven never becomes a uid: docs/admin/hosts.md.
 // False: that is not said, or cannot be; it has been explained.
 bool choose_users(const Options& options, JobSettings* settings) {
   const bool root = geteuid() == 0, tls = !options.tls_cert.empty();
@@ -210,7 +210,7 @@ bool choose_pam(const Options& options, JobSettings* settings) {
       options.shepherd.substr(0, options.shepherd.rfind('/') + 1) + "xce_pam_session";
   for (const std::string& needed : {file, program}) {
     if (access(needed.c_str(), R_OK) == 0) continue;
-    spdlog::error("--pam {}: cannot read {}: {} (docs/security.md tells what is needed)",
+    spdlog::error("--pam {}: cannot read {}: {} (docs/admin/hosts.md tells what is needed)",
                   options.pam, needed, std::strerror(errno));
     return false;
   }

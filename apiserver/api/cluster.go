@@ -191,7 +191,7 @@ func (s *Server) transfer(ctx context.Context, in *transferInput) (*transferOutp
 
 const memberWords = " The answer comes when that is done; 429: it goes on by itself, or another change is under way: send it again, which does no harm."
 
-// registerMembers has changes of the controllers: see docs/operating.md for what to do before and after.
+// registerMembers has changes of the controllers: see docs/admin/controllers.md for what to do before and after.
 func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary string, need access) huma.Operation) {
 	control := func(ctx context.Context, key *Once, action string, id uint64, host string, port uint16) (*saidOutput, error) {
 		if (host == "") != (port == 0) {

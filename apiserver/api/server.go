@@ -138,7 +138,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	config.DocsPath = ""     // its page would load scripts from elsewhere
 	config.SchemasPath = ""
 	config.Info.Description = "REST interface of an XCE cluster. Errors are problem+json with code, request_id and retryable. " +
-		"docs/rest.md of the sources has examples."
+		"docs/reference/rest.md of the sources has examples."
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"bearer": {Type: "http", Scheme: "bearer", BearerFormat: "JWT",
 		Description: "sub: the user, xce_role: viewer, user or admin, xce_uid and xce_gid where this server does not know the user"}}
 	huma.NewErrorWithContext = problemOfHuma

@@ -1,5 +1,5 @@
 // Package outside asks what lies outside this process and may hang: files of a file server, name services. Such a question has a goroutine of
-// its own (and an operating system's thread while it hangs), and the caller waits for a limited time: docs/decisions/waiting.md.
+// its own (and an operating system's thread while it hangs), and the caller waits for a limited time: docs/internals/requests.md.
 // Safe for all goroutines.
 package outside
 

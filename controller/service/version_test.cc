@@ -1,4 +1,4 @@
-// The cluster's version (docs/decisions/versions.md), as a controller of the next release raises it.
+// The cluster's version (docs/internals/storage.md), as a controller of the next release raises it.
 #include "libxce/base/version.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The waiting tasks of an array are one record (docs/decisions/array-records.md): what it costs,
+// The waiting tasks of an array are one record (docs/internals/storage.md): what it costs,
 // and how single tasks leave it.
 #include <cstdint>
 

@@ -1,5 +1,5 @@
 // The schemas still have all that a release had, at the same places; what is new says so, because a
-// cluster of several releases must know (docs/decisions/versions.md).
+// cluster of several releases must know (docs/internals/storage.md).
 #include "e2e/formats/schema.h"
 
 #include <gtest/gtest.h>

@@ -111,7 +111,7 @@ TEST_F(KillPrimary, AClientThatKnowsOnlyAStandbyLandsOnThePrimaryInOneHop) {  //
   EXPECT_EQ(client.master(), cluster_->address(primary));
 }
 
-TEST_F(KillPrimary, TheLastControllerStillTellsTheClustersStatus) {  // docs/semantics.md
+TEST_F(KillPrimary, TheLastControllerStillTellsTheClustersStatus) {  // docs/start/guarantees.md
   start({});
   Client client(cluster_->masters(), 3000);
   ASSERT_GT(client.submit("true", "one", cluster_->dir()), 0);

@@ -1,5 +1,5 @@
 // A running cluster is upgraded to the next release, one controller after the other, as
-// docs/operating.md says ("Upgrading without a pause"); primaries die in between, and one controller
+// docs/admin/upgrade.md says; primaries die in between, and one controller
 // goes back. No acknowledged write is lost or done twice, and new rules act once all know them.
 #include "e2e/cluster/run.h"
 #include "e2e/scenarios/loaded.h"

@@ -15,7 +15,7 @@ constexpr milliseconds kBetweenTries{100};
 constexpr milliseconds kBetweenCounts{1000};
 constexpr int kCountDeadlineMs = 5000;
 constexpr size_t kMaxFailures = 20;
-// Exit codes of the command line (docs/cli.md).
+// Exit codes of the command line (docs/reference/cli.md).
 constexpr int kNoLeader = 5, kOutcomeUnknown = 6, kWaitNoLeader = 125;
 constexpr int kWaitEvery = 6;  // of the command line's jobs one is waited for
 constexpr int kCurlRefused = 7;

@@ -1,5 +1,5 @@
 // The hostile user of the soak: an ordinary user with the ordinary protocol who sends what hurt
-// once (docs/security.md), and any other request that the schema has words for. He works and rests
+// once (docs/admin/security.md), and any other request that the schema has words for. He works and rests
 // by turns, so that others' waits can be compared. I/O, a thread of his own.
 #ifndef XCE_E2E_SOAK_MALLORY_H_
 #define XCE_E2E_SOAK_MALLORY_H_

@@ -1,4 +1,4 @@
-// A program that follows the apiserver's stream of changes as docs/rest.md tells it to: it resumes
+// A program that follows the apiserver's stream of changes as docs/reference/rest.md tells it to: it resumes
 // with Last-Event-ID after every lost connection, and reads everything anew when it is told that
 // something is missing. At the end it must know how every job ended. I/O, a thread of its own.
 #ifndef XCE_E2E_SOAK_STREAM_H_

@@ -177,7 +177,7 @@ TEST(Client, ALateAnswerIsNobodyElses) {
   EXPECT_EQ(xcecli_generation(client), 1u) << "the test needs one connection";
 }
 
-TEST(Client, ClusterStatusNeedsNoPrimary) {  // L1.1; docs/semantics.md
+TEST(Client, ClusterStatusNeedsNoPrimary) {  // L1.1; docs/start/guarantees.md
   const auto standby = [](int refusal, uint64_t node) {
     return [=](const Seen& s) {
       Answer a;

@@ -83,7 +83,7 @@ int sorted_jobs(const Sorting& sorting, JobFilter filter, std::chrono::seconds p
                 const ReadJobs& read, SortedPage* out) {
   const Key* const key = std::find_if(std::begin(kKeys), std::end(kKeys),
                                       [&](const Key& one) { return sorting.by == one.name; });
-  if (key == std::end(kKeys)) throw BadRequest("jobs cannot be sorted by that; see docs/libxce.md");
+  if (key == std::end(kKeys)) throw BadRequest("jobs cannot be sorted by that; see docs/reference/c-api.md");
   const Before before{filter.descending};
   std::optional<Place> after;
   if (!sorting.token.empty()) after = place_of(sorting, filter.descending);

@@ -1,6 +1,6 @@
 // How a person without a certificate gets one. The program makes a key in memory and shows its public
 // half to a voucher: a daemon that finds out who asks, and signs a short-lived certificate
-// (docs/decisions/people.md). I/O; any thread.
+// (docs/internals/requests.md). I/O; any thread.
 //
 // One line goes each way:
 //   to the local socket   "key BASE64"         the kernel names the user

@@ -55,7 +55,7 @@ class Cluster:
         _lib.xcecli_start(self._context)  # not reached yet? Calls go on trying.
 
     def call(self, operation: str, **request: Any) -> Any:
-        """One operation of docs/libxce.md, "JSON". Raises Error when it is refused, or not answered in time."""
+        """One operation of docs/reference/c-api.md, "JSON". Raises Error when it is refused, or not answered in time."""
         answer = ctypes.c_void_p()
         text = json.dumps(request).encode()
         status = _lib.xcecli_json(self._context, operation.encode(), text, ctypes.byref(answer))

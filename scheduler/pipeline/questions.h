@@ -1,4 +1,4 @@
-// Answers what people ask the active scheduler; docs/scheduler.md lists the questions.
+// Answers what people ask the active scheduler; docs/reference/c-api.md lists the questions.
 //
 // One thread of its own, which rests after each answer: they cost time and the view's lock, and
 // anybody may ask.

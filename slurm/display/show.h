@@ -37,7 +37,7 @@ bool is_meant(const JobRow& row, const std::vector<StepRef>& refs);
 // One job for each task that waits.
 absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs);
 
-// What the active scheduler answers to a question of docs/decisions/slurm.md, section 7.
+// What the active scheduler answers to a question of docs/reference/c-api.md.
 absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question);
 
 std::string user_name(uint32_t uid);  // its number, if this machine does not know it

@@ -1,6 +1,6 @@
 // The guard of a job that may be started elsewhere once its lease has run out: the parent of its
 // shepherd. Whichever of the two is killed, the other ends the whole job, without a worker, a
-// launcher or a controller: docs/decisions/leases.md. For a single-threaded
+// launcher or a controller: docs/internals/execution.md. For a single-threaded
 // process.
 #ifndef XCE_WORKER_SHEPHERD_GUARD_H_
 #define XCE_WORKER_SHEPHERD_GUARD_H_

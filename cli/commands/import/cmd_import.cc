@@ -109,7 +109,7 @@ void register_import(Registry* registry) {
       "  xce import /etc/slurm/slurm.conf            changes nothing\n"
       "  sacctmgr dump CLUSTER file=accounts\n"
       "  xce import slurm.conf --accounts accounts --apply\n"
-      "docs/coming-from-slurm.md tells the rest.",
+      "docs/slurm/migration.md tells the rest.",
       run_import);
   CLI::App* const app = command.app;
   app->add_option("FILE", options.conf, "slurm.conf")->required();

@@ -109,7 +109,7 @@ class Setup {
                      "\"\nmetrics_listen = \"127.0.0.1:9991\"\n", tls_lines(kPki, "controller"),
                      "\n[scheduler]\nname = \"", host, "\"\n", tls_lines(kPki, "scheduler")));
     file.add("/etc/xce/apiserver.yaml",
-             absl::StrCat("# Beyond loopback it needs https: docs/rest.md\n"
+             absl::StrCat("# Beyond loopback it needs https: docs/admin/api-server.md\n"
                           "listen: 127.0.0.1:9980\nauth:\n  key_file: ",
                           kPki, "/token.key\nbackend:\n  peers: [\"", masters_, "\"]\n  name: ",
                           host, "\n  tls_ca: ", kPki, "/ca.crt\n  tls_cert: ", kPki,
@@ -180,7 +180,7 @@ void register_setup(Registry* registry) {
   auto [setup, options] = registry->add_with<SetupOptions>(
       "setup", "make a cluster of several machines: a file for each",
       "  xce setup --controllers ctl1,ctl2,ctl3\n"
-      "Then copy each file to its machine and run 'xce join FILE' there. docs/production.md has "
+      "Then copy each file to its machine and run 'xce join FILE' there. docs/admin/deploy.md has "
       "the\nwhole of it.",
       run_setup);
   add_parsed(setup.app, "--controllers", &options.controllers, parse_names,

@@ -1,7 +1,7 @@
 // One controller on a bench: in one thread, without sockets, disks and clock. A request goes in as
 // the bytes of its frame, as the gateway would take it; frames come out. What that costs is
 // counted, not timed, so the same requests always cost the same. For tests of the rule that no
-// request hurts anybody but its sender (docs/semantics.md).
+// request hurts anybody but its sender (docs/start/guarantees.md).
 #ifndef XCE_CONTROLLER_SERVICE_TESTING_BENCH_H_
 #define XCE_CONTROLLER_SERVICE_TESTING_BENCH_H_
 
