@@ -32,6 +32,16 @@ class Arena {
   }
   // Keeps another arena's memory for as long as its own.
   void keep(std::unique_ptr<Arena> other) { kept_.push_back(std::move(other)); }
+  // The model value that the result was converted from, for the fields that its C struct lacks.
+  // source<T>() must name the type that set_source was given.
+  template <typename T>
+  void set_source(T value) {
+    source_ = std::make_shared<const T>(std::move(value));
+  }
+  template <typename T>
+  const T& source() const {
+    return *static_cast<const T*>(source_.get());
+  }
   // Zeroed, aligned for anything.
   void* bytes(size_t n) {
     constexpr size_t kAlign = alignof(std::max_align_t);
@@ -52,6 +62,7 @@ class Arena {
   static constexpr size_t kBlock = 4096;
   std::vector<std::unique_ptr<char[]>> blocks_;
   std::vector<std::unique_ptr<Arena>> kept_;
+  std::shared_ptr<const void> source_;
   char* next_ = nullptr;
   size_t left_ = 0;
 };
@@ -73,12 +84,16 @@ ArenaResult<T> new_result(size_t n) {
   return {raw, reinterpret_cast<T*>(memory + kHeader)};
 }
 
+// The arena of a result of new_result.
+inline Arena* arena_of(const void* items) {
+  Arena* arena;
+  std::memcpy(&arena, static_cast<const char*>(items) - alignof(std::max_align_t), sizeof arena);
+  return arena;
+}
+
 // Frees a result of new_result; null is fine.
 inline void free_result(void* items) {
-  if (items == nullptr) return;
-  Arena* arena;
-  std::memcpy(&arena, static_cast<char*>(items) - alignof(std::max_align_t), sizeof arena);
-  delete arena;
+  if (items != nullptr) delete arena_of(items);
 }
 
 }  // namespace xce::client

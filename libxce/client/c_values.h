@@ -1,5 +1,8 @@
 // Between model values and the C structs of xce/types.h, by the lists of libxce/model/fields.h: the
 // members of both have the same names. A list `x` is a pointer `x` and a count `nx` in C.
+//
+// The C structs are frozen. A model field without a C member is skipped on the way to C and keeps
+// its default on the way from C; programs access it by name (c_fields.cc).
 #ifndef XCE_LIBXCE_CLIENT_C_VALUES_H_
 #define XCE_LIBXCE_CLIENT_C_VALUES_H_
 
@@ -16,13 +19,18 @@
 
 namespace xce::client {
 
+// Compiles the statement that follows only if the struct C has this member.
+#define XCE_IF_C_HAS(C, member)                                                          \
+  if constexpr ([[maybe_unused]] auto has = [](auto* c) -> decltype(void(c->member)) {}; \
+                std::is_invocable_v<decltype(has), C*>)
+
 // ---- to C: all memory comes from the arena ------------------------------------------------------
 
 template <typename From, typename To>
 void to_c(const From& from, To* to, Arena* arena);
 
 #define XCE_FIELD_TO_C(member, Name)                                 \
-  {                                                                  \
+  XCE_IF_C_HAS(To, member) {                                         \
     const auto& value = plain(from.member);                          \
     if constexpr (is_vector<std::decay_t<decltype(value)>>::value) { \
       list_to_c(value, &to->member, arena);                          \
@@ -65,13 +73,16 @@ void to_c(const From& from, To* to, Arena* arena) {
 template <typename From, typename To>
 void from_c(const From& from, To* to);
 
-#define XCE_FIELD_FROM_C(member, Name)                                                            \
-  if constexpr (is_vector<std::decay_t<decltype(plain(to->member))>>::value) {                    \
-    std::decay_t<decltype(plain(to->member))> items(from.member == nullptr ? 0 : from.n##member); \
-    for (size_t i = 0; i < items.size(); ++i) from_c(from.member[i], &items[i]);                  \
-    to->member = std::move(items);                                                                \
-  } else {                                                                                        \
-    from_c(from.member, &to->member);                                                             \
+#define XCE_FIELD_FROM_C(member, Name)                                             \
+  XCE_IF_C_HAS(From, member) {                                                     \
+    using Value = std::decay_t<decltype(plain(to->member))>;                       \
+    if constexpr (is_vector<Value>::value) {                                       \
+      Value items(from.member == nullptr ? 0 : from.n##member);                    \
+      for (size_t i = 0; i < items.size(); ++i) from_c(from.member[i], &items[i]); \
+      to->member = std::move(items);                                               \
+    } else {                                                                       \
+      from_c(from.member, &to->member);                                            \
+    }                                                                              \
   }
 #define XCE_STRUCT_FROM_C(Struct, FIELDS)                                                \
   template <typename From, typename To>                                                  \
@@ -102,6 +113,7 @@ void from_c(const From& from, To* to) {
   }
 }
 
+#undef XCE_IF_C_HAS
 #undef XCE_FIELD_TO_C
 #undef XCE_STRUCT_TO_C
 #undef XCE_FIELD_FROM_C
@@ -110,6 +122,12 @@ void from_c(const From& from, To* to) {
 // ---- with what the lists leave out --------------------------------------------------------------
 
 JobSpec spec_from_c(const xce_job_spec_t& from);
+// False if a list of the spec has a length but no pointer.
+inline bool is_readable(const xce_job_spec_t& spec) {
+  return (spec.script != nullptr || spec.script_len == 0) &&
+         (spec.args != nullptr || spec.nargs == 0) && (spec.env != nullptr || spec.nenv == 0) &&
+         (spec.array != nullptr || spec.narray == 0);
+}
 xce_job_t job_to_c(const Job& from, Arena* arena);
 xce_event_t push_to_c(Index revision, const Push& from, Arena* arena);
 

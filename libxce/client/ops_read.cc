@@ -29,6 +29,7 @@ int give_list(xcecli_ctx_t ctx, C** out, size_t* n, const List& list) {
   for (size_t i = 0; i < items.size(); ++i) to_c(items[i], &result.items[i], result.arena);
   *out = result.items;
   *n = items.size();
+  result.arena->set_source(std::move(items));
   return 0;
 }
 
@@ -46,6 +47,7 @@ int give_page(xcecli_ctx_t ctx, xce_job_page_t** out, const Ask& ask) {
   to.njobs = page.jobs.size();
   to.jobs = result.arena->array<xce_job_t>(to.njobs);
   for (size_t i = 0; i < to.njobs; ++i) to.jobs[i] = job_to_c(page.jobs[i], result.arena);
+  result.arena->set_source(std::move(page.jobs));
   *out = result.items;
   return 0;
 }

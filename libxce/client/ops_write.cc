@@ -38,9 +38,7 @@ int xcecli_join(xcecli_ctx_t ctx, xce_host_role_t role, const xce_host_attrs_t* 
 }
 
 int xcecli_jobsub(xcecli_ctx_t ctx, const xce_job_spec_t* spec, xce_submitted_t* out) {
-  if (spec == nullptr || (spec->script == nullptr && spec->script_len > 0) ||
-      (spec->args == nullptr && spec->nargs > 0))
-    return -EINVAL;
+  if (spec == nullptr || !is_readable(*spec)) return -EINVAL;
   xce::Result result;
   const int rc = write(ctx, spec_from_c(*spec), &result);
   if (rc >= 0 && out != nullptr) *out = {result.job, result.count, result.existing};
@@ -58,7 +56,7 @@ int xcecli_jobctrl(xcecli_ctx_t ctx, const uint64_t* ids, size_t nids, xce_jobct
 
 int xcecli_jobmodify(xcecli_ctx_t ctx, const uint64_t* ids, size_t nids,
                      const xce_job_spec_t* fields, uint32_t mask) {
-  if (fields == nullptr || (ids == nullptr && nids > 0)) return -EINVAL;
+  if (fields == nullptr || !is_readable(*fields) || (ids == nullptr && nids > 0)) return -EINVAL;
   return write(ctx, xce::JobControl{{ids, ids + nids},
                                     xce::JobAction::kModify,
                                     0,
