@@ -17,6 +17,7 @@
 #include "libxce/client/operations.h"
 #include "libxce/json/json.h"
 #include "libxce/wire/by_fields.h"
+#include "libxce/wire/since.h"
 #include "libxce/wire/testing/fill.h"
 #include "worker/shepherd/job_files.h"
 
@@ -24,6 +25,9 @@ namespace xce {
 namespace {
 
 using Names = std::set<std::string>;
+
+// The C structs have the fields of release 0.3. C programs access newer ones by their JSON names.
+constexpr ClusterVersion kCStructsVersion = 3;
 
 // ---- forms --------------------------------------------------------------------------------------
 
@@ -99,6 +103,7 @@ struct Form {
   const char* name;
   Job (*follow)(const Job& job);
   Names without;  // fields that it leaves out on purpose
+  ClusterVersion version = own_version();  // it leaves out newer fields, too
 };
 const Form kForms[] = {
     {"a message", [](const Job& job) { return wire::decode_job(wire::encode_job(job)); }, {}},
@@ -108,22 +113,27 @@ const Form kForms[] = {
      {"spec.array"}},  // became tasks
     {"the history", through_the_history, {}},
     {"the shepherd's file", through_the_shepherds_file, {}},
-    {"the structs of C", through_c, {}},
+    {"the structs of C", through_c, {}, kCStructsVersion},
 };
 
 // ---- jobs ---------------------------------------------------------------------------------------
 
 struct Field {
   std::string name;
+  ClusterVersion since;                                        // 0: it was always there
   std::function<void(wire::Job::Builder, uint64_t seed)> set;  // to a value that the seed chooses
 };
+
+ClusterVersion since_of(capnp::StructSchema::Field field) {
+  return version_of(wire::since(field.getProto().getAnnotations()) + ".0");
+}
 
 std::vector<Field> fields_of_a_job() {
   std::vector<Field> fields;
   for (const auto field : capnp::Schema::from<wire::Job>().getFields()) {
     const std::string name = field.getProto().getName().cStr();
     if (name == "spec" || name == "id") continue;
-    fields.push_back({name, [name](wire::Job::Builder job, uint64_t seed) {
+    fields.push_back({name, since_of(field), [name](wire::Job::Builder job, uint64_t seed) {
                         if (name != "tasks" && name != "indices")
                           return wire::Filler(seed, 3, 10).fill(job, name.c_str());
                         job.setTasks(static_cast<uint32_t>(seed) + 2);
@@ -135,9 +145,10 @@ std::vector<Field> fields_of_a_job() {
   }
   for (const auto field : capnp::Schema::from<wire::JobSpec>().getFields()) {
     const std::string name = field.getProto().getName().cStr();
-    fields.push_back({"spec." + name, [name](wire::Job::Builder job, uint64_t seed) {
-                        wire::Filler(seed, 3, 10).fill(job.getSpec(), name.c_str());
-                      }});
+    fields.push_back(
+        {"spec." + name, since_of(field), [name](wire::Job::Builder job, uint64_t seed) {
+           wire::Filler(seed, 3, 10).fill(job.getSpec(), name.c_str());
+         }});
   }
   return fields;
 }
@@ -160,15 +171,17 @@ Job plain_job() {
 
 // Expects of each field that some value of it makes `check` true.
 void expect_of_each(const std::string& what, const Names& but,
-                    const std::function<bool(const Job& job)>& check) {
+                    const std::function<bool(const Job& job)>& check,
+                    ClusterVersion version = own_version()) {
   for (const Field& field : fields_of_a_job()) {
-    if (but.count(field.name) != 0) continue;
+    if (but.count(field.name) != 0 || field.since > version) continue;
     bool good = false;
     for (uint64_t seed = 0; seed < 50 && !good; ++seed) {
       capnp::MallocMessageBuilder message;
       auto job = message.initRoot<wire::Job>();
       start_plain(job);
       field.set(job, seed);
+      wire::clear_newer(job, version);
       good = check(wire::read_job(job.asReader()));
     }
     EXPECT_TRUE(good) << field.name << " is lost in " << what;
@@ -178,10 +191,13 @@ void expect_of_each(const std::string& what, const Names& but,
 TEST(EveryFieldOfAJob, ComesThroughEveryForm) {
   const std::string plain = wire::encode_job(plain_job());
   for (const Form& form : kForms)
-    expect_of_each(form.name, form.without, [&](const Job& job) {
-      const std::string given = wire::encode_job(job);
-      return given != plain && wire::encode_job(form.follow(job)) == given;
-    });
+    expect_of_each(
+        form.name, form.without,
+        [&](const Job& job) {
+          const std::string given = wire::encode_job(job);
+          return given != plain && wire::encode_job(form.follow(job)) == given;
+        },
+        form.version);
 }
 
 TEST(EveryFieldOfAJob, IsInTheFingerprint) {
@@ -226,8 +242,10 @@ void expect_every_field(const Names& counted, const Value& plain, const Find& fi
       told = told || state_of(value)->fingerprint() != state_of(plain)->fingerprint();
       client::Arena arena;
       C c = C();
-      client::to_c(value, &c, &arena);
-      in_c = in_c || bytes_of(client::value_from_c<Value>(c)) == given;
+      wire::clear_newer(from, kCStructsVersion);
+      const auto older = wire::read<Value>(from.asReader());
+      client::to_c(older, &c, &arena);
+      in_c = in_c || bytes_of(client::value_from_c<Value>(c)) == bytes_of(older);
     }
     EXPECT_TRUE(read) << name << " is lost in a message";
     EXPECT_TRUE(saved) << name << " is lost in a snapshot";

@@ -6,6 +6,7 @@
 #include <xce/client.h>
 #include <xce/cluster.h>
 #include <xce/convenience.h>
+#include <xce/fields.h>
 
 #include <algorithm>
 #include <atomic>
@@ -112,6 +113,14 @@ class Member {
     EXPECT_GE(CALL(xce_event_json, event, &json), 0);
     const std::string text = json == nullptr ? "" : json;
     CALL(xce_free_json, json);
+    xce_fields_t* fields = nullptr;
+    EXPECT_EQ(CALL(xce_event_fields, event, &fields), text.empty() ? -ENODATA : 0);
+    int64_t id = 0;
+    if (event->kind == XCE_EVENT_JOB) {
+      EXPECT_EQ(xce_fields_get_int(fields, "job/id", &id), 0);
+      EXPECT_EQ(id, event->job->id);
+    }
+    xce_free_fields(fields);
     std::lock_guard<std::mutex> lock(member->mutex_);
     member->pushed_.push_back({event->kind, event->job != nullptr ? event->job->id : event->id,
                                event->query_id, event->name == nullptr ? "" : event->name, text});
@@ -156,6 +165,7 @@ class ClientFunctions : public ClusterTest {
 
   void without_a_cluster();
   void of_jobs(xcecli_ctx_t ctx);
+  void of_fields_by_name(xcecli_ctx_t ctx);
   void of_operation_ids(xcecli_ctx_t ctx);
   void of_queues_and_limits(xcecli_ctx_t ctx);
   void of_hosts(xcecli_ctx_t ctx);
@@ -250,6 +260,64 @@ void ClientFunctions::of_jobs(xcecli_ctx_t ctx) {
   ASSERT_EQ(n, 1u);
   EXPECT_GE(users[0].finished, 2u);
   CALL(xce_free_users, users, n);
+}
+
+void ClientFunctions::of_fields_by_name(xcecli_ctx_t ctx) {
+  const char* const args[] = {"true"};
+  xce_job_spec_t spec;
+  xce_job_spec_init(&spec);
+  spec.args = args;
+  spec.nargs = 1;
+  xce_fields_t* fields = CALL(xce_fields_new);
+  DO(xce_fields_set_bool, fields, "hold", true);
+  DO(xce_fields_set_text, fields, "comment", "by \"name\"");
+  xce_submitted_t made{};
+  DO(xcecli_jobsub_with, ctx, &spec, fields, &made);
+  CALL(xce_free_fields, fields);
+
+  fields = xce_fields_new();
+  DO(xce_fields_set_json, fields, "ids", absl::StrCat("[", made.job, "]").c_str());
+  DO(xce_fields_set_int, fields, "priority", -5);
+  xce_fields_t* answer = nullptr;
+  DO(xcecli_call, ctx, "jobmodify", fields, &answer);
+  int64_t number = 0;
+  DO(xce_fields_get_int, answer, "changed", &number);
+  EXPECT_EQ(number, 1);
+  xce_free_fields(answer);
+  xce_free_fields(fields);
+
+  xce_job_page_t* page = nullptr;
+  DO(xcecli_jobinfo, ctx, made.job, &page);
+  EXPECT_EQ(page->jobs[0].state, XCE_JOB_HELD);
+  DO(xce_job_fields, page, 0, &fields);
+  xce_free_job_page(page);
+  const char* text = nullptr;
+  size_t n = 0;
+  DO(xce_fields_get_text, fields, "comment", &text);
+  EXPECT_STREQ(text, "by \"name\"");
+  DO(xce_fields_get_int, fields, "priority", &number);
+  EXPECT_EQ(number, -5);
+  DO(xce_fields_get_count, fields, "args", &n);
+  EXPECT_EQ(n, 1u);
+  xce_free_fields(fields);
+  DO(xcecli_jobctrl, ctx, &made.job, 1, XCE_JOBCTRL_KILL, 0, false);
+
+  xce_host_t* hosts = nullptr;
+  DO(xcecli_workerlist, ctx, &hosts, &n);
+  DO(xce_host_fields, hosts, 0, &fields);
+  DO(xce_fields_get_int, fields, "cpus", &number);
+  EXPECT_EQ(number, hosts[0].attrs.cpus);
+  xce_free_fields(fields);
+  xce_free_hosts(hosts, n);
+
+  xce_queue_t* queues = nullptr;
+  bool open = false;
+  DO(xcecli_queuelist, ctx, &queues, &n);
+  DO(xce_queue_fields, queues, 0, &fields);
+  DO(xce_fields_get_bool, fields, "open", &open);
+  EXPECT_TRUE(open);
+  xce_free_fields(fields);
+  xce_free_queues(queues, n);
 }
 
 void ClientFunctions::of_operation_ids(xcecli_ctx_t ctx) {
@@ -552,6 +620,7 @@ TEST_F(ClientFunctions, DoWhatTheirDocumentationSays) {
   without_a_cluster();
   Member user(cluster_->masters(), HostRole_user);
   of_jobs(user);
+  of_fields_by_name(user);
   of_operation_ids(user);
   of_queues_and_limits(user);
   of_hosts(user);

@@ -1,6 +1,7 @@
 #include "libxce/client/c_values.h"
 
 #include <capnp/message.h>
+#include <capnp/schema.h>
 
 #include <cstring>
 
@@ -28,6 +29,46 @@ TEST(CValues, EnumerationsOfANewerPeerAreBounded) {
   const wire::NewerPeer newer;
   EXPECT_EQ(wire::read_job(job.asReader()).state, JobState::kLost);
   EXPECT_EQ(wire::read_job(job.asReader()).desired, Desired::kKill);
+}
+
+// A C struct that is older than most fields of its model value.
+struct OldQueue {
+  const char* name;
+  const char* const* allowed_users;
+  size_t nallowed_users;
+};
+
+TEST(CValues, FieldsThatTheCStructLacksAreSkipped) {
+  Queue queue;
+  queue.name = "night";
+  queue.allowed_users = {"ann"};
+  queue.allowed_groups = {"lab"};
+  queue.open = false;
+  Arena arena;
+  OldQueue old = {};
+  to_c(queue, &old, &arena);
+  const auto back = value_from_c<Queue>(old);
+  EXPECT_EQ(back.name, "night");
+  EXPECT_EQ(back.allowed_users, queue.allowed_users);
+  EXPECT_TRUE(back.allowed_groups.empty());
+  EXPECT_TRUE(back.open);  // the model's default, not zero
+}
+
+// Compiled programs index tables by state, so to_c must map a new state to one that they know.
+TEST(CValues, StructsHoldOnlyTheStatesOfRelease03) {
+  Arena arena;
+  for (int i = 0; i < kJobStates; ++i) {
+    Job job;
+    job.state = static_cast<JobState>(i);
+    EXPECT_LE(job_to_c(job, &arena).state, XCE_JOB_LOST) << name_of(job.state);
+  }
+  for (const auto value : capnp::Schema::from<wire::HostState>().getEnumerants()) {
+    Host host;
+    host.state = static_cast<HostState>(value.getOrdinal());
+    xce_host_t c = {};
+    to_c(host, &c, &arena);
+    EXPECT_LE(c.state, XCE_HOST_GONE) << name_of(host.state);
+  }
 }
 
 TEST(Arena, HoldsSmallAndLargeAlignedAndZeroed) {
