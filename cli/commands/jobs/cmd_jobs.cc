@@ -240,6 +240,10 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
   if (context.json) {
     for (const auto& [state, all] : states) json["indices"][name_of(state)] = all.text();
     json["first_task"] = json_of(first, true);
+    // The keys of release 0.1. By value: inserting a key moves the others.
+    for (const auto& [old_key, key] :
+         {std::pair{"array_id", "id"}, {"task_count", "tasks"}, {"counts", "states"}})
+      json[old_key] = Json(json[key]);
     print_json(json);
     return kOk;
   }

@@ -102,7 +102,10 @@ absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
 void report(const Context& context, const SubmitCommand& command, bool array,
             const Submitted& submitted) {
   if (context.json) {
-    print_json(json_of(submitted, array));
+    Json json = json_of(submitted, array);
+    json["job_id"] = submitted.job;  // the keys of release 0.1
+    json["array"] = array;
+    print_json(json);
   } else if (command.quiet) {
     print(absl::StrCat(submitted.job, "\n"));
   } else {
