@@ -1,0 +1,17 @@
+"""Recorded facts that no longer hold, because a later release behaves differently on purpose.
+
+Each has an upgrade step in CHANGELOG.md. Do not add an entry to make a new change pass.
+"""
+
+import re
+
+# Release, a pattern for the command line, a pattern for the fact.
+_CHANGES: list[tuple[str, str, str]] = []
+
+
+def is_documented_change(release: str, line: str, fact: str) -> bool:
+    """Whether this fact of this release's recording is allowed to be missing."""
+    return any(
+        release == old and re.fullmatch(lines, line) and re.fullmatch(facts, fact)
+        for old, lines, facts in _CHANGES
+    )

@@ -1,0 +1,95 @@
+#!/usr/bin/python3 -B
+"""The example programs, command lines and REST calls of every release work with this build."""
+
+import contextlib
+import json
+import shlex
+import tempfile
+import unittest
+from pathlib import Path
+
+import cluster
+import facts
+import session
+from changes import is_documented_change
+
+ROOT = Path.cwd()  # the runfiles, laid out like bazel-bin and the source tree together
+LIBRARY = ROOT / "libxce/abi/libxce.so.0"
+HEADERS = ROOT / "libxce/include"
+RELEASES = session.kept_releases()
+STABLE_ABI = [release for release in RELEASES if (release / "exports.txt").exists()]
+
+
+class OldPrograms(unittest.TestCase):
+    cluster: cluster.Cluster
+    steps: list[session.Step]
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        stack = contextlib.ExitStack()
+        cls.addClassCleanup(stack.close)
+        directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        cls.cluster = stack.enter_context(cluster.running(ROOT, RELEASES, directory))
+        # First, because its job ids are those of a new cluster.
+        cls.steps = list(session.run(cls.cluster, RELEASES[-1].name))
+
+    def succeed(self, line: str) -> str:
+        done = self.cluster.shell(f"export LD_LIBRARY_PATH={LIBRARY.parent}; {line}")
+        self.assertEqual(done.returncode, 0, f"{line}\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    def compile(self, source: Path, headers: Path) -> None:
+        """Builds ./program, linked with today's library."""
+        compiler = "gcc -std=c11" if source.suffix == ".c" else "g++ -std=c++17"
+        files = shlex.join([f"-I{headers}", str(source), str(LIBRARY)])
+        self.succeed(f"{compiler} -Wall -Wextra -Wpedantic -Werror {files} -o program")
+
+    def run_c_examples(self, release: Path, headers: Path) -> None:
+        for name, key in [("submit.c", ""), ("submit_and_wait.cc", "key-$RANDOM-$$")]:
+            source = release / "examples" / name
+            masters = "$XCE_MASTERS" if "HOST:PORT" in source.read_text() else ""
+            self.compile(source, headers)
+            said = self.succeed(f"./program {masters} {key} sh -c 'echo ran'")
+            self.assertRegex(said, r"^job \d+ (is in state \d|ended with exit code 0)\n$")
+            job = said.split()[1]
+            self.assertEqual(self.succeed(f"xce wait --quiet {job} && xce logs {job}"), "ran\n")
+
+    def test_command_lines_and_rest_calls_give_the_recorded_results(self) -> None:
+        recordings = sorted(session.HERE.glob("*/recorded.json"))
+        self.assertTrue(recordings)
+        for recording in recordings:
+            release = recording.parent.name
+            rows = json.loads(recording.read_text())
+            self.assertEqual([row[0] for row in rows], [s.line for s in self.steps[: len(rows)]])
+            for (line, recorded), step in zip(rows, self.steps, strict=False):
+                with self.subTest(release=release, line=line):
+                    lost = facts.missing(recorded, step.observations)
+                    lost = [fact for fact in lost if not is_documented_change(release, line, fact)]
+                    self.assertFalse(lost, f"no longer true. The output:\n{step.output[:3000]}")
+
+    def test_c_examples_work_when_recompiled(self) -> None:
+        for release in RELEASES:
+            with self.subTest(release=release.name):
+                self.run_c_examples(release, HEADERS)
+
+    def test_c_binaries_work_without_recompiling(self) -> None:
+        self.assertTrue(STABLE_ABI)
+        for release in STABLE_ABI:
+            with self.subTest(release=release.name):
+                self.run_c_examples(release, release / "include")
+                self.compile(session.HERE / "layout.c", release / "include")
+                self.assertEqual(self.succeed("./program $XCE_MASTERS"), "ok\n")
+
+    def test_python_example_works_with_its_own_package_and_todays(self) -> None:
+        (self.cluster.directory / "Makefile").write_text("test:\n")
+        examples = sorted(session.HERE.glob("*/examples/futures.py"))
+        self.assertTrue(examples)
+        for example in examples:
+            for package in [example.parents[1] / "python", ROOT / "python"]:
+                with self.subTest(example=example, package=package):
+                    said = self.succeed(f"PYTHONPATH={package} python3 -B {example}")
+                    self.assertRegex(said, r"^1024\n11\n\d+ 0\n$")
+
+
+if __name__ == "__main__":
+    unittest.main()
