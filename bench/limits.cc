@@ -20,7 +20,7 @@ namespace xce::bench {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-double since_us(Clock::time_point begin) {
+double elapsed_us(Clock::time_point begin) {
   return std::chrono::duration<double, std::micro>(Clock::now() - begin).count();
 }
 void require(bool good, const char* what) {
@@ -63,7 +63,7 @@ double DsyncFile::write_block() {
   const auto begin = Clock::now();
   require(pwrite(fd_, block_.data(), kBlock, off_t{next_} * kBlock) == kBlock, "pwrite");
   next_ = (next_ + 1) % kBlocks;
-  return since_us(begin);
+  return elapsed_us(begin);
 }
 
 // Writes a block of its own file whenever it is told to.
@@ -126,7 +126,7 @@ Samples spawns(int count) {
     pid_t pid = 0;
     require(posix_spawn(&pid, args[0], nullptr, nullptr, args, environ) == 0, "posix_spawn");
     waitpid(pid, nullptr, 0);
-    samples.add(since_us(begin));
+    samples.add(elapsed_us(begin));
   }
   return samples;
 }
@@ -158,7 +158,7 @@ Samples round_trips(int count) {
   for (int i = 0; i < count; ++i) {
     const auto begin = Clock::now();
     require(write(fd, &byte, 1) == 1 && read(fd, &byte, 1) == 1, "echo");
-    samples.add(since_us(begin));
+    samples.add(elapsed_us(begin));
   }
   close(fd);
   echo.join();

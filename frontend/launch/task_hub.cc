@@ -20,8 +20,6 @@
 namespace xce::cli {
 namespace {
 
-using stream::steady_ms;
-
 constexpr size_t kKeyBytes = 32;
 constexpr size_t kMaxAddresses = 8;
 constexpr size_t kMaxCallers = 1000;      // beside one a host
@@ -147,7 +145,7 @@ void TaskHub::accept_all() {
     }
     callers_.push_back(std::make_unique<Caller>(
         Caller{std::make_unique<stream::Socket>(fd, context_, net::TlsSession::Side::kServer), "",
-               steady_ms()}));
+               stream::steady_ms()}));
   }
 }
 
@@ -187,7 +185,7 @@ void TaskHub::hear_host(uint32_t place, const Hear& each) {
 }
 
 void TaskHub::join(stream::Turn* turn, const Hear& each) {
-  const int64_t oldest_ms = steady_ms() - kCallerMs;
+  const int64_t oldest_ms = stream::steady_ms() - kCallerMs;
   const auto is_over = [&](const std::unique_ptr<Caller>& caller) {
     return caller->socket == nullptr || caller->since_ms < oldest_ms;
   };

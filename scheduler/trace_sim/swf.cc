@@ -36,9 +36,9 @@ enum Field {
 // Years of seconds are far below this; a larger number is a mistake, and sums must not overflow.
 constexpr double kLargest = 1e12;
 
-using Line = std::array<int64_t, kFields>;
+using SwfLine = std::array<int64_t, kFields>;
 
-absl::StatusOr<Line> parse_line(std::string_view text, const std::string& where) {
+absl::StatusOr<SwfLine> parse_line(std::string_view text, const std::string& where) {
   const std::vector<std::string> words = absl::StrSplit(
       absl::string_view(text.data(), text.size()), absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
   if (words.size() != kFields) {
@@ -46,7 +46,7 @@ absl::StatusOr<Line> parse_line(std::string_view text, const std::string& where)
         absl::StrCat(where, ": ", words.size(), words.size() == 1 ? " field" : " fields",
                      " where a job has 18 (Standard Workload Format)"));
   }
-  Line line;
+  SwfLine line;
   for (size_t i = 0; i < kFields; ++i) {
     double value;  // some archives have averages with decimals
     if (!absl::SimpleAtod(words[i], &value) || !std::isfinite(value)) {
@@ -99,9 +99,9 @@ absl::StatusOr<Trace> parse_swf(std::string_view text, const std::string& file) 
       continue;
     }
     const std::string where = absl::StrCat(file, " line ", number);
-    const absl::StatusOr<Line> parsed = parse_line(row, where);
+    const absl::StatusOr<SwfLine> parsed = parse_line(row, where);
     if (!parsed.ok()) return parsed.status();
-    const Line& line = *parsed;
+    const SwfLine& line = *parsed;
     if (line[kSubmit] < 0)
       return absl::InvalidArgumentError(
           absl::StrCat(where, ": a job needs a submit time, 0 or later"));

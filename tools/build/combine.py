@@ -7,6 +7,9 @@ Concatenation must not change what a file means. A file therefore joins a unit o
 name that an earlier file of that unit declared in an unnamed namespace, and macros are undefined at
 the end of the file that defines them. Declarations are recognised by clang-format's layout: they
 start in the first column. Units that are not needed stay empty.
+
+A file also sees the headers of the files before it. If one of them declares a name that the file
+uses privately, the compiler reports the clash: rename the private one.
 """
 
 import dataclasses
