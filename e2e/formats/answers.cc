@@ -18,7 +18,8 @@ nlohmann::json answers(const std::string& masters) {
     if (all[command].is_discarded()) all[command] = told.err;
   };
   for (const char* command :
-       {"jobs --all", "history --limit 0", "hosts", "queues", "reservation list", "limits *"})
+       {"jobs --all", "history --limit 0", "hosts", "queues", "reservation list", "limits *",
+        "account show", "qos show", "license show"})
     ask(command);
   const nlohmann::json jobs = all["jobs --all"];
   if (jobs.is_object())

@@ -346,6 +346,54 @@ void the_rest(xcecli_ctx_t admin, xcecli_ctx_t worker, const Jobs& jobs) {
   xce_free_backup_part(part);
 }
 
+// Accounts, a QOS and a license, and a held job that uses them and the other options.
+void policies_and_options(xcecli_ctx_t admin) {
+  xce_policy_t policy = {};
+  policy.kind = XCE_LICENSE;
+  policy.license = {"solver", 4, 1, 0};
+  DO(xcecli_policyctrl(admin, false, &policy));
+  policy = {};
+  policy.kind = XCE_QOS;
+  policy.qos = {"high", 10, {50, 500, 64, 4, 8, 7200}, {5, 50, 16, 2, 4, 3600}};
+  DO(xcecli_policyctrl(admin, false, &policy));
+  const char* const qos[] = {"high"};
+  policy = {};
+  policy.kind = XCE_ASSOCIATION;
+  policy.association = {"physics", "", "", 3, false, {20, 200, 32, 2, 4, 3600}, qos, 1};
+  DO(xcecli_policyctrl(admin, false, &policy));
+  policy.association = {"physics", "alice", "", 1, true, {}, nullptr, 0};
+  DO(xcecli_policyctrl(admin, false, &policy));
+  size_t n = 0;
+  xce_policy_t* policies = nullptr;
+  read([&] { return xcecli_policylist(admin, &policies, &n); },
+       [&] { xce_free_policies(policies, n); });
+
+  const xce_gres_t license = {"solver", 2, nullptr, 0};
+  xce_job_spec_t spec = job_spec("options");
+  spec.hold = true;
+  spec.account = "physics";
+  spec.time_limit_s = 600;
+  xce_job_options_t& options = spec.options;
+  options.tasks = 4;
+  options.tasks_per_host = options.max_nodes = 2;
+  options.memory_per_cpu_mb = 100;
+  options.features = "intel&(ib|opa)";
+  options.refused_hosts = "n[1-3]";
+  options.licenses = &license;
+  options.nlicenses = 1;
+  options.qos = "high";
+  options.begin_ms = kFarMs;
+  options.spread = options.append = options.never_again = options.slurm = true;
+  options.command = "sbatch options.sh";
+  options.mail = "alice@example.org";
+  options.notify_failure_only = true;
+  submit(admin, spec);
+  spec = job_spec("recurring");
+  spec.hold = true;
+  spec.options.calendar = "0 3 * * 1-5";
+  submit(admin, spec);
+}
+
 Jobs converse(uint16_t port) {
   const Speaker admin(port, HostRole_user, "admin"), worker(port, HostRole_worker, "fake1"),
       scheduler(port, HostRole_scheduler, "fake"), api(port, HostRole_apiserver, "fake");
@@ -357,6 +405,7 @@ Jobs converse(uint16_t port) {
   run_jobs(admin, scheduler, worker, jobs);
   reads(admin, jobs);
   the_rest(admin, worker, jobs);
+  policies_and_options(admin);
   return jobs;
 }
 
