@@ -10,6 +10,7 @@
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/history/store.h"
 #include "controller/saved_state/state_codec.h"
+#include "controller/state/release_0_1.h"
 #include "controller/state/restore.h"
 #include "controller/state/salvage.h"
 #include "spdlog/spdlog.h"
@@ -110,6 +111,7 @@ absl::StatusOr<std::string> restore(const Restore& what, const consensus::Option
   auto old =
       what.accept_loss ? read_rest(backup->get(), what.file) : read_all(backup->get(), what.file);
   if (!old.ok()) return old.status();
+  state::upgrade_from_0_1(old->get());
   const std::string when = words_of((*backup)->header().time_ms);
   state::RestoreOptions how;
   how.index = (*backup)->header().index + state::kRestoreIndexes;

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/saved_state/release_0_1.h"
+#include "controller/state/release_0_1.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/size.h"
 #include "libxce/schema/snapshot.capnp.h"
@@ -377,12 +379,13 @@ class Decoder {
     return absl::StrCat("job ", job.getJob().getId());
   }
   void totals(wire::SavedTotals::Reader from) {
-    version_ = from.getVersion();
+    const bool is_0_1 = is_written_by_0_1(from);
+    version_ = is_0_1 ? state::kVersion01 : from.getVersion();
     state::SavedTotals totals;
     totals.version = version_;
     totals.applied = applied_ = from.getApplied();
     totals.now_ms = from.getNowMs();
-    totals.served_ms = from.getServedMs();
+    totals.served_ms = is_0_1 ? from.getNowMs() : from.getServedMs();
     for (const JobId id : from.getToNotify()) totals.to_notify.push_back(id);
     totals.next_job = from.getNextJob();
     totals.finished = from.getFinished();

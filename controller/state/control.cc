@@ -81,6 +81,11 @@ Job& own(const Request& request, const Tasks& of) {
 // The rules of release 0.3: see rules.h.
 bool is_new(const Request& request) { return request.context.tables.version >= kSlurmVersion; }
 
+// Whether a hold or a suspension by this caller is one that the owner cannot undo.
+bool holds_as_admin(const Request& request) {
+  return is_privileged(request.command.who) && !request.context.tables.is_0_1();
+}
+
 // Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
 bool is_event(const Request& request) {
   const JobControl& control = request.control;
@@ -157,7 +162,7 @@ Verdict suspend(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state)) return refused(of, ": it has not started; hold it instead");
   if (is_ended(of.job.state)) return refused(of, ": it has ended");
   if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
-  const bool admin = is_privileged(request.command.who);
+  const bool admin = holds_as_admin(request);
   if (of.job.desired == Desired::kSuspend && (!admin || of.job.admin_hold)) return unchanged();
   Job& job = own(request, of);
   job.desired = Desired::kSuspend;
@@ -191,7 +196,7 @@ Verdict resume(const Request& request, const Tasks& of) {
 }
 
 Verdict hold(const Request& request, const Tasks& of) {
-  const bool admin = is_privileged(request.command.who);
+  const bool admin = holds_as_admin(request);
   if (of.job.state == JobState::kHeld && (!admin || of.job.admin_hold)) return unchanged();
   if (is_ended(of.job.state)) return refused(of, ": it has ended");
   const Why why = request.control.action == JobAction::kRequeueHold ? Why::kRequeuedHeld
@@ -335,7 +340,7 @@ Verdict check_modify(const Request& request, const Tasks& of) {
     return {false, E_XCE_PERM,
             absl::StrCat(label(of), " has started: only an administrator may give it more time")};
   if ((mask & kPriority) && to.priority > std::max(0, job.spec.priority) &&
-      !is_privileged(request.command.who))
+      !is_privileged(request.command.who) && !request.context.tables.is_0_1())
     return {false, E_XCE_PERM,
             absl::StrCat("a priority of ", to.priority, " is for administrators: give ", label(of),
                          " 0 or less")};
@@ -531,6 +536,14 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
   control_tasks(request, others, sum);
 }
 
+// Release 0.1 took the ids one by one, in their order and as often as they were given.
+void control_in_order(const Request& request, Sum& sum) {
+  const JobTable& jobs = request.context.tables.jobs;
+  for (const JobId named : request.control.ids)
+    for (const JobId id : named_jobs_0_1(jobs, named, request.control.whole_array))
+      control_tasks(request, {id}, sum);
+}
+
 }  // namespace
 
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
@@ -548,9 +561,11 @@ Result control_jobs(ApplyContext& context, const Command& command, const JobCont
             : "the change names no field of jobs that this version knows: name one, or upgrade the "
               "controllers first");
   }
-  if (control.action == JobAction::kModify && control.modify.name.size() > kMaxNameBytes)
-    return refuse(E_XCE_INVALID, "the name is longer than ", kMaxNameBytes, " bytes: shorten it");
-  if (control.modify.comment.size() > kMaxTextBytes)
+  const bool is_0_1 = context.tables.is_0_1();
+  const size_t name_bytes = is_0_1 ? kMaxTextBytes : kMaxNameBytes;
+  if (control.action == JobAction::kModify && control.modify.name.size() > name_bytes)
+    return refuse(E_XCE_INVALID, "the name is longer than ", name_bytes, " bytes: shorten it");
+  if (control.modify.comment.size() > kMaxTextBytes && !is_0_1)
     return refuse(E_XCE_INVALID, "the comment is longer than ", kMaxTextBytes,
                   " bytes: shorten it");
   if (control.signal > 64) return refuse(E_XCE_INVALID, "there is no signal ", control.signal);
@@ -559,9 +574,12 @@ Result control_jobs(ApplyContext& context, const Command& command, const JobCont
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
   Sum sum;
   size_t checked = 0;
-  const Request request{context, command, control, words_for(command.who), ender(command.who),
-                        &checked};
-  if (control.whole_array)
+  const Request request{
+      context, command, control, words_for(command.who, /*whole=*/is_0_1), ender(command.who),
+      &checked};
+  if (is_0_1)
+    control_in_order(request, sum);
+  else if (control.whole_array)
     control_arrays(request, ids, sum);
   else
     control_tasks(request, ids, sum);

@@ -250,10 +250,10 @@ Result join_host(ApplyContext& context, const Join& join) {
   if (join.host.cpus == 0)
     return refuse(E_XCE_INVALID, "host '", name, "' has no CPUs: it needs at least one");
   if (Result r = check_gres(join.host.gres); r.status) return r;
-  if (Result r = check_size(join.host); r.status) return r;
+  if (Result r = check_size(join.host); r.status && !context.tables.is_0_1()) return r;
   HostTable& hosts = context.tables.hosts;
   Host* host = hosts.find(name);
-  if (!host && hosts.all().size() >= kMaxHosts)
+  if (!host && hosts.all().size() >= kMaxHosts && !context.tables.is_0_1())
     return refuse(E_XCE_BUSY, "there are ", kMaxHosts,
                   " hosts already: remove some with 'xce host remove'");
   if (host && host->attrs.worker_id != 0 && host->attrs.worker_id != join.host.worker_id) {
@@ -343,7 +343,7 @@ Result update_resvals(ApplyContext& context, const Command& command, const Updat
   if (host->attrs.gres == update.gres) return {};
   HostAttrs attrs = host->attrs;
   attrs.gres = update.gres;
-  if (Result r = check_size(attrs); r.status) return r;
+  if (Result r = check_size(attrs); r.status && !context.tables.is_0_1()) return r;
   host->attrs = std::move(attrs);
   context.tables.hosts.note_size(*host);
   context.touch(*host);

@@ -128,6 +128,7 @@ void JobUse::count(const Job& record, int by) {
 
 Result check_limits(const Tables& tables, const Identity& who, const std::string& user,
                     const JobUse::Use& more) {
+  if (tables.is_0_1()) return {};
   const JobUse& live = tables.jobs.live();
   const auto both = [&](const std::string& name, const JobUse::Use& used, const Limits& limits) {
     Result r = check(kLimitFields[0], name, used.records, more.records, limits.jobs);

@@ -23,7 +23,12 @@ void began_by(Job& job, int64_t latest_ms) {
 }
 
 // A worker's words, at the length that everybody keeps.
-std::string message_of(const Report& report) { return report.message.substr(0, kMaxReasonBytes); }
+std::string cut(const ApplyContext& context, const std::string& text, size_t max_bytes) {
+  return context.tables.is_0_1() ? text : text.substr(0, max_bytes);
+}
+std::string message_of(const ApplyContext& context, const Report& report) {
+  return cut(context, report.message, kMaxReasonBytes);
+}
 
 // Of a job that a worker says has ended.
 Why why_ended(const Report& report, JobState outcome, Why before) {
@@ -43,11 +48,11 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   if (job.state != JobState::kStarting) return;
   context.tables.jobs.set_state(job, JobState::kRunning);
   job.start_ms = time_of(context, report, job.submit_ms);
-  began_by(job, job.start_ms);
+  if (!context.tables.is_0_1()) began_by(job, job.start_ms);
   ++job.starts;
-  job.reason = message_of(report);
-  job.stdout_file = report.stdout_file.substr(0, kMaxTextBytes);
-  job.stderr_file = report.stderr_file.substr(0, kMaxTextBytes);
+  job.reason = message_of(context, report);
+  job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
+  job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
   context.touch(job);
 }
 
@@ -58,7 +63,7 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
                              job.state == JobState::kStarting;
   const bool killed = job.desired == Desired::kKill;
   if (never_started && !killed && !job.spec.step)
-    return give_back(context, job, message_of(report));
+    return give_back(context, job, message_of(context, report));
   JobState outcome = !never_started ? report.outcome
                      : killed       ? JobState::kKilled
                                     : JobState::kFailed;
@@ -70,14 +75,17 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   job.exit_code = report.exit_code;
   job.exit_signal = report.exit_signal;
   job.usage = report.usage;
-  if (!report.stdout_file.empty()) job.stdout_file = report.stdout_file.substr(0, kMaxTextBytes);
-  if (!report.stderr_file.empty()) job.stderr_file = report.stderr_file.substr(0, kMaxTextBytes);
+  if (!report.stdout_file.empty())
+    job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
+  if (!report.stderr_file.empty())
+    job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
   context.tables.jobs.add_cpu(job, report.usage.cpu_ms);
   const int64_t end_ms = time_of(context, report, std::max(job.submit_ms, job.start_ms));
   if (job.start_ms > end_ms)
     began_by(job, end_ms - static_cast<int64_t>(std::min<uint64_t>(report.usage.wall_ms, end_ms)));
-  if (outcome == JobState::kLost) return lose_job(context, job, end_ms, message_of(report));
-  end_job(context, job, outcome, end_ms, message_of(report));
+  if (outcome == JobState::kLost)
+    return lose_job(context, job, end_ms, message_of(context, report));
+  end_job(context, job, outcome, end_ms, message_of(context, report));
   if (context.tables.requeue_wanted.erase(job.id)) return wait_again(context, job, "requeued");
   job.why = why_ended(report, outcome, job.why);
 }
@@ -98,7 +106,7 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
       const JobState from = stopped ? JobState::kRunning : JobState::kSuspended;
       if (job.state != from) return;
       context.tables.jobs.set_state(job, stopped ? JobState::kSuspended : JobState::kRunning);
-      job.reason = message_of(report);
+      job.reason = message_of(context, report);
       context.touch(job);
       return start_steps(context, job);
     }

@@ -74,7 +74,7 @@ Result check(const ApplyContext& context, const Reservation& wanted) {
       wanted.accounts.size() > kMaxAllowedNames)
     return refuse(E_XCE_INVALID, "a reservation names at most ", kMaxAllowedNames,
                   " users: give them a queue of their own");
-  if (const size_t bytes = encoded_bytes(wanted); bytes > kMaxBytes)
+  if (const size_t bytes = encoded_bytes(wanted); bytes > kMaxBytes && !tables.is_0_1())
     return refuse(E_XCE_INVALID, "a reservation has at most ", kMaxBytes, " bytes, not ", bytes,
                   ": make several of it");
   for (const std::string& queue : wanted.queues) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/queues.h"
+#include "controller/state/release_0_1.h"
 #include "controller/state/snapshot.h"
 
 namespace xce::state {
@@ -107,7 +108,8 @@ class Mender final : public StateBuilder {
       job.spec.queue = queue;
     }
     if (!job.spec.submit_key.empty() &&
-        there_.keys.count({job.spec.user, hash128(job.spec.submit_key)}) == 0)
+        there_.keys.count({job.spec.user, hash128(job.spec.submit_key)}) == 0 &&
+        there_.keys.count({job.spec.user, key_hash_0_1(job.spec.submit_key)}) == 0)
       job.spec.submit_key.clear();
     take_job(std::move(job), requeue_wanted);
   }

@@ -23,6 +23,13 @@ Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch)
   return {};
 }
 
+// In release 0.1 "gpu:h100" was not a kind of "gpu".
+bool has_exact_resources(const Alloc& alloc, const JobSpec& spec) {
+  return std::all_of(spec.gres.begin(), spec.gres.end(), [&alloc](const Gres& gres) {
+    return count_of(alloc.gres, gres.name) >= gres.count;
+  });
+}
+
 int place_one(ApplyContext& context, const Dispatch& item) {
   const Job* job = context.tables.jobs.find(item.job);
   if (!job) return E_XCE_NOENT;
@@ -35,6 +42,7 @@ int place_one(ApplyContext& context, const Dispatch& item) {
   std::set<std::string> names;
   for (const Alloc& alloc : item.allocs) {
     if (!names.insert(alloc.host).second || !covers(alloc, job->spec)) return E_XCE_INVALID;
+    if (context.tables.is_0_1() && !has_exact_resources(alloc, job->spec)) return E_XCE_INVALID;
     if (!context.tables.hosts.fits(alloc, job->spec.exclusive)) return E_XCE_STALE;
   }
   if (!reservations_permit(context.tables, *job, item.allocs) ||
@@ -100,7 +108,8 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
       continue;  // a held job's reason tells who held it
     std::string reason = item.reason.substr(0, kMaxReasonBytes);
     const bool ends = item.hopeless && !waits->spec.dependencies.empty();
-    if (!ends && waits->reason == reason && waits->why == item.why) continue;
+    const bool same_why = waits->why == item.why || context.tables.is_0_1();
+    if (!ends && waits->reason == reason && same_why) continue;
     const uint32_t behind = waits->tasks - static_cast<uint32_t>(item.job - waits->id);
     Job& record = item.tasks == 0 ? context.tables.jobs.at(waits->id)
                                   : take_out(context, item.job, std::min(item.tasks, behind));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/state/limits.h"
+#include "controller/state/release_0_1.h"
 #include "libxce/model/size.h"
 #include "xce/errnox.h"
 
@@ -26,8 +27,9 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
   if (command.op_seq == 0) return std::nullopt;
   const auto found = sessions_.find(command.client);
   Entry* entry = found == sessions_.end() ? nullptr : &*found;
-  if (entry == nullptr) {
-    const std::string name = owner_of(command.who);
+  const bool is_new = entry == nullptr;
+  if (is_new) {
+    const std::string name = is_0_1_ ? kSessionOwner01 : owner_of(command.who);
     const auto owner = owners_.find(name);
     if (command.session_start_index <
         std::max(floor_, owner == owners_.end() ? Index{0} : owner->second.floor)) {
@@ -36,6 +38,7 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
           "may have been applied: look "
           "before doing it again");
     }
+    while (is_0_1_ && sessions_.size() >= kMaxSessions01) evict_oldest(owner->second, &floor_);
     Session session;
     session.used_ms = now_ms;
     entry = &add(command.client, name, std::move(session));
@@ -43,8 +46,9 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
   Session& session = entry->second;
   touch(*entry, now_ms);
   // A start index from the future would lift the floor above honest clients.
-  session.session_start_index =
-      std::max(session.session_start_index, std::min(command.session_start_index, index));
+  if (is_new || !is_0_1_)
+    session.session_start_index =
+        std::max(session.session_start_index, std::min(command.session_start_index, index));
   forget_below(session, std::min(command.lowest_unanswered, command.op_seq));
   const auto known = session.results.find(command.op_seq);
   if (known != session.results.end()) {
@@ -72,6 +76,7 @@ void Sessions::record(const Command& command, const Result& result, size_t most_
   set_bytes(session, session.bytes + encoded_bytes(kept));
   while (session.results.size() > kWindow)
     forget_below(session, session.results.begin()->first + 1);
+  if (is_0_1_) return;
   Owner& owner = *session.owner;
   while (most_of_owner != 0 && owner.places > most_of_owner && shrink(owner)) {
   }

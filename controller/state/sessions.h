@@ -86,6 +86,8 @@ class Sessions {
   void restore(const ClientId& client, const std::string& owner, Index owners_floor,
                Session session);
   void restore_floor(Index floor) { floor_ = floor; }
+  // All sessions have one owner and one common limit, as in release 0.1.
+  void use_rules_of_0_1() { is_0_1_ = true; }
 
  private:
   using Entry = std::map<ClientId, Session>::value_type;
@@ -103,6 +105,7 @@ class Sessions {
   std::set<std::pair<size_t, std::string_view>> owners_by_size_;  // places, name
   size_t places_ = 0;
   Index floor_ = 0;
+  bool is_0_1_ = false;
 };
 
 }  // namespace xce::state

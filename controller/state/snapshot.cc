@@ -58,6 +58,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   Tables& tables = state_->impl_->tables;
   has_totals_ = true;
   tables.version = totals.version;
+  if (tables.is_0_1()) tables.use_rules_of_0_1();
   tables.applied = totals.applied;
   tables.now_ms = totals.now_ms;
   tables.served_ms = totals.served_ms;
@@ -113,8 +114,9 @@ void StateBuilder::session(const SavedSession& session) {
   kept.used_ms = session.used_ms;
   kept.lowest = session.lowest;
   if (session.results != nullptr) kept.results = *session.results;
-  state_->impl_->tables.sessions.restore(session.client, session.owner, session.owners_floor,
-                                         std::move(kept));
+  Tables& tables = state_->impl_->tables;
+  tables.sessions.restore(session.client, tables.is_0_1() ? kSessionOwner01 : session.owner,
+                          session.owners_floor, std::move(kept));
 }
 
 void StateBuilder::key(const SavedKey& key) {

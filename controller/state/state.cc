@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <limits>
 #include <utility>
 
 #include "controller/state/after_end.h"
@@ -88,11 +89,15 @@ std::vector<Job> depart(ApplyContext& context) {
   const size_t bytes = jobs.ended_bytes();
   const size_t most = max_ended_jobs(context.tables.version);
   const size_t max_jobs = std::max(kMaxDepartures, above(jobs.ended().size(), most) / 8);
-  const size_t max_bytes = std::max(kMaxDepartureBytes, above(bytes, kMaxEndedBytes) / 8);
+  constexpr size_t kAny = std::numeric_limits<size_t>::max();
+  const bool by_bytes = !context.tables.is_0_1();
+  const size_t most_bytes = by_bytes ? kMaxEndedBytes : kAny;
+  const size_t max_bytes =
+      by_bytes ? std::max(kMaxDepartureBytes, above(bytes, kMaxEndedBytes) / 8) : kAny;
   std::vector<Job> departed;
   std::pair<Index, JobId> passed;  // the last one that stays for its notification
   size_t staying = 0;
-  while ((jobs.ended().size() > most || jobs.ended_bytes() > kMaxEndedBytes) &&
+  while ((jobs.ended().size() > most || jobs.ended_bytes() > most_bytes) &&
          departed.size() < max_jobs && bytes - jobs.ended_bytes() < max_bytes) {
     const auto oldest = staying == 0 ? jobs.ended().begin() : jobs.ended().upper_bound(passed);
     if (oldest == jobs.ended().end()) break;
@@ -174,6 +179,10 @@ State::State() : impl_(std::make_unique<Impl>()) {
 State::~State() = default;
 
 Applied State::apply(Index index, const Entry& entry, bool skip) {
+  if (entry.version != kVersion01)
+    upgrade_from_0_1(this);
+  else if (impl_->tables.applied == 0)
+    impl_->tables.use_rules_of_0_1();
   Tables& tables = impl_->tables;
   if (index <= tables.applied) std::abort();  // applying twice would do acknowledged work twice
   tables.applied = index;
@@ -258,6 +267,11 @@ Index State::applied() const { return impl_->tables.applied; }
 ClusterVersion State::version() const { return impl_->tables.version; }
 uint64_t State::outbox_applied(const std::string& host) const {
   return impl_->tables.hosts.outbox_applied(host);
+}
+bool State::has_session_of_0_1(const ClientId& client) const {
+  const auto& sessions = impl_->tables.sessions.all();
+  const auto it = sessions.find(client);
+  return it != sessions.end() && it->second.owner->name == kSessionOwner01;
 }
 std::vector<std::string> State::check_invariants() const { return find_faults(impl_->tables); }
 

@@ -146,6 +146,9 @@ class State {
   // host. For hello's reply.
   uint64_t outbox_applied(const std::string& host) const;
 
+  // Whether a session that began under release 0.1 is remembered under this id.
+  bool has_session_of_0_1(const ClientId& client) const;
+
   // What is wrong, in words; empty when all is well. Reads everything: for tests and --check.
   std::vector<std::string> check_invariants() const;
   // Equal on two replicas exactly if their states are equal. Reads everything.

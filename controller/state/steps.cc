@@ -85,7 +85,8 @@ uint32_t time_left_s(const Job& job, int64_t now_ms) {
 }
 
 // The request becomes what its job is, but for what it may choose itself.
-void fill_from(const Job& job, const std::vector<size_t>& places, int64_t now_ms, JobSpec& spec) {
+void fill_from(const ApplyContext& context, const Job& job, const std::vector<size_t>& places,
+               JobSpec& spec) {
   Step step;
   step.number = job.steps;
   step.tasks = tasks_of(*spec.step, job, places);
@@ -99,8 +100,9 @@ void fill_from(const Job& job, const std::vector<size_t>& places, int64_t now_ms
   JobBody body;
   body.script = spec.body->script;
   body.args = spec.body->args;
+  const auto merge = context.tables.is_0_1() ? step_env_0_1 : merged;
   body.env = spec.body->env.empty() ? job.spec.body->env
-                                    : SharedTexts(merged(job.spec.body->env, spec.body->env));
+                                    : SharedTexts(merge(job.spec.body->env, spec.body->env));
   JobSpec made = job.spec;
   const std::vector<uint32_t> step_tasks = step.tasks;
   made.step = std::make_shared<const Step>(std::move(step));
@@ -125,7 +127,7 @@ void fill_from(const Job& job, const std::vector<size_t>& places, int64_t now_ms
   made.nodes = 1;
   made.exclusive = made.hold = false;
   made.array_limit = 0;
-  const uint32_t left_s = time_left_s(job, now_ms);
+  const uint32_t left_s = time_left_s(job, context.now_ms);
   made.time_limit_s = spec.time_limit_s && left_s ? std::min(spec.time_limit_s, left_s)
                                                   : std::max(spec.time_limit_s, left_s);
   const bool takes_over = spec.warn_signal == 0 && job.spec.options->warn_to == SignalTo::kSteps;
@@ -209,6 +211,8 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   }
   std::string foreign;
   const std::vector<size_t> places = places_of(*spec.step, *job, &foreign);
+  const std::vector<std::string>& named = spec.step->hosts;
+  if (tables.is_0_1() && named.size() > 1 && named.front() == kAllHosts) foreign = kAllHosts;
   if (!foreign.empty())
     return refuse(E_XCE_INVALID, "job ", id, " does not run on host '", foreign, "': it has ",
                   absl::StrJoin(hosts_of(*job), ", "));
@@ -221,7 +225,8 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   }
   if (Result r = check_tasks(spec, *job, places); r.status) return r;
   const size_t most = max_steps(tables.version);
-  if (tables.jobs.steps_of(id).size() + places.size() > most)
+  const size_t more = tables.is_0_1() ? std::max<size_t>(1, named.size()) : places.size();
+  if (tables.jobs.steps_of(id).size() + more > most)
     return refuse(E_XCE_BUSY, "job ", id, " runs ", most,
                   " commands at once, no more are started: wait for some");
   return {};
@@ -232,11 +237,12 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   Job& owner = jobs.at(spec.step->job);
   std::string foreign;  // find_owner has looked
   const std::vector<size_t> places = places_of(*spec.step, owner, &foreign);
-  fill_from(owner, places, context.now_ms, spec);
+  fill_from(context, owner, places, spec);
   Job job;
   job.submit_ms = job.eligible_ms = context.now_ms;
   job.spec = std::move(spec);
-  if (Result r = check_size(job); r.status) return r;  // with its job's environment
+  if (Result r = check_size(job); r.status && !context.tables.is_0_1())
+    return r;  // with its job's environment
   const JobUse::Use more{places.size(), places.size() * jobs.live().weight(job)};
   if (Result r = check_limits(context.tables, who, job.spec.user, more); r.status) return r;
   job.spec.body = context.tables.interner.share(std::move(job.spec.body));

@@ -45,8 +45,7 @@ size_t most_bytes(std::string_view field) {
   return kMaxTextBytes;
 }
 
-Result check_text(std::string_view field, const std::string& text) {
-  const size_t most = most_bytes(field);
+Result check_text(std::string_view field, const std::string& text, size_t most) {
   const bool long_one = text.size() > most;
   if (!long_one && text.find('\0') == std::string::npos) return {};
   std::string what(field);
@@ -57,11 +56,12 @@ Result check_text(std::string_view field, const std::string& text) {
                     : absl::StrCat("the ", what, " holds a zero byte: leave it out"));
 }
 
-Result check_texts(const JobSpec& spec) {
+Result check_texts(const Tables& tables, const JobSpec& spec) {
   Result result;
-  const auto check = [&result](const char* name, const auto& field) {
+  const auto check = [&](const char* name, const auto& field) {
     if constexpr (std::is_same_v<std::decay_t<decltype(plain(field))>, std::string>)
-      if (result.status == 0 && !field.empty()) result = check_text(name, plain(field));
+      if (result.status == 0 && !field.empty())
+        result = check_text(name, plain(field), tables.is_0_1() ? kMaxTextBytes : most_bytes(name));
   };
   each_field(spec, check);
   if (!spec.options.empty()) each_field(spec.options.get(), check);
@@ -74,13 +74,13 @@ Result check_priority(const Identity& who, const JobSpec& spec) {
                 " is for administrators: leave it out, or give 0 or less");
 }
 
-Result check_gres(const std::vector<Gres>& wanted) {
-  if (wanted.size() > kMaxResources)
+Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
+  if (bounded && wanted.size() > kMaxResources)
     return refuse(E_XCE_INVALID, Why::kBadResources, "at most ", kMaxResources,
                   " kinds of resources, not ", wanted.size(), ": ask for fewer");
   std::set<std::string> names;
   for (const Gres& gres : wanted) {
-    if (gres.name.empty() || gres.name.size() > kMaxHostName || gres.count == 0)
+    if (gres.name.empty() || (bounded && gres.name.size() > kMaxHostName) || gres.count == 0)
       return refuse(E_XCE_INVALID, Why::kBadResources, "a generic resource needs a name of 1 to ",
                     kMaxHostName, " bytes and a count >= 1, such as gpu:1");
     if (!names.insert(gres.name).second)
@@ -114,7 +114,7 @@ Result check_options(const JobSpec& spec) {
   return check_gres(options.licenses);
 }
 
-Result check_resources(const JobSpec& spec) {
+Result check_resources(const Tables& tables, const JobSpec& spec) {
   if ((!spec.body || (spec.body->script.empty() && spec.body->args.empty())) &&
       spec.options->launch != Launch::kHold)
     return refuse(E_XCE_INVALID, "there is nothing to run: give a script or a command");
@@ -125,7 +125,7 @@ Result check_resources(const JobSpec& spec) {
                   spec.nodes);
   if (!spec.options.empty())
     if (Result r = check_options(spec); r.status) return r;
-  return check_gres(spec.gres);
+  return check_gres(spec.gres, /*bounded=*/!tables.is_0_1());
 }
 
 Result check_array(const JobSpec& spec) {
@@ -228,6 +228,20 @@ std::string default_name(const JobSpec& spec) {
   return path.substr(path.rfind('/') + 1).substr(0, 64);
 }
 
+// Release 0.1 made a record for each task.
+Result add_jobs_0_1(ApplyContext& context, Job job, const std::vector<uint32_t>& indices) {
+  job.spec.body = context.tables.interner.share(std::move(job.spec.body));
+  Result result;
+  result.job = context.tables.jobs.next_id();
+  result.count = static_cast<uint32_t>(std::max<size_t>(1, indices.size()));
+  for (uint32_t i = 0; i < result.count; ++i) {
+    if (!indices.empty()) job.array_index = indices[i];
+    context.touch(context.tables.jobs.add(job));
+  }
+  context.tables.keys.add(job.spec, result.job, result.count);
+  return result;
+}
+
 Result add_jobs(ApplyContext& context, const Identity& who, JobSpec spec) {
   const std::vector<uint32_t> indices = spec.array.get();
   spec.array.clear();
@@ -246,6 +260,7 @@ Result add_jobs(ApplyContext& context, const Identity& who, JobSpec spec) {
     job.array_id = context.tables.jobs.next_id();
     job.array_index = indices[0];
   }
+  if (context.tables.is_0_1()) return add_jobs_0_1(context, std::move(job), indices);
   if (indices.size() > 1) {
     job.tasks = static_cast<uint32_t>(indices.size());
     job.indices = TaskIndices(indices);
@@ -308,8 +323,8 @@ Result check_size(const Job& job) {
 }
 
 Result settle_change(const Tables& tables, const Identity& who, uint32_t tasks, JobSpec& spec) {
-  if (Result r = check_texts(spec); r.status) return r;
-  if (Result r = check_resources(spec); r.status) return r;
+  if (Result r = check_texts(tables, spec); r.status) return r;
+  if (Result r = check_resources(tables, spec); r.status) return r;
   if (Result r = check_dependencies(tables, spec); r.status) return r;
   if (Result r = settle_size(tables.queues.at(spec.queue), spec); r.status) return r;
   return settle_rest(tables, who, tasks, /*must_fit=*/false, spec);  // of many jobs at once
@@ -328,22 +343,24 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
     options.command.resize(kMaxTextBytes);
     spec.options = std::move(options);
   }
-  if (Result r = check_texts(spec); r.status) return r;
+  if (Result r = check_texts(tables, spec); r.status) return r;
   // Before what may have changed since the first time, such as a queue that is closed now.
   if (const SubmitKeys::Made* made =
           spec.submit_key.empty() ? nullptr : tables.keys.find(spec.user, spec.submit_key))
     return duplicate(*made, spec);
-  if (Result r = check_resources(spec); r.status) return r;
+  if (Result r = check_resources(tables, spec); r.status) return r;
   if (spec.step) {
     if (Result r = find_owner(tables, command, spec); r.status) return r;
     if (spec.name.empty()) spec.name = default_name(spec);
     return add_steps(context, command.who, std::move(spec));
   }
-  if (Result r = check_priority(command.who, spec); r.status) return r;
+  if (Result r = check_priority(command.who, spec); r.status && !tables.is_0_1()) return r;
   if (Result r = check_array(spec); r.status) return r;
+  const size_t tasks = std::max<size_t>(1, spec.array.size());
+  if (tables.is_0_1() && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
+    return refuse(E_XCE_BUSY, "the cluster takes at most ", kMaxWaitingJobs01, " waiting jobs");
   if (Result r = check_dependencies(tables, spec); r.status) return r;
   if (Result r = settle_queue(tables, command.who, spec); r.status) return r;
-  const size_t tasks = std::max<size_t>(1, spec.array.size());
   if (Result r = settle_rest(tables, command.who, tasks, spec.options->must_fit, spec); r.status)
     return r;
   return add_jobs(context, command.who, std::move(spec));

@@ -50,7 +50,9 @@ class SubmitKeys {
     Keys& keys = made_[user];
     keys.insert(keys.end(), {key, made});
   }
-  void restore_orphan(Orphan orphan) { orphans_[orphan.user].push_back(std::move(orphan)); }
+  void restore_orphan(Orphan orphan);
+  // New keys get the hash of release 0.1, and the orphans of all users share one queue, as there.
+  void use_rules_of_0_1() { is_0_1_ = true; }
 
  private:
   // Leaves each user at most so many; the sum.
@@ -58,6 +60,7 @@ class SubmitKeys {
 
   std::map<std::string, Keys> made_;
   std::map<std::string, std::deque<Orphan>> orphans_;  // oldest first
+  bool is_0_1_ = false;
 };
 
 }  // namespace xce::state

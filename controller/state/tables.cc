@@ -22,13 +22,18 @@ bool is_privileged(const Identity& who) {
 
 bool is_limited(const Identity& who) { return who.role == Role::kUser && !is_privileged(who); }
 
-std::string words_for(const Identity& who) {
+std::string words_for(const Identity& who, bool whole) {
   if (who.role == Role::kScheduler) return "the scheduler";
   if (who.role == Role::kController) return "the controller";
-  return who.user.empty() ? "an administrator" : who.user.substr(0, kMaxShownName);
+  if (who.user.empty()) return "an administrator";
+  return whole ? who.user : who.user.substr(0, kMaxShownName);
 }
 
 void tell_time(Tables& tables, int64_t time_ms) {
+  if (tables.is_0_1()) {
+    tables.served_ms = tables.now_ms = std::max(tables.now_ms, time_ms);
+    return;
+  }
   const int64_t passed_ms = time_ms - tables.now_ms;
   if (passed_ms > 0) tables.served_ms += std::min(passed_ms, kMaxServedMs);
   if (passed_ms > 0 || passed_ms < -kMaxStandstillMs) tables.now_ms = time_ms;

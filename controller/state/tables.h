@@ -15,6 +15,7 @@
 #include "controller/state/jobs.h"
 #include "controller/state/limits.h"
 #include "controller/state/policies.h"
+#include "controller/state/release_0_1.h"
 #include "controller/state/reservations.h"
 #include "controller/state/rules.h"
 #include "controller/state/sessions.h"
@@ -50,6 +51,15 @@ struct Tables {
   int64_t served_ms = 0;  // time that entries have let pass: what is kept for a while is kept by it
   Index applied = 0;
   ClusterVersion version = kFirstVersion;  // by whose rules entries are applied (rules.h)
+
+  // Whether the rules of release 0.1 apply (release_0_1.h).
+  bool is_0_1() const { return version == kVersion01; }
+  // Makes them apply, while the tables are still empty.
+  void use_rules_of_0_1() {
+    version = kVersion01;
+    sessions.use_rules_of_0_1();
+    keys.use_rules_of_0_1();
+  }
 };
 
 struct State::Impl {
@@ -116,8 +126,8 @@ constexpr bool is_hold(Why why) {
   return why == Why::kHeld || why == Why::kHeldByAdmin || why == Why::kRequeuedHeld;
 }
 
-// "alice", "root", "the scheduler": for messages.
-std::string words_for(const Identity& who);
+// "alice", "root", "the scheduler": for messages. A long name is cut unless `whole`.
+std::string words_for(const Identity& who, bool whole = false);
 
 // The reason of a job that is to run again and is held until the steps of its last attempt, if any
 // are left, have ended: two attempts of a job never run at once.

@@ -1,0 +1,54 @@
+// The state of a cluster that release 0.1 ran. PURE.
+//
+// Release 0.1 had no cluster version: it wrote its format number, 1, into every log entry. No later
+// release writes 1, so 1 now selects the rules of 0.1 (Tables::is_0_1). A state has that version if
+// its first entry has it, or if it was loaded from a snapshot of 0.1. Under those rules a replay
+// returns the results that 0.1 acknowledged and passes through the states that 0.1 saved:
+//
+//   limits     no budgets, any priority, longer names and messages, no administrator's holds
+//   arrays     one record per task; controls act on ids in the order given, repeats included
+//   time       never goes back, and sessions and submit keys age by it
+//   sessions   one pool for all users
+//   history    jobs are archived by their number alone, whatever their size
+//
+// The first entry of a later release calls upgrade_from_0_1(). Every controller does that at the
+// same entry and on the same state, wherever its own snapshot was taken.
+#ifndef XCE_CONTROLLER_STATE_RELEASE_0_1_H_
+#define XCE_CONTROLLER_STATE_RELEASE_0_1_H_
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "controller/state/state.h"
+#include "libxce/base/hash.h"
+
+namespace xce::state {
+
+class JobTable;
+
+inline constexpr ClusterVersion kVersion01 = 1;
+// Owns the sessions that began under 0.1, which did not record their users.
+inline constexpr char kSessionOwner01[] = "release:0.1";
+inline constexpr size_t kMaxSessions01 = 100'000;
+inline constexpr size_t kMaxWaitingJobs01 = 2'000'000;
+
+// Converts a state of version 0.1 to kFirstVersion; leaves any other state alone. Neighbouring
+// waiting tasks of an array become one record, so that they count once against their user's budget.
+// Takes time in proportion to the state.
+void upgrade_from_0_1(State* state);
+
+// The hash under which 0.1 stored a submit key. Such keys stay as they are: the text of a key whose
+// jobs are archived is no longer known.
+Hash128 key_hash_0_1(std::string_view key);
+
+// The jobs that one id of a control request named: itself, or the unarchived tasks of its array.
+std::vector<JobId> named_jobs_0_1(const JobTable& jobs, JobId id, bool whole_array);
+
+// The environment of a step: its job's, with the step's changes.
+std::vector<std::string> step_env_0_1(const SharedTexts& env, const SharedTexts& changes);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_RELEASE_0_1_H_
