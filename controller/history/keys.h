@@ -41,6 +41,11 @@ inline std::string body_key(JobId id, std::string_view user, const BodyHash& has
   return share_key(user, range_of(id)).append(reinterpret_cast<const char*>(&hash), sizeof hash);
 }
 
+// An iterator that meets an error becomes invalid, as at the end. Its next seek clears the error.
+inline absl::Status status_of(const rocksdb::Iterator& it) {
+  return it.status().ok() ? absl::OkStatus() : absl::DataLossError(it.status().ToString());
+}
+
 inline bool in_index(const rocksdb::Iterator& it) { return it.Valid() && it.key()[0] == kIndex; }
 inline bool in_share(const rocksdb::Iterator& it) { return it.Valid() && it.key()[0] == kShare; }
 

@@ -16,6 +16,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/history/keys.h"
+#include "controller/history/release_0_1.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/size.h"
 
@@ -29,6 +30,23 @@ constexpr size_t kMaxBatchBytes = size_t{4} << 20;
 constexpr size_t kMaxKnownBodies = 4096;
 constexpr uint64_t kMaxDropBytes = uint64_t{64} << 20;  // with one write: as many as wait for it
 constexpr JobId kNoId = std::numeric_limits<JobId>::max();
+
+// Sets every option that decides the format of a file. RocksDB's defaults change between its
+// releases, but controllers exchange these files, and a downgrade must still open them.
+void pin_file_format(rocksdb::Options* options, rocksdb::BlockBasedTableOptions* table) {
+  options->compression = rocksdb::kLZ4Compression;
+  options->bottommost_compression = rocksdb::kZSTD;
+  options->wal_compression = rocksdb::kNoCompression;
+  options->recycle_log_file_num = 0;
+  options->track_and_verify_wals_in_manifest = false;
+  options->write_dbid_to_manifest = false;
+  options->enable_blob_files = false;
+  table->format_version = 5;
+  table->checksum = rocksdb::kXXH3;
+  table->index_type = rocksdb::BlockBasedTableOptions::kBinarySearch;
+  table->data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinarySearch;
+  table->filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+}
 
 // max_bytes: see Store::open. With little room, files are small, so that they can go one by one.
 rocksdb::Options options_of(uint64_t max_bytes) {
@@ -53,8 +71,6 @@ rocksdb::Options options_of(uint64_t max_bytes) {
   options.max_total_wal_size = uint64_t{32} << 20;
   options.max_background_jobs = 2;
   options.max_open_files = 256;
-  options.compression = rocksdb::kLZ4Compression;
-  options.bottommost_compression = rocksdb::kZSTD;
   options.allow_fallocate = false;  // an empty history should not take megabytes
   options.bytes_per_sync = uint64_t{1} << 20;
   options.wal_bytes_per_sync = uint64_t{1} << 20;
@@ -68,7 +84,7 @@ rocksdb::Options options_of(uint64_t max_bytes) {
   table.block_size = size_t{16} << 10;
   table.block_cache = rocksdb::NewLRUCache(size_t{16} << 20);
   table.cache_index_and_filter_blocks = true;
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  pin_file_format(&options, &table);
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
 }
@@ -146,14 +162,25 @@ absl::Status Store::failed(const char* what, const std::string& why) const {
 }
 
 absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory, uint64_t max_jobs,
-                                                   uint64_t max_bytes) {
+                                                   uint64_t max_bytes, rocksdb::Env* env) {
   std::unique_ptr<Store> store(new Store(directory, max_jobs, max_bytes));
   rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(options_of(max_bytes), directory, &db);
+  rocksdb::Options options = options_of(max_bytes);
+  if (env != nullptr) options.env = env;
+  const rocksdb::Status status = rocksdb::DB::Open(options, directory, &db);
   if (!status.ok()) return store->failed("open", status.ToString());
   store->db_.reset(db);
   RETURN_IF_ERROR(store->load());
+  RETURN_IF_ERROR(store->convert());
   return store;
+}
+
+absl::Status Store::convert() {
+  absl::Status written;
+  const absl::Status status = convert_rows_of_0_1(
+      db_.get(),
+      [&](const std::vector<Row>& rows, Index upto) { return written = write(rows, upto); });
+  return status.ok() || !written.ok() ? status : failed("convert", std::string(status.message()));
 }
 
 absl::Status Store::load() {
@@ -222,7 +249,7 @@ absl::Status Store::put(rocksdb::WriteBatch* batch) {
   return absl::OkStatus();
 }
 
-std::vector<Store::Share> Store::shares() const {
+absl::StatusOr<std::vector<Store::Share>> Store::shares() const {
   std::vector<Share> shares;
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(scanning()));
   it->Seek(std::string(1, kShare));
@@ -232,20 +259,22 @@ std::vector<Store::Share> Store::shares() const {
     Share share;
     share.user = std::string(key.substr(1, end - 1));
     share.first = range_of(id_of(key.data() + end + 1));
-    share.bytes = bytes_below(share, kNoId);
+    ASSIGN_OR_RETURN(share.bytes, bytes_below(share, kNoId));
     it->Seek(share_key(share.user, kNoId));
     shares.push_back(std::move(share));
   }
+  if (!it->status().ok()) return failed("read", it->status().ToString());
   return shares;
 }
 
-uint64_t Store::bytes_below(const Share& share, JobId end) const {
+absl::StatusOr<uint64_t> Store::bytes_below(const Share& share, JobId end) const {
   const std::string from = share_key(share.user, share.first), to = share_key(share.user, end);
   const rocksdb::Range range(from, to);
   uint64_t bytes = 0;
   const rocksdb::Status status = db_->GetApproximateSizes(
       rocksdb::SizeApproximationOptions(), db_->DefaultColumnFamily(), &range, 1, &bytes);
-  return status.ok() ? bytes : 0;
+  if (!status.ok()) return failed("measure", status.ToString());
+  return bytes;
 }
 
 absl::Status Store::drop_beyond_max_jobs() {
@@ -256,7 +285,7 @@ absl::Status Store::drop_beyond_max_jobs() {
   dropped_ = end;
   rocksdb::WriteBatch batch;
   batch.DeleteRange(index_key(0), index_key(end));
-  std::vector<Share> all = shares();
+  ASSIGN_OR_RETURN(std::vector<Share> all, shares());
   for (Share& share : all) {
     share.shortened = share.first < range_of(end);
     if (share.shortened) share.first = range_of(end);
@@ -272,7 +301,7 @@ absl::Status Store::drop_beyond_max_bytes() {
   if (!db_->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes))
     return failed("measure", "its size is not known");
   if (bytes <= max_bytes_) return absl::OkStatus();
-  std::vector<Share> all = shares();
+  ASSIGN_OR_RETURN(std::vector<Share> all, shares());
   uint64_t kept = 0;  // the rest was dropped, and is still on the disk
   for (const Share& share : all) kept += share.bytes;
   if (kept <= max_bytes_) return absl::OkStatus();
@@ -284,20 +313,22 @@ absl::Status Store::drop_beyond_max_bytes() {
   while (wanted > 0) {
     Share& largest = *std::max_element(
         all.begin(), all.end(), [](const Share& a, const Share& b) { return a.bytes < b.bytes; });
-    const uint64_t dropped = shorten(&largest, wanted, &batch);
+    ASSIGN_OR_RETURN(const uint64_t dropped, shorten(&largest, wanted, &batch));
     if (dropped == 0) break;
     wanted -= std::min(wanted, dropped);
   }
   return drop_shortened(all, &batch);
 }
 
-uint64_t Store::shorten(Share* share, uint64_t most, rocksdb::WriteBatch* batch) const {
+absl::StatusOr<uint64_t> Store::shorten(Share* share, uint64_t most,
+                                        rocksdb::WriteBatch* batch) const {
   const uint64_t wanted = std::min(share->bytes / 8 + 1, most);
   // In units of kBodyRange, the first end with so much before it.
   JobId low = share->first / kBodyRange + 1, high = std::max(low, highest_ / kBodyRange + 1);
   while (low < high) {
     const JobId middle = low + (high - low) / 2;
-    if (bytes_below(*share, middle * kBodyRange) < wanted)
+    ASSIGN_OR_RETURN(const uint64_t bytes, bytes_below(*share, middle * kBodyRange));
+    if (bytes < wanted)
       low = middle + 1;
     else
       high = middle;
@@ -309,7 +340,9 @@ uint64_t Store::shorten(Share* share, uint64_t most, rocksdb::WriteBatch* batch)
        it->Next())
     if (it->key().size() == behind.size())
       batch->Delete(index_key(id_of(it->key().data() + behind.size() - sizeof end)));
-  const uint64_t dropped = std::min(share->bytes, bytes_below(*share, end));
+  if (!it->status().ok()) return failed("read", it->status().ToString());
+  ASSIGN_OR_RETURN(const uint64_t below, bytes_below(*share, end));
+  const uint64_t dropped = std::min(share->bytes, below);
   share->first = end;
   share->bytes -= dropped;
   share->shortened = true;
@@ -342,7 +375,7 @@ absl::Status Store::sync() {
   return status.ok() ? absl::OkStatus() : failed("sync", status.ToString());
 }
 
-std::vector<JobId> Store::steps_of(const Query& query) const {
+absl::StatusOr<std::vector<JobId>> Store::steps_of(const Query& query) const {
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
   std::vector<JobId> ids;
   size_t look_ups = 0;
@@ -353,6 +386,7 @@ std::vector<JobId> Store::steps_of(const Query& query) const {
       user = known->second;
     } else {
       it->Seek(index_key(job));
+      RETURN_IF_ERROR(status_of(*it));
       if (!in_index(*it) || id_of(*it) != job) continue;
       user = std::string(user_of(*it));
     }
@@ -360,6 +394,7 @@ std::vector<JobId> Store::steps_of(const Query& query) const {
     for (it->Seek(first); it->Valid() && it->key().starts_with(all) && ids.size() < kMaxVisits;
          it->Next())
       if (it->key().size() == first.size()) ids.push_back(id_of(it->key().data() + all.size()));
+    RETURN_IF_ERROR(status_of(*it));
   }
   return ids;
 }
@@ -384,6 +419,7 @@ absl::StatusOr<Page> Store::find_ids(const Query& query, std::vector<JobId> ids)
     }
     last = id;
     it->SeekForPrev(index_key(id));  // the only row that may stand for it
+    RETURN_IF_ERROR(status_of(*it));
     if (!in_index(*it)) continue;
     ASSIGN_OR_RETURN(std::optional<Job> job, rows.job_at(*it, query.filter));
     if (!job || !job->stands_for(id) || !matches(*job, query.filter)) continue;
@@ -391,14 +427,17 @@ absl::StatusOr<Page> Store::find_ids(const Query& query, std::vector<JobId> ids)
     page.jobs.push_back(part_of(*job, id, 1));
     bytes += encoded_bytes(page.jobs.back(), true);
   }
-  if (!it->status().ok()) return absl::DataLossError(it->status().ToString());
   return page;
 }
 
 absl::StatusOr<Page> Store::find(const Query& query) const {
   const JobFilter& filter = query.filter;
+  const auto find_steps = [&]() -> absl::StatusOr<Page> {
+    ASSIGN_OR_RETURN(std::vector<JobId> ids, steps_of(query));
+    return find_ids(query, std::move(ids));
+  };
   auto page = !filter.ids.empty()        ? find_ids(query, filter.ids)
-              : !filter.steps_of.empty() ? find_ids(query, steps_of(query))
+              : !filter.steps_of.empty() ? find_steps()
                                          : scan(query);
   if (!page.ok()) return failed("read", std::string(page.status().message()));
   return page;
@@ -441,7 +480,7 @@ absl::StatusOr<Page> Store::scan(const Query& query) const {
     bytes += encoded_bytes(*job, true);
     page.jobs.push_back(*std::move(job));
   }
-  if (!it->status().ok()) return absl::DataLossError(it->status().ToString());
+  RETURN_IF_ERROR(status_of(*it));
   return page;
 }
 
@@ -489,14 +528,18 @@ absl::Status Store::import_from(const std::string& path) {
   rocksdb::IngestExternalFileOptions options;
   options.move_files = true;
   options.verify_checksums_before_ingest = true;
-  const std::lock_guard<std::mutex> lock(write_mutex_);
+  std::unique_lock<std::mutex> lock(write_mutex_);
   const Index before = written_.load();
   const rocksdb::Status ingested = db_->IngestExternalFile({path}, options);
   if (ingested.IsCorruption())
     return absl::DataLossError(absl::StrCat(path, " is damaged: ", ingested.ToString()));
   if (!ingested.ok()) return failed("add to", ingested.ToString());
   absl::Status status = load();
-  if (!status.ok() || written_ >= before) return status;
+  if (!status.ok()) return status;
+  if (written_ >= before) {
+    lock.unlock();
+    return convert();  // the file may come from a backup of release 0.1
+  }
   // The sender was behind: its position must not count.
   written_ = before;
   rocksdb::WriteOptions durable;

@@ -28,6 +28,7 @@
 
 namespace rocksdb {
 class DB;
+class Env;
 class WriteBatch;
 }  // namespace rocksdb
 
@@ -43,8 +44,10 @@ class Store {
   // Opens the directory, or makes it. max_jobs: rows are dropped once their id is so far below the
   // highest; 0: never. max_bytes: with more on the disk, about, the oldest rows of the user with
   // the most bytes are dropped; 0: never. Errors name the directory and the way out.
+  // A store of release 0.1 is converted first. env: for tests; null: the real file system.
   static absl::StatusOr<std::unique_ptr<Store>> open(const std::string& directory,
-                                                     uint64_t max_jobs, uint64_t max_bytes = 0);
+                                                     uint64_t max_jobs, uint64_t max_bytes = 0,
+                                                     rocksdb::Env* env = nullptr);
   ~Store();
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
@@ -72,6 +75,7 @@ class Store {
   Store(std::string directory, uint64_t max_jobs, uint64_t max_bytes);
   absl::Status failed(const char* what, const std::string& why) const;
   absl::Status load();
+  absl::Status convert();  // rows of release 0.1, if there are any; takes write_mutex_
   absl::Status put(rocksdb::WriteBatch* batch);  // and empties it
   absl::Status drop_beyond_max_jobs();
   absl::Status drop_beyond_max_bytes();
@@ -82,16 +86,16 @@ class Store {
     uint64_t bytes = 0;      // on the disk, about
     bool shortened = false;  // what is below `first` is to go
   };
-  std::vector<Share> shares() const;
-  uint64_t bytes_below(const Share& share, JobId end) const;
+  absl::StatusOr<std::vector<Share>> shares() const;
+  absl::StatusOr<uint64_t> bytes_below(const Share& share, JobId end) const;
   // Moves share->first on by an eighth of its bytes, or by `most`, and takes what is then below it
   // out of the index. How many bytes that is: about as many, but no part of a range_of().
-  uint64_t shorten(Share* share, uint64_t most, rocksdb::WriteBatch* batch) const;
+  absl::StatusOr<uint64_t> shorten(Share* share, uint64_t most, rocksdb::WriteBatch* batch) const;
   // Writes the batch, and drops what is to go.
   absl::Status drop_shortened(const std::vector<Share>& shares, rocksdb::WriteBatch* batch);
 
   // The steps of filter.steps_of, by their ids.
-  std::vector<JobId> steps_of(const Query& query) const;
+  absl::StatusOr<std::vector<JobId>> steps_of(const Query& query) const;
   // find() for a filter with ids, and for one without; errors say what is wrong with the files.
   absl::StatusOr<Page> find_ids(const Query& query, std::vector<JobId> ids) const;
   absl::StatusOr<Page> scan(const Query& query) const;

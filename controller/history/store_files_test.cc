@@ -1,0 +1,165 @@
+// The store and RocksDB's files: their format, and errors while reading them.
+#include <rocksdb/env.h>
+#include <rocksdb/file_system.h>
+#include <rocksdb/sst_file_reader.h>
+
+#include <cstring>
+#include <fstream>
+#include <functional>
+#include <random>
+#include <thread>
+
+#include "controller/history/history_testutil.h"
+#include "controller/history/store.h"
+
+namespace xce::history {
+namespace {
+
+// Makes one read of a table file fail, on the thread that created it.
+class FailingFiles final : public rocksdb::FileSystemWrapper {
+ public:
+  FailingFiles() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  const char* Name() const override { return "FailingFiles"; }
+
+  void fail_read(int number) { reads_left_ = number; }  // counted from 1; 0: none
+  bool has_failed() const { return reads_left_ <= 0; }
+
+  rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
+                                        const rocksdb::FileOptions& options,
+                                        std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+                                        rocksdb::IODebugContext* debug) override {
+    rocksdb::IOStatus status = target()->NewRandomAccessFile(path, options, file, debug);
+    if (status.ok()) *file = std::make_unique<File>(std::move(*file), this);
+    return status;
+  }
+
+ private:
+  class File final : public rocksdb::FSRandomAccessFileOwnerWrapper {
+   public:
+    File(std::unique_ptr<rocksdb::FSRandomAccessFile> file, FailingFiles* files)
+        : FSRandomAccessFileOwnerWrapper(std::move(file)), files_(files) {}
+    rocksdb::IOStatus Read(uint64_t offset, size_t n, const rocksdb::IOOptions& options,
+                           rocksdb::Slice* result, char* scratch,
+                           rocksdb::IODebugContext* debug) const override {
+      if (std::this_thread::get_id() == files_->thread_ && --files_->reads_left_ == 0)
+        return rocksdb::IOStatus::IOError("injected");
+      return target()->Read(offset, n, options, result, scratch, debug);
+    }
+
+   private:
+    FailingFiles* const files_;
+  };
+
+  const std::thread::id thread_ = std::this_thread::get_id();
+  int reads_left_ = 0;
+};
+
+class StoreFilesTest : public testing::Test {
+ protected:
+  static constexpr JobId kJobs = 3000, kSteps = 40;
+
+  // Writes one table file with many blocks: the jobs, then the steps of job 1.
+  void SetUp() override {
+    std::mt19937 random(1);
+    std::vector<Row> rows;
+    for (JobId id = 1; id <= kJobs + kSteps; ++id) {
+      Job job = ended_job(id);
+      job.spec.body = nullptr;
+      for (int i = 0; i < 5; ++i) job.reason += std::to_string(random());
+      if (id > kJobs) {
+        job.spec.user = "alice";
+        job.spec.step = std::make_shared<const Step>(Step{1, {}});
+      }
+      rows.push_back(row(id, std::move(job)));
+    }
+    ASSERT_TRUE((*Store::open(dir_ / "written", 0))->write(rows, kJobs + kSteps).ok());
+    ASSERT_TRUE(Store::open(dir_ / "written", 0).ok());  // opening flushes the write-ahead log
+  }
+
+  // Runs the operation on a fresh copy of the store for each read that it makes, with that read
+  // failing, and expects the error every time.
+  void expect_each_read_error(const std::function<absl::Status(Store*)>& operation,
+                              uint64_t max_jobs = 0, uint64_t max_bytes = 0) {
+    const auto files = std::make_shared<FailingFiles>();
+    const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
+    for (int read = 1;; ++read) {
+      std::filesystem::remove_all(dir_ / "copy");
+      std::filesystem::copy(dir_ / "written", dir_ / "copy");
+      files->fail_read(0);
+      const auto store = Store::open(dir_ / "copy", max_jobs, max_bytes, env.get());
+      ASSERT_TRUE(store.ok()) << store.status();
+      files->fail_read(read);
+      const absl::Status status = operation(store->get());
+      if (!files->has_failed()) {
+        EXPECT_TRUE(status.ok()) << status;
+        EXPECT_GT(read, 1) << "the operation read nothing";
+        return;
+      }
+      EXPECT_NE(status.message().find("injected"), std::string::npos) << "read " << read;
+    }
+  }
+  void expect_each_read_error(const Query& query) {
+    expect_each_read_error([&query](Store* store) { return store->find(query).status(); });
+  }
+
+  TempDir dir_;
+  const std::atomic<bool> stop_{false};
+};
+
+void expect_pinned_format(const std::string& path, const std::string& compression) {
+  // The footer: the checksum type, two block handles, the format version, a magic number.
+  char footer[53];
+  std::ifstream file(path, std::ios::binary);
+  ASSERT_TRUE(
+      file.seekg(-std::streamoff{sizeof footer}, std::ios::end).read(footer, sizeof footer));
+  uint32_t format_version = 0;
+  std::memcpy(&format_version, footer + 41, sizeof format_version);
+  EXPECT_EQ(format_version, 5u) << path;
+  EXPECT_EQ(footer[0], 4) << path << " does not use XXH3";
+  rocksdb::SstFileReader reader{rocksdb::Options()};
+  ASSERT_TRUE(reader.Open(path).ok());
+  EXPECT_EQ(reader.GetTableProperties()->compression_name, compression) << path;
+}
+
+TEST_F(StoreFilesTest, WritesTablesAndExportsInThePinnedFormat) {
+  int tables = 0;
+  for (const auto& file : std::filesystem::directory_iterator(dir_ / "written")) {
+    if (file.path().extension() != ".sst") continue;
+    expect_pinned_format(file.path(), "LZ4");
+    ++tables;
+  }
+  EXPECT_EQ(tables, 1);
+  ASSERT_TRUE((*Store::open(dir_ / "written", 0))->export_to(dir_ / "export", 0, stop_).ok());
+  expect_pinned_format(dir_ / "export", "ZSTD");
+}
+
+TEST_F(StoreFilesTest, ReportsReadErrorsWhenListingSteps) {
+  Query query;
+  query.filter.steps_of = {1, 2000};
+  query.filter.steps = Steps::kAll;
+  expect_each_read_error(query);
+}
+
+TEST_F(StoreFilesTest, ReportsReadErrorsWhenLookingUpIds) {
+  Query query;
+  query.filter.ids = {1, 1500, kJobs};
+  expect_each_read_error(query);
+}
+
+TEST_F(StoreFilesTest, ReportsReadErrorsWhenScanning) {
+  Query query;
+  query.max_jobs = 50;
+  expect_each_read_error(query);
+}
+
+TEST_F(StoreFilesTest, ReportsReadErrorsWhenDroppingByAge) {
+  expect_each_read_error([](Store* store) { return store->write({}, 5000); }, /*max_jobs=*/1000);
+}
+
+TEST_F(StoreFilesTest, ReportsReadErrorsWhenDroppingBySize) {
+  expect_each_read_error([](Store* store) { return store->write({}, 5000); }, 0,
+                         /*max_bytes=*/250'000);
+}
+
+}  // namespace
+}  // namespace xce::history
