@@ -36,6 +36,9 @@ using wire::text;
 Identity read_hello(wire::Hello::Reader from) {
   Identity to;
   wire::read_value(from.getRole(), &to.role, "role");
+  // It would take the waiting tasks of an array for one job, and never start the others.
+  if (to.role == Role::kScheduler && from.getVersion().startsWith("0.1."))
+    throw wire::CodecError("a scheduler of release 0.1 cannot serve these controllers: upgrade it");
   to.name = text(from.getName());
   to.user = text(from.getUser());
   to.uid = from.getUid();

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "controller/consensus/log/release_0_1.h"
 #include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
 #include "libxce/base/version.h"
@@ -108,11 +110,14 @@ absl::Status Node::open() {
   LogContents& log = recovered->log;
   dir_ = std::move(recovered->dir);
   raft_->restore(recovered->snapshot, &log);
+  const Member* const self = members().find(options_.self);
+  const auto tag = tag_from_0_1(options_.fs, options_.data_dir, self == nullptr ? 0 : self->tag);
+  if (!tag.ok()) return tag.status();
+  instance_ = {dir_->instance().hi, *tag != 0 ? *tag : dir_->instance().lo};
   absl::Status status = applier_.open(recovered->snapshot);
   if (status.ok()) status = check_founders(options_, members(), dir_->cluster());
   if (!status.ok()) return status;
   registry_.open(dir_.get(), std::move(log.instances));
-  const Member* const self = members().find(options_.self);
   if (self != nullptr && self->voter && members().voters() == 1) {
     // A single node elects itself without a new term. Give each run one, so that a term tells runs
     // apart.
@@ -318,7 +323,7 @@ Hello Node::own_hello() {
   Hello hello;
   hello.node = options_.self;
   hello.cluster = dir_->cluster();
-  hello.instance = dir_->instance();
+  hello.instance = instance_;
   hello.boot = boot_;
   hello.advertise = registry_.own_address();
   hello.serving = raft_->running();
@@ -331,6 +336,10 @@ Hello Node::own_hello() {
 
 Greeting Node::check_hello(const Hello& hello, bool dialled) {
   if (!raft_->running()) return {};
+  if (hello.release.empty())  // it would abort at the first log entry of a later release
+    return {absl::StrCat("controller ", hello.node,
+                         " runs release 0.1, which cannot share a cluster with release ", kRelease,
+                         ": upgrade it")};
   Greeting greeting = registry_.check(hello, dialled);
   if (greeting.refused.empty()) greeting.refused = applier_.compare_skips(hello.node, hello.skips);
   if (greeting.refused.empty()) releases_[hello.node] = hello.release;

@@ -126,6 +126,7 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
 
   const std::unique_ptr<Raft> raft_;
   PeerReports reports_;
+  InstanceId instance_;  // of the data directory, as the peers know it
   std::map<NodeId, std::string> releases_;  // of the peers' programs, by their hello
   Proposals proposals_;
   uint64_t lost_role_ms_ = 0;  // when this node last ceased to lead

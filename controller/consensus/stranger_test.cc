@@ -125,6 +125,7 @@ class StrangerTest : public testing::Test {
     out.cluster = node_.consensus->cluster_id();
     out.instance = {7, id};
     out.boot = 99;
+    out.release = "0.2.0";
     return out;
   }
   xce_core_message append(uint64_t term, uint64_t prev, uint64_t prev_term,
@@ -165,6 +166,15 @@ TEST_F(StrangerTest, WhoComesFirstIsNotBelieved) {
   FakePeer later(&cluster_, &node_);
   later.hello(impostor);
   EXPECT_NE(later.answer().find("another data directory"), std::string::npos);
+}
+
+TEST_F(StrangerTest, RefusesAControllerOfRelease01) {
+  reach();
+  Hello old = hello(2);
+  old.release.clear();
+  FakePeer peer(&cluster_, &node_);
+  peer.hello(old);
+  EXPECT_NE(peer.answer().find("controller 2 runs release 0.1"), std::string::npos);
 }
 
 TEST_F(StrangerTest, OnlyMembersOfTheClusterAreLetIn) {

@@ -13,6 +13,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/consensus/core/core.h"
+#include "controller/consensus/log/apply_mark.h"
+#include "controller/consensus/log/release_0_1.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/crc32c.h"
 
@@ -154,7 +156,7 @@ absl::Status DataDir::found(uint64_t node, const std::string& first_entry, size_
     if (const int rv = fs_->list(path_, &names); rv < 0) return file_error(rv, "list", path_);
     for (const std::string& name : names) {
       if (name == "lock" || name == "log" || name == "snapshots" || name == "lost+found" ||
-          name.compare(0, std::strlen(kIdentityName), kIdentityName) == 0)
+          name == kApplyMarkName || name.compare(0, std::strlen(kIdentityName), kIdentityName) == 0)
         continue;  // an earlier start may have got that far
       return absl::FailedPreconditionError(
           absl::StrCat(path_, " holds ", name,
@@ -184,7 +186,8 @@ absl::Status DataDir::found(uint64_t node, const std::string& first_entry, size_
   }
   node_ = node;
   joins_ = first_entry.empty();
-  status = sync_directory(fs_, path_);
+  status = mark_as_newer_than_0_1(fs_, path_);
+  if (status.ok()) status = sync_directory(fs_, path_);
   if (!status.ok()) return status;
   crash_point("identity.before_write");
   return replace_file(fs_, path_, kIdentityName, write_identity(node, cluster_, instance_, joins_));

@@ -15,7 +15,14 @@ constexpr uint64_t kSegmentMagic = 0x31474f4c45435821;  // "!XCELOG1"
 constexpr uint32_t kRecordMagic = 0x43455258;           // "XREC"
 constexpr uint64_t kMarkMagic = 0x314b52414d454358;     // "XCEMARK1"
 
-enum ItemKind : uint32_t { kTermVote = 1, kEntries = 2, kTruncate = 3, kInstance = 4, kReset = 5 };
+enum ItemKind : uint32_t {
+  kTermVote = 1,
+  kEntries = 2,
+  kTruncate = 3,
+  kInstance = 4,
+  kReset = 5,
+  kTaggedInstance01 = 6,  // written by release 0.1 only: see release_0_1.h
+};
 
 struct SegmentHeader {
   uint64_t magic;
@@ -361,6 +368,9 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
         contents_.instances[node] = instance;
         break;
       }
+      case kTaggedInstance01:  // node, instance (two words), tag; the member's tag suffices now
+        for (int word = 0; word < 4; ++word) in.take<uint64_t>();
+        break;
       case kEntries: {
         const auto first = in.take<uint64_t>();
         if (contents_.first_index == 0) contents_.first_index = first;
