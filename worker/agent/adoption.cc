@@ -61,8 +61,12 @@ void Supervisor::adopt(Key key, const std::map<Key, Outbox::LaunchState>& launch
   auto launch = launches.find(key);
   const bool known = launch != launches.end();
   Found found{key};
-  const ShepherdSpec spec = store_.read_spec(key);
-  found.part_of = job_of_step(spec.job);
+  const absl::StatusOr<ShepherdSpec> spec = store_.read_spec(key);
+  if (spec.ok())
+    found.part_of = job_of_step(spec->job);
+  else if (known)
+    spdlog::error("{}: job {} is adopted by its status file alone, without its CPU binding",
+                  std::string(spec.status().message()), key.job);
   if (known) {
     found.start_reported = launch->second.start_reported;
     found.suspend_reported = launch->second.suspend_reported;
@@ -89,11 +93,11 @@ void Supervisor::adopt(Key key, const std::map<Key, Outbox::LaunchState>& launch
     store_.remove(key);
     return;
   }
-  if (options_.processors != nullptr) {
+  if (options_.processors != nullptr && spec.ok()) {
     const bool is_step = found.part_of.job != 0;
-    options_.processors->restore(is_step ? found.part_of : key, {}, spec.job_processors);
-    if (spec.processors != spec.job_processors)
-      options_.processors->restore(key, found.part_of, spec.processors);
+    options_.processors->restore(is_step ? found.part_of : key, {}, spec->job_processors);
+    if (spec->processors != spec->job_processors)
+      options_.processors->restore(key, found.part_of, spec->processors);
   }
   Track track;
   if (status.started) {

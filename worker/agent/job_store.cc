@@ -219,9 +219,11 @@ absl::Status JobStore::create(Key key, const ShepherdSpec& spec, const std::stri
   return write_file(path + "/" + kSpecFile, encode_spec(spec), 0600);
 }
 
-ShepherdSpec JobStore::read_spec(Key key) const {
+absl::StatusOr<ShepherdSpec> JobStore::read_spec(Key key) const {
+  const std::string path = dir(key) + "/" + kSpecFile;
   ShepherdSpec spec;
-  decode_spec(read_small_file(dir(key) + "/" + kSpecFile), &spec);
+  if (!decode_spec(read_small_file(path), &spec))
+    return absl::DataLossError(absl::StrCat(path, " is missing or damaged"));
   return spec;
 }
 

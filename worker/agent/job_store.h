@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "libxce/model/job.h"
 #include "worker/agent/users.h"
 #include "worker/lifecycle/lifecycle.h"
@@ -58,7 +59,8 @@ class JobStore {
   // made anew.
   absl::Status create(Key key, const ShepherdSpec& spec, const std::string& script);
   Status read_status(Key key) const;
-  ShepherdSpec read_spec(Key key) const;
+  // DataLoss: the file is missing or damaged. It is not synced, so a power cut can cause that.
+  absl::StatusOr<ShepherdSpec> read_spec(Key key) const;
   bool launched(Key key) const;  // its status file exists
   bool alive(Key key) const;     // its shepherd holds the lock
   // Unavailable: the shepherd does not listen yet, or no more.

@@ -12,6 +12,7 @@
 #include "libxce/base/new_file.h"
 #include "libxce/wire/by_fields.h"
 #include "worker/shepherd/process_tree.h"
+#include "worker/shepherd/release_0_1.h"
 
 namespace xce::worker {
 namespace {
@@ -103,7 +104,8 @@ void Outbox::take(const std::vector<Record>& records) {
   for (const Record& r : records) {
     const std::string_view type = r.text("t");
     if (type == "report") {
-      auto report = wire::decode<wire::Report, Report>(r.text("report"));
+      Report report = is_report_of_0_1(r) ? report_of_0_1(r)
+                                          : wire::decode<wire::Report, Report>(r.text("report"));
       note_report(report);
       next_seq_ = report.outbox_seq + 1;
       reports_.push_back(std::move(report));

@@ -188,6 +188,7 @@ std::vector<Site::Left> Site::restore() {
     Key job;
     if (!parse_dir_name(name.substr(0, mark), &job.job, &job.attempt) ||
         !decode_spec(read_small_file(entry.path().string()), &spec)) {
+      spdlog::error("{} is damaged and is removed: no epilog runs for it", entry.path().string());
       unlink(entry.path().c_str());
       continue;
     }

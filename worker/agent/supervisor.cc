@@ -186,9 +186,10 @@ std::vector<Supervisor::Use> Supervisor::uses() const {
     if (std::sscanf(usage(key.job).c_str(), "cpu_ms %" SCNu64 " memory_kb %" SCNu64, &use.cpu_ms,
                     &use.memory_kb) != 2)
       continue;
-    const ShepherdSpec spec = store_.read_spec(key);
-    if (spec.job.spec.step != nullptr) use.job = spec.job.spec.step->job;
-    use.gpus = spec.gpus;
+    const absl::StatusOr<ShepherdSpec> spec = store_.read_spec(key);
+    if (!spec.ok()) continue;  // the job that it counts for is unknown
+    if (spec->job.spec.step != nullptr) use.job = spec->job.spec.step->job;
+    use.gpus = spec->gpus;
     uses.push_back(std::move(use));
   }
   return uses;

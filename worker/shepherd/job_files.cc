@@ -5,6 +5,7 @@
 
 #include "libxce/wire/codec.h"
 #include "worker/shepherd/record.h"
+#include "worker/shepherd/release_0_1.h"
 
 namespace xce::worker {
 namespace {
@@ -48,6 +49,10 @@ bool decode_spec(std::string_view bytes, ShepherdSpec* spec) {
   decode_records(bytes, &records);
   if (records.size() != 1) return false;
   const Record& r = records.front();
+  if (is_spec_of_0_1(r)) {
+    *spec = spec_of_0_1(r);
+    return spec->job.id != 0;
+  }
   ShepherdSpec& to = *spec;
   XCE_SHEPHERD_SPEC_FIELDS(XCE_GET)
   try {
