@@ -28,7 +28,9 @@ constexpr milliseconds kLimit{30000};
 std::vector<std::string> releases() {
   std::vector<std::string> out;
   for (const auto& each : std::filesystem::directory_iterator(kKept))
-    if (each.is_directory()) out.push_back(each.path().filename());
+    // Release 0.1 had no such recording: release_0_1_test.py reads what it wrote.
+    if (each.is_directory() && each.path().filename() != "0.1")
+      out.push_back(each.path().filename());
   return out;
 }
 

@@ -21,7 +21,8 @@ TEST(Schema, HasAllThatAReleaseHadAndMarksWhatIsNew) {
   ASSERT_TRUE(std::filesystem::exists(kKept));
   std::map<ClusterVersion, std::set<std::string>> releases;
   for (const auto& dir : std::filesystem::directory_iterator(kKept)) {
-    if (!dir.is_directory()) continue;
+    // The schemas are frozen from 0.2 on.
+    if (!dir.is_directory() || dir.path().filename() == "0.1") continue;
     std::ifstream file(dir.path() / "schema.txt");
     std::set<std::string>& lines = releases[version_of(dir.path().filename().string() + ".0")];
     for (std::string line; std::getline(file, line);) lines.insert(line);
