@@ -88,17 +88,17 @@ func runJSON(ctx C.xcecli_ctx_t, operation string, request []byte) (json.RawMess
 	return C.GoBytes(unsafe.Pointer(out), max(0, n)), n
 }
 
-// goEvent converts what streams show; ok is false for events that concern other daemons.
+// goEvent converts what streams show; ok is false for events that concern other daemons. One that cannot be converted becomes a gap.
 func goEvent(from *C.xce_event_t) (event model.Event, ok bool) {
 	var out *C.char
 	n := C.xce_event_json(from, &out)
 	defer C.xce_free_json(out)
-	if n <= 0 {
+	if n == 0 {
 		return event, false
 	}
-	text := C.GoBytes(unsafe.Pointer(out), n)
+	text := C.GoBytes(unsafe.Pointer(out), max(0, n))
 	if json.Unmarshal(text, &event) != nil {
-		return event, false
+		return model.Event{Kind: "gap", Revision: uint64(from.revision)}, true
 	}
 	event.JSON = text
 	return event, true

@@ -41,7 +41,7 @@ type Subscription struct {
 	C   <-chan model.Event
 	c   chan model.Event
 	hub *Hub
-	gap bool
+	gap bool // the newest item put into c is a gap for events that it missed
 }
 
 // Skips says whether the event of this revision is not worth its JSON: nobody subscribes, and more events have come in this second than
@@ -61,7 +61,7 @@ func (h *Hub) Skips(revision uint64, now time.Time) bool {
 }
 
 // Publish gives an event to all subscribers. Never blocks: a subscriber that is too far behind misses events and gets a gap event
-// as soon as it has room. A revision that goes back (a cluster restored) forgets what was kept.
+// in their place. A revision that goes back (a cluster restored) forgets what was kept.
 func (h *Hub) Publish(event model.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -134,7 +134,7 @@ func (h *Hub) subscribe(room int, wanted func(event *model.Event) bool) *Subscri
 			first = append(first, h.ring[i])
 		}
 	}
-	c := make(chan model.Event, len(first)+room)
+	c := make(chan model.Event, len(first)+room+1) // the last slot is for a gap
 	s := &Subscription{C: c, c: c, hub: h}
 	if h.closed {
 		close(c)
@@ -199,19 +199,15 @@ func (s *Subscription) Close() {
 	}
 }
 
-// offer runs under the hub's lock.
+// offer runs under the hub's lock. An event is dropped only while an unread gap is last in the channel, so the reader always learns of
+// the loss afterwards, even if nothing more is published.
 func (s *Subscription) offer(event model.Event) {
-	if s.gap { // it missed some: room for a gap first
-		select {
-		case s.c <- model.Event{Kind: "gap", Revision: event.Revision}:
-			s.gap = false
-		default:
-			return
-		}
-	}
-	select {
-	case s.c <- event:
-	default:
+	switch {
+	case len(s.c) < cap(s.c)-1:
+		s.c <- event
+		s.gap = false
+	case !s.gap:
+		s.c <- model.Event{Kind: "gap", Revision: event.Revision}
 		s.gap = true
 		s.hub.gaps++
 	}

@@ -88,12 +88,39 @@ func TestSlowSubscriberIsToldOfAGap(t *testing.T) {
 		hub.Publish(model.Event{Kind: "job", Revision: revision})
 	}
 	got, kinds := revisions(s)
-	require.Len(t, got, behind)
-	require.NotContains(t, kinds, "gap")
+	require.Len(t, got, behind+1)
+	require.NotContains(t, kinds[:behind], "gap")
+	require.Equal(t, "gap", kinds[behind], "although no later event was published")
+	require.Equal(t, uint64(behind+1), got[behind], "the first revision that it missed")
+	require.Equal(t, uint64(1), hub.Counts().Gaps)
 	hub.Publish(model.Event{Kind: "job", Revision: 9999})
 	got, kinds = revisions(s)
-	require.Equal(t, []string{"gap", "job"}, kinds)
-	require.Equal(t, []uint64{9999, 9999}, got)
+	require.Equal(t, []string{"job"}, kinds)
+	require.Equal(t, []uint64{9999}, got)
+}
+
+// However much a watch reads between two bursts, the last thing that it gets is the newest event or a gap.
+func TestAWatchThatMissesTheEndOfABurstGetsAGap(t *testing.T) {
+	for read := range 5 {
+		for burst := range 5 {
+			hub := &Hub{}
+			hub.Publish(model.Event{Kind: "job", Revision: 1})
+			w := hub.Watch(1)
+			publish := func(count int) {
+				for range count {
+					hub.Publish(model.Event{Kind: "job", Revision: hub.Last() + 1})
+				}
+			}
+			publish(2 * watchBehind)
+			for range read {
+				<-w.C
+			}
+			publish(burst)
+			got, kinds := revisions(w)
+			require.Contains(t, kinds, "gap")
+			require.True(t, kinds[len(kinds)-1] == "gap" || got[len(got)-1] == hub.Last(), "read %d, burst %d", read, burst)
+		}
+	}
 }
 
 func TestCloseEndsStreams(t *testing.T) {
