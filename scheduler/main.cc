@@ -17,10 +17,12 @@
 #include <string>
 #include <thread>
 
+#include "libxce/base/files.h"
 #include "libxce/base/log.h"
 #include "libxce/base/settings_file.h"
 #include "libxce/base/version.h"
 #include "libxce/client/context_link.h"
+#include "scheduler/notify/webhooks.h"
 #include "scheduler/pipeline/pipeline.h"
 #include "scheduler/trace_sim/command.h"
 
@@ -41,6 +43,7 @@ struct Flags {
   int64_t fair_share_half_life_s = 0;
   std::string dead_dependencies = "end";
   std::string license_program;
+  std::string webhook_secret_file;
   xce::sched::NotifierOptions notifier;
 };
 
@@ -48,6 +51,15 @@ std::string host_name() {
   char name[XCE_MAXHOSTNAME_LEN] = "scheduler";
   gethostname(name, sizeof name - 1);
   return name;
+}
+
+absl::Status load_webhook_secrets(const std::string& path, xce::sched::Webhooks* webhooks) {
+  if (path.empty()) return absl::OkStatus();
+  const auto text = xce::read_whole_file(path, xce::sched::kMaxSecretFileBytes);
+  if (!text.ok()) return text.status();
+  const auto keys = xce::sched::parse_webhook_secrets(*text, webhooks->allowed);
+  if (keys.ok()) webhooks->keys = *keys;
+  return keys.status();
 }
 
 // Waits for SIGTERM or SIGINT, and for the first join to succeed in time.
@@ -194,10 +206,13 @@ int main(int argc, char** argv) {
   app.add_option("--sendmail", flags.notifier.sendmail,
                  "the program that sends the mail of jobs that have ended")
       ->capture_default_str();
-  app.add_option("--webhooks", flags.notifier.webhooks,
+  app.add_option("--webhooks", flags.notifier.webhooks.allowed,
                  "what jobs may call at their end: a URL, for all URLs below it, or NAME=URL; "
                  "default: nothing")
       ->delimiter(',');
+  app.add_option("--webhook-secret-file", flags.webhook_secret_file,
+                 "sign webhook calls with the secrets in this file, one per line: "
+                 "[NAME or URL] whsec_BASE64; default: calls are not signed");
   xce::sched::SimCommand sim(&app);
   app.add_option("--log-level", flags.log_level, "trace, debug, info, warn, error or off")
       ->capture_default_str();
@@ -214,6 +229,13 @@ int main(int argc, char** argv) {
     return 2;
   }
   if (const auto code = sim.run(flags.fair_share_half_life_s)) return *code;
+  if (const absl::Status status =
+          load_webhook_secrets(flags.webhook_secret_file, &flags.notifier.webhooks);
+      !status.ok()) {
+    fprintf(stderr, "xce_scheduler: --webhook-secret-file: %s\n",
+            std::string(status.message()).c_str());
+    return 2;
+  }
   if (flags.exit_if_unreachable && flags.start_timeout_s == 0)
     flags.start_timeout_s = kUnreachableAfterS;
   const std::string wrong = xce::log::init("xce_scheduler", flags.log_level, flags.log_format);

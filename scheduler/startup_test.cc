@@ -63,6 +63,15 @@ TEST(Startup, GivesUpWhenAskedTo) {
   EXPECT_THAT(scheduler.said(), HasSubstr("a=" + one.address() + ",b=" + two.address()));
 }
 
+TEST(Startup, RefusesAnUnusableWebhookSecretFile) {
+  Program missing({"--webhook-secret-file", "/nonexistent"});
+  EXPECT_EQ(missing.wait(), 2);
+  EXPECT_THAT(missing.said(), AllOf(HasSubstr("--webhook-secret-file"), HasSubstr("No such file")));
+  Program empty({"--webhook-secret-file", "/dev/null"});
+  EXPECT_EQ(empty.wait(), 2);
+  EXPECT_THAT(empty.said(), HasSubstr("the file contains no secret"));
+}
+
 TEST(Sim, SaysWhatIsWrongWithAFile) {
   Program missing({"--sim", "/nonexistent.swf"});
   EXPECT_EQ(missing.wait(), 1);

@@ -18,7 +18,8 @@ void wait_for_calendar(int64_t now_ms, JobSpec& spec);
 // jobs that the entry has ended and not requeued.
 void follow_ends(ApplyContext& context);
 
-// JobAction::kNotified. Result::count is 1 for the one scheduler that is to send the notification.
+// JobAction::kNotified: removes the notification from the list, and adds a failure to the job's
+// reason. Result::count is 1 if it was on the list.
 Result take_notification(ApplyContext& context, const Command& command, const JobControl& control);
 
 }  // namespace xce::state

@@ -107,6 +107,7 @@ ProgramEnd run_site_command(std::vector<std::string> args, const std::string& in
   take_output(output[0], &end.output);
   close(output[0]);
   if (end.output.size() > kMaxOutput) end.output.erase(0, end.output.size() - kMaxOutput);
+  if (pid > 0 && !killed && WIFEXITED(status)) end.exit_code = WEXITSTATUS(status);
   if (pid < 0) {
     end.failure = path + " cannot be run: " + strerror(fork_error);
   } else if (killed) {

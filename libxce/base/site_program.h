@@ -13,6 +13,7 @@ namespace xce {
 struct ProgramEnd {
   std::string failure;  // "": it ended with 0. Else how it ended, and its last line
   std::string output;   // standard output and error, the last 64 KiB
+  int exit_code = -1;   // 127: it could not be executed; -1: it was killed or not started
 };
 
 // Runs the program `path` with the environment `env` (KEY=VALUE) in a session of its own and waits

@@ -41,6 +41,11 @@ TEST_F(SiteProgram, TellsWhatItSaid) {
   EXPECT_EQ(end.output, "ann\nand more\n");
 }
 
+TEST_F(SiteProgram, ReportsTheExitCode) {
+  EXPECT_EQ(run("exit 75").exit_code, 75);
+  EXPECT_EQ(run("kill -9 $$").exit_code, -1);
+}
+
 TEST_F(SiteProgram, AFailureHasTheLastLine) {
   EXPECT_EQ(run("echo first; echo no disk; echo; exit 3").failure,
             path_ + " ended with 3: no disk");

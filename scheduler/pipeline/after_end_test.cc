@@ -1,22 +1,9 @@
 #include <gtest/gtest.h>
 
 #include "scheduler/pipeline/calendar_time.h"
-#include "scheduler/pipeline/notifier.h"
 
 namespace xce::sched {
 namespace {
-
-TEST(Webhook, OnlyWhatTheSiteAllowsIsCalled) {
-  const std::vector<std::string> allowed = {"chat=https://chat.test/in?key=1", "https://ci.test",
-                                            "http://a.test/hooks/"};
-  EXPECT_EQ(webhook_url("chat", allowed), "https://chat.test/in?key=1");
-  for (const char* url : {"https://ci.test", "https://ci.test/x?y=1", "http://a.test/hooks/7"})
-    EXPECT_EQ(webhook_url(url, allowed), url);
-  for (const char* url :
-       {"cha", "https://ci.test.evil/", "https://ci.test@evil/", "https://ci.test:22/",
-        "http://a.test/hooks/../admin", "http://a.test/hooks/%2E%2E/admin", "file:///etc/passwd"})
-    EXPECT_EQ(webhook_url(url, allowed), "") << url;
-}
 
 TEST(CalendarTime, ANightWithAChangeOfTheClockHasOneRun) {
   absl::TimeZone berlin;

@@ -1,19 +1,12 @@
 #include "scheduler/pipeline/notifier.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <optional>
-#include <random>
+#include <chrono>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
-#include "absl/time/time.h"
-#include "libxce/base/site_program.h"
+#include "libxce/base/clock.h"
 #include "libxce/json/json.h"
 #include "scheduler/pipeline/job_pages.h"
 
@@ -21,45 +14,40 @@ namespace xce::sched {
 namespace {
 
 using absl::StrCat;
-using namespace std::chrono_literals;
 
-constexpr size_t kMaxAtOnce = 16;  // users
 constexpr uint32_t kPageRows = 1000;
-constexpr auto kSendLimit = 60s;
+constexpr int64_t kPausePerPageMs = 100;  // between two listings, to limit the controllers' load
+constexpr int64_t kPollMs = 5000;         // between two listings when nothing wakes the notifier
+constexpr int64_t kCheckEpochMs = 500;
+// A new active scheduler waits this long, so that its predecessor can acknowledge what it has sent.
+constexpr int64_t kTakeoverPauseMs = 2000;
+constexpr int64_t kUnreachablePauseMs = 1000;  // after a failed call to the controllers
+constexpr int64_t kHourMs = 3'600'000;
+constexpr std::chrono::seconds kStopLimit{10};
 
-struct Notification {
-  std::string id;  // of this end of this job
-  std::string subject, text;
-  Json json;
-  bool failed = false;
-};
-
-// What a user wrote must not begin a header of its own.
-std::string one_line(std::string text) {
-  std::replace_if(text.begin(), text.end(), absl::ascii_iscntrl, ' ');
-  return text.substr(0, 200);
-}
-
-Notification of_job(const Job& job) {
-  Notification out{StrCat("xce-", job.id, "-", job.end_ms)};
-  out.failed = job.state != JobState::kCompleted;
-  out.subject =
-      StrCat("Job ", job.id, " (", one_line(job.spec.name), ") ended: ", name_of(job.state));
-  if (!job.reason.empty()) out.text = StrCat("Reason:    ", job.reason, "\n");
-  if (job.start_ms != 0 && !job.allocs.empty())
-    absl::StrAppend(
-        &out.text, "Exit code: ", job.exit_code,
-        "\nRun time:  ", absl::FormatDuration(absl::Seconds((job.end_ms - job.start_ms) / 1000)),
-        "\nHost:      ", job.allocs[0].host, "\nOutput:    ", job.stdout_file.get(), "\n");
-  absl::StrAppend(&out.text, "\n'xce job ", job.id, "' tells more.\n");
-  out.json = {{"text", out.subject}, {"job", json_of(job, false)}};
-  return out;
-}
-
-// Nothing: the controllers cannot be asked now.
-std::optional<Notification> of_array(client::Link* link, const Job& last, const LogFn& log) {
+// Reads a job from the state or, once it is archived, from the history. A job that is in neither
+// has id 0. Returns nothing if the controllers cannot be asked now.
+std::optional<Job> read_job(client::Link* link, JobId id) {
   JobFilter filter;
-  filter.array_id = last.array_id;
+  filter.ids = {id};
+  client::JobPage page;
+  if (link->jobs(filter, &page) < 0) return std::nullopt;
+  if (page.jobs.empty() && link->history(filter, &page) < 0) return std::nullopt;
+  return page.jobs.empty() ? Job{} : std::move(page.jobs[0]);
+}
+
+// False once the job has been requeued, even if it has ended again.
+bool is_same_end(const Job& job, const Delivery& delivery) {
+  return is_ended(job.state) && job.end_ms == delivery.end_ms;
+}
+
+Delivery delivery_of(const Job& job) { return {job.id, job.end_ms, job.spec.user}; }
+
+// Returns nothing if the controllers cannot be asked now.
+std::optional<Message> message_of(client::Link* link, const Job& job, const LogFn& log) {
+  if (job.array_id == 0) return job_message(job);
+  JobFilter filter;
+  filter.array_id = job.array_id;
   filter.limit = kPageRows;
   ArraySummary summary;
   std::map<JobState, uint64_t> tasks;
@@ -71,181 +59,182 @@ std::optional<Notification> of_array(client::Link* link, const Job& last, const 
       tasks[row.state] += row.tasks;
     }
   }
-  Notification out{StrCat("xce-", last.array_id, "-", last.end_ms)};
-  std::vector<std::string> counts;
-  for (const auto& [state, count] : tasks) {
-    counts.push_back(StrCat(count, " ", name_of(state)));
-    out.failed = out.failed || state != JobState::kCompleted;
-  }
-  out.subject = StrCat("Array ", last.array_id, " (", one_line(last.spec.name),
-                       ") ended: ", absl::StrJoin(counts, ", "));
-  out.text = StrCat("'xce job ", last.array_id, "' tells more.\n");
-  out.json = {{"text", out.subject}, {"array", summary.json()}};
-  return out;
-}
-
-// These give what has failed; "": nothing.
-std::string run(std::vector<std::string> args, const std::string& input) {
-  std::vector<std::string> env;  // with the site's proxy
-  for (char** each = environ; *each != nullptr; ++each) env.emplace_back(*each);
-  return run_site_command(std::move(args), input, std::move(env), kSendLimit).failure;
-}
-
-std::string send_mail(const std::string& sendmail, const Job& job, const Notification& what) {
-  return run(
-      {sendmail, "-t", "-i"},
-      StrCat("To: ", job.spec.options->mail, "\nSubject: [XCE] ", what.subject, "\nMessage-ID: <",
-             what.id, "@xce>\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\n",
-             "Content-Type: text/plain; charset=UTF-8\n\n", what.subject,
-             "\n\nUser:      ", job.spec.user, "\n", what.text));
-}
-
-// The URL may hold a secret, so it is not in curl's arguments.
-std::string call(const std::string& url, const Notification& what) {
-  if (url.empty())
-    return "this cluster does not allow it: an administrator can add it to the scheduler's "
-           "--webhooks";
-  const auto line = [](const char* option, const std::string& value) {
-    return StrCat(option, " \"", absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}}),
-                  "\"\n");
-  };
-  return run({"/usr/bin/curl", "--disable", "--silent", "--show-error", "--fail", "--globoff",
-              "--proto", "=http,https", "--max-time", "10", "--retry", "3", "--retry-connrefused",
-              "--output", "/dev/null", "--config", "-"},
-             line("url", url) + line("header", "Content-Type: application/json") +
-                 line("header", "Idempotency-Key: " + what.id) +
-                 line("data-raw", json_text(what.json)));
+  return array_message(job, summary, tasks);
 }
 
 }  // namespace
 
-std::string webhook_url(const std::string& webhook, const std::vector<std::string>& allowed) {
-  const auto is_url = [](const std::string& text) {
-    return absl::StartsWith(text, "http://") || absl::StartsWith(text, "https://");
-  };
-  const bool climbs =
-      absl::StrContains(webhook, "..") || absl::StrContains(absl::AsciiStrToLower(webhook), "%2e");
-  for (const std::string& entry : allowed) {
-    const size_t equals = entry.find('=');
-    if (!is_url(entry)) {
-      if (equals != entry.npos && entry.substr(0, equals) == webhook)
-        return entry.substr(equals + 1);
-    } else if (webhook == entry ||
-               (!climbs && absl::StartsWith(webhook, entry.back() == '/' ? entry : entry + "/"))) {
-      return webhook;
-    }
-  }
-  return "";
-}
-
-Notifier::Notifier(client::Link* link, const SchedulerSession* session, NotifierOptions options,
-                   LogFn log)
-    : link_(link), session_(session), options_(std::move(options)), log_(std::move(log)) {}
+Notifier::Notifier(client::Link* link, ActiveEpoch active_epoch, NotifierOptions options, LogFn log)
+    : link_(link),
+      active_epoch_(std::move(active_epoch)),
+      options_(std::move(options)),
+      log_(std::move(log)) {}
 
 void Notifier::stop() {
   std::unique_lock<std::mutex> lock(mutex_);
   stop_ = true;
   changed_.notify_all();
-  changed_.wait_for(lock, 10s, [&] { return under_way_ == 0 || given_up_; });
-  given_up_ = true;
+  changed_.wait_for(lock, kStopLimit, [&] { return in_progress_ == 0 || cancelled_; });
+  cancelled_ = true;
   changed_.notify_all();
 }
 
 void Notifier::wake() {
-  std::lock_guard<std::mutex> lock(mutex_);
-  woken_ = true;
-  changed_.notify_all();
-}
-
-bool Notifier::rest(std::chrono::milliseconds time, bool until_woken) {
-  std::unique_lock<std::mutex> lock(mutex_);
-  changed_.wait_for(lock, time, [&] { return stop_ || (until_woken && woken_); });
-  if (until_woken) woken_ = false;
-  return !stop_;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (!std::exchange(woken_, true)) changed_.notify_all();
 }
 
 void Notifier::run() {
-  while (rest(5s, true) && rest(100ms, false))  // ten lists a second at most
-    if (session_->active()) start_due();
-  sending_.clear();  // waits for them
+  uint64_t epoch = 0;
+  int64_t may_list_ms = 0, must_list_ms = 0;
+  std::unique_lock<std::mutex> lock(mutex_);
+  while (!stop_) {
+    // Deliveries leave the queue only here, between listings: a listing that was answered before an
+    // acknowledgement cannot add its delivery again.
+    std::vector<Attempted> attempted = std::exchange(attempted_, {});
+    const bool woken = std::exchange(woken_, false);
+    lock.unlock();
+    const int64_t now_ms = monotonic_ms();
+    for (auto& [delivery, again_in_ms] : attempted) {
+      threads_.erase(delivery.job);
+      if (again_in_ms) *again_in_ms += now_ms;
+      queue_.finish(std::move(delivery), again_in_ms);
+    }
+    if (woken) must_list_ms = 0;
+    if (const uint64_t current = active_epoch_(); current == 0 || current != epoch) {
+      epoch = current;
+      queue_.clear_waiting();
+      must_list_ms = 0;
+      may_list_ms = now_ms + (epoch == 1 ? 0 : kTakeoverPauseMs);
+    }
+    if (now_ms >= std::max(may_list_ms, must_list_ms)) {
+      const int pages = list_due();
+      may_list_ms = monotonic_ms() + pages * kPausePerPageMs;
+      must_list_ms = monotonic_ms() + kPollMs;
+    }
+    while (std::optional<Delivery> next = queue_.start(monotonic_ms())) start(*std::move(next));
+    const int64_t until_ms = std::min(
+        {now_ms + kCheckEpochMs, std::max(may_list_ms, must_list_ms), queue_.next_start_ms()});
+    lock.lock();
+    changed_.wait_for(lock, std::chrono::milliseconds(until_ms - monotonic_ms()),
+                      [&] { return stop_ || woken_ || !attempted_.empty(); });
+  }
+  lock.unlock();
+  threads_.clear();  // waits for them
 }
 
-void Notifier::start_due() {
-  for (auto it = sending_.begin(); it != sending_.end();)
-    it = it->second.wait_for(0s) == std::future_status::ready ? sending_.erase(it) : std::next(it);
+// Offers the controllers' list to the queue. Returns the number of pages requested.
+int Notifier::list_due() {
   JobFilter due;
   due.to_notify = true;
   due.limit = kPageRows;
-  std::map<std::string, std::vector<Job>> by_user;
+  int requested = 0;
   for (JobPages pages(link_, JobPages::Of::kState, due, log_); pages.more();) {
+    ++requested;
     std::vector<Job> page;
-    if (pages.next(&page) < 0) return;
-    for (Job& job : page) {
-      if (!job.spec.options->notifies()) return;  // a controller of release 0.2 lists all jobs
-      if (sending_.count(job.spec.user) == 0) by_user[job.spec.user].push_back(std::move(job));
+    if (pages.next(&page) < 0) break;
+    for (const Job& job : page) {
+      if (!job.spec.options->notifies()) return requested;  // release 0.2 lists all jobs
+      queue_.offer(delivery_of(job), monotonic_ms());
     }
   }
-  for (auto& [user, jobs] : by_user) {
-    if (sending_.size() == kMaxAtOnce) return;
-    sending_[user] = std::async(std::launch::async, [this, jobs = std::move(jobs)] {
-      std::unique_lock<std::mutex> lock(mutex_);
-      ++under_way_;
-      for (size_t i = 0; i < jobs.size() && !stop_; ++i) {
-        lock.unlock();
-        notify(jobs[i]);
-        lock.lock();
-      }
-      --under_way_;
-      woken_ = true;
-      changed_.notify_all();
-    });
-  }
+  return requested;
+}
+
+void Notifier::start(Delivery delivery) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (stop_) return;
+  ++in_progress_;
+  const JobId job = delivery.job;
+  threads_[job] = std::async(std::launch::async, [this, delivery = std::move(delivery)]() mutable {
+    const std::optional<int64_t> again_in_ms = attempt(&delivery);
+    const std::lock_guard<std::mutex> ended(mutex_);
+    attempted_.push_back({std::move(delivery), again_in_ms});
+    --in_progress_;
+    changed_.notify_all();
+  });
 }
 
 bool Notifier::charge(const std::string& user) {
-  std::lock_guard<std::mutex> lock(mutex_);
-  if (const auto now = std::chrono::steady_clock::now(); now - sent_since_ > 1h) {
-    sent_since_ = now;
-    sent_.clear();
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (const int64_t now_ms = monotonic_ms();
+      charged_.empty() || now_ms - charged_since_ms_ > kHourMs) {
+    charged_since_ms_ = now_ms;
+    charged_.clear();
   }
-  return ++sent_[user] <= options_.most_an_hour;
+  return ++charged_[user] <= options_.most_an_hour;
 }
 
-// Whether this scheduler has got it. The operation id makes a repetition get the first answer,
-// however long the controllers were away.
-bool Notifier::take(JobId job, const std::string& failure) {
-  JobControl control{{job}, JobAction::kNotified};
-  control.modify.comment = failure;
-  control.modify_mask = failure.empty() ? 0 : bit_of(JobChange::comment);
-  std::random_device random;
-  const std::string key = StrCat("notify ", job, " ", random(), " ", random());
-  while (true) {
-    if (failure.empty()) link_->set_op_key(key);
-    if (const int rc = link_->write(control); rc >= 0) return rc > 0;
-    std::unique_lock<std::mutex> lock(mutex_);
-    if (changed_.wait_for(lock, 1s, [&] { return given_up_; })) return false;
+std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
+  const auto done = [delivery] { return delivery->mail_done && delivery->webhook_done; };
+  if (done()) return acknowledge(delivery);
+  const std::optional<Job> job = read_job(link_, delivery->job);
+  if (!job) return kUnreachablePauseMs;
+  if (!is_same_end(*job, *delivery)) return std::nullopt;  // a later end is on the list
+  const std::optional<Message> message = message_of(link_, *job, log_);
+  if (!message) return kUnreachablePauseMs;
+  if (delivery->attempts == 0) {
+    const JobOptions& options = job->spec.options;
+    const bool wanted = message->failed || !options.notify_failure_only;
+    const bool sends = wanted && charge(delivery->user);
+    if (wanted && !sends)
+      delivery->failures = StrCat("no notification: the limit is ", options_.most_an_hour,
+                                  " per user and hour; an array needs only one");
+    delivery->mail_done = !sends || options.mail.empty();
+    delivery->webhook_done = !sends || options.webhook.empty();
   }
+  send(*job, *message, delivery);
+  if (cancelled_) return std::nullopt;  // it stays on the list, for the next scheduler
+  if (!done()) return options_.retry_pauses_ms[delivery->attempts - 1];
+  if (!delivery->failures.empty())
+    log_(XCE_LOG_WARN, StrCat("job ", job->id, ": ", delivery->failures));
+  return acknowledge(delivery);
 }
 
-void Notifier::notify(const Job& job) {
-  const JobOptions& wanted = job.spec.options;
-  const std::optional<Notification> what =
-      job.array_id == 0 ? of_job(job) : of_array(link_, job, log_);
-  if (!what || !take(job.id, "") || (wanted.notify_failure_only && !what->failed)) return;
-  if (!charge(job.spec.user)) {
-    take(job.id, StrCat("no notification: a user has ", options_.most_an_hour,
-                        " an hour; an array needs only one"));
-    return;
-  }
-  const auto report = [&](const char* which, const std::string& failure) {
-    if (failure.empty()) return;
-    log_(XCE_LOG_WARN, StrCat("job ", job.id, ": ", which, failure));
-    take(job.id, which + failure);
+// Makes one attempt for each of mail and webhook that is not done yet.
+void Notifier::send(const Job& job, const Message& message, Delivery* delivery) {
+  const size_t attempts = ++delivery->attempts;
+  const auto is_final = [&](const char* what, const SendResult& result) {
+    if (result.failure.empty()) return true;
+    if (result.temporary && attempts <= options_.retry_pauses_ms.size()) {
+      log_(XCE_LOG_INFO, StrCat("job ", job.id, ": ", what, result.failure, "; retrying"));
+      return false;
+    }
+    absl::StrAppend(&delivery->failures, delivery->failures.empty() ? "" : "; ", what,
+                    result.failure, attempts == 1 ? "" : StrCat(" (", attempts, " attempts)"));
+    return true;
   };
-  if (!wanted.mail.empty())
-    report("its mail was not sent: ", send_mail(options_.sendmail, job, *what));
-  if (!wanted.webhook.empty())
-    report("its webhook failed: ", call(webhook_url(wanted.webhook, options_.webhooks), *what));
+  if (!delivery->mail_done)
+    delivery->mail_done =
+        is_final("its mail was not sent: ", send_mail(options_.sendmail, message, cancelled_));
+  if (!delivery->webhook_done) {
+    const WebhookTarget target = find_webhook(options_.webhooks, job.spec.options->webhook);
+    delivery->webhook_done =
+        is_final("its webhook failed: ", call_webhook(target, message, cancelled_));
+  }
+}
+
+// The write names the job, not one of its ends, so it also removes the notification of a job that
+// was requeued and has ended again. The read before the write avoids that, and the read after it
+// recovers from an end between the two.
+std::optional<int64_t> Notifier::acknowledge(Delivery* delivery) {
+  std::optional<Job> job = read_job(link_, delivery->job);
+  if (job && is_same_end(*job, *delivery)) {
+    JobControl control{{delivery->job}, JobAction::kNotified};
+    // An earlier write whose answer was lost may have recorded the failures already.
+    if (!absl::StrContains(job->reason, delivery->failures)) {
+      control.modify.comment = delivery->failures;
+      control.modify_mask = bit_of(JobChange::comment);
+    }
+    delivery->acknowledging = true;
+    if (link_->write(control) < 0) return kUnreachablePauseMs;
+    job = read_job(link_, delivery->job);
+  }
+  if (!job) return kUnreachablePauseMs;
+  if (!delivery->acknowledging || !is_ended(job->state) || is_same_end(*job, *delivery))
+    return std::nullopt;
+  *delivery = delivery_of(*job);
+  return 0;
 }
 
 }  // namespace xce::sched

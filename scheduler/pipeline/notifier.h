@@ -1,67 +1,87 @@
-// Sends the mail and calls the webhook of jobs that have ended.
+// Delivers the mail and webhook calls of jobs that have ended, at least once.
 //
-// The controllers keep the list of notifications that are due. A scheduler takes one from it by a
-// replicated write, which succeeds once, and sends it then: so no failover of the controllers repeats
-// or loses it. A scheduler that is killed between the two steps loses it.
-// Each user has one under way at a time, so that a webhook that hangs delays only its own user.
+// The controllers keep a replicated list of the notifications that are due. The active scheduler
+// sends each one, retries temporary failures with backoff, and only then removes it from the list
+// with a write that also records a final failure in the job's reason. If the scheduler dies before
+// that write, its successor sends the notification again under the same id.
 #ifndef XCE_SCHEDULER_PIPELINE_NOTIFIER_H_
 #define XCE_SCHEDULER_PIPELINE_NOTIFIER_H_
 
-#include <chrono>
+#include <atomic>
 #include <condition_variable>
+#include <cstdint>
+#include <functional>
 #include <future>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "libxce/base/log.h"
 #include "libxce/client/link.h"
-#include "scheduler/pipeline/scheduler_session.h"
+#include "scheduler/notify/delivery_queue.h"
+#include "scheduler/notify/send.h"
 
 namespace xce::sched {
 
 struct NotifierOptions {
   std::string sendmail = "/usr/sbin/sendmail";
-  // What jobs may name: "NAME=URL", or a URL that stands for all URLs below it.
-  std::vector<std::string> webhooks;
-  int most_an_hour = 1000;  // of one user
+  Webhooks webhooks;
+  int most_an_hour = 1000;  // notifications per user
+  // The pause before each retry. When the last retry fails, the failure is final.
+  std::vector<int64_t> retry_pauses_ms = {1000, 4000, 15'000, 60'000, 240'000, 600'000, 900'000};
 };
-
-// The URL of a job's webhook; "": none of `allowed` (NotifierOptions::webhooks) permits it.
-std::string webhook_url(const std::string& webhook, const std::vector<std::string>& allowed);
 
 class Notifier {
  public:
-  // link and session must outlive it.
-  Notifier(client::Link* link, const SchedulerSession* session, NotifierOptions options, LogFn log);
+  // Returns the epoch in which this scheduler is active, or 0 if it is not. Any thread.
+  using ActiveEpoch = std::function<uint64_t()>;
 
-  // Works until stop(), and then finishes what it has taken. Call on one thread.
+  // `link` must outlive the notifier.
+  Notifier(client::Link* link, ActiveEpoch active_epoch, NotifierOptions options, LogFn log);
+
+  // Works until stop(). Call on one thread.
   void run();
-  // Any thread:
-  void stop();  // waits up to 10 s for the notifications under way, which need the link
-  void wake();  // a notification may be due
+  // Waits up to 10 s for the attempts in progress, which need the link, and then cancels them. Any
+  // thread.
+  void stop();
+  // Reports that a notification may be due. Any thread.
+  void wake();
 
  private:
-  bool rest(std::chrono::milliseconds time, bool until_woken);  // false: stopped
-  void start_due();
-  void notify(const Job& job);
-  bool charge(const std::string& user);  // false: over the budget of this hour
-  bool take(JobId job, const std::string& failure);
+  struct Attempted {
+    Delivery delivery;
+    std::optional<int64_t> again_in_ms;  // none: the delivery is over
+  };
+
+  // On run()'s thread.
+  int list_due();
+  void start(Delivery delivery);
+
+  // On the thread of an attempt. attempt() and acknowledge() return Attempted::again_in_ms.
+  std::optional<int64_t> attempt(Delivery* delivery);
+  void send(const Job& job, const Message& message, Delivery* delivery);
+  std::optional<int64_t> acknowledge(Delivery* delivery);
+  bool charge(const std::string& user);  // false: over this hour's budget
 
   client::Link* const link_;
-  const SchedulerSession* const session_;
+  const ActiveEpoch active_epoch_;
   const NotifierOptions options_;
   const LogFn log_;
+  std::atomic<bool> cancelled_{false};
 
-  std::map<std::string, std::future<void>> sending_;  // of run()'s thread, by user
+  // Owned by run()'s thread.
+  DeliveryQueue queue_{{}};
+  std::map<JobId, std::future<void>> threads_;
 
   std::mutex mutex_;  // guards the rest
   std::condition_variable changed_;
-  bool stop_ = false, given_up_ = false, woken_ = false;
-  int under_way_ = 0;
-  std::map<std::string, int> sent_;  // by user
-  std::chrono::steady_clock::time_point sent_since_;
+  bool stop_ = false, woken_ = false;
+  int in_progress_ = 0;
+  std::vector<Attempted> attempted_;
+  std::map<std::string, int> charged_;  // by user
+  int64_t charged_since_ms_ = 0;
 };
 
 }  // namespace xce::sched

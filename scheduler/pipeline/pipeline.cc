@@ -53,7 +53,9 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
       estimator_(link, &session_, &shared_, options.estimator, now_ms, log),
       questions_(link, &shared_, options.estimator.limits, now_ms, [this] { return status(); }),
       licenses_(link, &session_, &shared_, options.licenses, log),
-      notifier_(link, &session_, options.notifier, log) {
+      notifier_(
+          link, [this] { return session_.active() ? session_.epoch() : 0; }, options.notifier,
+          log) {
   shared_.view.set_fair_share(options_.fair_share_half_life_ms);
 }
 

@@ -1,0 +1,93 @@
+#include "scheduler/notify/send.h"
+
+#include <sysexits.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "libxce/base/clock.h"
+#include "libxce/base/site_program.h"
+
+namespace xce::sched {
+namespace {
+
+using absl::StrCat;
+
+constexpr std::chrono::seconds kProgramLimit{60};
+constexpr size_t kMaxFailureBytes = 300;
+
+ProgramEnd run(std::vector<std::string> args, const std::string& input,
+               const std::atomic<bool>& cancel) {
+  std::vector<std::string> env;  // includes the site's proxy settings
+  for (char** each = environ; *each != nullptr; ++each) env.emplace_back(*each);
+  return run_site_command(std::move(args), input, std::move(env), kProgramLimit, &cancel);
+}
+
+// The text goes into the job's reason, which the controllers cut at any byte, so it is ASCII.
+SendResult failed(std::string text, bool temporary) {
+  text.resize(std::min(text.size(), kMaxFailureBytes));
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return !absl::ascii_isprint(c); }, '?');
+  return {std::move(text), temporary};
+}
+
+bool cannot_run(const ProgramEnd& end) { return end.exit_code == 126 || end.exit_code == 127; }
+
+std::string curl_option(const char* name, const std::string& value) {
+  return StrCat(name, " \"", absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}}), "\"\n");
+}
+
+// The URL may contain a secret, so the whole request goes to curl on its standard input.
+std::string curl_config(const WebhookTarget& target, const Message& message) {
+  const int64_t now_s = unix_time_ms() / 1000;
+  std::vector<std::string> headers = {"Content-Type: application/json",
+                                      "Idempotency-Key: " + message.id, "webhook-id: " + message.id,
+                                      StrCat("webhook-timestamp: ", now_s)};
+  if (!target.keys.empty())
+    headers.push_back("webhook-signature: " +
+                      webhook_signature(target.keys, message.id, now_s, message.webhook_body));
+  std::string config = curl_option("url", target.url);
+  for (const std::string& header : headers) config += curl_option("header", header);
+  return config + curl_option("data-raw", message.webhook_body);
+}
+
+}  // namespace
+
+SendResult send_mail(const std::string& sendmail, const Message& message,
+                     const std::atomic<bool>& cancel) {
+  const ProgramEnd end = run({sendmail, "-t", "-i"}, message.mail, cancel);
+  if (end.failure.empty()) return {};
+  const int code = end.exit_code;
+  const bool permanent = cannot_run(end) || (code >= EX_USAGE && code <= EX_NOHOST) ||
+                         code == EX_NOPERM || code == EX_CONFIG;
+  return failed(end.failure, !permanent);
+}
+
+SendResult call_webhook(const WebhookTarget& target, const Message& message,
+                        const std::atomic<bool>& cancel) {
+  if (target.url.empty())
+    return {
+        "this cluster does not allow it: an administrator can add it to the scheduler's "
+        "--webhooks"};
+  const ProgramEnd end = run({"/usr/bin/curl", "--disable", "--silent", "--show-error", "--globoff",
+                              "--proto", "=http,https", "--max-time", "10", "--output", "/dev/null",
+                              "--write-out", "\\n%{http_code}", "--config", "-"},
+                             curl_config(target, message), cancel);
+  // The output is curl's error message, if any, and then a line with the status, 000 for none.
+  int status = 0;
+  if (!absl::SimpleAtoi(end.output.substr(end.output.rfind('\n') + 1), &status))
+    return failed(end.failure.empty() ? "curl reported no status" : end.failure, !cannot_run(end));
+  if (status >= 200 && status < 300) return {};
+  if (status < 200) return failed(end.output.substr(0, end.output.find('\n')), true);
+  return failed(StrCat("HTTP status ", status, status < 400 ? " (redirects are not followed)" : ""),
+                status == 408 || status == 425 || status == 429 || status >= 500);
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,30 @@
+// Single attempts to deliver a message, through sendmail or curl. Blocking and thread-safe.
+#ifndef XCE_SCHEDULER_NOTIFY_SEND_H_
+#define XCE_SCHEDULER_NOTIFY_SEND_H_
+
+#include <atomic>
+#include <string>
+
+#include "scheduler/notify/message.h"
+#include "scheduler/notify/webhooks.h"
+
+namespace xce::sched {
+
+struct SendResult {
+  std::string failure;     // one line of ASCII; empty if the message was accepted
+  bool temporary = false;  // a later attempt may succeed
+};
+
+// Runs `sendmail` for up to 60 s, or until `cancel` is set. A failure is temporary unless the program
+// cannot be run or its exit code (sysexits.h) blames the message or the configuration.
+SendResult send_mail(const std::string& sendmail, const Message& message,
+                     const std::atomic<bool>& cancel);
+
+// Posts the message for up to 10 s, or until `cancel` is set. Only a 2xx status is a success, and
+// redirects are not followed. Network errors, 408, 425, 429 and 5xx are temporary.
+SendResult call_webhook(const WebhookTarget& target, const Message& message,
+                        const std::atomic<bool>& cancel);
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_NOTIFY_SEND_H_
