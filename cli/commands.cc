@@ -67,8 +67,7 @@ absl::StatusOr<int> change_each(const Context& context, Session& session, const 
       if (!context.json && !quiet) print(one.done + "\n");
       continue;
     }
-    if (!last.ok()) complain(std::string(last.message()));
-    last = rc.status();
+    keep_failure(rc.status(), &last);
   }
   if (context.json) print_json(Json{{key, changed}});
   if (!last.ok()) return last;

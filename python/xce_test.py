@@ -34,4 +34,5 @@ with xce.Executor(cpus=1) as jobs:
         raise AssertionError("a setting that does not exist is taken")
     except xce.Error as refusal:
         assert "there is no 'cpu'" in str(refusal), refusal
+        assert not refusal.outcome_unknown
 print("the Python package works")

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"reflect"
@@ -182,7 +183,7 @@ func (s *Server) registerLimits(api huma.API) {
 func (s *Server) transfer(ctx context.Context, in *transferInput) (*transferOutput, error) {
 	return once(ctx, &s.remembered, &in.Once, fmt.Sprint("transfer ", in.To), func() (*transferOutput, error) {
 		if _, err := s.backend.Change(ctx, "memberctrl", object{"action": "transfer", "id": in.To}); err != nil {
-			return nil, problemOf(ctx, err, in.To != 0 || in.IdempotencyKey != "") // else a second one would hand it on
+			return nil, problemOf(ctx, err, in.To != 0) // else a second one would hand it on, even with a key
 		}
 		status, _ := s.cluster(ctx) //nolint:errcheck // who it is now is only news
 		return &transferOutput{transferred{status.seen.LeaderID}}, nil
@@ -199,6 +200,10 @@ func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary
 		}
 		return once(ctx, &s.remembered, key, fmt.Sprint(action, " ", id, " ", host, " ", port), func() (*saidOutput, error) {
 			if _, err := s.backend.Change(ctx, "memberctrl", object{"action": action, "id": id, "host": host, "port": port}); err != nil {
+				if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == model.StatusBusy {
+					// On these routes 429 means that the change is still in progress.
+					err = &model.Error{Status: e.Status, Code: e.Code, Message: e.Message}
+				}
 				return nil, problemOf(ctx, err, true)
 			}
 			return &saidOutput{said{ID: id, Action: action}}, nil

@@ -103,6 +103,9 @@ func problemOf(ctx context.Context, err error, repeatable bool) *Problem {
 	if !errors.As(err, &e) {
 		return newProblem(http.StatusInternalServerError, "INTERNAL", err.Error(), requestID(ctx))
 	}
+	if e.Outcome == model.Maybe { // e.Status is about the last attempt only, and would claim that nothing was done
+		e = &model.Error{Status: model.StatusOutcomeUnknown, Code: "E_XCE_OUTCOME_UNKNOWN", Message: e.Message, Outcome: e.Outcome}
+	}
 	as, known := httpStatus[e.Status]
 	if e.Unreachable() {
 		as.status, as.again = http.StatusServiceUnavailable, true

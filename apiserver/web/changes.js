@@ -38,8 +38,14 @@ async function insist(change, at) {
       change.waits = "";
       return answer.json();
     } catch (error) {
-      if (error.status && error.status !== 401 && !error.retryable) {
-        change.refused.push(`${request.name}: ${error.message}`);
+      // A server error without a problem body comes from a proxy; the key makes a repetition safe.
+      const again = error.retryable ?? error.status >= 500;
+      if (error.status && error.status !== 401 && !again) {
+        const unknown = error.status >= 500;
+        if (unknown) change.unknown = (change.unknown ?? 0) + 1;
+        change.refused.push(
+          `${request.name}${unknown ? " may have been done" : ""}: ${error.message}`,
+        );
         return null;
       }
       change.waits = error.status ? error.message : "the server does not answer";
@@ -77,6 +83,15 @@ async function send(change) {
   work.after(change, answer);
 }
 
+function failures({ refused, unknown = 0 }) {
+  return [
+    refused.length > unknown && count(refused.length - unknown, "refusal"),
+    unknown > 0 && count(unknown, "unknown outcome"),
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
 function showWork() {
   show(
     byId("changes"),
@@ -101,7 +116,7 @@ function showWork() {
           `${change.title.replace("?", "")}: `,
           over
             ? change.refused.length
-              ? `${count(change.refused.length, "refusal")}`
+              ? failures(change)
               : "done"
             : all > 1
               ? `${change.done} of ${all}`

@@ -157,6 +157,18 @@ func TestSubmitSaysWhatItMakesAndMakesItOnce(t *testing.T) {
 	cluster.with(func() { require.Equal(t, map[string]int{"jobs": 1}, cluster.done) })
 }
 
+func TestAnUnknownOutcomeIsNotShownAsARefusal(t *testing.T) {
+	cluster := newMock(6, 0)
+	cluster.faults = []fault{{status: 502}, {504, "E_XCE_OUTCOME_UNKNOWN", "no answer in time"}}
+	p := browse(t, cluster, "", 1280, 900)
+	p.shows("#jobs", "sweep")
+	p.click("#submit")
+	p.click("#proposal-do")
+	p.shows("#changes", "no answer in time") // the request is repeated after the proxy's error
+	require.Contains(t, p.text("#changes"), "1 unknown outcome")
+	require.NotContains(t, p.text("#changes"), "refusal")
+}
+
 func TestATokenIsAskedForAndForgottenByTheForm(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.token = "T"

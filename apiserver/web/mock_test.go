@@ -57,6 +57,7 @@ type mock struct {
 	done   map[string]int // how often each change was carried out
 	down   bool           // no primary: nothing is done
 	lose   int            // so many changes are carried out, but their answers are lost
+	faults []fault        // the answers to the next changes, which are not carried out
 	output string
 	token  string // that requests must carry; "": none
 }
@@ -318,6 +319,8 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case r.Method == http.MethodGet:
 		answer = m.read(path, r.URL.Query())
+	case len(m.faults) > 0:
+		answer, m.faults = m.faults[0], m.faults[1:]
 	case m.keys[key] != nil:
 		answer = m.keys[key]
 	default:
@@ -334,6 +337,9 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if problem, bad := answer.(fault); bad {
 		status = problem.status
 		answer = map[string]any{"detail": problem.detail, "code": problem.code, "retryable": problem.status == 503}
+		if problem.code == "" {
+			answer = "the error page of a proxy"
+		}
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)

@@ -132,7 +132,9 @@ int Session::watched(const std::function<int(xcecli_ctx_t)>& op) {
 absl::Status Session::error(const std::string& what, int rc) const {
   xce_error_t last{};
   xcecli_last_error(&last);
-  const absl::StatusCode code = code_of(rc);
+  // rc is about the last attempt only: an earlier one may have been applied.
+  const bool unknown = last.status == rc && last.outcome == XCE_OUTCOME_MAYBE;
+  const absl::StatusCode code = unknown ? absl::StatusCode::kUnknown : code_of(rc);
   std::string text = what;
   const std::string detail =
       last.status == rc && last.message[0] != '\0' ? last.message : xce_strerror(rc);
@@ -312,6 +314,11 @@ absl::StatusOr<std::map<uint32_t, Resolved>> find_tasks(Session& session, JobId 
 }
 
 }  // namespace
+
+void keep_failure(absl::Status failure, absl::Status* kept) {
+  if (!absl::IsUnknown(*kept) || absl::IsUnknown(failure)) std::swap(failure, *kept);
+  if (!failure.ok()) complain(std::string(failure.message()));
+}
 
 absl::Status no_such_job(const std::string& names) {
   return absl::NotFoundError(absl::StrCat("there is no job ", names, "; see 'xce jobs --all'"));

@@ -114,6 +114,10 @@ class Session {
   std::thread watcher_;
 };
 
+// For a command that continues after a failed write: keeps in `kept` the failure that decides the
+// exit code, and prints the other one. That is the latest, except that an unknown outcome wins.
+void keep_failure(absl::Status failure, absl::Status* kept);
+
 // A job, an array or tasks as the cluster knows them.
 struct Resolved {
   std::string text;                     // as typed

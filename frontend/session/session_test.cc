@@ -62,6 +62,27 @@ TEST(Session, RefusalsBecomeExitCodes) {
   }
 }
 
+TEST(Session, AWriteWithoutAnAnswerHasAnUnknownOutcome) {
+  MockMaster master([](const Seen& seen) {
+    Answer answer;
+    if (seen.which != Which::HELLO) answer.action = Answer::Do::kNothing;
+    return answer;
+  });
+  const auto session = Session::open(to(at(master.port())));
+  ASSERT_TRUE(session.ok()) << session.status();
+  xcecli_set_deadline((*session)->ctx(), 300);
+  const auto rc = (*session)->write("cannot requeue job 17", JobControl{{17}, JobAction::kRequeue});
+  EXPECT_EQ(exit_code_of(rc.status()), kOutcomeUnknown) << rc.status();
+}
+
+TEST(Session, AnUnknownOutcomeDecidesTheExitCodeOfSeveralWrites) {
+  absl::Status kept;
+  keep_failure(absl::NotFoundError("first"), &kept);
+  keep_failure(absl::UnknownError("second"), &kept);
+  keep_failure(absl::UnavailableError("third"), &kept);
+  EXPECT_EQ(kept, absl::UnknownError("second"));
+}
+
 TEST(Session, NobodyThereIsNoLeader) {
   DeadPort nobody;
   const auto session = Session::open(to(at(nobody.port()), 500));

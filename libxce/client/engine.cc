@@ -12,6 +12,14 @@ namespace {
 constexpr int64_t kFireAndForgetMs = 1000;  // for a reconnect on behalf of a call without a reply
 constexpr size_t kMaxTrail = 32;
 
+// Whether this refusal of a write also holds for its earlier attempts. These statuses are either
+// the state machine's remembered result or follow from the request alone. BUSY, AUTH and PERM can
+// also come from a controller that has not looked for an earlier result.
+bool settles_earlier_attempts(int status) {
+  return status == -E_XCE_DUP_JOB || status == -E_XCE_NOENT || status == -E_XCE_STALE ||
+         status == -E_XCE_INVALID;
+}
+
 }  // namespace
 
 Engine::Engine(Settings settings)
@@ -204,7 +212,9 @@ void Engine::end(CallId id, int status, const ReplyHeader* reply) {
 
 void Engine::describe_failure(const Call& call, int status, const ReplyHeader* reply,
                               CallResult* result) {
-  result->outcome = call.state.maybe_applied ? XCE_OUTCOME_MAYBE : XCE_NOT_APPLIED;
+  const bool in_doubt =
+      call.state.maybe_applied && !(result->answered && settles_earlier_attempts(status));
+  result->outcome = in_doubt ? XCE_OUTCOME_MAYBE : XCE_NOT_APPLIED;
   if (reply != nullptr && reply->outcome == 2) result->outcome = XCE_OUTCOME_MAYBE;
   if (reply != nullptr && reply->outcome == 3) result->outcome = XCE_APPLIED;
   const uint64_t failed = attempts_ - call.attempts_before;
@@ -215,6 +225,8 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
   if (status != -E_XCE_NOT_READY) {
     const bool told = reply != nullptr && !reply->message.empty();
     result->message = told ? reply->message : xce_strerror(status);
+    if (in_doubt && status != -E_XCE_OUTCOME_UNKNOWN)
+      result->message += "; an earlier attempt may have been applied";
     return;
   }
   const int64_t took_ms = now_ms_ - call.what.started_ms;

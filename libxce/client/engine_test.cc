@@ -182,6 +182,24 @@ TEST_F(EngineTest, AWriteWhoseTimeIsUpAfterItWasSentMayBeApplied) {
   EXPECT_EQ(result_of(id)->outcome, XCE_OUTCOME_MAYBE);
 }
 
+// A refusal by the state machine is the result of every attempt. One by the gateway is not.
+TEST_F(EngineTest, ARefusalOfAResentWriteSettlesItOnlyIfItComesFromTheStateMachine) {
+  for (const int status :
+       {E_XCE_BUSY, E_XCE_AUTH, E_XCE_PERM, E_XCE_NOENT, E_XCE_INVALID, E_XCE_DUP_JOB}) {
+    Driver client;
+    const CallId id = client.call(Category::kWrite);
+    client.close(client.connect());
+    const ConnectionId second = client.connect();
+    client.reply(second, client.sent_.back().envelope.seq, status);
+    const CallResult* const result = client.result_of(id);
+    ASSERT_NE(result, nullptr);
+    const bool unknown = status == E_XCE_BUSY || status == E_XCE_AUTH || status == E_XCE_PERM;
+    EXPECT_EQ(result->outcome, unknown ? XCE_OUTCOME_MAYBE : XCE_NOT_APPLIED) << status;
+    EXPECT_EQ(result->message.find("may have been applied") != std::string::npos, unknown)
+        << result->message;
+  }
+}
+
 TEST_F(EngineTest, WhatWasInFlightIsSentAgainUnderItsNumber) {
   const CallId first = call(Category::kWrite), second = call(Category::kWrite);
   const ConnectionId old = connect();

@@ -37,6 +37,8 @@ class Error(Exception):
         _lib.xcecli_last_error(ctypes.byref(last))
         self.name: str = _lib.xce_errname(status).decode()  # "E_XCE_PERM"
         self.retriable: bool = _lib.xce_is_retriable(status)
+        # The write may have been applied, whatever `name` says. 2 is XCE_OUTCOME_MAYBE.
+        self.outcome_unknown: bool = last.status == status and last.outcome == 2
         super().__init__(f"{last.message.decode(errors='replace') or self.name} ({self.name})")
 
 

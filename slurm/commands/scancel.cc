@@ -148,7 +148,7 @@ class Canceller {
       for (const Target& target : some) control_.ids.push_back(target.id);
       const absl::Status status = session_.write("cannot cancel", control_).status();
       if (status.ok()) continue;
-      if (some.size() > 1 && !absl::IsUnavailable(status)) {
+      if (some.size() > 1 && !absl::IsUnavailable(status) && !absl::IsUnknown(status)) {
         apply(some, 1);
         continue;
       }

@@ -161,7 +161,9 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
     const absl::StatusOr<int> code = go(**session, job);
     if (code.ok()) return *code;
     status = code.status();
-    why = absl::IsCancelled(status) || absl::IsAborted(status) ? Why::kNone : last_refusal();
+    const bool refused =
+        !absl::IsCancelled(status) && !absl::IsAborted(status) && !absl::IsUnknown(status);
+    why = refused ? last_refusal() : Why::kNone;
     if (why == Why::kNone) break;
   }
   return say_refused(call, job, status, why);
@@ -173,6 +175,7 @@ absl::StatusOr<JobId> submit(cli::Session& session, JobSpec job) {
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job.submit_key, "-", random());
   const int64_t busy_until = cli::steady_ms() + kBusyMs;
   cli::set_interrupt_note("\ninterrupted: the job may be there all the same, see squeue --me\n");
+  bool in_doubt = false;  // an earlier attempt may have created the job
   while (true) {
     Result result;
     const absl::Status status = session.write("cannot submit", job, &result).status();
@@ -185,7 +188,12 @@ absl::StatusOr<JobId> submit(cli::Session& session, JobSpec job) {
     if (absl::IsAlreadyExists(status) && last.same_body) return last.job;
     const bool busy = absl::IsResourceExhausted(status) && last.why == XCE_WHY_NONE &&
                       cli::steady_ms() < busy_until;
-    if (!busy && !absl::IsUnavailable(status) && !absl::IsUnknown(status)) return status;
+    in_doubt = in_doubt || absl::IsUnknown(status);
+    if (!busy && !absl::IsUnavailable(status) && !absl::IsUnknown(status)) {
+      if (!in_doubt) return status;
+      return absl::UnknownError(absl::StrCat(
+          status.message(), "; an earlier attempt may have created the job, see squeue --me"));
+    }
     cli::sleep_ms(kPauseMs);
   }
 }

@@ -32,6 +32,18 @@ JobSpec any_job() {
   return job;
 }
 
+TEST(Submitting, ARefusalAfterAnUnknownOutcomeLeavesItUnknown) {
+  std::atomic<int> sent{0};
+  MockMaster master([&sent](const Seen& seen) {
+    if (seen.which != Which::JOB_SUBMIT) return Answer();
+    return client::status(++sent <= 3 ? E_XCE_OUTCOME_UNKNOWN : E_XCE_PERM);  // 3 end one call
+  });
+  const auto session = session_to(master);
+  ASSERT_TRUE(session.ok()) << session.status();
+  const absl::Status status = submit(**session, any_job()).status();
+  EXPECT_TRUE(absl::IsUnknown(status)) << status;
+}
+
 TEST(Submitting, AllAttemptsHaveOneKeyAndMakeOneJob) {
   std::atomic<int> sent{0};
   MockMaster master([&sent](const Seen& seen) {

@@ -67,11 +67,15 @@ absl::StatusOr<int> run_change(const Context& context, MemberControl::Action act
   const char* const verb = action == MemberControl::kAdd      ? "add"
                            : action == MemberControl::kRemove ? "remove"
                                                               : "replace";
-  RETURN_IF_ERROR(
-      session
-          ->call(absl::StrCat("cannot ", verb, " controller ", id),
-                 [&](xcecli_ctx_t ctx) { return client::change_members(ctx, controller); })
-          .status());
+  int rc = 0;
+  const auto change = [&](xcecli_ctx_t ctx) {
+    return rc = client::change_members(ctx, controller);
+  };
+  const absl::Status status =
+      session->call(absl::StrCat("cannot ", verb, " controller ", id), change).status();
+  // Here BUSY means that the change is still in progress, which is exit code 1.
+  if (rc == -E_XCE_BUSY) return absl::ResourceExhaustedError(status.message());
+  RETURN_IF_ERROR(status);
   if (context.json) {
     print_json(Json{{"id", id}, {"action", verb}});
   } else if (action == MemberControl::kRemove) {

@@ -74,9 +74,8 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
       ++done;
       continue;
     }
-    if (!last.ok()) complain(std::string(last.message()));
-    last = status;
-    if (absl::IsUnavailable(status)) break;
+    keep_failure(status, &last);
+    if (absl::IsUnavailable(status) || absl::IsUnknown(status)) break;
   }
   if (!context.json) print(absl::StrCat("Made ", count_words(done, "change", "changes"), "\n"));
   if (!last.ok()) return last;

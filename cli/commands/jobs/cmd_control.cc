@@ -93,9 +93,7 @@ absl::Status apply(Session& session, const Verb& verb, JobControl control, const
     absl::Status status = rc.status();
     if (some.size() > 1 && !absl::IsUnavailable(status) && !absl::IsUnknown(status))
       status = apply(session, verb, control, some, 1, op_key, changed);
-    if (status.ok()) continue;
-    if (!last.ok()) complain(std::string(last.message()));
-    last = status;
+    if (!status.ok()) keep_failure(status, &last);
   }
   return last;
 }
