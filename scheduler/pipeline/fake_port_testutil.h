@@ -334,6 +334,7 @@ class FakePort : public client::Link {
     return 0;
   }
   int jobs(const JobFilter& filter, client::JobPage* out) override {
+    if (filter.to_notify) return 0;  // no job here asks for a notification
     Lock lock(mutex_);
     std::vector<Job>* const rows = &out->jobs;
     if (filter.ids.empty() && filter.after_id == 0 && filter.array_id == 0) ++states_taken_;
