@@ -17,6 +17,7 @@ command -v dpkg-query >/dev/null || die "this is not a Debian system; XCE is bui
 
 mapfile -t wanted < <(sed 's/#.*//' "$root/tools/packages.txt" | tr -d ' ' | grep -v '^$')
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)
+[ "${1:-}" != lint ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 python3-venv shellcheck shfmt)
 command -v npm >/dev/null || wanted+=(npm)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
@@ -84,7 +85,4 @@ if [ ! -s "$axe" ]; then
     unzip -p "$dir"/*.whl '*/axe.min.js' >"$axe.new" && mv "$axe.new" "$axe"; } || say "could not get it: the web page's accessibility will not be tested"
   rm -rf "$dir"
 fi
-if [ "${1:-}" = lint ] && [ ! -x "$state/bin/buildifier" ]; then
-  say "building buildifier"
-  GOTOOLCHAIN=local GOBIN=$state/bin "$go_bin/go" install github.com/bazelbuild/buildtools/buildifier@v0.0.0-20240918101019-be1c24cc9a44
-fi
+[ "${1:-}" != lint ] || python3 "$root/tools/lint/toolbox.py" "$go_bin"
