@@ -49,15 +49,17 @@ backports() { # PACKAGE...: install from Debian's backports suite of this machin
   printf 'Types: deb\nURIs: %s\nSuites: bookworm-backports\nComponents: main\nSigned-By: %s\n' "$uri" "$keys" >"$dir/parts/backports.sources"
   local opts=(-o "Dir::Etc::sourceparts=$dir/parts" -o "Dir::State::lists=$dir/lists")
   as_root apt-get -qq "${opts[@]}" update || die "could not read bookworm-backports from $uri"
-  apt_install "${opts[@]}" -t bookworm-backports install "$@" || die "could not install $* from bookworm-backports"
+  apt_install "${opts[@]}" -t bookworm-backports --reinstall --allow-downgrades install "$@" || die "could not install $* from bookworm-backports"
   as_root rm -rf "$dir"
 }
 
 from_backports=()
-raft=$(dpkg-query -W -f='${Version}' libraft-dev 2>/dev/null || true)
-case "$raft" in 0.22.*) ;; *) from_backports+=(libraft-dev) ;; esac
+raft_pin=$root/third_party/raft/pin.sh
+raft=$("$raft_pin" version)
+"$raft_pin" check 2>/dev/null || from_backports+=("libraft-dev=$raft*" "libraft0=$raft*")
 [ -n "$(find_go)" ] || from_backports+=(golang-1.23-go)
 if ((${#from_backports[@]})); then say "installing from backports: ${from_backports[*]}"; backports "${from_backports[@]}"; fi
+"$raft_pin" check
 
 go_bin=$(find_go)
 [ -n "$go_bin" ] || die "no Go >= 1.23 found after installation"
