@@ -148,6 +148,11 @@ void Raft::send_entries(const xce_core_message& message) {
         "Raft wants entries sent that the log does not have. Please report this."));
     return;
   }
+  if (const auto probe = fence_.probe_before(message)) {
+    std::string frame;
+    append_raft_frame(*probe, &frame);
+    outbox_.send(message.peer, std::move(frame));
+  }
   do {
     entries.clear();
     size_t bytes = 0;
@@ -182,6 +187,7 @@ void Raft::submit(std::vector<LogEntry> entries) {
 }
 
 int Raft::receive(const xce_core_message& message, const char* event) {
+  if (!fence_.admits(message, xce_core_term(core()))) return XCE_CORE_IGNORED;
   xce_core_update update;
   const int rv = xce_core_receive(core(), now_ms(), &message, &update);
   if (rv != XCE_CORE_BAD_MESSAGE) carry_out(rv, update, event);

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "controller/consensus/core/configurations.h"
 #include "controller/consensus/core/core.h"
+#include "controller/consensus/core/term_fence.h"
 #include "controller/consensus/log/stored_log.h"
 #include "controller/consensus/options.h"
 #include "controller/consensus/peers/outbox.h"
@@ -112,6 +113,7 @@ class Raft {
   bool halted_ = false;
   StoredLog log_;
   Outbox outbox_;
+  TermFence fence_;
   Configurations configurations_;
   RoleInfo role_;
   uint64_t commit_ = 0;

@@ -30,11 +30,12 @@ const char* word(consensus::NodeRole role) {
 
 }  // namespace
 
-Machine::Machine(World* world, Network* network, Oracle* oracle, consensus::Options options,
-                 bool members_change)
+Machine::Machine(World* world, Network* network, Oracle* oracle, AckChecker* acks,
+                 consensus::Options options, bool members_change)
     : world_(world),
       network_(network),
       oracle_(oracle),
+      acks_(acks),
       options_(std::move(options)),
       members_change_(members_change),
       random_(world->random().fork()),

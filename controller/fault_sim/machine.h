@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "controller/consensus/node.h"
+#include "controller/fault_sim/ack_checker.h"
 #include "controller/fault_sim/disk.h"
 #include "controller/fault_sim/network.h"
 #include "controller/fault_sim/oracle.h"
@@ -30,8 +31,8 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
  public:
   // options: for every start, until wipe(); self and peers are set. members_change: nodes may be
   // refused and removed.
-  Machine(World* world, Network* network, Oracle* oracle, consensus::Options options,
-          bool members_change);
+  Machine(World* world, Network* network, Oracle* oracle, AckChecker* acks,
+          consensus::Options options, bool members_change);
   ~Machine() override;
 
   HostId id() const { return static_cast<HostId>(options_.self); }
@@ -50,6 +51,9 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   void jump_wall_clock(int64_t by_ms) { wall_offset_ms_ += by_ms; }
   // Writes and syncs of the log take so long, in nanoseconds.
   void set_disk_delay(uint64_t low, uint64_t high);
+  // While held, a received snapshot is neither stored nor loaded.
+  void hold_installer(bool held) { installer_held_ = held; }
+  bool installer_held() const { return installer_held_; }
   // What it has said when it stopped taking part; empty: it has not.
   const std::string& fatal() const { return fatal_; }
   // From now on the disk fails with this errno (0: it works again), and the process may stop.
@@ -65,6 +69,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
 
   // ---- for its runtime (runtime.cc)
   World* world() { return world_; }
+  AckChecker& acks() { return *acks_; }
   Network* network() { return network_; }
   uint64_t clock_ns() const { return world_->now() + clock_base_; }
   int64_t wall_ms() const;
@@ -145,6 +150,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   World* const world_;
   Network* const network_;
   Oracle* const oracle_;
+  AckChecker* const acks_;
   consensus::Options options_;
   const bool members_change_;
   Random random_;
@@ -156,6 +162,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   uint64_t incarnation_ = 0;
   uint64_t last_id_ = 0;  // of timers and connections
   bool paused_ = false;
+  bool installer_held_ = false;
   bool die_now_ = false;
   bool removed_ = false;                               // it was told so
   std::vector<std::function<void()>> held_;            // jobs that ended while it was paused

@@ -104,7 +104,7 @@ struct Installing : std::enable_shared_from_this<Installing> {
     if (std::exchange(busy, true)) return;
     machine->work_after(machine->disk_delay(), [self = shared_from_this()] {
       self->busy = false;
-      self->installer->work();
+      if (!self->machine->installer_held()) self->installer->work();
       if (self->installer->has_work()) self->ask();
     });
   }

@@ -8,8 +8,8 @@ namespace xce::sim {
 
 using consensus::PeerLinks;
 
-SimTransport::SimTransport(Machine* machine, Events* events, unsigned user_timeout_ms)
-    : machine_(machine), links_(this, events), patience_(user_timeout_ms * kMs) {
+SimTransport::SimTransport(Machine* machine, Transport::Events* events, unsigned user_timeout_ms)
+    : machine_(machine), node_(events), links_(this, this), patience_(user_timeout_ms * kMs) {
   machine_->set_listener([this](const ConnectionPtr& connection) { return accept(connection); });
   sweeper_ = machine_->add_timer([this] {
     links_.sweep();
@@ -68,6 +68,11 @@ void SimTransport::on_event(LinkId link, const NetEvent& event) {
     case NetEvent::kEnd:
       links_.ended(link, event.refused ? PeerLinks::End::kRefused : PeerLinks::End::kLost);
   }
+}
+
+void SimTransport::on_message(uint64_t from, consensus::PeerMessage& message) {
+  machine_->acks().pass(from, machine_->id(), *machine_->consensus(), &message,
+                        [&] { node_->on_message(from, message); });
 }
 
 void SimTransport::write(LinkId link, std::string bytes) {

@@ -15,9 +15,11 @@
 
 namespace xce::sim {
 
-class SimTransport final : public consensus::Transport, private consensus::PeerLinks::Io {
+class SimTransport final : public consensus::Transport,
+                           private consensus::PeerLinks::Io,
+                           private consensus::Transport::Events {
  public:
-  SimTransport(Machine* machine, Events* events, unsigned user_timeout_ms);
+  SimTransport(Machine* machine, Transport::Events* events, unsigned user_timeout_ms);
   ~SimTransport() override { close(); }
 
   void add_peer(uint64_t id, const std::string& host, uint16_t port) override;
@@ -52,11 +54,24 @@ class SimTransport final : public consensus::Transport, private consensus::PeerL
   }
   void complain(const std::string& what) override;
 
+  // ---- Transport::Events: forwarded to the node, messages through the AckChecker
+  consensus::Hello own_hello() override { return node_->own_hello(); }
+  consensus::Greeting check_hello(const consensus::Hello& hello, bool dialled) override {
+    return node_->check_hello(hello, dialled);
+  }
+  void on_refused(uint64_t peer, const consensus::Hello& hello, const std::string& why) override {
+    node_->on_refused(peer, hello, why);
+  }
+  void on_message(uint64_t from, consensus::PeerMessage& message) override;
+  void on_connected(uint64_t peer) override { node_->on_connected(peer); }
+  void on_gone(uint64_t peer) override { node_->on_gone(peer); }
+
   Sink sink_of(LinkId link);
   Sink accept(const ConnectionPtr& connection);
   void on_event(LinkId link, const NetEvent& event);
 
   Machine* const machine_;
+  Transport::Events* const node_;
   consensus::PeerLinks links_;
   const uint64_t patience_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

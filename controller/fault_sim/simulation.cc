@@ -1,5 +1,6 @@
 #include "controller/fault_sim/simulation.h"
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "controller/fault_sim/mallory.h"
 #include "controller/fault_sim/network.h"
 #include "controller/fault_sim/oracle.h"
+#include "controller/fault_sim/stale_snapshot.h"
 #include "controller/fault_sim/user.h"
 #include "controller/fault_sim/world.h"
 
@@ -24,7 +26,11 @@ constexpr HostId kFirstClient = 100, kLastClient = 300;  // user.cc, daemons.cc,
 
 class Simulation {
  public:
-  Simulation(uint64_t seed, bool print) : world_(seed, print), network_(&world_), oracle_(&world_) {
+  Simulation(uint64_t seed, bool print)
+      : world_(seed, print),
+        network_(&world_),
+        oracle_(&world_),
+        acks_(&world_, /*old_standbys=*/seed % 2 == 0) {
     Random& random = world_.random();
     const uint64_t size = random.below(10);
     const int controllers = size == 0 ? 1 : size <= 7 ? 3 : 5;
@@ -45,7 +51,7 @@ class Simulation {
       options.advertise_port = static_cast<uint16_t>(id);
       options.join = id > controllers;
       machines_.push_back(
-          std::make_unique<Machine>(&world_, &network_, &oracle_, options, spares > 0));
+          std::make_unique<Machine>(&world_, &network_, &oracle_, &acks_, options, spares > 0));
     }
     admin_ = std::make_unique<Admin>(&world_, &machines_, controllers);
     const int candidates = controllers + spares;
@@ -77,6 +83,7 @@ class Simulation {
     world_.run_until(peace);
     faults_->end_all();
     heal(peace);
+    if (members().size() == 3 && random.one_in(4)) snapshot_outlasts_its_term();
     if (members().size() > 2 && random.one_in(4)) clients_alone_lose_the_primary();
     if (members().size() > 2) one_standby_alone_deposes_nobody();
     return report();
@@ -131,7 +138,7 @@ class Simulation {
                                 all_idle() ? "" : "calls are not answered; ",
                                 admin_->idle() ? "" : "a change of members is not done"));
     }
-    healed_ms_ = static_cast<double>(world_.now() - since) / 1e6;
+    healed_ms_ = std::max(healed_ms_, static_cast<double>(world_.now() - since) / 1e6);
     if (world_.is_wrong()) return;
     oracle_.check_model();
     for (const Machine* const machine : members())
@@ -146,6 +153,16 @@ class Simulation {
   }
   void wait_until_all_are_connected() {
     for (int i = 0; i < 250 && !all_connected(); ++i) world_.run_until(world_.now() + 20 * kMs);
+  }
+
+  void snapshot_outlasts_its_term() {
+    wait_until_all_are_connected();
+    Machine* const sender = primary();
+    if (sender == nullptr || world_.is_wrong()) return;
+    std::vector<Machine*> standbys = members();
+    standbys.erase(std::find(standbys.begin(), standbys.end(), sender));
+    run_stale_snapshot({sender, standbys[0], standbys[1]}, users_.front().get());
+    heal(world_.now());
   }
 
   // The other controllers still reach it, but hosts and users do not: another one must lead.
@@ -204,6 +221,7 @@ class Simulation {
     report.writes = oracle_.writes();
     report.terms = oracle_.terms();
     report.member_changes = admin_->changes();
+    report.stale_snapshot_answers = acks_.stale_snapshot_answers();
     for (const auto& user : users_) report.reads_and_writes += user->done();
     report.simulated_s = static_cast<double>(world_.now()) / 1e9;
     report.healed_ms = healed_ms_;
@@ -213,6 +231,7 @@ class Simulation {
   World world_;
   Network network_;
   Oracle oracle_;
+  AckChecker acks_;
   Gossip gossip_;
   std::vector<std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<User>> users_;

@@ -17,6 +17,8 @@ struct RunReport {
   uint64_t reads_and_writes = 0;  // answered
   uint64_t terms = 0;
   uint64_t member_changes = 0;  // requests that came to an end
+  // Answers to a snapshot of an old term that reached its sender after a re-election.
+  uint64_t stale_snapshot_answers = 0;
   double simulated_s = 0;
   double healed_ms = 0;  // from the end of the faults until all nodes were equal
 };

@@ -13,9 +13,10 @@ constexpr uint64_t kSeeds = 200;
 class SimulationTest : public testing::Test {
  protected:
   void SetUp() override { spdlog::set_level(spdlog::level::off); }
-  static void run(uint64_t seed) {
-    const RunReport report = simulate(seed, false);
+  static RunReport run(uint64_t seed) {
+    RunReport report = simulate(seed, false);
     EXPECT_EQ(report.wrong, "") << "again: ./dev sim --seeds 1 --seed " << seed << " --trace";
+    return report;
   }
 };
 
@@ -28,7 +29,12 @@ TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
 }
 
 TEST_F(SimulationTest, KeepsItsPromisesWithManySeeds) {
-  for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); ++seed) run(seed);
+  uint64_t stale_snapshot_answers[2] = {};  // even seeds simulate standbys of release 0.3
+  for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); ++seed)
+    stale_snapshot_answers[seed % 2] += run(seed).stale_snapshot_answers;
+  if (HasFailure()) return;
+  for (const uint64_t count : stale_snapshot_answers)
+    EXPECT_GE(count, 5u) << "too few runs answer a snapshot after its sender's re-election";
 }
 
 }  // namespace

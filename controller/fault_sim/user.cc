@@ -35,6 +35,7 @@ User::User(World* world, Network* network, Oracle* oracle, Gossip* gossip, int n
 
 void User::start(int width, uint64_t pause) {
   pause_ = pause;
+  stopped_ = false;
   for (int i = 0; i < width; ++i) next();
 }
 

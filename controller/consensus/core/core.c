@@ -108,7 +108,7 @@ static void translate_message(const struct raft_message* in, xce_core_message* o
       out->version = in->append_entries_result.version;
       out->term = in->append_entries_result.term;
       out->rejected = in->append_entries_result.rejected;
-      /* Not set by the library when it rejects for an old term. */
+      /* Not set by the library for a request of an old term: see reject_old_term(). */
       out->last_log_index = in->append_entries_result.last_log_index;
       out->features = in->append_entries_result.features;
       out->capacity = in->append_entries_result.capacity;
@@ -352,6 +352,19 @@ static int check_vote_result(const xce_core* core, const xce_core_message* m) {
   return XCE_CORE_OK;
 }
 
+/* The library answers a request of an old term with the current term and an uninitialised
+ * last_log_index, and calls that a success if the request is a snapshot or starts at the first
+ * entry. A sender that has been elected again would count it as an acknowledgement. */
+static void reject_old_term(xce_core* core, int request_type, unsigned n_messages) {
+  unsigned i;
+  for (i = 0; i < n_messages; i++) {
+    xce_core_message* answer = &core->messages[i];
+    if (answer->type != XCE_MSG_APPEND_ENTRIES_RESULT) continue;
+    answer->rejected = XCE_REJECTED_OLD_TERM + (uint64_t)request_type;
+    answer->last_log_index = 0;
+  }
+}
+
 int xce_core_receive(xce_core* core, uint64_t now_ms, const xce_core_message* m,
                      xce_core_update* update) {
   struct raft_event event;
@@ -453,7 +466,9 @@ int xce_core_receive(xce_core* core, uint64_t now_ms, const xce_core_message* m,
   memset(&event, 0, sizeof event);
   event.type = RAFT_RECEIVE;
   event.receive.message = &message;
-  return step(core, now_ms, &event, batch, update);
+  rv = step(core, now_ms, &event, batch, update);
+  if (m->term < core->raft.current_term) reject_old_term(core, m->type, update->n_messages);
+  return rv;
 }
 
 int xce_core_timeout(xce_core* core, uint64_t now_ms, xce_core_update* update) {

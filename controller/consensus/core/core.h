@@ -35,6 +35,10 @@ enum {
   XCE_MSG_TIMEOUT_NOW = 6
 };
 
+/* An APPEND_ENTRIES or INSTALL_SNAPSHOT of an old term is answered with this value plus the
+ * request's type in `rejected`. No log reaches that index, so the answer conveys only the term. */
+#define XCE_REJECTED_OLD_TERM (UINT64_C(1) << 60)
+
 enum {
   XCE_STATE_UNAVAILABLE = 0,
   XCE_STATE_FOLLOWER = 1,

@@ -501,6 +501,40 @@ TEST_F(SnapshotCore, OneThatTheLogHoldsAlreadyIsAnsweredAndNotTaken) {
   EXPECT_EQ(update_.flags & XCE_UPDATE_SNAPSHOT, 0u);
 }
 
+TEST_F(SnapshotCore, RejectsEveryRequestOfAnOldTerm) {
+  start(3, 5);
+  const auto expect_rejection = [&](int rv, int request_type) {
+    ASSERT_EQ(rv, XCE_CORE_OK);
+    EXPECT_EQ(update_.flags, 0u);
+    ASSERT_EQ(update_.n_messages, 1u);
+    EXPECT_EQ(update_.messages[0].term, 2u);
+    EXPECT_EQ(update_.messages[0].rejected, XCE_REJECTED_OLD_TERM + request_type);
+    EXPECT_EQ(update_.messages[0].last_log_index, 0u);
+  };
+  expect_rejection(install(100, 1, 1), XCE_MSG_INSTALL_SNAPSHOT);
+  expect_rejection(append(0, 0, 1), XCE_MSG_APPEND_ENTRIES);
+  expect_rejection(append(6, 1, 1), XCE_MSG_APPEND_ENTRIES);
+}
+
+TEST_F(SnapshotCore, GrantsNoVoteAndStartsNoElectionForAnOldTerm) {
+  start(3, 5);
+  xce_core_message old{};
+  old.type = XCE_MSG_REQUEST_VOTE;
+  old.peer = 2;
+  old.term = old.last_log_term = 1;
+  old.last_log_index = 6;
+  for (const bool pre_vote : {false, true}) {
+    old.pre_vote = pre_vote;
+    ASSERT_EQ(xce_core_receive(core_, 1001, &old, &update_), XCE_CORE_OK);
+    ASSERT_EQ(update_.n_messages, 1u);
+    EXPECT_FALSE(update_.messages[0].vote_granted);
+  }
+  ASSERT_EQ(install(4, 1, 2), XCE_CORE_OK);  // makes node 2 its leader
+  old.type = XCE_MSG_TIMEOUT_NOW;
+  ASSERT_EQ(xce_core_receive(core_, 1001, &old, &update_), XCE_CORE_OK);
+  EXPECT_EQ(xce_core_state(core_), XCE_STATE_FOLLOWER);
+}
+
 TEST_F(SnapshotCore, ALogMayBeginAfterOne) {
   conf_ = configuration(3);
   const xce_core_snapshot from = snapshot(100, 2);

@@ -207,6 +207,7 @@ void PeerNet::on_received(Connection* connection, std::string_view bytes) {
 }
 
 void PeerNet::on_tls_trouble(Connection* connection, const absl::Status& status) {
+  if (absl::IsUnavailable(status)) return on_end(connection, UV_EOF);
   // Our preamble and hello are not sent to the wrong one; an alert is.
   if (!connection->tls->established()) write_raw(connection, connection->tls->take_output());
   if (links_.dialled(connection->link) != 0) {
