@@ -115,12 +115,14 @@ void Connection::received_tls(std::string_view bytes) {
     return end_with_alert("its TLS handshake comes in too many pieces");
   std::string plain;
   const absl::Status status = tls_->feed(bytes, &plain);
-  if (!status.ok()) {
+  const bool ended = absl::IsUnavailable(status);  // like the end of the TCP stream
+  if (!status.ok() && !ended) {
     end_with_alert(std::string(status.message()));
     return;
   }
   if (tls_->has_output()) flush();
   if (!plain.empty() && reading()) received_plain(plain);
+  if (ended) close();
 }
 
 // One of us speaks TLS, and the other does not: it is told in a way that both understand.

@@ -20,7 +20,10 @@
 
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
+#include "libxce/base/unique_fd.h"
+#include "libxce/net/exchange.h"
 #include "libxce/net/pki.h"
+#include "libxce/net/testing/raw_tls_client.h"
 
 namespace xce::service::testing {
 namespace {
@@ -96,6 +99,41 @@ TEST(Gateway, HandshakesThatArePutOffAreDoneAllTheSame) {
   EXPECT_FALSE(impatient.established()) << "no time is spent on a client that has left";
   for (auto& dialler : diallers) EXPECT_TRUE(dialler->established());
   EXPECT_TRUE(Dialler(gateway.port(), *context).dribble());
+  gateway.stop();
+  std::filesystem::remove_all(dir);
+}
+
+TEST(Gateway, ClosesTheConnectionAfterATlsCloseNotify) {
+  std::string dir = ::testing::TempDir() + "/gateway.XXXXXX";
+  ASSERT_NE(mkdtemp(dir.data()), nullptr);
+  ASSERT_TRUE(net::pki_init(dir).ok());
+  auto credentials = net::TlsCredentials::load(*net::pki_issue(dir, {Role::kController, "1"}));
+  Limits limits;
+  limits.preamble_ms = limits.hello_ms = 3600 * 1000;  // as after hello: no deadline closes it
+  Gateway gateway(limits, *credentials, [](std::vector<Inbound>) {});
+  ASSERT_TRUE(gateway.listen("127.0.0.1", 0).ok());
+  gateway.start();
+
+  const net::Deadline until = net::deadline_in(10000);
+  const UniqueFd fd(net::dial("127.0.0.1:" + std::to_string(gateway.port()), until).value());
+  net::RawTlsClient client(*net::pki_issue(dir, {Role::kUser, "ann"}));
+  const auto flush = [&] {
+    const std::string out = client.take_output();
+    send(fd.get(), out.data(), out.size(), MSG_NOSIGNAL);
+  };
+  flush();
+  bool established = false;
+  while (!established && net::wait_ready(fd.get(), POLLIN, until)) {
+    char buffer[16384];
+    const ssize_t n = read(fd.get(), buffer, sizeof buffer);
+    if (n <= 0) break;
+    established = client.handshake({buffer, static_cast<size_t>(n)});
+  }
+  EXPECT_TRUE(established);
+  client.write({net::kClientPreamble, net::kPreambleSize});
+  client.close_notify();
+  flush();
+  EXPECT_TRUE(net::wait_ready(fd.get(), POLLRDHUP, until));
   gateway.stop();
   std::filesystem::remove_all(dir);
 }

@@ -209,6 +209,10 @@ bool Connection::decrypt(std::string_view bytes, std::string* plain) {
   const absl::Status status = tls_->feed(bytes, plain);
   write_raw(tls_->take_output());
   if (status.ok()) return tcp_ != nullptr;
+  if (absl::IsUnavailable(status)) {
+    fail(ECONNRESET);
+    return false;
+  }
   log_line(XCE_LOG_WARN, absl::StrCat("no connection to ", to_string(peer_), ": ",
                                       std::string(status.message())));
   rejection_ = absl::StrCat(to_string(peer_), ": ", std::string(status.message()));

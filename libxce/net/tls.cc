@@ -534,9 +534,10 @@ const char* TlsSession::outdated(const TlsContext& now) const {
 
 absl::Status TlsSession::failure(int rv) {
   const int error = SSL_get_error(ssl_of(ssl_), rv);
-  if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE ||
-      error == SSL_ERROR_ZERO_RETURN)
-    return absl::OkStatus();
+  if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return absl::OkStatus();
+  (void)BIO_reset(bio_of(in_));  // OpenSSL reads no more of it
+  if (error == SSL_ERROR_ZERO_RETURN)
+    return absl::UnavailableError("the other side has closed the TLS session");
   const unsigned long code = ERR_peek_error();
   const int reason = ERR_GET_REASON(code);
   const long verified = SSL_get_verify_result(ssl_of(ssl_));

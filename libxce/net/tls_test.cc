@@ -10,6 +10,7 @@
 #include <fstream>
 
 #include "libxce/net/pki.h"
+#include "libxce/net/testing/raw_tls_client.h"
 
 namespace xce::net {
 namespace {
@@ -94,6 +95,54 @@ TEST_F(TlsTest, ASessionKeepsNoMemoryOfWhatItHasSent) {
   pair.server.write(much);
   EXPECT_GT(pair.server.take_output().size(), much.size());
   EXPECT_LT(heap(), before + (1 << 20));
+}
+
+// A server whose client is not a TlsSession.
+class ForeignClientTest : public TlsTest {
+ protected:
+  void SetUp() override {
+    TlsTest::SetUp();
+    client_ = std::make_unique<RawTlsClient>(issue(Role::kUser, "ann"));
+    server_ = std::make_unique<TlsSession>(context(issue(Role::kController, "1")), Side::kServer);
+    ASSERT_TRUE(deliver().ok());
+    ASSERT_TRUE(client_->handshake(server_->take_output()));
+    ASSERT_TRUE(deliver().ok());
+    ASSERT_TRUE(server_->established());
+  }
+  absl::Status deliver() { return server_->feed(client_->take_output(), &plain_); }
+  void expect_further_input_is_refused_and_discarded() {
+    const auto heap = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+    const std::string junk(64 << 10, 'x');
+    const size_t before = heap();
+    int accepted = 0;
+    for (int i = 0; i < 100; ++i) accepted += server_->feed(junk, &plain_).ok() ? 1 : 0;
+    EXPECT_EQ(accepted, 0);
+    EXPECT_LT(heap(), before + (1 << 20));
+  }
+
+  std::unique_ptr<RawTlsClient> client_;
+  std::unique_ptr<TlsSession> server_;
+  std::string plain_;
+};
+
+TEST_F(ForeignClientTest, CloseNotifyEndsTheSession) {
+  client_->write("last words");
+  client_->close_notify();
+  EXPECT_TRUE(absl::IsUnavailable(deliver()));
+  expect_further_input_is_refused_and_discarded();
+  EXPECT_EQ(plain_, "last words");
+}
+
+TEST_F(ForeignClientTest, AFailedSessionKeepsNoInput) {
+  expect_further_input_is_refused_and_discarded();
+}
+
+TEST_F(ForeignClientTest, KeyUpdatesDoNotPileUpAnswers) {
+  for (int i = 0; i < 200; ++i) {
+    client_->request_key_update();
+    ASSERT_TRUE(deliver().ok());
+  }
+  EXPECT_LT(server_->take_output().size(), 100u);
 }
 
 TEST_F(TlsTest, BytesMayComeOneAtATime) {

@@ -85,7 +85,9 @@ int Socket::move(std::string* received) {
     if (n < 0 && errno == EAGAIN) break;
     if (n < 0) return errno;
     reached_ = true;
-    if (!tls_.feed({buffer, static_cast<size_t>(n)}, received).ok()) {
+    const absl::Status status = tls_.feed({buffer, static_cast<size_t>(n)}, received);
+    if (absl::IsUnavailable(status)) return ECONNRESET;
+    if (!status.ok()) {
       flush();  // tells the other side
       return EKEYREJECTED;
     }
