@@ -13,8 +13,11 @@
 
 namespace xce {
 
-NewFile::NewFile(std::string path, mode_t mode)
-    : path_(std::move(path)), temporary_(absl::StrCat(path_, ".", getpid(), ".tmp")), mode_(mode) {}
+NewFile::NewFile(std::string path, mode_t mode, FileOwner owner)
+    : path_(std::move(path)),
+      temporary_(absl::StrCat(path_, ".", getpid(), ".tmp")),
+      mode_(mode),
+      owner_(owner) {}
 
 void NewFile::drop() {
   if (fd_ < 0) return;
@@ -31,7 +34,9 @@ absl::Status NewFile::begin() {
   drop();
   unlink(temporary_.c_str());  // of a process that had this number
   fd_ = open(temporary_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode_);
-  return fd_ >= 0 && fchmod(fd_, mode_) == 0 ? absl::OkStatus() : failed();
+  if (fd_ < 0 || fchmod(fd_, mode_) != 0) return failed();
+  const bool keeps_owner = owner_.uid == FileOwner().uid && owner_.gid == FileOwner().gid;
+  return keeps_owner || fchown(fd_, owner_.uid, owner_.gid) == 0 ? absl::OkStatus() : failed();
 }
 
 absl::Status NewFile::write(std::string_view bytes) {
@@ -53,8 +58,9 @@ bool write_all(int fd, std::string_view bytes) {
   return true;
 }
 
-absl::Status write_new_file(const std::string& path, std::string_view bytes, mode_t mode) {
-  NewFile file(path, mode);
+absl::Status write_new_file(const std::string& path, std::string_view bytes, mode_t mode,
+                            FileOwner owner) {
+  NewFile file(path, mode, owner);
   absl::Status status = file.begin();
   if (status.ok()) status = file.write(bytes);
   return status.ok() ? file.finish() : status;

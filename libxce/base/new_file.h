@@ -12,11 +12,17 @@
 
 namespace xce {
 
+// -1 keeps the ID that a new file gets by default.
+struct FileOwner {
+  uid_t uid = static_cast<uid_t>(-1);
+  gid_t gid = static_cast<gid_t>(-1);
+};
+
 // For what comes in pieces.
 class NewFile {
  public:
   // mode: whatever the umask.
-  NewFile(std::string path, mode_t mode);
+  NewFile(std::string path, mode_t mode, FileOwner owner = {});
   ~NewFile() { drop(); }
   NewFile(const NewFile&) = delete;
   NewFile& operator=(const NewFile&) = delete;
@@ -31,13 +37,15 @@ class NewFile {
 
   const std::string path_, temporary_;
   const mode_t mode_;
+  const FileOwner owner_;
   int fd_ = -1;
 };
 
 // Writes all of it to a descriptor. False: errno says why not.
 bool write_all(int fd, std::string_view bytes);
 
-absl::Status write_new_file(const std::string& path, std::string_view bytes, mode_t mode);
+absl::Status write_new_file(const std::string& path, std::string_view bytes, mode_t mode,
+                            FileOwner owner = {});
 
 // Puts on disk which files the directory of `path` has.
 absl::Status sync_directory_of(const std::string& path);

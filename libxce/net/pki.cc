@@ -1,6 +1,5 @@
 #include "libxce/net/pki.h"
 
-#include <fcntl.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -23,53 +22,28 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "libxce/base/new_file.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/net/digest.h"
+#include "libxce/net/key_pair.h"
+#include "libxce/net/ledger.h"
+#include "libxce/net/pem.h"
 
 namespace xce::net {
 namespace {
 
 using absl::StrCat;
-using Key = std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>;
-using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
 constexpr long kSkewS = 300;  // clocks may differ: valid from a little earlier
 constexpr long kDayS = 86400;
 
-absl::Status openssl_error(const std::string& what) {
-  char text[256];
-  ERR_error_string_n(ERR_get_error(), text, sizeof text);
-  ERR_clear_error();
-  return absl::InternalError(StrCat(what, ": ", text));
-}
-
-template <typename Write>
-std::string pem_of(const Write& write) {
-  BIO* bio = BIO_new(BIO_s_mem());
-  std::string out;
-  if (bio != nullptr && write(bio) == 1) {
-    out.resize(BIO_ctrl_pending(bio));
-    BIO_read(bio, out.data(), static_cast<int>(out.size()));
-  }
-  BIO_free(bio);
-  return out;
-}
-
-std::string pem_of(EVP_PKEY* key) {
-  return pem_of([key](BIO* bio) {
-    return PEM_write_bio_PrivateKey(bio, key, nullptr, nullptr, 0, nullptr, nullptr);
-  });
-}
-
-std::string pem_of(X509* certificate) {
-  return pem_of([certificate](BIO* bio) { return PEM_write_bio_X509(bio, certificate); });
-}
-
 absl::Status write_pair(const std::string& stem, X509* certificate, EVP_PKEY* key) {
-  const std::string key_pem = pem_of(key), cert_pem = pem_of(certificate);
-  if (key_pem.empty() || cert_pem.empty()) return openssl_error("writing PEM");
-  const absl::Status status = write_new_file(stem + ".key", key_pem, 0600);
-  return status.ok() ? write_new_file(stem + ".crt", cert_pem, 0644) : status;
+  const PemPair pair{pem_of(certificate), pem_of(key)};
+  if (pair.certificate.empty() || pair.key.empty()) return openssl_error("writing PEM");
+  return replace_key_pair({stem + ".crt", stem + ".key"}, pair);
+}
+
+std::string open_pem_of(EVP_PKEY* key) {
+  return pem_of([key](BIO* bio) { return PEM_write_bio_PUBKEY(bio, key); });
 }
 
 bool add_extension(X509* certificate, X509* issuer, int nid, const std::string& value) {
@@ -108,15 +82,6 @@ Certificate draft(EVP_PKEY* key, const std::string& common_name, int days) {
   return ok ? std::move(out) : Certificate(nullptr, X509_free);
 }
 
-template <typename T, typename Read>
-T* read_pem(const std::string& path, const Read& read) {
-  std::FILE* file = std::fopen(path.c_str(), "re");
-  if (file == nullptr) return nullptr;
-  T* out = read(file, nullptr, nullptr, nullptr);
-  std::fclose(file);
-  return out;
-}
-
 absl::StatusOr<Key> read_open_key(const std::string& pem) {
   BIO* bio = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
   Key key(PEM_read_bio_PUBKEY(
@@ -151,116 +116,25 @@ std::string alternative_names(const CertIdentity& identity) {
   });
 }
 
-std::string issued_line(const CertIdentity& identity, const std::string& serial) {
-  return StrCat(serial, " ", name_of(identity.role), " ", identity.name, "\n");
-}
-
-// A certificate that nobody has written down could not be revoked: this comes before it.
-absl::Status remember(const std::string& dir, const CertIdentity& identity, const X509* cert) {
-  BIGNUM* number = ASN1_INTEGER_to_BN(X509_get0_serialNumber(cert), nullptr);
-  char* digits = BN_bn2hex(number);
-  const std::string line = issued_line(identity, digits);
-  OPENSSL_free(digits);
-  BN_free(number);
-  const std::string path = dir + "/issued.txt";
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  const bool ok =
-      fd >= 0 && write(fd, line.data(), line.size()) == static_cast<ssize_t>(line.size());
-  const int error = errno;
-  if (fd >= 0) close(fd);
-  return ok ? absl::OkStatus()
-            : absl::UnavailableError(StrCat("cannot write ", path, ": ", std::strerror(error)));
-}
-
-// The serial numbers, in hexadecimal digits, of the certificates issued for this identity.
-std::vector<std::string> serials_of(const std::string& dir, const CertIdentity& identity) {
-  std::vector<std::string> serials;
-  std::ifstream issued(dir + "/issued.txt");
-  for (std::string line; std::getline(issued, line);) {
-    const std::string serial = line.substr(0, line.find(' '));
-    if (line + "\n" == issued_line(identity, serial)) serials.push_back(serial);
-  }
-  return serials;
-}
-
-using Revocations = std::unique_ptr<X509_CRL, decltype(&X509_CRL_free)>;
-using Serial = std::unique_ptr<ASN1_INTEGER, decltype(&ASN1_INTEGER_free)>;
-
-Serial serial_of(const std::string& digits) {
-  BIGNUM* number = nullptr;
-  const bool ok = BN_hex2bn(&number, digits.c_str()) != 0;
-  Serial serial(ok ? BN_to_ASN1_INTEGER(number, nullptr) : nullptr, ASN1_INTEGER_free);
-  BN_free(number);
-  return serial;
-}
-
-bool is_revoked(X509_CRL* crl, const std::string& digits) {
-  X509_REVOKED* entry = nullptr;
-  const Serial serial = serial_of(digits);
-  return serial != nullptr && X509_CRL_get0_by_serial(crl, &entry, serial.get()) != 0;
-}
-
-// Puts a serial number into a revocation list, once.
-bool revoke(X509_CRL* crl, const std::string& digits) {
-  const Serial serial = serial_of(digits);
-  if (serial == nullptr) return false;
-  bool ok = true;
-  if (!is_revoked(crl, digits)) {
-    X509_REVOKED* entry = X509_REVOKED_new();
-    ASN1_TIME* now = X509_gmtime_adj(nullptr, 0);
-    ok = X509_REVOKED_set_serialNumber(entry, serial.get()) == 1 &&
-         X509_REVOKED_set_revocationDate(entry, now) == 1 && X509_CRL_add0_revoked(crl, entry) == 1;
-    ASN1_TIME_free(now);
-  }
-  return ok;
-}
-
 }  // namespace
-
-absl::StatusOr<int> pki_revoke(const std::string& dir, const CertIdentity& identity) {
-  ERR_clear_error();
-  const Certificate ca(read_pem<X509>(dir + "/ca.crt", PEM_read_X509), X509_free);
-  const Key ca_key(read_pem<EVP_PKEY>(dir + "/ca.key", PEM_read_PrivateKey), EVP_PKEY_free);
-  if (ca == nullptr || ca_key == nullptr)
-    return absl::NotFoundError(StrCat("no authority in ", dir, ": name the directory of ca.key"));
-  Revocations crl(read_pem<X509_CRL>(dir + "/ca.crl", PEM_read_X509_CRL), X509_CRL_free);
-  if (crl == nullptr && access((dir + "/ca.crl").c_str(), F_OK) == 0)
-    return openssl_error(StrCat("reading ", dir, "/ca.crl"));  // never forget what it lists
-  if (crl == nullptr) crl.reset(X509_CRL_new());
-  int revoked = 0;
-  for (const std::string& serial : serials_of(dir, identity)) {
-    if (!revoke(crl.get(), serial)) return openssl_error("revoking a certificate");
-    ++revoked;
-  }
-  if (revoked == 0)
-    return absl::NotFoundError(StrCat("no certificate of ", to_string(identity),
-                                      " was issued here: see ", dir, "/issued.txt"));
-  ASN1_TIME* now = X509_gmtime_adj(nullptr, 0);
-  ASN1_TIME* next = X509_gmtime_adj(nullptr, kCaDays * kDayS);
-  const bool ok = X509_CRL_set_version(crl.get(), X509_CRL_VERSION_2) == 1 &&
-                  X509_CRL_set_issuer_name(crl.get(), X509_get_subject_name(ca.get())) == 1 &&
-                  X509_CRL_set1_lastUpdate(crl.get(), now) == 1 &&
-                  X509_CRL_set1_nextUpdate(crl.get(), next) == 1 && X509_CRL_sort(crl.get()) == 1 &&
-                  X509_CRL_sign(crl.get(), ca_key.get(), EVP_sha256()) > 0;
-  ASN1_TIME_free(now);
-  ASN1_TIME_free(next);
-  if (!ok) return openssl_error("making the revocation list");
-  const std::string pem = pem_of([&](BIO* bio) { return PEM_write_bio_X509_CRL(bio, crl.get()); });
-  const absl::Status status = write_new_file(dir + "/ca.crl", pem, 0644);
-  return status.ok() ? absl::StatusOr<int>(revoked) : status;
-}
 
 absl::Status pki_init(const std::string& dir) {
   if (mkdir(dir.c_str(), 0755) != 0 && errno != EEXIST)
     return absl::UnavailableError(StrCat("cannot make ", dir, ": ", std::strerror(errno)));
+  const auto exists = [&](const char* file) { return access((dir + file).c_str(), F_OK) == 0; };
+  // A key that has signed nothing was left by an interrupted run, which this one completes.
+  Key key(exists("/ca.crt") || exists("/issued.txt")
+              ? nullptr
+              : read_pem<EVP_PKEY>(dir + "/ca.key", PEM_read_PrivateKey),
+          EVP_PKEY_free);
   for (const char* file : {"/ca.key", "/ca.crt"})
-    if (access((dir + file).c_str(), F_OK) == 0)
+    if (key == nullptr && exists(file))
       return absl::AlreadyExistsError(
           StrCat(dir, file,
                  " exists already: a new authority would make every certificate of the "
                  "old one worthless; choose another directory"));
   ERR_clear_error();
-  const Key key(EVP_EC_gen("P-256"), EVP_PKEY_free);
+  if (key == nullptr) key.reset(EVP_EC_gen("P-256"));
   if (key == nullptr) return openssl_error("making a key");
   const Certificate ca = draft(key.get(), "XCE cluster CA", kCaDays);
   const bool ok =
@@ -298,7 +172,10 @@ absl::StatusOr<Certificate> certify(const std::string& dir, const CertIdentity& 
       add_extension(cert, ca.get(), NID_subject_alt_name, alternative_names(identity)) &&
       X509_sign(cert, ca_key.get(), EVP_sha256()) > 0;
   if (!ok) return openssl_error("making the certificate");
-  if (const absl::Status status = remember(dir, identity, cert); !status.ok()) return status;
+  // A certificate that is not on record could not be revoked.
+  RETURN_IF_ERROR(
+      record_issue(dir, identity, digits_of(X509_get0_serialNumber(cert)),
+                   {seconds_of(X509_get0_notAfter(cert)), pki_digest(open_pem_of(key))}));
   return made;
 }
 
@@ -318,18 +195,29 @@ absl::StatusOr<TlsFiles> pki_issue(const std::string& dir, const CertIdentity& i
 absl::StatusOr<KeyPair> pki_new_key() {
   const Key key(EVP_EC_gen("P-256"), EVP_PKEY_free);
   if (key == nullptr) return openssl_error("making a key");
-  return KeyPair{pem_of(key.get()),
-                 pem_of([&key](BIO* bio) { return PEM_write_bio_PUBKEY(bio, key.get()); })};
+  return KeyPair{pem_of(key.get()), open_pem_of(key.get())};
+}
+
+absl::StatusOr<KeyPair> pki_parse_key(const std::string& secret) {
+  const Key key = parse_private_key(secret);
+  ERR_clear_error();
+  if (key == nullptr) return absl::InvalidArgumentError("not a private key in PEM");
+  return KeyPair{secret, open_pem_of(key.get())};
+}
+
+std::string pki_digest(const std::string& text) {
+  const auto [high, low] = digest128(text);
+  return StrCat(absl::Hex(high, absl::kZeroPad16), absl::Hex(low, absl::kZeroPad16));
 }
 
 absl::StatusOr<std::string> pki_vouch(const TlsFiles& daemon, const CertIdentity& user,
                                       const std::string& open_key, int life_s) {
   RETURN_IF_ERROR(check_identity(user));
   ASSIGN_OR_RETURN(const Key key, read_open_key(open_key));
-  const Certificate signer(read_pem<X509>(daemon.cert, PEM_read_X509), X509_free);
-  const Key signer_key(read_pem<EVP_PKEY>(daemon.key, PEM_read_PrivateKey), EVP_PKEY_free);
-  if (signer == nullptr || signer_key == nullptr)
-    return absl::NotFoundError(StrCat("cannot read ", daemon.cert, " or its key"));
+  const absl::StatusOr<PemPair> pair = read_key_pair({daemon.cert, daemon.key});
+  if (!pair.ok()) return absl::NotFoundError(pair.status().message());
+  const Certificate signer = parse_certificate(pair->certificate);
+  const Key signer_key = parse_private_key(pair->key);
   const Certificate made = draft(key.get(), user.name, 1);
   X509* cert = made.get();
   X509_NAME* issuer = X509_get_subject_name(signer.get());
@@ -357,11 +245,14 @@ absl::StatusOr<std::string> pki_certify(const std::string& dir, const CertIdenti
   return pem_of(made->get());
 }
 
-bool pki_has_issued(const std::string& dir, const CertIdentity& identity) {
-  const Revocations crl(read_pem<X509_CRL>(dir + "/ca.crl", PEM_read_X509_CRL), X509_CRL_free);
-  for (const std::string& serial : serials_of(dir, identity))
-    if (crl == nullptr || !is_revoked(crl.get(), serial)) return true;
-  return false;
+absl::StatusOr<CertIdentity> pki_identity_of(const std::string& certificate) {
+  const Certificate cert(read_pem<X509>(certificate, PEM_read_X509), X509_free);
+  ERR_clear_error();
+  if (cert == nullptr)
+    return absl::InvalidArgumentError(StrCat("cannot read a certificate from ", certificate));
+  auto identity = parse_cert_uris(uris_of(cert.get()));
+  if (identity.ok()) return identity;
+  return absl::InvalidArgumentError(StrCat(certificate, ": ", identity.status().message()));
 }
 
 absl::StatusOr<bool> pki_is_due(const std::string& certificate) {

@@ -21,6 +21,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "libxce/base/detached.h"
+#include "libxce/net/key_pair.h"
+#include "libxce/net/pem.h"
 #include "libxce/net/voucher.h"
 
 namespace xce::net {
@@ -52,21 +54,6 @@ std::string openssl_reason() {
   const char* reason = ERR_reason_error_string(code);
   std::string out = reason != nullptr ? reason : ERR_SYSTEM_ERROR(code) ? "cannot be read" : "?";
   ERR_clear_error();
-  return out;
-}
-
-std::vector<std::string> uris_of(X509* certificate) {
-  std::vector<std::string> out;
-  auto* names = static_cast<GENERAL_NAMES*>(
-      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
-  for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
-    const GENERAL_NAME* name = sk_GENERAL_NAME_value(names, i);
-    if (name->type != GEN_URI) continue;
-    const ASN1_IA5STRING* uri = name->d.uniformResourceIdentifier;
-    out.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(uri)),
-                     static_cast<size_t>(ASN1_STRING_length(uri)));
-  }
-  GENERAL_NAMES_free(names);
   return out;
 }
 
@@ -102,11 +89,7 @@ bool is_vouched(const TlsFiles& files) { return starts_with(files.cert, kVoucher
 // What a revocation list names a certificate by.
 std::string number_of(const X509_NAME* issuer, const ASN1_INTEGER* serial) {
   char* name = X509_NAME_oneline(issuer, nullptr, 0);
-  BIGNUM* number = ASN1_INTEGER_to_BN(serial, nullptr);
-  char* digits = BN_bn2hex(number);
-  std::string out = StrCat(name, " ", digits);
-  OPENSSL_free(digits);
-  BN_free(number);
+  std::string out = StrCat(name, " ", digits_of(serial));
   OPENSSL_free(name);
   return out;
 }
@@ -145,11 +128,6 @@ std::string words_of(long verified, int64_t time_s) {
   return StrCat(words, " by this machine's clock, which says ", now, " UTC");
 }
 
-int64_t seconds_of(const ASN1_TIME* time) {
-  std::tm parts;
-  return ASN1_TIME_to_tm(time, &parts) == 1 ? static_cast<int64_t>(timegm(&parts)) : 0;
-}
-
 std::string crl_path(const TlsFiles& files) {
   if (!files.crl.empty()) return files.crl;
   const size_t slash = files.ca.rfind('/');
@@ -167,6 +145,23 @@ absl::Status check_key_file(const std::string& path) {
   if ((st.st_mode & S_IRWXO) == 0) return absl::OkStatus();
   return InvalidArgumentError(
       StrCat("key file ", path, " can be read by everybody: run chmod 600 ", path));
+}
+
+// Loads the key file's first key or, during a renewal, the one that matches the certificate.
+absl::Status use_key(SSL_CTX* ctx, const TlsFiles& files) {
+  std::string complaint;
+  if (SSL_CTX_use_PrivateKey_file(ctx, files.key.c_str(), SSL_FILETYPE_PEM) != 1)
+    complaint =
+        StrCat("key file ", files.key, " for the certificate ", files.cert, ": ", openssl_reason());
+  else if (SSL_CTX_check_private_key(ctx) != 1)
+    complaint = StrCat("the key ", files.key, " is not that of the certificate ", files.cert);
+  else
+    return absl::OkStatus();
+  const absl::StatusOr<PemPair> pair = read_key_pair({files.cert, files.key});
+  if (pair.ok() && SSL_CTX_use_certificate(ctx, parse_certificate(pair->certificate).get()) == 1 &&
+      SSL_CTX_use_PrivateKey(ctx, parse_private_key(pair->key).get()) == 1)
+    return absl::OkStatus();
+  return InvalidArgumentError(complaint);
 }
 
 // What stat tells of the files; changes when one of them is replaced or written.
@@ -296,12 +291,7 @@ absl::Status TlsContext::load_own(const TlsFiles& files) {
   if (SSL_CTX_use_certificate_chain_file(ctx, files.cert.c_str()) != 1)
     return InvalidArgumentError(StrCat("certificate file ", files.cert, ": ", openssl_reason()));
   if (absl::Status status = check_key_file(files.key); !status.ok()) return status;
-  if (SSL_CTX_use_PrivateKey_file(ctx, files.key.c_str(), SSL_FILETYPE_PEM) != 1)
-    return InvalidArgumentError(StrCat("key file ", files.key, " for the certificate ", files.cert,
-                                       ": ", openssl_reason()));
-  if (SSL_CTX_check_private_key(ctx) != 1)
-    return InvalidArgumentError(
-        StrCat("the key ", files.key, " is not that of the certificate ", files.cert));
+  if (absl::Status status = use_key(ctx, files); !status.ok()) return status;
   auto own = parse_cert_uris(uris_of(SSL_CTX_get0_certificate(ctx)));
   if (!own.ok())
     return InvalidArgumentError(
@@ -311,7 +301,6 @@ absl::Status TlsContext::load_own(const TlsFiles& files) {
 }
 
 absl::Status TlsContext::load_vouched(const std::string& vouchers) {
-  using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
   const std::unique_ptr<BIO, decltype(&BIO_free)> pem(BIO_new(BIO_s_mem()), BIO_free);
   if (key == nullptr || PEM_write_bio_PUBKEY(pem.get(), key.get()) != 1)

@@ -39,7 +39,8 @@ using Side = net::TlsSession::Side;
 constexpr int kExchangeMs = 10000;
 constexpr int kConnectMs = 3500;
 constexpr size_t kMostAtOnce = 256, kMostOfOne = 32;  // connections
-constexpr size_t kMostBytes = 64 * 1024;  // of a line; lists of revoked certificates grow
+constexpr size_t kMaxRequestBytes = 64 * 1024;
+constexpr size_t kMaxListBytesForOldHosts = 60 * 1024;  // with a certificate, within their 64 KiB
 constexpr char kRenew[] = "renew", kJoin[] = "join ", kLogin[] = "login";
 
 absl::Status broken(int error) {
@@ -47,21 +48,24 @@ absl::Status broken(int error) {
                                : absl::UnavailableError(std::strerror(error));
 }
 
-absl::StatusOr<std::string> receive(stream::Socket* socket, Deadline until) {
+absl::StatusOr<std::string> receive(stream::Socket* socket, size_t max_bytes, Deadline until) {
   std::string line;
-  while (!absl::StrContains(line, "\n")) {
-    if (line.size() > kMostBytes) return absl::InvalidArgumentError("the line is too long");
+  while (true) {
     if (!net::wait_ready(socket->fd(), socket->events(), until)) return broken(ETIMEDOUT);
+    const size_t searched = line.size();
     const int error = socket->move(&line);
-    if (error != 0 && !absl::StrContains(line, "\n")) return broken(error);
+    if (line.size() > max_bytes)
+      return absl::InvalidArgumentError(
+          absl::StrCat("the message is longer than the limit of ", max_bytes, " bytes"));
+    if (line.find('\n', searched) != std::string::npos) return line;
+    if (error != 0) return broken(error);
   }
-  return line;
 }
 
 absl::Status send(stream::Socket* socket, const Json& value, Deadline until) {
   socket->write(value.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
-  std::string ignored;
   while (socket->has_output()) {
+    std::string ignored;
     if (!net::wait_ready(socket->fd(), POLLOUT, until)) return broken(ETIMEDOUT);
     if (const int error = socket->move(&ignored); error != 0) return broken(error);
   }
@@ -85,7 +89,7 @@ absl::StatusOr<Json> ask(const std::string& address, const std::string& greeting
   stream::Socket socket(*fd, std::move(context), Side::kClient);
   if (!net::send_line(*fd, greeting)) return broken(errno);
   RETURN_IF_ERROR(send(&socket, request, until));
-  ASSIGN_OR_RETURN(const std::string text, receive(&socket, until));
+  ASSIGN_OR_RETURN(const std::string text, receive(&socket, kMaxAnswerBytes, until));
   const Json answer = Json::parse(text, nullptr, false);
   if (const std::string error = text_of(answer, "error"); !error.empty())
     return absl::FailedPreconditionError(error);
@@ -184,7 +188,7 @@ class Authority {
       return;
     }
     stream::Socket socket(fd, context, Side::kServer);
-    const auto text = receive(&socket, until);
+    const auto text = receive(&socket, kMaxRequestBytes, until);
     if (!text.ok()) return;
     const Json request = Json::parse(*text, nullptr, false);
     send(&socket, greeting == kLogin ? token_for(socket.peer()) : answer(request, socket.peer()),
@@ -221,13 +225,19 @@ class Authority {
     const std::string key = text_of(request, "key"), name = net::to_string(identity);
     if (!net::valid_cert_name(identity.name)) return error_of("that is no name of a host");
     std::lock_guard<std::mutex> lock(mutex_);  // two hosts may say the same name
-    if (joins == net::pki_has_issued(dir_, identity))
+    const bool repeats_join = joins && !key.empty() && net::pki_has_issued(dir_, identity, key);
+    if (!repeats_join && joins == net::pki_has_issued(dir_, identity))
       return error_of(joins ? absl::StrCat("there is a ", name,
                                            " already. If this is that host, installed anew, first "
                                            "run on the first controller: xce pki revoke ",
                                            dir_, " --role worker --name ", identity.name)
                             : absl::StrCat("the certificates of ", name, " were revoked"));
-    Json out{{"revoked", read_all(dir_ + "/ca.crl")}};
+    Json out = Json::object();
+    if (!joins) {
+      const std::string known_digest = text_of(request, "revoked_digest");
+      const std::string list = list_for(identity, /*old_release=*/known_digest.empty());
+      if (net::pki_digest(list) != known_digest) out["revoked"] = list;
+    }
     if (key.empty() && !joins) return out;
     const auto certificate = net::pki_certify(dir_, identity, key);
     if (!certificate.ok()) return error_of(std::string(certificate.status().message()));
@@ -235,6 +245,19 @@ class Authority {
     out["certificate"] = *certificate;
     return out;
   }
+
+  // A host of release 0.3 cannot read a long list. A worker verifies only controllers, so it can do
+  // with their entries. A controller's machine shares one list among its daemons and needs all.
+  std::string list_for(const net::CertIdentity& who, bool old_release) const {
+    std::string list = read_all(dir_ + "/ca.crl");
+    if (!old_release || list.size() <= kMaxListBytesForOldHosts) return list;
+    if (who.role == Role::kWorker && !net::pki_has_issued(dir_, {Role::kScheduler, who.name}))
+      return net::pki_revoked_controllers(dir_).value_or(list);
+    complain(absl::StrCat("the revocation list may be too long for ", net::to_string(who),
+                          ": upgrade XCE on its machine"));
+    return list;
+  }
+
   static Json error_of(const std::string& words) { return Json{{"error", words}}; }
 
   const std::string dir_;
@@ -269,9 +292,10 @@ absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
 }
 
 absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
-                             const std::string& open_key) {
+                             const std::string& open_key, const std::string& known_list) {
   ASSIGN_OR_RETURN(auto context, TlsContext::load(files));
-  return signed_of(ask(address, kRenew, std::move(context), Json{{"key", open_key}}));
+  return signed_of(ask(address, kRenew, std::move(context),
+                       Json{{"key", open_key}, {"revoked_digest", net::pki_digest(known_list)}}));
 }
 
 absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files) {

@@ -5,14 +5,18 @@
 // A connection begins with a line, "join UNTIL" or "renew". Then it is TLS: for "join" by the
 // secret of the token that is good until then, for "renew" by certificates on both sides. Over it
 // goes one line of JSON each way:
-//   {"name": "host1", "key": "PEM"}      name: of a host that joins
+//   {"name": "host1", "key": "PEM"}      to join
+//   {"key": "PEM", "revoked_digest": "hex"}      to renew; the digest is of the host's list
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
+// "revoked" is left out for a join, and when the host already has that list. Release 0.3 sends no
+// digest, always expects a list, and reads at most 64 KiB.
 // After "login" it is TLS by certificates, and the answer is {"token": "..."}. Any other first line
 // is for a voucher (libxce/net/voucher.h). Every controller serves logins and vouchers: they
 // need no CA key.
 #ifndef XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 #define XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -24,6 +28,8 @@
 namespace xce::cli {
 
 inline constexpr uint16_t kAuthorityPort = 9989;
+// The longest answer. It holds a list of net::kMaxRevocations certificates.
+inline constexpr size_t kMaxAnswerBytes = size_t{4} << 20;
 // Its address on the machine of the controller "host:port".
 inline std::string authority_beside(const std::string& master) {
   return master.substr(0, master.rfind(':')) + ":" + std::to_string(kAuthorityPort);
@@ -39,15 +45,16 @@ absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s);
 
 struct Signed {
   std::string certificate;  // PEM
-  std::string revoked;      // the list of revoked certificates in PEM; "": there is none
+  std::string revoked;      // the list of revoked certificates in PEM; "": none, or unchanged
 };
 // Asks the authority at "host:port" to sign the public key of a new host; within 10 s.
 // Unavailable: nobody answers there; Unauthenticated: the token is over, or another cluster's.
 absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
                                  const std::string& name, const std::string& open_key);
 // Asks it to sign a new key of who has these files; without a key it only tells what is revoked.
+// `known_list` is the revocation list that the caller has, which is not sent again.
 absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
-                             const std::string& open_key);
+                             const std::string& open_key, const std::string& known_list = "");
 
 // Asks a controller's machine for a token of the REST interface, for the user of these files.
 absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files);

@@ -1,25 +1,22 @@
 // xce join: puts a file of `xce setup` in place on its machine, and starts the daemons. xce pki
 // renew, xce pki serve: keep the machine's certificates good from then on.
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
+#include "cli/commands/setup/enrollment.h"
 #include "cli/commands/setup/machine_file.h"
-#include "libxce/base/new_file.h"
+#include "cli/commands/setup/renewal.h"
 
 namespace xce::cli {
 namespace {
-
-namespace fs = std::filesystem;
 
 constexpr int kLookEveryMs = 3600 * 1000;
 
@@ -34,37 +31,11 @@ std::string host_name() {
   return name;
 }
 
-absl::Status put_in_place(const Json& files) {
-  for (const auto& [path, file] : files.items()) {  // before anything is changed
-    const std::string owner = file.at("owner");
-    if (getpwnam(owner.c_str()) == nullptr)
-      return absl::FailedPreconditionError(
-          absl::StrCat("there is no user ", owner, ": install the package ", owner, " first"));
-  }
-  for (const auto& [path, file] : files.items()) {
-    std::error_code error;
-    fs::create_directories(fs::path(path).parent_path(), error);  // the next line tells
-    const passwd* const owner = getpwnam(file.at("owner").get<std::string>().c_str());
-    RETURN_IF_ERROR(write_for(owner->pw_uid, owner->pw_gid, path, file.at("text"),
-                              file.at("mode").get<mode_t>()));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status join(const JoinOptions& options) {
   umask(022);  // daemons go through these folders
   MachineFile machine(read_all(options.file));
-  if (machine.json().contains("token")) {
-    const Json& token = machine.json().at("token");
-    const Token secret{token.at("until"),
-                       absl::HexStringToBytes(token.at("secret").get<std::string>())};
-    ASSIGN_OR_RETURN(const net::KeyPair key, net::pki_new_key());
-    ASSIGN_OR_RETURN(const Signed made,
-                     join_host(token.at("authority"), secret, host_name(), key.open));
-    machine.add_certificate("worker", made.certificate, key.secret);
-  }
   if (options.login) machine.start({"xce-certificates"});
-  RETURN_IF_ERROR(put_in_place(machine.json().at("files")));
+  RETURN_IF_ERROR(enroll(machine, host_name()));
   const std::vector<std::string> units = machine.json().at("start");
   const std::string names = absl::StrJoin(units, " ");
   const std::string start =
@@ -102,44 +73,10 @@ absl::StatusOr<int> run_join(const Context& context, const JoinOptions& options)
 
 // ---- renewal ----
 
-// What the authority answers to the owner of these files. On its own machine nobody is asked.
-absl::StatusOr<Signed> sign(const std::string& address, const net::TlsFiles& files,
-                            const std::string& open_key) {
-  if (access((kAuthority + "/ca.key").c_str(), F_OK) != 0) return renew(address, files, open_key);
-  Signed made{"", read_all(kAuthority + "/ca.crl")};
-  if (open_key.empty()) return made;
-  ASSIGN_OR_RETURN(const auto context, net::TlsContext::load(files));
-  ASSIGN_OR_RETURN(made.certificate, net::pki_certify(kAuthority, context->own(), open_key));
-  return made;
-}
-
 // Renews what is due of /etc/xce/pki, or everything, and fetches the list of what was revoked.
 absl::StatusOr<int> renew_all(bool everything) {
   ASSIGN_OR_RETURN(const std::string address, find_text("authority", "ctl1:9989", {kSettings}));
-  int renewed = 0;
-  std::vector<std::string> certificates;  // before any is replaced
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(kPki, error))
-    if (entry.path().extension() == ".crt") certificates.push_back(entry.path());
-  for (const std::string& path : certificates) {
-    const std::string key_path = fs::path(path).replace_extension(".key");
-    const net::TlsFiles files{kPki + "/ca.crt", path, key_path};
-    struct stat owner {};
-    if (stat(files.key.c_str(), &owner) != 0) continue;
-    ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
-    net::KeyPair key;
-    if (due || everything) {
-      ASSIGN_OR_RETURN(key, net::pki_new_key());
-    }
-    ASSIGN_OR_RETURN(const Signed made, sign(address, files, key.open));
-    if (const std::string list = kPki + "/ca.crl"; made.revoked != read_all(list))
-      RETURN_IF_ERROR(write_new_file(list, made.revoked, 0644));
-    if (made.certificate.empty()) continue;
-    RETURN_IF_ERROR(write_for(owner.st_uid, owner.st_gid, files.key, key.secret, 0600));
-    RETURN_IF_ERROR(write_for(0, 0, files.cert, made.certificate, 0644));
-    ++renewed;
-  }
-  return renewed;
+  return renew_certificates({kPki, kAuthority, address}, everything);
 }
 
 struct RenewOptions {

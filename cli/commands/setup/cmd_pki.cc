@@ -10,6 +10,7 @@
 #include "cli/commands.h"
 #include "cli/commands/setup/machine_file.h"
 #include "libxce/base/new_file.h"
+#include "libxce/net/key_pair.h"
 
 namespace xce::cli {
 namespace {
@@ -78,8 +79,8 @@ absl::StatusOr<std::string> install(const std::string& name, const net::TlsFiles
   std::error_code error;
   std::filesystem::create_directories(folder, error);  // the next line tells
   RETURN_IF_ERROR(write_new_file(folder + "/ca.crt", ca, 0644));
-  RETURN_IF_ERROR(write_new_file(absl::StrCat(folder, "/", name, ".key"), key, 0600));
-  RETURN_IF_ERROR(write_new_file(absl::StrCat(folder, "/", name, ".crt"), cert, 0644));
+  const std::string stem = absl::StrCat(folder, "/", name);
+  RETURN_IF_ERROR(net::replace_key_pair({stem + ".crt", stem + ".key"}, {cert, key}));
   const std::string settings = folder + "/config.toml";
   const std::string lines =
       absl::StrCat("masters = \"", masters.text, "\"\n", tls_lines(folder, name));

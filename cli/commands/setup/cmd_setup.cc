@@ -115,7 +115,7 @@ class Setup {
                           host, "\n  tls_ca: ", kPki, "/ca.crt\n  tls_cert: ", kPki,
                           "/apiserver.crt\n  tls_key: ", kPki, "/apiserver.key\n"));
     file.add(kPki + "/token.key", web_secret_, "xce-apiserver", 0600);
-    for (const char* part : {"/ca.crt", "/ca.key", "/issued.txt"})
+    for (const char* part : {"/ca.crt", "/ca.key", "/issued.txt", "/ledger.txt"})
       if (i == 0) file.add(kAuthority + part, read_all(authority_ + part), "root", 0600);
     return write(host, file);
   }

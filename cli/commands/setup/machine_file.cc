@@ -2,34 +2,19 @@
 
 #include <unistd.h>
 
-#include <cerrno>
-#include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <ctime>
 #include <fstream>
 #include <iterator>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
 
 namespace xce::cli {
 
 std::string read_all(const std::string& path) {
   std::ifstream in(path);
   return {std::istreambuf_iterator<char>(in), {}};
-}
-
-absl::Status write_for(uid_t uid, gid_t gid, const std::string& path, const std::string& text,
-                       mode_t mode) {
-  const std::string fresh = path + ".new";
-  RETURN_IF_ERROR(write_new_file(fresh, text, mode));
-  if (chown(fresh.c_str(), uid, gid) == 0 && std::rename(fresh.c_str(), path.c_str()) == 0)
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("cannot write ", path, ": ", std::strerror(errno)));
 }
 
 std::string tls_lines(const std::string& folder, const std::string& name) {

@@ -25,9 +25,6 @@ inline const std::string kAuthority = "/etc/xce/authority";  // on the first con
 inline const std::string kVoucherSocket = "/run/xce/voucher";
 
 std::string read_all(const std::string& path);  // "": it cannot be read
-// As write_new_file, and its new owner can read it from the first moment on.
-absl::Status write_for(uid_t uid, gid_t gid, const std::string& path, const std::string& text,
-                       mode_t mode);
 // The lines of a settings file that name a certificate of `folder`, NAME.crt, and its key.
 std::string tls_lines(const std::string& folder, const std::string& name);
 // What tokens of the REST interface are signed with.

@@ -1,0 +1,98 @@
+#include "cli/commands/setup/renewal.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <ctime>
+#include <filesystem>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "cli/commands/setup/authority.h"
+#include "libxce/base/files.h"
+#include "libxce/base/new_file.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/net/key_pair.h"
+
+namespace xce::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool has_authority(const RenewalSettings& settings) {
+  return access((settings.authority_dir + "/ca.key").c_str(), F_OK) == 0;
+}
+
+std::string revocation_list_in(const std::string& dir) {
+  return read_whole_file(dir + "/ca.crl", kMaxAnswerBytes).value_or("");
+}
+
+// Gets the revocation list and, unless `open_key` is empty, a certificate for that key.
+absl::StatusOr<Signed> sign(const RenewalSettings& settings, const net::TlsFiles& files,
+                            const std::string& open_key) {
+  if (!has_authority(settings))
+    return renew(settings.authority_address, files, open_key, revocation_list_in(settings.pki_dir));
+  Signed made{"", revocation_list_in(settings.authority_dir)};
+  if (open_key.empty()) return made;
+  ASSIGN_OR_RETURN(const net::CertIdentity identity, net::pki_identity_of(files.cert));
+  ASSIGN_OR_RETURN(made.certificate, net::pki_certify(settings.authority_dir, identity, open_key));
+  return made;
+}
+
+// A certificate whose key is lost proves nothing, so only the authority's machine can replace it.
+absl::Status check_replaceable(const RenewalSettings& settings, const net::TlsFiles& files,
+                               const absl::Status& mismatch) {
+  ASSIGN_OR_RETURN(const net::CertIdentity identity, net::pki_identity_of(files.cert));
+  if (has_authority(settings) && net::pki_has_issued(settings.authority_dir, identity))
+    return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(
+      mismatch.message(), ". On the first controller, run 'xce pki issue ", settings.authority_dir,
+      " --role ", name_of(identity.role), " --name ", identity.name,
+      "', then copy the new certificate and key over these files, keeping their owners"));
+}
+
+// Returns whether the certificate was replaced.
+absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::string& certificate,
+                               bool forced) {
+  const net::TlsFiles files{settings.pki_dir + "/ca.crt", certificate,
+                            fs::path(certificate).replace_extension(".key")};
+  struct stat key_file {};
+  if (files.cert == files.ca || stat(files.key.c_str(), &key_file) != 0) return false;
+  const absl::Status repaired = net::repair_key_pair({files.cert, files.key});
+  RETURN_IF_ERROR(absl::IsDataLoss(repaired) ? check_replaceable(settings, files, repaired)
+                                             : repaired);
+  ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
+  net::KeyPair key;
+  if (due || forced || !repaired.ok()) {
+    ASSIGN_OR_RETURN(key, net::pki_new_key());
+  }
+  ASSIGN_OR_RETURN(const Signed made, sign(settings, files, key.open));
+  if (!made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
+    RETURN_IF_ERROR(write_new_file(settings.pki_dir + "/ca.crl", made.revoked, 0644));
+  if (made.certificate.empty()) return false;
+  RETURN_IF_ERROR(net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret},
+                                        {key_file.st_uid, key_file.st_gid}));
+  return true;
+}
+
+}  // namespace
+
+absl::StatusOr<int> renew_certificates(const RenewalSettings& settings, bool all) {
+  absl::Status status;
+  if (has_authority(settings))
+    status = net::pki_refresh_revocations(settings.authority_dir, std::time(nullptr));
+  std::set<std::string> certificates;  // listed before any is replaced
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(settings.pki_dir, error))
+    if (entry.path().extension() == ".crt") certificates.insert(entry.path());
+  int renewed = 0;
+  for (const std::string& certificate : certificates) {
+    const absl::StatusOr<bool> replaced = renew_one(settings, certificate, all);
+    status.Update(replaced.status());
+    if (replaced.value_or(false)) ++renewed;
+  }
+  if (!status.ok()) return status;
+  return renewed;
+}
+
+}  // namespace xce::cli

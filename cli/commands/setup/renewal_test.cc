@@ -1,0 +1,166 @@
+// Enrollment and renewal of a machine whose files are in a temporary directory.
+#include "cli/commands/setup/renewal.h"
+
+#include <gtest/gtest.h>
+
+#include <ctime>
+#include <filesystem>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "cli/commands/setup/enrollment.h"
+#include "libxce/net/exchange.h"
+#include "libxce/net/key_pair.h"
+#include "libxce/net/testing/failing_renames.h"
+#include "libxce/net/testing/test_authority.h"
+#include "libxce/stream/socket.h"
+
+namespace xce::cli {
+namespace {
+
+class RenewalTest : public net::TestAuthority {
+ protected:
+  void SetUp() override {
+    TestAuthority::SetUp();
+    const net::TlsFiles own = net::pki_issue(ca_, {Role::kController, "1"}).value();
+    settings_ = {root_ + kPki, root_ + "/no-authority",
+                 absl::StrCat("127.0.0.1:", serve_authority(ca_, own, 0).value())};
+    worker_ = {root_ + kPki + "/ca.crt", root_ + kPki + "/worker.crt",
+               root_ + kPki + "/worker.key"};
+  }
+  absl::Status join(const std::string& host = "host1") const {
+    MachineFile file;
+    file.add(kPki + "/ca.crt", contents(ca_ + "/ca.crt"));
+    file.add(kSettings, "settings");
+    file.add_token(settings_.authority_address, make_token(ca_, std::time(nullptr) + 600).value());
+    return enroll(file, host, root_);
+  }
+  absl::Status load() const { return net::TlsContext::load(worker_).status(); }
+  // Leaves the pair as release 0.3 did when it stopped after replacing the key.
+  void lose_key() const {
+    ASSERT_TRUE(write_new_file(worker_.key, net::pki_new_key()->secret, 0600).ok());
+  }
+  void revoke_many(size_t count) {
+    record_old_certificates("many", count);
+    ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "many"}).ok());
+  }
+  // The line that answers a request of release 0.3 for the revocation list.
+  std::string ask_as_release_03(const net::TlsFiles& files) const {
+    const net::Deadline until = net::deadline_in(10000);
+    stream::Socket socket(net::dial(settings_.authority_address, until).value(),
+                          net::TlsContext::load(files).value(), net::TlsSession::Side::kClient);
+    net::send_line(socket.fd(), "renew");
+    socket.write("{\"key\":\"\"}\n");
+    std::string line;
+    while (net::wait_ready(socket.fd(), socket.events(), until) && socket.move(&line) == 0) {
+    }
+    return line;
+  }
+
+  RenewalSettings settings_;
+  net::TlsFiles worker_;
+};
+
+TEST_F(RenewalTest, AJoinCanBeRepeatedWhereverItStops) {
+  bool finished = false;
+  for (int renames = 0; !finished && renames < 10; ++renames) {
+    SCOPED_TRACE(renames);
+    std::filesystem::remove_all(root_ + "/etc");
+    const std::string host = absl::StrCat("host", renames);
+    finished = net::interrupt_after(renames, [&] { return join(host).ok(); });
+    EXPECT_EQ(std::filesystem::exists(worker_.ca), finished) << "it marks a machine as a member";
+    if (!finished) {
+      ASSERT_EQ(join(host), absl::OkStatus());
+    }
+    EXPECT_EQ(load(), absl::OkStatus());
+    EXPECT_EQ(contents(root_ + kSettings), "settings");
+    EXPECT_FALSE(std::filesystem::exists(settings_.pki_dir + "/join.key"));
+    EXPECT_TRUE(absl::StrContains(join(host).message(), "already")) << "with another key";
+  }
+  EXPECT_TRUE(finished);
+}
+
+TEST_F(RenewalTest, RenewsAgainWhereverARenewalStops) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  bool finished = false;
+  for (int renames = 0; !finished && renames < 10; ++renames) {
+    SCOPED_TRACE(renames);
+    const std::string old_key = contents(worker_.key);
+    finished =
+        net::interrupt_after(renames, [&] { return renew_certificates(settings_, true).ok(); });
+    ASSERT_EQ(load(), absl::OkStatus());
+    EXPECT_EQ(renew_certificates(settings_, true).value_or(-1), 1);
+    EXPECT_FALSE(absl::StrContains(contents(worker_.key), old_key));
+  }
+  EXPECT_TRUE(finished);
+}
+
+TEST_F(RenewalTest, ReplacesAMismatchedPairOnTheMachineOfTheAuthority) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  settings_.authority_dir = ca_;
+  lose_key();
+  EXPECT_EQ(renew_certificates(settings_, false).value_or(-1), 1);
+  EXPECT_EQ(load(), absl::OkStatus());
+  lose_key();
+  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "host1"}).ok());
+  EXPECT_FALSE(renew_certificates(settings_, false).ok());
+}
+
+TEST_F(RenewalTest, ReportsAMismatchedPairElsewhereAndRenewsTheOthers) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  lose_key();
+  const net::TlsFiles issued = net::pki_issue(ca_, {Role::kScheduler, "host1"}).value();
+  const std::string stem = settings_.pki_dir + "/z-after-worker";
+  std::filesystem::copy(issued.cert, stem + ".crt");
+  std::filesystem::copy(issued.key, stem + ".key");
+  const absl::Status status = renew_certificates(settings_, true).status();
+  EXPECT_TRUE(absl::StrContains(status.message(), "--role worker --name host1")) << status;
+  EXPECT_NE(contents(stem + ".crt"), contents(issued.cert));
+}
+
+TEST_F(RenewalTest, JoinsAndRenewsWithTheLongestRevocationList) {
+  revoke_many(net::kMaxRevocations);
+  ASSERT_EQ(join(), absl::OkStatus());
+  ASSERT_EQ(renew_certificates(settings_, true).status(), absl::OkStatus());
+  EXPECT_TRUE(contents(settings_.pki_dir + "/ca.crl") == contents(ca_ + "/ca.crl"));
+}
+
+TEST_F(RenewalTest, DoesNotSendAListThatTheHostHas) {
+  revoke_many(1);
+  ASSERT_EQ(join(), absl::OkStatus());
+  const std::string list = contents(ca_ + "/ca.crl");
+  EXPECT_EQ(renew(settings_.authority_address, worker_, "", "older")->revoked, list);
+  EXPECT_EQ(renew(settings_.authority_address, worker_, "", list)->revoked, "");
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(renew_certificates(settings_, false).ok());
+    EXPECT_EQ(contents(settings_.pki_dir + "/ca.crl"), list);
+  }
+}
+
+TEST_F(RenewalTest, GivesAWorkerOfRelease03AListThatItCanRead) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  const auto list_in = [](const std::string& line) {
+    return Json::parse(line).at("revoked").get<std::string>();
+  };
+  const net::TlsFiles stolen = net::pki_issue(ca_, {Role::kController, "2"}).value();
+  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kController, "2"}).ok());
+  EXPECT_EQ(list_in(ask_as_release_03(worker_)), contents(ca_ + "/ca.crl"));
+
+  revoke_many(1400);
+  const std::string answer = ask_as_release_03(worker_);
+  EXPECT_LE(answer.size(), 64U * 1024);
+  ASSERT_TRUE(write_new_file(settings_.pki_dir + "/ca.crl", list_in(answer), 0644).ok());
+  net::TlsSession client(net::TlsContext::load(worker_).value(), net::TlsSession::Side::kClient);
+  net::TlsSession server(net::TlsContext::load(stolen).value(), net::TlsSession::Side::kServer);
+  std::string plain;
+  ASSERT_TRUE(server.feed(client.take_output(), &plain).ok());
+  EXPECT_TRUE(absl::StrContains(client.feed(server.take_output(), &plain).message(), "revoked"));
+
+  // The same name as a scheduler: a controller's machine, whose list must stay complete.
+  const net::TlsFiles scheduler = net::pki_issue(ca_, {Role::kScheduler, "host1"}).value();
+  for (const net::TlsFiles& files : {worker_, scheduler})
+    EXPECT_TRUE(list_in(ask_as_release_03(files)) == contents(ca_ + "/ca.crl"));
+}
+
+}  // namespace
+}  // namespace xce::cli
