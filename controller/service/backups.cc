@@ -1,0 +1,89 @@
+#include "controller/service/backups.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "libxce/base/crc32c.h"
+#include "spdlog/spdlog.h"
+#include "xce/errnox.h"
+
+namespace xce::service {
+namespace {
+
+constexpr size_t kPieceBytes = 256 * 1024;  // read from the file in one turn of the event loop
+constexpr size_t kMaxOpenBackups = 4;
+
+}  // namespace
+
+void Backups::begin(const Request& request) {
+  open_.erase(request.conn);
+  if (open_.size() >= kMaxOpenBackups) {
+    replies_->fail(
+        request, E_XCE_BUSY,
+        absl::StrCat(kMaxOpenBackups, " backups are being read already: try again later"));
+    return;
+  }
+  spdlog::info("taking a backup, as asked by {}", request.who->user);
+  replica_->barrier([this, request](bool leader) {
+    if (leader && node_->serving())
+      replica_->backup([this, request](auto source) { on_ready(request, std::move(source)); });
+    else
+      replies_->send(replies_->refusal_to(request));
+  });
+}
+
+void Backups::on_ready(const Request& request,
+                       absl::StatusOr<std::unique_ptr<consensus::Backup>> source) {
+  if (connections_->find(request.conn) == nullptr) return;
+  if (!source.ok()) {
+    replies_->fail(request, E_XCE_BUSY,
+                   absl::StrCat("no backup could be taken: ",
+                                std::string(source.status().message()), ". Try again"));
+    return;
+  }
+  replies_->audit(request, "");
+  Download& download = open_[request.conn];
+  download.id = next_id_++;
+  download.source = *std::move(source);
+  BackupPart body;
+  body.id = download.id;
+  body.index = download.source->index();
+  body.total = download.source->total();
+  Answer reply = replies_->answer_to(request);
+  reply.body = std::move(body);
+  replies_->send(std::move(reply));
+}
+
+void Backups::read(const Request& request) {
+  const auto& position = std::get<BackupPosition>(request.what);
+  const auto found = open_.find(request.conn);
+  if (found == open_.end() || found->second.id != position.id ||
+      found->second.offset != position.offset) {
+    replies_->fail(request, E_XCE_STALE,
+                   "this backup is no longer at hand here (the primary changed?): begin anew");
+    return;
+  }
+  Download& download = found->second;
+  auto data = download.source->read(download.offset, kPieceBytes);
+  if (!data.ok()) {
+    replies_->fail(request, E_XCE_BUSY, std::string(data.status().message()));
+    open_.erase(found);
+    return;
+  }
+  download.crc = crc32c(download.crc, *data);
+  BackupPart body;
+  body.id = download.id;
+  body.index = download.source->index();
+  body.total = download.source->total();
+  body.offset = download.offset;
+  body.crc = download.crc;
+  download.offset += data->size();
+  body.data = *std::move(data);
+  if (download.offset >= body.total) open_.erase(found);
+  Answer reply = replies_->answer_to(request);
+  reply.body = std::move(body);
+  replies_->send(std::move(reply));
+}
+
+}  // namespace xce::service

@@ -1,0 +1,202 @@
+#include "controller/service/connections.h"
+
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "libxce/net/digest.h"
+#include "spdlog/spdlog.h"
+#include "xce/errnox.h"
+
+namespace xce::service {
+namespace {
+
+// A client id, or an operation id chosen by a caller, is private to that caller. Nobody else can
+// read the answers, use up the id, or have their writes mistaken for repetitions.
+ClientId session_key(const ClientId& id, const Identity& who) {
+  const auto key =
+      net::digest128(absl::StrCat("session ", id.hi, " ", id.lo, " ", name_of(who.role), " ",
+                                  who.uid, " ", state::owner_of(who)));
+  return {key[0], key[1]};
+}
+
+}  // namespace
+
+void Connections::open(const Request& hello) {
+  const ClientId session = session_of(hello);
+  const auto [at, first] = connections_.try_emplace(hello.conn);
+  ConnectionInfo& connection = at->second;
+  if (first) connection.hello_seq = hello.seq;
+  connection.who = hello.who;
+  connection.flow = hello.flow;
+  connection.client = hello.client;
+  connection.session = session;
+}
+
+void Connections::close(ConnId id) {
+  hub_->remove(id);
+  const auto it = connections_.find(id);
+  if (it == connections_.end()) return;
+  count_watches(&it->second, "", 0);
+  connections_.erase(it);
+}
+
+// Most writes can use the key that was computed for their connection's hello.
+ClientId Connections::session_of(const Request& request) const {
+  const ConnectionInfo* const connection = find(request.conn);
+  if (connection != nullptr && connection->who == request.who &&
+      connection->client == request.client)
+    return connection->session;
+  return session_key(request.client, *request.who);
+}
+
+const ConnectionInfo& Connections::touch(ConnId id, uint64_t now_ms) {
+  ConnectionInfo& connection = connections_.at(id);
+  connection.heard_ms = now_ms;
+  return connection;
+}
+
+// ---- joins --------------------------------------------------------------------------------------
+
+const ConnectionInfo* Connections::join(ConnId id) {
+  const auto it = connections_.find(id);
+  if (it == connections_.end()) return nullptr;
+  ConnectionInfo& connection = it->second;
+  connection.joined = true;
+  hub_->join(id, connection.who->role, connection.who->name, connection.flow);
+  spdlog::info("{} {} joined", name_of(connection.who->role), connection.who->name);
+  return &connection;
+}
+
+void Connections::reset_joins() {
+  for (auto& [id, connection] : connections_) connection.joined = false;
+}
+
+bool Connections::is_active_scheduler(const ConnectionInfo& connection) const {
+  return connection.joined && connection.who->role == Role::kScheduler &&
+         connection.session == state_->scheduler().client;
+}
+
+bool Connections::is_active_scheduler(ConnId id) const {
+  const ConnectionInfo* const connection = find(id);
+  return connection != nullptr && is_active_scheduler(*connection);
+}
+
+ConnId Connections::active_scheduler() const {
+  for (const auto& [id, connection] : connections_)
+    if (is_active_scheduler(connection)) return id;
+  return 0;
+}
+
+// ---- subscriptions ------------------------------------------------------------------------------
+
+void Connections::count_watches(ConnectionInfo* connection, const std::string& user, size_t jobs) {
+  if (connection->watches != 0) {
+    const auto before = watches_.find(connection->watcher);
+    before->second -= connection->watches;
+    if (before->second == 0) watches_.erase(before);
+  }
+  connection->watcher = user;
+  connection->watches = jobs;
+  if (jobs != 0) watches_[user] += jobs;
+}
+
+void Connections::subscribe(const Request& request) {
+  ConnectionInfo& connection = connections_.at(request.conn);
+  const auto& what = std::get<Subscription>(request.what);
+  const Identity& who = *request.who;
+  count_watches(&connection, "", 0);
+  const uint64_t limit = state::is_limited(who) ? state_->limits().of(who.user).watches : 0;
+  const auto others = watches_.find(who.user);
+  const uint64_t watched = others == watches_.end() ? 0 : others->second;
+  if (limit != 0 && !what.jobs.empty() && watched + what.jobs.size() > limit) {
+    hub_->remove(request.conn);
+    replies_->fail(request, E_XCE_BUSY,
+                   absl::StrCat("user ", who.user, " watches ", watched, " jobs already and wants ",
+                                what.jobs.size(), " more, but the limit is ", limit,
+                                ": an administrator can raise it ('xce limits')"));
+    return;
+  }
+  count_watches(&connection, who.user, what.jobs.size());
+  if (what.jobs.empty()) {
+    hub_->subscribe(request.conn, who.role, who.name, connection.flow, what.from);
+  } else if (who.role == Role::kUser || who.role == Role::kApiserver) {
+    hub_->watch(request.conn, who.role, connection.flow, what.jobs);
+  } else {
+    replies_->fail(request, E_XCE_INVALID, "workers and schedulers hear of more than single jobs");
+    return;
+  }
+  replies_->succeed(request);
+}
+
+void Connections::unsubscribe(const Request& request) {
+  hub_->remove(request.conn);
+  count_watches(&connections_.at(request.conn), "", 0);
+  replies_->succeed(request);
+}
+
+void Connections::add_usage(std::vector<LimitUse>* uses) const {
+  std::map<std::string, uint64_t> per_user;
+  for (const auto& [id, connection] : connections_) ++per_user[state::owner_of(*connection.who)];
+  uint64_t watched = 0;
+  for (const auto& [user, jobs] : watches_) watched += jobs;
+  for (LimitUse& use : *uses) {
+    const bool all = use.user == state::kAllUsers;
+    const auto own = watches_.find(use.user);
+    use.used.connections = all ? connections_.size() : per_user[use.user];
+    use.used.watches = all ? watched : own == watches_.end() ? 0 : own->second;
+  }
+}
+
+// ---- hello --------------------------------------------------------------------------------------
+
+// Empty if there is only one controller, which may not know its own public address.
+std::vector<HostPort> Connections::members() const {
+  std::vector<HostPort> out;
+  const std::vector<consensus::Member>& members = replica_->members().all;
+  for (const consensus::Member& member : members)
+    if (members.size() > 1) out.push_back({member.host, member.port});
+  return out;
+}
+
+HelloReply Connections::hello_body(const Request& request) const {
+  HelloReply body;
+  body.node_id = node_->id();
+  body.applied = state_->applied();
+  body.server_ms = time_->time_ms();
+  body.version = kRelease;
+  body.scheduler_epoch = state_->scheduler().epoch;
+  body.members = members();
+  const ConnectionInfo* const connection = find(request.conn);
+  body.joined = connection != nullptr && connection->joined && hub_->subscribed(request.conn) &&
+                (connection->left_out == 0 || connection->left_out > state_->version());
+  if (request.who->role == Role::kWorker) {
+    body.outbox_applied = state_->outbox_applied(request.who->name);
+    const auto host = state_->hosts().find(request.who->name);
+    body.host_known = host != state_->hosts().end();
+    if (body.joined && body.host_known) body.lease_ms = host->second.lease_ms;
+  }
+  return body;
+}
+
+// A client learns the controllers from the answer to its hello, so that answer is sent again, even
+// to an idle client. Standbys do this too: their clients connected when they were the primary, and
+// may not have noticed the change.
+void Connections::announce_members() {
+  std::vector<HostPort> current = members();
+  if (current == announced_members_) return;
+  announced_members_ = std::move(current);
+  for (const auto& [id, connection] : connections_) {
+    Request hello;
+    hello.conn = id;
+    hello.seq = connection.hello_seq;
+    hello.who = connection.who;
+    hello.ask = OpCode::kHello;
+    Answer again = node_->serving() ? replies_->answer_to(hello) : replies_->refusal_to(hello);
+    again.body = hello_body(hello);
+    again.counted = false;  // no request is in flight
+    replies_->post(std::move(again));
+  }
+}
+
+}  // namespace xce::service

@@ -1,0 +1,95 @@
+// The client connections that have sent a hello: their identities, sessions, joins and
+// subscriptions. Thread: the consensus thread.
+#ifndef XCE_CONTROLLER_SERVICE_CONNECTIONS_H_
+#define XCE_CONTROLLER_SERVICE_CONNECTIONS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "controller/consensus/replica.h"
+#include "controller/push/hub.h"
+#include "controller/service/local_node.h"
+#include "controller/service/replies.h"
+#include "controller/service/request.h"
+#include "controller/service/timekeeper.h"
+#include "controller/state/state.h"
+#include "libxce/base/version.h"
+
+namespace xce::service {
+
+struct ConnectionInfo {
+  std::shared_ptr<const Identity> who;
+  std::shared_ptr<push::Flow> flow;
+  ClientId client;
+  ClientId session;        // derived from the client id and the identity
+  uint64_t hello_seq = 0;  // of its first request
+  bool joined = false;
+  ClusterVersion left_out = 0;  // the version needed for fields omitted from its join; 0: none
+  std::string watcher;          // the user whose limit its watched jobs count against
+  size_t watches = 0;
+  uint64_t heard_ms = 0;  // time of a worker's or scheduler's latest request
+};
+
+class Connections {
+ public:
+  Connections(const state::State* state, const consensus::Replica* replica, const Timekeeper* time,
+              const LocalNode* node, push::Hub* hub, Replies* replies)
+      : state_(state), replica_(replica), time_(time), node_(node), hub_(hub), replies_(replies) {}
+
+  // Registers the connection of a hello, or updates its identity.
+  void open(const Request& hello);
+  // Forgets a connection and its subscription. It need not be registered.
+  void close(ConnId id);
+  // Null if the connection is closed or has not sent a hello.
+  const ConnectionInfo* find(ConnId id) const {
+    const auto it = connections_.find(id);
+    return it == connections_.end() ? nullptr : &it->second;
+  }
+  // The session that deduplicates the request's write.
+  ClientId session_of(const Request& request) const;
+  // Records a request of a worker or scheduler. The connection must be registered.
+  const ConnectionInfo& touch(ConnId id, uint64_t now_ms);
+
+  // Sets ConnectionInfo::left_out. The connection must be registered.
+  void set_left_out(ConnId id, ClusterVersion version) { connections_.at(id).left_out = version; }
+  // Starts pushing events to a daemon whose join was applied. Returns null if it has disconnected.
+  const ConnectionInfo* join(ConnId id);
+  // Requires every daemon to join again.
+  void reset_joins();
+  bool is_active_scheduler(ConnId id) const;
+  // The connection of the active scheduler; 0 if it is not connected.
+  ConnId active_scheduler() const;
+
+  // Serve the requests of the same names.
+  void subscribe(const Request& request);
+  void unsubscribe(const Request& request);
+  // Fills in each user's number of connections and of watched jobs on this controller.
+  void add_usage(std::vector<LimitUse>* uses) const;
+
+  HelloReply hello_body(const Request& request) const;
+  // If the set of controllers has changed, sends it to every connection.
+  void announce_members();
+
+ private:
+  bool is_active_scheduler(const ConnectionInfo& connection) const;
+  void count_watches(ConnectionInfo* connection, const std::string& user, size_t jobs);
+  std::vector<HostPort> members() const;
+
+  const state::State* const state_;
+  const consensus::Replica* const replica_;
+  const Timekeeper* const time_;
+  const LocalNode* const node_;
+  push::Hub* const hub_;
+  Replies* const replies_;
+  std::unordered_map<ConnId, ConnectionInfo> connections_;
+  std::unordered_map<std::string, uint64_t> watches_;  // watched jobs per user
+  std::vector<HostPort> announced_members_;
+};
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_SERVICE_CONNECTIONS_H_

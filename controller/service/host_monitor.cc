@@ -1,0 +1,77 @@
+#include "controller/service/host_monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "spdlog/spdlog.h"
+
+namespace xce::service {
+namespace {
+
+constexpr uint64_t kMaxScanIntervalMs = 500;
+
+}  // namespace
+
+// A process is identified by its session, so a reconnecting worker does not conflict with itself.
+bool HostMonitor::admit(const Request& join, uint64_t now_ms) {
+  const ConnId holder = hub_->worker_of(join.who->name);
+  if (holder == 0 || holder == join.conn) return true;
+  const ConnectionInfo* const other = connections_->find(holder);
+  if (other != nullptr && other->session != connections_->session_of(join) &&
+      now_ms - other->heard_ms < options_->host_grace_ms)
+    return false;
+  hub_->end(holder);
+  return true;
+}
+
+void HostMonitor::on_request(const Request& request, uint64_t now_ms) {
+  // A nop is libxce's own ping. It shows that the network thread is alive, not that the worker is.
+  if (request.ask == OpCode::kNop) return;
+  const ConnectionInfo& connection = connections_->touch(request.conn, now_ms);
+  // Only the joined worker counts: a refused worker of the same name must not keep the host up.
+  if (connection.joined && hub_->subscribed(request.conn))
+    liveness_.heard(request.who->name, now_ms);
+}
+
+// The worker of a lost or removed host must join again, even if its connection is still open.
+void HostMonitor::on_events(const std::vector<Event>& events) {
+  if (!node_->serving()) return;
+  for (const Event& event : events) {
+    const auto* host = std::get_if<Host>(&event);
+    const auto* removed = std::get_if<HostRemoved>(&event);
+    const bool gone =
+        removed != nullptr || (host != nullptr && host->state >= HostState::kUnreachable);
+    if (!gone) continue;
+    const std::string& name = removed != nullptr ? removed->name : host->attrs.name;
+    const ConnId conn = hub_->worker_of(name);
+    spdlog::warn("host {} is given up{}", name, conn != 0 ? "; its worker must join again" : "");
+    if (conn != 0) hub_->end(conn);
+  }
+}
+
+bool HostMonitor::scan_due(uint64_t now_ms) const {
+  return now_ms - scanned_ms_ >=
+         std::min<uint64_t>({spread_ms() / 4, options_->host_grace_ms / 4, kMaxScanIntervalMs});
+}
+
+std::vector<Op> HostMonitor::scan(uint64_t now_ms) {
+  scanned_ms_ = now_ms;
+  counts_ = {};
+  for (const auto& [name, host] : state_->hosts()) ++counts_[static_cast<size_t>(host.state)];
+  std::vector<Op> ops;
+  if (!node_->serving()) return ops;
+  liveness_.set_spread(spread_ms());
+  for (std::string& host : liveness_.lost(state_->hosts(), now_ms)) {
+    spdlog::warn("host {} has not been heard of for {} ms", host, options_->host_grace_ms);
+    ops.emplace_back(HostLost{std::move(host)});
+  }
+  for (std::string& host : liveness_.gone(state_->hosts(), now_ms)) {
+    spdlog::warn(
+        "host {} was silent for longer than its lease: its jobs with requeue start elsewhere",
+        host);
+    ops.emplace_back(HostControl{HostAction::kGiveUp, std::move(host), ""});
+  }
+  return ops;
+}
+
+}  // namespace xce::service

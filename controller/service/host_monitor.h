@@ -1,0 +1,70 @@
+// Host liveness: which worker represents each host, when it was last seen, and what the primary
+// does when it falls silent. The timing rules are in liveness.h.
+//
+// The inputs are workers' requests, applied events and the time. The outputs are operations for the
+// replicated log, which the caller proposes, and closed subscriptions. Nothing here is replicated:
+// a new primary starts counting again. Thread: the consensus thread.
+#ifndef XCE_CONTROLLER_SERVICE_HOST_MONITOR_H_
+#define XCE_CONTROLLER_SERVICE_HOST_MONITOR_H_
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "controller/push/hub.h"
+#include "controller/service/connections.h"
+#include "controller/service/liveness.h"
+#include "controller/service/local_node.h"
+#include "controller/service/options.h"
+#include "controller/service/request.h"
+#include "controller/state/state.h"
+
+namespace xce::service {
+
+class HostMonitor {
+ public:
+  HostMonitor(const ServiceOptions* options, const state::State* state, const LocalNode* node,
+              Connections* connections, push::Hub* hub)
+      : options_(options),
+        state_(state),
+        node_(node),
+        connections_(connections),
+        hub_(hub),
+        liveness_(options->host_grace_ms) {}
+
+  // This node has become the primary: every host counts as seen now.
+  void restart(uint64_t now_ms) { liveness_.restart(now_ms); }
+  // Decides whether a worker may join. Returns false if another live worker represents that host.
+  // A silent one is disconnected, and must join again if it returns.
+  bool admit(const Request& join, uint64_t now_ms);
+  // A worker's join was applied.
+  void on_joined(const std::string& host, uint64_t now_ms) { liveness_.heard(host, now_ms); }
+  // The primary is serving a request of a worker.
+  void on_request(const Request& request, uint64_t now_ms);
+  // The events of an applied entry.
+  void on_events(const std::vector<Event>& events);
+
+  // Whether to call scan() now. A scan visits every host, so large clusters scan less often.
+  bool scan_due(uint64_t now_ms) const;
+  // Returns the operations to propose for silent hosts; none unless this node is serving.
+  std::vector<Op> scan(uint64_t now_ms);
+  // The number of hosts in each HostState at the last scan.
+  const std::array<uint64_t, 4>& counts() const { return counts_; }
+
+ private:
+  uint32_t spread_ms() const { return reconnect_spread_ms(*options_, state_->hosts().size()); }
+
+  const ServiceOptions* const options_;
+  const state::State* const state_;
+  const LocalNode* const node_;
+  Connections* const connections_;
+  push::Hub* const hub_;
+  Liveness liveness_;
+  uint64_t scanned_ms_ = 0;
+  std::array<uint64_t, 4> counts_{};
+};
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_SERVICE_HOST_MONITOR_H_

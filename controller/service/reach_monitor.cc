@@ -1,0 +1,51 @@
+#include "controller/service/reach_monitor.h"
+
+#include "absl/strings/str_cat.h"
+#include "spdlog/spdlog.h"
+
+namespace xce::service {
+namespace {
+
+constexpr uint64_t kRecentReportMs = 1000;  // a report this recent explains getting the role
+constexpr uint64_t kWarningMs = 3600 * 1000;
+
+}  // namespace
+
+void ReachMonitor::on_became_primary(uint64_t now_ms) {
+  stays_until_ms_ = now_ms + kStaysMs;
+  if (last_report_.at_ms == 0 || now_ms - last_report_.at_ms >= kRecentReportMs) return;
+  warning_ = absl::StrCat("node ", last_report_.primary,
+                          " handed the primary role over: ", last_report_.hosts,
+                          " hosts reached this node and not that one; "
+                          "look at the network between them");
+  spdlog::warn("{}", warning_);
+}
+
+void ReachMonitor::check(uint64_t now_ms) {
+  reach_.set_spread(reconnect_spread_ms(*options_, state_->hosts().size()));
+  const Reach::Count here = reach_.count(state_->hosts(), now_ms);
+  if (!node_->serving()) {
+    const consensus::RoleInfo& role = node_->role();
+    if (here.cut_off == 0 || role.role != consensus::NodeRole::kFollower || role.leader == 0)
+      return;
+    last_report_ = {role.leader, here.cut_off, now_ms};
+    replica_->tell_cut_off(static_cast<uint32_t>(here.cut_off));
+    return;
+  }
+  if (now_ms < stays_until_ms_) return;
+  if (now_ms - stays_until_ms_ > kWarningMs) warning_.clear();
+  NodeStatus best;
+  for (const NodeStatus& node : replica_->nodes())
+    if (node.voter && node.connected && node.cut_off > best.cut_off) best = node;
+  if (!Reach::better_there(here, best.cut_off)) return;
+  stays_until_ms_ = now_ms + kStaysMs;
+  spdlog::warn(
+      "handing the primary role over to node {}: {} hosts reach that one and not this one, which "
+      "hears of {} of {}. Look at the network between them",
+      best.id, best.cut_off, here.heard, here.hosts);
+  replica_->transfer(best.id, [](const absl::Status& status) {
+    if (!status.ok()) spdlog::warn("hand-over: {}", std::string(status.message()));
+  });
+}
+
+}  // namespace xce::service

@@ -1,0 +1,88 @@
+#include "controller/service/read_handler.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "xce/errnox.h"
+
+namespace xce::service {
+namespace {
+
+constexpr char kTooManyQueries[] =
+    "too many of this user's questions about the history wait already; try again";
+
+}  // namespace
+
+void ReadHandler::answer(const Request& request) {
+  if (request.ask == OpCode::kJobLog) {
+    answer_output(request);
+    return;
+  }
+  if (request.ask == OpCode::kSchedAdmin) {
+    daemons_->ask_scheduler(request);
+    return;
+  }
+  if (has_archive_) {
+    if (std::optional<StateRows> rows = rows_of_state(*state_, request)) {
+      answer_with_archive(request, *std::move(rows));
+      return;
+    }
+  }
+  Answer reply = replies_->answer_to(request);
+  if (request.ask == OpCode::kHello)
+    reply.body = connections_->hello_body(request);
+  else
+    answer_read(*state_, request, &reply);
+  if (auto* uses = std::get_if<std::vector<LimitUse>>(&reply.body)) connections_->add_usage(uses);
+  if (auto* page = std::get_if<JobPageBody>(&reply.body))
+    for (Job& job : page->jobs)
+      if (job.state == JobState::kPending) job.estimated_start_ms = estimates_.of(job.id);
+  replies_->send(std::move(reply));
+}
+
+void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
+  // The answer carries the current index: it excludes entries applied while the archive is read.
+  Answer reply = replies_->answer_to(request);
+  const auto kept = std::make_shared<StateRows>(std::move(rows));
+  const bool accepted = archive_turns_.find(
+      sender_of(*request.who), kept->query,
+      [this, request, reply, kept](absl::StatusOr<history::Page> page) mutable {
+        if (!page.ok()) {
+          replies_->fail(request, E_XCE_NOT_READY, std::string(page.status().message()));
+          return;
+        }
+        merge_history(std::move(*kept), *std::move(page), request, &reply);
+        replies_->send(std::move(reply));
+      });
+  if (!accepted) replies_->fail(request, E_XCE_BUSY, kTooManyQueries);
+}
+
+void ReadHandler::answer_output(const Request& request) {
+  const JobId id = std::get<OutputRequest>(request.what).job;
+  if (const Job* job = state_->job(id)) {
+    daemons_->ask_worker(request, *job);
+    return;
+  }
+  if (!has_archive_ || id == 0 || id >= state_->next_job()) {
+    replies_->fail(request, E_XCE_NOENT, absl::StrCat("no job ", id));
+    return;
+  }
+  history::Query query;
+  query.filter.ids = {id};
+  const auto found = [this, request, id](absl::StatusOr<history::Page> page) {
+    if (!page.ok())
+      replies_->fail(request, E_XCE_NOT_READY, std::string(page.status().message()));
+    else if (page->jobs.empty())
+      replies_->fail(request, E_XCE_NOENT,
+                     absl::StrCat("job ", id, " is no longer in the history"));
+    else
+      daemons_->ask_worker(request, page->jobs[0]);
+  };
+  if (!archive_turns_.find(sender_of(*request.who), std::move(query), found))
+    replies_->fail(request, E_XCE_BUSY, kTooManyQueries);
+}
+
+}  // namespace xce::service

@@ -1,0 +1,77 @@
+// Builds answers, counts them, and collects everything that leaves for the client I/O thread in
+// one turn of the event loop. Thread: the consensus thread.
+#ifndef XCE_CONTROLLER_SERVICE_REPLIES_H_
+#define XCE_CONTROLLER_SERVICE_REPLIES_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controller/consensus/replica.h"
+#include "controller/service/answer.h"
+#include "controller/service/audit.h"
+#include "controller/service/local_node.h"
+#include "controller/service/options.h"
+#include "controller/service/request.h"
+#include "controller/service/timekeeper.h"
+#include "controller/state/state.h"
+
+namespace xce::service {
+
+class Replies {
+ public:
+  using Counts = std::map<std::pair<OpCode, int32_t>, uint64_t>;  // by operation and status
+
+  Replies(const ServiceOptions* options, const state::State* state,
+          const consensus::Replica* replica, const Timekeeper* time, const LocalNode* node)
+      : options_(options), state_(state), replica_(replica), time_(time), node_(node) {}
+
+  // Null disables audit().
+  void set_auditor(Auditor* auditor) { auditor_ = auditor; }
+
+  // A successful answer without a body.
+  Answer answer_to(const Request& request) const;
+  Answer answer_to(ConnId conn, uint64_t seq, OpCode ask) const;
+  // An answer which says why this node does not serve, and names the primary if it is known.
+  Answer refusal_to(const Request& request) const;
+  // Turns an answer into such a refusal.
+  void fill_refusal(Answer* answer) const;
+
+  // Counts an answer and queues it.
+  void send(Answer answer) {
+    count(answer);
+    outgoing_.emplace_back(std::move(answer));
+  }
+  void succeed(const Request& request) { send(answer_to(request)); }
+  // Answers that the request failed and changed nothing. E_XCE_PERM is also audited.
+  void fail(const Request& request, int32_t status, std::string message);
+  // Counts an answer that is not sent.
+  void count(const Answer& answer) { ++counts_[{answer.ask, answer.status}]; }
+  // Queues any alternative of Outgoing without counting it.
+  template <typename Item>
+  void post(Item item) {
+    outgoing_.emplace_back(std::move(item));
+  }
+  // Audits a request that has no entry in the replicated log. `refusal` is empty if it succeeded.
+  void audit(const Request& request, const std::string& refusal);
+
+  // Removes and returns everything that is queued, in order.
+  std::vector<Outgoing> take() { return std::exchange(outgoing_, {}); }
+  const Counts& counts() const { return counts_; }
+
+ private:
+  const ServiceOptions* const options_;
+  const state::State* const state_;
+  const consensus::Replica* const replica_;
+  const Timekeeper* const time_;
+  const LocalNode* const node_;
+  Auditor* auditor_ = nullptr;
+  std::vector<Outgoing> outgoing_;
+  Counts counts_;
+};
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_SERVICE_REPLIES_H_

@@ -1,0 +1,284 @@
+#include "controller/service/write_handler.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "controller/service/rights.h"
+#include "controller/service/work.h"
+#include "controller/state/queues.h"
+#include "libxce/model/size.h"
+#include "libxce/wire/since.h"
+#include "xce/errnox.h"
+
+namespace xce::service {
+namespace {
+
+constexpr size_t kMaxWriteBytes = 3 * 1024 * 1024 + 256 * 1024;  // per command in the log
+
+void fill_result(OpCode ask, const Result& result, Answer* answer) {
+  answer->status = result.status;
+  answer->message = result.message;
+  answer->why = result.why;
+  answer->outcome = result.status == 0                       ? kNone
+                    : result.status == E_XCE_OUTCOME_UNKNOWN ? kUnknown
+                                                             : kNotApplied;
+  const bool ok = result.status == 0;
+  switch (ask) {
+    case OpCode::kJoin:
+      if (ok)
+        answer->body = Joined{result.revision, result.epoch, result.active, result.outbox_applied};
+      break;
+    case OpCode::kJobSubmit:
+    case OpCode::kRunTask:
+      if (ok || result.status == E_XCE_DUP_JOB)
+        answer->body = Submitted{result.job, result.count, result.existing};
+      break;
+    case OpCode::kJobCtrl:
+    case OpCode::kSetPendReason:
+      if (ok) answer->body = AffectedBody{result.count};
+      break;
+    case OpCode::kJobDispatch:
+      if (ok) answer->body = result.item_status;
+      break;
+    default: break;
+  }
+}
+
+}  // namespace
+
+WriteHandler::WriteHandler(const ServiceOptions* options, const state::State* state,
+                           consensus::Replica* replica, const Timekeeper* time,
+                           const LocalNode* node, Replies* replies, Connections* connections,
+                           HostMonitor* hosts, OnJoined on_joined)
+    : options_(options),
+      state_(state),
+      replica_(replica),
+      time_(time),
+      node_(node),
+      replies_(replies),
+      connections_(connections),
+      hosts_(hosts),
+      on_joined_(std::move(on_joined)),
+      writes_(
+          replica,
+          [this](const Waiter& waiter, const Writes::Fate& fate) { on_done(waiter, fate); },
+          &applied_) {}
+
+// ---- requests -----------------------------------------------------------------------------------
+
+void WriteHandler::add(Request request) {
+  if (!check_request(request)) return;
+  if (std::string user = user_with_unknown_groups(request); !user.empty()) {
+    replies_->post(LookUpGroups{std::move(user), std::move(request)});
+    return;
+  }
+  Command command;
+  command.client = connections_->session_of(request);
+  command.op_hash = request.op_hash;
+  command.op_seq = request.op_seq;
+  command.lowest_unanswered = request.lowest_unanswered;
+  command.session_start_index = request.session_start_index;
+  command.resent = request.resent;
+  command.who = *request.who;
+  command.who.groups = std::move(request.groups);
+  command.op = std::move(std::get<Op>(request.what));
+  // The identity comes from the connection. A request may name another user only if its sender
+  // acts on behalf of others.
+  if (auto* join = std::get_if<Join>(&command.op); join != nullptr && !prepare_join(request, join))
+    return;
+  if (auto* notify = std::get_if<Notify>(&command.op)) notify->host = request.who->name;
+  if (auto* spec = std::get_if<JobSpec>(&command.op)) {
+    if (request.who->role == Role::kUser || spec->user.empty()) {
+      spec->user = request.who->user;
+      spec->uid = request.who->uid;
+      spec->gid = request.who->gid;
+    }
+  }
+  if (!check_version(request, &command.op)) return;
+  // A small message can expand to a large command: Cap'n Proto pointers may share their target.
+  const size_t bytes = encoded_bytes(command);
+  if (bytes > kMaxWriteBytes) {
+    replies_->fail(request, E_XCE_INVALID,
+                   absl::StrCat(name_of(request.ask), " of ", bytes, " bytes is over the limit of ",
+                                kMaxWriteBytes, " bytes: split it"));
+    return;
+  }
+  const uint64_t us = work_us(*state_, command.op, bytes);
+  writes_.add(std::move(command),
+              Waiter{request.conn, request.seq, request.ask, request.deadline_ms}, us);
+}
+
+bool WriteHandler::check_request(const Request& request) {
+  const Op& op = std::get<Op>(request.what);
+  if (std::string why; !may_change(*request.who, op, &why)) {
+    replies_->fail(request, E_XCE_PERM, std::move(why));
+    return false;
+  }
+  if (const auto* control = std::get_if<JobControl>(&op);
+      control != nullptr && control->ids.size() > kMaxControlIds) {
+    replies_->fail(request, E_XCE_INVALID,
+                   absl::StrCat(control->ids.size(), " jobs in one request are over the limit of ",
+                                kMaxControlIds, ": name fewer at a time"));
+    return false;
+  }
+  if (std::max(request.who->user.size(), request.who->name.size()) > state::kMaxUserNameBytes) {
+    replies_->fail(request, E_XCE_INVALID,
+                   absl::StrCat("names of users, hosts and daemons have at most ",
+                                state::kMaxUserNameBytes, " bytes"));
+    return false;
+  }
+  return true;
+}
+
+// The user whose groups must be looked up to decide on access to the job's queue. Empty if the
+// groups are known or do not matter.
+std::string WriteHandler::user_with_unknown_groups(const Request& request) const {
+  const Op& op = std::get<Op>(request.what);
+  const auto* control = std::get_if<JobControl>(&op);
+  const auto* spec = control != nullptr ? &control->modify : std::get_if<JobSpec>(&op);
+  if (request.groups_known || spec == nullptr || (control != nullptr && spec->queue.empty()))
+    return "";
+  const Identity& who = *request.who;
+  const std::string& user =
+      control != nullptr || who.role == Role::kUser || spec->user.empty() ? who.user : spec->user;
+  for (const auto& [name, queue] : state_->queues())
+    if (spec->queue.empty() ? queue.is_default : name == spec->queue)
+      return queue.allowed_groups.empty() || state::is_one_of(queue.allowed_users, user) ? ""
+                                                                                         : user;
+  return "";
+}
+
+bool WriteHandler::prepare_join(const Request& request, Join* join) {
+  if (request.op_hash != 0) {
+    replies_->fail(request, E_XCE_INVALID, "a join takes no operation id of its caller's");
+    return false;
+  }
+  if (join->role != request.who->role) {
+    replies_->fail(request, E_XCE_INVALID,
+                   absl::StrCat("join as ", name_of(join->role), " on a connection of role ",
+                                name_of(request.who->role)));
+    return false;
+  }
+  if (join->role != Role::kWorker) return true;
+  const std::string& name = request.who->name;
+  join->host.name = name;
+  join->lease_ms = options_->lease_ms;
+  if (std::any_of(name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; })) {
+    replies_->fail(request, E_XCE_INVALID,
+                   "a host's name has no control characters: give this worker another --name");
+    return false;
+  }
+  if (!hosts_->admit(request, time_->now_ms())) {
+    replies_->fail(request, E_XCE_BUSY,
+                   absl::StrCat("another worker runs as host ", name,
+                                ": stop that one, or give this one another --name"));
+    return false;
+  }
+  return true;
+}
+
+// ---- the controller's own commands --------------------------------------------------------------
+
+void WriteHandler::add_own(Op op) {
+  Command command;
+  command.who.role = Role::kController;
+  command.who.name = absl::StrCat("controller ", node_->id());
+  command.op = std::move(op);
+  const uint64_t us = work_us(*state_, command.op, 0);
+  writes_.add(std::move(command), Waiter{}, us);
+}
+
+void WriteHandler::add_ticks(uint64_t now_ms) {
+  if (common_version_ > state_->version()) add_own(Tick{});
+  if (now_ms - last_tick_ms_ < options_->tick_ms) return;
+  last_tick_ms_ = now_ms;
+  if (state_->stats().sessions > 0) add_own(Tick{});
+}
+
+// ---- cluster versions ---------------------------------------------------------------------------
+
+void WriteHandler::update_common_version() {
+  common_version_ = own_version();
+  for (const NodeStatus& node : replica_->nodes())
+    common_version_ =
+        std::min(common_version_, node.connected ? version_of(node.release) : ClusterVersion{0});
+}
+
+// The version that an operation needs, if the cluster has not reached it; otherwise 0.
+ClusterVersion WriteHandler::missing_version(const Op& op) const {
+  if (own_version() <= state_->version()) return 0;
+  const ClusterVersion needed = wire::version_needed(op);
+  return needed > state_->version() ? needed : 0;
+}
+
+bool WriteHandler::check_version(const Request& request, Op* op) {
+  ClusterVersion needed = missing_version(*op);
+  if (std::holds_alternative<Join>(*op)) connections_->set_left_out(request.conn, needed);
+  const Role role = request.who->role;
+  if (needed != 0 && (role == Role::kWorker || role == Role::kScheduler)) {
+    // A daemon's newer fields are omitted until all controllers support them. It then joins again.
+    *op = wire::without_newer(*op, state_->version());
+    needed = missing_version(*op);
+  }
+  if (needed == 0) return true;
+  update_common_version();
+  if (needed <= common_version_) {
+    // This happens in a new cluster's first moments. The version takes effect after the next entry,
+    // and libxce retries.
+    add_own(Tick{});
+    replies_->fail(request, E_XCE_NOMASTER, "the cluster's version is about to rise");
+    return false;
+  }
+  replies_->fail(request, E_XCE_INVALID,
+                 absl::StrCat("this is new in release ", version_text(needed),
+                              ", and not every controller is of that release yet: upgrade them "
+                              "all, then try again"));
+  return false;
+}
+
+// ---- answers ------------------------------------------------------------------------------------
+
+void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
+  if (waiter.conn == 0) return;
+  Answer reply = replies_->answer_to(waiter.conn, waiter.seq, waiter.ask);
+  reply.outcome = kNotApplied;
+  switch (fate.kind) {
+    case Writes::Fate::kResult:
+      reply.index = fate.index;
+      fill_result(waiter.ask, *fate.result, &reply);
+      if (waiter.ask == OpCode::kJoin && reply.status == 0) on_joined_(waiter.conn);
+      if (is_one_way(waiter.ask)) {
+        replies_->count(reply);
+        return;
+      }
+      break;
+    case Writes::Fate::kTooLate:
+      reply.status = E_XCE_NOT_READY;
+      reply.message = "the caller's deadline passed before the write could be proposed";
+      break;
+    case Writes::Fate::kBusy:
+      reply.status = E_XCE_BUSY;
+      reply.message =
+          "more of this user's writes wait than can be kept; wait for some answers, then try again";
+      break;
+    case Writes::Fate::kNotApplied:
+      if (node_->serving()) {
+        reply.status = E_XCE_NOT_READY;
+        reply.message =
+            "the write was not accepted by the log (leadership is being handed over?); try again";
+      } else {
+        replies_->fill_refusal(&reply);
+        if (node_->disk_ok()) reply.status = E_XCE_STANDBY;
+      }
+      break;
+    case Writes::Fate::kUnknown:
+      reply.status = E_XCE_OUTCOME_UNKNOWN;
+      reply.message =
+          "this node lost the primary role after proposing the write: it may or may not be applied";
+      reply.outcome = kUnknown;
+      break;
+  }
+  replies_->send(std::move(reply));
+}
+
+}  // namespace xce::service
