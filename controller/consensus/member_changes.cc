@@ -39,6 +39,12 @@ void MemberChanges::request(const MemberChange& request, Done done) {
   if (change_ &&
       same_request(change_->request, request)) {  // asked again, over another connection say
     change_->done.push_back(std::move(done));
+    if (change_->step == Change::kProbing) {
+      // The operator may just have started or repaired the node, so the probe starts again. Earlier
+      // callers keep waiting: a refusal would be untrue while the change can still succeed.
+      registry_->candidate()->until_ms = raft_->now_ms() + kProbeMs;
+      registry_->candidate()->problem.clear();
+    }
     return;
   }
   if (change_ && change_->step != Change::kCatchingUp) {

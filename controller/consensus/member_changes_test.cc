@@ -82,6 +82,59 @@ TEST_F(MemberChangesTest, WhereNobodyAnswersNothingChanges) {
   EXPECT_FALSE(registry_.candidate());
 }
 
+TEST_F(MemberChangesTest, ARepeatedAddGetsTheFullTimeForTheNodeToAnswer) {
+  request(MemberChange::kAdd, 2);
+  pass_ms(2900);
+  step();
+  request(MemberChange::kAdd, 2);
+  pass_ms(2900);
+  step();
+  ASSERT_FALSE(ended_) << *ended_;
+  node_2_answers();
+  step();
+  EXPECT_NE(node_2(), nullptr);
+}
+
+TEST_F(MemberChangesTest, ARepeatedAddDoesNotInheritAnEarlierRefusal) {
+  request(MemberChange::kAdd, 2);
+  registry_.on_refused(2, Hello(), "node 3 answers at its address");
+  request(MemberChange::kAdd, 2);
+  pass_ms(2900);
+  step();
+  ASSERT_FALSE(ended_) << *ended_;
+  pass_ms(100);
+  step();
+  ASSERT_TRUE(ended_);
+  EXPECT_EQ(ended_->message().find("no controller answers"), 0u) << *ended_;
+}
+
+TEST_F(MemberChangesTest, ARepeatedReplaceGetsTheFullTimeForTheNodeToAnswer) {
+  // A resent replace of a node that is no longer a member continues by probing the new one.
+  const MemberChange replace{{MemberChange::kReplace, 2, "10.0.0.2", 7000}, true, 0};
+  for (int i = 0; i < 2; ++i) {
+    changes_.request(replace, [this](const absl::Status& status) { ended_ = status; });
+    pass_ms(2900);
+    step();
+    ASSERT_FALSE(ended_) << *ended_;
+  }
+}
+
+TEST_F(MemberChangesTest, ANodeThatHasNotReachedTheClusterYetGetsTheFullTime) {
+  request(MemberChange::kAdd, 2);
+  Hello hello;
+  hello.node = 2;
+  hello.retry = true;
+  hello.refused = "this node has not reached any of the controllers";
+  registry_.on_refused(2, hello, hello.refused);
+  pass_ms(2900);
+  step();
+  ASSERT_FALSE(ended_) << *ended_;
+  pass_ms(100);
+  step();
+  ASSERT_TRUE(ended_);
+  EXPECT_NE(ended_->message().find(hello.refused), std::string::npos) << *ended_;
+}
+
 TEST_F(MemberChangesTest, OneAtATime) {
   request(MemberChange::kAdd, 2);
   EXPECT_FALSE(ended_);

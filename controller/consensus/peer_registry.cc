@@ -186,6 +186,8 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
   if (candidate_ && candidate_->probing && candidate_->member.id == peer) {
     if (hello.node == peer && hello.retry && hello.cluster == dir_->cluster()) return;
     candidate_->problem = why;
+    // A node that has just started may not have reached the cluster yet. It gets the full time.
+    if (hello.node == peer && hello.retry && hello.cluster == 0) return;
     candidate_->until_ms = std::min(candidate_->until_ms, raft_->now_ms() + kDoubtfulMs);
     return;
   }
