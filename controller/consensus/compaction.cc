@@ -36,7 +36,9 @@ void Compaction::step() {
   Raft* const raft = env_.raft;
   const MemoryLog& log = raft->log().memory();
   const Configurations& configurations = raft->configurations();
-  if (!due() || busy() || raft->now_ms() < not_before_ms_) return;
+  if (!due() || busy()) return;
+  // Only automatic snapshots pause after a failure. A backup gets an attempt of its own at once.
+  if (raft->now_ms() < not_before_ms_ && !env_.backups->waiting()) return;
   // The log after a snapshot that is on its way must stay until it has arrived.
   if (env_.sender->busy() || raft->applied() <= log.snapshot_index() ||
       configurations.applied().empty())
