@@ -16,14 +16,16 @@ constexpr size_t kMaxOpenBackups = 4;
 
 }  // namespace
 
-void Backups::begin(const Request& request) {
+bool Backups::make_room(const Request& request) {
   open_.erase(request.conn);
-  if (open_.size() >= kMaxOpenBackups) {
-    replies_->fail(
-        request, E_XCE_BUSY,
-        absl::StrCat(kMaxOpenBackups, " backups are being read already: try again later"));
-    return;
-  }
+  if (open_.size() < kMaxOpenBackups) return true;
+  replies_->fail(request, E_XCE_BUSY,
+                 absl::StrCat(kMaxOpenBackups, " backups are being read already: try again later"));
+  return false;
+}
+
+void Backups::begin(const Request& request) {
+  if (!make_room(request)) return;
   spdlog::info("taking a backup, as asked by {}", request.who->user);
   replica_->barrier([this, request](bool leader) {
     if (leader && node_->serving())
@@ -42,6 +44,7 @@ void Backups::on_ready(const Request& request,
                                 std::string(source.status().message()), ". Try again"));
     return;
   }
+  if (!make_room(request)) return;  // others may have waited for the same snapshot
   replies_->audit(request, "");
   Download& download = open_[request.conn];
   download.id = next_id_++;

@@ -37,6 +37,8 @@ class Backups {
     uint32_t crc = 0;  // of the bytes before `offset`
   };
 
+  // Closes the connection's open backup. Returns false, after answering, if too many are open.
+  bool make_room(const Request& request);
   void on_ready(const Request& request, absl::StatusOr<std::unique_ptr<consensus::Backup>> source);
 
   consensus::Replica* const replica_;

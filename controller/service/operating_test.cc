@@ -2,8 +2,12 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <memory>
+#include <set>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
@@ -89,6 +93,33 @@ TEST(Operating, AChangeIsAnsweredAsItEnds) {
       [&] { harness.replica().members_changed = absl::CancelledError("the role was lost"); });
   ASSERT_NE(root.send(add_four), 0u);
   EXPECT_TRUE(root.closed());
+}
+
+TEST(Operating, AChangeWithAnUnknownOutcomeIsNotReportedAsNotApplied) {
+  Harness harness;
+  TestClient root(harness.port());
+  ASSERT_EQ(root.hello(Role::kUser, "", "root", 0), 0);
+  harness.on_loop([&] { harness.replica().members_changed = absl::UnknownError("undone?"); });
+  auto unknown = root.call(add_four);
+  EXPECT_EQ(unknown->reply().getStatus(), E_XCE_OUTCOME_UNKNOWN);
+  EXPECT_EQ(unknown->reply().getOutcome(), kUnknown);
+}
+
+TEST(Operating, BackupsThatShareASnapshotCountAgainstTheLimit) {
+  Harness harness;
+  harness.on_loop([&] { harness.replica().automatic = false; });
+  std::vector<std::pair<std::unique_ptr<TestClient>, uint64_t>> calls;
+  for (int i = 0; i < 5; ++i) {
+    auto root = std::make_unique<TestClient>(harness.port());
+    ASSERT_EQ(root->hello(Role::kUser, "", "root", 0), 0);
+    const uint64_t seq = root->send(backup);
+    calls.emplace_back(std::move(root), seq);
+  }
+  ASSERT_TRUE(harness.eventually([&] { return harness.replica().waiting() == 5; }));
+  harness.on_loop([&] { harness.replica().pass_barriers(true); });
+  std::multiset<int> statuses;
+  for (const auto& [root, seq] : calls) statuses.insert(root->reply(seq)->reply().getStatus());
+  EXPECT_EQ(statuses, (std::multiset<int>{0, 0, 0, 0, E_XCE_BUSY}));
 }
 
 TEST(Operating, ABackupIsReadInOrderOnTheConnectionThatAskedForIt) {

@@ -72,7 +72,7 @@ void Replies::fail(const Request& request, int32_t status, std::string message) 
   Answer failed = answer_to(request);
   failed.status = status;
   failed.message = std::move(message);
-  failed.outcome = kNotApplied;
+  failed.outcome = status == E_XCE_OUTCOME_UNKNOWN ? kUnknown : kNotApplied;
   send(std::move(failed));
 }
 

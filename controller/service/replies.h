@@ -45,7 +45,8 @@ class Replies {
     outgoing_.emplace_back(std::move(answer));
   }
   void succeed(const Request& request) { send(answer_to(request)); }
-  // Answers that the request failed and changed nothing. E_XCE_PERM is also audited.
+  // Answers with an error. Any but E_XCE_OUTCOME_UNKNOWN says that nothing was changed. E_XCE_PERM
+  // is also audited.
   void fail(const Request& request, int32_t status, std::string message);
   // Counts an answer that is not sent.
   void count(const Answer& answer) { ++counts_[{answer.ask, answer.status}]; }
