@@ -1,5 +1,9 @@
 #include "controller/client_port/health.h"
 
+#include <charconv>
+#include <iterator>
+#include <type_traits>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -27,6 +31,17 @@ std::string status_name(int32_t status) {
   return std::string(absl::StripPrefix(xce_errname(status), "E_XCE_"));
 }
 
+// StrCat rounds a double to six digits. Fifteen keep the milliseconds of a timestamp.
+template <typename Value>
+std::string number(Value value) {
+  if constexpr (std::is_floating_point_v<Value>) {
+    char text[32];
+    return {text, std::to_chars(text, std::end(text), value, std::chars_format::general, 15).ptr};
+  } else {
+    return StrCat(value);
+  }
+}
+
 // Prometheus text format 0.0.4.
 class Page {
  public:
@@ -36,7 +51,8 @@ class Page {
   }
   template <typename Value>
   void value(const std::string& labels, Value value) {
-    StrAppend(&text_, name_, labels.empty() ? "" : StrCat("{", labels, "}"), " ", value, "\n");
+    StrAppend(&text_, name_, labels.empty() ? "" : StrCat("{", labels, "}"), " ", number(value),
+              "\n");
   }
   template <typename Value>
   void gauge(const char* name, const char* help, Value only) {
@@ -52,10 +68,10 @@ class Page {
     uint64_t sum = 0;
     for (size_t i = 0; i < from.bounds().size(); ++i) {
       sum += from.counts()[i];
-      StrAppend(&text_, name, "_bucket{le=\"", from.bounds()[i], "\"} ", sum, "\n");
+      StrAppend(&text_, name, "_bucket{le=\"", number(from.bounds()[i]), "\"} ", sum, "\n");
     }
-    StrAppend(&text_, name, "_bucket{le=\"+Inf\"} ", from.count(), "\n", name, "_sum ", from.sum(),
-              "\n", name, "_count ", from.count(), "\n");
+    StrAppend(&text_, name, "_bucket{le=\"+Inf\"} ", from.count(), "\n", name, "_sum ",
+              number(from.sum()), "\n", name, "_count ", from.count(), "\n");
   }
   std::string take() { return std::move(text_); }
 

@@ -93,6 +93,21 @@ TEST(Health, EachReasonForNotBeingReadyIsSaid) {
   EXPECT_EQ(get("/livez", primary(), kNowUs + kStuckMs * 1000).status, 503);
 }
 
+TEST(Health, MetricsKeepTheirPrecision) {
+  Telemetry t = primary();
+  t.cluster.last_election_ms = 1798231234567;
+  t.cluster.uptime_ms = 31536000001;
+  t.disk.sync_s = Histogram({0.0001, 1048576});
+  t.disk.sync_s.add(1234567.25);
+  const std::string text = get("/metrics", t).body;
+  for (const char* line :
+       {"xce_raft_last_failover_timestamp_seconds 1798231234.567",
+        "xce_uptime_seconds 31536000.001", "xce_disk_sync_seconds_sum 1234567.25",
+        "xce_disk_sync_seconds_bucket{le=\"0.0001\"} 0",
+        "xce_disk_sync_seconds_bucket{le=\"1048576\"} 0"})
+    EXPECT_NE(text.find(std::string(line) + "\n"), std::string::npos) << line;
+}
+
 // The rules of the Prometheus text format that a scraper depends on.
 TEST(Health, MetricsAreWellFormed) {
   const std::string text = get("/metrics", primary()).body;
