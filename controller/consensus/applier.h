@@ -1,7 +1,7 @@
 // Applies committed entries to the state machine, a short share each turn of the loop.
 //
 // An entry that has ended this process again and again is not tried any more; an operator may have
-// it skipped, and all controllers must skip the same ones: see docs/decisions/poisonous-entries.md.
+// it skipped, and all controllers must skip the same ones: see docs/internals/consensus.md.
 // Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_CONSENSUS_APPLIER_H_
 #define XCE_CONTROLLER_CONSENSUS_APPLIER_H_

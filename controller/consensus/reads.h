@@ -1,4 +1,4 @@
-// Linearizable reads on the primary (docs/decisions/reads-ask-the-majority.md). PURE: this object
+// Linearizable reads on the primary (docs/internals/consensus.md). PURE: this object
 // says what to send or to append, and the node does it.
 //
 // A read is served once a majority of the voters has said, after it came, that it is still in the

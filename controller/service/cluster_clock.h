@@ -3,7 +3,7 @@
 // No machine's clock is believed by itself. The time runs on evenly, on the monotonic clock of
 // the leader, within what a majority of the controllers' clocks say: with three of them that is
 // the middle one, so a wrong one does not count. Of two that disagree nobody can tell which is
-// right, and the time runs on between them as it did before. docs/decisions/cluster-time.md
+// right, and the time runs on between them as it did before. docs/internals/consensus.md
 #ifndef XCE_CONTROLLER_SERVICE_CLUSTER_CLOCK_H_
 #define XCE_CONTROLLER_SERVICE_CLUSTER_CLOCK_H_
 

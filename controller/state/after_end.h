@@ -1,5 +1,5 @@
 // What follows the end of a job: a notification (mail, webhook) that a scheduler is to send, and the
-// next job of a calendar. Internal. PURE. docs/decisions/after-the-end.md has the design.
+// next job of a calendar. Internal. PURE. docs/internals/scheduler.md has the design.
 #ifndef XCE_CONTROLLER_STATE_AFTER_END_H_
 #define XCE_CONTROLLER_STATE_AFTER_END_H_
 

@@ -1,6 +1,6 @@
 // Rules of the state machine that differ between releases. Controllers of several releases must apply
 // an entry alike, so a new rule names the version of the cluster from which on it holds
-// (docs/decisions/versions.md). PURE.
+// (docs/internals/storage.md). PURE.
 #ifndef XCE_CONTROLLER_STATE_RULES_H_
 #define XCE_CONTROLLER_STATE_RULES_H_
 

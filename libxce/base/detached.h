@@ -1,6 +1,6 @@
 // Calls that may hang: files of a file server, name services, a person's directory. Such a call has
 // a thread of its own, and whoever needs its answer waits for a limited time
-// (docs/decisions/waiting.md). Standard library only. Thread safe.
+// (docs/internals/requests.md). Standard library only. Thread safe.
 #ifndef XCE_LIBXCE_BASE_DETACHED_H_
 #define XCE_LIBXCE_BASE_DETACHED_H_
 

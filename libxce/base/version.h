@@ -1,5 +1,5 @@
 // The release that this program is, and the version by which controllers of several releases apply
-// the log together (docs/decisions/versions.md). PURE.
+// the log together (docs/internals/storage.md). PURE.
 #ifndef XCE_LIBXCE_BASE_VERSION_H_
 #define XCE_LIBXCE_BASE_VERSION_H_
 

@@ -7,7 +7,7 @@ using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("xce::wire");
 
 # On every field and value that came after release 0.2: the release that brought it, $since("0.3"). A write that uses one is
-# refused until every controller knows it (docs/decisions/versions.md).
+# refused until every controller knows it (docs/internals/storage.md).
 annotation since @0xc2e5b3a1f4d60789 (field, enumerant) :Text;
 
 struct Request {
@@ -610,7 +610,7 @@ struct ClusterStatus {
   nodes @7 :List(Node); uptimeMs @8 :Int64; jobsPending @9 :UInt64; jobsRunning @10 :UInt64; jobsFinished @11 :UInt64;
   sessions @12 :UInt64; lastElectionMs @13 :Int64; lastElectionTookMs @14 :Int64; ready @15 :Bool; disk @16 :Text; clusterId @17 :UInt64;
   schedulerName @18 :Text; heartbeatMs @19 :UInt32; electionTimeoutMs @20 :UInt32;
-  version @21 :Text;          # the cluster's, "0.2": see docs/decisions/versions.md
+  version @21 :Text;          # the cluster's, "0.2": see docs/internals/storage.md
 }
 
 struct Push {

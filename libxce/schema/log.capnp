@@ -5,7 +5,7 @@ $Cxx.namespace("xce::wire");
 using Client = import "client.capnp";
 
 struct Entry {
-  version @0 :UInt16;        # the newest that all controllers knew when it was proposed: docs/decisions/versions.md
+  version @0 :UInt16;        # the newest that all controllers knew when it was proposed: docs/internals/storage.md
   timeMs @1 :Int64;          # the primary's wall clock when it proposed; apply clamps it to never go back
   commands @2 :List(Command);
 }

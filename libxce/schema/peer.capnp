@@ -37,7 +37,7 @@ struct PeerHello {
   confIndex @10 :UInt64;     # the sender's newest committed configuration
   historyIndex @11 :UInt64;   # the sender's history of ended jobs is on its disk up to this entry
   applied @12 :UInt64;       # the sender has applied, or skipped, every entry up to this one
-  skipped @13 :List(UInt64); # entries that it skips: see docs/decisions/poisonous-entries.md
+  skipped @13 :List(UInt64); # entries that it skips: see docs/internals/consensus.md
   release @14 :Text;         # of the sender's program: "0.2.0"
 }
 

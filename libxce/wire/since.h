@@ -1,5 +1,5 @@
 // Which version of the cluster a write needs, by the `$since` annotations of client.capnp: for
-// controllers that are newer than the cluster (docs/decisions/versions.md).
+// controllers that are newer than the cluster (docs/internals/storage.md).
 #ifndef XCE_LIBXCE_WIRE_SINCE_H_
 #define XCE_LIBXCE_WIRE_SINCE_H_
 

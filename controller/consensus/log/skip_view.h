@@ -1,6 +1,6 @@
 // Entries of the log that an operator has skipped because no controller could apply them, as
 // controllers tell one another: all must skip the same ones. PURE. See
-// docs/decisions/poisonous-entries.md.
+// docs/internals/consensus.md.
 #ifndef XCE_CONTROLLER_CONSENSUS_LOG_SKIP_VIEW_H_
 #define XCE_CONTROLLER_CONSENSUS_LOG_SKIP_VIEW_H_
 

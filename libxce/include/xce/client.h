@@ -219,7 +219,7 @@ XCE_API void xce_free_log_chunk(xce_log_chunk_t* chunk);
 /* Operation ids: once across calls, processes and restarts. A write that is sent again under its
  * id, by whichever process of the same user, gets the first answer and changes nothing; another
  * request under that id is refused with -E_XCE_INVALID. Answers are kept for an hour after the id
- * was last used (docs/semantics.md). After that an id of xcecli_make_op_id gets
+ * was last used (docs/start/guarantees.md). After that an id of xcecli_make_op_id gets
  * -E_XCE_OUTCOME_UNKNOWN, one of xce_op_id_of_key stands for a new write. */
 typedef struct {
   uint64_t hi, lo;
@@ -378,7 +378,7 @@ XCE_API int xcecli_nop(xcecli_ctx_t ctx);
 /* ---- JSON: for languages that would bind one function rather than every struct --------------- */
 
 /* Runs an operation by its name, which is that of its C function, with a JSON object as request and
- * as answer. docs/libxce.md lists requests and answers; their names are those of REST. *answer is
+ * as answer. docs/reference/c-api.md lists requests and answers; their names are those of REST. *answer is
  * freed with xce_free_json. Returns its length. -EINVAL: the last error says what is wrong with the
  * request. ctx NULL: the request is only checked; jobsub answers with the submission as it
  * was understood. */

@@ -1,5 +1,5 @@
 /* Status values of XCE. An operation returns >= 0 on success and -E_XCE_... (or -errno) on failure.
- * Each value says what a caller may believe of a write: see docs/semantics.md and xce_outcome(). */
+ * Each value says what a caller may believe of a write: see docs/start/guarantees.md and xce_outcome(). */
 #ifndef XCE_ERRNOX_H_
 #define XCE_ERRNOX_H_
 
