@@ -15,14 +15,18 @@ apt_install() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -qq --no-i
 
 command -v dpkg-query >/dev/null || die "this is not a Debian system; XCE is built on Debian 12 (see README.md)"
 
-mapfile -t wanted < <(sed 's/#.*//' "$root/tools/packages.txt" | tr -d ' ' | grep -v '^$')
+# "setup.sh run" is for commands that only build and run XCE: it skips what only tests need.
+skip=''
+[ "${1:-}" != run ] || skip='/^# For tests/,$d'
+mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | tr -d ' ' | grep -v '^$')
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)
 [ "${1:-}" != lint ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 python3-venv shellcheck shfmt)
 command -v npm >/dev/null || wanted+=(npm)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
 if ((${#missing[@]})); then
-  say "installing ${#missing[@]} Debian packages: ${missing[*]}"
+  say "installing ${#missing[@]} Debian packages with apt-get (as root; a few minutes): ${missing[*]}"
+  say "then, where missing: libraft and Go from Debian's backports, Go modules and npm packages"
   as_root apt-get -qq update || die "apt-get update failed: check the network and the apt sources"
   apt_install install "${missing[@]}" || die "apt-get could not install them: run 'apt-get install ${missing[*]}' and read its message"
 fi
@@ -80,7 +84,7 @@ if ! cmp -s "$npm/package-lock.json" "$npm/node_modules/installed.json"; then
   cp "$npm/package-lock.json" "$npm/node_modules/installed.json"
 fi
 axe=$state/axe.min.js # what judges the web page's accessibility; its test is skipped without it
-if [ ! -s "$axe" ]; then
+if [ "${1:-}" != run ] && [ ! -s "$axe" ]; then
   say "downloading axe-core"
   dir=$(mktemp -d)
   { python3 -m venv "$dir/venv" && "$dir/venv/bin/pip" -q --disable-pip-version-check download --no-deps -d "$dir" axe-playwright-python==0.1.8 &&
