@@ -19,6 +19,9 @@ _CXX_WARNINGS = [
     "-Woverloaded-virtual",
 ]
 
+# For copts of code whose speed does not matter, such as option parsing and printing: compiles faster.
+LIGHTLY_OPTIMIZED = ["-O1"]
+
 _ALONE = ".alone"
 _GTEST_MAIN = "//third_party/gtest:gtest_main"
 
