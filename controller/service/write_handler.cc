@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/release_0_1.h"
 #include "controller/service/rights.h"
 #include "controller/service/work.h"
 #include "controller/state/queues.h"
@@ -73,7 +74,7 @@ void WriteHandler::add(Request request) {
     return;
   }
   Command command;
-  command.client = connections_->session_of(request);
+  command.client = session_from_0_1(*state_, request).value_or(connections_->session_of(request));
   command.op_hash = request.op_hash;
   command.op_seq = request.op_seq;
   command.lowest_unanswered = request.lowest_unanswered;
