@@ -13,6 +13,8 @@ validation:
 theme:
   name: readthedocs
   highlightjs: false
+extra_css: [site.css]
+not_in_nav: /*/README.md
 markdown_extensions:
   - pymdownx.superfences
   - toc: {permalink: true}
