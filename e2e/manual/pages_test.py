@@ -91,7 +91,9 @@ def run(text: str, built: pathlib.Path) -> list[tuple[str, str]]:
     with tempfile.TemporaryDirectory(prefix="xce-", dir="/tmp") as scratch:
         home = pathlib.Path(scratch, "home")
         home.mkdir()
-        folders = [built / name for name in ("cli", "controller", "scheduler", "worker", "apiserver")]
+        folders = [
+            built / name for name in ("cli", "controller", "scheduler", "worker", "apiserver")
+        ]
         env = {
             "HOME": str(home),
             "PATH": ":".join([*map(str, folders), "/usr/bin", "/bin"]),
