@@ -80,8 +80,12 @@ def analyse(path: str, text: str) -> Source:
         text = re.sub(f"(?m)^{re.escape(OPEN)}$", f"{OPEN} namespace {scope} {{", text)
         text = re.sub(f"(?m)^{CLOSE}$", "}}", text)
         private_names = set()
+    preamble = ""
+    if re.search(r"(?m)^(struct|class) ", public):
+        # After #line, GCC takes the file for a header, whose classes must not hold private types.
+        preamble = '#pragma GCC diagnostic ignored "-Wsubobject-linkage"\n'
     undefine = "".join(f"#undef {name}\n" for name in re.findall(r"(?m)^#define (\w+)", text))
-    return Source(f'#line 1 "{path}"\n{text}\n{undefine}', private_names, used)
+    return Source(f'{preamble}#line 1 "{path}"\n{text}\n{undefine}', private_names, used)
 
 
 def partition(sources: list[Source]) -> list[list[Source]]:

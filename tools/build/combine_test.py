@@ -62,6 +62,10 @@ class CombineTest(unittest.TestCase):
         self.assertEqual(len(units), 1)
         self.assertEqual(self.exit_code(units), 0)
 
+    def test_a_public_class_may_hold_a_private_type(self):
+        text = private("struct Part {};") + "struct Whole { Part part; };\nint main() {}\n"
+        self.assertEqual(self.exit_code(self.units({"a.cc": text})), 0)
+
     def test_too_many_clashes_are_an_error(self):
         with self.assertRaisesRegex(SystemExit, "need 2 units"):
             self.units({"a.cc": private("int x;"), "b.cc": private("int x;")}, count=1)
