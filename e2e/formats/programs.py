@@ -67,7 +67,7 @@ class Programs:
 
     def try_xce(self, *args: str, user: int | None = None) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            [self.binaries / "cli/xce", "--json", *args],
+            [self.binaries / "cli/xce", "--json", "--deadline", str(LIMIT_S), *args],
             env=self.env,
             cwd=self.directory,
             user=user,

@@ -68,6 +68,7 @@ class Recording(Programs):
 
     def controller(self, node: int, snapshots: bool = False) -> None:
         args = ["--id", str(node), "--listen", MEMBERS[node], *peers_flag([1, 2])]
+        args += ["--election-timeout-ms", "4000"]  # the primary stays, also on a busy machine
         args += ["--snapshot-log-bytes", "4096" if snapshots else "0", "--snapshot-trailing", "0"]
         self.start_controller(f"c{node}", args + (["--join"] if node in self.joined else []))
 
@@ -87,7 +88,7 @@ class Recording(Programs):
         """Makes a standby save its state and shorten its log; it takes no snapshot afterwards."""
         applied = self.xce("cluster", "status")["applied"]
         self.kill(f"c{node}")
-        first_segment = min((DIRECTORY / f"c{node}/log").iterdir())
+        first_segment = min((DIRECTORY / f"c{node}/log").glob("segment-*"))
         self.controller(node, snapshots=True)
 
         def saved() -> bool:
