@@ -62,13 +62,7 @@ def _link_programs(built: Path, folder: Path) -> None:
         for name in subprocess.check_output([slurm, "--list"], text=True).split():
             (folder / name).symlink_to(slurm)
     for program in PROGRAMS:
-        (folder / Path(program).name).symlink_to(_find(built, program))
-
-
-def _find(built: Path, program: str) -> Path:
-    path = built / program
-    go_binary = path.parent / f"{path.name}_" / path.name  # where rules_go puts it
-    return go_binary if go_binary.exists() else path
+        (folder / Path(program).name).symlink_to(built / program)
 
 
 def _stop(daemon: subprocess.Popen[bytes]) -> None:
@@ -99,7 +93,7 @@ def running(built: Path, kept: list[Path], directory: Path) -> Iterator[Cluster]
 
         def start(program: str, *args: str) -> None:
             with (directory / f"{Path(program).name}.log").open("w") as log:
-                argv = [str(_find(built, program)), *args]
+                argv = [str(built / program), *args]
                 daemon = subprocess.Popen(argv, cwd=directory, env=env, stdout=log, stderr=log)
             stack.callback(_stop, daemon)
 
