@@ -21,7 +21,12 @@ BREAKING_EDITS = {
     "an input struct grows": ("types.h", "} xce_job_spec_t;", "int more;} xce_job_spec_t;", "more"),
     "an array item grows": ("types.h", "} xce_queue_t;", "int more;} xce_queue_t;", "more"),
     "a nested struct grows": ("types.h", "} xce_usage_t;", "int more;} xce_usage_t;", "more"),
-    "a struct with job_id grows": ("client.h", "} xce_error_t;", "long more;} xce_error_t;", "more"),
+    "a struct with job_id grows": (
+        "client.h",
+        "} xce_error_t;",
+        "long more;} xce_error_t;",
+        "more",
+    ),
     "padding is used": ("types.h", "} xce_submitted_t;", "bool more;} xce_submitted_t;", "more"),
     "members swap places": ("types.h", "uint32_t uid, gid;", "uint32_t gid, uid;", "offset"),
     "a member changes type": ("types.h", "int32_t exit_code;", "float exit_code;", "exit_code"),
