@@ -247,6 +247,9 @@ void report(xcecli_ctx_t worker, uint64_t seq, xce_notify_kind_t kind, uint64_t 
   report.stdout_file = "/tmp/out";
   report.stderr_file = "/tmp/err";
   DO(xcecli_notify(worker, 4711, &report, 1));
+  // A report has no reply. This write changes nothing, and is answered after the report is applied.
+  const xce_gres_t gpus = {"gpu", 2, nullptr, 0};
+  DO(xcecli_update_resvals(worker, &gpus, 1));
 }
 
 void run_jobs(xcecli_ctx_t admin, xcecli_ctx_t scheduler, xcecli_ctx_t worker, const Jobs& jobs) {
