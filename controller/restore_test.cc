@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-class RestoreTest : public testing::Test {
+class RestoreTest : public ::testing::Test {
  protected:
   RestoreTest() {
     const char* base = std::getenv("TEST_TMPDIR");

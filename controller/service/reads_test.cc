@@ -23,7 +23,7 @@ Identity person(const std::string& name) {
   return who;
 }
 
-class Reads : public testing::Test {
+class Reads : public ::testing::Test {
  protected:
   Result apply(const Identity& who, Op op) {
     Entry entry;
