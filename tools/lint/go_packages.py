@@ -1,6 +1,7 @@
 """Runs go vet and staticcheck, which examine whole packages, and keeps the new files' findings."""
 
 import os
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -9,6 +10,7 @@ import toolbox
 import tree
 
 _FINDING = r"^(\S+\.go):\d+:\d+: "
+_LOAD_ERROR = r"^vet: |^-: | \(compile\)$"
 
 
 def _environment() -> dict[str, str]:
@@ -36,21 +38,23 @@ def _units(paths: list[str]) -> Iterator[tuple[str, str]]:
         yield from ((folder, name) for name in alone)
 
 
-def _check(command: list[str], paths: list[str], compile_errors: tuple[str, ...]) -> list[str]:
+def _check(command: list[str], paths: list[str]) -> list[str]:
     found = []
     for folder, argument in _units(paths):
+        # Compile first: an error in an older file would stop the analysis and then be filtered out.
+        toolbox.output_of(["go", "list", "-export", "-test", argument], folder, _environment())
         result = toolbox.run([*command, argument], folder, _environment())
-        if any(line.startswith(compile_errors) for line in result.output.splitlines()):
-            raise toolbox.ToolError(f"{result.output}{folder} does not compile")
+        if re.search(_LOAD_ERROR, result.output, re.MULTILINE):
+            raise toolbox.ToolError(f"{result.output}could not analyse {folder}")
         found += findings.parse(result, _FINDING, folder)
     return findings.within(paths, found)
 
 
 def vet(paths: list[str]) -> list[str]:
     """Returns the findings of go vet in the given files."""
-    return _check(["go", "vet"], paths, ("vet: ",))
+    return _check(["go", "vet"], paths)
 
 
 def staticcheck(paths: list[str]) -> list[str]:
     """Returns the findings of staticcheck in the given files."""
-    return _check(["staticcheck"], paths, ("-: ",))
+    return _check(["staticcheck"], paths)

@@ -115,6 +115,11 @@ class ChecksTest(ScratchTest):
         self.write({"old/good.go": GOOD_FILES["good.go"]})
         self.assert_fails("clang-tidy", "go vet", "staticcheck")
 
+    def test_a_go_dependency_that_does_not_compile_fails(self):
+        self.append("old/unused.go", "\nvar Broken = missing\n")
+        self.write({"new/a.go": 'package p\n\nimport _ "example.invalid/scratch/old"\n'})
+        self.assert_fails("go vet", "staticcheck")
+
     def test_go_tests_and_files_outside_the_build_are_checked(self):
         for name, constraint in (("new/a_test.go", ""), ("other/a.go", "//go:build ignore\n\n")):
             self.write({name: constraint + BAD["go vet"][1] + "\nfunc unused() {}\n"})
