@@ -39,6 +39,11 @@ def free_addresses(count: int) -> list[str]:
     return list(addresses)
 
 
+def with_documented_change(value: dict[str, Any]) -> dict[str, Any]:
+    """Since 0.2, a singleton dependency's job_id is null instead of 0."""
+    return {**value, "job_id": None} if value.get("kind") == "singleton" else value
+
+
 def differences(old: Any, new: Any, where: str) -> list[str]:
     """Compares two JSON values. The new one may have more keys."""
     if old == new:
@@ -59,7 +64,8 @@ class Release01Test(unittest.TestCase):
         self.directory = Path(tempfile.mkdtemp(prefix="xce-0.1."))
         self.addCleanup(shutil.rmtree, self.directory)
         subprocess.run(["tar", "-C", self.directory, "--no-same-owner", "-xf", ARCHIVE], check=True)
-        self.recorded: dict[str, Any] = json.loads((self.directory / "answers.json").read_text())
+        answers = (self.directory / "answers.json").read_text()
+        self.recorded: dict[str, Any] = json.loads(answers, object_hook=with_documented_change)
         self.addresses = dict(zip(MEMBERS, free_addresses(len(MEMBERS)), strict=True))
         self.cluster = Programs(Path.cwd(), self.directory, list(self.addresses.values()))
         self.addCleanup(self.stop)
