@@ -18,7 +18,7 @@ import cases
 import packages
 
 PAGES = pathlib.Path("docs/slurm/tools").absolute()
-BLOCK = re.compile(r"^```(\w+)(?: title="(\S+)")?\n(.*?)^```$", re.M | re.S)
+BLOCK = re.compile(r'^```(\w+)(?: title="(\S+)")?\n(.*?)^```$', re.M | re.S)
 
 
 # Tests run as root, on fewer processors than they ask for.
