@@ -41,10 +41,11 @@ def xce_cc_library(name, srcs = [], hdrs = [], deps = [], copts = [], **kwargs):
         **kwargs
     )
 
-def xce_pure_library(name, srcs = [], hdrs = [], deps = [], copts = [], tags = [], **kwargs):
+def xce_pure_library(name, srcs = [], hdrs = [], deps = [], copts = [], tags = [], separate_srcs = [], **kwargs):
     """A cc_library that may depend only on other pure libraries and on the allow-list in pure.bzl.
 
     Pure code has no clock, no randomness, no I/O and no threads; tools/lint/pure_check.py reads the sources for those.
+    separate_srcs are never combined with other files, so that a test can replace their functions at link time.
     """
     for attribute in ["linkopts", "additional_linker_inputs", "linkstamp"]:
         if attribute in kwargs:
@@ -59,7 +60,7 @@ def xce_pure_library(name, srcs = [], hdrs = [], deps = [], copts = [], tags = [
     )
     native.cc_library(
         name = name,
-        srcs = combined(name, srcs, kwargs.get("testonly", False)),
+        srcs = combined(name, srcs, kwargs.get("testonly", False)) + separate_srcs,
         hdrs = hdrs,
         copts = _copts(srcs, copts),
         tags = tags,
