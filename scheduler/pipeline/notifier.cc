@@ -98,6 +98,8 @@ void Notifier::run() {
     for (auto& [delivery, again_in_ms] : attempted) {
       threads_.erase(delivery.job);
       if (again_in_ms) *again_in_ms += now_ms;
+      // It was dropped because the job was requeued, and a later end may be on the list by now.
+      if (!again_in_ms && !delivery.acknowledging) must_list_ms = 0;
       queue_.finish(std::move(delivery), again_in_ms);
     }
     if (woken) must_list_ms = 0;
