@@ -30,7 +30,7 @@ const char* next_step(absl::StatusCode code) {
   switch (code) {
     case absl::StatusCode::kUnavailable:
       return "see 'xce cluster status', or name the controllers with --masters";
-    case absl::StatusCode::kUnknown: return "look with 'xce jobs' before you do it again";
+    case absl::StatusCode::kUnknown: return "check whether it was done before you do it again";
     case absl::StatusCode::kResourceExhausted: return "try again later";
     default: return "";
   }
