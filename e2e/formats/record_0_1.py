@@ -132,7 +132,7 @@ class Recording(Programs):
 
     def fill_history(self) -> None:
         """Runs jobs to each end; then so many others end that these are archived."""
-        ends = 'case $XCE_ARRAY_INDEX in 0) ;; 1) exit 3;; 2) sleep 60;; esac'
+        ends = "case $XCE_ARRAY_INDEX in 0) ;; 1) exit 3;; 2) sleep 60;; esac"
         array = self.submit("ended", ends, "--array", "0-2", "--time", "1", "--submit-key", "old")
         parent = self.submit_waiting("parent", "--nodes", "2", "--env", "A=two words")
         self.xce("submit", "--wait", "--workdir", str(WORK), "--export-none", "--", "true")

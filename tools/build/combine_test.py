@@ -54,7 +54,9 @@ class CombineTest(unittest.TestCase):
 
     def test_a_macro_ends_with_its_file(self):
         second = "#ifndef CODE\n#define CODE 2\n#endif\nint main() { return CODE; }\n"
-        self.assertEqual(self.exit_code(self.units({"a.cc": "#define CODE 1\n", "b.cc": second})), 2)
+        self.assertEqual(
+            self.exit_code(self.units({"a.cc": "#define CODE 1\n", "b.cc": second})), 2
+        )
 
     def test_test_files_with_equal_helpers_share_a_unit(self):
         helper = private("int helper() { return 1; }")

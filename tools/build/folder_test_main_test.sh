@@ -7,7 +7,10 @@ unset XML_OUTPUT_FILE TEST_PREMATURE_EXIT_FILE
 expect() { # WANTED FILES [FLAG...]
   local ran
   ran=$(XCE_TEST_FILES=$2 "$folder/folder_tests" "${@:3}" | sed -n 's/^\[ RUN *\] //p' | sort | xargs)
-  [ "$ran" = "$1" ] || { echo "files '$2' ${*:3}: ran '$ran', expected '$1'"; exit 1; }
+  [ "$ran" = "$1" ] || {
+    echo "files '$2' ${*:3}: ran '$ran', expected '$1'"
+    exit 1
+  }
 }
 
 expect "Shared.First Shared.Other" "$folder/first_test.cc"
