@@ -32,6 +32,8 @@ using absl::InvalidArgumentError;
 using absl::StrCat;
 
 constexpr size_t kMaxName = 255;
+// OpenSSL answers every KeyUpdate request, even if the other side never reads the answers.
+constexpr size_t kMaxUnsentAnswerBytes = 16 * 1024;
 // How long a new connection waits for the files: more than a disk takes.
 constexpr std::chrono::milliseconds kLookTime(100);
 constexpr std::chrono::milliseconds kVouchTime(3000);  // the old certificate may have ended
@@ -556,6 +558,9 @@ absl::Status TlsSession::failure(int rv) {
 absl::Status TlsSession::feed(std::string_view received, std::string* plain) {
   ERR_clear_error();
   SSL* ssl = ssl_of(ssl_);
+  // write() drains out_, so it holds only what OpenSSL has sent on its own.
+  if (established_ && BIO_ctrl_pending(bio_of(out_)) > kMaxUnsentAnswerBytes)
+    return absl::ResourceExhaustedError("TLS: the other side does not read its key updates");
   if (BIO_write(bio_of(in_), received.data(), static_cast<int>(received.size())) !=
       static_cast<int>(received.size()))
     return absl::ResourceExhaustedError("out of memory");

@@ -138,11 +138,15 @@ TEST_F(ForeignClientTest, AFailedSessionKeepsNoInput) {
 }
 
 TEST_F(ForeignClientTest, KeyUpdatesDoNotPileUpAnswers) {
-  for (int i = 0; i < 200; ++i) {
+  client_->request_key_update();
+  client_->write("still works");
+  ASSERT_TRUE(deliver().ok());
+  EXPECT_EQ(plain_, "still works");
+  for (int i = 0; i < 1000; ++i) {
     client_->request_key_update();
-    ASSERT_TRUE(deliver().ok());
+    deliver().IgnoreError();
   }
-  EXPECT_LT(server_->take_output().size(), 100u);
+  EXPECT_LT(server_->take_output().size(), 17u << 10);
 }
 
 TEST_F(TlsTest, BytesMayComeOneAtATime) {
