@@ -280,6 +280,14 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
     refuse(connection, request.seq, E_XCE_INVALID, std::string(status.message()));
     return;
   }
+  if (decoded.is_release_0_1 && decoded.hello.role == Role::kScheduler) {
+    // It would take the waiting tasks of an array for one job, and never start the others.
+    const std::string why = "a scheduler of release 0.1 cannot serve these controllers: upgrade it";
+    on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", why));
+    refuse(connection, request.seq, E_XCE_AUTH, why);
+    connection->close_after_flush();
+    return;
+  }
   if (request.ask == OpCode::kHello) {
     if (!take_hello(connection, &request, decoded.hello)) return;
   } else if (connection->who() == nullptr) {

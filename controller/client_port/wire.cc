@@ -36,9 +36,6 @@ using wire::text;
 Identity read_hello(wire::Hello::Reader from) {
   Identity to;
   wire::read_value(from.getRole(), &to.role, "role");
-  // It would take the waiting tasks of an array for one job, and never start the others.
-  if (to.role == Role::kScheduler && from.getVersion().startsWith("0.1."))
-    throw wire::CodecError("a scheduler of release 0.1 cannot serve these controllers: upgrade it");
   to.name = text(from.getName());
   to.user = text(from.getUser());
   to.uid = from.getUid();
@@ -63,7 +60,10 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kHostLost:
       return absl::InvalidArgumentError(
           absl::StrCat("operation ", name_of(request.ask), " is the primary's own"));
-    case OpCode::kHello: out->hello = read_hello(op.getHello()); break;
+    case OpCode::kHello:
+      out->hello = read_hello(op.getHello());
+      out->is_release_0_1 = op.getHello().getVersion().startsWith("0.1.");
+      break;
     case OpCode::kJobList: request.what = read<JobFilter>(op.getJobList()); break;
     case OpCode::kJobHist: request.what = read<JobFilter>(op.getJobHist()); break;
     case OpCode::kJobInfo: request.what = uint64_t{op.getJobInfo()}; break;
