@@ -157,8 +157,11 @@ TEST_F(StoreFilesTest, ReportsReadErrorsWhenDroppingByAge) {
 }
 
 TEST_F(StoreFilesTest, ReportsReadErrorsWhenDroppingBySize) {
+  uint64_t bytes = 0;
+  for (const auto& file : std::filesystem::directory_iterator(dir_ / "written"))
+    if (file.path().extension() == ".sst") bytes += file.file_size();
   expect_each_read_error([](Store* store) { return store->write({}, 5000); }, 0,
-                         /*max_bytes=*/250'000);
+                         /*max_bytes=*/bytes / 10 * 8);
 }
 
 }  // namespace
