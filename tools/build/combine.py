@@ -71,7 +71,7 @@ def analyse(path: str, text: str) -> Source:
     """Prepares the file at `path` for concatenation."""
     private, public = split_by_linkage(text)
     private_names = declared_names(private)
-    used = set()
+    used: set[str] = set()
     for name, call in UNQUALIFIED_NAME.findall(private + "\n" + public):
         used.update((name, name + call))
     if path.endswith("_test.cc") and not declared_names(public):
