@@ -46,7 +46,9 @@ def _check(command: list[str], paths: list[str]) -> list[str]:
         result = toolbox.run([*command, argument], folder, _environment())
         if re.search(_LOAD_ERROR, result.output, re.MULTILINE):
             raise toolbox.ToolError(f"{result.output}could not analyse {folder}")
-        found += findings.parse(result, _FINDING, folder)
+        # Cached findings keep the paths of the checkout that produced them, so use only the name.
+        output = re.sub(r"(?m)^\S*/(?=[^/\s]+\.go:\d+:\d+: )", "", result.output)
+        found += findings.parse(toolbox.Result(result.code, output), _FINDING, folder)
     return findings.within(paths, found)
 
 

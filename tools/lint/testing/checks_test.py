@@ -22,13 +22,13 @@ inline void pass_on(Box box) {
 BAD = {
     "clang-format": ("ugly.cc", "int  ugly( ) ;\n", "not formatted"),
     "clang-tidy": ("bad.h", USE_AFTER_MOVE, "bugprone-use-after-move"),
-    "gofmt": ("ugly.go", "package p\nconst  Ugly=1\n", "not formatted"),
+    "gofmt": ("go/ugly.go", "package p\nconst  Ugly=1\n", "not formatted"),
     "go vet": (
-        "vet.go",
+        "go/vet.go",
         'package p\n\nimport "sync"\n\nfunc Copy(m sync.Mutex) {}\n',
         "passes lock by value",
     ),
-    "staticcheck": ("unused.go", "package p\n\nfunc unused() {}\n", "U1000"),
+    "staticcheck": ("go/unused.go", "package p\n\nfunc unused() {}\n", "U1000"),
     "ruff": ("unused.py", "import os\n", "F401"),
     "ruff format": ("ugly.py", "UGLY=1\n", "not formatted"),
     "mypy": ("untyped.py", "def double(n):\n    return 2 * n\n", "no-untyped-def"),
@@ -37,14 +37,14 @@ BAD = {
     "prettier": ("ugly.js", "export const  ugly=1\n", "not formatted"),
     "shellcheck": ("no_extension", "#!/bin/sh\nls $1\n", "SC2086"),
     "shfmt": ("ugly.sh", "#!/bin/sh\n   true\n", "not formatted"),
-    "buildifier": ("bad.bzl", "def half(n):\n    return n / 2\n", "integer-division"),
+    "buildifier": ("bad.bzl", "HALF = 4 / 2\n", "integer-division"),
 }
 BAD_FILES = {name: text for name, text, _ in BAD.values()}
 # Clean files that include, import or share a package with the bad ones.
 GOOD_FILES = {
     "good.cc": '#include "bad.h"\n',
     "good.c": "int good(void) { return 0; }\n",
-    "good.go": "package p\n\nconst Good = 1\n",
+    "go/good.go": "package p\n\nconst Good = 1\n",
     "good.py": "import untyped\n\nFOUR: int = untyped.double(2)\n",
     "good.js": 'import { double } from "./untyped.js";\n\nexport const four = double(2);\n',
     "good.sh": "#!/bin/sh\ntrue\n",
@@ -111,13 +111,13 @@ class ChecksTest(ScratchTest):
 
     def test_code_that_does_not_compile_fails(self):
         self.write({"new/a.cc": '#include "missing.h"\n'})
-        self.append("old/unused.go", "\nvar Broken = missing\n")
-        self.write({"old/good.go": GOOD_FILES["good.go"]})
+        self.append("old/go/unused.go", "\nvar Broken = missing\n")
+        self.write({"old/go/good.go": GOOD_FILES["go/good.go"]})
         self.assert_fails("clang-tidy", "go vet", "staticcheck")
 
     def test_a_go_dependency_that_does_not_compile_fails(self):
-        self.append("old/unused.go", "\nvar Broken = missing\n")
-        self.write({"new/a.go": 'package p\n\nimport _ "example.invalid/scratch/old"\n'})
+        self.append("old/go/unused.go", "\nvar Broken = missing\n")
+        self.write({"new/a.go": 'package p\n\nimport _ "example.invalid/scratch/old/go"\n'})
         self.assert_fails("go vet", "staticcheck")
 
     def test_go_tests_and_files_outside_the_build_are_checked(self):
