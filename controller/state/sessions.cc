@@ -78,6 +78,7 @@ void Sessions::record(const Command& command, const Result& result, size_t most_
     forget_below(session, session.results.begin()->first + 1);
   if (is_0_1_) return;
   Owner& owner = *session.owner;
+  if (owner.name == kSessionOwner01) most_of_owner = 0;  // a pool of many users
   while (most_of_owner != 0 && owner.places > most_of_owner && shrink(owner)) {
   }
   while (most != 0 && places_ > most) {

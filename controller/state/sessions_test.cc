@@ -3,6 +3,7 @@
 #include "controller/state/sessions.h"
 
 #include "controller/state/limits.h"
+#include "controller/state/release_0_1.h"
 #include "controller/state/state_testutil.h"
 
 namespace xce::state {
@@ -233,6 +234,16 @@ TEST(ApplyDeathTest, AnIndexIsAppliedOnce) {
   Cluster c;
   c.apply({});
   EXPECT_DEATH(c.state.apply(1, Entry{}), "");
+}
+
+TEST(SessionsOfRelease01, AreNotEvictedByOneUsersLimit) {
+  Sessions sessions;
+  for (uint64_t client = 1; client <= 5; ++client)
+    sessions.restore({1, client}, kSessionOwner01, 0, {});
+  const Command command = write(5, 1);
+  ASSERT_FALSE(sessions.admit(command, 1, 1).has_value());
+  sessions.record(command, {}, /*most_of_owner=*/2, /*most=*/100);
+  EXPECT_EQ(sessions.size(), 5U);
 }
 
 }  // namespace
