@@ -307,7 +307,10 @@ absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFil
 
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
                                          uint16_t port, const PeopleOptions& people) {
-  ASSIGN_OR_RETURN(auto credentials, net::TlsCredentials::load(own));
+  // Checks clients against the revocation list beside the authority's own certificate, at every
+  // connection. The machine's copy of that list can be an hour old.
+  ASSIGN_OR_RETURN(auto credentials, net::TlsCredentials::load({dir + "/ca.crt", own.cert, own.key},
+                                                               std::chrono::milliseconds(0)));
   const int listener = stream::open_listener(port);
   sockaddr_in6 bound{};  // the port is where IPv4 has it
   socklen_t size = sizeof bound;

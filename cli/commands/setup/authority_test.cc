@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <ctime>
+#include <filesystem>
 #include <future>
 
 #include "absl/strings/escaping.h"
@@ -97,6 +98,20 @@ TEST_F(AuthorityTest, ANameIsFreeAgainOnceItsHostWasRevoked) {
   ASSERT_TRUE(net::pki_revoke(dir_, {Role::kWorker, "host1"}).ok());
   EXPECT_FALSE(renew(address_, its, key_.open).ok());
   EXPECT_TRUE(join("host1", token(60)).ok());
+}
+
+TEST_F(AuthorityTest, ARevokedCertificateIsNotRenewedAfterItsNameHasJoinedAgain) {
+  net::TlsFiles own = issue(Role::kController, "2");
+  std::filesystem::create_directory(dir_ + "/machine");  // its revocation list is out of date
+  std::filesystem::copy_file(own.ca, dir_ + "/machine/ca.crt");
+  own.ca = dir_ + "/machine/ca.crt";
+  address_ = absl::StrCat("127.0.0.1:", serve_authority(dir_, own, 0, {}).value());
+  net::TlsFiles stolen = files(join("host1", token(60)).value());
+  stolen.ca = own.ca;
+  ASSERT_EQ(renew(address_, stolen, "").status(), absl::OkStatus());
+  ASSERT_TRUE(net::pki_revoke(dir_, {Role::kWorker, "host1"}).ok());
+  ASSERT_TRUE(join("host1", token(60)).ok());
+  EXPECT_FALSE(renew(address_, stolen, net::pki_new_key()->open).ok());
 }
 
 TEST_F(AuthorityTest, ATokenThatIsOverOrMadeUpIsRefused) {
