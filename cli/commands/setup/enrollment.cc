@@ -73,6 +73,9 @@ absl::Status enroll(MachineFile machine, const std::string& host, const std::str
   }
   const Json& files = machine.json().at("files");
   const std::string ca = kPki + "/ca.crt";
+  // The revocation list of another cluster would keep every daemon from starting.
+  if (files.contains(ca) && read_all(root + ca) != files.at(ca).at("text").get<std::string>())
+    unlink((root + kPki + "/ca.crl").c_str());
   for (const auto& file : files.items())
     if (file.key() != ca) RETURN_IF_ERROR(install(files, file.key(), root));
   if (files.contains(ca)) RETURN_IF_ERROR(install(files, ca, root));

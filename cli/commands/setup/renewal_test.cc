@@ -80,6 +80,18 @@ TEST_F(RenewalTest, AJoinCanBeRepeatedWhereverItStops) {
   EXPECT_TRUE(finished);
 }
 
+TEST_F(RenewalTest, JoiningAnotherClusterDropsTheOldRevocationList) {
+  const std::string old_ca = root_ + "/old-authority";
+  ASSERT_TRUE(net::pki_init(old_ca).ok());
+  ASSERT_TRUE(net::pki_issue(old_ca, {Role::kWorker, "gone"}).ok());
+  ASSERT_TRUE(net::pki_revoke(old_ca, {Role::kWorker, "gone"}).ok());
+  std::filesystem::create_directories(settings_.pki_dir);
+  for (const char* name : {"/ca.crt", "/ca.crl"})
+    std::filesystem::copy_file(old_ca + name, settings_.pki_dir + name);
+  ASSERT_EQ(join(), absl::OkStatus());
+  EXPECT_EQ(load(), absl::OkStatus());
+}
+
 TEST_F(RenewalTest, RenewsAgainWhereverARenewalStops) {
   ASSERT_EQ(join(), absl::OkStatus());
   bool finished = false;
