@@ -135,6 +135,21 @@ TEST_F(Replay01, AWaitingArrayCountsOnceAgainstItsUsersBudget) {
   EXPECT_EQ(part_of(*array, 10'104, 1).array_index, 10'099u);
 }
 
+TEST_F(Replay01, AnOldEntryRequeuesAJobBeyondItsUsersBudget) {
+  const auto state = load(read("large").at(kArrayWaits).snapshot);
+  Entry entry{state::kVersion01, state->now_ms(), {}};
+  for (const JobAction action : {JobAction::kKill, JobAction::kRequeue}) {
+    JobControl control;
+    control.ids = {2};
+    control.action = action;
+    Command& command = entry.commands.emplace_back();
+    command.who = state::alice();
+    command.op = control;
+  }
+  EXPECT_EQ(state->apply(state->applied() + 1, entry).results.at(1).status, 0);
+  EXPECT_EQ(state->job(2)->state, JobState::kPending);
+}
+
 TEST_F(Replay01, SubmitKeysStillCountAndCurrentRulesApplyAfterTheUpgrade) {
   const auto state = load(read("large").at(kJobsArchived).snapshot);
   ASSERT_EQ(state->job(1), nullptr);
