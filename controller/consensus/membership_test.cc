@@ -206,7 +206,7 @@ TEST_F(MembershipTest, AMemberThatWasAwayTakesAPrimaryThatJoinedMeanwhile) {
   ASSERT_TRUE(cluster_->start(4).ok());
   const absl::Status status = cluster_->change(cluster_->add(4));
   ASSERT_TRUE(status.ok()) << status;
-  cluster_->wait_for_leader()->consensus->transfer(4, [](absl::Status) {});
+  cluster_->settle()->consensus->transfer(4, [](absl::Status) {});
   ASSERT_TRUE(cluster_->run_until([&] { return cluster_->node(4).leads(); }));
   propose_some(1);
   ASSERT_TRUE(cluster_->start(3).ok());
