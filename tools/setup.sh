@@ -1,6 +1,6 @@
 #!/bin/bash
 # Installs what XCE needs to build on Debian 12 and is missing: Debian packages, libraft (and Go, where none new
-# enough is installed) from Debian's backports, Go modules, npm packages and buildifier. Quick when nothing is missing.
+# enough is installed) from Debian's backports, Go modules, npm packages and, for "lint", the linters. Quick when nothing is missing.
 # Touches no apt configuration: backports are read through a private source list derived from the machine's own.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
