@@ -308,9 +308,12 @@ absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFil
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
                                          uint16_t port, const PeopleOptions& people) {
   // Checks clients against the revocation list beside the authority's own certificate, at every
-  // connection. The machine's copy of that list can be an hour old.
-  ASSIGN_OR_RETURN(auto credentials, net::TlsCredentials::load({dir + "/ca.crt", own.cert, own.key},
-                                                               std::chrono::milliseconds(0)));
+  // connection. The machine's copy of that list can be an hour old. Only the first controller has
+  // the authority's files; the others serve logins alone.
+  net::TlsFiles files = own;
+  if (access((dir + "/ca.crt").c_str(), F_OK) == 0) files.ca = dir + "/ca.crt";
+  ASSIGN_OR_RETURN(auto credentials,
+                   net::TlsCredentials::load(files, std::chrono::milliseconds(0)));
   const int listener = stream::open_listener(port);
   sockaddr_in6 bound{};  // the port is where IPv4 has it
   socklen_t size = sizeof bound;
