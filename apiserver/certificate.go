@@ -22,7 +22,7 @@ func newCertificate(cert, key string, log *zap.Logger) (*outside.File[*tls.Certi
 	}
 	told := func(err error) {
 		if err != nil {
-			log.Error("the changed HTTPS certificate cannot be used; the one before stays in use", zap.Error(err))
+			log.Error("the changed HTTPS certificate cannot be used; the previous one stays in use", zap.Error(err))
 		} else {
 			log.Info("the HTTPS certificate was read again", zap.String("file", cert))
 		}

@@ -38,7 +38,8 @@ func (w *lineWriter) run() {
 			continue
 		}
 		if n := w.leftOut.Swap(0); n > 0 {
-			_, _ = fmt.Fprintf(w.out, "%s\twarn\t%d lines are missing here: nobody read this log\n", time.Now().Format("2006-01-02T15:04:05.000Z0700"), n)
+			_, _ = fmt.Fprintf(w.out, "%s\twarn\t%d log lines were dropped because the log "+
+				"was not being read\n", time.Now().Format("2006-01-02T15:04:05.000Z0700"), n)
 		}
 		_, _ = w.out.Write(next.line) // an error could be told to nobody
 	}

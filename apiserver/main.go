@@ -101,11 +101,11 @@ func run(settings *config.Config, log *zap.Logger) int {
 	}
 	options, err := apiOptions(settings, log)
 	if err != nil {
-		log.Error("nobody can be told who asks (--auth-key)", zap.Error(err))
+		log.Error("cannot set up authentication (--auth-key)", zap.Error(err))
 		return exitUsage
 	}
 	if options.Samples, err = samples.Open(settings.DataDir); err != nil {
-		log.Error("the cluster's figures cannot be kept (--data-dir)", zap.Error(err))
+		log.Error("the cluster's statistics cannot be stored (--data-dir)", zap.Error(err))
 		return exitFailure
 	}
 	rest := api.New(client, hub, log, backend.Version(), options)
@@ -204,12 +204,12 @@ func apiOptions(settings *config.Config, log *zap.Logger) (api.Options, error) {
 	}
 	options.Anonymous = &model.Person{User: "nobody", Role: model.Viewer, UID: model.NobodyID, GID: model.NobodyID}
 	if settings.Backend.TLSCert != "" {
-		log.Warn("no --auth-key: everybody on this host may look, nobody may change anything")
+		log.Warn("no --auth-key: everybody on this host has read access, and nobody can make changes")
 		return options, nil
 	}
 	who, ok := outside.Within(nameServicesFor, func() *user.User { who, _ := user.Current(); return who }) // an error is told below
 	if !ok || who == nil {
-		return options, fmt.Errorf("who runs this? %w", outside.ErrNoAnswer)
+		return options, fmt.Errorf("cannot determine the current user: %w", outside.ErrNoAnswer)
 	}
 	// Without TLS the controllers believe whatever anybody on this host says: nothing is won by asking more of them here.
 	options.Anonymous.User, options.Anonymous.Role, options.Anonymous.Trusted = who.Username, model.Admin, true

@@ -117,7 +117,7 @@ func TestALogThatNobodyReadsStopsNobody(t *testing.T) {
 	require.NoError(t, log.Sync())
 	lines := bufio.NewScanner(read)
 	for lines.Scan() {
-		if strings.Contains(lines.Text(), "lines are missing here") {
+		if strings.Contains(lines.Text(), "log lines were dropped") {
 			return
 		}
 	}

@@ -12,12 +12,14 @@ import (
 
 const tokenHelp = `xce_apiserver token: prints a bearer token for the REST interface.
 
-  --key FILE       what it is signed with: a secret, or a private key in PEM (RSA, EC, Ed25519), unreadable to others
-  --user NAME      whose token it is
-  --role ROLE      viewer (looks), user (and has jobs of their own), admin (everything)
-  --hours N        how long it is good for (default 12)
-  --uid N --gid N  the user's numbers, where the apiserver's host does not know them
-  --issuer NAME    what --auth-issuer asks for; --audience NAME: what --auth-audience asks for
+  --key FILE       signing key: a secret, or a private key in PEM (RSA, EC, Ed25519);
+                   other users must not be able to read it
+  --user NAME      user that the token identifies
+  --role ROLE      viewer (read-only), user (manages that user's jobs) or admin (full access)
+  --hours N        validity in hours (default 12)
+  --uid N --gid N  the user's UID and GID, if the API server's host does not know the user
+  --issuer NAME    value of the iss claim, to match the server's --auth-issuer
+  --audience NAME  value of the aud claim, to match the server's --auth-audience
 
 Example:
   openssl rand -base64 48 > token.key && chmod 600 token.key
@@ -46,11 +48,12 @@ func issueToken(args []string, out io.Writer) error {
 	case err != nil:
 		return fmt.Errorf("%w; xce_apiserver token --help lists the flags", err)
 	case flags.NArg() > 0 || *key == "":
-		return errors.New("token: give --key FILE, --user NAME and --role ROLE; xce_apiserver token --help tells more")
+		return errors.New("token: give --key FILE, --user NAME and --role ROLE; " +
+			"xce_apiserver token --help lists the flags")
 	}
 	for number, to := range map[*int64]**uint32{uid: &wanted.UID, gid: &wanted.GID} {
 		if *number > 1<<32-1 {
-			return errors.New("--uid and --gid are below 4294967296")
+			return errors.New("--uid and --gid must be below 4294967296")
 		}
 		if *number >= 0 {
 			value := uint32(*number)

@@ -261,7 +261,7 @@ class Scale {
       loads.add(since_us(begin));
       settle();
     }
-    const size_t marked = times_logged(cluster_, "has not been heard of");
+    const size_t marked = times_logged(cluster_, "has sent no heartbeat");
     const std::string of = StrCat(" (longest of ", writes.us.size(), ")");
     add("kill", "kill -9 -> first write" + of, writes.quantile(1) / 1000, "ms", 500,
         "p50 " + ms(writes.quantile(0.5)));

@@ -281,7 +281,7 @@ void Daemon::on_fatal(absl::Status status) {
   disk_failed_ = absl::IsResourceExhausted(status) || absl::IsUnavailable(status) ||
                  absl::StrContains(status.message(), std::strerror(ENOSPC));
   service_.failed(absl::StrCat(std::string(status.message()),
-                               disk_failed_ ? " It then takes part again by itself" : ""));
+                               disk_failed_ ? " It then rejoins automatically" : ""));
   if (started_) publish();
 }
 
@@ -305,7 +305,7 @@ void Daemon::try_disk() {
         auto* const self = static_cast<Daemon*>(work->data);
         self->trying_ = false;
         if (!self->disk_works_ || self->phase_ != Phase::kServing) return;
-        spdlog::info("the disk can be written again: this controller starts anew");
+        spdlog::info("the disk can be written again: this controller is restarting");
         self->restart_ = true;
         self->begin_stop();
       });
@@ -319,7 +319,7 @@ void Daemon::begin_stop() {
     return;
   }
   if (phase_ != Phase::kServing) {
-    spdlog::warn("asked again to stop: leaving at once");
+    spdlog::warn("second stop signal: exiting immediately");
     std::_Exit(1);
   }
   stopping_ = true;

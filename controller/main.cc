@@ -39,8 +39,8 @@ int skip_entry(const std::string& data_dir, uint64_t index) {
     return 1;
   }
   std::printf(
-      "This controller will skip log entry %llu. Do the same on each controller that it has ended, "
-      "then start them without --skip-entry.\n",
+      "This controller will skip log entry %llu. Do the same on each controller that it has "
+      "crashed, then start them without --skip-entry.\n",
       static_cast<unsigned long long>(index));
   return 0;
 }
@@ -156,7 +156,8 @@ int main(int argc, char** argv) {
                  "primary, and restart soon after; 0: they use --lease-ms")
       ->capture_default_str();
   app.add_option("--host-timeout-s", flags.host_timeout_s,
-                 "Silence of a host after which its jobs without --requeue end as LOST; 0: never")
+                 "Mark a host's jobs without --requeue as LOST after it has been silent for this "
+                 "long; 0: never")
       ->capture_default_str();
   app.add_option("--mass-silence-hosts", flags.mass_silence_hosts,
                  "If this many hosts, or most of the cluster, go silent together, their jobs are "
@@ -186,7 +187,7 @@ int main(int argc, char** argv) {
   app.add_option("--log-level", log_level, "trace, debug, info, warn, error or off")
       ->capture_default_str();
   app.add_option("--log-format", log_format,
-                 "text, json (an object a line), or auto: text on a terminal, else json")
+                 "text, json (one object per line), or auto: text on a terminal, else json")
       ->capture_default_str();
   xce::use_settings_file(&app, "controller", xce::Masters::kAreForOthers);
   try {
@@ -213,7 +214,7 @@ int main(int argc, char** argv) {
   options->limits = xce::service::fit(options->limits, xce::service::raise_descriptor_limit());
   if (options->limits.descriptors != 0)
     spdlog::warn(
-        "this process may have {} file descriptors only: it takes {} connections. Raise "
+        "this process is limited to {} file descriptors, so it accepts only {} connections. Raise "
         "LimitNOFILE (ulimit -n) for more",
         options->limits.descriptors, options->limits.connections);
   if (!restore.file.empty()) {
@@ -229,8 +230,8 @@ int main(int argc, char** argv) {
 
   if (!xce::start_reaper())
     spdlog::warn(
-        "no process to end connections when this one dies; a failover may take longer by the "
-        "time that the kernel needs to free its memory");
+        "cannot start the helper process that closes connections after a crash; a failover may be "
+        "delayed while the kernel frees this controller's memory");
   for (bool again = true; again;) {
     end_at_once_on_signals();
     xce::service::Daemon daemon(*options);

@@ -54,7 +54,7 @@ MemoryUse memory_use(const std::string& root) {
   const uint64_t group = group_limit(root);
   if (group != 0 && group < use.limit) {
     use.limit = group;
-    use.limit_by = "its control group";
+    use.limit_by = "its cgroup";
   }
   rlimit space;
   if (::getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY &&
@@ -67,7 +67,7 @@ std::string memory_shortage(const MemoryUse& use) {
   if (use.limit == 0 || use.used / kMostPercent < use.limit / 100) return "";
   constexpr uint64_t kMb = uint64_t{1} << 20;
   return absl::StrCat("the controller uses ", use.used / kMb, " of the ", use.limit / kMb,
-                      " MB of memory that ", use.limit_by, " lets it have");
+                      " MB of memory that ", use.limit_by, " allows");
 }
 
 }  // namespace xce::service

@@ -25,7 +25,7 @@ TEST(MemoryWatch, TheLeastLimitOfAllGroupsCounts) {
   const MemoryUse use = memory_use(root);
   EXPECT_EQ(use.used, 2000u * static_cast<unsigned>(::sysconf(_SC_PAGESIZE)));
   EXPECT_EQ(use.limit, 9000000u);
-  EXPECT_EQ(use.limit_by, "its control group");
+  EXPECT_EQ(use.limit_by, "its cgroup");
   EXPECT_NE(memory_shortage(use), "");
 }
 
@@ -34,7 +34,7 @@ TEST(MemoryWatch, WordsComeBeforeItIsUsedUp) {
   EXPECT_EQ(memory_shortage({}), "");
   EXPECT_EQ(memory_shortage({8 * kGb, 10 * kGb, "the machine"}), "");
   EXPECT_EQ(memory_shortage({9 * kGb, 10 * kGb, "the machine"}),
-            "the controller uses 9216 of the 10240 MB of memory that the machine lets it have");
+            "the controller uses 9216 of the 10240 MB of memory that the machine allows");
 }
 
 TEST(MemoryWatch, ThisProcessHasSome) {

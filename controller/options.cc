@@ -103,13 +103,12 @@ const consensus::Peer* own_entry(const consensus::Options& options) {
 
 absl::Status take_members(const Flags& flags, consensus::Options* out) {
   if (flags.single && !flags.peers.empty())
-    return InvalidArgumentError(
-        "--single and --peers exclude one another: one controller, or several");
+    return InvalidArgumentError("--single and --peers cannot be combined");
   if (!flags.single && flags.peers.empty())
     return InvalidArgumentError(
         "give --single for one controller, or --id N with --peers '1=host:port,2=host:port,...'");
   if (flags.single && flags.join)
-    return InvalidArgumentError("--single and --join exclude one another");
+    return InvalidArgumentError("--single and --join cannot be combined");
   out->self = flags.id == 0 && flags.single ? 1 : flags.id;
   out->join = flags.join;
   if (flags.single) {
@@ -156,7 +155,8 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
     address = {own->host, own->port};
     flag = "--peers";
   } else if (flags.join) {
-    return InvalidArgumentError("--join: --listen is missing (or an own entry in --peers)");
+    return InvalidArgumentError(
+        "--join: --listen is missing (or an entry for this node in --peers)");
   }
   if (flags.join && own == nullptr) {
     out->consensus.advertise_host = address.host;
@@ -184,7 +184,7 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
     } else if (!flags.single && (advertised->host != own->host || advertised->port != own->port))
       return InvalidArgumentError(
           StrCat("--advertise ", flags.advertise, " differs from this node's entry in --peers, ",
-                 address_text(own->host, own->port), ", which is what others are told"));
+                 address_text(own->host, own->port), ", which is the address that the others use"));
   }
   if (flags.join && own == nullptr && out->consensus.advertise_port == 0)
     return InvalidArgumentError("--join: the others must know the port: give one to --listen");
@@ -249,7 +249,7 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
         StrCat("--host-grace-ms ", flags.host_grace_ms, " is too short: at least 1000"));
   if (flags.snapshot_trailing > 1000000)
     return InvalidArgumentError(
-        StrCat("--snapshot-trailing ", flags.snapshot_trailing, " is too much: at most 1000000"));
+        StrCat("--snapshot-trailing ", flags.snapshot_trailing, " is too large: at most 1000000"));
   if (flags.history_max_mb != 0 && (flags.history_max_mb < 64 || flags.history_max_mb > 1 << 30))
     return InvalidArgumentError(StrCat("--history-max-mb ", flags.history_max_mb,
                                        " is neither 0 (no limit) nor in 64..", 1 << 30));

@@ -73,7 +73,7 @@ TEST(Options, ThisNodeMustBeAmongThem) {
   EXPECT_TRUE(mentions(why(Flags{}), "--single"));
   Flags both = three(1);
   both.single = true;
-  EXPECT_TRUE(mentions(why(both), "exclude"));
+  EXPECT_TRUE(mentions(why(both), "cannot be combined"));
 }
 
 TEST(Options, OneThatJoinsSaysWhereItIs) {
@@ -98,7 +98,7 @@ TEST(Options, OneThatJoinsSaysWhereItIs) {
   EXPECT_TRUE(mentions(why(flags), "must name controllers of the cluster"));
   flags.peers = "";
   flags.single = true;
-  EXPECT_TRUE(mentions(why(flags), "exclude"));
+  EXPECT_TRUE(mentions(why(flags), "cannot be combined"));
 }
 
 TEST(Options, OnlyLoopbackWithoutTls) {

@@ -30,8 +30,7 @@ std::string words_of(int64_t time_ms) {
 
 constexpr char kOtherBackup[] =
     ". Use another backup. If there is none, --accept-loss restores what can still be read and "
-    "names "
-    "the rest";
+    "lists what is lost";
 
 absl::StatusOr<std::unique_ptr<state::State>> read_all(consensus::BackupReader* backup,
                                                        const std::string& file) {
@@ -45,8 +44,7 @@ absl::StatusOr<std::unique_ptr<state::State>> read_all(consensus::BackupReader* 
         absl::StrCat(file, ": ", std::string(state.status().message()), kOtherBackup));
   const std::vector<std::string> faults = (*state)->check_invariants();
   if (!faults.empty())
-    return absl::DataLossError(
-        absl::StrCat(file, " makes no sense: ", faults.front(), kOtherBackup));
+    return absl::DataLossError(absl::StrCat(file, " is invalid: ", faults.front(), kOtherBackup));
   return state;
 }
 
@@ -59,7 +57,7 @@ absl::StatusOr<std::unique_ptr<state::State>> read_rest(consensus::BackupReader*
   auto holed = service::load_state([&](char* to, size_t n) { return backup->read(to, n); }, &lost);
   if (!holed.ok())
     return absl::Status(holed.status().code(),
-                        absl::StrCat(file, ": nothing can be restored of it: ",
+                        absl::StrCat(file, ": nothing can be restored from it: ",
                                      std::string(holed.status().message())));
   const absl::Status end = backup->finish();
   if (!end.ok()) lost.parts.emplace_back(end.message());

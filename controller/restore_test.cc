@@ -139,7 +139,7 @@ TEST_F(RestoreTest, MakesADirectoryOnceAndLeavesAFullOneAlone) {
 TEST_F(RestoreTest, WhatIsDamagedForeignOrNewerIsRefusedAndNothingIsMade) {
   const std::string good = backup();
   write("#!/bin/sh\n");
-  expect_refused("no backup");
+  expect_refused("not an XCE backup");
   write(good.substr(0, good.size() - 9));
   expect_refused("cut short");
   std::string bad = good;

@@ -67,7 +67,7 @@ bool lock_data_dir(const std::string& dir) {
   }
   if (const std::string foreign = foreign_entry(entries_of(dir)); !foreign.empty()) {
     spdlog::error(
-        "{} holds {} and nothing of a worker's: give a directory of its own with --data-dir", dir,
+        "{} holds {} and no worker data: give the worker its own directory with --data-dir", dir,
         foreign);
     return false;
   }
@@ -128,7 +128,7 @@ class SignalThread {
           int signal = 0;
           sigwait(&signals, &signal);
           if (signal != SIGUSR2)
-            spdlog::info("{}: the worker stops, its jobs go on", strsignal(signal));
+            spdlog::info("{}: the worker is stopping; its jobs keep running", strsignal(signal));
           supervisor->stop();
         }) {}
   ~SignalThread() {
@@ -150,9 +150,8 @@ bool choose_users(const Options& options, JobSettings* settings) {
     const auto user =
         call_within(std::chrono::seconds(kNameServicesS),
                     [name = options.jobs_as] { return look_up_user(name); })
-            .value_or(absl::UnavailableError(absl::StrCat("the name services of this host have not "
-                                                          "told who that is for ",
-                                                          kNameServicesS, " s")));
+            .value_or(absl::UnavailableError(absl::StrCat(
+                "this host's name service has not answered within ", kNameServicesS, " s")));
     if (!user.ok()) {
       spdlog::error("--jobs-as: {}", std::string(user.status().message()));
       return false;
@@ -171,10 +170,10 @@ bool choose_users(const Options& options, JobSettings* settings) {
     spdlog::info("running as root with TLS: each job runs as the user who submitted it");
   } else if (root) {
     spdlog::error(
-        "started by root and without TLS, this worker would make everybody who can reach a "
-        "controller root. Start it as another user; or say as whom jobs run, with --jobs-as USER; "
-        "or give it TLS (--tls-ca, --tls-cert, --tls-key), to run each job as its own user. On a "
-        "machine that nobody else uses, --jobs-as-root does without");
+        "a root worker without TLS would give root access to everybody who can reach a controller. "
+        "Start it as another user, run all jobs as one user with --jobs-as USER, or enable TLS "
+        "(--tls-ca, --tls-cert, --tls-key) to run each job as its submitter. On a machine that "
+        "nobody else uses, --jobs-as-root overrides this check");
     return false;
   }
   return true;
@@ -218,7 +217,7 @@ bool choose_pam(const Options& options, JobSettings* settings) {
       options.shepherd.substr(0, options.shepherd.rfind('/') + 1) + "xce_pam_session";
   for (const std::string& needed : {file, program}) {
     if (access(needed.c_str(), R_OK) == 0) continue;
-    spdlog::error("--pam {}: cannot read {}: {} (docs/admin/hosts.md tells what is needed)",
+    spdlog::error("--pam {}: cannot read {}: {} (docs/admin/hosts.md lists the requirements)",
                   options.pam, needed, std::strerror(errno));
     return false;
   }
@@ -232,7 +231,7 @@ bool choose_programs(Options* options) {
     if (program->empty()) continue;
     *program = absolute(*program);
     if (access(program->c_str(), X_OK) == 0) continue;
-    spdlog::error("{} cannot be run: {}; make it executable, or leave it away", *program,
+    spdlog::error("{} cannot be run: {}; make it executable, or remove the option", *program,
                   std::strerror(errno));
     return false;
   }

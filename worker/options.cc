@@ -139,8 +139,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->envname("XCE_MASTERS");
   app.add_option("--name", o.name, "name of this host in the cluster; default: its host name");
   app.add_option("--tls-ca", o.tls_ca,
-                 "PEM file of the authority that signs the cluster's certificates; "
-                 "with --tls-cert and --tls-key: TLS to the controllers")
+                 "PEM file of the authority that signs the cluster's certificates; with --tls-cert "
+                 "and --tls-key, enables TLS")
       ->envname("XCE_TLS_CA");
   app.add_option("--tls-cert", o.tls_cert, "PEM file of this host's certificate")
       ->envname("XCE_TLS_CERT");
@@ -159,8 +159,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->excludes(memory);
   app.add_option(
       "--gres", gres,
-      "generic resources to offer, for example gpu:2,disk:10, or gpu:h100:2 with a type; "
-      "gpus and their types are found by themselves unless some are given (gpu:0: none)");
+      "generic resources to offer, for example gpu:2,disk:10, or gpu:h100:2 with a type; GPUs and "
+      "their types are detected automatically unless you list them (gpu:0: none)");
   app.add_option("--features", features,
                  "features that jobs can request, for example infiniband,rack7");
   app.add_option("--container-runtime", o.container_runtime,
@@ -242,7 +242,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--log-level", o.log_level, "trace, debug, info, warn, error or off")
       ->capture_default_str();
   app.add_option("--log-format", o.log_format,
-                 "text, json (an object a line), or auto: text on a terminal, else json")
+                 "text, json (one object per line), or auto: text on a terminal, else json")
       ->capture_default_str();
   use_settings_file(&app, "worker", Masters::kArePeers);
   try {

@@ -74,14 +74,15 @@ func (s *Server) refusal(ctx context.Context, op *huma.Operation) *Problem {
 	}
 	person := model.PersonOf(ctx)
 	if person == nil {
-		return unauthorized(ctx, "this server asks for a token: send the header Authorization: Bearer TOKEN")
+		return unauthorized(ctx, "this server requires a token: send the header Authorization: Bearer TOKEN")
 	}
 	if person.Role >= need.role() {
 		return nil
 	}
-	detail := fmt.Sprintf("this asks for the role %s; %s has the role %s", need.role(), person.User, person.Role)
+	detail := fmt.Sprintf("this operation requires the role %s; %s has the role %s", need.role(), person.User, person.Role)
 	if s.options.Verifier == nil {
-		detail = "this server has no --auth-key, and its cluster knows who asks: without tokens it only shows"
+		detail = "this server has no --auth-key, and its cluster authenticates users: " +
+			"without tokens it is read-only"
 	}
 	return newProblem(http.StatusForbidden, "E_XCE_PERM", detail, requestID(ctx))
 }
@@ -107,9 +108,9 @@ func unknownKeys(ctx context.Context, op *huma.Operation, query url.Values) *Pro
 	}
 	slices.Sort(wrong)
 	slices.Sort(known)
-	here := "none is known here"
+	here := "this route takes none"
 	if len(known) > 0 {
-		here = "known here are " + strings.Join(known, ", ")
+		here = "this route takes " + strings.Join(known, ", ")
 	}
 	return newProblem(http.StatusBadRequest, "E_XCE_INVALID", strings.Join(wrong[:min(len(wrong), 5)], "; ")+"; "+here, requestID(ctx))
 }
@@ -260,7 +261,7 @@ func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
 	}
 	if !s.limiter.allow(callerOf(r), time.Now()) {
 		s.metrics.refused.WithLabelValues("rate").Inc()
-		return nil, busy(fmt.Sprintf("more than %v requests a second; wait and send it again", s.options.Rate))
+		return nil, busy(fmt.Sprintf("more than %v requests per second; wait and send it again", s.options.Rate))
 	}
 	places, what, name, done := s.places, "requests are under way", "concurrent", func() {}
 	if r.URL.Path == eventsPath || r.URL.Query().Has("wait") {
@@ -268,7 +269,7 @@ func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
 		caller := callerOf(r)
 		if !s.waiting.take(caller, s.options.WaitingEach) {
 			s.metrics.refused.WithLabelValues("waiting_each").Inc()
-			return nil, busy(fmt.Sprintf("you have %d streams and waiting requests open, as many as one may (limits.waiting_each of this server): close some",
+			return nil, busy(fmt.Sprintf("you have %d streams and waiting requests open, which is the limit (limits.waiting_each): close some",
 				s.options.WaitingEach))
 		}
 		done = func() { s.waiting.giveBack(caller) }

@@ -117,7 +117,8 @@ func (s *Server) registerCluster(api huma.API) {
 	cluster := s.schemas["Cluster"]
 	cluster.Properties["connection"] = api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[model.Connection](), true, "Connection")
 	cluster.PrecomputeMessages()
-	huma.Register(api, shows(op("get-cluster", http.MethodGet, "/api/v1/cluster", "The controllers: who leads, who lags", looks), schemaOf("Cluster")),
+	huma.Register(api, shows(op("get-cluster", http.MethodGet, "/api/v1/cluster", "List the controllers "+
+		"with their roles and replication lag", looks), schemaOf("Cluster")),
 		func(ctx context.Context, _ *struct{}) (*plain, error) {
 			status, err := s.cluster(ctx)
 			if err != nil {
@@ -125,8 +126,8 @@ func (s *Server) registerCluster(api huma.API) {
 			}
 			return &plain{noStore, status.with(object{"connection": s.backend.Connection()})}, nil
 		})
-	over := op("list-samples", http.MethodGet, "/api/v1/cluster/samples", "The cluster over time: jobs, hosts in use, failures, elections", looks)
-	over.Description = "As this apiserver has seen it, each minute."
+	over := op("list-samples", http.MethodGet, "/api/v1/cluster/samples", "Get the history of jobs, hosts in use, failures and elections", looks)
+	over.Description = "Sampled once per minute by this API server."
 	huma.Register(api, over, func(ctx context.Context, in *samplesInput) (*samplesOutput, error) {
 		since, err := momentOf("since", in.Since)
 		if err != nil {
@@ -169,14 +170,14 @@ func (s *Server) registerLimits(api huma.API) {
 	op := func(id, method, summary string, need access) huma.Operation {
 		return operation(id, method, "/api/v1/limits", summary, "limits", need, http.StatusOK)
 	}
-	huma.Register(api, shows(op("list-limits", http.MethodGet, "What a user may have at a time, and has; then the same of all users together", looks),
+	huma.Register(api, shows(op("list-limits", http.MethodGet, "Get the limits and current usage of a user, and of all users together", looks),
 		listOf("limits", "LimitUse")), func(ctx context.Context, in *limitsInput) (*plain, error) {
 		return s.pass(ctx, "limitlist", object{"user": in.User})
 	})
 	changes(s, api, op("change-limits", http.MethodPatch, "Change limits", administers), func(in *changeLimitsInput) write {
 		return write{"limitctrl", in.Body.with(object{"user": in.User}), said{Name: in.User, Action: "change"}, false}
 	})
-	changes(s, api, op("reset-limits", http.MethodDelete, "Forget what was changed", administers), func(in *resetLimitsInput) write {
+	changes(s, api, op("reset-limits", http.MethodDelete, "Reset limits to their defaults", administers), func(in *resetLimitsInput) write {
 		return write{"limitctrl", object{"user": in.User, "reset": true}, said{Name: in.User, Action: "reset"}, false}
 	})
 }
@@ -191,7 +192,8 @@ func (s *Server) transfer(ctx context.Context, in *transferInput) (*transferOutp
 	})
 }
 
-const memberWords = " The answer comes when that is done; 429: it goes on by itself, or another change is under way: send it again, which does no harm."
+const memberWords = " The response is sent when the change is complete. Status 429 means " +
+	"that this or another change is still in progress; it is safe to send the request again."
 
 // registerMembers has changes of the controllers: see docs/admin/controllers.md for what to do before and after.
 func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary string, need access) huma.Operation) {
@@ -210,18 +212,18 @@ func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary
 			return &saidOutput{said{ID: id, Action: action}}, nil
 		})
 	}
-	add := op("add-controller", http.MethodPost, "/api/v1/cluster/members", "Take a controller in that was started with --join", administers)
-	add.Description = "It is in when it has caught up and votes." + memberWords
+	add := op("add-controller", http.MethodPost, "/api/v1/cluster/members", "Add a controller that was started with --join", administers)
+	add.Description = "The change is complete when the controller has caught up and can vote." + memberWords
 	huma.Register(api, add, func(ctx context.Context, in *addMemberInput) (*saidOutput, error) {
 		return control(ctx, &in.Once, "add", in.Body.ID, in.Body.Host, in.Body.Port)
 	})
-	remove := op("remove-controller", http.MethodDelete, "/api/v1/cluster/members/{id}", "Take a controller out", administers)
-	remove.Description = "A primary hands over first." + memberWords
+	remove := op("remove-controller", http.MethodDelete, "/api/v1/cluster/members/{id}", "Remove a controller", administers)
+	remove.Description = "If it is the primary, it first hands that role to another controller." + memberWords
 	huma.Register(api, remove, func(ctx context.Context, in *memberInput) (*saidOutput, error) {
 		return control(ctx, &in.Once, "remove", in.ID, "", 0)
 	})
-	replace := op("replace-controller", http.MethodPost, "/api/v1/cluster/members/{id}/replace", "Take a controller back whose disk was lost", administers)
-	replace.Description = "It was started with an empty data directory." + memberWords
+	replace := op("replace-controller", http.MethodPost, "/api/v1/cluster/members/{id}/replace", "Replace a controller whose disk was lost", administers)
+	replace.Description = "Start the controller with an empty data directory first." + memberWords
 	huma.Register(api, replace, func(ctx context.Context, in *replaceMemberInput) (*saidOutput, error) {
 		return control(ctx, &in.Once, "replace", in.ID, in.Host, in.Port)
 	})

@@ -36,7 +36,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	subscription := s.hub.Subscribe(after)
 	if subscription == nil {
-		newProblem(http.StatusGone, "E_XCE_STALE", fmt.Sprintf("what came after event %d is no longer known: connect without Last-Event-ID, then list what you need anew",
+		newProblem(http.StatusGone, "E_XCE_STALE", fmt.Sprintf("the events after %d are no longer available: connect without Last-Event-ID, then fetch the lists again",
 			after), requestID(r.Context())).write(w)
 		return
 	}
@@ -70,7 +70,9 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 		case <-r.Context().Done():
 			return
 		case <-s.ended:
-			_, _ = fmt.Fprint(w, "event: shutdown\nretry: 1000\ndata: {\"kind\":\"shutdown\",\"detail\":\"this server goes down; connect again with Last-Event-ID\"}\n\n")
+			_, _ = fmt.Fprint(w, "event: shutdown\nretry: 1000\ndata: "+
+				"{\"kind\":\"shutdown\",\"detail\":\"this server is shutting down; connect "+
+				"again with Last-Event-ID\"}\n\n")
 			_ = out.Flush() // the client has gone: nobody to tell
 			return
 		}

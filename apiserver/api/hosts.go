@@ -55,7 +55,7 @@ func (s *Server) registerHosts(api huma.API) {
 	}
 	huma.Register(api, shows(readable(op("list-hosts", http.MethodGet, "/api/v1/hosts", "List hosts", looks, http.StatusOK)),
 		api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[hostList](), true, "HostList")), s.listHosts)
-	huma.Register(api, shows(readable(op("get-host", http.MethodGet, "/api/v1/hosts/{name}", "One host", looks, http.StatusOK)), schemaOf("Host")),
+	huma.Register(api, shows(readable(op("get-host", http.MethodGet, "/api/v1/hosts/{name}", "Get a host", looks, http.StatusOK)), schemaOf("Host")),
 		func(ctx context.Context, in *nameInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, aboutHosts, named(s, ctx, "workerlist", "host", in.Name, func(host *model.Host) string { return host.Name }))
 		})

@@ -157,10 +157,10 @@ func (s *Server) registerJobs(api huma.API) {
 	changes(s, api, kill, func(in *killInput) write { return control(in.ID, "kill", in.Array).signal(in.Signal, in.To) })
 	changes(s, api, op("modify-job", http.MethodPatch, "/api/v1/jobs/{id}", "Change a job that has not ended", changing, http.StatusAccepted),
 		func(in *changeInput) write { return modify(in, false) })
-	changes(s, api, op("control-job", http.MethodPost, "/api/v1/jobs/{id}/{action}", "Kill, suspend, resume, hold, release or requeue a job; requeue_hold: it then waits until released",
+	changes(s, api, op("control-job", http.MethodPost, "/api/v1/jobs/{id}/{action}", "Kill, suspend, resume, hold, release or requeue a job; requeue_hold requeues and holds it",
 		changing, http.StatusAccepted), func(in *actionInput) write { return control(in.ID, in.Action, in.Array) })
 	output := op("get-job-output", http.MethodGet, "/api/v1/jobs/{id}/output", "Read a job's output", looks, http.StatusOK)
-	output.Responses["200"] = &huma.Response{Description: "bytes from offset on, as they are", Content: map[string]*huma.MediaType{
+	output.Responses["200"] = &huma.Response{Description: "the raw bytes, starting at offset", Content: map[string]*huma.MediaType{
 		"text/plain": {Schema: &huma.Schema{Type: huma.TypeString}}}}
 	huma.Register(api, output, s.jobOutput)
 	huma.Register(api, op("list-estimates", http.MethodGet, "/api/v1/jobs/{id}/estimates", "List the start estimates that this server has seen for a pending job", looks, http.StatusOK),
@@ -308,9 +308,9 @@ func (s *Server) pageSorted(ctx context.Context, in *listJobsInput, query jobQue
 	case s.scans <- struct{}{}:
 		defer func() { <-s.scans }()
 	case <-ctx.Done():
-		return jobList{}, model.NotReady("the request was given up", 0)
+		return jobList{}, model.NotReady("the request was cancelled", 0)
 	case <-time.After(scanPatience): // a waiting caller keeps a place among the requests
-		return jobList{}, model.NotReady("others list by another key than id just now; try again, or sort by id", time.Second)
+		return jobList{}, model.NotReady("too many sorted listings are in progress; try again, or sort by id", time.Second)
 	}
 	query.Sort, query.PageToken = in.Sort, in.PageToken
 	page, err := s.jobs(context.WithoutCancel(ctx), query)
@@ -318,7 +318,8 @@ func (s *Server) pageSorted(ctx context.Context, in *listJobsInput, query jobQue
 }
 
 func badToken(token string) error {
-	return model.Invalid("page_token %.40q is none of this listing; take next_page_token of the page before", token)
+	return model.Invalid("page_token %.40q does not belong to this listing; use "+
+		"next_page_token from the previous page", token)
 }
 
 func (s *Server) jobOutput(ctx context.Context, in *outputInput) (*outputOutput, error) {

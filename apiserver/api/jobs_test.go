@@ -171,7 +171,7 @@ func TestSubmitRefuses(t *testing.T) {
 		`{"command": "x"}`:         "array",
 		`{"command": [""]}`:        "empty",
 		`{"command": ["x"], "script": "#!/bin/sh"}`:                       "not both",
-		`{"command": ["x"], "args": ["y"]}`:                               "args are a script's",
+		`{"command": ["x"], "args": ["y"]}`:                               "args is only for a script",
 		`{"script": "echo"}`:                                              "#!",
 		`{"script": "#!` + strings.Repeat("x", 1<<20) + `"}`:              "at most 1048576",
 		`{"command": ["x"], "array": "9-1"}`:                              "neither an index nor a range",

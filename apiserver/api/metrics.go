@@ -56,13 +56,15 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	descReady    = gauge("backend_ready", "1: requests are passed on and answered.")
+	descReady    = gauge("backend_ready", "1: the server is ready to forward requests.")
 	descDegraded = gauge("backend_degraded", "1: the controllers do not answer, requests fail at once.")
-	descJoined   = gauge("backend_joined", "1: joined to the cluster, pushes come.")
-	descAnswer   = gauge("backend_last_answer_seconds", "Since a controller last answered; -1: never.")
-	descCalls    = gauge("backend_calls", "Calls to the controllers under way.")
-	descWaiting  = gauge("backend_calls_waiting", "Requests that wait for a place among the calls.")
-	descSlots    = gauge("backend_calls_limit", "Calls to the controllers that may be under way.")
+	descJoined   = gauge("backend_joined", "1: the server is subscribed to the cluster's events.")
+	descAnswer   = gauge("backend_last_answer_seconds", "Time since a controller last "+
+		"answered; -1: never.")
+	descCalls   = gauge("backend_calls", "Calls to the controllers under way.")
+	descWaiting = gauge("backend_calls_waiting", "Requests waiting because the limit on "+
+		"concurrent calls is reached.")
+	descSlots    = gauge("backend_calls_limit", "Limit on concurrent calls to the controllers.")
 	descLibrary  = gauge("libxce", "Counters of libxce.", "counter")
 	descStreams  = gauge("event_streams", "Streams and waiting requests that get events.")
 	descEvents   = gauge("events_total", "Events that came from the controllers.")

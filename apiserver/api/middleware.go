@@ -100,7 +100,7 @@ func (s *Server) strangers(r *http.Request, id string) *Problem {
 		foreign = err != nil || from.Host != r.Host
 	}
 	if foreign && r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return newProblem(http.StatusForbidden, "E_XCE_PERM", "requests that change something are not taken from other sites' pages", id)
+		return newProblem(http.StatusForbidden, "E_XCE_PERM", "cross-site requests that change something are not allowed", id)
 	}
 	return nil
 }

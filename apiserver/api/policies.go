@@ -77,8 +77,9 @@ func registerPolicy[T any](s *Server, api huma.API, k policyKind) {
 		func(ctx context.Context, in *listInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, about, func() (reading, error) { return s.policies(ctx, k) })
 		})
-	put := op("put-"+k.list, http.MethodPut, path+"/{name}", "Make "+k.one+", or replace it", administers)
-	put.Description = "What is not given has its default. With modify_index of an earlier answer: refused if the record has changed since."
+	put := op("put-"+k.list, http.MethodPut, path+"/{name}", "Create "+k.one+", or replace it", administers)
+	put.Description = "Omitted fields get their defaults. If you send the modify_index of " +
+		"an earlier response, the request is refused when the record has changed since then."
 	changes(s, api, put, func(in *putPolicyInput[T]) write { return k.put(in.Name, in.Body.with(object{})) })
 	changes(s, api, op("remove-"+k.list, http.MethodDelete, path+"/{name}", "Remove "+k.one, administers), func(in *removePolicyInput) write {
 		return k.remove(in.Name, object{})

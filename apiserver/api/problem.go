@@ -174,7 +174,7 @@ func problemOfHuma(ctx huma.Context, status int, message string, errs ...error) 
 // whatToDo replaces words of huma that say only what is wrong.
 var whatToDo = map[int]string{
 	http.StatusUnsupportedMediaType:  "the body must be JSON: send it with Content-Type: application/json",
-	http.StatusRequestEntityTooLarge: "the body is larger than this operation takes: send a shorter one (a script is at most 1 MiB; put data into files)",
+	http.StatusRequestEntityTooLarge: "the body is too large for this operation: send a shorter one (a script is at most 1 MiB; put data into files)",
 	http.StatusRequestTimeout:        "the body did not arrive in time: send the request again",
 }
 
@@ -220,7 +220,7 @@ func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 			w.WriteHeader(http.StatusNoContent)
 			return
 		}
-		newProblem(http.StatusMethodNotAllowed, "METHOD_NOT_ALLOWED", "here only "+strings.Join(allowed, " and ")+" can be done", id).write(w)
+		newProblem(http.StatusMethodNotAllowed, "METHOD_NOT_ALLOWED", "this route allows only "+strings.Join(allowed, " and ")+" requests", id).write(w)
 		return
 	}
 	newProblem(http.StatusNotFound, "E_XCE_NOENT", "there is nothing at "+r.URL.Path+"; the interface is described at /openapi.json", id).write(w)

@@ -56,7 +56,7 @@ func (s *Server) registerQueues(api huma.API) {
 		func(ctx context.Context, in *listInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, about, s.ask(ctx, "queuelist", nil))
 		})
-	huma.Register(api, shows(readable(op("get-queue", http.MethodGet, "/api/v1/queues/{name}", "One queue", looks, http.StatusOK)), schemaOf("Queue")),
+	huma.Register(api, shows(readable(op("get-queue", http.MethodGet, "/api/v1/queues/{name}", "Get a queue", looks, http.StatusOK)), schemaOf("Queue")),
 		func(ctx context.Context, in *nameInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, about, named(s, ctx, "queuelist", "queue", in.Name, func(queue *model.Queue) string { return queue.Name }))
 		})
@@ -64,7 +64,7 @@ func (s *Server) registerQueues(api huma.API) {
 		more["action"], more["name"] = action, name
 		return write{"queuectrl", more, said{Name: name, Action: action}, action == "create" || action == "remove"}
 	}
-	huma.Register(api, op("create-queue", http.MethodPost, "/api/v1/queues", "Make a queue", administers, http.StatusCreated),
+	huma.Register(api, op("create-queue", http.MethodPost, "/api/v1/queues", "Create a queue", administers, http.StatusCreated),
 		func(ctx context.Context, in *createQueueInput) (*createdQueueOutput, error) {
 			name := in.Body.seen.Name
 			out, err := s.change(ctx, &in.Once, controlOf(name, "create", in.Body.with(object{})))
@@ -79,7 +79,8 @@ func (s *Server) registerQueues(api huma.API) {
 			w.said.Action = "change"
 			return w
 		})
-	changes(s, api, op("control-queue", http.MethodPost, "/api/v1/queues/{name}/{action}", "Open or close it for submissions, start or stop its jobs' starts",
+	changes(s, api, op("control-queue", http.MethodPost, "/api/v1/queues/{name}/{action}", "Open or close a queue "+
+		"for submissions, or start or stop its scheduling",
 		administers, http.StatusOK), func(in *queueActionInput) write { return controlOf(in.Name, in.Action, object{}) })
 	changes(s, api, op("remove-queue", http.MethodDelete, "/api/v1/queues/{name}", "Remove a queue without jobs", administers, http.StatusOK),
 		func(in *removeQueueInput) write { return controlOf(in.Name, "remove", object{}) })
@@ -88,7 +89,7 @@ func (s *Server) registerQueues(api huma.API) {
 func (s *Server) registerReservations(api huma.API) {
 	about := func(event *model.Event) bool { return strings.HasPrefix(event.Kind, "reservation") }
 	huma.Register(api, shows(readable(operation("list-reservations", http.MethodGet, "/api/v1/reservations",
-		"List what is kept of hosts for some users and queues", "reservations", looks, http.StatusOK)), listOf("reservations", "Reservation")),
+		"List reservations", "reservations", looks, http.StatusOK)), listOf("reservations", "Reservation")),
 		func(ctx context.Context, in *listInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, about, s.ask(ctx, "reservationlist", nil))
 		})

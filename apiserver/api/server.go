@@ -192,18 +192,20 @@ func (s *Server) registerRaw(api huma.API, mux *http.ServeMux) {
 	stream := operation("stream-events", http.MethodGet, eventsPath, "Changes of jobs, hosts and queues, as server-sent events", "events", looks, 0)
 	stream.Responses = plainResponse("event: job, job_removed, host, host_removed, queue, queue_removed, gap or shutdown; id: revision; data: Event",
 		"text/event-stream", &huma.Schema{Type: huma.TypeString})
-	stream.Responses["410"] = &huma.Response{Description: "what came after Last-Event-ID is no longer known: list anew and connect without it"}
+	stream.Responses["410"] = &huma.Response{Description: "the events after Last-Event-ID " +
+		"are no longer available: fetch the lists again and connect without it"}
 	stream.Parameters = []*huma.Param{{Name: "Last-Event-ID", In: "header", Description: "id of the last event that was seen", Schema: &huma.Schema{Type: huma.TypeString}}}
 	stream.Parameters = append(stream.Parameters, eventFilterParameters()...)
 	s.raw(api, mux, stream, s.serveEvents)
 
 	object := &huma.Schema{Type: huma.TypeObject}
 	live := operation("livez", http.MethodGet, "/livez", "Check that the process is running", "health", anybody, 0)
-	live.Responses = plainResponse("it does", "application/json", object)
+	live.Responses = plainResponse("the process is running", "application/json", object)
 	s.raw(api, mux, live, s.livez)
 	ready := operation("readyz", http.MethodGet, "/readyz", "Check that the server can handle requests", "health", anybody, 0)
-	ready.Responses = plainResponse("they would", "application/json", object)
-	ready.Responses["503"] = &huma.Response{Description: "they would not; detail says why", Content: map[string]*huma.MediaType{"application/json": {Schema: object}}}
+	ready.Responses = plainResponse("the server is ready", "application/json", object)
+	ready.Responses["503"] = &huma.Response{Description: "the server is not ready; detail " +
+		"gives the reason", Content: map[string]*huma.MediaType{"application/json": {Schema: object}}}
 	s.raw(api, mux, ready, s.readyz)
 	numbers := operation("metrics", http.MethodGet, "/metrics", "Get Prometheus metrics", "health", looks, 0)
 	numbers.Responses = plainResponse("text exposition format", "text/plain", &huma.Schema{Type: huma.TypeString})
@@ -219,7 +221,7 @@ func (s *Server) livez(w http.ResponseWriter, _ *http.Request) {
 func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 	state := s.backend.Connection()
 	if s.goingDown() {
-		state.Ready, state.Detail = false, "the apiserver is going down"
+		state.Ready, state.Detail = false, "the apiserver is shutting down"
 	}
 	status := http.StatusOK
 	if !state.Ready {

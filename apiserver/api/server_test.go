@@ -438,5 +438,5 @@ func TestEventsStreamAndResume(t *testing.T) {
 	}
 	require.NoError(t, lines.Err(), "a stream ends cleanly at shutdown")
 	s.problem(s.do("GET", "/api/v1/events", "", "Last-Event-ID", "x"), 400)
-	require.Contains(t, s.do("GET", "/readyz", "").Body.String(), "going down")
+	require.Contains(t, s.do("GET", "/readyz", "").Body.String(), "shutting down")
 }

@@ -47,7 +47,8 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 	}
 	s.schemas["Submission"].PrecomputeMessages()
 	op.MaxBodyBytes = s.options.BodyBytes
-	op.Description = "With an Idempotency-Key the request may be repeated without making a second job, also over restarts and failovers."
+	op.Description = "With an Idempotency-Key the request may be repeated without making a " +
+		"second job, even across restarts and failovers."
 	op.Responses["200"] = &huma.Response{Description: "an earlier request with this Idempotency-Key made the job", Content: map[string]*huma.MediaType{
 		"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(submitted{}), true, "Submitted")}}}
 	huma.Register(api, op, s.submitJob)
@@ -100,20 +101,21 @@ func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput,
 func ownerOf(ctx context.Context, user string) (outside.User, error) {
 	person := model.PersonOf(ctx)
 	if person == nil {
-		return outside.User{}, &model.Error{Status: model.StatusAuth, Code: "E_XCE_AUTH", Message: "nobody has said who asks", Outcome: model.NotApplied}
+		return outside.User{}, &model.Error{Status: model.StatusAuth, Code: "E_XCE_AUTH", Message: "the caller is not identified", Outcome: model.NotApplied}
 	}
 	forbidden := func(format string, args ...any) error {
 		return &model.Error{Status: model.StatusPerm, Code: "E_XCE_PERM", Outcome: model.NotApplied, Message: fmt.Sprintf(format, args...)}
 	}
 	late := func(err error, user string) error {
-		return model.NotReady(fmt.Sprintf("%v: nobody says which user id %s has; try again", err, user), time.Second)
+		return model.NotReady(fmt.Sprintf("%v: cannot look up the UID of %s; try again", err, user), time.Second)
 	}
 	if user == "" || user == person.User {
 		if person.IDsLate {
 			return outside.User{}, late(outside.ErrNoAnswer, person.User)
 		}
 		if !person.IDsKnown {
-			return outside.User{}, forbidden("user %q is not known on the apiserver's host: the token must say xce_uid and xce_gid", person.User)
+			return outside.User{}, forbidden("user %q is not known on the apiserver's host: "+
+				"the token must contain xce_uid and xce_gid", person.User)
 		}
 		return outside.User{Name: person.User, UID: person.UID, GID: person.GID}, nil
 	}

@@ -33,7 +33,7 @@ func Issue(keyFile string, wanted TokenRequest, now time.Time) (string, error) {
 		return "", errors.New("--user: give a user's name")
 	}
 	if !slices.Contains(model.RoleNames, wanted.Role) {
-		return "", fmt.Errorf("--role %s: it is viewer, user or admin", wanted.Role)
+		return "", fmt.Errorf("--role %s: must be viewer, user or admin", wanted.Role)
 	}
 	if (wanted.UID == nil) != (wanted.GID == nil) {
 		return "", errors.New("give both --uid and --gid, or none")

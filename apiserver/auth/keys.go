@@ -49,7 +49,7 @@ func readKeyFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	if info.Size() > maxKeyFile {
-		return nil, fmt.Errorf("%s has %d bytes: that is no key", path, info.Size())
+		return nil, fmt.Errorf("%s has %d bytes, which is not a valid size for a key", path, info.Size())
 	}
 	data := make([]byte, info.Size())
 	n, err := file.Read(data)
@@ -84,7 +84,7 @@ func parseKeys(data []byte) (*keySet, error) {
 		}
 	}
 	if len(set.methods) == 0 {
-		return nil, errors.New("it holds no whole PEM block")
+		return nil, errors.New("it contains no complete PEM block")
 	}
 	return set, nil
 }
@@ -101,7 +101,8 @@ func (k *keySet) addPEM(block *pem.Block) error {
 			public = certificate.PublicKey
 		}
 	case "PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY":
-		return errors.New("it holds a private key, which belongs to whoever issues tokens: give the server the public key ('openssl pkey -pubout')")
+		return errors.New("it holds a private key, which only the issuer of tokens should " +
+			"have: give the server the public key ('openssl pkey -pubout')")
 	default:
 		return fmt.Errorf("it holds a PEM block %q; PUBLIC KEY and CERTIFICATE are known", block.Type)
 	}

@@ -77,7 +77,7 @@ func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Conf
 		if s.provider.Load() == nil {
 			provider, err := oidc.NewProvider(ctx, s.Issuer)
 			if err != nil {
-				http.Error(w, fmt.Sprintf("The provider of single sign-on cannot be used now: %v. 'xce login' gives a token without it.", err), http.StatusBadGateway)
+				http.Error(w, fmt.Sprintf("The single sign-on provider is unavailable: %v. 'xce login' gives a token without it.", err), http.StatusBadGateway)
 				return
 			}
 			s.provider.Store(provider)
@@ -111,7 +111,7 @@ func (s *signOn) begin(w http.ResponseWriter, _ *http.Request, client *oauth2.Co
 func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.Config) (string, error) {
 	cookie, err := r.Cookie(signOnCookie)
 	if err != nil || r.FormValue("state") != stateOf(cookie.Value) {
-		return "", errors.New("this browser has not begun this sign-on, or too long ago")
+		return "", errors.New("this sign-on has expired or was started in another browser")
 	}
 	s.setCookie(w, "", -time.Second)
 	if refusal := r.FormValue("error"); refusal != "" {
@@ -139,7 +139,7 @@ func (s *signOn) userOf(ctx context.Context, granted *oauth2.Token, nonce string
 	}
 	var claims map[string]any
 	if id.Nonce != nonce || id.Claims(&claims) != nil {
-		return "", errors.New("the provider's ID token is of another sign-on")
+		return "", errors.New("the provider's ID token belongs to another sign-on")
 	}
 	if claims[s.UserClaim] == nil {
 		if info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(granted)); err == nil && info.Subject == id.Subject {
@@ -148,7 +148,8 @@ func (s *signOn) userOf(ctx context.Context, granted *oauth2.Token, nonce string
 	}
 	user, _ := claims[s.UserClaim].(string)
 	if !goodName(user) || user == "root" {
-		return "", fmt.Errorf("the provider's claim %s is %q, which is no user who may sign in (auth.oidc.user_claim)", s.UserClaim, user)
+		return "", fmt.Errorf("the provider's claim %s is %q, which is not a user who may "+
+			"sign in (auth.oidc.user_claim)", s.UserClaim, user)
 	}
 	return user, nil
 }

@@ -46,7 +46,7 @@ func NewVerifier(options Options, log *zap.Logger) (*Verifier, error) {
 	load := func() (*keySet, error) { return loadKeys(options.KeyFile) }
 	told := func(err error) {
 		if err != nil {
-			log.Error("the changed key file cannot be used; the keys before stay in use", zap.Error(err))
+			log.Error("the changed key file cannot be used; the previous keys stay in use", zap.Error(err))
 		} else {
 			log.Info("the key file was read again", zap.String("file", options.KeyFile))
 		}
@@ -100,13 +100,13 @@ func explain(err error) string {
 	case errors.Is(err, jwt.ErrTokenNotValidYet), errors.Is(err, jwt.ErrTokenUsedBeforeIssued):
 		return "the token is not valid yet: compare the clocks of its issuer and of this server"
 	case errors.Is(err, jwt.ErrTokenInvalidIssuer):
-		return "the token is from another issuer than this server trusts"
+		return "the token is from an issuer that this server does not trust"
 	case errors.Is(err, jwt.ErrTokenInvalidAudience):
 		return "the token is for another service: its aud is not this server's"
 	case errors.Is(err, jwt.ErrTokenRequiredClaimMissing):
-		return "the token lacks a claim that this server asks for (exp; iss and aud where set)"
+		return "the token lacks a claim that this server requires (exp; iss and aud where set)"
 	case errors.Is(err, jwt.ErrTokenMalformed):
-		return "this is no JWT"
+		return "the token is not a JWT"
 	}
 	return "the token is not signed by a key that this server trusts"
 }

@@ -33,7 +33,7 @@ func newCaller(health *Health, slots int, timeout time.Duration) *caller {
 }
 
 // The HTTP client has gone; nobody reads this.
-var gaveUp = &model.Error{Status: int(syscall.ECANCELED), Code: "ECANCELED", Message: "the request was given up", Outcome: model.NotApplied}
+var gaveUp = &model.Error{Status: int(syscall.ECANCELED), Code: "ECANCELED", Message: "the request was cancelled", Outcome: model.NotApplied}
 
 type result[T any] struct {
 	value T
@@ -55,7 +55,7 @@ func callIn[T any](ctx context.Context, c *caller, slots chan struct{}, write bo
 	marked := c.health.Marked()
 	admitted, probe := c.health.Admit()
 	if !admitted {
-		return none, model.NotReady("the controllers do not answer; the request was not passed on", c.health.RetryAfter())
+		return none, model.NotReady("the controllers do not answer; the request was not forwarded", c.health.RetryAfter())
 	}
 	if err := c.acquire(ctx, slots, marked); err != nil {
 		c.health.Done(probe)
@@ -123,9 +123,9 @@ func (c *caller) acquire(ctx context.Context, slots chan<- struct{}, marked <-ch
 	case <-timer.C:
 		return model.NotReady("too many requests wait for the controllers", time.Second)
 	case <-marked:
-		return model.NotReady("the controllers do not answer; the request was not passed on", c.health.RetryAfter())
+		return model.NotReady("the controllers do not answer; the request was not forwarded", c.health.RetryAfter())
 	case <-ctx.Done():
-		return model.NotReady("the request was given up before it was passed on", time.Second)
+		return model.NotReady("the request was cancelled before it was forwarded", time.Second)
 	}
 }
 

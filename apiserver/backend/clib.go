@@ -124,7 +124,7 @@ func candidates(config *Config) (*C.xce_cluster_config_t, error) {
 		}
 	} else {
 		if config.Port < 0 || config.Port > 65535 {
-			return nil, fmt.Errorf("%s:%d: the port must be within 1 and 65535", config.Address, config.Port)
+			return nil, fmt.Errorf("%s:%d: the port must be between 1 and 65535", config.Address, config.Port)
 		}
 		if len(config.Address) >= C.XCE_MAXHOSTNAME_LEN {
 			return nil, fmt.Errorf("%.40s...: a host name may have at most %d bytes", config.Address, C.XCE_MAXHOSTNAME_LEN-1)
@@ -235,7 +235,7 @@ func (c *Client) Start() error {
 	if e := (*model.Error)(nil); errors.As(err, &e) && e.Trail != "" {
 		trail = " (" + e.Trail + ")"
 	}
-	return fmt.Errorf("no controller took us in; tried %s%s: %w", strings.Join(c.peers, ", "), trail, err)
+	return fmt.Errorf("no controller accepted the connection; tried %s%s: %w", strings.Join(c.peers, ", "), trail, err)
 }
 
 // tell ends Start, unless it has ended.

@@ -71,32 +71,37 @@ type Backend struct {
 // Timeout of one call.
 func (b *Backend) Timeout() time.Duration { return time.Duration(b.TimeoutMs) * time.Millisecond }
 
-const help = `xce_apiserver: the REST interface and the web page of an XCE cluster.
+const help = `xce_apiserver: the REST API and the dashboard of an XCE cluster.
 
 Usage: xce_apiserver [flags]
        xce_apiserver token --key FILE --user NAME --role viewer|user|admin [--hours N] [--uid N --gid N] [--issuer I] [--audience A]
 
-  --listen HOST:PORT     where to serve HTTP; port 0 takes a free one (default 127.0.0.1:9980).
-                         Beyond loopback it needs --https-cert and --auth-key.
-  --https-cert FILE      serve HTTPS with this certificate (PEM, with those between it and its authority)
+  --listen HOST:PORT     address to serve HTTP on; port 0 picks one (default 127.0.0.1:9980).
+                         Any address but loopback requires --https-cert and --auth-key.
+  --https-cert FILE      serve HTTPS with this certificate (PEM, with any intermediate certificates)
   --https-key FILE       its key
-  --auth-key FILE        take only requests with a bearer token (JWT) signed by the key in FILE: public keys in PEM, or a secret
-  --auth-issuer NAME     and only tokens of this iss; --auth-audience NAME: only tokens for this aud
-  --rate N               requests a second of one caller (default 1000, 0: any); more get 429
+  --auth-key FILE        require a bearer token (JWT) signed by a key in FILE, which holds
+                         public keys in PEM or a secret
+  --auth-issuer NAME     require this value in the token's iss claim
+  --auth-audience NAME   require this value in the token's aud claim
+  --rate N               requests per second per caller; further requests get status 429
+                         (default 1000; 0: no limit)
   --peers LIST           the controllers, [name=]host:port[,...] (default localhost:9990; environment XCE_MASTERS)
-  --data-dir FOLDER      keep the cluster's figures of a month there, a few hundred kB (default: the folder that systemd gives, else in memory alone)
+  --data-dir FOLDER      directory for a month of cluster statistics, a few hundred kB
+                         (default: the state directory from systemd; otherwise memory only)
   --config FILE          YAML: listen, log_level, exit_if_unreachable, data_dir, https: {cert, key}, auth: {key_file, issuer, audience,
                          oidc: {issuer, client_id, client_secret_file, public_url, user_claim, admins}},
                          limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}
   --name NAME            name of this apiserver for the controllers (default: the host's name)
-  --tls-ca FILE          the authority of the cluster's certificates (environment XCE_TLS_CA); with the next two: TLS to the controllers
+  --tls-ca FILE          the cluster's CA certificate (XCE_TLS_CA); with --tls-cert and
+                         --tls-key, enables TLS to the controllers
   --tls-cert FILE        certificate of this apiserver (XCE_TLS_CERT)
   --tls-key FILE         its key (XCE_TLS_KEY)
   --timeout-ms N         deadline of one call to the controllers (default 10000)
-  --max-calls N          calls to the controllers at once; more requests wait (default 64)
+  --max-calls N          concurrent calls to the controllers; more requests wait (default 64)
   --exit-if-unreachable  exit when no controller can be reached at the start, instead of waiting for one
-  --port-file FILE       write the port there when serving
+  --port-file FILE       write the listening port to this file
   --log-level LEVEL      debug, info, warn or error (default info)
   --version              print the version
   --help                 print this
@@ -203,10 +208,10 @@ func (c *Config) check() error {
 		return fmt.Errorf("--listen %s: write host:port, such as 127.0.0.1:9980", c.Listen)
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 {
-		return fmt.Errorf("--listen %s: the port must be within 0 and 65535", c.Listen)
+		return fmt.Errorf("--listen %s: the port must be between 0 and 65535", c.Listen)
 	}
 	if (c.HTTPS.Cert == "") != (c.HTTPS.Key == "") {
-		return errors.New("--https-cert and --https-key belong together: give both or none")
+		return errors.New("--https-cert and --https-key must be given together")
 	}
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
 		switch {
@@ -214,7 +219,7 @@ func (c *Config) check() error {
 			return fmt.Errorf("--listen %s: without TLS only loopback addresses are possible, such as 127.0.0.1:%s; "+
 				"give --https-cert, --https-key and --auth-key, or reach it from elsewhere through ssh -L", c.Listen, port)
 		case c.Auth.KeyFile == "":
-			return fmt.Errorf("--listen %s: beyond loopback everybody would be let in; give --auth-key too", c.Listen)
+			return fmt.Errorf("--listen %s: anyone on the network would have access; give --auth-key too", c.Listen)
 		}
 	}
 	if err := c.Limits.check(); err != nil {
@@ -223,13 +228,13 @@ func (c *Config) check() error {
 	switch c.LogLevel {
 	case "debug", "info", "warn", "error":
 	default:
-		return fmt.Errorf("--log-level %s: it is debug, info, warn or error", c.LogLevel)
+		return fmt.Errorf("--log-level %s: must be debug, info, warn or error", c.LogLevel)
 	}
 	if c.Backend.TimeoutMs < 100 || c.Backend.TimeoutMs > 600000 {
-		return fmt.Errorf("--timeout-ms %d: it must be within 100 and 600000", c.Backend.TimeoutMs)
+		return fmt.Errorf("--timeout-ms %d: it must be between 100 and 600000", c.Backend.TimeoutMs)
 	}
 	if c.Backend.MaxCalls < 1 || c.Backend.MaxCalls > 1024 {
-		return fmt.Errorf("--max-calls %d: it must be within 1 and 1024", c.Backend.MaxCalls)
+		return fmt.Errorf("--max-calls %d: it must be between 1 and 1024", c.Backend.MaxCalls)
 	}
 	if c.Backend.Name == "" {
 		c.Backend.Name, _ = os.Hostname() // only for logs
@@ -240,15 +245,15 @@ func (c *Config) check() error {
 func (l *Limits) check() error {
 	switch {
 	case l.BodyBytes < 1024 || l.BodyBytes > 64<<20:
-		return fmt.Errorf("limits.body_bytes %d: it must be within 1024 and 67108864", l.BodyBytes)
+		return fmt.Errorf("limits.body_bytes %d: it must be between 1024 and 67108864", l.BodyBytes)
 	case l.Concurrent < 1 || l.Concurrent > 100000:
-		return fmt.Errorf("limits.concurrent %d: it must be within 1 and 100000", l.Concurrent)
+		return fmt.Errorf("limits.concurrent %d: it must be between 1 and 100000", l.Concurrent)
 	case l.Waiting < 1 || l.Waiting > 100000:
-		return fmt.Errorf("limits.waiting %d: it must be within 1 and 100000", l.Waiting)
+		return fmt.Errorf("limits.waiting %d: it must be between 1 and 100000", l.Waiting)
 	case l.WaitingEach < 1:
-		return fmt.Errorf("limits.waiting_each %d: it must be 1 at least", l.WaitingEach)
+		return fmt.Errorf("limits.waiting_each %d: it must be at least 1", l.WaitingEach)
 	case l.Rate < 0 || l.Rate > 1e6:
-		return fmt.Errorf("--rate %v: it must be within 0 and 1000000", l.Rate)
+		return fmt.Errorf("--rate %v: it must be between 0 and 1000000", l.Rate)
 	case l.Burst < 1:
 		return fmt.Errorf("limits.burst %d: it must be 1 or more", l.Burst)
 	}

@@ -98,7 +98,7 @@ func TestSingleSignOnAtARealProvider(t *testing.T) {
 	c.apiFlags = []string{"--config", c.write("api.yaml", fmt.Sprintf("auth: {key_file: %q, oidc: {issuer: %q, client_id: xce, client_secret_file: %q, public_url: %q, admins: [bob]}}",
 		c.write("key", strings.Repeat("k", 32)), strings.TrimSpace(issuer), c.write("secret", "the client's secret"), "http://"+c.listen))}
 	c.startAll()
-	for user, sees := range map[string]string{"ann": "ann, user", "bob": "bob, admin", "root": "no user who may sign in"} {
+	for user, sees := range map[string]string{"ann": "ann, user", "bob": "bob, admin", "root": "not a user who may sign in"} {
 		b := c.browse()
 		b.press("Sign in with")
 		b.fill("[name=login]", user)
@@ -112,7 +112,7 @@ func TestSingleSignOnAtARealProvider(t *testing.T) {
 	b.press("Sign in with")
 	b.shows("body", "Sign-in")
 	b.do(chromedp.Navigate(c.url + "/auth/callback?code=stolen&state=other"))
-	b.shows("body", "this browser has not begun this sign-on")
+	b.shows("body", "was started in another browser")
 	status, _, _ := c.do("GET", "/api/v1/jobs", "", "")
 	require.Equal(t, http.StatusUnauthorized, status)
 }

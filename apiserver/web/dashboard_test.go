@@ -173,7 +173,7 @@ func TestATokenIsAskedForAndForgottenByTheForm(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.token = "T"
 	p := browse(t, cluster, "", 1280, 900)
-	p.shows("#login[open]", "this server asks for a token")
+	p.shows("#login[open]", "this server requires a token")
 	p.axe()
 	p.do(chromedp.SendKeys("#login-token", " T "+kb.Enter, chromedp.ByQuery))
 	p.shows("#jobs", "sweep")

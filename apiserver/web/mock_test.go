@@ -323,7 +323,7 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var answer any
 	switch {
 	case m.token != "" && r.Header.Get("Authorization") != "Bearer "+m.token:
-		answer = fault{401, "E_XCE_AUTH", "this server asks for a token"}
+		answer = fault{401, "E_XCE_AUTH", "this server requires a token"}
 	case m.down:
 		answer = fault{503, "E_XCE_NOT_READY", "the controllers do not answer"}
 	case strings.HasSuffix(path, "/estimates"):

@@ -34,12 +34,13 @@ std::string apply_certificate(const net::CertIdentity& certificate, Identity* he
 bool apply_person(const Identity& connection, const Person& person, Identity* who,
                   std::string* why) {
   if (connection.role != Role::kApiserver) {
-    *why = absl::StrCat("only an apiserver may ask on behalf of others; this connection's role is ",
-                        name_of(connection.role));
+    *why = absl::StrCat(
+        "only an API server may send requests on behalf of other users; this connection's role is ",
+        name_of(connection.role));
     return false;
   }
   if (person.user.empty()) {
-    *why = "a request on behalf of nobody: name the user";
+    *why = "a request on behalf of another user must name that user";
     return false;
   }
   *who = connection;

@@ -77,15 +77,15 @@ void Connection::received(std::string_view bytes) {
   first_ = false;
   if (tls_ == nullptr) {
     if (first && net::looks_like_tls(bytes))
-      end_with_mismatch("it speaks TLS, but this controller has no --tls-cert");
+      end_with_mismatch("the client uses TLS, but this controller has no --tls-cert");
     else
       received_plain(bytes);
     return;
   }
   if (first && bytes.compare(0, 4, std::string_view(net::kClientPreamble, 4)) == 0) {
     end_with_mismatch(
-        "it does not speak TLS, which this controller asks for: give it --tls-ca, --tls-cert and "
-        "--tls-key");
+        "the client does not use TLS, which this controller requires: give it --tls-ca, --tls-cert "
+        "and --tls-key");
     return;
   }
   if (!tls_->established() && !owner_->admit_handshake(this)) {
@@ -112,7 +112,7 @@ void Connection::received_tls(std::string_view bytes) {
   // are usual.
   constexpr int kMostHandshakeSteps = 32;
   if (!tls_->established() && ++handshake_steps_ > kMostHandshakeSteps)
-    return end_with_alert("its TLS handshake comes in too many pieces");
+    return end_with_alert("its TLS handshake is split into too many records");
   std::string plain;
   const absl::Status status = tls_->feed(bytes, &plain);
   const bool ended = absl::IsUnavailable(status);  // like the end of the TCP stream
@@ -171,7 +171,7 @@ void Connection::received_preamble(std::string_view bytes) {
       if (tls_ == nullptr || tls_->peer().role == Role::kController)
         hand_over_to_peers();
       else
-        owner_->on_bad_input(this, "a controller's preamble with the certificate of " +
+        owner_->on_bad_input(this, "it connected as a controller, but has the certificate of " +
                                        net::to_string(tls_->peer()));
       return;
     case net::Preamble::kClient: break;
@@ -232,8 +232,8 @@ void Connection::send(std::string_view payload) {
   flow_->bytes += static_cast<int64_t>(out_.size() - before);
   if (static_cast<int64_t>(out_.size() + writing_.size()) <= limits_->output_bytes) return;
   owner_->on_complaint(absl::StrCat("connection ", id_, " from ", address_,
-                                    " does not read what it asked for (",
-                                    out_.size() + writing_.size(), " bytes wait): closed"));
+                                    " is not reading its replies (", out_.size() + writing_.size(),
+                                    " bytes are queued): closed"));
   close();
 }
 
@@ -300,9 +300,9 @@ void Connection::on_handle_closed(uv_handle_t* handle) {
 const char* Connection::check_deadlines(uint64_t now_ms) {
   const char* why = nullptr;
   if (phase_ == Phase::kPreamble && now_ms - phase_since_ms_ > limits_->preamble_ms)
-    why = "said nothing";
+    why = "did not send anything";
   if (phase_ == Phase::kHello && now_ms - phase_since_ms_ > limits_->hello_ms)
-    why = "did not say hello";
+    why = "did not send its hello request";
   if (reading() && frame_since_ms_ != 0 && now_ms - frame_since_ms_ > limits_->frame_ms)
     why = "did not finish its request";
   if (why != nullptr ||

@@ -54,8 +54,9 @@ absl::Status Gateway::listen(const std::string& host, uint16_t port) {
   int rc = uv_tcp_bind(&listener_, reinterpret_cast<sockaddr*>(&address), 0);
   if (rc == 0) rc = uv_listen(reinterpret_cast<uv_stream_t*>(&listener_), kBacklog, on_connection);
   if (rc == UV_EADDRINUSE)
-    return absl::AlreadyExistsError(
-        absl::StrCat("port ", port, " on ", host, " is in use: another controller? use --listen"));
+    return absl::AlreadyExistsError(absl::StrCat(
+        "port ", port, " on ", host,
+        " is in use, perhaps by another controller; choose another port with --listen"));
   if (rc != 0)
     return absl::InvalidArgumentError(
         absl::StrCat("cannot listen on ", address_text(host, port), ": ", uv_strerror(rc)));
@@ -162,8 +163,9 @@ bool Gateway::let_in(Connection* connection) {
   Address& address = by_address_[connection->address()];
   if (counts(*connection) && address.connections > limits_.connections_an_address &&
       !drop_oldest(&address.greeting)) {
-    on_complaint(absl::StrCat("connection from ", connection->address(), " refused: it has ",
-                              limits_.connections_an_address, " already"));
+    on_complaint(absl::StrCat("connection from ", connection->address(),
+                              " refused: that address has ", limits_.connections_an_address,
+                              " connections already"));
     return false;
   }
   return true;
@@ -185,8 +187,9 @@ bool Gateway::counts(const Connection& connection) const {
 bool Gateway::drop_oldest(std::set<ConnId>* greeting) {
   if (greeting->empty()) return false;
   Connection* const oldest = connections_.at(*greeting->begin()).get();
-  on_complaint(absl::StrCat("connection ", oldest->id(), " from ", oldest->address(),
-                            " closed: it has not said hello, and others want its place"));
+  on_complaint(absl::StrCat(
+      "connection ", oldest->id(), " from ", oldest->address(),
+      " closed: it has not sent a hello request, and the connection limit is reached"));
   ++refused_connections_;
   by_address_[oldest->address()].greeting.erase(oldest->id());
   greeting_.erase(oldest->id());
@@ -200,17 +203,19 @@ std::string Gateway::no_room_for(const Connection& connection, const Identity& w
   const auto places = [](size_t all, size_t kept) { return all > kept ? all - kept : 1; };
   const size_t in_all = places(limits_.connections, limits_.reserved_for_peers);
   if (clients_ >= in_all + limits_.more_daemons)
-    return absl::StrCat(clients_, " clients are connected; the rest is kept for controllers");
+    return absl::StrCat(
+        clients_, " clients are connected; the remaining connections are reserved for controllers");
   if (!user) return "";
   const size_t for_users = places(in_all, limits_.reserved_for_daemons);
   if (users_ >= for_users)
-    return absl::StrCat(users_, " users' programs are connected; the rest is kept for daemons");
+    return absl::StrCat(
+        users_, " user clients are connected; the remaining connections are reserved for daemons");
   const auto address = by_address_.find(connection.address());
   const size_t from_there = address == by_address_.end() ? 0 : address->second.users;
   if (counts(connection) &&
       from_there >= places(limits_.connections_an_address, limits_.reserved_an_address))
-    return absl::StrCat(from_there, " users' programs of ", connection.address(),
-                        " are connected; the rest is kept for daemons");
+    return absl::StrCat(from_there, " user clients from ", connection.address(),
+                        " are connected; the remaining connections are reserved for daemons");
   return budgets_.too_many_connections(who, limits_.descriptors == 0 ? SIZE_MAX : for_users / 2);
 }
 
@@ -292,7 +297,7 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
     if (!take_hello(connection, &request, decoded.hello)) return;
   } else if (connection->who() == nullptr) {
     refuse(connection, request.seq, E_XCE_AUTH,
-           "the first request of a connection must be hello: it says who asks");
+           "the first request of a connection must be hello, which identifies the client");
     connection->close_after_flush();
     return;
   }
@@ -344,9 +349,9 @@ void Gateway::hand_back_with_groups() {
       late.status = E_XCE_BUSY;
       late.outcome = kNotApplied;
       late.message = absl::StrCat(
-          "the queue is for some groups, and the user database of the controllers does not say "
-          "which groups user ",
-          each.what.user, " has; try again later");
+          "the queue is restricted to certain groups, and the controllers cannot look up the "
+          "groups of user ",
+          each.what.user, "; try again later");
       take_answer(late);
     }
   }
@@ -449,7 +454,7 @@ void Gateway::take_delivery(const push::Delivery& delivery) {
     encoded_batch_ = delivery.batch;
   }
   if (encoded_.size() > net::kMaxFrame) {
-    spdlog::error("a push of {} bytes does not fit a frame: its consumers must take the state anew",
+    spdlog::error("a push of {} bytes does not fit a frame: its subscribers must resync",
                   encoded_.size());
     for (ConnId id : delivery.to)
       if (Connection* connection = find(id)) connection->close();

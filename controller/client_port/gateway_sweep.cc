@@ -74,7 +74,7 @@ void Gateway::close_greedy() {
     if (own <= limits_.user_bytes && in_all <= limits_.all_bytes) continue;
     on_complaint(absl::StrCat("connection ", connection->id(), " of ", connection->who()->user,
                               " from ", connection->address(), " closed: ", own,
-                              " bytes of this user's connections wait to be read or finished"));
+                              " bytes are buffered for this user's connections"));
     own -= bytes;
     in_all -= bytes;
     connection->close();

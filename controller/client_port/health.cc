@@ -23,7 +23,7 @@ uint64_t age_ms(const Telemetry& telemetry, uint64_t now_us) {
 std::string stuck_reason(const Telemetry& telemetry, uint64_t now_us) {
   const uint64_t age = age_ms(telemetry, now_us);
   if (age < kStuckMs) return "";
-  return StrCat("the consensus thread has not come round for ", age, " ms");
+  return StrCat("the consensus thread has not responded for ", age, " ms");
 }
 
 // "REDIRECT" of -E_XCE_REDIRECT.
@@ -86,36 +86,38 @@ void put_raft(const Telemetry& t, Page* page) {
   for (const char* role : {"leader", "follower", "candidate", "unknown"})
     page->value(StrCat("role=\"", role, "\""), c.role == role ? 1 : 0);
   page->gauge("xce_raft_term", "Term of the Raft log", c.term);
-  page->gauge("xce_raft_leader_id", "Node that leads; 0: none is known", c.leader_id);
+  page->gauge("xce_raft_leader_id", "ID of the primary; 0: none is known", c.leader_id);
   page->gauge("xce_raft_commit_index", "Log index that a majority has on disk", c.commit);
-  page->gauge("xce_raft_applied_index", "Log index up to which the state is made", c.applied);
+  page->gauge("xce_raft_applied_index", "Last log index that was applied to the state", c.applied);
   page->gauge("xce_raft_last_index", "Last log index", c.last_index);
-  page->family("xce_raft_peer_connected", "gauge", "Whether that controller can be sent to");
+  page->family("xce_raft_peer_connected", "gauge",
+               "Whether there is a connection to that controller");
   for (const NodeStatus& node : c.nodes)
     if (node.id != c.node_id) page->value(StrCat("peer=\"", node.id, "\""), node.connected ? 1 : 0);
   page->family("xce_raft_peer_last_contact_seconds", "gauge",
-               "Time since that controller was last heard; -1: never");
+               "Time since the last message from that controller; -1: never");
   for (const NodeStatus& node : c.nodes)
     if (node.id != c.node_id)
       page->value(StrCat("peer=\"", node.id, "\""),
                   node.last_contact_ms < 0 ? -1.0 : node.last_contact_ms / 1e3);
   page->family("xce_raft_peer_match_index", "gauge",
-               "Log index up to which that controller has the log (told by the leader)");
+               "Last log index stored by that controller, as reported by the leader");
   for (const NodeStatus& node : c.nodes)
     if (node.id != c.node_id && c.leader_id == c.node_id)
       page->value(StrCat("peer=\"", node.id, "\""), node.match_index);
-  page->counter("xce_raft_elections_total", "Times that a new leader became known here",
-                t.elections);
+  page->counter("xce_raft_elections_total",
+                "Number of leader changes that this controller has seen", t.elections);
   page->gauge("xce_raft_last_failover_seconds",
-              "How long no leader was known before the newest one", c.last_election_took_ms / 1e3);
+              "Time without a known leader before the last leader change",
+              c.last_election_took_ms / 1e3);
   page->gauge("xce_raft_last_failover_timestamp_seconds",
-              "When the newest leader became known; 0: never", c.last_election_ms / 1e3);
+              "Time of the last leader change; 0: never", c.last_election_ms / 1e3);
 }
 
 void put_work(const Telemetry& t, Page* page) {
   const ClusterStatus& c = t.cluster;
-  page->gauge("xce_sessions", "Clients whose writes are remembered", c.sessions);
-  page->family("xce_jobs", "gauge", "Jobs by state; ended ones as far as they are remembered");
+  page->gauge("xce_sessions", "Client sessions kept to detect repeated writes", c.sessions);
+  page->family("xce_jobs", "gauge", "Jobs by state; archived jobs are not counted");
   for (int s = 0; s < kJobStates; ++s)
     page->value(StrCat("state=\"", absl::AsciiStrToLower(name_of(static_cast<JobState>(s))), "\""),
                 t.jobs[s]);
@@ -123,7 +125,7 @@ void put_work(const Telemetry& t, Page* page) {
   for (size_t s = 0; s < t.hosts.size(); ++s)
     page->value(StrCat("state=\"", absl::AsciiStrToLower(name_of(static_cast<HostState>(s))), "\""),
                 t.hosts[s]);
-  page->gauge("xce_scheduler_active", "0: no scheduler starts jobs; only the primary knows",
+  page->gauge("xce_scheduler_active", "Whether a scheduler is active; reported by the primary only",
               c.scheduler.empty() ? 0 : 1);
   page->counter("xce_jobs_finished_total", "Jobs that have ended since the cluster began",
                 c.jobs_finished);
@@ -137,30 +139,31 @@ void put_work(const Telemetry& t, Page* page) {
   page->gauge("xce_disk_ok", "0: the disk has failed and this controller serves nothing",
               c.disk == "ok" ? 1 : 0);
   page->gauge("xce_trouble",
-              "1: 'xce cluster status' tells of something that cannot go on so, as snapshots that "
-              "fail or a lack of memory",
+              "1: 'xce cluster status' reports a problem, such as failing snapshots or low memory",
               t.trouble.empty() ? 0 : 1);
   page->gauge("xce_disk_backlog_bytes", "Log bytes queued for the disk", t.disk.backlog_bytes);
 }
 
 std::string metrics(const Telemetry& t, const GatewayCounts& gateway, uint64_t now_us) {
   Page page;
-  page.family("xce_build_info", "gauge", "1; the labels say which version and node this is");
+  page.family("xce_build_info", "gauge", "Always 1; the labels give the version and the node ID");
   page.value(StrCat("version=\"", kRelease, "\",node=\"", t.cluster.node_id, "\""), 1);
-  page.gauge("xce_ready", "What /readyz says", unready_reason(t, now_us).empty() ? 1 : 0);
+  page.gauge("xce_ready", "Whether /readyz reports this controller as ready",
+             unready_reason(t, now_us).empty() ? 1 : 0);
   page.gauge("xce_uptime_seconds", "Time since the start", t.cluster.uptime_ms / 1e3);
-  page.gauge("xce_telemetry_age_seconds", "Age of the numbers of the consensus thread",
+  page.gauge("xce_telemetry_age_seconds", "Age of the metrics that the consensus thread reports",
              age_ms(t, now_us) / 1e3);
   put_raft(t, &page);
   put_work(t, &page);
-  page.gauge("xce_connections", "Connections of clients, and of controllers that say hello",
+  page.gauge("xce_connections",
+             "Open client connections, including peers that are still connecting",
              gateway.connections);
-  page.counter("xce_connections_refused_total", "Connections over a limit",
+  page.counter("xce_connections_refused_total", "Connections refused because of a limit",
                gateway.refused_connections);
   page.counter("xce_requests_refused_total",
-               "Requests that were unreadable, came before hello, or were too many at once",
+               "Requests refused as malformed, sent before hello, or over the in-flight limit",
                gateway.refused_requests);
-  page.family("xce_queue_depth", "gauge", "What waits now, by queue");
+  page.family("xce_queue_depth", "gauge", "Items waiting in each internal queue");
   page.value("queue=\"inbox\"", t.inbox);
   page.value("queue=\"outbox\"", gateway.outbox);
   page.value("queue=\"reads\"", t.reads_waiting);
@@ -177,7 +180,7 @@ std::string unready_reason(const Telemetry& t, uint64_t now_us) {
   if (!stuck.empty()) return stuck;
   const ClusterStatus& c = t.cluster;
   if (t.stopping) return "stopping";
-  if (c.disk != "ok") return StrCat("it does not serve: ", c.disk);
+  if (c.disk != "ok") return StrCat("not serving: ", c.disk);
   if (c.role == "leader") return c.ready ? "" : "elected, and catching up";
   if (c.role == "candidate") return "electing a primary";
   if (c.role != "follower") return "starting";
@@ -211,7 +214,7 @@ HttpReply answer_http(const std::string& path, const Telemetry& t, const Gateway
     else
       say(503, "no primary is known here");
   } else {
-    say(404, "here are /metrics, /livez, /readyz and /leader");
+    say(404, "not found; the paths are /metrics, /livez, /readyz and /leader");
   }
   return reply;
 }

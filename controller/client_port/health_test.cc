@@ -88,8 +88,8 @@ TEST(Health, EachReasonForNotBeingReadyIsSaid) {
   t = standby();
   t.cluster.role = "candidate";
   says(t, "electing");
-  says(Telemetry{}, "has not come round");
-  says(primary(), "has not come round", kNowUs + kStuckMs * 1000);
+  says(Telemetry{}, "has not responded");
+  says(primary(), "has not responded", kNowUs + kStuckMs * 1000);
   EXPECT_EQ(get("/livez", primary(), kNowUs + kStuckMs * 1000).status, 503);
 }
 

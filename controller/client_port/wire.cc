@@ -59,7 +59,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kTick:
     case OpCode::kHostLost:
       return absl::InvalidArgumentError(
-          absl::StrCat("operation ", name_of(request.ask), " is the primary's own"));
+          absl::StrCat("operation ", name_of(request.ask), " is internal to the primary"));
     case OpCode::kHello:
       out->hello = read_hello(op.getHello());
       out->is_release_0_1 = op.getHello().getVersion().startsWith("0.1.");

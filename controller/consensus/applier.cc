@@ -35,7 +35,7 @@ absl::Status Applier::open(const SnapshotMeta& snapshot) {
   if (ended <= snapshot.index) {
     mark_->set_ended(0, 0);
   } else if (!stops_at(ended)) {
-    spdlog::error("consensus: {} ended this controller while it was applied; trying again",
+    spdlog::error("consensus: {} crashed this controller while it was being applied; trying again",
                   describe(ended));
   }
   return status;
@@ -117,14 +117,13 @@ void Applier::stop_at(uint64_t index) {
   // An operator who starts this controller again wants it tried again.
   mark_->set_ended(index, kMostEnds - 1);
   raft_->fail(absl::AbortedError(absl::StrCat(
-      what, " has ended this controller ", kMostEnds,
-      " times while it was applied, and is not tried again. If the other controllers go on, this "
-      "one lacks something that they have, memory perhaps: give it that and start it again. If "
-      "they all stop at this entry, have it skipped: stop each controller, run `xce_controller "
-      "--skip-entry ",
+      what, " has crashed this controller ", kMostEnds,
+      " times while it was being applied, and is not tried again. If the other controllers keep "
+      "running, the cause is on this machine, such as too little memory: fix it and restart the "
+      "controller. If they all stop at this entry, skip it: stop each controller, run "
+      "`xce_controller --skip-entry ",
       index, " --data-dir ", raft_->options().data_dir,
-      "` as its user, and start it again. Who sent the requests in that entry must send them "
-      "anew")));
+      "` as its user, and start it again. The requests in that entry must then be sent again")));
 }
 
 // ---- the same on all controllers ----------------------------------------------------------------
@@ -140,9 +139,9 @@ std::string Applier::compare_skips(NodeId peer, const SkipView& skips) {
   const auto differ = [](uint64_t index, NodeId applied, NodeId skips) {
     return absl::StrCat(
         "controller ", applied, " has applied log entry ", index, " and controller ", skips,
-        " skips it, so that their states differ. Keep what more than half of the controllers have; "
-        "for each other one: stop it, move its data directory aside, start it with an empty one, "
-        "and run `xce cluster replace` with its id");
+        " skips it, so that their states differ. Keep the controllers that agree with the "
+        "majority. For each of the others, stop it, move its data directory aside, start it with "
+        "an empty one, and run `xce cluster replace` with its id");
   };
   if (found.applied_here != 0) return differ(found.applied_here, options.self, peer);
   if (found.applied_there != 0) return differ(found.applied_there, peer, options.self);

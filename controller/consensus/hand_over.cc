@@ -17,7 +17,7 @@ constexpr uint64_t kOfferAgainMs = 250;    // the others may be loading, too
 
 void log_failure(const absl::Status& status) {
   if (!status.ok())
-    spdlog::warn("consensus: nobody has taken over: {}", std::string(status.message()));
+    spdlog::warn("consensus: no standby has taken over: {}", std::string(status.message()));
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ void HandOver::leave_to_a_faster_disk() {
   not_before_ms_ = now + kLeaveAgainMs;
   spdlog::error(
       "consensus: the disk under {} has not finished a write for {} ms; handing the primary role "
-      "over. Look at the disk: nothing is lost, but this node falls behind",
+      "over. Check the disk: nothing is lost, but this node is falling behind",
       raft_->options().data_dir, stalled_ms);
   begin(0, log_failure);
 }

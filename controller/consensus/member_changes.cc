@@ -64,7 +64,7 @@ void MemberChanges::request(const MemberChange& request, Done done) {
     hand_over_to_leave(kHandOvers, done);
     return;
   }
-  give_up(absl::AbortedError("it was given up for another change"));
+  give_up(absl::AbortedError("it was abandoned in favor of another change"));
   if (raft_->running()) begin(request, plan, std::move(done));
 }
 
@@ -101,7 +101,7 @@ void MemberChanges::begin(const MemberChange& request, const MemberPlan& plan, D
     default:
       candidate.member = plan.member;
       candidate.probing = true;
-      spdlog::info("consensus: looking who answers at {}, to be controller {}",
+      spdlog::info("consensus: contacting {}, which is to become controller {}",
                    address_text(plan.member.host, plan.member.port), plan.member.id);
       // Even at the same address a connection to the new one begins with its hello.
       registry_->drop(plan.member.id);
@@ -116,7 +116,7 @@ void MemberChanges::give_up(const absl::Status& status) {
   if (status.ok())
     spdlog::info("consensus: the change of controller {} is done", change.request.node_id);
   else
-    spdlog::warn("consensus: the change of controller {} ends here: {}", change.request.node_id,
+    spdlog::warn("consensus: the change of controller {} was stopped: {}", change.request.node_id,
                  std::string(status.message()));
   registry_->candidate().reset();
   // One that was looked at and not taken in; or the old one must be dialled again.
@@ -132,7 +132,7 @@ bool MemberChanges::step() {
     round_ = Round();
     if (change_)
       give_up(change_->index != 0
-                  ? absl::CancelledError("this node lost the primary role on the way")
+                  ? absl::CancelledError("this node lost the primary role during the change")
                   : absl::UnavailableError("this node is no longer the primary"));
     return false;
   }
@@ -173,7 +173,7 @@ bool MemberChanges::step_change() {
       if (there == nullptr)
         give_up(removes
                     ? absl::OkStatus()
-                    : absl::AbortedError(absl::StrCat("controller ", id, " was taken out again")));
+                    : absl::AbortedError(absl::StrCat("controller ", id, " was removed again")));
       else if (there->voter && !removes)
         give_up(absl::OkStatus());
       break;
@@ -195,7 +195,7 @@ bool MemberChanges::check_candidate() {
   const std::string where = address_text(member.host, member.port);
   give_up(absl::FailedPreconditionError(
       !candidate.problem.empty()
-          ? absl::StrCat("the controller at ", where, " will not do: ", candidate.problem)
+          ? absl::StrCat("the controller at ", where, " cannot be used: ", candidate.problem)
           : absl::StrCat("no controller answers at ", where, ": start it there first, with --id ",
                          member.id, " and an empty data directory (a new one also with --join), ",
                          "then try again")));

@@ -118,7 +118,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
     if (hello.conf_index > configurations.newest_index()) return make_contact(hello, dialled);
     return {
         absl::StrCat("node ", hello.node,
-                     " has come back with another data directory: it could vote anew and lose "
+                     " has come back with another data directory: it could vote twice and lose "
                      "acknowledged work. Give it its old directory, or run `xce cluster replace ",
                      hello.node, "`")};
   }
@@ -167,8 +167,9 @@ Greeting PeerRegistry::make_contact(const Hello& hello, bool dialled) {
   if (dialled || contacts_.count(hello.node) != 0) return {};
   Member contact{hello.node, "", 0, 0, true};
   if (!parse_host_port(hello.advertise, &contact.host, &contact.port) || contact.port == 0)
-    return {"it does not say where it is to be found"};
-  if (contacts_.size() >= kMaxContacts) return {"this node knows too many that are no members"};
+    return {"it did not report its address"};
+  if (contacts_.size() >= kMaxContacts)
+    return {"too many nodes that are not members have connected to this one"};
   contacts_[hello.node] = std::move(contact);
   connect();
   return {};
@@ -196,19 +197,19 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
     if (hello.cluster != dir_->cluster() || waits_to_join_) return;
     waits_to_join_ = true;
     spdlog::info(
-        "consensus: this node waits to be taken in: run `xce cluster add {}={}` (or replace, if "
+        "consensus: this node is waiting to be added: run `xce cluster add {}={}` (or replace, if "
         "there is a controller {} already)",
         options.self, own_address(), options.self);
     return;
   }
   if (hello.removed && (caught_up_once_ || !options.join) && hello.cluster == dir_->cluster() &&
       hello.conf_index > raft_->configurations().applied_index())
-    raft_->fail(absl::FailedPreconditionError(absl::StrCat(
-        "node ", options.self, " was removed from the cluster, as node ", peer,
-        " tells. Stop it; its data directory ", options.data_dir,
-        " is of no more use. To take it in again, give it an empty one, --join, and run `xce "
-        "cluster add ",
-        options.self, "`")));
+    raft_->fail(absl::FailedPreconditionError(
+        absl::StrCat("node ", options.self, " was removed from the cluster, as node ", peer,
+                     " reports. Stop it; its data directory ", options.data_dir,
+                     " is no longer usable. To add it again, start it with an empty one and "
+                     "--join, and run `xce cluster add ",
+                     options.self, "`")));
 }
 
 void PeerRegistry::on_entries(uint64_t leader_commit) {

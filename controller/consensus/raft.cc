@@ -79,7 +79,7 @@ void Raft::carry_out(int result, const xce_core_update& update, const char* even
   if (!running() || result == XCE_CORE_IGNORED) return;
   if (result != XCE_CORE_OK) {
     fail(absl::InternalError(
-        absl::StrCat("Raft refuses to go on after ", event, ": ", xce_core_strerror(result),
+        absl::StrCat("Raft cannot continue after ", event, ": ", xce_core_strerror(result),
                      ". The log in ", options_->data_dir,
                      "/log contradicts the cluster's: move the directory aside and bring this node "
                      "back with `xce cluster replace ",

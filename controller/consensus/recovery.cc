@@ -39,12 +39,12 @@ std::string first_entry_of(const std::vector<Peer>& peers) {
 
 absl::Status with_way_out(const absl::Status& status, NodeId self) {
   if (!absl::IsDataLoss(status)) return status;
-  return absl::DataLossError(absl::StrCat(
-      std::string(status.message()),
-      ". What it stands for is no longer in the log. Put the file back from a copy of the "
-      "directory, or move the data directory aside and let the other controllers rebuild this node "
-      "with `xce cluster replace ",
-      self, "`."));
+  return absl::DataLossError(
+      absl::StrCat(std::string(status.message()),
+                   ". The entries that it covers are no longer in the log. Put the file back from "
+                   "a copy of the directory, or move the data directory aside and let the other "
+                   "controllers rebuild this node with `xce cluster replace ",
+                   self, "`."));
 }
 
 absl::Status read_snapshot(const Options& options, uint64_t cluster, uint64_t index,
@@ -57,7 +57,7 @@ absl::Status read_snapshot(const Options& options, uint64_t cluster, uint64_t in
   if (meta->index != index || meta->cluster != cluster ||
       !xce_core_valid_configuration(meta->conf.data(), meta->conf.size()))
     return absl::DataLossError(
-        absl::StrCat("snapshot ", path, " is another cluster's or another one's"));
+        absl::StrCat("snapshot ", path, " belongs to another cluster or does not match its name"));
   auto loaded = state_machine->load([&](char* to, size_t n) { return (*reader)->read(to, n); });
   absl::Status status = (*reader)->finish();
   if (!status.ok()) return status;
@@ -91,8 +91,8 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
     if (status.ok()) {
       if (!problem.ok())
         spdlog::error(
-            "consensus: {}. Going on from the one up to entry {} and the log; remove the damaged "
-            "file",
+            "consensus: {}. Continuing from the snapshot up to entry {} and the log; remove the "
+            "damaged file",
             std::string(problem.message()), index);
       state_machine->restore(index, state.get());
       spdlog::info("consensus: read the snapshot up to entry {} in {} ms", index,
@@ -101,7 +101,7 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
     }
     if (absl::IsOutOfRange(status)) {
       // A crash came between the snapshot and the history that goes with it.
-      spdlog::info("consensus: {}. Going on without it", std::string(status.message()));
+      spdlog::info("consensus: {}. Continuing without it", std::string(status.message()));
       status = absl::DataLossError(status.message());
       if (behind.ok()) behind = status;
       continue;
@@ -197,7 +197,7 @@ absl::StatusOr<Recovered> recover(const Options& options, Runtime* runtime,
                                   StateMachine* state_machine) {
   const std::string first_entry = options.join ? "" : first_entry_of(options.peers);
   if (first_entry.empty() && !options.join)
-    return absl::InvalidArgumentError("the peers' addresses make no configuration");
+    return absl::InvalidArgumentError("the peers' addresses are not a valid configuration");
   auto dir = DataDir::open(options.fs, options.data_dir, options.self, first_entry,
                            options.segment_bytes, [runtime] { return runtime->random(); });
   if (!dir.ok()) return dir.status();
@@ -206,8 +206,8 @@ absl::StatusOr<Recovered> recover(const Options& options, Runtime* runtime,
   out.log = std::move(out.dir->log()->contents());
   if (out.dir->log()->had_torn_tail())
     spdlog::info(
-        "consensus: the log's last write had been cut short by a crash and was dropped; nobody was "
-        "told of it");
+        "consensus: the log's last write had been cut short by a crash and was dropped; it had not "
+        "been acknowledged");
   absl::Status status = state_machine->open(options.data_dir);
   if (status.ok()) status = load_snapshot(options, runtime, state_machine, &out);
   if (status.ok()) status = reconcile(options, &out);

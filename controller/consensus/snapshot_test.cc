@@ -172,7 +172,7 @@ TEST_F(SnapshotTest, OneThatDoesNotReadBackChangesNothingAndIsTold) {
   propose(100);
   const auto trouble = [this] { return node(1).consensus->log().snapshot_trouble; };
   ASSERT_TRUE(cluster_->run_until([&] { return !trouble().empty(); }));
-  EXPECT_NE(trouble().find("does not read back"), std::string::npos) << trouble();
+  EXPECT_NE(trouble().find("does not match the state"), std::string::npos) << trouble();
   EXPECT_EQ(node(1).consensus->log().snapshot_index, 0u);
   EXPECT_TRUE(first_segment_there(data_dir(1)));
   EXPECT_EQ(snapshots(data_dir(1)), std::vector<std::string>{});

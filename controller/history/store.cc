@@ -155,10 +155,9 @@ Store::~Store() {
 absl::Status Store::failed(const char* what, const std::string& why) const {
   return absl::DataLossError(
       absl::StrCat("cannot ", what, " the history of ended jobs in ", directory_, ": ", why,
-                   ". Free or repair the disk and start the controller anew. "
-                   "If the files are damaged, move the data directory "
-                   "aside and bring this node back with `xce cluster "
-                   "replace`: the other controllers have the history."));
+                   ". Free or repair the disk and restart the controller. If the files are "
+                   "damaged, move the data directory aside and bring this node back with `xce "
+                   "cluster replace`: the other controllers have the history."));
 }
 
 absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory, uint64_t max_jobs,
@@ -190,7 +189,7 @@ absl::Status Store::load() {
   if (!status.ok() && !status.IsNotFound()) return failed("read", status.ToString());
   if (status.ok()) {
     const Index written = departed_of(value);
-    if (written == 0) return failed("read", "its own position makes no sense");
+    if (written == 0) return failed("read", "its stored position is invalid");
     written_ = written;
   }
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));

@@ -32,8 +32,8 @@ void ClusterAdmin::change_members(const Request& request) {
   if (change.action == MemberControl::kAdd && members.size() == 1 && node_->port() != 0 &&
       members.front().host == XCE_DEFAULT_HOST && members.front().port != node_->port()) {
     replies_->fail(request, E_XCE_INVALID,
-                   "this controller was founded with --single, and others would look for it "
-                   "at " XCE_DEFAULT_HOST
+                   "this controller was created with --single, and other controllers would try to "
+                   "reach it at " XCE_DEFAULT_HOST
                    ": start it again with --advertise HOST:PORT, then add others");
     return;
   }

@@ -93,7 +93,7 @@ void DaemonQueries::on_answer(const Request& request) {
 
 void DaemonQueries::on_closed(ConnId conn) {
   for (const Question& question : questions_.take_of(conn))
-    fail(question, absl::StrCat(question.daemon, " has gone before it answered; try again"));
+    fail(question, absl::StrCat(question.daemon, " disconnected before it answered; try again"));
 }
 
 void DaemonQueries::expire(uint64_t now_ms) {

@@ -45,7 +45,8 @@ void HostMonitor::on_events(const std::vector<Event>& events, uint64_t now_ms) {
     if (!gone) continue;
     const std::string& name = removed != nullptr ? removed->name : host->attrs.name;
     const ConnId conn = hub_->worker_of(name);
-    spdlog::warn("host {} is given up{}", name, conn != 0 ? "; its worker must join again" : "");
+    spdlog::warn("host {} is considered lost{}", name,
+                 conn != 0 ? "; its worker must join again" : "");
     if (conn != 0) hub_->end(conn);
   }
 }
@@ -63,7 +64,7 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
   if (!node_->serving()) return ops;
   liveness_.set_spread(spread_ms());
   for (std::string& host : liveness_.lost(state_->hosts(), now_ms)) {
-    spdlog::warn("host {} has not been heard of for {} ms", host, options_->host_grace_ms);
+    spdlog::warn("host {} has sent no heartbeat for {} ms", host, options_->host_grace_ms);
     ops.emplace_back(HostLost{std::move(host)});
   }
   for (std::string& host : liveness_.gone(state_->hosts(), now_ms)) {

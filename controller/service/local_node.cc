@@ -28,16 +28,18 @@ void LocalNode::set_role(const consensus::RoleInfo& role, uint64_t now_ms) {
 }
 
 void LocalNode::set_failed(std::string why) {
-  spdlog::critical("{}. This node serves nothing until it is repaired; the others go on.", why);
+  spdlog::critical(
+      "{}. This node serves nothing until it is repaired; the other controllers keep running.",
+      why);
   disk_ = std::move(why);
 }
 
 void LocalNode::set_shortage(std::string why) {
   if (why.empty() != shortage_.empty()) {
     if (why.empty())
-      spdlog::info("there is memory again: jobs are taken");
+      spdlog::info("memory is available again: jobs are accepted");
     else
-      spdlog::error("{}. It takes no more jobs until some have ended. Give it more", why);
+      spdlog::error("{}. It accepts no more jobs until some have ended. Give it more memory", why);
   }
   shortage_ = std::move(why);
 }

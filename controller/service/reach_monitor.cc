@@ -14,10 +14,9 @@ constexpr uint64_t kWarningMs = 3600 * 1000;
 void ReachMonitor::on_became_primary(uint64_t now_ms) {
   stays_until_ms_ = now_ms + kStaysMs;
   if (last_report_.at_ms == 0 || now_ms - last_report_.at_ms >= kRecentReportMs) return;
-  warning_ = absl::StrCat("node ", last_report_.primary,
-                          " handed the primary role over: ", last_report_.hosts,
-                          " hosts reached this node and not that one; "
-                          "look at the network between them");
+  warning_ = absl::StrCat(
+      "node ", last_report_.primary, " handed the primary role over: ", last_report_.hosts,
+      " hosts reached this node and not that one; check the network between them");
   spdlog::warn("{}", warning_);
 }
 
@@ -41,7 +40,7 @@ void ReachMonitor::check(uint64_t now_ms) {
   stays_until_ms_ = now_ms + kStaysMs;
   spdlog::warn(
       "handing the primary role over to node {}: {} hosts reach that one and not this one, which "
-      "hears of {} of {}. Look at the network between them",
+      "receives heartbeats from {} of {}. Check the network between them",
       best.id, best.cut_off, here.heard, here.hosts);
   replica_->transfer(best.id, [](const absl::Status& status) {
     if (!status.ok()) spdlog::warn("hand-over: {}", std::string(status.message()));

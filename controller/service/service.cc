@@ -185,7 +185,7 @@ void Service::serve(Request request) {
   if (!node_.shortage().empty() &&
       (request.ask == OpCode::kJobSubmit || request.ask == OpCode::kRunTask)) {
     replies_.fail(request, E_XCE_BUSY,
-                  absl::StrCat("no more jobs are taken for now: ", node_.shortage(),
+                  absl::StrCat("no more jobs are accepted for now: ", node_.shortage(),
                                ". Try again when some jobs have ended, or ask an administrator to "
                                "give it more memory"));
     return;
@@ -238,8 +238,8 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   } catch (const wire::CodecError& error) {
     if (skip) return;
     spdlog::critical(
-        "log entry {} cannot be read: {}. Nothing was changed; the log or this version is at "
-        "fault.",
+        "log entry {} cannot be read: {}. Nothing was changed; the log is damaged or this version "
+        "has a bug.",
         index, error.what());
     std::abort();  // going on would make this node's state differ from the others'
   }

@@ -483,7 +483,7 @@ TEST(Service, SchedAdminAsksTheActiveScheduler) {
   ASSERT_NE(answer, nullptr);
   EXPECT_EQ(answer->reply().getStatus(), E_XCE_BUSY);
   EXPECT_EQ(std::string(answer->reply().getMessage().cStr()),
-            "scheduler s has gone before it answered; try again");
+            "scheduler s disconnected before it answered; try again");
 }
 
 TEST(Service, ASilentHostIsGivenUpAndMustJoinAgain) {

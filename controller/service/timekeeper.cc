@@ -31,7 +31,7 @@ void Timekeeper::compare_clocks() {
   if (warning_.empty())
     spdlog::info("the controllers' clocks agree again");
   else
-    spdlog::warn("{}. Until then the others' clocks count", warning_);
+    spdlog::warn("{}. Until then, cluster time follows the other controllers", warning_);
 }
 
 }  // namespace xce::service

@@ -196,7 +196,8 @@ std::string WriteHandler::user_with_unknown_groups(const Request& request) const
 
 bool WriteHandler::prepare_join(const Request& request, Join* join) {
   if (request.op_hash != 0) {
-    replies_->fail(request, E_XCE_INVALID, "a join takes no operation id of its caller's");
+    replies_->fail(request, E_XCE_INVALID,
+                   "a join request cannot have a caller-chosen operation id");
     return false;
   }
   if (join->role != request.who->role) {
@@ -267,7 +268,7 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     // This happens in a new cluster's first moments. The version takes effect after the next entry,
     // and libxce retries.
     add_own(Tick{});
-    replies_->fail(request, E_XCE_NOMASTER, "the cluster's version is about to rise");
+    replies_->fail(request, E_XCE_NOMASTER, "the cluster version is about to be raised");
     return false;
   }
   if (std::holds_alternative<Join>(*op)) connections_->set_left_out(request.conn, needed);
@@ -278,10 +279,11 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     needed = missing_version(*op);
   }
   if (needed == 0) return true;
-  replies_->fail(request, E_XCE_INVALID,
-                 absl::StrCat("this is new in release ", version_text(needed),
-                              ", and not every controller is of that release yet: upgrade them "
-                              "all, then try again"));
+  replies_->fail(
+      request, E_XCE_INVALID,
+      absl::StrCat(
+          "this feature requires release ", version_text(needed),
+          ", and not every controller runs that release yet: upgrade them all, then try again"));
   return false;
 }
 

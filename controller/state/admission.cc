@@ -162,10 +162,10 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
   if (policies.has(PolicyKind::kAssociation) && !administrator &&
       policies.member(account, spec.user) == nullptr)
     return refuse(E_XCE_PERM, Why::kBadAccount,
-                  account.empty() ? absl::StrCat("user ", spec.user, " belongs to no account: ask ",
-                                                 "an administrator to add him to one")
+                  account.empty() ? absl::StrCat("user ", spec.user, " is in no account: ask ",
+                                                 "an administrator to add the user to one")
                                   : absl::StrCat("user ", spec.user, " may not use account '",
-                                                 account, "': name one that he belongs to"));
+                                                 account, "': use one the user belongs to"));
   const AccountChain chain = account_chain(policies.all(), account, spec.user);
   // In Slurm every job has a QOS.
   const bool implicit_qos = rules_of_04 && spec.options->slurm;
@@ -181,8 +181,8 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
     const std::vector<std::string> allowed = allowed_qos(chain);
     if (!exists || (!administrator && !allowed.empty() && !is_one_of(allowed, qos)))
       return refuse(E_XCE_INVALID, Why::kBadQos,
-                    exists ? "this job may not have QOS '" : "there is no QOS '", qos,
-                    "': list them and name another, or none");
+                    exists ? "this job cannot use QOS '" : "there is no QOS '", qos,
+                    "': choose another QOS or omit the option");
   }
   const Queue& queue = tables.queues.at(spec.queue);
   if (qos.empty() && implicit_qos) qos = kNormalQos;

@@ -70,8 +70,8 @@ Result check_after_end(const JobSpec& spec, bool rules_of_04) {
   if (spec.step || !spec.array.empty() || !spec.dependencies.empty() ||
       options.launch != Launch::kProgram)
     return refuse(E_XCE_INVALID,
-                  "a job with a calendar is a script or a command by itself, without an array or "
-                  "dependencies: let it submit those");
+                  "a recurring job must be a single script or command without an array or "
+                  "dependencies: its script can submit them");
   const absl::Status status = Calendar::parse(options.calendar, !rules_of_04).status();
   return status.ok() ? Result{} : refuse(E_XCE_INVALID, Why::kBadTime, status.message());
 }

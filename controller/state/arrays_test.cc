@@ -212,7 +212,7 @@ TEST(Administrators, WhatTheyHoldOrSuspendTheOwnerCannotLetGo) {
   EXPECT_EQ(c.control(root(), JobAction::kSuspend, {runs}), "ok: job 1 RUNNING to-suspend @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kResume, {runs}), "PERM: ");
   EXPECT_EQ(c.message(),
-            "job 1 was suspended by an administrator: only an administrator can let it go on");
+            "job 1 was suspended by an administrator: only an administrator can reverse that");
   EXPECT_EQ(c.control(root(), JobAction::kResume, {runs}), "ok: job 1 RUNNING @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kSuspend, {runs}), "ok: job 1 RUNNING to-suspend @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kResume, {runs}), "ok: job 1 RUNNING @n1");

@@ -198,7 +198,7 @@ Verdict check_admin_hold(const Request& request, const Tasks& of) {
   if (!of.job.admin_hold || is_privileged(request.command.who)) return {};
   return {false, E_XCE_PERM,
           absl::StrCat(label(of), " was ", of.job.state == JobState::kHeld ? "held" : "suspended",
-                       " by an administrator: only an administrator can let it go on")};
+                       " by an administrator: only an administrator can reverse that")};
 }
 
 Verdict resume(const Request& request, const Tasks& of) {
@@ -227,13 +227,13 @@ Verdict hold(const Request& request, const Tasks& of) {
     if (!is_new(request) || of.job.spec.step)
       return refused(of, ": it has started; suspend it instead");
     if (!of.job.spec.options->calendar.empty())
-      return refused(of, ": hold the next job of its calendar, once this one has ended");
+      return refused(of, ": it is recurring; hold its next run once this one has ended");
     if (of.job.why == why) return unchanged();
     Job& job = own(request, of);
     job.why = why;
     request.context.touch(job);
     return {true, 0,
-            absl::StrCat(label(of), " runs: it is held if it ever waits again; to stop it now, ",
+            absl::StrCat(label(of), " is running: it will be held if requeued; to stop it now, ",
                          "suspend it")};
   }
   if (of.job.spec.step) return refused(of, " and a command inside a job: kill it instead");
@@ -252,7 +252,7 @@ Verdict release(const Request& request, const Tasks& of) {
   if (has_hosts(of.job.state) && is_hold(of.job.why)) {  // for later
     if (of.job.why == Why::kHeldByAdmin && !is_privileged(request.command.who))
       return {false, E_XCE_PERM,
-              absl::StrCat(label(of), " is held by an administrator: only one can let it go on")};
+              absl::StrCat(label(of), " is held by an administrator: ask one to release it now")};
     Job& job = own(request, of);
     job.why = Why::kNone;
     request.context.touch(job);
@@ -261,7 +261,7 @@ Verdict release(const Request& request, const Tasks& of) {
   if (of.job.state != JobState::kHeld) return refused(of, ": only a held job can be released");
   if (Verdict no = check_admin_hold(request, of); no.status) return no;
   if (!request.context.tables.jobs.steps_of(of.first).empty())
-    return refused(of, ": what its last attempt started in it still ends");
+    return refused(of, ": the steps of its last attempt are still ending");
   Job& job = own(request, of);
   request.context.tables.jobs.set_state(job, JobState::kPending);
   job.why = why_waits(job.spec, request.context.now_ms);
@@ -281,13 +281,13 @@ Verdict requeue(const Request& request, const Tasks& of) {
   const bool held = request.control.action == JobAction::kRequeueHold;
   if (is_waiting(of.job.state)) return held ? hold(request, of) : refused(of, ": it waits already");
   if (of.job.spec.options->never_again)
-    return refused(of, ": it was submitted with the wish that nobody requeues it; submit it anew");
+    return refused(of, ": it was submitted with an option that rules out requeueing; resubmit it");
   if (is_ended(of.job.state)) {
     if (!of.job.spec.options->calendar.empty())
-      return refused(of, " and has a calendar, which would then run twice: submit it anew");
+      return refused(of, " and is recurring, so a requeue would run it twice: resubmit it");
     if (!request.context.tables.queues.count(of.job.spec.queue))
       return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
-                                      "' is gone: submit it anew to another"));
+                                      "' is gone: resubmit to another queue"));
     Job& job = own(request, of);
     record_attempt(request.context.tables, job);
     job.why = held ? Why::kRequeuedHeld : Why::kNone;
@@ -482,7 +482,7 @@ Verdict of_none(JobAction action, JobId id, JobId next_id) {
   const std::string ended = absl::StrCat("job ", id, " ended long ago");
   if (action == JobAction::kKill) return unchanged(ended);
   return {false, E_XCE_NOENT,
-          absl::StrCat(ended, " and is history: 'xce history ", id, "' shows it; submit it anew")};
+          absl::StrCat(ended, " and is in history: 'xce history ", id, "' shows it; resubmit it")};
 }
 
 // Gathers the verdicts on several jobs into one result.
@@ -595,7 +595,7 @@ Result control_jobs(ApplyContext& context, const Command& command, const JobCont
         E_XCE_INVALID,
         known == kFirstChanges
             ? "only priority, time limit, name and queue of a job can be modified: name one of them"
-            : "the change names no field of jobs that this version knows: name one, or upgrade the "
+            : "the request modifies no job field that this version knows: name one, or upgrade the "
               "controllers first");
   }
   const bool is_0_1 = context.tables.is_0_1();

@@ -82,11 +82,11 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
   const bool by_size = (options.min_tmp_mb | options.min_sockets | options.min_cores |
                         options.min_threads) != 0;
   if (allowed < nodes && !by_size)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job asks for ", nodes,
-                  " hosts, and may have ", allowed, " of this cluster's: ask for fewer");
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job asks for ", nodes, " hosts, but only ",
+                  allowed, " are eligible for it: request no more");
   return refuse(E_XCE_INVALID, Why::kBadResources,
-                "no hosts of this cluster have the processors, memory and resources that the job "
-                "asks for: list the hosts and ask for less");
+                "no hosts in this cluster have the CPUs, memory and other resources that the job "
+                "asks for: see 'xce hosts' and reduce them");
 }
 
 }  // namespace

@@ -89,11 +89,11 @@ Result check_gres(const std::vector<Gres>& gres) {
   std::set<std::string> names;
   for (const Gres& item : gres) {
     if (item.name.empty() || !names.insert(item.name).second)
-      return refuse(E_XCE_INVALID, "each generic resource needs a name of its own, unlike '",
+      return refuse(E_XCE_INVALID, "generic resource names must be unique, and not empty: '",
                     item.name, "'");
     if (!item.indices.empty() && item.indices.size() != item.count)
-      return refuse(E_XCE_INVALID, "the host has ", item.count, " ", item.name, " and numbers of ",
-                    item.indices.size(), ": tell the number of each, or none");
+      return refuse(E_XCE_INVALID, "the host has ", item.count, " ", item.name, " but indices of ",
+                    item.indices.size(), ": give one index for each, or none");
   }
   return {};
 }
@@ -105,7 +105,7 @@ Result check_size(const HostAttrs& attrs) {
   host.attrs = attrs;
   const size_t bytes = encoded_bytes(host);
   if (bytes <= kMaxHostBytes) return {};
-  return refuse(E_XCE_INVALID, "a host tells at most ", kMaxHostBytes, " bytes of itself, not ",
+  return refuse(E_XCE_INVALID, "a host can report ", kMaxHostBytes, " bytes of resources, not ",
                 bytes, ": give it fewer resources, or shorter names");
 }
 
@@ -263,8 +263,8 @@ Result join_host(ApplyContext& context, const Join& join) {
                   " hosts already: remove some with 'xce host remove'");
   if (host && host->attrs.worker_id != 0 && host->attrs.worker_id != join.host.worker_id) {
     return refuse(E_XCE_PERM, "the name '", name,
-                  "' belongs to another worker, of another data directory: give this one another "
-                  "--name; or, if that one is gone for good or its data directory was removed, "
+                  "' belongs to a worker with a different data directory: give this one another "
+                  "--name. If that worker is gone for good, or if its data directory was wiped, "
                   "free the name with 'xce host remove ",
                   name, lost_sight_of(*host) && host->running_jobs ? " --lost'" : "'");
   }
@@ -365,7 +365,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
 
 Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update) {
   if (command.who.role != Role::kWorker)
-    return refuse(E_XCE_PERM, "only a host's worker may tell its resources");
+    return refuse(E_XCE_PERM, "only a host's worker may send its resources");
   Host* host = context.tables.hosts.find(command.who.name);
   if (!host) return refuse(E_XCE_NOENT, "host '", command.who.name, "' has not joined: join first");
   if (Result r = check_gres(update.gres); r.status) return r;
@@ -381,7 +381,7 @@ Result update_resvals(ApplyContext& context, const Command& command, const Updat
 
 Result lose_host(ApplyContext& context, const Command& command, const HostLost& lost) {
   if (command.who.role != Role::kController)
-    return refuse(E_XCE_PERM, "only the primary tells that a host is lost");
+    return refuse(E_XCE_PERM, "only the primary may report a host as lost");
   Host* host = context.tables.hosts.find(lost.name);
   if (!host) return refuse(E_XCE_NOENT, "there is no host '", lost.name, "'");
   if (lost_sight_of(*host)) return {};

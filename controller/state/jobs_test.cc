@@ -233,7 +233,7 @@ TEST(Departure, ControlOfOneThatLeft) {
   EXPECT_EQ(c.message(), "job 1 ended long ago");
   EXPECT_EQ(c.control(alice(), JobAction::kRequeue, {1}), "NOENT: ");
   EXPECT_EQ(c.message(),
-            "job 1 ended long ago and is history: 'xce history 1' shows it; submit it anew");
+            "job 1 ended long ago and is in history: 'xce history 1' shows it; resubmit it");
 }
 
 TEST(Submit, KeyOfAnArrayLivesUntilItsLastTaskIsGone) {
@@ -265,7 +265,7 @@ TEST(Control, OnlyOnesOwnJobsUnlessAdministrator) {
   EXPECT_EQ(c.job(1).reason, "held by root");
   EXPECT_EQ(c.control(alice(), JobAction::kRelease, {1}), "PERM: ");
   EXPECT_EQ(c.message(),
-            "job 1 was held by an administrator: only an administrator can let it go on");
+            "job 1 was held by an administrator: only an administrator can reverse that");
   EXPECT_EQ(c.control(root(), JobAction::kRelease, {1}), "ok: job 1 PENDING");
   EXPECT_EQ(c.control(alice(), JobAction::kKill, {1}), "ok: job 1 KILLED");
   EXPECT_EQ(c.job(1).reason, "killed by alice before it started");

@@ -154,7 +154,7 @@ Result control_limits(ApplyContext& context, const Command& command, const Limit
       limits.own().count(control.user) == 0 && !control.user.empty() && control.user != kAllUsers)
     return refuse(
         E_XCE_BUSY, kMaxLimitedUsers,
-        " users have limits of their own already: reset some, or change what holds for every user");
+        " users have limits of their own already: reset some, or change the defaults of all users");
   limits.set(control);
   context.limits_changed = true;
   return {};

@@ -46,7 +46,7 @@ Result check_account(const PolicyTable& policies, const Association& of) {
   if (!of.user.empty() && policies.account(of.account) == nullptr)
     return refuse(E_XCE_NOENT, "there is no account '", of.account, "': add it first");
   if (!of.user.empty() && !of.parent.empty())
-    return refuse(E_XCE_INVALID, "an account is a part of another one, a user is not");
+    return refuse(E_XCE_INVALID, "only an account can have a parent; users have none");
   if (of.qos.size() > kMaxQosOfOne)
     return refuse(E_XCE_INVALID, "an account names at most ", kMaxQosOfOne, " QOS");
   for (const std::string& qos : of.qos)
@@ -68,7 +68,7 @@ Result check_account(const PolicyTable& policies, const Association& of) {
       return refuse(E_XCE_NOENT, "there is no account '", above, "': add it first");
     if (above == of.account || depth == kMaxAccountDepth)
       return refuse(E_XCE_INVALID, "account '", of.account,
-                    "' would be a part of itself, or more than ", kMaxAccountDepth,
+                    "' would be its own ancestor, or more than ", kMaxAccountDepth,
                     " deep: choose another parent");
     above = parent->parent;
   }

@@ -147,7 +147,7 @@ Result notify(ApplyContext& context, const Command& command, const Notify& notif
   if (!host)
     return refuse(E_XCE_NOENT, "host '", notify.host, "' has not joined: join first, then report");
   if (notify.instance != 0 && notify.instance != host->instance)
-    return refuse(E_XCE_STALE, "another start of the worker of host '", notify.host,
+    return refuse(E_XCE_STALE, "a newer worker process for the host '", notify.host,
                   "' has joined since: join again, or stop this one");
   hear_from(context, *host);
   for (const Report& report : notify.items) {

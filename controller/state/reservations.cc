@@ -67,9 +67,9 @@ Result check(const ApplyContext& context, const Reservation& wanted) {
     return refuse(E_XCE_BUSY, "there are ", kMaxReservations,
                   " reservations already: delete one first");
   if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || wanted.end_ms <= context.now_ms)
-    return refuse(E_XCE_INVALID, "a reservation ends after it starts, and in the future");
+    return refuse(E_XCE_INVALID, "a reservation must end in the future, after its start");
   if (wanted.users.empty() && wanted.queues.empty() && wanted.accounts.empty())
-    return refuse(E_XCE_INVALID, "a reservation is for somebody: name users, queues or both");
+    return refuse(E_XCE_INVALID, "a reservation must name the users or queues allowed in it");
   if (wanted.users.size() > kMaxAllowedNames || wanted.queues.size() > kMaxQueues ||
       wanted.accounts.size() > kMaxAllowedNames)
     return refuse(E_XCE_INVALID, "a reservation names at most ", kMaxAllowedNames,

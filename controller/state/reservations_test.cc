@@ -68,9 +68,9 @@ TEST_F(Reservations, RefuseWhatMakesNoSenseAndSayWhy) {
               testing::HasSubstr("INVALID: a reservation's name has"));
   EXPECT_THAT(refused(make("r", {"n1"}, 0, 999'999, {"bob"})), testing::HasSubstr("in the future"));
   EXPECT_THAT(refused(make("r", {"n1"}, 3'000'000, 2'000'000, {"bob"})),
-              testing::HasSubstr("ends after it starts"));
+              testing::HasSubstr("must end in the future"));
   EXPECT_THAT(refused(make("r", {"n1"}, 0, 2'000'000, {})),
-              testing::HasSubstr("name users, queues or both"));
+              testing::HasSubstr("must name the users or queues"));
   EXPECT_THAT(refused(make("r", {}, 0, 2'000'000, {"bob"})), testing::HasSubstr("keeps 1 to"));
   EXPECT_THAT(refused(make("r", {"n9"}, 0, 2'000'000, {"bob"})),
               testing::HasSubstr("NOENT: there is no host 'n9'"));

@@ -34,9 +34,8 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
     if (command.session_start_index <
         std::max(floor_, owner == owners_.end() ? Index{0} : owner->second.floor)) {
       return unknown(
-          "this client has been idle for so long that its earlier writes are forgotten; this one "
-          "may have been applied: look "
-          "before doing it again");
+          "this client's session has expired, so its earlier writes are forgotten; this write may "
+          "have been applied: check before sending it again");
     }
     while (is_0_1_ && sessions_.size() >= kMaxSessions01) evict_oldest(owner->second, &floor_);
     Session session;
@@ -60,8 +59,8 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
   }
   if (command.op_seq < session.lowest)
     return unknown(
-        "this write was answered or forgotten before; it is not applied again: look what became of "
-        "it");
+        "the result of this write is no longer kept; it is not applied again: check if it took "
+        "effect");
   return std::nullopt;
 }
 

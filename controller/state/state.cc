@@ -45,7 +45,7 @@ Result join(ApplyContext& context, const Command& command, const Join& join) {
 
 Result tick(ApplyContext& context, const Command& command) {
   if (command.who.role != Role::kController)
-    return refuse(E_XCE_PERM, "only the primary tells the time");
+    return refuse(E_XCE_PERM, "only the primary sends the time");
   context.tables.sessions.expire(context.tables.served_ms);
   context.tables.keys.expire(context.tables.served_ms);
   end_reservations(context);
@@ -207,9 +207,9 @@ Applied State::apply(Index index, const Entry& entry, bool skip) {
     }
     applied.results.push_back(
         skip ? refuse(E_XCE_INVALID,
-                      "not done: this request, or one that shared a log entry with it, ended the "
+                      "not done: this request, or another one in the same log entry, crashed the "
                       "controllers, and an operator had the entry skipped. Ask the operator before "
-                      "you send it anew")
+                      "sending it again")
              : std::visit(Operate{context, command}, command.op));
     settle_attempts(context);
     add_filter_message(command, &applied.results.back());

@@ -175,8 +175,8 @@ void begin(ApplyContext& context, Job& step, const Job& job, Alloc alloc) {
 Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t>& places) {
   const Step& step = *spec.step;
   if (!step.tasks.empty() && step.tasks.size() != places.size())
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "the tasks of ", step.tasks.size(),
-                  " hosts are told, and the step has ", places.size(), ": tell those of each");
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "task numbers for ", step.tasks.size(),
+                  " hosts given, but the step has ", places.size(), ": give one per host");
   for (const auto list : {&Step::gpus, &Step::memory_mb})
     if (!(step.*list).empty() && (step.*list).size() != places.size())
       return refuse(E_XCE_INVALID, Why::kBadNodes, "the step has ", places.size(),
@@ -194,9 +194,8 @@ Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t
                     " tasks on a host, not ", tasks[place]);
     const uint64_t cpus = uint64_t{tasks[place]} * spec.cpus;
     if (step.share == StepShare::kExact && cpus > has.cpus)
-      return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for ", cpus,
-                    " processors of host ", has.host, ", and its job has ", has.cpus,
-                    ": ask for fewer tasks there");
+      return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for ", cpus, " CPUs on host ",
+                    has.host, ", but its job has at most ", has.cpus, ": place fewer tasks there");
   }
   const StepRoom room(job);
   for (const size_t place : places)
@@ -302,7 +301,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   const size_t more = tables.is_0_1() ? std::max<size_t>(1, named.size()) : places.size();
   if (tables.jobs.steps_of(id).size() + more > most)
     return refuse(E_XCE_BUSY, "job ", id, " runs ", most,
-                  " commands at once, no more are started: wait for some");
+                  " steps, which is the maximum: wait until one finishes");
   return {};
 }
 

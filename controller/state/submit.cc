@@ -40,7 +40,7 @@ Result set_owner(const Identity& who, JobSpec& spec) {
   if (spec.user.empty())
     return refuse(
         E_XCE_INVALID,
-        "whose job it is to be is not known: say hello with a user name, or name the user");
+        "the job's owner is unknown: give a user name in the hello request, or in the job");
   return {};
 }
 
@@ -102,12 +102,12 @@ Result check_options(const Tables& tables, const JobSpec& spec) {
                   options.tasks);
   if (options.max_nodes > kMaxNodes || (options.max_nodes != 0 && options.max_nodes < spec.nodes))
     return refuse(E_XCE_INVALID, Why::kBadNodes, "from ", spec.nodes, " to ", options.max_nodes,
-                  " hosts is no range; a job has at most ", kMaxNodes, " hosts");
+                  " hosts is a bad range; the maximum is ", kMaxNodes, " hosts");
   if (options.tasks != 0 && (options.tasks < spec.nodes ||
                              (options.tasks_per_host != 0 &&
                               options.tasks > uint64_t{options.tasks_per_host} * most_hosts(spec))))
-    return refuse(E_XCE_INVALID, Why::kBadNodes, options.tasks, " tasks do not go on ", spec.nodes,
-                  " to ", most_hosts(spec), " hosts: each has one at least",
+    return refuse(E_XCE_INVALID, Why::kBadNodes, options.tasks, " tasks cannot use ", spec.nodes,
+                  " to ", most_hosts(spec), " hosts: each needs at least one",
                   options.tasks_per_host == 0
                       ? ""
                       : absl::StrCat(", and ", options.tasks_per_host, " at most"));

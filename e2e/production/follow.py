@@ -153,7 +153,7 @@ def try_munge(site):
         print("skipped munge: it is not installed")
         return
     site.do("root", "node2", "mv /run/xce /run/xce-away")
-    site.refuses("nobody vouches for you", "bob", "node2", "xce jobs")
+    site.refuses("can authenticate you", "bob", "node2", "xce jobs")
     for name in ("node2", "ctl3"):
         site.do("root", name, "mkdir /run/munge; umask 077; seq 100 >/run/key; munged --force --key-file /run/key --log-file /run/munge/log")
     assert "bob" in site.do("bob", "node2", "xce run -- id -un").split()

@@ -210,7 +210,7 @@ TEST_F(Backup, ADamagedOneIsRefused) {
   std::string bad = good;
   bad[good.size() / 2] = static_cast<char>(bad[good.size() / 2] ^ 4);
   refused(bad, "damaged");
-  refused("hello", "no backup");
+  refused("hello", "not an XCE backup");
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ TEST_F(Descriptors, OfWhichThereAreFewAreSharedOut) {
   }
   EXPECT_GT(served, 40);
   EXPECT_LT(served, 128);
-  EXPECT_TRUE(absl::StrContains(cluster_->log(log), "is kept for daemons")) << cluster_->log(log);
+  EXPECT_TRUE(absl::StrContains(cluster_->log(log), "reserved for daemons")) << cluster_->log(log);
   EXPECT_EQ(cluster_->wait_primary(-1, milliseconds(10000)), primary) << "it leads on";
   clients.clear();
   Client later(cluster_->masters());

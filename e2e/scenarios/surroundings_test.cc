@@ -70,7 +70,7 @@ TEST_F(Surroundings, AControllerWithLittleMemoryTakesNoMoreJobsAndSaysSo) {
   ASSERT_EQ(prlimit(pid, RLIMIT_AS, nullptr, &before), 0);
   const rlimit little = {space / 92 * 100, before.rlim_max};
   ASSERT_EQ(prlimit(pid, RLIMIT_AS, &little, nullptr), 0);
-  EXPECT_TRUE(tells({"cluster", "status"}, "of memory that ulimit -v lets it have"));
+  EXPECT_TRUE(tells({"cluster", "status"}, "of memory that ulimit -v allows"));
   const Finished refused = xce({"--deadline", "3s", "submit", "--", "true"});
   EXPECT_NE(refused.code, 0);
   EXPECT_TRUE(absl::StrContains(refused.err, "memory")) << refused.err;

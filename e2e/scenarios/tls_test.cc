@@ -83,7 +83,7 @@ TEST_F(Tls, AClientOfAForeignAuthorityOrWithoutTlsIsRefused) {
   EXPECT_EQ(done.code, 4) << done.err;
   EXPECT_NE(done.err.find("asks for a certificate"), std::string::npos) << done.err;
   EXPECT_LT(Clock::now() - begin, milliseconds(5000)) << "at once, not after all attempts";
-  EXPECT_TRUE(logged("does not speak TLS"));
+  EXPECT_TRUE(logged("does not use TLS, which"));
 }
 
 TEST_F(Tls, AUserCannotBeSomebodyElse) {

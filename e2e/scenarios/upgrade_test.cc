@@ -121,7 +121,7 @@ TEST_F(Upgrade, NewRulesActOnceAllControllersKnowThem) {
   lead(first);
   end_jobs(kEnded);
   EXPECT_EQ(client.jobs().size(), kEnded);
-  EXPECT_TRUE(absl::StrContains(refusal(), "new in release " + next_)) << refusal();
+  EXPECT_TRUE(absl::StrContains(refusal(), "requires release " + next_)) << refusal();
 
   for (const int node : {(first + 1) % 3, (first + 2) % 3})
     ASSERT_NO_FATAL_FAILURE(become(node, kNext));

@@ -88,7 +88,7 @@ TEST_F(Worker, ANameBelongsToOneWorkerUntilItsHostIsRemoved) {
   ASSERT_TRUE(cluster_->start_worker(0).ok());
   EXPECT_TRUE(logs(0, "orphan: job")) << "what it finds running it ends";
   EXPECT_TRUE(wait_until([&] { return !std::filesystem::exists(proc); }, kLimit));
-  EXPECT_TRUE(logs(0, "belongs to another worker")) << log_of_worker(0);
+  EXPECT_TRUE(logs(0, "belongs to a worker with")) << log_of_worker(0);
   EXPECT_TRUE(logs(0, "xce host remove host1"));
   EXPECT_TRUE(shows({"hosts"}, "UNREACHABLE")) << "its hellos do not keep up the host";
   EXPECT_EQ(client.jobs()[id].state, XCE_JOB_RUNNING);

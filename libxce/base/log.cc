@@ -71,7 +71,7 @@ class StderrSink final : public spdlog::sinks::base_sink<std::mutex> {
   void sink_it_(const spdlog::details::log_msg& message) override {
     if (left_out_ > 0) {
       const std::string words =
-          std::to_string(left_out_) + " lines are missing here: nobody read this log";
+          std::to_string(left_out_) + " log lines were dropped because the log was not being read";
       if (!write(spdlog::details::log_msg(message.time, {}, message.logger_name,
                                           spdlog::level::warn, words))) {
         ++left_out_;

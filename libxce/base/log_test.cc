@@ -62,7 +62,7 @@ TEST(Log, ALogThatNobodyReadsStopsNobody) {
   dup2(before, STDERR_FILENO);
   EXPECT_LT(took, std::chrono::seconds(5));
   EXPECT_GT(read_back.size(), 32'000u);
-  EXPECT_NE(rest.find("lines are missing here"), std::string::npos) << rest;
+  EXPECT_NE(rest.find("log lines were dropped"), std::string::npos) << rest;
   EXPECT_NE(rest.find("the last"), std::string::npos) << rest;
 }
 

@@ -78,7 +78,7 @@ class Table final : public CLI::Config {
     const auto add = [&](const toml::node& value) {
       std::optional<std::string> text = text_of(value);
       if (!text)
-        throw wrong("[" + name_ + "] " + key + " must be a text, a number or true or false");
+        throw wrong("[" + name_ + "] " + key + " must be a string, a number, true or false");
       item.inputs.push_back(*std::move(text));
     };
     if (const toml::array* const list = node.as_array())
@@ -101,7 +101,8 @@ class Table final : public CLI::Config {
 void use_settings_file(CLI::App* app, const std::string& table, Masters masters) {
   app->config_formatter(std::make_shared<Table>(app, table, masters));
   app->set_config("--config", kFile,
-                  "file whose [" + table + "] gives what neither flags nor the environment do");
+                  "settings file; its [" + table +
+                      "] table applies where no flag or environment variable is set");
 }
 
 }  // namespace xce

@@ -75,7 +75,7 @@ TEST_F(SettingsFileTest, MistakesAreNamedWithTheFileAndTheWayOut) {
               HasSubstr("[worker] has no setting 'cpu' (xcecd --help lists its flags)"));
   EXPECT_THAT(parse("[worker]\n\ncpus = \n"), HasSubstr(".toml: line 3: "));
   EXPECT_THAT(parse("worker = 1\n"), HasSubstr("worker must be a table"));
-  EXPECT_THAT(parse("[worker]\ncpus = {}\n"), HasSubstr("cpus must be a text, a number"));
+  EXPECT_THAT(parse("[worker]\ncpus = {}\n"), HasSubstr("cpus must be a string, a number"));
   EXPECT_THAT(parse("[worker]\ncpus = 'many'\n"), HasSubstr("many"));
 }
 

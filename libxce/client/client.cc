@@ -136,7 +136,7 @@ int xcecli_ctx_init(xcecli_ctx_t* out, const xce_client_config_t* config) {
     // The controllers will take our word for it: no other name will do.
     const std::optional<std::string> user = effective_user();
     if (!user)
-      return refused("the name services of this host do not tell who runs this; try again");
+      return refused("cannot look up the current user in this host's name service; try again");
     std::snprintf(own.user, sizeof own.user, "%s", user->c_str());
   }
   *out = new (std::nothrow) xcecli_ctx(own, std::move(tls));

@@ -20,16 +20,16 @@ constexpr Entry kEntries[] = {
     {E_XCE_NOT_READY, "E_XCE_NOT_READY",
      "the cluster is not ready: no controller serves as primary now", true},
     {E_XCE_OUTCOME_UNKNOWN, "E_XCE_OUTCOME_UNKNOWN",
-     "the request may or may not have been applied: ask before doing it again", false},
+     "the request may or may not have been applied: check before you repeat it", false},
     {E_XCE_DUP_JOB, "E_XCE_DUP_JOB", "a job with this submit key exists already", false},
-    {E_XCE_AUTH, "E_XCE_AUTH", "who you are could not be established", false},
-    {E_XCE_PERM, "E_XCE_PERM", "you may not do this", false},
+    {E_XCE_AUTH, "E_XCE_AUTH", "authentication failed", false},
+    {E_XCE_PERM, "E_XCE_PERM", "permission denied", false},
     {E_XCE_INVALID, "E_XCE_INVALID", "the request is not valid", false},
     {E_XCE_NOENT, "E_XCE_NOENT", "no such job, host or queue", false},
-    {E_XCE_STALE, "E_XCE_STALE", "overtaken by a newer attempt, epoch or revision", false},
+    {E_XCE_STALE, "E_XCE_STALE", "superseded by a newer attempt, epoch or revision", false},
     {E_XCE_BUSY, "E_XCE_BUSY", "a limit was reached: try again later", true},
     {E_XCE_FORKED, "E_XCE_FORKED",
-     "this context belongs to the parent process: make one after fork", false},
+     "this context belongs to the parent process: create a new one after fork", false},
 };
 
 const Entry* find(int status) {

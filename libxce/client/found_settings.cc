@@ -39,7 +39,7 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
     if (node == nullptr) return std::string();
     if (const auto value = node->value<std::string>()) return *value;
     return absl::InvalidArgumentError(
-        absl::StrCat(path, ": ", key, " must be a text; write ", key, " = \"", example, "\""));
+        absl::StrCat(path, ": ", key, " must be a string; write ", key, " = \"", example, "\""));
   } catch (const toml::parse_error& error) {
     return absl::InvalidArgumentError(absl::StrCat(path, ":", error.source().begin.line, ": ",
                                                    std::string(error.description()),

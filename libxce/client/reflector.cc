@@ -99,15 +99,16 @@ void Reflector::report(int status, const std::string& why, bool go_on) {
   }
   if (!reached_) return log_line(XCE_LOG_WARN, unreached_line(failures, why, go_on));
   if (status == -E_XCE_STALE)
-    return log_line(XCE_LOG_WARN, "the controllers have given this member up: joining again");
+    return log_line(XCE_LOG_WARN,
+                    "the controllers have dropped this client's session: joining again");
   if (!refused)
-    return log_line(XCE_LOG_WARN, absl::StrCat("not in step with the cluster (attempt ", failures,
+    return log_line(XCE_LOG_WARN, absl::StrCat("not in sync with the cluster (attempt ", failures,
                                                "), trying again: ", why));
   if (why == refusal_ && steady_ms() - refusal_ms_ < kRefusalAgainMs) return;
   refusal_ = why;
   refusal_ms_ = steady_ms();
-  log_line(XCE_LOG_ERROR, absl::StrCat("the controllers refuse the join: ", why,
-                                       "; it is tried again now and then"));
+  log_line(XCE_LOG_ERROR,
+           absl::StrCat("the controllers refuse the join: ", why, "; retrying periodically"));
 }
 
 void Reflector::rest() {

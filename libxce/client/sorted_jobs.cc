@@ -72,7 +72,8 @@ Place place_of(const Sorting& sorting, bool descending) {
   if (parts.size() != 6 || parts[0] != sorting.by || parts[1] != word_of(descending) ||
       !absl::SimpleAtob(parts[2], &place.last) || !absl::SimpleAtoi(parts[3], &place.number) ||
       !absl::SimpleAtoi(parts[4], &place.id))
-    throw BadRequest("page_token is none of this listing; take next_page_token of the page before");
+    throw BadRequest(
+        "page_token does not belong to this listing; use next_page_token from the previous page");
   place.text = parts[5];
   return place;
 }
@@ -83,7 +84,7 @@ int sorted_jobs(const Sorting& sorting, JobFilter filter, std::chrono::seconds p
                 const ReadJobs& read, SortedPage* out) {
   const Key* const key = std::find_if(std::begin(kKeys), std::end(kKeys),
                                       [&](const Key& one) { return sorting.by == one.name; });
-  if (key == std::end(kKeys)) throw BadRequest("jobs cannot be sorted by that; see docs/reference/c-api.md");
+  if (key == std::end(kKeys)) throw BadRequest("unknown sort key; see docs/reference/c-api.md");
   const Before before{filter.descending};
   std::optional<Place> after;
   if (!sorting.token.empty()) after = place_of(sorting, filter.descending);

@@ -323,7 +323,7 @@ std::string refusal(const std::string& text) {
 
 TEST(Request, RefusalsSayWhatToDo) {
   const std::pair<const char*, const char*> cases[] = {
-      {"{", "no JSON"},
+      {"{", "not valid JSON"},
       {"[]", "must be a JSON object"},
       {R"({"command": [[[[[[[[[[["x"]]]]]]]]]]]})", "more than 8 deep"},
       {"null", "must be a JSON object"},
@@ -334,7 +334,7 @@ TEST(Request, RefusalsSayWhatToDo) {
       {R"({"command": "x"})", "command must be a list"},
       {R"({"command": [""]})", "empty"},
       {R"({"command": ["x"], "script": "#!/bin/sh"})", "not both"},
-      {R"({"command": ["x"], "args": ["y"]})", "args are a script's"},
+      {R"({"command": ["x"], "args": ["y"]})", "args is only for a script"},
       {R"({"script": "echo"})", "#!"},
       {R"({"command": ["x"], "array": "9-1"})", "neither an index nor a range"},
       {R"({"command": ["x"], "array": "0-200000"})", "more than 100000"},

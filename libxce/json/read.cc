@@ -72,7 +72,7 @@ void read_body(JsonReader* in, JobSpec* spec) {
   if (!command.empty() && !body.script.empty())
     throw BadRequest("give either command or script, not both");
   if (!command.empty() && !body.args.empty())
-    throw BadRequest("args are a script's; put those of command into command");
+    throw BadRequest("args is only for a script; put a command's arguments into command");
   if (!command.empty() && command[0].empty())
     throw BadRequest("the first word of command is the program; it is empty");
   if (!body.script.empty() && !absl::StartsWith(body.script, "#!"))
@@ -121,8 +121,8 @@ const JsonRequest* JsonReader::find(const std::string& key) {
 void JsonReader::finish() const {
   for (const auto& [key, value] : from_.items())
     if (known_.count(key) == 0)
-      throw BadRequest(absl::StrCat("there is no '", key.substr(0, 100), "' here; known are ",
-                                    absl::StrJoin(known_, ", ")));
+      throw BadRequest(absl::StrCat("there is no '", key.substr(0, 100),
+                                    "' here; the known keys are ", absl::StrJoin(known_, ", ")));
 }
 
 JsonRequest parse_request(const char* text) {
@@ -136,7 +136,7 @@ JsonRequest parse_request(const char* text) {
     return true;
   };
   JsonRequest out = JsonRequest::parse(all, check, false);
-  if (out.is_discarded()) throw BadRequest("the request is no JSON");
+  if (out.is_discarded()) throw BadRequest("the request is not valid JSON");
   return out;
 }
 

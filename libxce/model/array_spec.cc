@@ -23,7 +23,7 @@ std::string read_range(std::string_view text, std::vector<uint32_t>* to) {
   const std::string_view ends = text.substr(0, colon);
   const size_t dash = ends.find('-');
   uint32_t first, last, step = 1;
-  if (!read_number(ends.substr(0, dash), &first)) return "no index where one should be";
+  if (!read_number(ends.substr(0, dash), &first)) return "an index is missing";
   last = first;
   if (dash != ends.npos && !read_number(ends.substr(dash + 1), &last)) return "a range has no end";
   if (colon != text.npos && dash == ends.npos) return "a step needs a range";

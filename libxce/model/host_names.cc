@@ -52,7 +52,7 @@ absl::StatusOr<HostNames::Pattern> HostNames::parse_name(std::string_view text) 
     const size_t open = std::min(text.find('['), text.size());
     part.text = std::string(text.substr(0, open));
     if (part.text.find_first_of("] \t\n") != std::string::npos)
-      return wrong(all, "a name has no ] or blank");
+      return wrong(all, "stray ] or blank in name");
     text.remove_prefix(open);
     if (!text.empty()) {
       const size_t close = text.find(']');
@@ -66,10 +66,10 @@ absl::StatusOr<HostNames::Pattern> HostNames::parse_name(std::string_view text) 
         Range range;
         range.digits = dash;
         if (!read_number(one.substr(0, dash), &range.first))
-          return wrong(all, "between brackets stand numbers");
+          return wrong(all, "brackets can only hold numbers");
         range.last = range.first;
         if (dash < one.size() && !read_number(one.substr(dash + 1), &range.last))
-          return wrong(all, "between brackets stand numbers");
+          return wrong(all, "brackets can only hold numbers");
         if (range.last < range.first) return wrong(all, "a range begins with its smaller number");
         part.ranges.push_back(range);
         if (end == ranges.size()) break;

@@ -92,7 +92,7 @@ absl::StatusOr<Key> read_open_key(const std::string& pem) {
   char curve[32] = "";
   if (key == nullptr || EVP_PKEY_get_group_name(key.get(), curve, sizeof curve, nullptr) != 1 ||
       std::strcmp(curve, "prime256v1") != 0)
-    return absl::InvalidArgumentError("that is no public key of the curve P-256 in PEM");
+    return absl::InvalidArgumentError("not a P-256 public key in PEM format");
   return key;
 }
 
@@ -100,7 +100,7 @@ absl::Status check_identity(const CertIdentity& identity) {
   if (!valid_cert_name(identity.name))
     return absl::InvalidArgumentError(
         StrCat("the name '", identity.name,
-               "' cannot stand in a certificate: 1 to 255 letters, digits and . _ - @ +"));
+               "' cannot be used in a certificate: use 1 to 255 letters, digits and . _ - @ +"));
   uint64_t id = 0;
   if (identity.role == Role::kController &&
       (!absl::SimpleAtoi(identity.name, &id) || id == 0 || StrCat(id) != identity.name))
@@ -131,8 +131,8 @@ absl::Status pki_init(const std::string& dir) {
     if (key == nullptr && exists(file))
       return absl::AlreadyExistsError(
           StrCat(dir, file,
-                 " exists already: a new authority would make every certificate of the "
-                 "old one worthless; choose another directory"));
+                 " exists already: a new authority would invalidate every certificate of the old "
+                 "one; choose another directory"));
   ERR_clear_error();
   if (key == nullptr) key.reset(EVP_EC_gen("P-256"));
   if (key == nullptr) return openssl_error("making a key");
@@ -263,7 +263,7 @@ absl::StatusOr<bool> pki_is_due(const std::string& certificate) {
                                  X509_get0_notAfter(cert.get())) == 1 &&
                   ASN1_TIME_diff(&left_days, &left_s, nullptr, X509_get0_notAfter(cert.get())) == 1;
   ERR_clear_error();
-  if (!ok) return absl::InvalidArgumentError(StrCat(certificate, " is no certificate"));
+  if (!ok) return absl::InvalidArgumentError(StrCat(certificate, " is not a certificate"));
   return 3 * (left_days * kDayS + left_s) < all_days * kDayS + all_s;
 }
 

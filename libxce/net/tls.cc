@@ -69,11 +69,11 @@ absl::StatusOr<CertIdentity> identity_of(X509* certificate, X509* signer) {
   if (signer == nullptr || is_proxy(signer)) return InvalidArgumentError("no daemon has signed it");
   const auto voucher = parse_cert_uris(uris_of(signer));
   if (!voucher.ok() || (voucher->role != Role::kController && voucher->role != Role::kWorker))
-    return InvalidArgumentError("only controllers and workers vouch for people");
+    return InvalidArgumentError("only controllers and workers may authenticate users");
   const X509_NAME* subject = X509_get_subject_name(certificate);
   const ASN1_STRING* last =
       X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, X509_NAME_entry_count(subject) - 1));
-  if (last == nullptr) return InvalidArgumentError("it names nobody");
+  if (last == nullptr) return InvalidArgumentError("it names no user");
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(absl::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(last)),
                                        ASN1_STRING_length(last)),
@@ -318,11 +318,13 @@ absl::Status TlsContext::load_vouched(const std::string& vouchers) {
   if (proxy == nullptr || signer == nullptr || SSL_CTX_use_certificate(ctx, proxy.get()) != 1 ||
       SSL_CTX_add1_chain_cert(ctx, signer.get()) != 1 ||
       SSL_CTX_use_PrivateKey(ctx, key.get()) != 1)
-    return InvalidArgumentError("the voucher's certificate cannot be used: " + openssl_reason());
+    return InvalidArgumentError("the certificate from the authentication service cannot be used: " +
+                                openssl_reason());
   auto own = identity_of(proxy.get(), signer.get());
   // Or somebody on the network could have us submit our secrets under his name.
   if (!own.ok() || (!vouched->local && own->uid != geteuid()))
-    return InvalidArgumentError("the voucher's certificate is not for this user");
+    return InvalidArgumentError(
+        "the certificate from the authentication service is not for this user");
   own_ = *std::move(own);
   return absl::OkStatus();
 }
@@ -407,7 +409,7 @@ void TlsCredentials::Shared::look() {
       context = *std::move(fresh);
       loaded_s = std::time(nullptr);
     } else {
-      complaint = StrCat("the TLS files have changed and cannot be used; going on with the old: ",
+      complaint = StrCat("the TLS files have changed and cannot be used; keeping the old ones: ",
                          fresh.status().message());
     }
   }
@@ -517,7 +519,7 @@ int TlsSession::on_verify(int ok, void* opaque) {
 }
 
 const char* TlsSession::outdated(const TlsContext& now) const {
-  if (ends_s_ != 0 && now.time_s() > ends_s_) return "its certificate has ended";
+  if (ends_s_ != 0 && now.time_s() > ends_s_) return "its certificate has expired";
   for (const std::string& number : shown_)
     if (now.revoked_.count(number) != 0) return "its certificate was revoked";
   return nullptr;
@@ -539,12 +541,12 @@ absl::Status TlsSession::failure(int rv) {
           StrCat("its certificate is not accepted: ",
                  why_.empty() ? words_of(verified, context_->time_s()) : why_));
     if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE)
-      return absl::UnauthenticatedError("it has shown no certificate");
+      return absl::UnauthenticatedError("it presented no certificate");
     const int alert = reason - SSL_AD_REASON_OFFSET;
     if (alert == SSL_AD_PROTOCOL_VERSION)  // kTlsMismatch
       return absl::UnauthenticatedError(
-          "it does not use TLS 1.3: leave tls_ca, tls_cert and tls_key away if its cluster is "
-          "without TLS");
+          "it does not use TLS 1.3: unset tls_ca, tls_cert and tls_key if its cluster does not use "
+          "TLS");
     // 42 to 49: bad, unsupported, revoked, expired, unknown certificate, illegal parameter, unknown
     // CA, access denied; 116: certificate required.
     if ((alert >= 42 && alert <= 49 && alert != 47) || alert == 116)

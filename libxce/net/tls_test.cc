@@ -343,7 +343,7 @@ TEST_F(TlsTest, ARevokedCertificateIsRefusedAndItsOpenConnectionIsOutdated) {
   };
   EXPECT_EQ(outdated(), nullptr);
   (*credentials)->set_time_s(time(nullptr) + int64_t{kCertDays + 1} * 86400);
-  EXPECT_STREQ(outdated(), "its certificate has ended");
+  EXPECT_STREQ(outdated(), "its certificate has expired");
   (*credentials)->set_time_s(time(nullptr));
 
   issue(Role::kUser, "ann");  // renewed: both are revoked

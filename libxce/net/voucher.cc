@@ -80,7 +80,8 @@ absl::StatusOr<Vouched> ask_vouchers(const std::string& vouchers, const std::str
     }
   }
   return absl::UnavailableError(
-      "nobody vouches for you on this machine: root can start xce-certificates or munge here" +
+      "no service on this machine can authenticate you: root can start xce-certificates or munge "
+      "here" +
       failures);
 }
 
@@ -105,7 +106,7 @@ absl::StatusOr<Applicant> read_applicant(int fd, const std::string& line) {
     // On the network the kernel answers, too: with the uid -1.
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 ||
         peer.uid == static_cast<uid_t>(-1))
-      return absl::UnauthenticatedError("only munge names users on the network");
+      return absl::UnauthenticatedError("only munge can authenticate users over the network");
     out.uid = peer.uid;
     out.gid = peer.gid;
   }

@@ -71,7 +71,7 @@ void LicenseProgram::compare() {
   const absl::StatusOr<std::vector<License>> licenses =
       end.failure.empty() ? parse_licenses(end.output) : absl::AbortedError(end.failure);
   if (!licenses.ok()) {
-    log_(XCE_LOG_WARN, absl::StrCat("licences stay as they are: ", options_.program, ": ",
+    log_(XCE_LOG_WARN, absl::StrCat("license counts were not updated: ", options_.program, ": ",
                                     std::string(licenses.status().message())));
     return;
   }
@@ -89,7 +89,7 @@ void LicenseProgram::compare() {
     if (stop_) return;
     if (link_->write(change) < 0) {
       log_(XCE_LOG_WARN,
-           absl::StrCat("licence ", license.name, " stays as it is: ", link_->last_error()));
+           absl::StrCat("license ", license.name, " was not updated: ", link_->last_error()));
     }
   }
 }

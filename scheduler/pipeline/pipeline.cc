@@ -187,8 +187,9 @@ void Pipeline::watch_the_active_one() {
     overdue_job_ = job;
     overdue_since_ms_ = now;
   } else if (job != 0 && now - overdue_since_ms_ >= options_.takeover_ms) {
-    log_(XCE_LOG_WARN, absl::StrCat("job ", job, " could have started ", now - overdue_since_ms_,
-                                    " ms ago: the active scheduler does not work, taking over"));
+    log_(XCE_LOG_WARN,
+         absl::StrCat("job ", job, " could have started ", now - overdue_since_ms_,
+                      " ms ago: the active scheduler is not making progress, taking over"));
     overdue_job_ = 0;
     session_.rejoin();
   }

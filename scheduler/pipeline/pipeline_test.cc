@@ -365,7 +365,7 @@ TEST_F(PipelineTest, TakesOverFromOneThatStartsNothing) {
   EXPECT_EQ(settled([&] { return port.joins(); }), 1u);  // nothing waits: nothing is wrong
   port.submit(1);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 1; }));
-  EXPECT_TRUE(warned("does not work, taking over"));
+  EXPECT_TRUE(warned("making progress, taking over"));
 }
 
 TEST_F(PipelineTest, AsksForTheFateOfDependencies) {

@@ -71,7 +71,7 @@ std::string report_text(const std::string& file, const Trace& trace, uint32_t cp
   }
   if (trace.no_run_time > 0) {
     absl::StrAppend(&out, "  ", of(trace.no_run_time, "job"),
-                    " left out: run time or processors are not known\n");
+                    " left out: run time or CPU count is unknown\n");
   }
   if (trace.partial > 0)
     absl::StrAppend(&out, "  ", of(trace.partial, "line"),
@@ -134,16 +134,15 @@ int run_sim(const SimFlags& flags) {
   SimOptions machine;
   if (!flags.hosts.empty() && !parse_hosts(flags.hosts, &machine)) {
     return fail(absl::StrCat("--hosts ", flags.hosts,
-                             ": give hosts and the processors of each, "
-                             "such as 64x16"));
+                             ": give the number of hosts and the CPUs per host, such as 64x16"));
   }
   const uint32_t cpus = !flags.hosts.empty() ? machine.hosts * machine.cpus
                         : flags.cpus > 0     ? flags.cpus
                                              : trace->cpus;
   if (cpus == 0) {
-    return fail(absl::StrCat(flags.trace,
-                             ": has no MaxProcs and no MaxNodes header; give the number of "
-                             "processors with --cpus N"));
+    return fail(absl::StrCat(
+        flags.trace,
+        ": has no MaxProcs and no MaxNodes header; give the number of CPUs with --cpus N"));
   }
   std::vector<PolicyResult> results;
   for (const std::string& name : flags.policy) {
@@ -181,20 +180,20 @@ SimCommand::SimCommand(CLI::App* app) {
       ->capture_default_str()
       ->needs(sim)
       ->group(group);
-  app->add_option("--cpus", flags_.cpus, "processors, instead of what the trace's header says")
+  app->add_option("--cpus", flags_.cpus, "number of CPUs; default: from the trace's header")
       ->check(CLI::Range(1u, 1'000'000'000u))
       ->group(group);
   app->add_option("--hosts", flags_.hosts,
-                  "hosts and the processors of each, such as 64x16, instead of one pool")
+                  "number of hosts and CPUs per host, such as 64x16, instead of one pool")
       ->needs(sim)
       ->group(group);
   app->add_flag("--json", flags_.json, "print JSON")->needs(sim)->group(group);
   generated_ = app->add_option("--sim-generate", generate_.jobs,
-                               "print a made-up trace of so many jobs, and exit")
+                               "print a synthetic trace with this number of jobs, and exit")
                    ->check(CLI::Range(1, 10'000'000))
                    ->excludes(sim)
                    ->group(group);
-  app->add_option("--seed", generate_.seed, "of the made-up trace")
+  app->add_option("--seed", generate_.seed, "random seed of the synthetic trace")
       ->capture_default_str()
       ->group(group);
 }

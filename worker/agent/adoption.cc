@@ -114,7 +114,7 @@ void Supervisor::adopt(Key key, const std::map<Key, Outbox::LaunchState>& launch
     look_at(key, true);
     return;
   }
-  spdlog::info("job {} (attempt {}) goes on: its shepherd lives", key.job, key.attempt);
+  spdlog::info("job {} (attempt {}) is still running under its shepherd", key.job, key.attempt);
   if (status.started && status.started->boot_id == boot_id_ &&
       start_ticks(status.started->shepherd_pid) == status.started->shepherd_start_ticks) {
     watch(key, status.started->shepherd_pid);

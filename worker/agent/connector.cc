@@ -100,15 +100,17 @@ int Connector::check_cluster(const xce_hello_t& hello) {
           "this worker's data directory belongs to cluster {}, but the controllers are of cluster "
           "{}, which does not know it: give it another --data-dir, or remove the old one once its "
           "jobs have ended. If that cluster was restored from a backup older than this worker, "
-          "remove {}; jobs that the backup does not know are ended then",
+          "remove {}; jobs that are not in the backup are then killed",
           known, hello.cluster_id, file);
       if (on_fatal_) on_fatal_();
       return -ECANCELED;
     }
   }
   if (known != 0 && known != hello.cluster_id)
-    spdlog::warn("cluster {} was restored from a backup, as cluster {}: this worker goes on there",
-                 known, hello.cluster_id);
+    spdlog::warn(
+        "cluster {} was restored from a backup, as cluster {}: this worker now belongs to that "
+        "cluster",
+        known, hello.cluster_id);
   cluster_ = hello.cluster_id;
   if (known != cluster_ && !file.empty()) remember_cluster(hello);
   return 0;

@@ -107,18 +107,18 @@ void remove_directory(const std::string& path) {
 std::string refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
                     const UserOnHost& user) {
   const std::string who =
-      absl::StrCat("host ", host, " runs no jobs of ", spec.user, " (user ", spec.uid, ")");
+      absl::StrCat("host ", host, " does not run jobs of ", spec.user, " (user ", spec.uid, ")");
   if (user.name.empty())
-    return absl::StrCat(who, ": it has no user of that number; its administrator can add one");
+    return absl::StrCat(who, ": it has no user with that UID; its administrator can add one");
   if (user.name != spec.user)
-    return absl::StrCat(who, ": there that number belongs to ", user.name,
-                        "; its administrator can make the numbers the same everywhere");
+    return absl::StrCat(who, ": on that host the UID belongs to ", user.name,
+                        "; its administrator can make UIDs the same on all hosts");
   if (spec.uid == 0 && !settings.allow_root_jobs)
     return absl::StrCat(who,
                         ": submit as another user, or have its administrator start xcecd with ",
                         "--allow-root-jobs");
   if (spec.uid != 0 && spec.uid < settings.min_uid)
-    return absl::StrCat(who, ": the lowest user number there is ", settings.min_uid,
+    return absl::StrCat(who, ": the lowest UID allowed there is ", settings.min_uid,
                         "; its administrator can lower it (xcecd --min-uid)");
   return "";
 }

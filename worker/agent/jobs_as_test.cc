@@ -67,7 +67,7 @@ TEST_F(JobsAs, RootIsRefusedUnlessAllowed) {
             std::string::npos);
   settings.allow_root_jobs = true;
   EXPECT_EQ(refusal(settings, "n1", spec, person(0, "root")), "");
-  EXPECT_NE(refusal(settings, "n1", spec, person(0, "")).find("no user of that number"),
+  EXPECT_NE(refusal(settings, "n1", spec, person(0, "")).find("no user with that UID"),
             std::string::npos);
 }
 
@@ -89,11 +89,11 @@ TEST_F(JobsAs, NameServicesThatHangDelayNobodyElseAndGiveTheJobBack) {
   hang_ = true;
   dispatch(17, "ann", geteuid());
   const int joins_before = joins();
-  ASSERT_TRUE(eventually([&] { return told_fault().find("name services") != std::string::npos; }))
+  ASSERT_TRUE(eventually([&] { return told_fault().find("name service") != std::string::npos; }))
       << "the supervisor goes on, and the host says what is wrong";
   EXPECT_GT(joins(), joins_before);
   EXPECT_TRUE(reaches(17, JobState::kPending)) << "given back: " << message(17);
-  EXPECT_NE(message(17).find("name services"), std::string::npos) << message(17);
+  EXPECT_NE(message(17).find("name service"), std::string::npos) << message(17);
 }
 
 TEST_F(JobsAs, WithoutTheUsersGroupsNothingStarts) {

@@ -29,7 +29,7 @@ void Supervisor::renew_now(const RenewLease& renewal) {
     lease.epoch = (uint64_t{random()} << 32) | random() | 1;
   }
   if (!write_lease(options_.data_dir, lease)) {
-    spdlog::error("the lease in {} cannot be written: {}; jobs that ask to be requeued will end",
+    spdlog::error("the lease in {} cannot be written: {}; jobs with --requeue will be stopped",
                   options_.data_dir, std::strerror(errno));
     return;
   }
@@ -83,7 +83,7 @@ void Supervisor::look_at_health() {
   if (now.empty())
     spdlog::info("this host can start jobs again");
   else
-    spdlog::error("this host can start no jobs and drains itself: {}", now);
+    spdlog::error("this host cannot start jobs and is draining itself: {}", now);
   if (on_fault_) on_fault_();
   if (now.empty()) launch_put_off();
 }

@@ -43,8 +43,8 @@ void Supervisor::end_orphans() {
       any = true;
       if (told.insert(process.job_dir_name).second)
         spdlog::warn(
-            "orphan: job {} runs here (process {}), but this worker's data directory knows nothing "
-            "of it; it is ended",
+            "orphan: job {} runs here (process {}), but this worker's data directory has no record "
+            "of it; killing it",
             process.job_dir_name, process.pid);
       const pid_t shepherd = shepherd_above(process.pid, options_.data_dir);
       if (shepherd == 0 || passed_ms > kOrderlyMs) {
@@ -57,7 +57,7 @@ void Supervisor::end_orphans() {
     }
     if (!any) break;
     if (passed_ms > kOrderlyMs + kKillMs) {
-      spdlog::error("some orphans could not be ended; see ps");
+      spdlog::error("some orphans could not be killed; see ps");
       break;
     }
     usleep(kPauseUs);

@@ -50,10 +50,9 @@ absl::Status failed(const char* to, const std::string& path) {
 }
 
 absl::Status damaged(const std::string& path, const std::string& where) {
-  return absl::FailedPreconditionError(
-      absl::StrCat(path, " is damaged ", where,
-                   ": move this file away and start again; what became of its jobs and was not "
-                   "reported yet is lost"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      path, " is damaged ", where,
+      ": move this file away and start again; job results that were not yet reported are lost"));
 }
 
 }  // namespace
@@ -89,7 +88,7 @@ absl::Status Outbox::load() {
       return damaged(path_, absl::StrCat("at byte ", whole));
   }
   if (whole != bytes.size() && ftruncate(fd_, static_cast<off_t>(whole)) != 0)
-    return failed("cut the torn end off", path_);
+    return failed("truncate the incomplete end of", path_);
   file_bytes_ = whole;
   try {
     take(records);

@@ -266,8 +266,8 @@ void Supervisor::confirm_now(uint64_t seq) {
 void Supervisor::joined_now(const JoinedAt& joined) {
   if (joined.revision < revision_ || joined.applied < outbox_->confirmed()) {
     spdlog::warn(
-        "the controllers have lost their past (revision {}, was {}): the numbers of jobs and "
-        "reports start anew",
+        "the controllers' state went back (revision {}, was {}): job IDs and report numbers start "
+        "again",
         joined.revision, revision_);
     step(ControllersReset{});
   }
@@ -519,7 +519,7 @@ void Supervisor::vanished(Key key, const Status& status) {
   vanishing_[key] = {store_.launched(key)
                          ? "the process that watches it (its shepherd) was killed"
                          : absl::StrCat("its directory on host ", options_.host,
-                                        " was removed while it ran, and with it how it ended"),
+                                        " was removed while it ran, so its exit status is unknown"),
                      monotonic_ms() + kVanishingMs, cgroups_of(key)};
 }
 

@@ -51,8 +51,8 @@ bool find_groups(const std::string& name, gid_t gid, std::vector<uint32_t>* out)
 
 absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid, int error, const passwd* found) {
   const auto failed = [&](const char* what) {
-    return absl::UnavailableError(absl::StrCat("the name services of this host do not tell the ",
-                                               what, " of user ", uid, ": ", std::strerror(errno)));
+    return absl::UnavailableError(absl::StrCat("this host's name service cannot look up the ", what,
+                                               " of user ", uid, ": ", std::strerror(errno)));
   };
   if (found == nullptr && error != 0 && error != ENOENT && error != ESRCH) {
     errno = error;
@@ -150,9 +150,8 @@ std::optional<absl::StatusOr<UserOnHost>> UserDirectory::find(uint32_t uid, uint
   // An older answer serves while the name services are asked anew, or are away.
   if (good && age < kKeptMs) return entry.answer;
   if (now - entry.wanted_ms < state_->deadline_ms) return std::nullopt;
-  return absl::UnavailableError(
-      absl::StrCat("the name services of this host have not told who user ", uid, " is for ",
-                   state_->deadline_ms / 1000, " s"));
+  return absl::UnavailableError(absl::StrCat("this host's name service has not answered for user ",
+                                             uid, " within ", state_->deadline_ms / 1000, " s"));
 }
 
 absl::StatusOr<UserOnHost> UserDirectory::wait(uint32_t uid, uint32_t gid) {

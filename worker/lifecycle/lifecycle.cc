@@ -132,9 +132,9 @@ void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
     report.outcome = JobState::kLost;
     report.why = Why::kHostLost;
     report.message = "lost on host " + host_ +
-                     ": its worker knows nothing of this attempt (was its data directory removed?)";
+                     ": its worker has no record of this attempt (was its data directory removed?)";
     out->push_back(
-        Note{true, words(key) + " is said to run here, but is unknown: reported as lost"});
+        Note{true, words(key) + " should be running here, but is unknown: reported as lost"});
     end(key, &jobs_.emplace(key, local).first->second, report, out);
     return;
   }

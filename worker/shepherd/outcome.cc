@@ -16,10 +16,10 @@ namespace {
 
 constexpr char kNotOpened[] =
     "it had not started: its input and output were still being opened (a FIFO that nobody reads, "
-    "or a file server that is away?)";
+    "or an unreachable file server?)";
 constexpr char kNoSessionYet[] =
     "it had not started: its PAM session, its input or its output were still being opened (a PAM "
-    "module that hangs, a FIFO that nobody reads, or a file server that is away?)";
+    "module that hangs, a FIFO that nobody reads, or an unreachable file server?)";
 
 // "" or, when the file system of that output file is full, "cannot write FILE: No space left on
 // device". `root`: for a writer who may use what is reserved for root.

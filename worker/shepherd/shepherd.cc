@@ -44,11 +44,10 @@ constexpr int kBriefMs = 2;               // who ends within that has start and 
 constexpr int64_t kLookMs = 500;          // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;     // between two looks at a short lease that has expired
 constexpr char kLeaseRanOut[] =
-    "ended by its host: it asks to be requeued when its host is lost, and no controller renewed "
-    "the host's lease";
+    "stopped by its host: the job has --requeue, and no controller renewed the host's lease";
 constexpr char kGuardKilled[] =
-    "ended by its host: it asks to be requeued when its host is lost, and the process that would "
-    "end it in time (its guard) was killed";
+    "stopped by its host: the job has --requeue, and the process that enforces the host's lease "
+    "(its guard) was killed";
 constexpr char kHostStopped[] =
     "stopped because its host was shutting down, or its shepherd process was terminated";
 

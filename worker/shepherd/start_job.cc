@@ -245,7 +245,7 @@ std::string stage_error(const ShepherdSpec& spec, const JobPaths& paths, const s
       return with_errno("cannot mount the job's private /tmp and /dev/shm", error.error);
     case kStagePam:
       return "no PAM session for " + spec.pam_user + here + " (" + spec.pam_service +
-             "): " + error.reason + "; its administrator can look into the log of that host";
+             "): " + error.reason + "; an administrator can find the cause in that host's log";
     case kStageUser:
       return with_errno(
           "cannot become user " + std::to_string(spec.uid) + " (" + spec.job.spec.user + ")" + here,

@@ -52,8 +52,8 @@ std::string name(uint64_t id) { return absl::StrCat("controller ", id); }
 // The request may have been carried out, and undone since: the caller must look.
 MemberPlan undone() {
   return refuse(absl::UnknownError(
-      "the controllers have changed since this command began, and it may have been carried out "
-      "and undone: look at 'xce cluster status' before you ask again"));
+      "the cluster's membership has changed since this command began, so it may have been applied "
+      "and then undone: check 'xce cluster status' before you repeat it"));
 }
 
 MemberPlan busy(const MemberView& view) {
@@ -62,7 +62,7 @@ MemberPlan busy(const MemberView& view) {
       joining != nullptr
           ? absl::StrCat(name(joining->id),
                          " is still joining: wait until 'xce cluster status' shows it as a "
-                         "standby, or take it out with 'xce cluster remove ",
+                         "standby, or remove it with 'xce cluster remove ",
                          joining->id, "'")
           : std::string("another change of the controllers is under way: try again in a moment")));
 }
@@ -70,8 +70,8 @@ MemberPlan busy(const MemberView& view) {
 MemberPlan no_majority(const std::string& what) {
   return refuse(absl::FailedPreconditionError(
       absl::StrCat(what,
-                   " would leave no majority of voters within reach, and the cluster would "
-                   "stop: bring the others back first ('xce cluster status' shows them)")));
+                   " would leave no reachable majority of voters, and the cluster would stop: "
+                   "bring the others back first ('xce cluster status' shows them)")));
 }
 
 MemberPlan plan_add(const MemberView& view, const MemberChange& request) {
@@ -91,8 +91,9 @@ MemberPlan plan_add(const MemberView& view, const MemberChange& request) {
   if (request.resent && view.index > request.session_start_index) return undone();
   if (!view.committed || view.members.joining() != nullptr) return busy(view);
   if (view.members.all.size() >= kMaxMembers)
-    return refuse(absl::FailedPreconditionError(absl::StrCat(
-        "there are ", view.members.all.size(), " controllers, and no more can be: remove one")));
+    return refuse(absl::FailedPreconditionError(
+        absl::StrCat("there are ", view.members.all.size(),
+                     " controllers, which is the maximum: remove one first")));
   return then(MemberPlan::kAdd, {request.node_id, request.host, request.port, 0, false});
 }
 
@@ -105,10 +106,9 @@ MemberPlan plan_remove(const MemberView& view, const MemberChange& request) {
   }
   if (!view.committed) return busy(view);
   if (there->voter && view.members.voters() == 1)
-    return refuse(absl::FailedPreconditionError(
-        absl::StrCat(name(request.node_id),
-                     " is the last one: the cluster would be gone. Stop it instead, "
-                     "or add another one first")));
+    return refuse(absl::FailedPreconditionError(absl::StrCat(
+        name(request.node_id),
+        " is the last one and cannot be removed. Stop it instead, or add another one first")));
   const Member* const joining = view.members.joining();
   if (joining != nullptr && joining->id != request.node_id) return busy(view);
   if (there->voter && !keeps_majority(view, request.node_id))
@@ -125,10 +125,9 @@ MemberPlan plan_replace(const MemberView& view, const MemberChange& request) {
       rest.resent = false;
       return plan_add(view, rest);
     }
-    return refuse(absl::NotFoundError(
-        absl::StrCat("there is no controller ", request.node_id,
-                     " to replace: 'xce cluster status' lists them; 'xce cluster add' takes in a "
-                     "new one")));
+    return refuse(absl::NotFoundError(absl::StrCat(
+        "there is no controller ", request.node_id,
+        " to replace: 'xce cluster status' lists them; 'xce cluster add' adds a new one")));
   }
   Member to = {request.node_id, request.host.empty() ? there->host : request.host,
                request.host.empty() ? there->port : request.port, 0, false};
@@ -138,7 +137,7 @@ MemberPlan plan_replace(const MemberView& view, const MemberChange& request) {
   if (request.node_id == view.self || view.connected.count(request.node_id) != 0)
     return refuse(absl::FailedPreconditionError(
         absl::StrCat(name(request.node_id),
-                     " is there and in order: there is nothing to replace. To move it to another "
+                     " is running and healthy: there is nothing to replace. To move it to another "
                      "machine, add a new one and remove this one")));
   const Member* const other = view.members.at(to.host, to.port);
   if (other != nullptr && other->id != request.node_id)
@@ -246,7 +245,7 @@ MemberPlan plan_change(const MemberView& view, const MemberChange& request) {
     case MemberChange::kReplace: return plan_replace(view, request);
     case MemberChange::kTransfer: break;
   }
-  return refuse(absl::InvalidArgumentError("no such change of the controllers"));
+  return refuse(absl::InvalidArgumentError("unknown kind of membership change"));
 }
 
 }  // namespace xce::consensus

@@ -138,9 +138,9 @@ TEST(Members, RemovalsKeepAMajorityWithinReach) {
 TEST(Members, OnlyOneThatIsGoneIsReplaced) {
   MemberView view = three();
   expect_refused(plan_change(view, request(MemberChange::kReplace, 3)),
-                 absl::StatusCode::kFailedPrecondition, "in order");
+                 absl::StatusCode::kFailedPrecondition, "running and healthy");
   expect_refused(plan_change(view, request(MemberChange::kReplace, 1)),
-                 absl::StatusCode::kFailedPrecondition, "in order");
+                 absl::StatusCode::kFailedPrecondition, "running and healthy");
   view.connected.erase(3);
   const MemberPlan plan = plan_change(view, request(MemberChange::kReplace, 3));
   EXPECT_EQ(plan.next, MemberPlan::kSwap);

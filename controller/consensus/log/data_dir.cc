@@ -105,9 +105,9 @@ absl::Status DataDir::found_after(FileSystem* fs, const std::string& path, uint6
 absl::StatusOr<std::unique_ptr<DataDir>> DataDir::hold(FileSystem* fs, const std::string& path) {
   const auto identity = read_file(fs, path + "/" + kIdentityName);
   if (!identity.ok())
-    return absl::Status(
-        identity.status().code(),
-        absl::StrCat(path, " is no controller's: ", std::string(identity.status().message())));
+    return absl::Status(identity.status().code(),
+                        absl::StrCat(path, " is not a controller's data directory: ",
+                                     std::string(identity.status().message())));
   std::unique_ptr<DataDir> dir(new DataDir(fs, path, random_u64));
   const absl::Status status = dir->lock();
   if (!status.ok()) return status;
@@ -158,10 +158,9 @@ absl::Status DataDir::found(uint64_t node, const std::string& first_entry, size_
       if (name == "lock" || name == "log" || name == "snapshots" || name == "lost+found" ||
           name == kApplyMarkName || name.compare(0, std::strlen(kIdentityName), kIdentityName) == 0)
         continue;  // an earlier start may have got that far
-      return absl::FailedPreconditionError(
-          absl::StrCat(path_, " holds ", name,
-                       " and nothing of a controller's. Give a directory of its own with "
-                       "--data-dir."));
+      return absl::FailedPreconditionError(absl::StrCat(
+          path_, " holds ", name,
+          " and no controller data. Give the controller its own directory with --data-dir."));
     }
   }
   absl::Status status = LogStore::remove(fs_, log_path);

@@ -108,16 +108,15 @@ absl::Status file_error(int negative_errno, std::string_view what, const std::st
       return absl::ResourceExhaustedError(
           absl::StrCat(message, ". Free space on that file system."));
     case EIO:
-      return absl::DataLossError(absl::StrCat(message,
-                                              ". The disk does not keep what is written to it: "
-                                              "look at the kernel's log and replace the disk, then "
-                                              "bring this node back with `xce cluster replace`."));
+      return absl::DataLossError(
+          absl::StrCat(message,
+                       ". The disk is failing to store data: check the kernel log and replace the "
+                       "disk, then bring this node back with `xce cluster replace`."));
     case EROFS:
       return absl::UnavailableError(
           absl::StrCat(message,
-                       ". Linux makes a file system read-only after an error: look at the kernel's "
-                       "log, repair and remount "
-                       "it."));
+                       ". Linux makes a file system read-only after an error: check the kernel "
+                       "log, then repair and remount it."));
     case EACCES:
     case EPERM:
       return absl::PermissionDeniedError(

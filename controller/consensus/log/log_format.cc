@@ -307,7 +307,8 @@ absl::Status LogReplay::read_records(std::string_view file, std::string_view byt
       // written later.
       if (later_record_in(bytes, tail_.offset))
         return damage(
-            "it cannot be read, but later records can: this is no write cut short by a crash");
+            "it cannot be read, but later records can: the cause is not a write interrupted by a "
+            "crash");
       ended_ = true;
       torn_ = !all_zero(bytes.substr(tail_.offset));
       torn_segment_ = tail_.segment;
@@ -338,7 +339,7 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
       case kTermVote: {
         const auto term = in.take<uint64_t>();
         const auto vote = in.take<uint64_t>();
-        if (term < contents_.term) problem = "the term goes back";
+        if (term < contents_.term) problem = "the term decreases";
         contents_.term = term;
         contents_.vote = vote;
         break;
@@ -395,8 +396,8 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
   }
   if (problem == nullptr) return absl::OkStatus();
   // The checksum holds, so these bytes are what was written: a bug or a forged file, no bad disk.
-  return absl::DataLossError(absl::StrCat(std::string(file), " makes no sense at offset ", offset,
-                                          ": ", problem, ". ", way_out_));
+  return absl::DataLossError(absl::StrCat(std::string(file), " is invalid at offset ", offset, ": ",
+                                          problem, ". ", way_out_));
 }
 
 absl::Status LogReplay::finish(std::optional<uint64_t> mark) {

@@ -101,7 +101,8 @@ absl::Status LogStore::load() {
   if (!numbers.ok()) return numbers.status();
   LogReplay replay(
       salt_,
-      absl::StrCat("Do not delete it: what this node acknowledged may be in it. Move ", directory_,
+      absl::StrCat("Do not delete it: it may hold writes that this node acknowledged. Move ",
+                   directory_,
                    " and its parent's other files aside, then let the other controllers rebuild "
                    "this node with `xce cluster replace`, or restore a backup."));
   uint64_t expected = numbers->empty() ? 0 : numbers->front();

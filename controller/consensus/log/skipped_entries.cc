@@ -55,9 +55,9 @@ absl::Status skip_entry(FileSystem* fs, const std::string& data_dir, uint64_t in
   const uint64_t ended = (*mark)->ended();
   if (index == 0 || ended != index)
     return absl::FailedPreconditionError(absl::StrCat(
-        "entry ", index, " has not ended the controller of ", data_dir, ": ",
-        ended == 0 ? "none has. Start it"
-                   : absl::StrCat("entry ", ended, " has. Only that one can be skipped")));
+        "entry ", index, " has not crashed the controller of ", data_dir, ": ",
+        ended == 0 ? "no entry has. Start the controller normally"
+                   : absl::StrCat("entry ", ended, " did, and only that entry can be skipped")));
   skipped->insert(index);
   const absl::Status status = write_skipped(fs, data_dir, *skipped);
   if (!status.ok()) return status;

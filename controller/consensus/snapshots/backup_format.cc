@@ -46,7 +46,7 @@ std::string encode_backup_header(const BackupHeader& header) {
 absl::StatusOr<BackupHeader> decode_backup_header(std::string_view bytes) {
   RawHeader raw;
   if (bytes.size() < sizeof raw || std::memcmp(bytes.data(), kMagic, sizeof kMagic) != 0)
-    return absl::InvalidArgumentError("it is no backup of an XCE cluster");
+    return absl::InvalidArgumentError("it is not an XCE backup");
   std::memcpy(&raw, bytes.data(), sizeof raw);
   if (crc_of(raw) != raw.crc)
     return absl::DataLossError("its header is damaged. Use another backup");

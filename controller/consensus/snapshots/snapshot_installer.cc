@@ -152,7 +152,7 @@ absl::Status SnapshotInstaller::install(SnapshotMeta* meta,
   *meta = (*reader)->meta();
   if (meta->cluster != environment_.cluster || meta->index != source_.index)
     return absl::DataLossError(absl::StrCat("the snapshot from node ", source_.from,
-                                            " is another one than was announced"));
+                                            " is not the one that was announced"));
   auto loaded = environment_.state_machine->load(
       [&](char* to, size_t n) { return stopping_ ? size_t{0} : (*reader)->read(to, n); });
   status = (*reader)->finish();

@@ -168,7 +168,7 @@ absl::Status ForkingSnapshotTaker::start(const SnapshotMeta& meta, const Save& s
   if (child == 0) run_child(parent, directory_, temporary, path, meta_, save, check, hook_, words_);
   if (child < 0)
     return absl::ResourceExhaustedError(
-        absl::StrCat("no process to write the snapshot: ", std::strerror(errno),
+        absl::StrCat("cannot start a process to write the snapshot: ", std::strerror(errno),
                      ". Raise the limits on processes and memory (vm.overcommit_memory)"));
   child_ = child;
   return absl::OkStatus();
@@ -186,16 +186,16 @@ std::optional<absl::Status> ForkingSnapshotTaker::poll() {
   remove_leftover();
   if (ended > 0 && words_[0] != 0)
     return absl::DataLossError(
-        absl::StrCat("what was written does not read back as the state: ", words_,
-                     ". The snapshot before it and the log stay. Please report this"));
+        absl::StrCat("the written snapshot does not match the state: ", words_,
+                     ". The previous snapshot and the log are kept. Please report this"));
   if (ended > 0 && WIFEXITED(status))
     return file_error(-WEXITSTATUS(status), "write", snapshot_path(directory_, meta_.index));
   return absl::AbortedError(
       ended > 0 && WIFSIGNALED(status)
-          ? absl::StrCat("the process that wrote the snapshot was ended by signal ",
+          ? absl::StrCat("the process that wrote the snapshot was killed by signal ",
                          WTERMSIG(status),
                          WTERMSIG(status) == SIGKILL
-                             ? "; if that was the kernel for want of memory, give it more"
+                             ? "; if the OOM killer did this, give the controller more memory"
                              : "")
           : std::string("the process that wrote the snapshot is lost"));
 }
