@@ -329,7 +329,7 @@ TEST(Request, RefusalsSayWhatToDo) {
       {"null", "must be a JSON object"},
       {"", "nothing to run"},
       {R"({"comand": ["x"], "command": ["y"]})",
-       "there is no 'comand' here; known are account, admin_comment, all_memory"},
+       "there is no 'comand' here; the known keys are account, admin_comment, all_memory"},
       {R"({"body_hash": 1, "command": ["y"]})", "there is no 'body_hash'"},
       {R"({"command": "x"})", "command must be a list"},
       {R"({"command": [""]})", "empty"},
