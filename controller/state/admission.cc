@@ -181,8 +181,8 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
     const std::vector<std::string> allowed = allowed_qos(chain);
     if (!exists || (!administrator && !allowed.empty() && !is_one_of(allowed, qos)))
       return refuse(E_XCE_INVALID, Why::kBadQos,
-                    exists ? "this job cannot use QOS '" : "there is no QOS '", qos,
-                    "': choose another QOS or omit the option");
+                    exists ? "this job may not have QOS '" : "there is no QOS '", qos,
+                    "': choose another QOS, or leave it out");
   }
   const Queue& queue = tables.queues.at(spec.queue);
   if (qos.empty() && implicit_qos) qos = kNormalQos;
