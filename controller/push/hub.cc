@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <set>
-#include <tuple>
 #include <type_traits>
 
+#include "controller/push/job_digest.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/size.h"
 
@@ -29,45 +30,6 @@ int64_t memory_of(const Event& event) {
   each_field(*job, add_text);
   each_field(job->spec, add_text);
   return n + static_cast<int64_t>(job->allocs.size() * sizeof(Alloc));
-}
-
-// A job of many hosts is large and goes to each of them, so encoding it per host would take
-// quadratic time. It gets a batch of its own, which those hosts share.
-const Event* wide_job(const Item& item) {
-  constexpr size_t kWideJobHosts = 16;
-  const auto* const event = std::get_if<EventPtr>(&item);
-  const Job* const job = event != nullptr ? std::get_if<Job>(event->get()) : nullptr;
-  return job != nullptr && job->allocs.size() >= kWideJobHosts ? event->get() : nullptr;
-}
-
-const Event* wide_job_for_worker(const Delivery& delivery) {
-  return delivery.batch->full ? wide_job(delivery.batch->items.front()) : nullptr;
-}
-
-// Merges the workers' equal deliveries of wide jobs. Every connection keeps its order, because the
-// first deliveries to all workers come before the second ones, and so on.
-void share_wide_jobs(std::vector<Delivery>* deliveries) {
-  if (std::none_of(deliveries->begin(), deliveries->end(), wide_job_for_worker)) return;
-  std::vector<std::vector<Delivery>> rounds;
-  std::map<ConnId, size_t> next_round;
-  std::map<std::tuple<size_t, const Event*, Index>, size_t> places;  // within their rounds
-  for (Delivery& delivery : *deliveries) {
-    const ConnId conn = delivery.to.front();
-    const size_t round = delivery.batch->full ? next_round[conn]++ : 0;
-    if (round == rounds.size()) rounds.emplace_back();
-    if (const Event* const job = wide_job_for_worker(delivery)) {
-      const auto [place, first] =
-          places.try_emplace({round, job, delivery.batch->revision}, rounds[round].size());
-      if (!first) {
-        rounds[round][place->second].to.push_back(conn);
-        continue;
-      }
-    }
-    rounds[round].push_back(std::move(delivery));
-  }
-  deliveries->clear();
-  for (std::vector<Delivery>& round : rounds)
-    std::move(round.begin(), round.end(), std::back_inserter(*deliveries));
 }
 
 }  // namespace
@@ -115,13 +77,28 @@ void Hub::give(ConnId conn, Own own) {
   due_.emplace(conn, &consumer);
 }
 
-void Hub::to_workers(Index index, const EventPtr& event, const std::vector<std::string>& hosts) {
-  int64_t bytes = 0;
-  for (const std::string& host : hosts) {
-    const ConnId conn = worker_of(host);
+// For a job, `hosts` starts with those of its allocations, in their order.
+void Hub::to_workers(Index index, const Event& event, const std::vector<std::string>& hosts) {
+  const Job* const job = std::get_if<Job>(&event);
+  EventPtr whole;
+  int64_t whole_bytes = 0;
+  std::optional<Job> digest;
+  for (size_t place = 0; place < hosts.size(); ++place) {
+    const ConnId conn = worker_of(hosts[place]);
     if (conn == 0) continue;
-    if (bytes == 0) bytes = bytes_of(*event, true);
-    give(conn, {index, event, bytes});
+    if (job == nullptr || !consumers_.at(conn).takes_digests || (place == 0 && may_launch(*job))) {
+      if (whole == nullptr) {
+        whole = std::make_shared<const Event>(event);
+        whole_bytes = bytes_of(event, true);
+      }
+      give(conn, {index, whole, whole_bytes});
+      continue;
+    }
+    if (!digest) digest = digest_of(*job);
+    Job part = *digest;
+    if (place != 0 && place < job->allocs.size()) part.allocs.push_back(job->allocs[place]);
+    const auto own = std::make_shared<const Event>(std::move(part));
+    give(conn, {index, own, bytes_of(*own, true)});
   }
 }
 
@@ -153,8 +130,7 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
 void Hub::add(Index index, std::vector<Event> events) {
   applied_ = index;
   for (Event& event : events) {
-    const std::vector<std::string> hosts = audience(event);
-    if (!hosts.empty()) to_workers(index, std::make_shared<const Event>(event), hosts);
+    to_workers(index, event, audience(event));
     if (std::holds_alternative<OutboxApplied>(event)) continue;  // concerns its worker alone
     // Only workers get bodies: the ring must not keep those of jobs that have left the state.
     if (Job* job = std::get_if<Job>(&event)) job->spec.body = nullptr;
@@ -193,6 +169,8 @@ Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shar
 void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow) {
   put(conn, role, host, std::move(flow));
 }
+
+void Hub::send_digests(ConnId conn) { consumers_.at(conn).takes_digests = true; }
 
 void Hub::subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
                     Index from) {
@@ -314,9 +292,6 @@ bool Hub::flush_own(ConnId conn, Consumer* consumer, Out* out) {
     while (!consumer->own.empty() && batch->items.size() < options_.batch_events) {
       Own& own = consumer->own.front();
       if (!batch->items.empty() && batch->estimated_bytes + own.bytes > options_.batch_bytes) break;
-      if (batch->full && !batch->items.empty() &&
-          (wide_job(own.item) != nullptr || wide_job(batch->items.front()) != nullptr))
-        break;
       last = own.index;
       batch->items.push_back(std::move(own.item));
       batch->estimated_bytes += own.bytes;
@@ -352,7 +327,6 @@ Hub::Out Hub::flush() {
     it = consumer->narrow() && consumer->own.empty() ? due_.erase(it) : std::next(it);
   }
   for (ConnId conn : slow) remove(conn);
-  share_wide_jobs(&out.deliveries);
   if (ring_.size() > options_.ring_events || ring_memory_ > options_.ring_bytes) {
     uint64_t needed = end_position();
     for (const auto& [conn, consumer] : due_)

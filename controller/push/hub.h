@@ -53,6 +53,9 @@ class Hub {
   // From now on, events after `index` go to this connection. A second join or subscribe replaces
   // the first.
   void join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
+  // From now on, this joined worker gets a job's full record only when it may have to launch it,
+  // and otherwise a digest (job_digest.h) with its own allocation.
+  void send_digests(ConnId conn);
   // Like join, but resumes after `from` (0: now). When events after it are gone, a GAP comes first.
   void subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
                  Index from);
@@ -100,6 +103,7 @@ class Hub {
     std::deque<Own> own;      // a narrow one's events; items for this consumer alone
     bool sent_own = false;    // in the flush under way
     std::vector<JobId> jobs;  // that it watches
+    bool takes_digests = false;
     bool worker() const { return role == Role::kWorker; }
     bool narrow() const { return worker() || !jobs.empty(); }  // gets nothing from the ring
   };
@@ -110,7 +114,7 @@ class Hub {
   Consumer& put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
   void give(ConnId conn, Own own);
   std::vector<std::string> audience(const Event& event);
-  void to_workers(Index index, const EventPtr& event, const std::vector<std::string>& hosts);
+  void to_workers(Index index, const Event& event, const std::vector<std::string>& hosts);
   void to_watchers(Index index, const EventPtr& event);
   // The shared batch that starts at a ring position; made once a flush.
   std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(uint64_t position);

@@ -53,24 +53,88 @@ TEST(Hub, AWorkerHearsOfItsHostAlone) {
   EXPECT_EQ(out.deliveries.size(), 2u);  // h2: its outbox
 }
 
-TEST(Hub, WorkersShareTheBatchOfAWideJobAndKeepTheirOrder) {
-  constexpr ConnId kHosts = 100;
-  const auto name = [](ConnId conn) { return "h" + std::to_string(conn); };
+std::string host_name(ConnId conn) { return "h" + std::to_string(conn); }
+
+Job wide_job(ConnId hosts, JobState state) {
+  Job job;
+  job.id = 2;
+  job.state = state;
+  job.spec.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n", {}, {}});
+  for (ConnId conn = 1; conn <= hosts; ++conn)
+    job.allocs.push_back({host_name(conn), static_cast<uint32_t>(conn), 0, {}});
+  return job;
+}
+
+// What workers 1 to `hosts` get of this record. Worker 3 is of an older release.
+Hub::Out sent_to_workers(ConnId hosts, const Job& job) {
   Hub hub;
-  std::vector<Event> wide = job(2, name(1));
-  for (ConnId conn = 1; conn <= kHosts; ++conn) {
-    hub.join(conn, Role::kWorker, name(conn), flow());
-    if (conn > 1) std::get<Job>(wide[0]).allocs.push_back({name(conn), 1, 0, {}});
+  for (ConnId conn = 1; conn <= hosts; ++conn) {
+    hub.join(conn, Role::kWorker, host_name(conn), flow());
+    if (conn != 3) hub.send_digests(conn);
   }
-  hub.add(1, job(1, name(7)));
-  hub.add(2, wide);
-  hub.add(3, job(3, name(7)));
-  hub.add(4, job(4, name(9)));
-  const auto out = hub.flush();
-  EXPECT_EQ(jobs_to(out, 7), (std::vector<JobId>{1, 2, 3}));
-  EXPECT_EQ(jobs_to(out, 9), (std::vector<JobId>{2, 4}));
-  EXPECT_EQ(jobs_to(out, kHosts), std::vector<JobId>{2});
-  EXPECT_EQ(out.deliveries.size(), 6u) << "five for hosts 7 and 9, and one for all others";
+  hub.add(1, {job});
+  return hub.flush();
+}
+
+Job record_for(const Hub::Out& out, ConnId conn) {
+  for (const Delivery& delivery : out.deliveries)
+    if (delivery.to.front() == conn)
+      return std::get<Job>(*std::get<EventPtr>(delivery.batch->items.front()));
+  return {};
+}
+
+TEST(Hub, OnlyTheWorkerThatLaunchesAJobGetsItsFullRecord) {
+  const Job starting = wide_job(100, JobState::kStarting);
+  const auto out = sent_to_workers(100, starting);
+  for (const ConnId conn : {1, 3}) {
+    EXPECT_EQ(record_for(out, conn).allocs, starting.allocs);
+    EXPECT_EQ(record_for(out, conn).spec.body, starting.spec.body);
+  }
+  EXPECT_EQ(record_for(out, 7).allocs, (std::vector{starting.allocs[0], starting.allocs[6]}));
+  EXPECT_EQ(record_for(out, 7).spec.body, nullptr);
+
+  const auto later = sent_to_workers(100, wide_job(100, JobState::kRunning));
+  EXPECT_EQ(record_for(later, 1).allocs, std::vector{starting.allocs[0]});
+  EXPECT_EQ(record_for(later, 1).spec.body, nullptr);
+  EXPECT_EQ(record_for(later, 3).allocs, starting.allocs);
+}
+
+TEST(Hub, ADigestKeepsTheOrdersForTheWorker) {
+  Job step = wide_job(1, JobState::kRunning);
+  step.spec.step = std::make_shared<const Step>(Step{1, {"h1", "h2"}, 4});
+  step.spec.time_limit_s = 60;
+  step.desired = Desired::kKill;
+  step.kill_signal = 9;
+  Recovery recovery;
+  recovery.grace_s = 30;
+  step.spec.recovery = recovery;
+  AttemptLog log;
+  log.earlier.resize(3);
+  log.lease_ms = 2000;
+  log.lost_host = "h2";
+  step.attempts = log;
+  const Job digest = record_for(sent_to_workers(1, step), 1);
+  EXPECT_EQ(digest.spec.step->job, 1u);
+  EXPECT_EQ(digest.spec.step->attempt, 4u);
+  EXPECT_EQ(digest.spec.time_limit_s, 60u);
+  EXPECT_EQ(digest.desired, Desired::kKill);
+  EXPECT_EQ(digest.kill_signal, 9);
+  EXPECT_EQ(digest.spec.recovery->grace_s, 30u);
+  EXPECT_EQ(digest.attempts->lease_ms, 2000u);
+  EXPECT_EQ(digest.attempts->lost_host, "h2");
+  EXPECT_TRUE(digest.spec.step->hosts.empty());
+  EXPECT_TRUE(digest.attempts->earlier.empty());
+}
+
+TEST(Hub, TheBytesSentToWorkersGrowLinearlyWithTheHostsOfAJob) {
+  const auto bytes = [](ConnId hosts) {
+    int64_t sum = 0;
+    for (const Delivery& delivery :
+         sent_to_workers(hosts, wide_job(hosts, JobState::kStarting)).deliveries)
+      sum += delivery.batch->estimated_bytes * static_cast<int64_t>(delivery.to.size());
+    return sum;
+  };
+  EXPECT_LE(bytes(1000), 11 * bytes(100));
 }
 
 TEST(Hub, WhoWatchesJobsHearsOfThemAlone) {

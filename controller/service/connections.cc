@@ -64,6 +64,11 @@ const ConnectionInfo* Connections::join(ConnId id) {
   ConnectionInfo& connection = it->second;
   connection.joined = true;
   hub_->join(id, connection.who->role, connection.who->name, connection.flow);
+  // Digests are part of the protocol that a worker accepts by announcing short leases.
+  const auto host = state_->hosts().find(connection.who->name);
+  if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
+      host->second.short_lease_ms != 0)
+    hub_->send_digests(id);
   spdlog::info("{} {} joined", name_of(connection.who->role), connection.who->name);
   return &connection;
 }
