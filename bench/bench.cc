@@ -156,7 +156,7 @@ int main(int argc, char** argv) {
   app.add_option(
          "--only", only,
          "these rows: durable-write submissions kill stop cut term transfer running end-to-end "
-         "memory listing kill-big recovery etcd slurm")
+         "array memory listing kill-big recovery etcd slurm")
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);
   using xce::bench::Size;

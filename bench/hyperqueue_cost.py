@@ -1,29 +1,75 @@
-#!/usr/bin/env python3
-"""hyperqueue_cost.py N: runs N jobs of `true` in HyperQueue, whose server and worker are threads of this process.
+#!/usr/bin/python3 -B
+"""Runs /bin/true in HyperQueue, and prints its CPU time per task in microseconds and tasks per second.
 
-Prints the processor time of all of it and of the jobs, in microseconds a job. The server keeps nothing on disk.
+Each figure is HyperQueue's best over several numbers of slots. It writes nothing to disk. No package
+registry has its standalone program, so its server and worker are threads of this process, which
+stays small because the worker forks it. The client is another process, and its CPU time and the time
+to describe the tasks are left out. HyperQueue is installed from PyPI into ~/.cache/xce on first use.
 """
 
+import argparse
+import importlib
 import os
+import subprocess
 import sys
 import tempfile
+import time
+from pathlib import Path
 
-try:
-    from hyperqueue import Job, LocalCluster
-    from hyperqueue.cluster import WorkerConfig
-except ImportError:
-    sys.exit("not installed: pip install hyperqueue==0.27.0")
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e/slurm"))
 
-result = os.fdopen(os.dup(1), "w")
-os.dup2(2, 1)  # the server prints a table
-jobs = [Job() for _ in range(int(sys.argv[1]))]
-for job in jobs:
-    job.program(["/bin/true"], stdout=None, stderr=None)
-folder = tempfile.TemporaryDirectory()
-os.environ["TMPDIR"] = folder.name  # the worker leaves a socket there
-with folder, LocalCluster(folder.name, WorkerConfig(cores=64)) as cluster:
-    client = cluster.client()
-    before = sum(os.times()[:4])
-    for submitted in [client.submit(job) for job in jobs][::-1]:
-        client.connection.wait_for_jobs((submitted.id,), lambda _: None)  # without a progress bar
-    print(round((sum(os.times()[:4]) - before) * 1e6 / len(jobs)), file=result, flush=True)
+PACKAGE = "hyperqueue==0.27.0"
+SLOTS = (2, 8, 64)
+
+
+def run_client(folder: str, shape: str, count: int) -> None:
+    """Prints the seconds from the first submission until all tasks have ended, and its own CPU time."""
+    hyperqueue = importlib.import_module("hyperqueue")
+    jobs = [hyperqueue.Job() for _ in range(count if shape == "jobs" else 1)]
+    for task in range(count):
+        jobs[task % len(jobs)].program(["/bin/true"], stdout=None, stderr=None)
+    client = hyperqueue.Client(folder)
+    descriptions = [job._build(client) for job in jobs]
+    start = time.monotonic()
+    ids = [client.connection.submit_job(description) for description in descriptions]
+    for job_id in reversed(ids):  # the public wait_for_jobs draws a progress bar
+        if client.connection.wait_for_jobs((job_id,), lambda _: None):
+            sys.exit("a task failed")
+    print(time.monotonic() - start, time.process_time(), flush=True)
+    os._exit(0)
+
+
+def measure(slots: int, shape: str, count: int) -> tuple[float, float]:
+    hyperqueue = importlib.import_module("hyperqueue")
+    worker = importlib.import_module("hyperqueue.cluster").WorkerConfig(cores=slots)
+    with tempfile.TemporaryDirectory() as folder:
+        os.environ["TMPDIR"] = folder  # the worker leaves a socket there
+        with hyperqueue.LocalCluster(folder, worker):
+            before = sum(os.times()[:4])
+            command = [sys.executable, "-B", __file__, shape, str(count), "--client", folder]
+            seconds, client_cpu = map(float, subprocess.check_output(command).split())
+            return (sum(os.times()[:4]) - before - client_cpu) * 1e6 / count, count / seconds
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("shape", choices=["jobs", "array"], help="one job per task, or one for all")
+    parser.add_argument("count", type=int)
+    parser.add_argument("--client", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if options.client:
+        run_client(options.client, options.shape, options.count)
+    try:
+        programs = importlib.import_module("packages").python([PACKAGE])
+    except importlib.import_module("cases").Skipped as error:
+        sys.exit(f"{PACKAGE}: {error}")
+    if Path(sys.prefix) != programs.parent:
+        os.execv(programs / "python", [str(programs / "python"), "-B", *sys.argv])
+    with os.fdopen(os.dup(1), "w") as out:
+        os.dup2(2, 1)  # the server prints a table
+        runs = [measure(slots, options.shape, options.count) for slots in SLOTS]
+        print(round(min(cpu for cpu, _ in runs)), round(max(rate for _, rate in runs)), file=out)
+
+
+if __name__ == "__main__":
+    main()
