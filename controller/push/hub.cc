@@ -32,6 +32,14 @@ int64_t memory_of(const Event& event) {
   return n + static_cast<int64_t>(job->allocs.size() * sizeof(Alloc));
 }
 
+EventPtr for_schedulers(const Event& event) {
+  constexpr size_t kManyHosts = 16;
+  const Job* const job = std::get_if<Job>(&event);
+  if (job == nullptr || job->spec.step == nullptr || job->spec.step->hosts.size() < kManyHosts)
+    return nullptr;
+  return std::make_shared<const Event>(without_step_lists(*job));
+}
+
 }  // namespace
 
 void Hub::restored(Index applied) {
@@ -136,7 +144,12 @@ void Hub::add(Index index, std::vector<Event> events) {
     if (Job* job = std::get_if<Job>(&event)) job->spec.body = nullptr;
     const auto shared = std::make_shared<const Event>(std::move(event));
     to_watchers(index, shared);
-    ring_.push_back({index, shared, bytes_of(*shared, false), memory_of(*shared)});
+    ring_.push_back(
+        {index, shared, bytes_of(*shared, false), memory_of(*shared), for_schedulers(*shared)});
+    if (const EventPtr& short_step = ring_.back().for_schedulers) {
+      ring_.back().memory += memory_of(*short_step);
+      short_steps_end_ = end_position();
+    }
     ring_memory_ += ring_.back().memory;
   }
   if (consumers_.empty())
@@ -239,16 +252,19 @@ void Hub::end_all() {
   watchers_.clear();
 }
 
-std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(uint64_t position) {
-  const auto known = batches_.find(position);
+std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(uint64_t position,
+                                                                bool short_steps) {
+  const auto known = batches_.find({position, short_steps});
   if (known != batches_.end()) return known->second;
   auto batch = std::make_shared<Batch>();
   size_t i = position - first_position_;
   while (i < ring_.size() && batch->items.size() < options_.batch_events) {
     const Entry& entry = ring_[i];
-    if (!batch->items.empty() && batch->estimated_bytes + entry.bytes > options_.batch_bytes) break;
-    batch->items.emplace_back(entry.event);
-    batch->estimated_bytes += entry.bytes;
+    const bool shortened = short_steps && entry.for_schedulers != nullptr;
+    const int64_t bytes = shortened ? bytes_of(*entry.for_schedulers, false) : entry.bytes;
+    if (!batch->items.empty() && batch->estimated_bytes + bytes > options_.batch_bytes) break;
+    batch->items.emplace_back(shortened ? entry.for_schedulers : entry.event);
+    batch->estimated_bytes += bytes;
     ++i;
   }
   // A batch that ends inside an entry's events must not promise the whole entry.
@@ -256,7 +272,7 @@ std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(uint64_t positio
                     : ring_[i].index == ring_[i - 1].index ? ring_[i].index - 1
                                                            : ring_[i - 1].index;
   auto made = std::make_pair(std::shared_ptr<const Batch>(std::move(batch)), first_position_ + i);
-  batches_[position] = made;
+  batches_[{position, short_steps}] = made;
   return made;
 }
 
@@ -267,14 +283,16 @@ bool Hub::flush_ring(ConnId conn, Consumer* consumer, Out* out) {
   size_t earliest = consumer->sent_own ? out->deliveries.size() : 0;
   consumer->sent_own = false;
   while (consumer->next < end_position() && !consumer->flow->full(options_.high_water_bytes)) {
-    const auto [batch, next] = batch_at(consumer->next);
-    const auto known = delivery_of_.find(consumer->next);
+    const BatchStart start(consumer->next,
+                           consumer->role == Role::kScheduler && consumer->next < short_steps_end_);
+    const auto [batch, next] = batch_at(start.first, start.second);
+    const auto known = delivery_of_.find(start);
     size_t place = out->deliveries.size();
     if (known != delivery_of_.end() && known->second >= earliest)
       place = known->second;
     else
       out->deliveries.push_back({batch, {}});
-    delivery_of_[consumer->next] = place;
+    delivery_of_[start] = place;
     out->deliveries[place].to.push_back(conn);
     earliest = place + 1;
     consumer->flow->bytes += batch->estimated_bytes;

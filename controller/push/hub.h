@@ -89,6 +89,7 @@ class Hub {
     EventPtr event;
     int64_t bytes;   // to send, an estimate
     int64_t memory;  // in bytes, an estimate
+    EventPtr for_schedulers;  // of a step with many hosts; null: the same event
   };
   struct Own {
     Index index;
@@ -117,7 +118,7 @@ class Hub {
   void to_workers(Index index, const Event& event, const std::vector<std::string>& hosts);
   void to_watchers(Index index, const EventPtr& event);
   // The shared batch that starts at a ring position; made once a flush.
-  std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(uint64_t position);
+  std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(uint64_t position, bool short_steps);
   bool flush_own(ConnId conn, Consumer* consumer, Out* out);
   bool flush_ring(ConnId conn, Consumer* consumer, Out* out);
 
@@ -138,8 +139,10 @@ class Hub {
   std::vector<ConnId> finished_;
   // Of the flush under way: each start position's batch and its end; its newest index in
   // Out::deliveries.
-  std::map<uint64_t, std::pair<std::shared_ptr<const Batch>, uint64_t>> batches_;
-  std::map<uint64_t, size_t> delivery_of_;
+  using BatchStart = std::pair<uint64_t, bool>;  // the arguments of batch_at()
+  std::map<BatchStart, std::pair<std::shared_ptr<const Batch>, uint64_t>> batches_;
+  std::map<BatchStart, size_t> delivery_of_;
+  uint64_t short_steps_end_ = 0;  // no entry from this position on has for_schedulers
 };
 
 }  // namespace xce::push

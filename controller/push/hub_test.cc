@@ -126,6 +126,19 @@ TEST(Hub, ADigestKeepsTheOrdersForTheWorker) {
   EXPECT_TRUE(digest.attempts->earlier.empty());
 }
 
+TEST(Hub, OnlySchedulersGetAWideStepWithoutItsHostList) {
+  Job step = wide_job(1, JobState::kRunning);
+  step.spec.step = std::make_shared<const Step>(Step{1, std::vector<std::string>(100, "h")});
+  Hub hub;
+  hub.join(1, Role::kScheduler, "", flow());
+  hub.join(2, Role::kApiserver, "", flow());
+  hub.add(1, {step});
+  const auto out = hub.flush();
+  EXPECT_EQ(record_for(out, 1).spec.step->job, 1u);
+  EXPECT_TRUE(record_for(out, 1).spec.step->hosts.empty());
+  EXPECT_EQ(record_for(out, 2).spec.step->hosts.size(), 100u);
+}
+
 TEST(Hub, TheBytesSentToWorkersGrowLinearlyWithTheHostsOfAJob) {
   const auto bytes = [](ConnId hosts) {
     int64_t sum = 0;

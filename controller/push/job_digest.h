@@ -1,5 +1,5 @@
-// What a worker needs to know of a job that it does not have to launch. The full record grows with
-// the job's hosts and goes to each of them, which would take quadratic time. PURE.
+// Short forms of a job for daemons. The records of a job and of each part of its steps list all of
+// its hosts, so sending them whole would take quadratic time. PURE.
 #ifndef XCE_CONTROLLER_PUSH_JOB_DIGEST_H_
 #define XCE_CONTROLLER_PUSH_JOB_DIGEST_H_
 
@@ -10,8 +10,11 @@ namespace xce::push {
 // Whether the worker of the job's first host may launch it when it sees this record.
 bool may_launch(const Job& job);
 
-// The record without its script, environment, options, earlier attempts and lists of hosts. Of its
-// allocations, only the first remains.
+// The record of a step without the lists that have an entry for each host of its job.
+Job without_step_lists(Job step);
+
+// For a worker that does not launch the job: the record without its script, environment, options,
+// earlier attempts and lists of hosts. Of its allocations, only the first remains.
 Job digest_of(Job job);
 
 }  // namespace xce::push
