@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "libxce/wire/codec.h"
@@ -54,9 +55,18 @@ absl::Status read(std::string_view record, size_t head, const Take& take) {
 
 }  // namespace
 
-std::string encode_body(Index departed, const JobBody& body) {
+std::shared_ptr<const Step> wide_step_of(const Job& job) {
+  constexpr size_t kManyHosts = 16;
+  const Step* const step = job.spec.step.get();
+  const bool wide = step != nullptr && step->hosts.size() >= kManyHosts && job.spec.body != nullptr;
+  return wide ? job.spec.step : nullptr;
+}
+
+std::string encode_body(Index departed, const JobBody& body,
+                        std::shared_ptr<const Step> wide_step) {
   capnp::MallocMessageBuilder message;
   JobSpec spec;
+  spec.step = std::move(wide_step);
   spec.body = std::shared_ptr<const JobBody>(&body, [](const JobBody*) {});  // only for the call
   wire::write_spec(spec, wire::Detail::kFull, message.initRoot<wire::JobSpec>());
   return with_index(departed, nullptr, wire::flatten(message));
@@ -69,6 +79,9 @@ BodyHash hash_of_body(std::string_view body_record) {
 std::string encode_record(Index departed, const Job& job, const BodyHash& body) {
   Job bare = job;
   bare.spec.body = nullptr;
+  if (const auto step = wide_step_of(job))
+    bare.spec.step = std::make_shared<const Step>(
+        Step{step->job, {}, step->attempt, step->array_id, step->array_index, step->number});
   return with_index(departed, &body, wire::encode_job(bare));
 }
 
@@ -98,10 +111,13 @@ absl::StatusOr<std::optional<Job>> read_if(std::string_view record, const JobFil
   return job;
 }
 
-absl::StatusOr<std::shared_ptr<const JobBody>> read_body(std::string_view body_record) {
+absl::StatusOr<std::shared_ptr<const JobBody>> read_body(std::string_view body_record,
+                                                         std::shared_ptr<const Step>* wide_step) {
   std::shared_ptr<const JobBody> body;
   const absl::Status status = read(body_record, sizeof(Index), [&](capnp::MessageReader& message) {
-    body = wire::read_spec(message.getRoot<wire::JobSpec>()).body;
+    const JobSpec spec = wire::read_spec(message.getRoot<wire::JobSpec>());
+    body = spec.body;
+    if (wide_step != nullptr) *wide_step = spec.step;
   });
   if (!status.ok()) return status;
   return body;

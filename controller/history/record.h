@@ -20,7 +20,12 @@ inline constexpr JobId kBodyRange = 1024;
 
 using BodyHash = Hash128;  // 128 bits; both 0: no body
 
-std::string encode_body(Index departed, const JobBody& body);
+// The step of a job with many hosts, or null. Each host's record of such a step has the same long
+// lists, so they are stored once, with the body.
+std::shared_ptr<const Step> wide_step_of(const Job& job);
+
+std::string encode_body(Index departed, const JobBody& body,
+                        std::shared_ptr<const Step> wide_step = nullptr);
 BodyHash hash_of_body(std::string_view body_record);
 std::string encode_record(Index departed, const Job& job, const BodyHash& body);
 
@@ -31,7 +36,9 @@ BodyHash body_of(std::string_view record);
 // The record, without its body, or nothing if it does not match the filter (see xce::matches),
 // which is told without reading all of it. DataLoss: these are no record's bytes.
 absl::StatusOr<std::optional<Job>> read_if(std::string_view record, const JobFilter& filter);
-absl::StatusOr<std::shared_ptr<const JobBody>> read_body(std::string_view body_record);
+// Also sets `*wide_step`, if it is given.
+absl::StatusOr<std::shared_ptr<const JobBody>> read_body(
+    std::string_view body_record, std::shared_ptr<const Step>* wide_step = nullptr);
 
 }  // namespace xce::history
 

@@ -104,19 +104,21 @@ class Rows {
     return read_if(row, filter);
   }
   bool was_there() const { return !row_.empty(); }  // the row of the last job_at()
-  // Gives the job of that row its body, if that is wanted.
+  // Gives the job of that row its body, if that is wanted, and the lists of a wide step.
   absl::Status add_body(Job* job) {
     const BodyHash hash = body_of(view_of(row_));
-    if (!full_ || hash == BodyHash()) return absl::OkStatus();
+    const bool lacks_lists = job->spec.step != nullptr && job->spec.step->hosts.empty();
+    if ((!full_ && !lacks_lists) || hash == BodyHash()) return absl::OkStatus();
     std::string key = body_key(job->id, job->spec.user, hash);
     if (key != key_) {
       rocksdb::PinnableSlice value;
       ASSIGN_OR_RETURN(const std::string_view bytes, get(key, &value));
       if (bytes.empty()) return absl::OkStatus();
-      ASSIGN_OR_RETURN(body_, read_body(bytes));
+      ASSIGN_OR_RETURN(body_, read_body(bytes, &wide_step_));
       key_ = std::move(key);
     }
-    job->spec.body = body_;
+    if (full_) job->spec.body = body_;
+    if (wide_step_ != nullptr) job->spec.step = wide_step_;
     return absl::OkStatus();
   }
 
@@ -135,6 +137,7 @@ class Rows {
   rocksdb::PinnableSlice row_;
   std::string key_;  // of body_
   std::shared_ptr<const JobBody> body_;
+  std::shared_ptr<const Step> wide_step_;
 };
 
 rocksdb::ReadOptions scanning() {
@@ -198,19 +201,19 @@ absl::Status Store::load() {
   return it->status().ok() ? absl::OkStatus() : failed("read", it->status().ToString());
 }
 
-BodyHash Store::put_body(const Row& row, std::map<const JobBody*, BodyHash>* hashes,
-                         rocksdb::WriteBatch* batch) {
+BodyHash Store::put_body(const Row& row, BodyHashes* hashes, rocksdb::WriteBatch* batch) {
   const Job& job = *row.job;
   if (job.spec.body == nullptr) return {};
-  const auto [known, fresh] = hashes->try_emplace(job.spec.body.get());
+  const std::shared_ptr<const Step> step = wide_step_of(job);
+  const auto [known, fresh] = hashes->try_emplace({job.spec.body.get(), step.get()});
   std::string bytes;
   if (fresh) {
-    bytes = encode_body(row.departed, *job.spec.body);
+    bytes = encode_body(row.departed, *job.spec.body, step);
     known->second = hash_of_body(bytes);
   }
   std::string key = body_key(job.id, job.spec.user, known->second);
   if (bodies_.count(key) != 0) return known->second;
-  if (!fresh) bytes = encode_body(row.departed, *job.spec.body);
+  if (!fresh) bytes = encode_body(row.departed, *job.spec.body, step);
   batch->Put(key, bytes);
   if (bodies_.size() == kMaxKnownBodies) bodies_.clear();
   bodies_.insert(std::move(key));
@@ -220,7 +223,7 @@ BodyHash Store::put_body(const Row& row, std::map<const JobBody*, BodyHash>* has
 absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
   const std::lock_guard<std::mutex> lock(write_mutex_);
   rocksdb::WriteBatch batch;
-  std::map<const JobBody*, BodyHash> hashes;
+  BodyHashes hashes;
   for (const Row& row : rows) {
     const Job& job = *row.job;
     const BodyHash hash = put_body(row, &hashes, &batch);

@@ -101,8 +101,8 @@ class Store {
   absl::StatusOr<Page> scan(const Query& query) const;
   // The hash of the job's body, which becomes a row unless it is one already. hashes: of the bodies
   // that this write has seen.
-  BodyHash put_body(const Row& row, std::map<const JobBody*, BodyHash>* hashes,
-                    rocksdb::WriteBatch* batch);
+  using BodyHashes = std::map<std::pair<const JobBody*, const Step*>, BodyHash>;
+  BodyHash put_body(const Row& row, BodyHashes* hashes, rocksdb::WriteBatch* batch);
 
   const std::string directory_;
   const uint64_t max_jobs_, max_bytes_;

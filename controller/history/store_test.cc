@@ -62,6 +62,34 @@ TEST_F(StoreTest, AJobComesBackWhole) {
   EXPECT_EQ(got.state, JobState::kFailed);
 }
 
+TEST_F(StoreTest, TheHostListOfAWideStepIsStoredOnceAndComesBackWithEachPart) {
+  constexpr JobId kHosts = 200;
+  Step step{1, {}};
+  for (JobId i = 0; i < kHosts; ++i) step.hosts.push_back("host" + std::to_string(i));
+  step.tasks.assign(kHosts, 2);
+  Job part = ended_job(2);
+  part.spec.body = std::make_shared<const JobBody>(JobBody{"", {"hostname"}});
+  part.spec.step = std::make_shared<const Step>(step);
+  EXPECT_EQ(encode_record(9, part, {}).find("host199"), std::string::npos);
+  std::vector<Row> rows;
+  for (part.id = 2; part.id < 2 + kHosts; ++part.id) rows.push_back(row(9, part));
+  part.spec.step = std::make_shared<const Step>(Step{1, {"other"}});  // with the same body
+  rows.push_back(row(9, part));
+  ASSERT_TRUE(store_->write(rows, 9).ok());
+  for (const bool full : {false, true}) {
+    Query query;
+    query.filter.ids = {1 + kHosts, 2 + kHosts};
+    query.filter.full = full;
+    const auto page = store_->find(query);
+    ASSERT_TRUE(page.ok()) << page.status();
+    ASSERT_EQ(page->jobs.size(), 2u);
+    EXPECT_EQ(page->jobs[0].spec.step->hosts, step.hosts);
+    EXPECT_EQ(page->jobs[0].spec.step->tasks, step.tasks);
+    EXPECT_EQ(page->jobs[0].spec.body != nullptr, full);
+    EXPECT_EQ(page->jobs[1].spec.step->hosts, std::vector<std::string>{"other"});
+  }
+}
+
 TEST_F(StoreTest, TheStepsOfAJobAreFoundByItHoweverLongAgo) {
   put(1, 3);
   const auto step = [](JobId id, JobId job) {
