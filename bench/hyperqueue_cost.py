@@ -15,11 +15,32 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e/slurm"))
 
 PACKAGE = "hyperqueue==0.27.0"
-SLOTS = (2, 8, 64)
+SLOTS = (64, 256)  # with fewer, it waits for its scheduler
+POLL_S = 0.01
+
+
+class StillRunning(Exception):
+    pass
+
+
+def has_ended(connection: Any, job_id: int) -> bool:
+    """Asks once, because wait_for_jobs would sleep for a second before it asks again."""
+
+    def check(jobs: dict[int, dict[str, Any]]) -> None:
+        if not jobs[job_id]["completed"]:
+            raise StillRunning
+
+    try:
+        if connection.wait_for_jobs((job_id,), check):
+            sys.exit("a task failed")
+    except StillRunning:
+        return False
+    return True
 
 
 def run_client(folder: str, shape: str, count: int) -> None:
@@ -32,9 +53,9 @@ def run_client(folder: str, shape: str, count: int) -> None:
     descriptions = [job._build(client) for job in jobs]
     start = time.monotonic()
     ids = [client.connection.submit_job(description) for description in descriptions]
-    for job_id in reversed(ids):  # the public wait_for_jobs draws a progress bar
-        if client.connection.wait_for_jobs((job_id,), lambda _: None):
-            sys.exit("a task failed")
+    for job_id in reversed(ids):
+        while not has_ended(client.connection, job_id):
+            time.sleep(POLL_S)
     print(time.monotonic() - start, time.process_time(), flush=True)
     os._exit(0)
 

@@ -126,6 +126,8 @@ void add_cost_row(Run* run, Row row, const Throughput& ours,
   row.unit = "us";
   row.detail = absl::StrFormat("%s; without the command's %.0f", ours.shares, command_us);
   if (hyperqueue) {
+    absl::StrAppendFormat(&row.detail, "; with it %.2f x HyperQueue",
+                          (ours.cpu_us + command_us) / (hyperqueue->cpu_us + command_us));
     row.beside = absl::StrFormat("HyperQueue, %.0f us", hyperqueue->cpu_us);
     row.ratio = ours.cpu_us / hyperqueue->cpu_us;
     row.target = "<= 0.7 x";
@@ -151,8 +153,7 @@ double xargs_per_s(Run* run, int count) {
   const std::string command =
       absl::StrCat("seq ", count, " | xargs -n 1 -P ", 4 * sysconf(_SC_NPROCESSORS_ONLN), " true");
   const auto begin = Clock::now();
-  if (e2e::run("/bin/sh", {"-c", command}).code != 0)
-    run->failed("xargs failed");
+  if (e2e::run("/bin/sh", {"-c", command}).code != 0) run->failed("xargs failed");
   return count / since_us(begin) * 1e6;
 }
 
