@@ -202,13 +202,14 @@ absl::Status JobStore::prepare() {
 
 absl::Status JobStore::create(Key key, const ShepherdSpec& spec, const std::string& text) {
   const std::string path = dir(key);
+  bool reused = false;
   if (!spares_.empty()) {
-    if (rename(spare_dir(spares_.back()).c_str(), path.c_str()) != 0) {
+    reused = rename(spare_dir(spares_.back()).c_str(), path.c_str()) == 0;
+    if (!reused)
       spdlog::warn("cannot use {} again: {}", spare_dir(spares_.back()), std::strerror(errno));
-    }
     spares_.pop_back();
   }
-  if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return failed(path, errno);
+  if (!reused && mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return failed(path, errno);
   // Another user must reach the script, and nothing else here.
   if (chmod(path.c_str(), spec.run_as ? 0711 : 0700) != 0) return failed(path, errno);
   if (spec.has_script) {

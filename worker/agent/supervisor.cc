@@ -17,6 +17,7 @@
 #include <cinttypes>
 #include <cstdio>
 #include <cstring>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "worker/agent/clock.h"
@@ -181,7 +182,8 @@ std::string Supervisor::usage(JobId job) const {
   }
   if (!newest) return "";
   const Status status = store_.read_status(*newest);
-  return status.started && !status.exit ? usage_line(status.started->pid) : "";
+  if (!status.started || status.exit) return "";
+  return usage_line(status.started->pid, status.started->earlier_cpu_ms);
 }
 
 std::vector<Supervisor::Use> Supervisor::uses() const {
@@ -200,7 +202,20 @@ std::vector<Supervisor::Use> Supervisor::uses() const {
   return uses;
 }
 
+// A backlog of jobs that start or end keeps the CPUs or the controllers busy for about 1 ms each. A
+// pause of that length lets many jobs share one sync, one report and one scheduling round.
+void Supervisor::let_events_gather() const {
+  constexpr int64_t kMaxPauseMs = 20;
+  static const int64_t cpus = std::max(1L, sysconf(_SC_NPROCESSORS_ONLN));
+  if (static_cast<int64_t>(tracks_.size()) < 4 * cpus) return;
+  const int64_t backlog = std::count_if(tracks_.begin(), tracks_.end(), [](const auto& item) {
+    return !item.second.started || item.second.exited;
+  });
+  if (backlog >= 4 * cpus) usleep(1000 * std::min(backlog / cpus, kMaxPauseMs));
+}
+
 void Supervisor::turn() {
+  let_events_gather();
   const bool retry = outbox_failing_ || !unsent_.empty() || !to_ask_.empty();
   const int64_t most_ms = !vanishing_.empty() ? 10 : retry ? 50 : options_.look_ms;
   const int64_t wait = std::clamp<int64_t>(next_look_ms_ - monotonic_ms(), 0, most_ms);
@@ -392,7 +407,10 @@ void Supervisor::handle_answers() {
   const bool there = launcher_.read_answers(&answers);
   for (const LauncherClient::Answer& answer : answers) {
     if (answer.pid > 0) {
-      watch(answer.key, answer.pid);
+      const auto track = tracks_.find(answer.key);
+      if (track == tracks_.end()) continue;
+      track->second.shepherd = answer.pid;
+      if (track->second.started) begin_watching(answer.key);
     } else if (!answer.launched_before) {
       host_failed(answer.error);
       step(GivenBack{answer.key, wall_ms(),
@@ -400,6 +418,12 @@ void Supervisor::handle_answers() {
     }
   }
   if (!there) restart_launcher();
+}
+
+void Supervisor::begin_watching(Key key) {
+  const auto it = tracks_.find(key);
+  if (it == tracks_.end() || it->second.exited || it->second.shepherd == 0) return;
+  watch(key, std::exchange(it->second.shepherd, 0));
 }
 
 void Supervisor::watch(Key key, pid_t shepherd) {
@@ -485,6 +509,7 @@ void Supervisor::look_at(Key key, bool dead) {
     vanished(key, status);
   }
   if (track->exited) unwatch(track);
+  if (track->started) begin_watching(key);
 }
 
 void Supervisor::exited(Key key, const StatusExit& exit, bool started) {
@@ -531,6 +556,7 @@ void Supervisor::look_at_all() {
   if (health_.fault().empty()) outbox_->keep_reserve();
   if (options_.jobs.submitters != nullptr) launch_put_off();  // or say that nobody answers
   for (Key key : alive()) {
+    begin_watching(key);
     if (!store_.launched(key)) continue;
     // Asked before reading: a shepherd that writes its last word between the two is not taken for
     // one that left none.

@@ -108,6 +108,7 @@ class Supervisor {
 
  private:
   struct Track {  // what has been seen of an attempt's shepherd
+    pid_t shepherd = 0;  // until it is watched, which a brief job is not worth
     int pidfd = -1;
     bool started = false, exited = false;
     size_t changes = 0;
@@ -137,6 +138,7 @@ class Supervisor {
 
   void post(Input input);
   void turn();
+  void let_events_gather() const;
   void handle_inputs();
   void step(const Event& event);
   void act(const Action& action);
@@ -166,6 +168,7 @@ class Supervisor {
   void handle_answers();
   void handle_events_fifo();
   void watch(Key key, pid_t shepherd);
+  void begin_watching(Key key);
   void unwatch(Track* track);
   void watched_ended(Key key);
   void look_at(Key key, bool dead);

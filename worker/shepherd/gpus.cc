@@ -7,9 +7,11 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
+#include <ctime>
 #include <functional>
 #include <set>
 #include <sstream>
+#include <tuple>
 
 #include "worker/shepherd/process_tree.h"
 
@@ -76,6 +78,21 @@ std::vector<Gpu> find_amd(const std::string& root) {
   return gpus;
 }
 
+// Lists the directory again only if it has changed. A recent change does not count as known,
+// because another one could get the same time stamp.
+std::vector<std::string> gpu_files_in(const std::string& dev) {
+  thread_local std::tuple<dev_t, ino_t, time_t> listed;
+  thread_local std::vector<std::string> names;
+  struct stat st = {};
+  const bool settled = stat(dev.c_str(), &st) == 0 && st.st_ctime + 2 < time(nullptr);
+  const auto version = std::make_tuple(st.st_dev, st.st_ino, st.st_ctime);
+  if (settled && version == listed) return names;
+  names = entries(
+      dev, [](const std::string& name) { return name == "kfd" || nvidia_number(name) >= 0; });
+  listed = settled ? version : decltype(listed)();
+  return names;
+}
+
 }  // namespace
 
 std::string gpu_type(const std::string& model) {
@@ -125,10 +142,7 @@ void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec) {
 std::vector<std::string> rules_against_gpus(const ShepherdSpec& spec, const std::string& dev) {
   std::set<std::string> closed(spec.host_gpu_devices.begin(), spec.host_gpu_devices.end());
   // Also cards that the worker does not offer, or has not noticed yet.
-  const auto is_gpu = [](const std::string& name) {
-    return name == "kfd" || nvidia_number(name) >= 0;
-  };
-  for (const std::string& name : entries(dev, is_gpu)) closed.insert(name);
+  for (const std::string& name : gpu_files_in(dev)) closed.insert(name);
   for (const std::string& name : spec.gpu_devices) closed.erase(name);
   std::vector<std::string> rules;
   for (const std::string& name : closed) {

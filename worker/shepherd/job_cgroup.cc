@@ -10,8 +10,12 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <sstream>
+#include <string_view>
+#include <tuple>
 
 #include "worker/shepherd/device_filter.h"
 #include "worker/shepherd/process_tree.h"
@@ -32,10 +36,11 @@ bool write_file(const std::string& path, const std::string& text) {
 // looking for a file that is not there costs as much as writing one.
 bool may_have(const std::string& dir, const std::string& controller) {
   static const bool unified = access("/sys/fs/cgroup/cgroup.controllers", F_OK) == 0;
-  for (const std::string hierarchy : kHierarchies)
-    if (!unified && dir.rfind(kRoot + ("/" + hierarchy + "/"), 0) == 0)
-      return hierarchy.rfind(controller, 0) == 0;
-  return true;
+  if (unified || dir.rfind(kRoot, 0) != 0 || dir.size() < sizeof kRoot) return true;
+  const size_t end = dir.find('/', sizeof kRoot);
+  const std::string_view hierarchy = std::string_view(dir).substr(sizeof kRoot, end - sizeof kRoot);
+  const bool known = std::count(std::begin(kHierarchies), std::end(kHierarchies), hierarchy) != 0;
+  return !known || hierarchy.rfind(controller, 0) == 0;
 }
 
 // Those of the limits that a group below `parent` may be able to keep.
@@ -84,20 +89,29 @@ std::string own_unified(const std::string& path, const std::string& leaf_name) {
   return "";
 }
 
-uint64_t number_in(const std::string& path) {
-  uint64_t value = 0;
-  std::istringstream(read_small_file(path)) >> value;
-  return value;
+// The number behind a word in a text of "word number" lines.
+uint64_t count_in(const std::string& text, const std::string& word) {
+  const size_t at = ("\n" + text).find("\n" + word + " ");
+  return at == std::string::npos ? 0 : std::strtoull(&text[at + word.size()], nullptr, 10);
 }
 
-// The number behind a word in a file of "word number" lines.
-uint64_t count_in(const std::string& path, const std::string& wanted) {
-  std::istringstream in(read_small_file(path));
-  std::string word;
-  for (uint64_t count = 0; in >> word >> count;) {
-    if (word == wanted) return count;
-  }
-  return 0;
+// clone3() with CLONE_INTO_CGROUP; -1 if that is not possible. The C library has no wrapper, and so
+// does not release the locks of other threads in the child.
+pid_t clone_into(const std::string& dir) {
+  constexpr int kClone3 = 435;  // on every architecture
+  constexpr uint64_t kIntoCgroup = uint64_t{1} << 33;
+  struct stat threads = {};
+  if (stat("/proc/self/task", &threads) != 0 || threads.st_nlink != 3) return -1;
+  const UniqueFd cgroup(open(dir.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!cgroup) return -1;
+  struct {
+    uint64_t flags, pidfd, child_tid, parent_tid, exit_signal, stack, stack_size, tls, set_tid,
+        set_tid_size, cgroup;
+  } args = {};
+  args.flags = kIntoCgroup;
+  args.exit_signal = SIGCHLD;
+  args.cgroup = static_cast<uint64_t>(cgroup.get());
+  return static_cast<pid_t>(syscall(kClone3, &args, sizeof args));
 }
 
 // A shepherd locks its cgroup before any process enters it, and the kernel releases the lock when
@@ -258,7 +272,8 @@ void JobCgroup::claim(const std::string& own, const CgroupLimits& limits) {
 void JobCgroup::set_error(const std::string& what) { error_ = what + ": " + std::strerror(errno); }
 
 JobCgroup::JobCgroup(const std::vector<std::string>& parents, const std::string& name,
-                     const std::string& inner, const CgroupLimits& limits) {
+                     const std::string& inner, const CgroupLimits& limits)
+    : parents_(parents), limits_(limits) {
   for (const std::string& parent : parents) {
     const CgroupLimits here = limits_below(parent, limits);
     if (here.memory_mb == 0 && here.max_processes == 0 && here.cpus == 0 &&
@@ -299,6 +314,51 @@ JobCgroup::~JobCgroup() {
   for (const std::string& dir : outer_) rmdir(dir.c_str());  // not while others are in it
 }
 
+bool JobCgroup::rename_for(const std::vector<std::string>& parents, const std::string& name,
+                           const CgroupLimits& limits) {
+  const auto fields = [](const CgroupLimits& l) {
+    return std::tie(l.memory_mb, l.cpus, l.max_processes, l.closed_devices, l.cpuset);
+  };
+  if (parents != parents_ || fields(limits) != fields(limits_)) return false;
+  for (size_t i = 0; i < dirs_.size(); ++i) {
+    const std::string dir = dirs_[i].substr(0, dirs_[i].rfind('/') + 1) + name;
+    if (rename(dirs_[i].c_str(), dir.c_str()) != 0) return false;
+    dirs_[i] = dir;
+    procs_files_[i] = dir + "/cgroup.procs";
+  }
+  return true;
+}
+
+pid_t JobCgroup::fork_into(bool* entered) const {
+  *entered = true;
+  if (dirs_.size() == 1 && is_cgroup_v2(dirs_[0]))
+    if (const pid_t pid = clone_into(dirs_[0]); pid >= 0) return pid;
+  std::vector<int> tasks;  // version 1 moves a single thread through these
+  tasks.reserve(dirs_.size());
+  for (const std::string& dir : dirs_) tasks.push_back(descriptor(dir, "/tasks", O_WRONLY));
+  const pid_t pid = fork();
+  const auto enter = [](int fd) { return write(fd, "0", 1) == 1; };
+  if (pid == 0) *entered = std::all_of(tasks.begin(), tasks.end(), enter);
+  return pid;
+}
+
+// Returns -1 if there is no such file.
+int JobCgroup::descriptor(const std::string& dir, const char* file, int flags) const {
+  const auto [it, added] = open_files_.try_emplace(dir.substr(0, dir.rfind('/')) + file);
+  if (added) it->second.reset(open((dir + file).c_str(), flags | O_CLOEXEC));
+  return it->second.get();
+}
+
+// For the short files of counters; "" if there is no such file.
+std::string JobCgroup::read(const std::string& dir, const char* file) const {
+  if (!may_have(dir, std::string(file + 1, std::strchr(file, '.')))) return "";
+  if (may_have(dir, "cgroup.kill")) return read_small_file(dir + file);  // not version 1
+  char text[512];
+  const int fd = descriptor(dir, file, O_RDONLY);
+  const ssize_t size = fd < 0 ? 0 : pread(fd, text, sizeof text, 0);
+  return {text, static_cast<size_t>(std::max<ssize_t>(size, 0))};
+}
+
 std::vector<pid_t> JobCgroup::members() const {
   std::vector<pid_t> pids;
   for (const std::string& dir : dirs_) {
@@ -314,10 +374,7 @@ void JobCgroup::kill_all() const {
 }
 
 bool JobCgroup::counts(const char* file, const char* word) const {
-  const std::string controller(file + 1, std::strchr(file, '.'));
-  const auto counted = [&](const std::string& dir) {
-    return may_have(dir, controller) && count_in(dir + file, word) > 0;
-  };
+  const auto counted = [&](const std::string& dir) { return count_in(read(dir, file), word) > 0; };
   return std::any_of(dirs_.begin(), dirs_.end(), counted) ||
          std::any_of(outer_.begin(), outer_.end(), counted);
 }
@@ -336,9 +393,8 @@ bool JobCgroup::refused_a_process() const { return counts("/pids.events", "max")
 uint64_t JobCgroup::peak_memory_kb() const {
   uint64_t bytes = 0;
   for (const std::string& dir : dirs_) {
-    if (!may_have(dir, "memory")) continue;
     for (const char* file : {"/memory.peak", "/memory.max_usage_in_bytes"})
-      bytes = std::max(bytes, number_in(dir + file));
+      bytes = std::max<uint64_t>(bytes, std::strtoull(read(dir, file).c_str(), nullptr, 10));
   }
   return bytes / 1024;
 }

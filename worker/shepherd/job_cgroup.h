@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -66,6 +67,15 @@ class JobCgroup {
   JobCgroup(const JobCgroup&) = delete;
   JobCgroup& operator=(const JobCgroup&) = delete;
 
+  // Whether these are the cgroups of a job, and of version 1. Version 2 cannot rename a cgroup.
+  bool can_be_renamed() const { return outer_.empty() && !owner_lock_; }
+  // Gives these empty cgroups to the job `name`, if it has the same parents and limits.
+  bool rename_for(const std::vector<std::string>& parents, const std::string& name,
+                  const CgroupLimits& limits);
+  // Like fork(). In the child, `*entered` reports whether it is in the cgroups already. That avoids
+  // the machine-wide lock that moving a process takes, and for version 2 needs Linux 5.7.
+  pid_t fork_into(bool* entered) const;
+
   // Why a cgroup could not be created or a limit that it supports could not be set, or "".
   const std::string& error() const { return error_; }
   bool limits_cpu_time() const { return limits_cpu_time_; }
@@ -95,12 +105,18 @@ class JobCgroup {
   void claim(const std::string& own, const CgroupLimits& limits);
   void set_error(const std::string& what);
   bool counts(const char* file, const char* word) const;
+  int descriptor(const std::string& dir, const char* file, int flags) const;
+  std::string read(const std::string& dir, const char* file) const;
 
+  const std::vector<std::string> parents_;
+  const CgroupLimits limits_;
   std::vector<std::string> dirs_, procs_files_;
   std::vector<std::string> outer_;  // of a step: the groups that its own are in
   bool limits_memory_ = false, limits_processes_ = false, rules_devices_ = false;
   bool limits_cpu_time_ = false, has_cpuset_ = false;
   std::string error_;
+  // By parent cgroup and name. They stay valid when the cgroups are renamed.
+  mutable std::map<std::string, UniqueFd> open_files_;
   UniqueFd owner_lock_;  // on cgroup.kill, which only the cgroup's owner can open
 };
 

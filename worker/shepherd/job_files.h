@@ -6,7 +6,7 @@
 //             "limit 60"; "kill 10 3 1": signal 10, the third that was sent, to the script alone;
 //             "cause 4 1 n2" before a kill: its StopCause, 1 if the attempt has been abandoned, and
 //             the lost host)
-//   status    records by the shepherd, append-only and synced: started, suspended, resumed, exit.
+//   status    records by the shepherd, append-only: started, suspended, resumed, exit.
 //             It exists exactly when the attempt was launched, and its shepherd holds a lock
 //             (flock) on it for as long as it lives.
 //
@@ -114,6 +114,7 @@ struct StatusStarted {
   std::string boot_id;
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
+  uint64_t earlier_cpu_ms = 0;  // that the shepherd and its earlier jobs had used
 };
 #define XCE_STATUS_STARTED_FIELDS(F) \
   F(shepherd_pid)                    \
@@ -123,7 +124,8 @@ struct StatusStarted {
   F(boot_id)                         \
   F(time_ms)                         \
   F(stdout_file)                     \
-  F(stderr_file)
+  F(stderr_file)                     \
+  F(earlier_cpu_ms)
 
 struct StatusExit {
   int64_t time_ms = 0;

@@ -8,25 +8,32 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 
+#include "worker/shepherd/idle_queue.h"
 #include "worker/shepherd/job_files.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce::worker {
 namespace {
 
-void close_all_but(int keep) {
-  if (keep > 3) syscall(SYS_close_range, 3u, static_cast<unsigned>(keep - 1), 0u);
-  if (syscall(SYS_close_range, static_cast<unsigned>(keep + 1), ~0u, 0u) == 0) return;
+void close_all_but(int keep, int also) {
+  unsigned next = 3;
+  for (const int kept : {std::min(keep, also), std::max(keep, also)}) {
+    if (kept < static_cast<int>(next)) continue;
+    if (kept > static_cast<int>(next)) syscall(SYS_close_range, next, kept - 1u, 0u);
+    next = kept + 1u;
+  }
+  if (syscall(SYS_close_range, next, ~0u, 0u) == 0) return;
   // close_range needs Linux 5.9.
   DIR* const open_files = opendir("/proc/self/fd");
   if (open_files == nullptr) return;
   while (const dirent* entry = readdir(open_files)) {
     const int fd = std::atoi(entry->d_name);
-    if (fd > 2 && fd != keep && fd != dirfd(open_files)) close(fd);
+    if (fd > 2 && fd != keep && fd != also && fd != dirfd(open_files)) close(fd);
   }
   closedir(open_files);
 }
@@ -34,24 +41,25 @@ void close_all_but(int keep) {
 // In the fork: becomes the shepherd and never returns. _exit, because nothing of the launcher's is
 // to be flushed.
 [[noreturn]] void become_shepherd(const std::string& data_dir, const std::string& name,
-                                  int status_fd) {
+                                  int status_fd, int idle_queue) {
   setsid();
   const int null =
       open("/dev/null", O_RDWR);  // the worker's terminal or pipe must not be kept open by a job
   for (int fd = 0; null >= 0 && fd < 3; ++fd) dup2(null, fd);
-  close_all_but(status_fd);
-  _exit(shepherd_main(data_dir, name, status_fd));
+  close_all_but(status_fd, idle_queue);
+  _exit(shepherd_main(data_dir, name, status_fd, idle_queue));
 }
 
-std::string launch(const std::string& data_dir, const std::string& name) {
+std::string launch(const std::string& data_dir, const std::string& name, IdleQueue* idle) {
   const std::string job_dir = data_dir + "/jobs/" + name;
   const int status_fd = create_status_file(job_dir);
   if (status_fd == -EEXIST) return name + " again";
   if (status_fd < 0)
     return name + " error cannot write " + job_dir + "/" + kStatusFile + ": " +
            strerror(-status_fd);
-  const pid_t pid = fork();
-  if (pid == 0) become_shepherd(data_dir, name, status_fd);
+  pid_t pid = idle->assign(name, status_fd);
+  if (pid == 0) pid = fork();
+  if (pid == 0) become_shepherd(data_dir, name, status_fd, idle->entrance());
   const int error = errno;
   if (pid < 0) unlink((job_dir + "/" + kStatusFile).c_str());
   close(status_fd);  // the shepherd's copy keeps the lock
@@ -120,12 +128,13 @@ int launcher_main(const std::string& data_dir, int socket) {
   setsid();  // what is typed at the worker's terminal is not for the shepherds
   signal(SIGCHLD, SIG_IGN);
   signal(SIGPIPE, SIG_IGN);
+  IdleQueue idle;
   char buffer[256];
   for (;;) {
     const ssize_t n = recv(socket, buffer, sizeof buffer, 0);
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) return 0;
-    const std::string answer = launch(data_dir, std::string(buffer, static_cast<size_t>(n)));
+    const std::string answer = launch(data_dir, std::string(buffer, static_cast<size_t>(n)), &idle);
     if (send(socket, answer.data(), answer.size(), 0) < 0 && errno == EPIPE) return 0;
   }
 }

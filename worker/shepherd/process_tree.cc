@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <ctime>
 #include <map>
 #include <optional>
 #include <sstream>
@@ -168,7 +169,17 @@ uint64_t shared_memory_kb(const std::vector<pid_t>& pids) {
   return sum;
 }
 
-std::string usage_line(pid_t first_process) {
+bool waits_for_cpu(pid_t pid, int64_t cpu_ms) {
+  clockid_t clock = 0;
+  timespec used{};
+  if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0 ||
+      used.tv_sec * 1000 + used.tv_nsec / 1000000 >= cpu_ms)
+    return false;
+  const auto stat = read_stat(pid);
+  return stat && (stat->state == 'R' || stat->state == 'Z');  // a zombie has just run
+}
+
+std::string usage_line(pid_t first_process, uint64_t earlier_cpu_ms) {
   const auto first = read_stat(first_process);
   if (!first || first->parent <= 1) return "";
   const std::vector<pid_t> job = descendants(first->parent);
@@ -183,7 +194,8 @@ std::string usage_line(pid_t first_process) {
       peak_kb = std::max<uint64_t>(peak_kb, std::strtoull(about.c_str() + at + 7, nullptr, 10));
   }
   const auto ticks_per_s = static_cast<uint64_t>(sysconf(_SC_CLK_TCK));
-  return "cpu_ms " + std::to_string(ticks * 1000 / ticks_per_s) + " memory_kb " +
+  const uint64_t cpu_ms = std::max(ticks * 1000 / ticks_per_s, earlier_cpu_ms) - earlier_cpu_ms;
+  return "cpu_ms " + std::to_string(cpu_ms) + " memory_kb " +
          std::to_string(now.memory_kb) + " peak_memory_kb " + std::to_string(peak_kb) +
          " processes " + std::to_string(now.processes) + "\n";
 }

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
+#include <sys/times.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -17,14 +18,18 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <utility>
 
 #include "libxce/base/crc32c.h"
+#include "libxce/base/unique_fd.h"
+#include "worker/shepherd/carryover.h"
 #include "worker/shepherd/container.h"
 #include "worker/shepherd/container_signals.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/guard.h"
+#include "worker/shepherd/idle_queue.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/job_files.h"
 #include "worker/shepherd/lease.h"
@@ -40,7 +45,10 @@ constexpr int64_t kNever = INT64_MAX;
 constexpr int64_t kSweepMs = 20;          // between two rounds of KILL
 constexpr int64_t kGiveUpMs = 30 * 1000;  // of KILL without effect: processes stuck in the kernel
 constexpr int64_t kCloseMs = 500;         // that a killed job's PAM session has for its closing
-constexpr int kBriefMs = 2;               // who ends within that has start and end told as one
+constexpr int64_t kBriefMs = 5;           // a job that ends sooner is reported once, at its end
+constexpr int64_t kBriefUnderLoadMs = 100;
+constexpr int kIdleMs = 100;              // that a shepherd waits for another job
+constexpr int64_t kUnsyncedMs = 500;      // that the result of a brief job may stay without a sync
 constexpr int64_t kLookMs = 500;          // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;     // between two looks at a short lease that has expired
 constexpr char kLeaseRanOut[] =
@@ -59,17 +67,35 @@ int64_t clock_ms(clockid_t clock) {
 int64_t now_ms() { return clock_ms(CLOCK_MONOTONIC); }
 int64_t wall_ms() { return clock_ms(CLOCK_REALTIME); }
 
+int64_t cpu_us(const rusage& usage) {
+  return (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1000000 + usage.ru_utime.tv_usec +
+         usage.ru_stime.tv_usec;
+}
+
+// Of this process and the children that it has waited for, as /proc counts it.
+uint64_t own_cpu_ms() {
+  tms used{};
+  times(&used);
+  return (used.tms_utime + used.tms_stime + used.tms_cutime + used.tms_cstime) * 1000 /
+         sysconf(_SC_CLK_TCK);
+}
+
 class Shepherd {
  public:
-  Shepherd(std::string data_dir, std::string dir_name, int status_fd)
+  // `may_continue`: this process can get further jobs.
+  Shepherd(std::string data_dir, std::string dir_name, int status_fd, Carryover* carryover,
+           bool may_continue)
       : data_dir_(std::move(data_dir)),
         dir_name_(std::move(dir_name)),
         job_dir_(data_dir_ + "/jobs/" + dir_name_),
-        status_fd_(status_fd) {
+        status_fd_(status_fd),
+        carryover_(carryover),
+        may_continue_(may_continue) {
     parse_dir_name(dir_name_, &name_.job, &name_.attempt);
   }
 
-  int run();
+  // Returns true if this process may take another job.
+  bool run();
 
  private:
   bool read_spec();
@@ -80,12 +106,12 @@ class Shepherd {
   void watch_signals();
   void write_status(const std::string& record);
   void append_status(const std::string& record);
-  bool ends_at_once();
+  void publish_start();
   void tell_worker();
-  void finish();
-  void last_word(const StatusExit& exit);
-  int fail(const std::string& message, int exit_code);
-  int give_back(const std::string& host_fault);
+  bool finish();
+  void last_word(const StatusExit& exit, bool sync = true);
+  bool fail(const std::string& message, int exit_code);
+  bool give_back(const std::string& host_fault);
 
   bool lease_ran_out();
   void keep_leases();
@@ -117,18 +143,25 @@ class Shepherd {
 
   const std::string data_dir_, dir_name_, job_dir_;
   const int status_fd_;
+  Carryover* const carryover_;
+  const bool may_continue_;
   AttemptName name_;
   off_t status_end_ = 0;
   ShepherdSpec spec_;
   std::unique_ptr<JobCgroup> cgroup_;
   std::unique_ptr<JobStart> start_;
   pid_t guard_ = 0;  // this process's parent, of a job with a lease
-  int control_fd_ = -1, signal_fd_ = -1;
+  int control_fd_ = -1;
+  UniqueFd signal_fd_;
   std::string orders_;  // received, not yet whole lines
 
   pid_t pid_ = 0;
   pid_t under_session_ = 0;  // the job's first process, where pid_ holds a PAM session
   int64_t start_ms_ = 0, end_ms_ = 0;
+  StatusStarted started_;
+  int64_t publish_at_ = kNever;  // when the worker learns of the start, unless the job ends first
+  bool published_ = false;
+  int64_t children_cpu_us_ = 0, children_peak_kb_ = 0;
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever,
           give_up_at_ = kNever, look_at_ = kNever;
   bool main_ended_ = false, no_children_ = false, terminating_ = false, suspended_ = false;
@@ -162,7 +195,7 @@ void Shepherd::watch_signals() {
   for (int sig : {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGPIPE}) sigaddset(&set, sig);
   sigprocmask(SIG_SETMASK, &set, nullptr);
   signal(SIGCHLD, SIG_DFL);
-  signal_fd_ = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+  signal_fd_.reset(signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 
 // Appends a record and syncs it: only what is on disk may be reported.
@@ -184,16 +217,6 @@ void Shepherd::append_status(const std::string& record) {
   status_end_ += static_cast<off_t>(record.size());
 }
 
-// Whether the job is over already, or will be in a moment. Then one sync puts its start and its end
-// on disk, and the worker is told once.
-bool Shepherd::ends_at_once() {
-  if (done()) return true;
-  pollfd ended = {signal_fd_, POLLIN, 0};
-  poll(&ended, 1, kBriefMs);
-  reap();
-  return done();
-}
-
 void Shepherd::tell_worker() {
   const int fd = open((data_dir_ + "/" + kEventsFifo).c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
   if (fd < 0) return;  // no worker runs: it will look by itself when it comes back
@@ -203,7 +226,7 @@ void Shepherd::tell_worker() {
   close(fd);
 }
 
-int Shepherd::fail(const std::string& message, int exit_code) {
+bool Shepherd::fail(const std::string& message, int exit_code) {
   StatusExit exit;
   exit.time_ms = wall_ms();
   exit.outcome = "FAILED";
@@ -211,19 +234,19 @@ int Shepherd::fail(const std::string& message, int exit_code) {
   exit.message = message;
   exit.why = static_cast<uint32_t>(Why::kLaunch);
   last_word(exit);
-  return 0;
+  return false;
 }
 
-int Shepherd::give_back(const std::string& host_fault) {
+bool Shepherd::give_back(const std::string& host_fault) {
   StatusExit exit;
   exit.time_ms = wall_ms();
   exit.outcome = "PENDING";
   exit.message = host_fault;
   last_word(exit);
-  return 0;
+  return false;
 }
 
-int Shepherd::run() {
+bool Shepherd::run() {
   const bool readable = read_spec();
   if (readable && spec_.leased()) {
     guard_ = start_guarded(data_dir_, spec_);
@@ -240,10 +263,11 @@ int Shepherd::run() {
   const CgroupLimits limits{spec_.job.spec.memory_mb, spec_.limit_cpus ? cpus : 0,
                             spec_.max_processes, rules_against_gpus(spec_),
                             spec_.job_processors};
-  cgroup_ = std::make_unique<JobCgroup>(spec_.cgroups, name.job, name.step, limits);
+  cgroup_ = carryover_->cgroup_for(spec_, name, limits);
   if (!cgroup_->error().empty()) return give_back(cgroup_->error());
   if (spec_.must_isolate_gpus && !limits.closed_devices.empty() && !cgroup_->rules_devices())
     return give_back("cannot deny the job access to the GPUs of other jobs");
+  started_.earlier_cpu_ms = own_cpu_ms();
   start_ms_ = now_ms();
   set_limit(spec_.job.spec.time_limit_s);
   if (measures()) look_at_ = start_ms_ + kLookMs;
@@ -253,24 +277,24 @@ int Shepherd::run() {
   if (pid_ == 0) return fail(start_->error(), start_->exit_code());
   while (!done() && !course_.stuck) {
     // A negative descriptor is passed over.
-    pollfd fds[3] = {{signal_fd_, POLLIN, 0}, {control_fd_, POLLIN, 0}, {start_->fd(), POLLIN, 0}};
+    pollfd fds[3] = {
+        {signal_fd_.get(), POLLIN, 0}, {control_fd_, POLLIN, 0}, {start_->fd(), POLLIN, 0}};
     const int64_t deadline = next_deadline();
     const int64_t wait =
         deadline == kNever ? -1 : std::clamp<int64_t>(deadline - now_ms(), 0, 1000 * 1000);
     poll(fds, 3, static_cast<int>(wait));
-    read_signals();
-    read_orders();
+    if (fds[0].revents != 0) read_signals();
+    if (fds[1].revents != 0) read_orders();
     reap();
     look_at_start();
     on_time();
   }
-  finish();
-  return 0;
+  return finish();
 }
 
 void Shepherd::read_signals() {
   signalfd_siginfo info;
-  while (read(signal_fd_, &info, sizeof info) == sizeof info) {
+  while (read(signal_fd_.get(), &info, sizeof info) == sizeof info) {
     if (info.ssi_signo == SIGHUP && spec_.short_lease_ms() != 0) set_paused(true);  // see guard.cc
     if (info.ssi_signo != SIGTERM && info.ssi_signo != SIGINT) continue;
     // Somebody wants this shepherd to go: it takes the job along in good order.
@@ -300,27 +324,38 @@ void Shepherd::look_at_start() {
   }
 }
 
+// The time that the job took to start shows how busy the host is, and so how long a brief job may
+// have to wait for a CPU.
 void Shepherd::record_start() {
-  start_ms_ = now_ms();
+  const int64_t took_ms = now_ms() - start_ms_;
+  start_ms_ += took_ms;
   set_limit(spec_.job.spec.time_limit_s);
-  StatusStarted started;
-  started.shepherd_pid = guard_ != 0 ? guard_ : getpid();
-  started.shepherd_start_ticks = start_ticks(started.shepherd_pid);
-  started.pid = pid_;
-  started.start_ticks = start_ticks(pid_);
-  started.boot_id = boot_id();
-  started.time_ms = wall_ms();
-  started.stdout_file = start_->stdout_file();
-  started.stderr_file = start_->stderr_file();
-  append_status(encode_started(name_, started));
-  if (ends_at_once()) return;
-  fdatasync(status_fd_);
+  publish_at_ = start_ms_ + std::min(kBriefMs + 4 * took_ms, kBriefUnderLoadMs);
+  started_.shepherd_pid = guard_ != 0 ? guard_ : getpid();
+  // Read once. A guard is the process that the earlier jobs had as their shepherd.
+  static const uint64_t ticks = start_ticks(started_.shepherd_pid);
+  static const std::string boot = boot_id();
+  started_.shepherd_start_ticks = ticks;
+  started_.boot_id = boot;
+  started_.pid = pid_;
+  started_.time_ms = wall_ms();
+  started_.stdout_file = start_->stdout_file();
+  started_.stderr_file = start_->stderr_file();
+}
+
+// The job is not brief. Only now can it become RUNNING, and get steps or orders other than kill.
+void Shepherd::publish_start() {
+  publish_at_ = kNever;
+  if (started_.pid == 0) return;  // it still opens its files
+  published_ = true;
+  started_.start_ticks = start_ticks(pid_);
+  write_status(encode_started(name_, started_));
   tell_worker();
 }
 
 int64_t Shepherd::next_deadline() const {
-  return std::min(
-      {warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, look_at_, lease_look_at_});
+  return std::min({carryover_->next_due_ms(), publish_at_, warn_at_, limit_at_, kill_at_, sweep_at_,
+                   give_up_at_, look_at_, lease_look_at_});
 }
 
 bool Shepherd::lease_ran_out() {
@@ -412,6 +447,14 @@ void Shepherd::measure() {
 }
 
 void Shepherd::on_time() {
+  if (now_ms() >= publish_at_ && !done()) {
+    const int64_t latest_ms = start_ms_ + kBriefUnderLoadMs;
+    if (now_ms() < latest_ms && waits_for_cpu(pid_, kBriefMs))
+      publish_at_ = std::min(latest_ms, 2 * now_ms() - start_ms_);
+    else
+      publish_start();
+  }
+  carryover_->sync_results(now_ms());
   const int64_t now = now_ms();
   if (now >= warn_at_) {
     warn_at_ = kNever;
@@ -452,12 +495,15 @@ bool Shepherd::ended_before_kill(int status) const {
 void Shepherd::reap() {
   for (;;) {
     int status = 0;
-    const pid_t pid = waitpid(-1, &status, WNOHANG);
+    rusage usage{};
+    const pid_t pid = wait4(-1, &status, WNOHANG, &usage);
     if (pid == 0 || (pid < 0 && errno == EINTR)) break;
     if (pid < 0) {
       no_children_ = true;
       break;
     }
+    children_cpu_us_ += cpu_us(usage);
+    children_peak_kb_ = std::max<int64_t>(children_peak_kb_, usage.ru_maxrss);
     if (pid != pid_ || main_ended_) continue;
     main_ended_ = true;
     course_.wait_status = status;
@@ -545,6 +591,7 @@ void Shepherd::set_limit(uint32_t seconds) {
 
 void Shepherd::set_suspended(bool suspended) {
   if (terminating_ || suspended == suspended_) return;
+  if (!published_) publish_start();
   suspended_ = suspended;
   signal_tree(suspended ? SIGSTOP : SIGCONT);
   write_status(encode_change(name_, {suspended, wall_ms()}));
@@ -607,14 +654,10 @@ void Shepherd::signal_tree(int signal) {
   }
 }
 
-void Shepherd::finish() {
+bool Shepherd::finish() {
   if (!start_->error().empty() && !terminating_) {
-    if (start_->host_at_fault()) {
-      give_back(start_->error());
-    } else {
-      fail(start_->error(), start_->exit_code());
-    }
-    return;
+    return start_->host_at_fault() ? give_back(start_->error())
+                                   : fail(start_->error(), start_->exit_code());
   }
   StatusExit exit;
   exit.time_ms = wall_ms();
@@ -622,24 +665,29 @@ void Shepherd::finish() {
   tell_outcome(spec_, course_, *cgroup_, start_->stdout_file(), start_->stderr_file(), &exit);
   if (exit.why == static_cast<uint32_t>(Why::kMemory) && spec_.job.spec.step == nullptr)
     append_notice(spec_, start_->stderr_file(), memory_notice(spec_));
-  rusage usage{};
-  getrusage(RUSAGE_CHILDREN, &usage);
-  auto ms = [](const timeval& t) {
-    return static_cast<uint64_t>(t.tv_sec) * 1000 + static_cast<uint64_t>(t.tv_usec) / 1000;
-  };
-  exit.cpu_ms = ms(usage.ru_utime) + ms(usage.ru_stime);
-  exit.peak_memory_kb = std::max(
-      {static_cast<uint64_t>(usage.ru_maxrss), peak_memory_kb_, cgroup_->peak_memory_kb()});
+  const uint64_t cgroup_peak_kb = cgroup_->peak_memory_kb();
+  exit.cpu_ms = static_cast<uint64_t>(children_cpu_us_ / 1000);
+  exit.peak_memory_kb =
+      std::max({static_cast<uint64_t>(children_peak_kb_), peak_memory_kb_, cgroup_peak_kb});
   exit.wall_ms = static_cast<uint64_t>(end_ms_ - start_ms_);
-  last_word(exit);
+  // A leased job would run again if its result were lost, so that is always synced first.
+  const bool continues = may_continue_ && !published_ && !terminating_ && !spec_.leased() &&
+                         now_ms() - end_ms_ < kBriefUnderLoadMs;
+  last_word(exit, /*sync=*/!continues);
+  if (continues && exit.outcome == "COMPLETED")
+    carryover_->keep_cgroup(spec_, cgroup_peak_kb, std::move(cgroup_));
+  return continues;
 }
 
 // The control FIFO may serve another job as soon as this end is known.
-void Shepherd::last_word(const StatusExit& exit) {
+void Shepherd::last_word(const StatusExit& exit, bool sync) {
   if (control_fd_ >= 0) close(control_fd_);
   control_fd_ = -1;
-  write_status(encode_exit(name_, exit));
+  const bool with_start = started_.pid != 0 && !published_;
+  append_status((with_start ? encode_started(name_, started_) : "") + encode_exit(name_, exit));
+  if (sync) fdatasync(status_fd_);
   tell_worker();
+  if (!sync) carryover_->add_result(job_dir_, now_ms() + kUnsyncedMs);
 }
 
 }  // namespace
@@ -652,8 +700,17 @@ CgroupName cgroup_name(const std::string& data_dir, const std::string& dir_name,
   return {"job." + job + "." + std::to_string(crc32c(0, data_dir)), step ? "step." + dir_name : ""};
 }
 
-int shepherd_main(const std::string& data_dir, const std::string& dir_name, int status_fd) {
-  return Shepherd(data_dir, dir_name, status_fd).run();
+int shepherd_main(const std::string& data_dir, const std::string& dir_name, int status_fd,
+                  int idle_queue) {
+  Carryover carryover;
+  std::optional<Assignment> job = Assignment{dir_name, UniqueFd(status_fd)};
+  while (job &&
+         Shepherd(data_dir, job->dir_name, job->status.get(), &carryover, idle_queue >= 0).run()) {
+    job.reset();
+    prctl(PR_SET_NAME, "xce-idle");
+    job = wait_for_assignment(idle_queue, kIdleMs);
+  }
+  return 0;
 }
 
 }  // namespace xce::worker

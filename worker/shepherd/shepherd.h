@@ -23,8 +23,10 @@ CgroupName cgroup_name(const std::string& data_dir, const std::string& dir_name,
 
 // Runs the job of DATA/jobs/<dir_name> to its end and returns the process's exit status (0: the end
 // is written down). `status_fd`: the open, locked status file. The calling process must be a
-// session leader with no other descriptors of worth.
-int shepherd_main(const std::string& data_dir, const std::string& dir_name, int status_fd);
+// session leader with no other descriptors of worth. With the entrance of an IdleQueue, it takes
+// further jobs from there for as long as they are brief.
+int shepherd_main(const std::string& data_dir, const std::string& dir_name, int status_fd,
+                  int idle_queue = -1);
 
 // Makes the status file of a job directory, locked, with room set aside; its existence means
 // "launched". Returns the descriptor; -EEXIST when it was there (the attempt was launched before),
@@ -35,7 +37,7 @@ int create_status_file(const std::string& job_dir);
 // file.
 bool shepherd_alive(const std::string& job_dir);
 
-// The launcher: forks a shepherd for each request on `socket` (SOCK_SEQPACKET; a request is a
+// The launcher: finds a shepherd for each request on `socket` (SOCK_SEQPACKET; a request is a
 // directory's name), answers
 // "<name> ok <pid>", "<name> again" or "<name> error <words>", and ends when the other side closes.
 // Returns an exit status.

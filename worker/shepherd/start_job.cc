@@ -16,7 +16,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <sstream>
+#include <utility>
 
 #include "libxce/base/argv.h"
 #include "libxce/base/resource_limits.h"
@@ -134,16 +134,17 @@ void ask_for_leave(int socket) {
 // To these processors ("0-3,8"), with all that the process starts. Where that may not be, it runs
 // on any.
 void bind_to(const std::string& processors) {
+  if (processors.empty()) return;
   constexpr size_t kMost = 16384;
   cpu_set_t* const set = CPU_ALLOC(kMost);
   const size_t size = CPU_ALLOC_SIZE(kMost);
   CPU_ZERO_S(size, set);
-  std::istringstream in(processors);
-  for (std::string range; std::getline(in, range, ',');) {
+  for (const char* range = processors.c_str(); range != nullptr;) {
     char* end = nullptr;
-    const unsigned long first = std::strtoul(range.c_str(), &end, 10);
-    const unsigned long last = *end == '-' ? std::strtoul(end + 1, nullptr, 10) : first;
+    const unsigned long first = std::strtoul(range, &end, 10);
+    const unsigned long last = *end == '-' ? std::strtoul(end + 1, &end, 10) : first;
     for (size_t i = first; i <= last && i < kMost; ++i) CPU_SET_S(i, size, set);
+    range = *end == ',' ? end + 1 : nullptr;
   }
   if (CPU_COUNT_S(size, set) > 0) sched_setaffinity(0, size, set);
   CPU_FREE(set);
@@ -298,12 +299,17 @@ bool become_user(const ShepherdSpec& spec) {
   return !can_go_back;
 }
 
+JobCommand command_of(const ShepherdSpec& spec, const std::string& job_dir, bool gpus_ruled) {
+  return {program_of(spec, job_dir), words_of(spec, job_dir),
+          job_environment(spec, job_dir, gpus_ruled), paths_of(spec.job)};
+}
+
 // Files are opened as the user of the job: root's rights must not help.
-void become_job(const FirstProcess& p) {
+void become_job(FirstProcess&& p) {
   const ShepherdSpec& spec = p.spec;
-  std::string program = program_of(spec, p.job_dir);
-  std::vector<std::string> args = words_of(spec, p.job_dir),
-                           env = job_environment(spec, p.job_dir, p.gpus_ruled);
+  std::string& program = p.command.program;
+  std::vector<std::string>& args = p.command.args;
+  std::vector<std::string>& env = p.command.env;
   if (spec.job.spec.options->slurm) env.push_back("SLURM_TASK_PID=" + std::to_string(getpid()));
   if (!enter_cgroups(p.cgroup_procs)) child_fails(p.socket, kStageCgroup);
   bind_to(spec.processors);
@@ -317,7 +323,7 @@ void become_job(const FirstProcess& p) {
   if (chdir(spec.job.spec.work_dir.c_str()) != 0) child_fails(p.socket, kStageWorkDir);
   const JobOptions& options = spec.job.spec.options;
   std::vector<std::string> warnings = prepare_environment(options, &env);
-  const JobPaths paths = paths_of(spec.job);
+  const JobPaths& paths = p.command.paths;
   if (options.create_output_dirs)
     for (const std::string& path : {paths.out, paths.err}) create_parent_dirs(path);
   open_files(paths, p.socket);
@@ -413,15 +419,17 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
   }
   const bool limit_processes =
       spec.run_as && spec.uid != 0 && spec.max_processes != 0 && !cgroup.limits_processes();
-  const FirstProcess first{spec,     job_dir,   cgroup.rules_devices(), cgroup.procs_files(),
-                           getpid(), sockets[1]};
-  const pid_t pid = fork();
+  FirstProcess first{spec,     job_dir,   cgroup.rules_devices(), cgroup.procs_files(),
+                     getpid(), sockets[1]};
+  bool entered = false;
+  const pid_t pid = spec.pam_service.empty() ? cgroup.fork_into(&entered) : fork();
   if (pid == 0) {
+    if (entered) first.cgroup_procs.clear();
     if (setsid() < 0) child_fails(first.socket, kStageSession);
     const rlimit limit{spec.max_processes, spec.max_processes};
     if (limit_processes) setrlimit(RLIMIT_NPROC, &limit);
     if (!spec.pam_service.empty()) enter_session(first);
-    become_job(first);
+    become_job(std::move(first));
   }
   const int fork_error = errno;
   close(sockets[1]);

@@ -27,19 +27,29 @@ struct JobPaths {
   std::string in, out, err;
 };
 
+// What the job's first process executes.
+struct JobCommand {
+  std::string program;
+  std::vector<std::string> args, env;
+  JobPaths paths;
+};
+JobCommand command_of(const ShepherdSpec& spec, const std::string& job_dir, bool gpus_ruled);
+
 // What the job's first process needs from its fork to its exec.
 struct FirstProcess {
   const ShepherdSpec& spec;
   const std::string job_dir;
   const bool gpus_ruled;                        // by a control group
-  const std::vector<std::string> cgroup_procs;  // JobCgroup::procs_files
+  std::vector<std::string> cgroup_procs;        // JobCgroup::procs_files, unless it is in them
   const pid_t parent;                           // it ends with that one
   const int socket;                             // to the shepherd
+  // Prepared before the fork, because every page that a new process touches costs a fault.
+  JobCommand command = command_of(spec, job_dir, gpus_ruled);
 };
 
 // For the process itself: enters the control groups, becomes the job's user, opens its files, asks
 // for leave, and executes the job's program.
-[[noreturn]] void become_job(const FirstProcess& process);
+[[noreturn]] void become_job(FirstProcess&& process);
 // For xce_pam_session: ends, and the job with it, with PAM's reason (255 bytes of it).
 [[noreturn]] void refuse_session(int socket, const std::string& reason);
 
