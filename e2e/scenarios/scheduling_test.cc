@@ -195,6 +195,7 @@ TEST_F(Scheduling, QueuesByCommandLine) {
   EXPECT_EQ(xce({"queue", "add", "high"}).code, 1) << "exists already";
   EXPECT_EQ(xce({"queue", "modify", "high"}).code, 2) << "nothing to change";
   EXPECT_EQ(xce({"queue", "show", "none"}).code, 3);
+  EXPECT_TRUE(absl::StrContains(xce({"queue", "show", "high"}).out, "Queue high\n  Open "));
   const json shown = json::parse(xce({"queue", "show", "high", "--json"}).out, nullptr, false);
   EXPECT_EQ(shown.value("priority", 0), 5);
   EXPECT_EQ(shown.value("max_time_s", 0), 3600);

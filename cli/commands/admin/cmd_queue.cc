@@ -34,7 +34,7 @@ struct Verb {
   const char* done;
   const char* help;
 };
-constexpr Verb kAdd = {"add", QueueAction::kCreate, "Added", "a new queue"};
+constexpr Verb kAdd = {"add", QueueAction::kCreate, "Added", "create a queue"};
 constexpr Verb kModify = {"modify", QueueAction::kUpdate, "Modified",
                           "change only the given settings of a queue"};
 constexpr Verb kVerbs[] = {
@@ -104,35 +104,35 @@ absl::StatusOr<int> run_list(const Context& context) {
 }
 
 std::string sheet_of(const Queue& queue) {
-  Sheet sheet(absl::StrCat("Queue ", queue.name, queue.is_default ? " (the default)" : ""), 21);
-  sheet.line("Open", queue.open ? "yes" : "no: takes no submissions");
+  Sheet sheet(
+      absl::StrCat("Queue ", printable(queue.name), queue.is_default ? " (the default)" : ""), 21);
+  sheet.line("Open", queue.open ? "yes" : "no: submissions are refused");
   sheet.line("Starts jobs", queue.active ? "yes" : "no: stopped");
   sheet.line("Jobs", absl::StrCat(queue.pending, " pending, ", queue.running, " running"));
   sheet.line("Priority", absl::StrCat(queue.priority));
   sheet.line("Default time", queue.default_time_s == 0 ? "none" : time_words(queue.default_time_s));
-  sheet.line("Longest time", queue.max_time_s == 0 ? "any" : time_words(queue.max_time_s));
+  sheet.line("Maximum time", queue.max_time_s == 0 ? "any" : time_words(queue.max_time_s));
   sheet.line("Running jobs", count_or(queue.max_running, "any number"));
   sheet.line("Running jobs per user", count_or(queue.max_running_per_user, "any number"));
-  sheet.line("Cpus a user", count_or(queue.max_cpus_per_user, "any number"));
+  sheet.line("CPUs per user", count_or(queue.max_cpus_per_user, "any number"));
   sheet.line("Pending jobs per user", count_or(queue.max_pending_per_user, "any number"));
   if (queue.allowed_users.empty() && queue.allowed_groups.empty()) sheet.line("For", "everybody");
   if (!queue.allowed_users.empty())
-    sheet.line("For users", absl::StrJoin(queue.allowed_users, ", "));
+    sheet.line("For users", printable(absl::StrJoin(queue.allowed_users, ", ")));
   if (!queue.allowed_groups.empty())
-    sheet.line("For groups", absl::StrJoin(queue.allowed_groups, ", "));
-  sheet.line("Accounts", absl::StrJoin(queue.allowed_accounts, ", "));
-  sheet.line("Qualities of service", absl::StrJoin(queue.allowed_qos, ", "));
+    sheet.line("For groups", printable(absl::StrJoin(queue.allowed_groups, ", ")));
+  sheet.line("Accounts", printable(absl::StrJoin(queue.allowed_accounts, ", ")));
+  sheet.line("Qualities of service", printable(absl::StrJoin(queue.allowed_qos, ", ")));
   sheet.line("Sub-accounts", queue.allow_sub_accounts ? "allowed" : "");
-  sheet.line("Denied accounts", absl::StrJoin(queue.denied_accounts, ", "));
-  sheet.line("Denied QOS", absl::StrJoin(queue.denied_qos, ", "));
-  sheet.line("Limits of QOS", queue.limits_qos);
-  sheet.line("Billing weights", queue.billing_weights);
-  sheet.line("Hosts", queue.hosts.empty() ? "all" : queue.hosts);
-  sheet.line("Hosts a job", count_or(queue.max_nodes, "any number"));
+  sheet.line("Denied accounts", printable(absl::StrJoin(queue.denied_accounts, ", ")));
+  sheet.line("Denied QOS", printable(absl::StrJoin(queue.denied_qos, ", ")));
+  sheet.line("Limits of QOS", printable(queue.limits_qos));
+  sheet.line("Billing weights", printable(queue.billing_weights));
+  sheet.line("Hosts", queue.hosts.empty() ? "all" : printable(queue.hosts));
+  sheet.line("Hosts per job", count_or(queue.max_nodes, "any number"));
   if (queue.default_memory_per_cpu_mb != 0)
-    sheet.line("Memory per CPU",
-               memory_words(queue.default_memory_per_cpu_mb) + " unless asked for");
-  sheet.line("Gives way", queue.preemptible ? "to queues of higher priority" : "no");
+    sheet.line("Memory per CPU", memory_words(queue.default_memory_per_cpu_mb) + " by default");
+  sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");
   if (queue.grace_s != 0) sheet.line("Grace period", time_words(queue.grace_s));
   return sheet.text();
@@ -147,7 +147,7 @@ absl::StatusOr<int> run_show(const Context& context, const std::string& name) {
     if (context.json)
       print_json(json_of(queue));
     else
-      print(printable(sheet_of(queue)));
+      print(sheet_of(queue));
     return kOk;
   }
   return absl::NotFoundError(absl::StrCat("there is no queue '", name, "'; see 'xce queues'"));
