@@ -147,6 +147,16 @@ def try_people(site):
     site.do("root", "ctl1", "systemctl restart xce-controller xce-certificates")
 
 
+def try_login_limit(site):
+    """The certificate service reads max_login_hours from the settings file."""
+    site.until("from 1 to 12;", "ann", "ctl1", "xce login --hours 13")
+    for name in ("ctl1", "ctl2", "ctl3"):
+        site.do("root", name, """sed -i '1i max_login_hours = "48"' /etc/xce/xce.toml""")
+        site.do("root", name, "systemctl restart xce-certificates")
+        site.until("from 1 to 48;", "ann", name, "xce login --hours 49")
+    site.until("granted", "ann", "ctl1", "xce login --hours 48 >token && echo granted")
+
+
 def try_munge(site):
     """On a machine without XCE's voucher."""
     if not shutil.which("munged"):
@@ -181,6 +191,7 @@ def main():
         said = site.do(user or "root", name, command)
     assert {"node1", "node2"} & set(said.split()), f"the job ran on {said}"
     try_people(site)
+    try_login_limit(site)
     try_munge(site)
 
     # What the page says of later: new keys, which the daemons take without a restart.
