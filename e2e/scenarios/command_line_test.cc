@@ -93,6 +93,13 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
   EXPECT_THAT(top.out,
               testing::AllOf(testing::HasSubstr("] 2 of 4"), testing::HasSubstr("498 pending"),
                              testing::EndsWith("\x1b[?1049l")));
+  const auto last_screen = [&](const std::string& keys) {
+    const std::string out = on_terminal("top", keys).out;
+    return out.substr(std::min(out.rfind("\x1b[H"), out.size()));
+  };
+  EXPECT_THAT(last_screen("rq"), testing::AllOf(testing::HasSubstr("RUNNING"),
+                                                testing::Not(testing::HasSubstr("HELD"))));
+  EXPECT_THAT(last_screen("rrq"), testing::HasSubstr("HELD"));
 
   EXPECT_EQ(xce({"kill"}).code, 2);
   EXPECT_EQ(xce({"kill", "--user", "", "--state", "pending"}).code, 2)

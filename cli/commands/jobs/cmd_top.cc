@@ -20,6 +20,7 @@ namespace {
 
 constexpr int kEveryMs = 1000;
 constexpr size_t kHeadLines = 9;  // with the table's titles and the last line
+constexpr char kKeys[] = "Keys: r running, p pending, m my jobs (again to undo), q quit";
 constexpr char kEnter[] = "\x1b[?1049h\x1b[?25l", kLeave[] = "\x1b[?25h\x1b[?1049l";
 
 // The terminal's second screen, with keys that need no Enter, while it lives.
@@ -42,13 +43,12 @@ class Screen {
     lines.resize(std::min(lines.size(), terminal_height()));
     print(absl::StrCat("\x1b[H\x1b[2K", absl::StrJoin(lines, "\n\x1b[2K"), "\x1b[J"));
   }
-  // False: the person has had enough.
-  bool wait() const {
+  // Waits for a key or the next refresh. Returns the key, 0 for none, and 'q' for any way to quit.
+  char wait() const {
     pollfd waits[] = {{keys_ ? 0 : -1, POLLIN, 0}, {interrupt_fd(), POLLIN, 0}};
     char key = 0;
-    if (poll(waits, 2, kEveryMs) > 0 && waits[0].revents != 0 && read(0, &key, 1) != 1)
-      return false;
-    return interrupted() == 0 && key != 'q' && key != '\x03';
+    if (poll(waits, 2, kEveryMs) > 0 && waits[0].revents != 0 && read(0, &key, 1) != 1) return 'q';
+    return interrupted() != 0 || key == '\x03' ? 'q' : key;
   }
 
  private:
@@ -118,8 +118,28 @@ absl::StatusOr<std::string> picture(Session& session, const JobFilter& filter, s
       host_lines(hosts), "\n", jobs.table.render(terminal_width(), use_colour()));
 }
 
+// Changes which jobs are shown. Pressing the same key again restores the filter of the command line.
+void apply_key(char key, const JobFilter& initial, const Connection& connection,
+               JobFilter* filter) {
+  const auto toggle_state = [&](JobState state) {
+    const uint32_t only = 1u << static_cast<int>(state);
+    filter->states = filter->states == only ? initial.states : only;
+  };
+  if (key == 'r') toggle_state(JobState::kRunning);
+  if (key == 'p') toggle_state(JobState::kPending);
+  if (key != 'm') return;
+  JobFilter mine;
+  mine.user = kCaller;
+  const std::string caller = for_caller(mine, connection).user;
+  if (filter->user != caller)
+    filter->user = caller;
+  else
+    filter->user = initial.user == caller ? "" : initial.user;  // after --mine: everyone's
+}
+
 absl::StatusOr<int> run_top(const Context& context, const JobFilter& asked) {
-  const JobFilter filter = for_caller(asked, context.connection);
+  const JobFilter initial = for_caller(asked, context.connection);
+  JobFilter filter = initial;
   if (context.json)
     return absl::InvalidArgumentError("'xce top' has no JSON output; use 'xce jobs --json'");
   Connection connection = context.connection;
@@ -134,31 +154,33 @@ absl::StatusOr<int> run_top(const Context& context, const JobFilter& asked) {
   const Screen screen;
   std::string last;
   long long last_ms = steady_ms();
-  do {
+  for (char key = 0; key != 'q'; key = screen.wait()) {
+    apply_key(key, initial, context.connection, &filter);
     const auto now =
         picture(*session, filter, std::max(terminal_height(), kHeadLines + 1) - kHeadLines);
     if (now.ok()) {
       last = *now;
       last_ms = steady_ms();
     }
-    screen.show(last + (now.ok()
-                            ? line("Press q to quit", Colour::kDim)
-                            : line(absl::StrCat("This is ", long_duration(steady_ms() - last_ms),
-                                                " old: ", now.status().message()),
-                                   Colour::kRed)));
-  } while (screen.wait());
+    screen.show(last +
+                (now.ok() ? line(kKeys, Colour::kDim)
+                          : line(absl::StrCat("This view is ", long_duration(steady_ms() - last_ms),
+                                              " old: ", now.status().message()),
+                                 Colour::kRed)));
+  }
   return kOk;
 }
 
 }  // namespace
 
 void register_top(Registry* registry) {
-  auto [top, filter] =
-      registry->add_with<JobFilter>("top", "show a live view of the cluster and its jobs",
-                                    "  xce top\n"
-                                    "  xce top --mine\n"
-                                    "Press q to quit. Without a terminal, it prints the view once.",
-                                    run_top);
+  auto [top, filter] = registry->add_with<JobFilter>(
+      "top", "show a live view of the cluster and its jobs",
+      "  xce top\n"
+      "  xce top --mine\n"
+      "Press r, p or m to show only running, pending or your own jobs, and q to quit.\n"
+      "Without a terminal, it prints the view once.",
+      run_top);
   add_filter(top.app, &filter);
 }
 

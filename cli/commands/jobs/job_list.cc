@@ -22,7 +22,7 @@ void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help)
   // An empty text, as of a variable that is not set, must not select all jobs.
   add_parsed(command, "-u,--user", &filter->user, parse_text, "only this user's jobs", "USER");
   command->add_flag_callback(
-      "--mine", [filter] { filter->user = kCaller; }, "of yours");
+      "--mine", [filter] { filter->user = kCaller; }, "only your jobs");
   add_parsed(command, "-q,--queue", &filter->queue, parse_text, help.queue, "QUEUE");
   add_parsed(command, "-w,--host", &filter->host, parse_text, help.host, "HOST");
   add_parsed(command, "-n,--name", &filter->name, parse_text, "only jobs with this name", "NAME");

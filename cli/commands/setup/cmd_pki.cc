@@ -28,7 +28,7 @@ absl::StatusOr<int> run_init(const Context& context, const PkiOptions& options) 
   if (context.json)
     print_json(Json{{"ca", certificate}, {"key", key}});
   else
-    print(absl::StrCat("authority made: ", certificate, "\nkeep ", key,
+    print(absl::StrCat("Created the certificate authority: ", certificate, "\nKeep ", key,
                        " where only administrators can read it; no daemon needs it\n"));
   return kOk;
 }
@@ -37,8 +37,8 @@ absl::StatusOr<Role> role_of(const std::string& word) {
   for (const Role role :
        {Role::kUser, Role::kWorker, Role::kScheduler, Role::kApiserver, Role::kController})
     if (word == name_of(role)) return role;
-  return absl::InvalidArgumentError(absl::StrCat(
-      "--role '", word, "' is none of user, worker, scheduler, apiserver, controller"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("--role '", word, "' must be user, worker, scheduler, apiserver or controller"));
 }
 
 // A user's numbers: as given, or as this machine knows them.
@@ -53,7 +53,7 @@ absl::Status add_ids(const PkiOptions& options, net::CertIdentity* identity) {
     char buffer[4096];
     if (getpwnam_r(options.name.c_str(), &entry, buffer, sizeof buffer, &found) != 0 ||
         found == nullptr)
-      return absl::InvalidArgumentError(absl::StrCat("this machine knows no user '", options.name,
+      return absl::InvalidArgumentError(absl::StrCat("this machine has no user '", options.name,
                                                      "': give --uid and --gid as well"));
     if (uid < 0) uid = found->pw_uid;
     if (gid < 0) gid = found->pw_gid;
@@ -69,7 +69,7 @@ absl::Status add_ids(const PkiOptions& options, net::CertIdentity* identity) {
 absl::StatusOr<std::string> install(const std::string& name, const net::TlsFiles& files) {
   const passwd* const user = getpwnam(name.c_str());
   if (user == nullptr)
-    return absl::NotFoundError(absl::StrCat("this machine knows no user '", name, "'"));
+    return absl::NotFoundError(absl::StrCat("this machine has no user '", name, "'"));
   const std::string folder = absl::StrCat(user->pw_dir, "/.config/xce");
   ASSIGN_OR_RETURN(const std::string ca, read_setup_file(files.ca));
   ASSIGN_OR_RETURN(const std::string cert, read_setup_file(files.cert));
@@ -160,8 +160,11 @@ void register_pki(Registry* registry) {
   issue.app->add_option("DIR", issued.dir, "the authority's directory")->required();
   issue.app->add_option("--role", issued.role, "user, worker, scheduler, apiserver, controller")
       ->required();
-  issue.app->add_option("--name", issued.name, "host, user, daemon's name or node id")->required();
-  issue.app->add_option("--days", issued.days, "how long it is valid")
+  issue.app
+      ->add_option("--name", issued.name,
+                   "name of the host, user or daemon, or the controller's ID")
+      ->required();
+  issue.app->add_option("--days", issued.days, "validity in days")
       ->check(CLI::Range(1, net::kCaDays))
       ->capture_default_str();
   issue.app
