@@ -24,7 +24,7 @@ func newCertificate(cert, key string, log *zap.Logger) (*outside.File[*tls.Certi
 		if err != nil {
 			log.Error("the changed HTTPS certificate cannot be used; the previous one stays in use", zap.Error(err))
 		} else {
-			log.Info("the HTTPS certificate was read again", zap.String("file", cert))
+			log.Info("the HTTPS certificate was reloaded", zap.String("file", cert))
 		}
 	}
 	return outside.NewFile(load, told, cert, key)

@@ -90,7 +90,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 		TLSCA: settings.Backend.TLSCA, TLSCert: settings.Backend.TLSCert, TLSKey: settings.Backend.TLSKey,
 		ExitIfUnreachable: settings.ExitIfUnreachable}, hub, log)
 	if err != nil {
-		log.Error("the settings of the connection to the controllers are wrong (--peers, --tls-...)", zap.Error(err))
+		log.Error("invalid controller connection settings (--peers, --tls-...)", zap.Error(err))
 		return exitUsage
 	}
 	defer client.Close()
@@ -139,14 +139,14 @@ func run(settings *config.Config, log *zap.Logger) int {
 		case err := <-started:
 			started = nil
 			if err != nil && settings.ExitIfUnreachable {
-				log.Error("giving up, as --exit-if-unreachable says", zap.Error(err))
+				log.Error("exiting because --exit-if-unreachable is set", zap.Error(err))
 				code, waiting = exitFailure, false
 			} // else it goes on trying, and has said so
 		case err := <-served:
 			log.Error("serving HTTP failed", zap.Error(err))
 			code, waiting = exitFailure, false
 		case <-signals.Done():
-			log.Info("shutting down: requests under way are finished first")
+			log.Info("shutting down after the requests in progress finish")
 			waiting = false
 		}
 	}
@@ -220,7 +220,7 @@ func apiOptions(settings *config.Config, log *zap.Logger) (api.Options, error) {
 
 func explainListen(log *zap.Logger, address string, err error) {
 	if errors.Is(err, syscall.EADDRINUSE) {
-		log.Error("another process serves on "+address+": stop it or choose another --listen", zap.Error(err))
+		log.Error("another process is listening on "+address+": stop it or choose another --listen", zap.Error(err))
 		return
 	}
 	log.Error("cannot listen on "+address, zap.Error(err))

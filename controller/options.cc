@@ -76,7 +76,7 @@ absl::Status take_peers(const Flags& flags, consensus::Options* out) {
     for (const consensus::Peer& other : out->peers)
       if (other.id == id)
         return InvalidArgumentError(
-            StrCat("--peers: entry ", shown, " has the node id of another entry"));
+            StrCat("--peers: entry ", shown, " repeats the node id of another entry"));
     out->peers.push_back({id, entry.host, entry.port});
   }
   return absl::OkStatus();
@@ -117,9 +117,9 @@ absl::Status take_members(const Flags& flags, consensus::Options* out) {
     return absl::OkStatus();
   }
   if (flags.id == 0)
-    return InvalidArgumentError(
-        flags.join ? "--id is missing: give the new controller a number that no other has"
-                   : "--id is missing: which entry of --peers is this node?");
+    return InvalidArgumentError(flags.join
+                                    ? "--id is missing: give the new controller an unused ID"
+                                    : "--id is missing: specify this node's ID from --peers");
   absl::Status peers = take_peers(flags, out);
   if (!peers.ok()) return peers;
   if (flags.join && out->peers.size() == (own_entry(*out) != nullptr ? 1u : 0u))
@@ -246,13 +246,13 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
                                        flags.heartbeat_ms, ") and at most 60000"));
   if (flags.host_grace_ms < 1000)
     return InvalidArgumentError(
-        StrCat("--host-grace-ms ", flags.host_grace_ms, " is too short: at least 1000"));
+        StrCat("--host-grace-ms ", flags.host_grace_ms, " is too short; the minimum is 1000"));
   if (flags.snapshot_trailing > 1000000)
-    return InvalidArgumentError(
-        StrCat("--snapshot-trailing ", flags.snapshot_trailing, " is too large: at most 1000000"));
+    return InvalidArgumentError(StrCat("--snapshot-trailing ", flags.snapshot_trailing,
+                                       " is too large; the maximum is 1000000"));
   if (flags.history_max_mb != 0 && (flags.history_max_mb < 64 || flags.history_max_mb > 1 << 30))
     return InvalidArgumentError(StrCat("--history-max-mb ", flags.history_max_mb,
-                                       " is neither 0 (no limit) nor in 64..", 1 << 30));
+                                       " must be 0 (no limit) or in 64..", 1 << 30));
   if (flags.data_dir.empty()) return InvalidArgumentError("--data-dir is empty");
   out.consensus.data_dir = flags.data_dir;
   out.consensus.heartbeat_ms = flags.heartbeat_ms;
@@ -264,7 +264,7 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
   out.service.node_id = out.consensus.self;
   if (flags.lease_ms != 0 && (flags.lease_ms < 2000 || flags.lease_ms > 86400000))
     return InvalidArgumentError(
-        StrCat("--lease-ms ", flags.lease_ms, " is neither 0 (no requeue) nor in 2000..86400000"));
+        StrCat("--lease-ms ", flags.lease_ms, " must be 0 (no requeue) or in 2000..86400000"));
   out.service.host_grace_ms = flags.host_grace_ms;
   out.service.lease_ms = flags.lease_ms;
   if (absl::Status set = set_recovery(flags, &out.service); !set.ok()) return set;

@@ -148,8 +148,8 @@ absl::StatusOr<std::string> restore(const Restore& what, const consensus::Option
       "Restored the backup of ", when, " into ", options.data_dir, ": ", stats.pending,
       " jobs wait", what.keep_pending ? "" : " (all held: release those that have not run since)",
       ", ", stats.running,
-      " were on a host. Start this controller without --restore; it is the "
-      "only one of a new cluster. Start the others with --join and an empty directory, and add "
+      " were on a host. Start this controller without --restore; it is the only controller of a "
+      "new cluster. Start the others with --join and an empty directory, and add "
       "them with 'xce cluster add'.");
 }
 

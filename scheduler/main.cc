@@ -96,7 +96,8 @@ class Watch {
       if (!told && flags_.start_timeout_s > 0 &&
           waited > std::chrono::seconds(flags_.start_timeout_s)) {
         spdlog::error(
-            "could not join the cluster within {} s; controllers tried: {}. Is one running there?",
+            "could not join the cluster within {} s; controllers tried: {}. Check that a "
+            "controller is running there",
             flags_.start_timeout_s, flags_.peers);
         gave_up_ = true;
         return stop();

@@ -206,9 +206,7 @@ JobSettings job_settings(const Options& options) {
 bool choose_pam(const Options& options, JobSettings* settings) {
   if (options.pam.empty()) return true;
   if (!settings->all_as && !settings->submitters) {
-    spdlog::error(
-        "--pam: sessions are for jobs that root runs as other users: start xcecd as root, with TLS "
-        "or --jobs-as USER");
+    spdlog::error("--pam requires running xcecd as root, with either TLS or --jobs-as USER");
     return false;
   }
   const bool named = options.pam.find('/') == std::string::npos;

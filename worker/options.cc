@@ -267,7 +267,7 @@ ParsedOptions parse_options(int argc, char** argv) {
           return absl::ascii_isalnum(c) || std::string_view("_-.:=").find(c) != std::string::npos;
         }))
       continue;
-    std::cerr << "--features: '" << feature << "' is not a word of letters, digits and _-.:=\n";
+    std::cerr << "--features: '" << feature << "' may contain only letters, digits and _-.:=\n";
     parsed.exit_status = 2;
     return parsed;
   }
@@ -276,7 +276,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   if (const auto odd = std::find_if(o.name.begin(), o.name.end(),
                                     [](unsigned char c) { return c <= ' ' || c == 0x7f; });
       odd != o.name.end()) {
-    std::cerr << "--name: a host's name has no spaces or control characters\n";
+    std::cerr << "--name: a host name must not contain spaces or control characters\n";
     parsed.exit_status = 2;
     return parsed;
   }

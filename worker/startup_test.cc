@@ -100,7 +100,7 @@ TEST(Startup, APamSessionThatCannotBeHadIsSaid) {
   Program as_root(
       {"--jobs-as-root", "--peers", "127.0.0.1:1", "--data-dir", fresh_dir(), "--pam", "login"});
   EXPECT_EQ(as_root.wait(), 2);
-  EXPECT_THAT(as_root.said(), HasSubstr("--pam: sessions are for jobs that root runs as other"));
+  EXPECT_THAT(as_root.said(), HasSubstr("--pam requires running xcecd as root"));
 }
 
 TEST(Startup, IsolationThatCannotBeProvidedIsRefused) {

@@ -53,7 +53,7 @@ func (s *Server) authenticate(r *http.Request) (*http.Request, *Problem) {
 	}
 	scheme, token, _ := strings.Cut(header, " ")
 	if !strings.EqualFold(scheme, "Bearer") {
-		return r, unauthorized(r.Context(), "Authorization must be: Bearer TOKEN")
+		return r, unauthorized(r.Context(), "the Authorization header must be 'Bearer TOKEN'")
 	}
 	person, err := s.options.Verifier.Verify(strings.TrimSpace(token))
 	if err != nil {
@@ -261,7 +261,7 @@ func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
 	}
 	if !s.limiter.allow(callerOf(r), time.Now()) {
 		s.metrics.refused.WithLabelValues("rate").Inc()
-		return nil, busy(fmt.Sprintf("more than %v requests per second; wait and send it again", s.options.Rate))
+		return nil, busy(fmt.Sprintf("more than %v requests per second; try again later", s.options.Rate))
 	}
 	places, what, name, done := s.places, "requests are under way", "concurrent", func() {}
 	if r.URL.Path == eventsPath || r.URL.Query().Has("wait") {

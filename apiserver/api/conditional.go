@@ -70,7 +70,7 @@ func (in *Conditional) duration() (time.Duration, error) {
 		wait, err = time.Duration(seconds*float64(time.Second)), nil
 	}
 	if err != nil || wait < 0 || wait > maxWait {
-		return 0, model.Invalid("wait=%s: write a time such as 30s, at most 5m", in.Wait)
+		return 0, model.Invalid("wait=%s: expected a duration such as 30s, at most 5m", in.Wait)
 	}
 	return wait, nil
 }

@@ -221,7 +221,7 @@ func momentOf(name, text string) (string, error) {
 	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
 		return time.UnixMilli(max(1, time.Now().Add(-ago).UnixMilli())).UTC().Format(time.RFC3339Nano), nil
 	}
-	return "", model.Invalid("%s=%s: write a time such as 2026-01-31T08:00:00Z, or how long ago, such as 24h", name, text)
+	return "", model.Invalid("%s=%s: expected a time such as 2026-01-31T08:00:00Z, or how long ago, such as 24h", name, text)
 }
 
 func (s *Server) list(ctx context.Context, in *listJobsInput, operation string) (*answer, error) {

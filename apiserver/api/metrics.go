@@ -23,9 +23,9 @@ func newMetrics(s *Server) *metrics {
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "xce_apiserver_requests_total", Help: "Requests answered."}, []string{"route", "code"}),
-		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "xce_apiserver_request_seconds", Help: "Time to answer, without streams and waiting requests.",
+		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "xce_apiserver_request_seconds", Help: "Response time, excluding streams and long polls.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10}}, []string{"route"}),
-		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "xce_apiserver_requests_in_flight", Help: "Requests under way, streams included."}),
+		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "xce_apiserver_requests_in_flight", Help: "Requests in progress, including streams."}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "xce_apiserver_requests_refused_total",
 			Help: "Requests refused by a limit: rate, concurrent or waiting."}, []string{"limit"}),
 	}
@@ -61,13 +61,13 @@ var (
 	descJoined   = gauge("backend_joined", "1: the server is subscribed to the cluster's events.")
 	descAnswer   = gauge("backend_last_answer_seconds", "Time since a controller last "+
 		"answered; -1: never.")
-	descCalls   = gauge("backend_calls", "Calls to the controllers under way.")
+	descCalls   = gauge("backend_calls", "Controller calls in progress.")
 	descWaiting = gauge("backend_calls_waiting", "Requests waiting because the limit on "+
 		"concurrent calls is reached.")
 	descSlots    = gauge("backend_calls_limit", "Limit on concurrent calls to the controllers.")
-	descLibrary  = gauge("libxce", "Counters of libxce.", "counter")
-	descStreams  = gauge("event_streams", "Streams and waiting requests that get events.")
-	descEvents   = gauge("events_total", "Events that came from the controllers.")
+	descLibrary  = gauge("libxce", "Counters of the client library.", "counter")
+	descStreams  = gauge("event_streams", "Streams and long polls subscribed to events.")
+	descEvents   = gauge("events_total", "Events received from the controllers.")
 	descGaps     = gauge("event_gaps_total", "Times that a stream was too slow and missed events.")
 	descRevision = gauge("event_revision", "Revision of the newest event.")
 )

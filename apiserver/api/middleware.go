@@ -48,7 +48,7 @@ func (s *Server) middleware(next http.Handler) http.Handler {
 			if cause := recover(); cause != nil {
 				s.log.Error("a handler panicked", zap.Any("cause", cause), zap.String("request_id", id), zap.ByteString("stack", debug.Stack()))
 				if recorder.status == 0 {
-					newProblem(http.StatusInternalServerError, "INTERNAL", "an internal error; the log has more under this request_id", id).write(recorder)
+					newProblem(http.StatusInternalServerError, "INTERNAL", "internal error; search the server's log for this request_id", id).write(recorder)
 				}
 			}
 			s.access(r, recorder, id, time.Since(start))
@@ -100,7 +100,7 @@ func (s *Server) strangers(r *http.Request, id string) *Problem {
 		foreign = err != nil || from.Host != r.Host
 	}
 	if foreign && r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return newProblem(http.StatusForbidden, "E_XCE_PERM", "cross-site requests that change something are not allowed", id)
+		return newProblem(http.StatusForbidden, "E_XCE_PERM", "cross-site requests that modify data are not allowed", id)
 	}
 	return nil
 }

@@ -223,5 +223,5 @@ func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 		newProblem(http.StatusMethodNotAllowed, "METHOD_NOT_ALLOWED", "this route allows only "+strings.Join(allowed, " and ")+" requests", id).write(w)
 		return
 	}
-	newProblem(http.StatusNotFound, "E_XCE_NOENT", "there is nothing at "+r.URL.Path+"; the interface is described at /openapi.json", id).write(w)
+	newProblem(http.StatusNotFound, "E_XCE_NOENT", "no such route: "+r.URL.Path+"; the interface is described at /openapi.json", id).write(w)
 }

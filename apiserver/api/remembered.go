@@ -50,7 +50,7 @@ func once[T any](ctx context.Context, r *remembered, in *Once, request string, d
 		if answer, done := memo.answer.(*T); done {
 			return answer, nil
 		}
-		p := newProblem(http.StatusConflict, "E_XCE_BUSY", "the first request with this Idempotency-Key is still under way: send it again later", requestID(ctx))
+		p := newProblem(http.StatusConflict, "E_XCE_BUSY", "the first request with this Idempotency-Key is still in progress; try again later", requestID(ctx))
 		p.Retryable, p.retryAfter = true, time.Second
 		return nil, p
 	}

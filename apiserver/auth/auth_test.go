@@ -188,7 +188,7 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 		"cannot be read":        write(t, "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", 0o600),
 		"curve P-256":           write(t, odd, 0o644),
 		"no such file":          "/nonexistent/key",
-		"are known":             write(t, "-----BEGIN X-----\nAAAA\n-----END X-----\n", 0o600),
+		"expected PUBLIC KEY":   write(t, "-----BEGIN X-----\nAAAA\n-----END X-----\n", 0o600),
 		"has 2000000 bytes":     write(t, strings.Repeat("x", 2000000), 0o600),
 		"has 0 bytes, at least": write(t, "", 0o600),
 	} {

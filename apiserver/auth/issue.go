@@ -36,7 +36,7 @@ func Issue(keyFile string, wanted TokenRequest, now time.Time) (string, error) {
 		return "", fmt.Errorf("--role %s: must be viewer, user or admin", wanted.Role)
 	}
 	if (wanted.UID == nil) != (wanted.GID == nil) {
-		return "", errors.New("give both --uid and --gid, or none")
+		return "", errors.New("give both --uid and --gid, or neither")
 	}
 	if wanted.For <= 0 {
 		return "", errors.New("--hours must be above 0")
@@ -91,7 +91,7 @@ func signer(data []byte) (jwt.SigningMethod, any, error) {
 				return method, key, nil
 			}
 		}
-		return nil, nil, errors.New("tokens are signed with RSA, EC (P-256, P-384, P-521) or Ed25519 keys")
+		return nil, nil, errors.New("unsupported key type; use RSA, EC (P-256, P-384, P-521) or Ed25519")
 	}
-	return nil, nil, errors.New("it holds no private key; tokens are signed with one, or with a secret")
+	return nil, nil, errors.New("the file holds no private key; signing requires a private key or a secret")
 }

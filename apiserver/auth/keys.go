@@ -84,7 +84,7 @@ func parseKeys(data []byte) (*keySet, error) {
 		}
 	}
 	if len(set.methods) == 0 {
-		return nil, errors.New("it contains no complete PEM block")
+		return nil, errors.New("the file contains no complete PEM block")
 	}
 	return set, nil
 }
@@ -101,10 +101,10 @@ func (k *keySet) addPEM(block *pem.Block) error {
 			public = certificate.PublicKey
 		}
 	case "PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY":
-		return errors.New("it holds a private key, which only the issuer of tokens should " +
+		return errors.New("the file holds a private key, which only the issuer of tokens should " +
 			"have: give the server the public key ('openssl pkey -pubout')")
 	default:
-		return fmt.Errorf("it holds a PEM block %q; PUBLIC KEY and CERTIFICATE are known", block.Type)
+		return fmt.Errorf("unsupported PEM block %q; expected PUBLIC KEY or CERTIFICATE", block.Type)
 	}
 	if err != nil {
 		return fmt.Errorf("a %s cannot be read: %w", block.Type, err)
@@ -112,19 +112,19 @@ func (k *keySet) addPEM(block *pem.Block) error {
 	switch key := public.(type) {
 	case *rsa.PublicKey:
 		if key.N.BitLen() < 2048 {
-			return fmt.Errorf("an RSA key of %d bits is too short: 2048 at least", key.N.BitLen())
+			return fmt.Errorf("an RSA key of %d bits is too short; the minimum is 2048", key.N.BitLen())
 		}
 		k.add(key, "RS256", "RS384", "RS512", "PS256")
 	case *ecdsa.PublicKey:
 		method, known := map[elliptic.Curve]string{elliptic.P256(): "ES256", elliptic.P384(): "ES384", elliptic.P521(): "ES512"}[key.Curve]
 		if !known {
-			return errors.New("an EC key must be of curve P-256, P-384 or P-521")
+			return errors.New("an EC key must use curve P-256, P-384 or P-521")
 		}
 		k.add(key, method)
 	case ed25519.PublicKey:
 		k.add(key, "EdDSA")
 	default:
-		return fmt.Errorf("a key of type %T is not supported: RSA, EC and Ed25519 are", public)
+		return fmt.Errorf("a key of type %T is not supported; use RSA, EC or Ed25519", public)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func NewSignOn(settings OIDC, tokens Options) (http.Handler, error) {
 		s.UserClaim = "preferred_username"
 	}
 	if _, err := s.token("anybody"); err != nil {
-		return nil, fmt.Errorf("auth.oidc needs a secret in auth.key_file, to sign tokens with: %w", err)
+		return nil, fmt.Errorf("auth.oidc needs a secret in auth.key_file for signing tokens: %w", err)
 	}
 	if s.SecretFile != "" {
 		secret, err := readKeyFile(s.SecretFile)
@@ -77,7 +77,7 @@ func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Conf
 		if s.provider.Load() == nil {
 			provider, err := oidc.NewProvider(ctx, s.Issuer)
 			if err != nil {
-				http.Error(w, fmt.Sprintf("The single sign-on provider is unavailable: %v. 'xce login' gives a token without it.", err), http.StatusBadGateway)
+				http.Error(w, fmt.Sprintf("The single sign-on provider is unavailable: %v. 'xce login' can still issue a token.", err), http.StatusBadGateway)
 				return
 			}
 			s.provider.Store(provider)
@@ -85,7 +85,7 @@ func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Conf
 		to, err := next(w, r.WithContext(ctx), &oauth2.Config{ClientID: s.ClientID, ClientSecret: s.secret, Endpoint: s.provider.Load().Endpoint(),
 			RedirectURL: s.PublicURL + "/auth/callback", Scopes: []string{oidc.ScopeOpenID, "profile"}})
 		if err != nil {
-			http.Error(w, fmt.Sprintf("You are not signed in: %v. Begin again at %s/", err, s.PublicURL), http.StatusUnauthorized)
+			http.Error(w, fmt.Sprintf("You are not signed in: %v. Start again at %s/", err, s.PublicURL), http.StatusUnauthorized)
 			return
 		}
 		http.Redirect(w, r, to, http.StatusSeeOther)

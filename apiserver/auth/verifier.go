@@ -48,7 +48,7 @@ func NewVerifier(options Options, log *zap.Logger) (*Verifier, error) {
 		if err != nil {
 			log.Error("the changed key file cannot be used; the previous keys stay in use", zap.Error(err))
 		} else {
-			log.Info("the key file was read again", zap.String("file", options.KeyFile))
+			log.Info("the key file was reloaded", zap.String("file", options.KeyFile))
 		}
 	}
 	keys, err := outside.NewFile(load, told, options.KeyFile)

@@ -121,7 +121,7 @@ func (c *caller) acquire(ctx context.Context, slots chan<- struct{}, marked <-ch
 	case slots <- struct{}{}:
 		return nil
 	case <-timer.C:
-		return model.NotReady("too many requests wait for the controllers", time.Second)
+		return model.NotReady("too many requests are waiting for the controllers", time.Second)
 	case <-marked:
 		return model.NotReady("the controllers do not answer; the request was not forwarded", c.health.RetryAfter())
 	case <-ctx.Done():

@@ -164,7 +164,7 @@ func RegisterToBackend(config *Config, hub *events.Hub, log *zap.Logger) (*Clien
 	var c_config C.xce_client_config_t
 	C.xce_client_config_init(&c_config)
 	if rc := C.xce_cluster_config_to_client_config(cluster, &c_config); rc < 0 {
-		return nil, fmt.Errorf("the candidate list is unusable: %s", statusText(int(-rc)))
+		return nil, fmt.Errorf("invalid list of controllers: %s", statusText(int(-rc)))
 	}
 	c_config.role = C.HostRole_apiserver
 	c_config.call_deadline_ms = C.int(config.Timeout.Milliseconds())
@@ -201,7 +201,7 @@ func setTLS(out *C.xce_client_config_t, config *Config) error {
 	defer C.free(unsafe.Pointer(cert))
 	defer C.free(unsafe.Pointer(key))
 	if rc := C.xce_client_config_set_tls(out, ca, cert, key); rc < 0 {
-		return fmt.Errorf("the paths of the TLS files: %s", statusText(int(-rc)))
+		return fmt.Errorf("invalid TLS file path: %s", statusText(int(-rc)))
 	}
 	return nil
 }
@@ -213,7 +213,7 @@ func (c *Client) init(config *C.xce_client_config_t) error {
 	if rc := C.xcecli_ctx_init(&c.ctx, config); rc < 0 {
 		var last C.xce_error_t
 		C.xcecli_last_error(&last)
-		return fmt.Errorf("libxce refuses its configuration: %s", C.GoString(&last.message[0]))
+		return fmt.Errorf("invalid client configuration: %s", C.GoString(&last.message[0]))
 	}
 	return nil
 }
@@ -330,7 +330,7 @@ func (c *Client) withThread(ctx context.Context, deadline time.Duration, op func
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if rc := c.actFor(ctx); rc < 0 { // never go on as the apiserver itself
-		return &model.Error{Status: int(-rc), Code: C.GoString(C.xce_errname(rc)), Message: "the user's name cannot be passed on: " + statusText(int(-rc)),
+		return &model.Error{Status: int(-rc), Code: C.GoString(C.xce_errname(rc)), Message: "cannot forward the user name: " + statusText(int(-rc)),
 			Outcome: model.NotApplied}
 	}
 	defer c.actFor(context.Background())
@@ -406,7 +406,7 @@ func (c *Client) Connection() model.Connection {
 	case !state.Joined:
 		state.Detail = "not joined to the cluster yet"
 	case state.LastAnswerMs < 0 || state.LastAnswerMs > readyAnswerLimit.Milliseconds():
-		state.Detail = "no controller has answered lately"
+		state.Detail = "no controller has answered recently"
 	default:
 		state.Ready, state.Detail = true, "ok"
 	}

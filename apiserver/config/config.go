@@ -216,8 +216,9 @@ func (c *Config) check() error {
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
 		switch {
 		case c.HTTPS.Cert == "":
-			return fmt.Errorf("--listen %s: without TLS only loopback addresses are possible, such as 127.0.0.1:%s; "+
-				"give --https-cert, --https-key and --auth-key, or reach it from elsewhere through ssh -L", c.Listen, port)
+			return fmt.Errorf("--listen %s: a non-loopback address requires --https-cert, "+
+				"--https-key and --auth-key. Alternatively, listen on 127.0.0.1:%s and "+
+				"connect through ssh -L", c.Listen, port)
 		case c.Auth.KeyFile == "":
 			return fmt.Errorf("--listen %s: anyone on the network would have access; give --auth-key too", c.Listen)
 		}
@@ -231,10 +232,10 @@ func (c *Config) check() error {
 		return fmt.Errorf("--log-level %s: must be debug, info, warn or error", c.LogLevel)
 	}
 	if c.Backend.TimeoutMs < 100 || c.Backend.TimeoutMs > 600000 {
-		return fmt.Errorf("--timeout-ms %d: it must be between 100 and 600000", c.Backend.TimeoutMs)
+		return fmt.Errorf("--timeout-ms %d: must be between 100 and 600000", c.Backend.TimeoutMs)
 	}
 	if c.Backend.MaxCalls < 1 || c.Backend.MaxCalls > 1024 {
-		return fmt.Errorf("--max-calls %d: it must be between 1 and 1024", c.Backend.MaxCalls)
+		return fmt.Errorf("--max-calls %d: must be between 1 and 1024", c.Backend.MaxCalls)
 	}
 	if c.Backend.Name == "" {
 		c.Backend.Name, _ = os.Hostname() // only for logs
@@ -245,17 +246,17 @@ func (c *Config) check() error {
 func (l *Limits) check() error {
 	switch {
 	case l.BodyBytes < 1024 || l.BodyBytes > 64<<20:
-		return fmt.Errorf("limits.body_bytes %d: it must be between 1024 and 67108864", l.BodyBytes)
+		return fmt.Errorf("limits.body_bytes %d: must be between 1024 and 67108864", l.BodyBytes)
 	case l.Concurrent < 1 || l.Concurrent > 100000:
-		return fmt.Errorf("limits.concurrent %d: it must be between 1 and 100000", l.Concurrent)
+		return fmt.Errorf("limits.concurrent %d: must be between 1 and 100000", l.Concurrent)
 	case l.Waiting < 1 || l.Waiting > 100000:
-		return fmt.Errorf("limits.waiting %d: it must be between 1 and 100000", l.Waiting)
+		return fmt.Errorf("limits.waiting %d: must be between 1 and 100000", l.Waiting)
 	case l.WaitingEach < 1:
-		return fmt.Errorf("limits.waiting_each %d: it must be at least 1", l.WaitingEach)
+		return fmt.Errorf("limits.waiting_each %d: must be at least 1", l.WaitingEach)
 	case l.Rate < 0 || l.Rate > 1e6:
-		return fmt.Errorf("--rate %v: it must be between 0 and 1000000", l.Rate)
+		return fmt.Errorf("--rate %v: must be between 0 and 1000000", l.Rate)
 	case l.Burst < 1:
-		return fmt.Errorf("limits.burst %d: it must be 1 or more", l.Burst)
+		return fmt.Errorf("limits.burst %d: must be 1 or more", l.Burst)
 	}
 	return nil
 }

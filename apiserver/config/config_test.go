@@ -69,9 +69,9 @@ func TestRefusals(t *testing.T) {
 	}{
 		"unknown flag":  {[]string{"--bogus"}, "unknown flag --bogus; --help"},
 		"argument":      {[]string{"x"}, `unexpected argument "x"`},
-		"all addresses": {[]string{"--listen", "0.0.0.0:9980"}, "without TLS only loopback"},
-		"another host":  {[]string{"--listen", "example.org:9980"}, "without TLS only loopback"},
-		"no host":       {[]string{"--listen", ":9980"}, "without TLS only loopback"},
+		"all addresses": {[]string{"--listen", "0.0.0.0:9980"}, "a non-loopback address requires"},
+		"another host":  {[]string{"--listen", "example.org:9980"}, "a non-loopback address requires"},
+		"no host":       {[]string{"--listen", ":9980"}, "a non-loopback address requires"},
 		"no port":       {[]string{"--listen", "127.0.0.1"}, "write host:port"},
 		"port":          {[]string{"--listen", "127.0.0.1:70000"}, "between 0 and 65535"},
 		"https half":    {[]string{"--https-cert", "c"}, "must be given together"},

@@ -104,7 +104,7 @@ func (u *Users) ask(name string, l *lookup) {
 	case err == nil:
 		found, ok := UserOf(who)
 		if l.user, l.err = found, nil; !ok {
-			l.err = errors.New("user " + name + " has no numeric ids")
+			l.err = errors.New("user " + name + " has no numeric UID or GID")
 		}
 	case errors.As(err, &unknown):
 		l.user, l.err = User{}, err

@@ -27,7 +27,7 @@ std::string Budgets::too_many_connections(const Identity& who, size_t most) cons
     return absl::StrCat(
         "user ", who.user, " has ", found->second.connections,
         " connections, half of what this controller allows for all users: close some, or ask an "
-        "administrator to give it more file descriptors (LimitNOFILE)");
+        "administrator to raise the controller's file descriptor limit (LimitNOFILE)");
   return absl::StrCat("user ", who.user, " has ", found->second.connections,
                       " connections, and the limit is ", limit,
                       ": close some, or ask an administrator to raise it ('xce limits')");

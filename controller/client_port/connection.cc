@@ -84,8 +84,8 @@ void Connection::received(std::string_view bytes) {
   }
   if (first && bytes.compare(0, 4, std::string_view(net::kClientPreamble, 4)) == 0) {
     end_with_mismatch(
-        "the client does not use TLS, which this controller requires: give it --tls-ca, --tls-cert "
-        "and --tls-key");
+        "the client does not use TLS, which this controller requires; run the client with "
+        "--tls-ca, --tls-cert and --tls-key");
     return;
   }
   if (!tls_->established() && !owner_->admit_handshake(this)) {
@@ -171,8 +171,9 @@ void Connection::received_preamble(std::string_view bytes) {
       if (tls_ == nullptr || tls_->peer().role == Role::kController)
         hand_over_to_peers();
       else
-        owner_->on_bad_input(this, "it connected as a controller, but has the certificate of " +
-                                       net::to_string(tls_->peer()));
+        owner_->on_bad_input(this,
+                             "the peer connected as a controller, but has the certificate of " +
+                                 net::to_string(tls_->peer()));
       return;
     case net::Preamble::kClient: break;
   }
@@ -213,7 +214,7 @@ void Connection::hand_over_to_peers() {
   close();
   if (copy < 0)
     owner_->on_complaint(
-        absl::StrCat("a peer's connection could not be taken over: ", std::strerror(errno)));
+        absl::StrCat("cannot accept a connection from another controller: ", std::strerror(errno)));
   else
     owner_->on_peer(copy, std::move(read), std::move(tls));
 }

@@ -41,7 +41,7 @@ Gateway::Gateway(Limits limits, std::shared_ptr<net::TlsCredentials> tls, Inlet 
 
 Gateway::~Gateway() {
   stop();
-  if (uv_loop_close(&loop_) != 0) spdlog::error("the client loop was not empty at the end");
+  if (uv_loop_close(&loop_) != 0) spdlog::error("the client event loop was busy at shutdown");
 }
 
 absl::Status Gateway::listen(const std::string& host, uint16_t port) {
@@ -314,7 +314,7 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
   if (connection->in_flight >= limits_.requests_in_flight) {
     refuse(connection, request.seq, E_XCE_BUSY,
            absl::StrCat("this connection has ", limits_.requests_in_flight,
-                        " requests in flight: wait for some answers"));
+                        " requests in flight: wait for replies before sending more"));
     return;
   }
   if (std::string why = budgets_.too_many_requests(*request.who, uv_now(&loop_)); !why.empty()) {
@@ -368,9 +368,9 @@ bool Gateway::take_hello(Connection* connection, Request* request, const Identit
                               ": ", wrong));
   else if (hello.role == Role::kNone || hello.role == Role::kController)
     wrong = absl::StrCat("hello with role ", name_of(hello.role),
-                         ": clients are user, worker, scheduler or apiserver");
+                         ": the role must be user, worker, scheduler or apiserver");
   else if (hello.role == Role::kWorker && hello.name.empty())
-    wrong = "hello of a worker must name its host";
+    wrong = "a worker's hello request must include its host name";
   else if (who && (who->role != hello.role || who->name != hello.name))
     wrong = "a connection cannot change its role or name: open another one";
   else if (who && who->role != Role::kApiserver &&
@@ -454,7 +454,7 @@ void Gateway::take_delivery(const push::Delivery& delivery) {
     encoded_batch_ = delivery.batch;
   }
   if (encoded_.size() > net::kMaxFrame) {
-    spdlog::error("a push of {} bytes does not fit a frame: its subscribers must resync",
+    spdlog::error("an update of {} bytes exceeds the frame size limit; subscribers must resync",
                   encoded_.size());
     for (ConnId id : delivery.to)
       if (Connection* connection = find(id)) connection->close();

@@ -16,8 +16,8 @@ constexpr uint64_t kCertificatesMs = 1000;
 void Gateway::sweep() {
   const uint64_t now = uv_now(&loop_);
   if (const uint64_t more = warnings_.take_left_out(now); more > 0)
-    spdlog::warn("{} more warnings about connections were left out; {} connections are open", more,
-                 connections_.size());
+    spdlog::warn("{} more warnings about connections were suppressed; {} connections are open",
+                 more, connections_.size());
   for (auto& [id, connection] : connections_) {
     if (connection->closing()) continue;
     const char* why = connection->check_deadlines(now);

@@ -87,7 +87,8 @@ void put_raft(const Telemetry& t, Page* page) {
     page->value(StrCat("role=\"", role, "\""), c.role == role ? 1 : 0);
   page->gauge("xce_raft_term", "Term of the Raft log", c.term);
   page->gauge("xce_raft_leader_id", "ID of the primary; 0: none is known", c.leader_id);
-  page->gauge("xce_raft_commit_index", "Log index that a majority has on disk", c.commit);
+  page->gauge("xce_raft_commit_index",
+              "Highest log index stored on disk by a majority of controllers", c.commit);
   page->gauge("xce_raft_applied_index", "Last log index that was applied to the state", c.applied);
   page->gauge("xce_raft_last_index", "Last log index", c.last_index);
   page->family("xce_raft_peer_connected", "gauge",
@@ -133,10 +134,10 @@ void put_work(const Telemetry& t, Page* page) {
   for (const auto& [key, count] : t.requests)
     page->value(StrCat("op=\"", name_of(key.first), "\",status=\"", status_name(key.second), "\""),
                 count);
-  page->histogram("xce_proposal_commands", "Commands that went into the log as one entry",
+  page->histogram("xce_proposal_commands", "Number of commands batched into one log entry",
                   t.proposal_commands);
-  page->histogram("xce_disk_sync_seconds", "Time of one durable write of the log", t.disk.sync_s);
-  page->gauge("xce_disk_ok", "0: the disk has failed and this controller serves nothing",
+  page->histogram("xce_disk_sync_seconds", "Duration of one durable log write", t.disk.sync_s);
+  page->gauge("xce_disk_ok", "0: the disk has failed and this controller is out of service",
               c.disk == "ok" ? 1 : 0);
   page->gauge("xce_trouble",
               "1: 'xce cluster status' reports a problem, such as failing snapshots or low memory",
@@ -150,7 +151,7 @@ std::string metrics(const Telemetry& t, const GatewayCounts& gateway, uint64_t n
   page.value(StrCat("version=\"", kRelease, "\",node=\"", t.cluster.node_id, "\""), 1);
   page.gauge("xce_ready", "Whether /readyz reports this controller as ready",
              unready_reason(t, now_us).empty() ? 1 : 0);
-  page.gauge("xce_uptime_seconds", "Time since the start", t.cluster.uptime_ms / 1e3);
+  page.gauge("xce_uptime_seconds", "Time since this controller started", t.cluster.uptime_ms / 1e3);
   page.gauge("xce_telemetry_age_seconds", "Age of the metrics that the consensus thread reports",
              age_ms(t, now_us) / 1e3);
   put_raft(t, &page);
@@ -168,7 +169,7 @@ std::string metrics(const Telemetry& t, const GatewayCounts& gateway, uint64_t n
   page.value("queue=\"outbox\"", gateway.outbox);
   page.value("queue=\"reads\"", t.reads_waiting);
   page.value("queue=\"entries_under_way\"", t.writes_under_way);
-  page.gauge("xce_entries_under_way_bytes", "Bytes proposed and not yet decided",
+  page.gauge("xce_entries_under_way_bytes", "Bytes proposed to the log but not yet committed",
              t.writes_under_way_bytes);
   return page.take();
 }

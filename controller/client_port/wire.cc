@@ -53,7 +53,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
   if (op.which() > wire::Op::POLICY_LIST)
     return absl::InvalidArgumentError(
-        "this operation is newer than this controller; upgrade it or use another");
+        "this controller does not support the operation; upgrade it or use another controller");
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
     case OpCode::kTick:

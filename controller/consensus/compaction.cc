@@ -115,8 +115,8 @@ void Compaction::on_failed(const absl::Status& status) {
                           ": ", std::string(status.message()));
   env_.backups->refuse(status);
   spdlog::error(
-      "consensus: no snapshot: {}. Nothing is lost: the log is kept whole, and grows, until one "
-      "succeeds; next try in {} s",
+      "consensus: snapshot failed: {}. No data is lost, but the log grows until a snapshot "
+      "succeeds; retrying in {} s",
       std::string(status.message()), options.snapshot_retry_ms / 1000);
 }
 

@@ -97,7 +97,7 @@ void HandOver::leave_to_a_faster_disk() {
   not_before_ms_ = now + kLeaveAgainMs;
   spdlog::error(
       "consensus: the disk under {} has not finished a write for {} ms; handing the primary role "
-      "over. Check the disk: nothing is lost, but this node is falling behind",
+      "over. Check the disk. No data is lost, but this node is falling behind",
       raft_->options().data_dir, stalled_ms);
   begin(0, log_failure);
 }

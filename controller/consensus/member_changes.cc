@@ -50,7 +50,7 @@ void MemberChanges::request(const MemberChange& request, Done done) {
   if (change_ && change_->step != Change::kCatchingUp) {
     done(absl::AbortedError(
         absl::StrCat("controller ", change_->request.node_id,
-                     " is being added, removed or replaced just now: try again in a moment")));
+                     " is being added, removed or replaced; try again in a moment")));
     return;
   }
   const MemberPlan plan = plan_change(view(), request);
@@ -60,11 +60,11 @@ void MemberChanges::request(const MemberChange& request, Done done) {
     default: break;
   }
   if (plan.next == MemberPlan::kRemove && request.node_id == raft_->options().self) {
-    spdlog::info("consensus: this node is to be removed: handing leadership over first");
+    spdlog::info("consensus: transferring the primary role before this node is removed");
     hand_over_to_leave(kHandOvers, done);
     return;
   }
-  give_up(absl::AbortedError("it was abandoned in favor of another change"));
+  give_up(absl::AbortedError("the change was abandoned in favor of another change"));
   if (raft_->running()) begin(request, plan, std::move(done));
 }
 
@@ -77,7 +77,7 @@ void MemberChanges::hand_over_to_leave(int tries, const Done& done) {
       done(absl::UnavailableError("leadership was handed over"));
     } else {
       done(absl::AbortedError(
-          absl::StrCat("the primary is to be removed and has to hand over first, but ",
+          absl::StrCat("the primary must transfer its role before it is removed, but ",
                        std::string(status.message()))));
     }
   });
@@ -101,7 +101,7 @@ void MemberChanges::begin(const MemberChange& request, const MemberPlan& plan, D
     default:
       candidate.member = plan.member;
       candidate.probing = true;
-      spdlog::info("consensus: contacting {}, which is to become controller {}",
+      spdlog::info("consensus: contacting {} to add it as controller {}",
                    address_text(plan.member.host, plan.member.port), plan.member.id);
       // Even at the same address a connection to the new one begins with its hello.
       registry_->drop(plan.member.id);
@@ -114,10 +114,11 @@ void MemberChanges::give_up(const absl::Status& status) {
   if (!change_) return;
   const Change change = *std::exchange(change_, std::nullopt);
   if (status.ok())
-    spdlog::info("consensus: the change of controller {} is done", change.request.node_id);
+    spdlog::info("consensus: the membership change for controller {} is complete",
+                 change.request.node_id);
   else
-    spdlog::warn("consensus: the change of controller {} was stopped: {}", change.request.node_id,
-                 std::string(status.message()));
+    spdlog::warn("consensus: the membership change for controller {} was stopped: {}",
+                 change.request.node_id, std::string(status.message()));
   registry_->candidate().reset();
   // One that was looked at and not taken in; or the old one must be dialled again.
   if (change.step == Change::kProbing && raft_->running()) registry_->drop(change.request.node_id);

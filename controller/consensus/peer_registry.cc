@@ -89,7 +89,7 @@ const Member* PeerRegistry::known(NodeId id) const {
 Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   const Configurations& configurations = raft_->configurations();
   if (hello.node == raft_->options().self)
-    return {absl::StrCat("node id ", hello.node, " is this node's own")};
+    return {absl::StrCat("node id ", hello.node, " is already used by this node")};
   if (configurations.members().all.empty()) return check_newcomer(hello, dialled);
   // One that has still to join is of no cluster.
   if (hello.cluster != dir_->cluster() && hello.cluster != 0)
@@ -145,7 +145,7 @@ Greeting PeerRegistry::check_newcomer(const Hello& hello, bool dialled) {
       raft_->fail(status);
       return {std::string(status.message())};
     }
-    spdlog::info("consensus: this node is to join cluster {}",
+    spdlog::info("consensus: this node will join cluster {}",
                  absl::StrCat(absl::Hex(hello.cluster, absl::kZeroPad16)));
   }
   Greeting greeting;
@@ -167,9 +167,9 @@ Greeting PeerRegistry::make_contact(const Hello& hello, bool dialled) {
   if (dialled || contacts_.count(hello.node) != 0) return {};
   Member contact{hello.node, "", 0, 0, true};
   if (!parse_host_port(hello.advertise, &contact.host, &contact.port) || contact.port == 0)
-    return {"it did not report its address"};
+    return {"the peer did not report its address"};
   if (contacts_.size() >= kMaxContacts)
-    return {"too many nodes that are not members have connected to this one"};
+    return {"too many non-member nodes have connected to this controller"};
   contacts_[hello.node] = std::move(contact);
   connect();
   return {};
@@ -207,7 +207,7 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
     raft_->fail(absl::FailedPreconditionError(
         absl::StrCat("node ", options.self, " was removed from the cluster, as node ", peer,
                      " reports. Stop it; its data directory ", options.data_dir,
-                     " is no longer usable. To add it again, start it with an empty one and "
+                     " is no longer usable. To add it again, start it with an empty directory and "
                      "--join, and run `xce cluster add ",
                      options.self, "`")));
 }

@@ -41,7 +41,7 @@ absl::Status with_way_out(const absl::Status& status, NodeId self) {
   if (!absl::IsDataLoss(status)) return status;
   return absl::DataLossError(
       absl::StrCat(std::string(status.message()),
-                   ". The entries that it covers are no longer in the log. Put the file back from "
+                   ". The entries that it covers are no longer in the log. Restore the file from "
                    "a copy of the directory, or move the data directory aside and let the other "
                    "controllers rebuild this node with `xce cluster replace ",
                    self, "`."));
@@ -116,8 +116,9 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
   const bool whole_log = log->first_index == 1 && !log->entries.empty();
   if (whole_log && log_last >= newest) {
     if (!problem.ok())
-      spdlog::error("consensus: {}. The log holds everything; remove the damaged file",
-                    std::string(problem.message()));
+      spdlog::error(
+          "consensus: {}. The log is complete, so no data is lost; remove the damaged file",
+          std::string(problem.message()));
     return absl::OkStatus();
   }
   if (problem.ok()) problem = behind;
@@ -125,7 +126,7 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
   return absl::DataLossError(
       absl::StrCat(directory, " has no snapshot, but the log in ", options.data_dir,
                    "/log begins at entry ", log->first_index,
-                   ". Put the snapshot back from a copy of the directory, or move the data "
+                   ". Restore the snapshot from a copy of the directory, or move the data "
                    "directory aside and bring this node back with "
                    "`xce cluster replace ",
                    options.self, "`."));
@@ -144,7 +145,7 @@ absl::Status reconcile(const Options& options, Recovered* out) {
       return absl::DataLossError(
           absl::StrCat(options.data_dir, "/log begins at entry ", log->first_index,
                        ", but the snapshot ends at ", meta.index,
-                       ". Put the missing files back from a copy of the directory, or move it "
+                       ". Restore the missing files from a copy of the directory, or move it "
                        "aside and bring this node back with `xce "
                        "cluster replace ",
                        options.self, "`."));
@@ -189,7 +190,8 @@ absl::Status check_options(Options* options) {
         absl::StrCat("this node's id, ", options->self, ", is not among the peers"));
   if (options->peers.size() > 9) return absl::InvalidArgumentError("more than 9 peers");
   if (options->heartbeat_ms < 1 || options->election_timeout_ms < 2 * options->heartbeat_ms)
-    return absl::InvalidArgumentError("the election timeout must be at least twice the heartbeat");
+    return absl::InvalidArgumentError(
+        "the election timeout must be at least twice the heartbeat interval");
   return absl::OkStatus();
 }
 
@@ -227,10 +229,11 @@ absl::Status check_founders(const Options& options, const Members& members, uint
   for (const Member& member : members.all)
     absl::StrAppend(&addresses, addresses.empty() ? "" : ",", member.id, "=",
                     address_text(member.host, member.port));
-  return absl::FailedPreconditionError(absl::StrCat(
-      options.data_dir, " belongs to cluster ", absl::Hex(cluster, absl::kZeroPad16),
-      ", whose members are ", addresses,
-      ", but none of them is among the peers given. Give these, or another data directory."));
+  return absl::FailedPreconditionError(
+      absl::StrCat(options.data_dir, " belongs to cluster ", absl::Hex(cluster, absl::kZeroPad16),
+                   ", whose members are ", addresses,
+                   ", but none of them is among the peers given. List those members in --peers, or "
+                   "use another data directory."));
 }
 
 }  // namespace xce::consensus

@@ -27,7 +27,7 @@ void change_job(const JsonRequest& changes, JobSpec* spec) {
 }
 
 FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
-  if (!answer.is_object()) throw BadRequest("its output must be a JSON object");
+  if (!answer.is_object()) throw BadRequest("the filter's output must be a JSON object");
   FilterVerdict verdict;
   const JsonRequest* changes = nullptr;
   for (auto item = answer.begin(); item != answer.end(); ++item) {
@@ -45,7 +45,8 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
     verdict.message = "rejected by the site's submit filter";
   if (verdict.rejected || changes == nullptr || changes->empty()) return verdict;
   auto* const spec = std::get_if<JobSpec>(op);
-  if (spec == nullptr) throw BadRequest("a modification can be rejected, but not changed");
+  if (spec == nullptr)
+    throw BadRequest("the filter may reject a job modification, but may not alter it");
   change_job(*changes, spec);
   return verdict;
 }
@@ -70,7 +71,7 @@ std::string filter_input(const Identity& who, const Op& op) {
 absl::StatusOr<FilterVerdict> apply_filter_output(const std::string& output, Op* op) {
   if (absl::StripAsciiWhitespace(output).empty()) return FilterVerdict();
   try {
-    if (!JsonRequest::accept(output)) throw BadRequest("its output is not valid JSON");
+    if (!JsonRequest::accept(output)) throw BadRequest("the filter's output is not valid JSON");
     return read_verdict(parse_request(output.c_str()), op);
   } catch (const BadRequest& error) {
     return absl::InvalidArgumentError(error.what());

@@ -48,7 +48,7 @@ absl::Status read(std::string_view record, size_t head, const Take& take) {
   try {
     wire::read_message(record.substr(std::min(head, record.size())), take);
   } catch (const wire::CodecError& error) {
-    return absl::DataLossError(absl::StrCat("a record makes no sense: ", error.what()));
+    return absl::DataLossError(absl::StrCat("invalid history record: ", error.what()));
   }
   return absl::OkStatus();
 }

@@ -28,7 +28,7 @@ absl::Status checked(const rocksdb::Status& status) {
 absl::StatusOr<Row> decode_row(const rocksdb::Iterator& it) {
   const std::string_view record = view_of(it.value());
   const Index departed = departed_of(record);
-  std::string problem = "it is too short";
+  std::string problem = "the record is too short";
   try {
     if (departed != 0)
       return Row{departed,
@@ -70,7 +70,7 @@ absl::Status convert_rows_of_0_1(rocksdb::DB* db, const WriteRows& write) {
   if (found.IsNotFound()) return absl::OkStatus();
   RETURN_IF_ERROR(checked(found));
   const Index upto = departed_of(position);
-  if (upto == 0) return absl::DataLossError("its position is damaged");
+  if (upto == 0) return absl::DataLossError("the stored log position is damaged");
 
   spdlog::info("converting the history of release 0.1 in {}", db->GetName());
   std::string from = kFirstRow;
@@ -95,7 +95,7 @@ absl::Status convert_rows_of_0_1(rocksdb::DB* db, const WriteRows& write) {
   durable.sync = true;
   RETURN_IF_ERROR(checked(db->Delete(durable, kPositionKey)));
   crash_point("upgrade.history_done");
-  spdlog::info("converted {} jobs of the history", converted);
+  spdlog::info("converted {} jobs in the history", converted);
   return absl::OkStatus();
 }
 

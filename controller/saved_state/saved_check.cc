@@ -38,7 +38,7 @@ class Parts final : public state::StateSink {
   void session(const state::SavedSession& session) override {
     uint64_t bytes = 0;
     for (const auto& [seq, result] : *session.results) bytes += seq + encoded_bytes(result);
-    part("the answers to a client", "", session.client.lo, session.client.hi, session.lowest,
+    part("the stored replies of a client", "", session.client.lo, session.client.hi, session.lowest,
          bytes);
   }
   void key(const state::SavedKey& key) override {
@@ -73,7 +73,7 @@ class Parts final : public state::StateSink {
       return;
     }
     if (difference_.empty() && (at_ == sums_.size() || sums_[at_] != sum.a))
-      difference_ = absl::StrCat(kind, name, " is not as in the state");
+      difference_ = absl::StrCat(kind, name, " differs from the in-memory state");
     ++at_;
   }
 

@@ -288,7 +288,7 @@ class Decoder {
     damaged_ = damaged;
     switch (from.which()) {
       case wire::StateRecord::TOTALS:
-        if (damaged) throw wire::CodecError("the file is damaged where its totals are");
+        if (damaged) throw wire::CodecError("the file's totals record is damaged");
         totals(from.getTotals());
         break;
       case wire::StateRecord::QUEUES:
@@ -317,7 +317,7 @@ class Decoder {
         });
         break;
       case wire::StateRecord::OUTBOXES:
-        each(from.getOutboxes(), "a removed host's number of reports",
+        each(from.getOutboxes(), "the report counter of a removed host",
              [&](auto outbox) { to_.outbox(string_of(outbox.getHost()), outbox.getSeq()); });
         break;
       case wire::StateRecord::BODIES:
@@ -344,7 +344,7 @@ class Decoder {
         if (from.getEnd() != n_jobs_ && lost_ == nullptr)
           throw wire::CodecError("the number of jobs is wrong");
         return false;
-      default: throw wire::CodecError("a record of an unknown kind");
+      default: throw wire::CodecError("a record of an unknown type");
     }
     return true;
   }
@@ -362,7 +362,7 @@ class Decoder {
       std::string name = kind;
       try {
         name = named(kind, item);
-        if (damaged_) throw wire::CodecError("the file is damaged there");
+        if (damaged_) throw wire::CodecError("this part of the file is damaged");
         take(item);
       } catch (const wire::CodecError& error) {
         lost_->parts.push_back(absl::StrCat(name, ": ", error.what()));
@@ -416,11 +416,11 @@ class Decoder {
   static std::pair<std::string, Hash128> key_of(capnp::Data::Reader from) {
     const std::string name = string_of(from);
     const size_t zero = name.find('\0');
-    if (zero == std::string::npos) throw wire::CodecError("a submit key without a user");
+    if (zero == std::string::npos) throw wire::CodecError("a submit key has no user");
     const std::string rest = name.substr(zero + 1);
     Hash128 hash;
     if (rest.size() != sizeof hash.a + sizeof hash.b)
-      throw wire::CodecError("a submit key of a wrong size");
+      throw wire::CodecError("a submit key has an invalid size");
     std::memcpy(&hash.a, rest.data(), sizeof hash.a);
     std::memcpy(&hash.b, rest.data() + sizeof hash.a, sizeof hash.b);
     return {name.substr(0, zero), hash};

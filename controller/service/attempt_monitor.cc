@@ -130,7 +130,9 @@ void AttemptMonitor::scan_host(const Host& host) {
   if (unreachable && outage.idle == host.unreachable_ms) return;
   if (silence_ms(host, 0) < options_->mass_silence_timeout_ms && is_mass_silence(host)) {
     if (outage.guarded_ms == 0)
-      spdlog::warn("host {} went silent together with many others: its jobs are kept", name);
+      spdlog::warn(
+          "host {} stopped responding at the same time as many other hosts; keeping its jobs",
+          name);
     outage.guarded_ms = now_ms_;
     return;
   }

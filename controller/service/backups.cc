@@ -19,14 +19,15 @@ constexpr size_t kMaxOpenBackups = 4;
 bool Backups::make_room(const Request& request) {
   open_.erase(request.conn);
   if (open_.size() < kMaxOpenBackups) return true;
-  replies_->fail(request, E_XCE_BUSY,
-                 absl::StrCat(kMaxOpenBackups, " backups are being read already: try again later"));
+  replies_->fail(
+      request, E_XCE_BUSY,
+      absl::StrCat(kMaxOpenBackups, " backups are already in progress; try again later"));
   return false;
 }
 
 void Backups::begin(const Request& request) {
   if (!make_room(request)) return;
-  spdlog::info("taking a backup, as asked by {}", request.who->user);
+  spdlog::info("taking a backup requested by {}", request.who->user);
   replica_->barrier([this, request](bool leader) {
     if (leader && node_->serving())
       replica_->backup([this, request](auto source) { on_ready(request, std::move(source)); });
@@ -63,9 +64,9 @@ void Backups::read(const Request& request) {
   const auto found = open_.find(request.conn);
   if (found == open_.end() || found->second.id != position.id ||
       found->second.offset != position.offset) {
-    replies_->fail(
-        request, E_XCE_STALE,
-        "this backup is no longer available, probably because the primary changed: start it again");
+    replies_->fail(request, E_XCE_STALE,
+                   "this backup is no longer available, probably because the primary changed; run "
+                   "the backup again");
     return;
   }
   Download& download = found->second;

@@ -95,7 +95,7 @@ void ClusterAdmin::transfer(const Request& request) {
     replies_->succeed(request);
     return;
   }
-  spdlog::info("handing the primary role over, as asked by {}", request.who->user);
+  spdlog::info("handing the primary role over at the request of {}", request.who->user);
   replica_->transfer(to, [this, request](const absl::Status& status) {
     if (status.ok()) {
       replies_->audit(request, "");

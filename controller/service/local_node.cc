@@ -29,7 +29,8 @@ void LocalNode::set_role(const consensus::RoleInfo& role, uint64_t now_ms) {
 
 void LocalNode::set_failed(std::string why) {
   spdlog::critical(
-      "{}. This node serves nothing until it is repaired; the other controllers keep running.",
+      "{}. This controller is out of service until it is repaired; the other controllers keep "
+      "running.",
       why);
   disk_ = std::move(why);
 }
@@ -39,7 +40,8 @@ void LocalNode::set_shortage(std::string why) {
     if (why.empty())
       spdlog::info("memory is available again: jobs are accepted");
     else
-      spdlog::error("{}. It accepts no more jobs until some have ended. Give it more memory", why);
+      spdlog::error(
+          "{}. New jobs are refused until some have ended. Give the controller more memory", why);
   }
   shortage_ = std::move(why);
 }

@@ -39,8 +39,8 @@ void ReachMonitor::check(uint64_t now_ms) {
   if (!Reach::better_there(here, best.cut_off)) return;
   stays_until_ms_ = now_ms + kStaysMs;
   spdlog::warn(
-      "handing the primary role over to node {}: {} hosts reach that one and not this one, which "
-      "receives heartbeats from {} of {}. Check the network between them",
+      "handing the primary role over to node {}: {} hosts can reach that node but not this one, "
+      "which receives heartbeats from {} of {}. Check the network between them",
       best.id, best.cut_off, here.heard, here.hosts);
   replica_->transfer(best.id, [](const absl::Status& status) {
     if (!status.ok()) spdlog::warn("hand-over: {}", std::string(status.message()));

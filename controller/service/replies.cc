@@ -37,7 +37,7 @@ void Replies::fill_refusal(Answer* answer) const {
   answer->outcome = kNotApplied;
   answer->status = E_XCE_NOT_READY;
   if (!node_->disk_ok()) {
-    answer->message = absl::StrCat("node ", self, " does not serve: ", node_->disk());
+    answer->message = absl::StrCat("node ", self, " is out of service: ", node_->disk());
     return;
   }
   switch (role.role) {

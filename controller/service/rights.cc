@@ -74,7 +74,7 @@ std::string doubt_voucher(const Identity& who, const HostNames& login_hosts,
     return "";
   return absl::StrCat("on ", who.name, " user ", who.user,
                       " has read-only access without a job there: use a login host, or have ",
-                      who.name, " added to login_hosts in /etc/xce/xce.toml of the controllers");
+                      who.name, " added to login_hosts in /etc/xce/xce.toml on the controllers");
 }
 
 }  // namespace xce::service

@@ -128,12 +128,12 @@ bool WriteHandler::check_request(const Request& request) {
       control != nullptr && control->ids.size() > kMaxControlIds) {
     replies_->fail(request, E_XCE_INVALID,
                    absl::StrCat(control->ids.size(), " jobs in one request are over the limit of ",
-                                kMaxControlIds, ": name fewer at a time"));
+                                kMaxControlIds, ": specify fewer jobs at a time"));
     return false;
   }
   if (std::max(request.who->user.size(), request.who->name.size()) > state::kMaxUserNameBytes) {
     replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat("names of users, hosts and daemons have at most ",
+                   absl::StrCat("names of users, hosts and daemons are limited to ",
                                 state::kMaxUserNameBytes, " bytes"));
     return false;
   }
@@ -316,7 +316,7 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
       if (node_->serving()) {
         reply.status = E_XCE_NOT_READY;
         reply.message =
-            "the write was not accepted by the log (leadership is being handed over?); try again";
+            "the write was not accepted, possibly because the primary is changing; try again";
       } else {
         replies_->fill_refusal(&reply);
         if (node_->disk_ok()) reply.status = E_XCE_STANDBY;

@@ -83,7 +83,7 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
                         options.min_threads) != 0;
   if (allowed < nodes && !by_size)
     return refuse(E_XCE_INVALID, Why::kBadNodes, "the job asks for ", nodes, " hosts, but only ",
-                  allowed, " are eligible for it: request no more");
+                  allowed, " are eligible for it: use fewer hosts");
   return refuse(E_XCE_INVALID, Why::kBadResources,
                 "no hosts in this cluster have the CPUs, memory and other resources that the job "
                 "asks for: see 'xce hosts' and reduce them");

@@ -280,7 +280,7 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
     return refuse(E_XCE_NOENT, "there is no ", key, ": list them and name one");
   const Index seen = control.policy.modify_index;
   if (seen != 0 && (there == nullptr || there->modify_index != seen))
-    return refuse(E_XCE_STALE, key, " has changed meanwhile: look at it again");
+    return refuse(E_XCE_STALE, key, " changed since you read it: please retry");
   if (control.remove) return remove(context, wanted);
   if (there != nullptr) used_of(wanted) = used_of(*there);
   if (there != nullptr && !control.complete) keep_newer_fields(*there, &wanted);

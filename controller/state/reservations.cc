@@ -76,7 +76,7 @@ Result check(const ApplyContext& context, const Reservation& wanted) {
                   " users: give them a queue of their own");
   if (const size_t bytes = encoded_bytes(wanted); bytes > kMaxBytes && !tables.is_0_1())
     return refuse(E_XCE_INVALID, "a reservation has at most ", kMaxBytes, " bytes, not ", bytes,
-                  ": make several of it");
+                  ": use a smaller list");
   for (const std::string& queue : wanted.queues) {
     if (!tables.queues.count(queue))
       return refuse(E_XCE_NOENT, "there is no queue '", queue, "': list the queues");

@@ -42,7 +42,7 @@ const bool crash_points_armed = !wanted().name.empty();
 
 void pass_armed_crash_point(const char* name) {
   if (wanted().name != name || ++passed != wanted().left) return;
-  std::fprintf(stderr, "crash point %s: this process ends itself, as a test has asked\n", name);
+  std::fprintf(stderr, "crash point %s: terminating this process as requested by a test\n", name);
   if (getpid() != wanted().process) kill(wanted().process, SIGKILL);
   kill(getpid(), SIGKILL);
 }

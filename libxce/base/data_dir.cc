@@ -54,7 +54,7 @@ std::string make_data_dir(const std::string& path, mode_t mode) {
   std::string full = path;
   if (full.empty() || full.front() != '/') {
     if (getcwd(cwd, sizeof cwd) == nullptr)
-      return "the working directory is gone: change to another";
+      return "the working directory no longer exists; change to another directory";
     full = std::string(cwd) + "/" + path;
   }
   while (full.size() > 1 && full.back() == '/') full.pop_back();

@@ -137,9 +137,9 @@ std::string init(const std::string& name, const std::string& level, const std::s
   const auto parsed = spdlog::level::from_str(word);
   if (parsed == spdlog::level::off &&
       word != "off")  // from_str gives off for what it does not know
-    return "--log-level '" + level + "' is none of trace, debug, info, warn, error, off";
+    return "--log-level '" + level + "' must be trace, debug, info, warn, error or off";
   if (format != "auto" && format != "text" && format != "json")
-    return "--log-format '" + format + "' is none of auto, text, json";
+    return "--log-format '" + format + "' must be auto, text or json";
   const bool json = format == "json" || (format == "auto" && isatty(STDERR_FILENO) == 0);
   auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
   formatter->add_flag<EscapedMessage>('*').set_pattern(json ? kJsonPattern : kTextPattern);

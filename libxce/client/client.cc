@@ -122,7 +122,7 @@ int xcecli_ctx_init(xcecli_ctx_t* out, const xce_client_config_t* config) {
   if (out == nullptr) return -EINVAL;
   *out = nullptr;
   *last_error() = {};
-  if (config == nullptr || !usable(*config)) return refused("the client's settings are unusable");
+  if (config == nullptr || !usable(*config)) return refused("invalid client settings");
   const xce::net::TlsFiles files = {config->tls_ca, config->tls_cert, config->tls_key};
   std::shared_ptr<xce::net::TlsCredentials> tls;
   if (files.any()) {

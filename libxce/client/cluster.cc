@@ -62,11 +62,11 @@ bool terminated(const char* text, size_t size) { return std::memchr(text, '\0', 
 
 extern "C" int xce_parse_peers(const char* text, xce_cluster_config_t* out, char* err,
                                size_t err_len) {
-  if (out == nullptr) return refuse(err, err_len, "no place for the result");
+  if (out == nullptr) return refuse(err, err_len, "the result pointer is null");
   std::memset(out, 0, sizeof *out);
   std::string_view rest = text == nullptr ? std::string_view() : trim(text);
   if (rest.empty())
-    return refuse(err, err_len, "the candidate list is empty: write host:port[,host:port...]");
+    return refuse(err, err_len, "the list of controllers is empty; write host:port[,host:port...]");
   for (int n = 1;; ++n) {
     const size_t comma = rest.find(',');
     const std::string_view entry = trim(rest.substr(0, comma));
@@ -94,7 +94,8 @@ extern "C" int xce_cluster_config_validate(const xce_cluster_config_t* cfg, char
   for (int i = 0; i < cfg->candidates_count; ++i) {
     const xce_candidate_t& c = cfg->candidates[i];
     if (!terminated(c.host, sizeof c.host) || !terminated(c.name, sizeof c.name))
-      return refuse(err, err_len, absl::StrCat("candidate ", i + 1, " is not a terminated string"));
+      return refuse(err, err_len,
+                    absl::StrCat("candidate ", i + 1, " is not a NUL-terminated string"));
     if (c.host[0] == '\0')
       return refuse(err, err_len, absl::StrCat("candidate ", i + 1, " lacks a host"));
     if (c.port == 0)

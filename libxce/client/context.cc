@@ -202,7 +202,7 @@ int Context::finish(Operation* op, const Loop::Call& call, xce_error_t* error) {
   if (result.answered) {
     try {
       status = take_answer(op, call);
-      if (status != result.status) message = "the answer is not what the operation expects";
+      if (status != result.status) message = "unexpected reply type for this operation";
     } catch (const kj::Exception& e) {
       status = -EPROTO;
       message = absl::StrCat("malformed answer: ", e.getDescription().cStr());

@@ -62,7 +62,7 @@ int wait_for_end(xcecli_ctx_t own, uint64_t id, int64_t end_ms, News* news, xce_
       return rc;
     }
     const bool told = news->take(rc >= 0 ? left : kPauseMs);
-    if (left == 0 || (rc >= 0 && !told)) return refuse(-ETIMEDOUT, "the job is still under way");
+    if (left == 0 || (rc >= 0 && !told)) return refuse(-ETIMEDOUT, "the job has not finished yet");
   }
 }
 

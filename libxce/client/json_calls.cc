@@ -238,8 +238,9 @@ int xcecli_json(xcecli_ctx_t ctx, const char* operation, const char* request, ch
       return refuse(-EINVAL, bad.what());
     }
   }
-  return refuse(-EINVAL, absl::StrCat("there is no operation '", operation,
-                                      "'; docs/reference/c-api.md has them under xcecli_json"));
+  return refuse(-EINVAL,
+                absl::StrCat("there is no operation '", operation,
+                             "'; docs/reference/c-api.md lists the operations under xcecli_json"));
 }
 
 int xce_event_json(const xce_event_t* event, char** out) {

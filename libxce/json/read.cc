@@ -74,7 +74,7 @@ void read_body(JsonReader* in, JobSpec* spec) {
   if (!command.empty() && !body.args.empty())
     throw BadRequest("args is only for a script; put a command's arguments into command");
   if (!command.empty() && command[0].empty())
-    throw BadRequest("the first word of command is the program; it is empty");
+    throw BadRequest("the program name (the first element of command) is empty");
   if (!body.script.empty() && !absl::StartsWith(body.script, "#!"))
     throw BadRequest("script must begin with a #! line, such as #!/bin/sh");
   for (const std::string& pair : body.env)
@@ -163,7 +163,8 @@ JobSpec read_submission(const JsonRequest& from) {
     throw BadRequest("work_dir must be an absolute path");
   for (const Dependency& dependency : spec.dependencies)
     if ((dependency.job == 0) != (dependency.kind == DependencyKind::kSingleton))
-      throw BadRequest("a dependency needs a job_id, unless it is singleton, which has none");
+      throw BadRequest(
+          "job_id is required for every dependency except singleton, which must not have one");
   return spec;
 }
 
@@ -240,7 +241,7 @@ PolicyControl read_policy_control(const JsonRequest& from) {
   in.read_member({"reset_used"}, &control.reset_used);
   in.read_member({"modify_index"}, &policy.modify_index);
   if (!in.read_member({"kind"}, &policy.kind))
-    throw BadRequest("give its kind: association, qos or license");
+    throw BadRequest("kind must be association, qos or license");
   switch (policy.kind) {
     case PolicyKind::kAssociation: in.read_fields(&policy.association); break;
     case PolicyKind::kQos: in.read_fields(&policy.qos); break;

@@ -108,7 +108,7 @@ class JobSettler {
     const uint32_t hosts = total() / per_node();
     if (total() % per_node() != 0 || hosts < r_.min_nodes ||
         (r_.max_nodes != 0 && hosts > r_.max_nodes) || (r_.tasks != 0 && hosts > r_.tasks)) {
-      return InvalidArgumentError("--gpus is not the GPUs per node times the number of nodes");
+      return InvalidArgumentError("--gpus must equal the GPUs per node times the number of nodes");
     }
     r_.min_nodes = r_.max_nodes = hosts;
     return absl::OkStatus();
@@ -124,7 +124,7 @@ class JobSettler {
     }
     if (per_task() != 0 && total() != 0) {
       if (total() % per_task() != 0 || (r_.tasks != 0 && r_.tasks != total() / per_task())) {
-        return InvalidArgumentError("--gpus is not --gpus-per-task times the number of tasks");
+        return InvalidArgumentError("--gpus must equal --gpus-per-task times the number of tasks");
       }
       r_.tasks = total() / per_task();
       r_.gpus.reset();
@@ -137,13 +137,13 @@ class JobSettler {
       const uint32_t fit = per_node() / per_task();
       if (r_.tasks_per_node != 0 && r_.tasks_per_node != fit) {
         return InvalidArgumentError(
-            "the GPUs per node are not --ntasks-per-node times --gpus-per-task");
+            "the GPUs per node must equal --ntasks-per-node times --gpus-per-task");
       }
       if (r_.tasks_per_node == 0) r_.tasks_per_node = fit;
       r_.gpus_per_task.reset();
     }
     if (r_.tasks > kMaxTasks) {
-      return InvalidArgumentError(absl::StrCat("a job has at most ", kMaxTasks, " tasks"));
+      return InvalidArgumentError(absl::StrCat("a job can have at most ", kMaxTasks, " tasks"));
     }
     out_.tasks = tasks_follow_hosts_ ? 0 : r_.tasks;
     return absl::OkStatus();

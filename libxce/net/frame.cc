@@ -59,7 +59,7 @@ absl::StatusOr<std::optional<std::vector<uint64_t>>> FrameDecoder::next() {
     return absl::InvalidArgumentError("not an XCE frame: is this an XCE client or daemon?");
   if (header.version != kFrameVersion)
     return absl::InvalidArgumentError(absl::StrCat("frame version ", int{header.version},
-                                                   " is not supported; this side speaks version ",
+                                                   " is not supported; this program uses version ",
                                                    int{kFrameVersion}));
   if (header.length == 0 || header.length % 8 != 0)
     return absl::InvalidArgumentError(

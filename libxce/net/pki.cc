@@ -104,9 +104,9 @@ absl::Status check_identity(const CertIdentity& identity) {
   uint64_t id = 0;
   if (identity.role == Role::kController &&
       (!absl::SimpleAtoi(identity.name, &id) || id == 0 || StrCat(id) != identity.name))
-    return absl::InvalidArgumentError(StrCat("a controller's certificate names its node id, as in ",
-                                             "--role controller --name 1, not '", identity.name,
-                                             "'"));
+    return absl::InvalidArgumentError(
+        StrCat("a controller's certificate must be named after its node id, as in ",
+               "--role controller --name 1, not '", identity.name, "'"));
   return absl::OkStatus();
 }
 

@@ -61,7 +61,8 @@ bool add_entry(X509_CRL* crl, const std::string& digits, int64_t revoked_s) {
 }
 
 absl::Status no_authority(const std::string& dir) {
-  return absl::NotFoundError(StrCat("no authority in ", dir, ": name the directory of ca.key"));
+  return absl::NotFoundError(
+      StrCat("no authority in ", dir, "; specify the directory that contains ca.key"));
 }
 
 // Returns a signed list in PEM.

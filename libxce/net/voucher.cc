@@ -90,7 +90,8 @@ absl::StatusOr<Applicant> read_applicant(int fd, const std::string& line) {
   std::string request = line;
   if (absl::string_view credential = line; absl::ConsumePrefix(&credential, "munge ")) {
     auto* const decode = of_munge<decltype(munge_decode)>("munge_decode");
-    if (decode == nullptr) return absl::UnauthenticatedError("munge is not installed there");
+    if (decode == nullptr)
+      return absl::UnauthenticatedError("munge is not installed on the server");
     void* payload = nullptr;
     int bytes = 0;
     const munge_err_t error =
@@ -110,7 +111,8 @@ absl::StatusOr<Applicant> read_applicant(int fd, const std::string& line) {
     out.uid = peer.uid;
     out.gid = peer.gid;
   }
-  if (!unpack(request, "key ", &out.open_key)) return absl::UnauthenticatedError("that is no key");
+  if (!unpack(request, "key ", &out.open_key))
+    return absl::UnauthenticatedError("invalid public key");
   return out;
 }
 

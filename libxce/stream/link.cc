@@ -46,7 +46,7 @@ absl::Status Link::feed(std::string_view bytes, std::vector<std::string>* messag
     std::memcpy(&header, in_.data() + at, sizeof header);
     if (header.size > kMaxMessage || header.number > received_ + 1 ||
         header.confirmed >= first_ + waiting_.size())
-      return absl::InvalidArgumentError("what came does not continue what came before");
+      return absl::InvalidArgumentError("stream data arrived out of sequence");
     if (in_.size() - at - sizeof header < header.size) break;
     confirmed(header.confirmed);
     if (header.number == received_ + 1) {

@@ -47,7 +47,7 @@ class Executor(concurrent.futures.Executor):
         **settings: Any,
     ) -> None:
         if key is not None and not (isinstance(key, str) and key):
-            raise ValueError("key must be a string that is not empty")
+            raise ValueError("key must be a non-empty string")
         self._fields = _settings.merge({}, settings)
         self._session = Session(folder, key or self._fields.get("submit_key"))
         self._origin: Executor | None = None  # keeps the session open for the result of options()

@@ -39,7 +39,7 @@ int JobPages::next(std::vector<Job>* page) {
     if (filter_.limit > 1) {
       log_(XCE_LOG_WARN,
            absl::StrCat("a page of ", filter_.limit, " jobs after job ", filter_.after_id,
-                        " was refused, asking for half: ", link_->last_error()));
+                        " was refused; retrying with half the page size: ", link_->last_error()));
       filter_.limit /= 2;
       continue;
     }

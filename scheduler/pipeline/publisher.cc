@@ -247,7 +247,8 @@ void Publisher::refused(const Decision& decision, int rc) {
       session_->rejoin();
     }
   } else {
-    log_(XCE_LOG_ERROR, absl::StrCat("the controller refuses a decision: ", link_->last_error()));
+    log_(XCE_LOG_ERROR,
+         absl::StrCat("the controller refused a scheduling decision: ", link_->last_error()));
   }
   for (const Dispatch& dispatch : decision.dispatches) roll_back(dispatch);
   undo_evictions(decision);

@@ -65,7 +65,7 @@ void Supervisor::adopt(Key key, const std::map<Key, Outbox::LaunchState>& launch
   if (spec.ok())
     found.part_of = job_of_step(spec->job);
   else if (known)
-    spdlog::error("{}: job {} is adopted by its status file alone, without its CPU binding",
+    spdlog::error("{}: job {} was recovered from its status file only, without its CPU binding",
                   std::string(spec.status().message()), key.job);
   if (known) {
     found.start_reported = launch->second.start_reported;

@@ -97,9 +97,10 @@ int Connector::check_cluster(const xce_hello_t& hello) {
     if (restored < 0) return restored;
     if (restored == 0) {
       spdlog::error(
-          "this worker's data directory belongs to cluster {}, but the controllers are of cluster "
-          "{}, which does not know it: give it another --data-dir, or remove the old one once its "
-          "jobs have ended. If that cluster was restored from a backup older than this worker, "
+          "this worker's data directory belongs to cluster {}, but the controllers belong to "
+          "cluster {}, which does not know it. Give this worker another --data-dir, or remove the "
+          "old directory once its jobs have ended. If that cluster was restored from a backup "
+          "older than this worker, "
           "remove {}; jobs that are not in the backup are then killed",
           known, hello.cluster_id, file);
       if (on_fatal_) on_fatal_();
@@ -120,8 +121,10 @@ void Connector::remember_cluster(const xce_hello_t& hello) {
   const std::string text = absl::StrCat(cluster_, " ", hello.applied, "\n");
   if (const absl::Status written = write_new_file(options_.cluster_id_file, text, 0644);
       !written.ok())
-    spdlog::warn("{}: after its next start this worker may not know its cluster",
-                 std::string(written.message()));
+    spdlog::warn(
+        "{}: the cluster ID was not saved, so this worker may not recognize its cluster after a "
+        "restart",
+        std::string(written.message()));
 }
 
 // 1: that cluster was made of a backup of the one that this worker belongs to. It knows the

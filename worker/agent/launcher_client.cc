@@ -46,7 +46,7 @@ absl::Status LauncherClient::start() {
   int fds[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0) {
     return absl::UnavailableError(
-        absl::StrCat("cannot make a socket for the launcher: ", std::strerror(errno)));
+        absl::StrCat("cannot create a socket for the job launcher: ", std::strerror(errno)));
   }
   fcntl(fds[0], F_SETFL, O_NONBLOCK);
   constexpr int kChildFd = 3;

@@ -57,7 +57,7 @@ void Supervisor::end_orphans() {
     }
     if (!any) break;
     if (passed_ms > kOrderlyMs + kKillMs) {
-      spdlog::error("some orphans could not be killed; see ps");
+      spdlog::error("some orphaned job processes could not be killed; find them with ps");
       break;
     }
     usleep(kPauseUs);

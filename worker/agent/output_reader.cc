@@ -94,7 +94,7 @@ void OutputReader::add_thread() {
     threads_.emplace_back([this] { run(); });
     ++running_;
   } catch (const std::system_error& error) {
-    spdlog::warn("no further thread for reading the output of jobs: {}", error.what());
+    spdlog::warn("cannot start another thread to read job output: {}", error.what());
   }
 }
 
@@ -194,7 +194,7 @@ OutputReader::Reading OutputReader::read_usage(const OutputQuery& query) const {
   out.chunk.eof = true;
   if (out.chunk.data.empty() && query.stream == Stream::kUsage) {
     out.chunk.status = E_XCE_NOENT;
-    out.chunk.message = "job " + std::to_string(query.job) + " does not run on this host now";
+    out.chunk.message = "job " + std::to_string(query.job) + " is not running on this host";
   }
   return out;
 }
@@ -253,7 +253,7 @@ void OutputReader::read_file(const Question& question, const std::string& file, 
   }
   if (user && as_user(*user, read)) return;
   out->chunk.status = E_XCE_PERM;
-  out->chunk.message = "cannot read " + file + " as its user";
+  out->chunk.message = "cannot read " + file + " as the job's user";
   out->chunk.eof = true;
 }
 

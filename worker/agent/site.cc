@@ -91,7 +91,7 @@ bool Site::State::ended(Key job, bool epilog, const std::string& why) {
     failure = absl::StrCat(epilog ? "epilog" : "prolog", " of job ", job.job, ": ", why);
     failure_until_ms = monotonic_ms() + settings.distrust_ms;
   } else if (!epilog && std::rename((file(job) + kNotDone).c_str(), file(job).c_str()) != 0) {
-    spdlog::warn("cannot write {}: the prolog runs again after a restart", file(job));
+    spdlog::warn("cannot write {}: the prolog will run again if the worker restarts", file(job));
   }
   const bool epilog_due = prologs.ended(job, why.empty());
   if (!prologs.knows(job)) {
@@ -137,7 +137,7 @@ bool Site::prepare(Key job, const ShepherdSpec& given) {
     std::ofstream out(state_->file(job) + kNotDone, std::ios::binary);
     out << encode_spec(spec);
     if (!out.flush())
-      spdlog::warn("cannot write {}: should the worker die now, the job's epilog does not run",
+      spdlog::warn("cannot write {}: if the worker crashes now, the job's epilog will not run",
                    state_->file(job));
     state_->environments[job] = environment_of(std::move(spec));
   }
@@ -189,7 +189,8 @@ std::vector<Site::Left> Site::restore() {
     Key job;
     if (!parse_dir_name(name.substr(0, mark), &job.job, &job.attempt) ||
         !decode_spec(read_small_file(entry.path().string()), &spec)) {
-      spdlog::error("{} is damaged and is removed: no epilog runs for it", entry.path().string());
+      spdlog::error("{} is damaged and will be removed; the job's epilog will not run",
+                    entry.path().string());
       unlink(entry.path().c_str());
       continue;
     }

@@ -281,8 +281,8 @@ void Supervisor::confirm_now(uint64_t seq) {
 void Supervisor::joined_now(const JoinedAt& joined) {
   if (joined.revision < revision_ || joined.applied < outbox_->confirmed()) {
     spdlog::warn(
-        "the controllers' state went back (revision {}, was {}): job IDs and report numbers start "
-        "again",
+        "the controllers reverted to an earlier state (revision {}, was {}); job IDs and report "
+        "sequence numbers may be reused",
         joined.revision, revision_);
     step(ControllersReset{});
   }
@@ -356,12 +356,12 @@ void Supervisor::after_commit() {
   const absl::Status status = outbox_->commit();
   if (!status.ok()) {
     if (!outbox_failing_)
-      spdlog::error("{}; no job is started and nothing is reported until it can be written",
+      spdlog::error("{}; no jobs will be started or reported until the file is writable",
                     std::string(status.message()));
     outbox_failing_ = true;
     return;
   }
-  if (outbox_failing_) spdlog::info("the outbox can be written again");
+  if (outbox_failing_) spdlog::info("the file of unsent job reports is writable again");
   outbox_failing_ = false;
   std::vector<Key> keys;
   keys.swap(to_ask_);
@@ -385,7 +385,7 @@ void Supervisor::after_commit() {
 }
 
 void Supervisor::restart_launcher() {
-  spdlog::warn("the launcher of shepherds is gone; starting it again");
+  spdlog::warn("the job launcher process exited; restarting it");
   epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, launcher_.fd(), nullptr);
   const absl::Status status = launcher_.start();
   if (!status.ok()) {
@@ -551,7 +551,7 @@ void Supervisor::vanished(Key key, const Status& status) {
 void Supervisor::look_at_all() {
   next_look_ms_ = monotonic_ms() + options_.look_ms;
   if (launcher_.kill_if_silent())
-    spdlog::error("the launcher of shepherds does not answer: killed");
+    spdlog::error("the job launcher process was not responding and was killed");
   look_at_health();
   if (health_.fault().empty()) outbox_->keep_reserve();
   if (options_.jobs.submitters != nullptr) launch_put_off();  // or say that nobody answers

@@ -169,7 +169,8 @@ void Lifecycle::orphan(Key key, LocalJob* local, const std::string& why, Actions
   local->orphan = true;
   local->wanted = Desired::kKill;
   local->wanted_signal = 0;
-  out->push_back(Note{true, words(key) + " is no longer this host's (" + why + "): killing it"});
+  out->push_back(
+      Note{true, words(key) + " is no longer assigned to this host (" + why + "): killing it"});
   abandon(key, local, out);
 }
 

@@ -104,7 +104,7 @@ absl::Status make_own_directory(const std::string& dir) {
   if ((mkdir(dir.c_str(), 0700) != 0 && errno != EEXIST) || lstat(dir.c_str(), &info) != 0)
     return container_error("cannot create " + dir, errno);
   if (S_ISDIR(info.st_mode) && info.st_uid == geteuid()) return absl::OkStatus();
-  return absl::PermissionDeniedError(dir + " is not a directory of the job's user");
+  return absl::PermissionDeniedError(dir + " is not a directory owned by the job's user");
 }
 
 // Unpacks `image` to `dir`/rootfs. An interrupted attempt never leaves a partial rootfs.

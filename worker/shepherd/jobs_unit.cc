@@ -80,7 +80,8 @@ bool write_file(const std::string& path, const std::string& bytes) {
     remove_ended_old_jobs(unit_cgroup(unit));
     for (const std::string& parent : unit.job_parents) {
       for (const std::string& cgroup : kill_abandoned_cgroups(parent))
-        std::cerr << "<4>killing the processes in " << cgroup << ": their shepherd is gone\n";
+        std::cerr << "<4>killing the processes in " << cgroup
+                  << ": their supervising process (xce_shepherd) has exited\n";
     }
   }
 }

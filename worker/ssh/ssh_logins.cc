@@ -141,7 +141,7 @@ absl::StatusOr<SshLogins::Packets> SshLogins::answer(const std::string& request,
   ASSIGN_OR_RETURN(const JobId id, existing != nullptr ? existing->id : submit_step(*job));
   ASSIGN_OR_RETURN(const Key step, wait_until_running(id));
   if (start_ticks(sender) != sender_ticks) return absl::CancelledError("the login was abandoned");
-  spdlog::info("a login of {} (process {}) joins job {}", user, sender, job->id);
+  spdlog::info("adding the login session of {} (process {}) to job {}", user, sender, job->id);
   return move_into(step, sender);
 }
 

@@ -84,8 +84,9 @@ absl::StatusOr<int> control_hosts(const Context& context, HostAction action,
       case HostAction::kResume:
         return {op, "undrain " + name, absl::StrCat("Undrained ", name, ": jobs may start there")};
       case HostAction::kFenced:
-        return {op, "mark " + name + " as fenced",
-                absl::StrCat("Marked ", name, " as fenced: its jobs end or start elsewhere")};
+        return {
+            op, "mark " + name + " as fenced",
+            absl::StrCat("Marked ", name, " as fenced: its jobs will end or restart elsewhere")};
       default:
         return {op, "remove " + name,
                 absl::StrCat("Removed ", name,

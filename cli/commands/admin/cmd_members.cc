@@ -83,7 +83,7 @@ absl::StatusOr<int> run_change(const Context& context, MemberControl::Action act
                        ": stop it, and remove it from XCE_MASTERS and --peers when convenient\n"));
   } else {
     print(absl::StrCat(action == MemberControl::kAdd ? "Added" : "Replaced", " controller ", id,
-                       ": it has caught up and counts as a voter\n"));
+                       ": it has caught up and can vote\n"));
   }
   return kOk;
 }

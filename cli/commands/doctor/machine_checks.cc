@@ -137,7 +137,7 @@ void check_certificates(const MachineFacts& machine, Check check) {
     check.warning(path + " has expired or is in the last third of its validity",
                   "run 'xce pki renew', and check that xce-certificates is running");
   }
-  check.otherwise_ok("none is due for renewal");
+  check.otherwise_ok("no certificate is due for renewal");
 }
 
 void check_clock(const MachineFacts& machine, Check check) {
@@ -247,7 +247,7 @@ void check_logout(const MachineFacts& machine, Check check) {
                   "set RemoveIPC=no under [Login] in /etc/systemd/logind.conf.d/zz-xce.conf, then "
                   "run: systemctl kill --kill-who=main --signal=HUP systemd-logind");
   }
-  check.otherwise_ok("a logout keeps the shared memory of jobs");
+  check.otherwise_ok("logging out does not delete the shared memory of jobs");
 }
 
 void check_gpu_drivers(const MachineFacts& machine, Check check) {

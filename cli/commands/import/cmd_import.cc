@@ -36,7 +36,7 @@ absl::StatusOr<std::string> read_file(const std::string& path) {
     return absl::InvalidArgumentError(
         absl::StrCat("cannot read ", path, ": ", std::strerror(errno)));
   if (text.find('\0') != text.npos)
-    return absl::InvalidArgumentError(absl::StrCat(path, " is not text in UTF-8 or ASCII"));
+    return absl::InvalidArgumentError(absl::StrCat(path, " is not UTF-8 or ASCII text"));
   return text;
 }
 
@@ -102,7 +102,7 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
   if (import.report().any_closed)
     complain(
         "some queues, accounts or QOS will refuse all jobs, because XCE cannot enforce their "
-        "restrictions; --accept-wider imports them without those");
+        "restrictions; --accept-wider imports them without the restrictions");
   if (options.apply) return apply(context, import);
   if (!context.json) print("Nothing has been changed; --apply imports the first table.\n");
   return kOk;

@@ -142,7 +142,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
                                 const ControlOptions& options) {
   JobControl control = options.control;
   if (options.refs.empty() && !selects(options.filter))
-    return absl::InvalidArgumentError(absl::StrCat("name jobs, or select them as in 'xce ",
+    return absl::InvalidArgumentError(absl::StrCat("specify job IDs, or select jobs as in 'xce ",
                                                    verb.name, " --mine --state pending'"));
   if (control.signal_to != SignalTo::kAll && control.signal == 0)
     return absl::InvalidArgumentError("--script and --steps require --signal");

@@ -503,7 +503,7 @@ absl::Status Submission::set_environment(const SubmitOptions& options, const cha
     const char* value = std::getenv(text.c_str());
     if (value == nullptr) {
       return absl::InvalidArgumentError(
-          absl::StrCat("--env ", text, ": no such variable here; write ", text, "=VALUE"));
+          absl::StrCat("--env ", text, ": the variable is not set; write ", text, "=VALUE"));
     }
     put(text + "=" + value);
   }
@@ -516,7 +516,7 @@ absl::Status Submission::set_step(const SubmitOptions& given, JobId job,
   for (const Option& option : options())
     if ((option.use & (tasks ? kOwn : kOwn | kTasks)) != 0 && given.has(option.name()))
       return absl::InvalidArgumentError(
-          absl::StrCat(option.name(), " is for whole jobs; a command inside job ", job,
+          absl::StrCat(option.name(), " applies only to whole jobs; a command inside job ", job,
                        " starts at once and uses that job's resources"));
   spec_.step = std::make_shared<const Step>(Step{job, std::move(hosts)});
   return absl::OkStatus();

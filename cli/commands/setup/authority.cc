@@ -183,7 +183,7 @@ class Authority {
         context = TlsContext::of_key(token->secret);
     } else if (absl::StartsWith(greeting, "munge ")) {
       net::send_line(fd, people_.munge ? net::answer_line(chain_for(fd, greeting, files_))
-                                       : "munge is turned off");
+                                       : "munge authentication is disabled");
     }
     if (context == nullptr) {
       close(fd);

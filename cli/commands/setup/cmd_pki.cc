@@ -45,7 +45,7 @@ absl::StatusOr<Role> role_of(const std::string& word) {
 absl::Status add_ids(const PkiOptions& options, net::CertIdentity* identity) {
   if (identity->role != Role::kUser) {
     if (options.uid < 0 && options.gid < 0) return absl::OkStatus();
-    return absl::InvalidArgumentError("--uid and --gid are for --role user");
+    return absl::InvalidArgumentError("--uid and --gid require --role user");
   }
   int64_t uid = options.uid, gid = options.gid;
   if (uid < 0 || gid < 0) {

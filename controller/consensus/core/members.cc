@@ -13,7 +13,7 @@ namespace {
 constexpr uint8_t kEncoding = 1;
 enum : uint8_t { kStandby = 0, kVoter = 1, kSpare = 2 };  // the library's roles
 
-absl::Status malformed() { return absl::InvalidArgumentError("no configuration of the cluster"); }
+absl::Status malformed() { return absl::InvalidArgumentError("invalid cluster configuration"); }
 
 void append_u64(uint64_t value, std::string* out) {
   out->append(reinterpret_cast<const char*>(&value), sizeof value);  // little endian, as the host
@@ -87,7 +87,7 @@ MemberPlan plan_add(const MemberView& view, const MemberChange& request) {
   if (const Member* const other = view.members.at(request.host, request.port); other != nullptr)
     return refuse(absl::FailedPreconditionError(
         absl::StrCat(address_text(request.host, request.port), " is the address of ",
-                     name(other->id), ": each controller needs one of its own")));
+                     name(other->id), ": each controller needs its own address")));
   if (request.resent && view.index > request.session_start_index) return undone();
   if (!view.committed || view.members.joining() != nullptr) return busy(view);
   if (view.members.all.size() >= kMaxMembers)
@@ -232,7 +232,7 @@ bool keeps_majority(const MemberView& view, uint64_t leaving) {
 
 MemberPlan plan_change(const MemberView& view, const MemberChange& request) {
   if (request.node_id == 0)
-    return refuse(absl::InvalidArgumentError("a controller's id is a number above 0"));
+    return refuse(absl::InvalidArgumentError("a controller ID must be a number above 0"));
   const bool needs_address = request.action == MemberChange::kAdd;
   const bool has_address = !request.host.empty() && request.port != 0;
   if ((needs_address && !has_address) || request.host.empty() != (request.port == 0) ||

@@ -84,8 +84,8 @@ absl::Status DataDir::found_after(FileSystem* fs, const std::string& path, uint6
     if (name != "lost+found")
       return absl::FailedPreconditionError(
           absl::StrCat(path, " is not empty: it holds ", name,
-                       ". A backup is only restored into an empty directory: give another "
-                       "--data-dir, or move this one aside."));
+                       ". Restoring a backup requires an empty directory; give another --data-dir, "
+                       "or move this one aside."));
   DataDir dir(fs, path, random_u64);
   absl::Status status = dir.lock();
   if (status.ok()) status = state(path + "/snapshots");
@@ -146,7 +146,7 @@ absl::Status DataDir::found(uint64_t node, const std::string& first_entry, size_
     if (contents.entries.size() > 1 || contents.term > 1 || contents.first_index > 1)
       return absl::DataLossError(
           absl::StrCat(path_,
-                       "/identity is missing, but a log is there. Put the file back from a copy of "
+                       "/identity is missing, but a log exists. Restore the file from a copy of "
                        "the directory, or move "
                        "the directory aside and bring this node back with `xce cluster replace ",
                        node, "`."));
@@ -207,8 +207,8 @@ absl::Status DataDir::load(const std::string& identity, uint64_t node, size_t se
                   &format, &owner, &cluster_, &instance_.hi, &instance_.lo) != 5 ||
       identity != write_identity(owner, cluster_, instance_, format == 2))
     return absl::DataLossError(absl::StrCat(path_,
-                                            "/identity is damaged or was edited. Put it back from "
-                                            "a copy, or move the directory aside and bring "
+                                            "/identity is damaged or was edited. Restore it from a "
+                                            "copy, or move the directory aside and bring "
                                             "this node back with `xce cluster replace ",
                                             node, "`."));
   if (owner != node)
@@ -224,13 +224,13 @@ absl::Status DataDir::load(const std::string& identity, uint64_t node, size_t se
     return absl::DataLossError(
         absl::StrCat(path_,
                      "/log has been lost. Starting without it could undo what this node "
-                     "acknowledged: put it back, or move "
+                     "acknowledged. Restore it, or move "
                      "the directory aside and bring this node back with `xce cluster replace ",
                      node, "`."));
   if (contents.first_index == 1 && !contents.entries.empty() &&
       cluster_id_of(contents.entries.front().data) != cluster_)
     return absl::DataLossError(absl::StrCat(path_, "/log is not the log of the cluster that ",
-                                            path_, "/identity names. Put the right one back."));
+                                            path_, "/identity names. Restore the correct log."));
   log_ = std::move(*log);
   return absl::OkStatus();
 }

@@ -257,7 +257,7 @@ absl::Status LogReplay::add(uint64_t number, std::string_view file, std::string_
   if (header && header->version > kLogVersion)
     return absl::FailedPreconditionError(absl::StrCat(
         std::string(file), " was written by a newer version of XCE (log format ", header->version,
-        "; this one knows ", kLogVersion, "). Start the newer version."));
+        "; this version supports ", kLogVersion, "). Start the newer version."));
   const bool ours = header && header->salt == salt_ && header->number == number;
   if (!ours) {
     if (!header && all_zero(bytes)) return absl::OkStatus();  // made in advance, not yet used
@@ -265,7 +265,8 @@ absl::Status LogReplay::add(uint64_t number, std::string_view file, std::string_
       // The header goes to disk in one write with the first record: torn together, or damaged.
       end_file_ = std::string(file);
       end_offset_ = 0;
-      if (header) return damage("the segment belongs to another log or has another number");
+      if (header)
+        return damage("the segment belongs to another log or has the wrong sequence number");
       if (later_record_in(bytes, kSector))
         return damage("the segment's header cannot be read, but later records can");
       ended_ = torn_ = true;
@@ -348,7 +349,7 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
         const auto from = in.take<uint64_t>();
         if (contents_.first_index == 0) break;  // of entries that a removed segment held
         if (from == 0 || from > contents_.first_index + contents_.entries.size()) {
-          problem = "a truncation beyond the log's end";
+          problem = "a truncation point is beyond the end of the log";
         } else if (from < contents_.first_index) {
           contents_.entries.clear();
           contents_.first_index = 0;
@@ -376,7 +377,7 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
         const auto first = in.take<uint64_t>();
         if (contents_.first_index == 0) contents_.first_index = first;
         if (first == 0 || first != contents_.first_index + contents_.entries.size())
-          problem = "entries do not continue the log";
+          problem = "entries are not contiguous with the log";
         highest_index_[tail_.segment] = std::max(highest_index_[tail_.segment], first + count - 1);
         for (uint32_t i = 0; i < count && problem == nullptr && !in.failed(); i++) {
           LogEntry entry;
@@ -385,12 +386,12 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
           const auto length = in.take<uint32_t>();
           entry.data = std::string(in.take_bytes(length));
           if (entry.term == 0 || entry.data.size() % 8 != 0)
-            problem = "an entry without a term or of odd length";
+            problem = "an entry has no term or an invalid length";
           contents_.entries.push_back(std::move(entry));
         }
         break;
       }
-      default: problem = "an item of an unknown kind";
+      default: problem = "an item has an unknown type";
     }
     if (in.failed()) problem = "an item is cut short";
   }
@@ -402,9 +403,10 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
 
 absl::Status LogReplay::finish(std::optional<uint64_t> mark) {
   if (mark && *mark >= tail_.next_seq)
-    return damage(absl::StrCat(
-        "it cannot be read, but had been written completely (the mark says up to record ", *mark,
-        ")"));
+    return damage(
+        absl::StrCat("the record is unreadable, although it was written completely (the log was "
+                     "synced up to record ",
+                     *mark, ")"));
   return absl::OkStatus();
 }
 

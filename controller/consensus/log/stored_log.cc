@@ -56,7 +56,7 @@ void StoredLog::write(uint64_t first, const xce_core_entry* entries, unsigned n,
 
 uint64_t StoredLog::on_progress(const LogWriter::Progress& progress, uint64_t now_ms) {
   if (!progress.cleanup.ok() && progress.cleanup != cleanup_) {
-    spdlog::error("consensus: old segments of the log stay for now: {}",
+    spdlog::error("consensus: cannot delete old log segments yet: {}",
                   std::string(progress.cleanup.message()));
     cleanup_ = progress.cleanup;
   }

@@ -63,11 +63,11 @@ absl::Status read_append_entries(wire::AppendEntries::Reader in, PeerMessage* ou
   for (const auto entry : entries) {
     const auto data = entry.getData();
     if (data.size() == 0 || data.size() % 8 != 0 || data.size() > kMaxEntryBytes)
-      return invalid("entry of a bad size");
+      return invalid("invalid log entry size");
     if (entry.getType() < XCE_ENTRY_COMMAND || entry.getType() > XCE_ENTRY_CHANGE)
-      return invalid("entry of a bad type");
+      return invalid("invalid log entry type");
     if (entry.getTerm() == 0 || entry.getTerm() > in.getTerm())
-      return invalid("entry of a bad term");
+      return invalid("invalid log entry term");
     out->entries.push_back({entry.getTerm(), entry.getType(), data.begin(), data.size()});
   }
   out->raft.n_entries = static_cast<unsigned>(out->entries.size());
@@ -143,8 +143,9 @@ absl::Status read_message(wire::PeerMessage::Reader in, PeerMessage* out) {
         return invalid("snapshot without a name");
       if (data.size() == 0 || data.size() > kMaxSnapshotPiece || m.getOffset() > m.getTotal() ||
           data.size() > m.getTotal() - m.getOffset())
-        return invalid("piece of a snapshot of a bad size");
-      if (m.getFileBytes() > m.getTotal()) return invalid("snapshot larger than all of it");
+        return invalid("invalid snapshot chunk size");
+      if (m.getFileBytes() > m.getTotal())
+        return invalid("snapshot size exceeds the total transfer size");
       out->kind = PeerMessage::kSnapshotPiece;
       out->piece = {m.getTransfer(),
                     m.getTerm(),

@@ -107,7 +107,7 @@ void PeerLinks::received(LinkId id, std::string_view bytes) {
     if (status.ok() && !frame->has_value()) return;
     if (status.ok()) status = decode_peer_message(std::move(**frame), &message);
     if (status.ok() && !link.said_hello && message.kind != PeerMessage::kHello)
-      status = absl::InvalidArgumentError("peer message before hello");
+      status = absl::InvalidArgumentError("the peer sent a message before its hello message");
     if (!status.ok()) {
       io_->complain("connection " + std::string(link.dialled != 0 ? "to" : "from") + " node " +
                     std::to_string(link.dialled != 0 ? link.dialled : link.from) +

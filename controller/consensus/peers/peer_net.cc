@@ -196,7 +196,7 @@ void PeerNet::on_received(Connection* connection, std::string_view bytes) {
   absl::Status status = tls.feed(bytes, &plain);
   if (status.ok() && !was_up && tls.established() && peer != 0 &&
       tls.peer().name != std::to_string(peer))  // its role has been checked
-    status = absl::UnauthenticatedError("the certificate there is that of " +
+    status = absl::UnauthenticatedError("the peer's certificate belongs to " +
                                         net::to_string(tls.peer()));
   if (!status.ok()) {
     on_tls_trouble(connection, status);
@@ -214,7 +214,7 @@ void PeerNet::on_tls_trouble(Connection* connection, const absl::Status& status)
     links_.unwelcome(connection->link, std::string(status.message()));
     return;
   }
-  complain("connection of another node closed: " + std::string(status.message()));
+  complain("closed a connection from another node: " + std::string(status.message()));
   on_end(connection, UV_EPROTO);
 }
 

@@ -99,7 +99,7 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::open(FileSystem* fs,
   auto snapshot = SnapshotReader::open(fs, path, kBackupHeaderSize);
   if (!snapshot.ok()) return snapshot.status();
   if ((*snapshot)->meta().index != header->index || (*snapshot)->meta().cluster != header->cluster)
-    return absl::DataLossError(absl::StrCat(path, ": its header is another backup's"));
+    return absl::DataLossError(absl::StrCat(path, ": the header belongs to a different backup"));
   std::unique_ptr<BackupReader> reader(new BackupReader);
   reader->header_ = *header;
   reader->snapshot_ = *std::move(snapshot);

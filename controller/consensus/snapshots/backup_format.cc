@@ -46,14 +46,14 @@ std::string encode_backup_header(const BackupHeader& header) {
 absl::StatusOr<BackupHeader> decode_backup_header(std::string_view bytes) {
   RawHeader raw;
   if (bytes.size() < sizeof raw || std::memcmp(bytes.data(), kMagic, sizeof kMagic) != 0)
-    return absl::InvalidArgumentError("it is not an XCE backup");
+    return absl::InvalidArgumentError("the file is not an XCE backup");
   std::memcpy(&raw, bytes.data(), sizeof raw);
   if (crc_of(raw) != raw.crc)
     return absl::DataLossError("its header is damaged. Use another backup");
   if (raw.version > kBackupVersion)
-    return absl::FailedPreconditionError(
-        absl::StrCat("it was written by a newer version of XCE (backup format ", raw.version,
-                     "; this one knows ", kBackupVersion, "). Restore it with that version"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "it was written by a newer version of XCE (backup format ", raw.version,
+        "; this version supports ", kBackupVersion, "). Restore it with that version"));
   return BackupHeader{raw.cluster, raw.index, raw.time_ms, raw.snapshot_bytes, raw.history_bytes};
 }
 

@@ -63,7 +63,7 @@ absl::StatusOr<std::string> SnapshotBackup::read(uint64_t offset, size_t n) {
     return absl::DataLossError(
         "this controller's newest snapshot is damaged on its disk, and no backup can be made of "
         "it. Hand the primary role over ('xce cluster transfer') and take the backup there; then "
-        "look at the disk");
+        "check this controller's disk");
   return out;
 }
 

@@ -69,7 +69,7 @@ absl::StatusOr<std::unique_ptr<SnapshotReader>> SnapshotReader::open(FileSystem*
   ChunkKind kind = ChunkKind::kData;
   absl::Status status = reader->next(&kind);
   if (!status.ok()) return status;
-  if (kind != ChunkKind::kHeader) return reader->damaged("it does not begin with a header");
+  if (kind != ChunkKind::kHeader) return reader->damaged("the file does not begin with a header");
   auto meta = decode_snapshot_meta(reader->chunk_);
   if (absl::IsFailedPrecondition(meta.status()))
     return absl::FailedPreconditionError(
@@ -134,7 +134,7 @@ size_t SnapshotReader::read(char* to, size_t n) {
       ended_ = true;
       chunk_.clear();
     } else {
-      status_ = damaged("its trailer makes no sense");
+      status_ = damaged("the trailer is invalid");
     }
   }
   if (!status_.ok() || ended_) return 0;
@@ -147,7 +147,7 @@ size_t SnapshotReader::read(char* to, size_t n) {
 absl::Status SnapshotReader::finish() {
   char byte;
   if (status_.ok() && !ended_ && read(&byte, 1) != 0)
-    status_ = damaged("it holds more than the state");
+    status_ = damaged("unexpected data follows the saved state");
   return status_;
 }
 

@@ -51,7 +51,8 @@ void append_chunk(ChunkKind kind, std::string_view bytes, uint32_t* chain, std::
 
 absl::StatusOr<ChunkHeader> read_chunk_header(std::string_view bytes) {
   RawChunk chunk;
-  if (bytes.size() < sizeof chunk) return absl::InvalidArgumentError("it ends inside a chunk");
+  if (bytes.size() < sizeof chunk)
+    return absl::InvalidArgumentError("the file ends in the middle of a chunk");
   std::memcpy(&chunk, bytes.data(), sizeof chunk);
   const bool clean = chunk.reserved[0] == 0 && chunk.reserved[1] == 0 && chunk.reserved[2] == 0;
   if (chunk.magic != kMagic || !clean || chunk.kind < 1 || chunk.kind > 3 ||
@@ -113,16 +114,17 @@ std::string encode_snapshot_meta(const SnapshotMeta& meta) {
 
 absl::StatusOr<SnapshotMeta> decode_snapshot_meta(std::string_view bytes) {
   RawMeta raw;
-  if (bytes.size() < sizeof raw) return absl::InvalidArgumentError("its header is too short");
+  if (bytes.size() < sizeof raw)
+    return absl::InvalidArgumentError("the snapshot header is too short");
   std::memcpy(&raw, bytes.data(), sizeof raw);
   if (raw.version > kSnapshotVersion)
     return absl::FailedPreconditionError(
         absl::StrCat("it was written by a newer version of XCE (snapshot format ", raw.version,
-                     "; this one knows ", kSnapshotVersion, "). Start the newer version"));
+                     "; this version supports ", kSnapshotVersion, "). Start the newer version"));
   if (raw.conf_length > kMaxConf || bytes.size() < sizeof raw + raw.conf_length ||
       (bytes.size() - sizeof raw - raw.conf_length) % sizeof(uint64_t) != 0 || raw.index == 0 ||
       raw.term == 0)
-    return absl::InvalidArgumentError("its header makes no sense");
+    return absl::InvalidArgumentError("the snapshot header is invalid");
   SnapshotMeta meta;
   meta.index = raw.index;
   meta.term = raw.term;

@@ -63,7 +63,7 @@ std::optional<SnapshotReceiver::Loaded> SnapshotReceiver::check() {
     acked_ms_ = now;
     send(source.from, ack);
   } else if (!installer_->complete() && now - piece_ms_ > kTimeoutMs) {
-    spdlog::warn("consensus: the snapshot from node {} stopped coming", source.from);
+    spdlog::warn("consensus: the snapshot transfer from node {} stalled", source.from);
     give_up();
   }
   return std::nullopt;

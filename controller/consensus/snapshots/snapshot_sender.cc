@@ -133,7 +133,7 @@ void SnapshotSender::on_ack(NodeId from, const SnapshotAck& ack) {
   Transfer& transfer = found->second;
   transfer.heard_ms = env_.now_ms();
   if (!ack.refused.empty()) {
-    spdlog::warn("consensus: node {} does not take the snapshot: {}", from, ack.refused);
+    spdlog::warn("consensus: node {} refused the snapshot: {}", from, ack.refused);
     end(from, kRefusedPauseMs);
     return;
   }
@@ -155,8 +155,8 @@ void SnapshotSender::check(uint64_t term, const std::function<uint64_t(NodeId)>&
       spdlog::info("consensus: node {} has the snapshot up to entry {}", to, transfer.index);
     else
       spdlog::warn(
-          "consensus: the snapshot did not get to node {}: {} of {} bytes were acknowledged", to,
-          transfer.acked, transfer.total);
+          "consensus: the snapshot transfer to node {} failed: {} of {} bytes were acknowledged",
+          to, transfer.acked, transfer.total);
   }
   for (const NodeId to : ended) end(to);
 }

@@ -157,7 +157,7 @@ absl::Status ForkingSnapshotTaker::start(const SnapshotMeta& meta, const Save& s
   if (words_ == nullptr) {
     void* const page =
         ::mmap(nullptr, kWords, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (page == MAP_FAILED) return absl::ResourceExhaustedError("no memory for a snapshot");
+    if (page == MAP_FAILED) return absl::ResourceExhaustedError("not enough memory for a snapshot");
     words_ = static_cast<char*>(page);
   }
   std::memset(words_, 0, kWords);
@@ -197,7 +197,7 @@ std::optional<absl::Status> ForkingSnapshotTaker::poll() {
                          WTERMSIG(status) == SIGKILL
                              ? "; if the OOM killer did this, give the controller more memory"
                              : "")
-          : std::string("the process that wrote the snapshot is lost"));
+          : std::string("cannot get the exit status of the snapshot process"));
 }
 
 void ForkingSnapshotTaker::cancel() {
