@@ -20,14 +20,15 @@ func (o *Once) context(ctx context.Context) (context.Context, error) {
 	if o.IdempotencyKey == "" {
 		return ctx, nil
 	}
-	if !isToken(o.IdempotencyKey, 255) {
-		return ctx, problemOf(ctx, model.Invalid("Idempotency-Key must be 1 to 255 visible ASCII characters"), false)
+	key, err := parseIdempotencyKey(o.IdempotencyKey)
+	if err != nil {
+		return ctx, problemOf(ctx, err, false)
 	}
 	user := ""
 	if person := model.PersonOf(ctx); person != nil {
 		user = person.User
 	}
-	return model.WithOpKey(ctx, "rest:"+user+":"+o.IdempotencyKey), nil
+	return model.WithOpKey(ctx, "rest:"+user+":"+key), nil
 }
 
 // write is what a request asks of libxce, and what its caller is told.

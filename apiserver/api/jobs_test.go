@@ -206,6 +206,20 @@ func TestAMissingQueueIsAnErrorOfTheBody(t *testing.T) {
 	require.Equal(t, "E_XCE_NOENT", s.problem(s.do("POST", "/api/v1/jobs", `{"command": ["x"], "queue": "x"}`), 400).Code)
 }
 
+func TestAQuotedIdempotencyKeyIsTheSameKey(t *testing.T) {
+	s := newServer(t)
+	submit := func(key string) int {
+		return s.do("POST", "/api/v1/jobs", `{"command": ["x"]}`, "Idempotency-Key", key).Code
+	}
+	require.Equal(t, 201, submit(`k1`))
+	require.Equal(t, 200, submit(`"k1"`))
+	require.Equal(t, 201, submit(`"k \"2\" \\"`))
+	require.Equal(t, `k "2" \`, s.fake.specs[len(s.fake.specs)-1]["submit_key"])
+	require.Equal(t, 400, submit(`"k 3`))
+	require.Equal(t, 202, s.do("POST", "/api/v1/jobs/1/requeue", "", "Idempotency-Key", `"k 4"`).Code)
+	require.Contains(t, s.fake.keys, "rest:me:k 4")
+}
+
 func TestIdempotencyKeys(t *testing.T) {
 	s := newServer(t)
 	key := []string{"Idempotency-Key", "k-1"}

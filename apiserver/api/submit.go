@@ -56,15 +56,16 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 
 func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput, error) {
 	repeatable := in.IdempotencyKey != ""
-	if repeatable && !isToken(in.IdempotencyKey, 255) {
-		return nil, problemOf(ctx, model.Invalid("Idempotency-Key must be 1 to 255 visible ASCII characters"), false)
+	key, err := parseIdempotencyKey(in.IdempotencyKey)
+	if err != nil {
+		return nil, problemOf(ctx, err, false)
 	}
 	owner, err := ownerOf(ctx, in.Body.seen.User)
 	if err != nil {
 		return nil, problemOf(ctx, err, repeatable)
 	}
 	// One key is one job, also when xce submit --submit-key has it.
-	own := object{"user": owner.Name, "uid": owner.UID, "gid": owner.GID, "submit_key": in.IdempotencyKey}
+	own := object{"user": owner.Name, "uid": owner.UID, "gid": owner.GID, "submit_key": key}
 	script, notice := convertScript(in.Body.seen.Script)
 	if notice != "" {
 		own["script"] = script
