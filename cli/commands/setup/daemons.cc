@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -142,7 +143,9 @@ absl::StatusOr<int> Daemons::run() {
   }
 }
 
-void Daemons::stop() {
+void Daemons::stop(const std::string& last) {
+  std::stable_partition(daemons_.begin(), daemons_.end(),
+                        [&last](const Daemon& daemon) { return daemon.name == last; });
   while (!daemons_.empty()) {
     Daemon& daemon = daemons_.back();
     const long long end = steady_ms() + kStopMs;
