@@ -7,7 +7,9 @@
 #include <cstdlib>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "frontend/session/terminal.h"
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
@@ -24,7 +26,7 @@ std::vector<Option> all_options(const Command& command) {
   bool h = true;
   for (const Option& option : all) h = h && option.letter != 'h';
   const auto add = [&all](const char* name, char letter, const char* note) {
-    all.push_back({name, letter, Option::kNo, Effect::kHonoured, "", note, "Help options"});
+    all.push_back({name, letter, Option::kNo, Effect::kHonoured, "", note, "", "Help options"});
   };
   add("help", h ? 'h' : '\0', "print this help");
   add("usage", '\0', "list the options without descriptions");
@@ -43,15 +45,28 @@ bool is_on(std::string_view text) {
   return text.empty() || text == "yes" || std::atoi(std::string(text).c_str()) != 0;
 }
 
+// Whether each item of a comma-separated list is among the option's `values`.
+bool has_listed_values(const Option& option, const char* text) {
+  if (text == nullptr) return false;
+  const std::vector<std::string> listed = absl::StrSplit(option.values, ',');
+  const std::vector<std::string> items = absl::StrSplit(absl::AsciiStrToLower(text), ',');
+  return std::all_of(items.begin(), items.end(), [&listed](const std::string& item) {
+    return std::count(listed.begin(), listed.end(), item) != 0;
+  });
+}
+
 // Keeps what has an effect, and refuses what would have one that XCE cannot give.
 absl::Status take(const Option& option, const char* text, Given* given) {
   if (option.effect == Effect::kHonoured) given->add(option.name, text == nullptr ? "" : text);
   if (option.effect == Effect::kSpelling) given->add(option.note, text == nullptr ? "" : text);
-  if (option.effect == Effect::kWarned && opterr != 0)
+  if (option.effect == Effect::kWarned && opterr != 0 && !has_listed_values(option, text))
     cli::complain(absl::StrCat("warning: --", option.name, " has no effect; ", option.note));
-  const bool zero = text != nullptr && std::string_view(text) == "0";
-  if (option.effect != Effect::kRefused && (option.effect != Effect::kOnlyZero || zero))
-    return absl::OkStatus();
+  if (option.effect == Effect::kOnlySome && !has_listed_values(option, text)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--", option.name, " is not supported with this value (accepted: ", option.values, "); ",
+        option.note));
+  }
+  if (option.effect != Effect::kRefused) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("--", option.name, " is not supported; ", option.note));
 }

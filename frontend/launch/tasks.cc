@@ -537,10 +537,12 @@ void TaskRunner::take_signal(int number) {
 
 bool TaskRunner::over() const {
   if (left_ != 0 || !output_->empty()) return false;
-  bool connected = false;
+  // Until the controllers have recorded the end, the job's next step would avoid these hosts.
+  const bool awaits_records = run_.allocation == nullptr && run_.job && run_.job->allocs.size() > 1;
+  bool busy = false;
   for (uint32_t place = 0; place < hosts_.size(); ++place)
-    connected = connected || hub_->connected(place);
-  return !connected || stream::steady_ms() >= ended_ms_ + kGoodbyeMs;
+    busy = busy || hub_->connected(place) || (awaits_records && !hosts_[place].record);
+  return !busy || stream::steady_ms() >= ended_ms_ + kGoodbyeMs;
 }
 
 absl::StatusOr<int> TaskRunner::run() {

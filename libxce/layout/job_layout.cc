@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
@@ -13,6 +14,21 @@ namespace {
 
 using absl::InvalidArgumentError;
 
+// How many hosts there are from the lowest to the highest number at the end of these names. 0 if
+// the names differ in more than that number.
+uint64_t span_of(const std::vector<std::string>& hosts) {
+  std::set<std::string> prefixes;
+  std::set<uint32_t> numbers;
+  for (const std::string& host : hosts) {
+    const size_t digits = host.find_last_not_of("0123456789") + 1;
+    uint32_t number = 0;
+    if (!absl::SimpleAtoi(host.substr(digits), &number)) return 0;
+    prefixes.insert(host.substr(0, digits));
+    numbers.insert(number);
+  }
+  return prefixes.size() == 1 ? uint64_t{*numbers.rbegin()} - *numbers.begin() + 1 : 0;
+}
+
 // Derives the options that others imply, and refuses contradictions.
 class JobSettler {
  public:
@@ -21,6 +37,8 @@ class JobSettler {
   absl::StatusOr<JobLayout> run(JobSpec* spec, JobOptions* options) {
     RETURN_IF_ERROR(check_exclusions());
     RETURN_IF_ERROR(settle_named_hosts());
+    RETURN_IF_ERROR(settle_contiguous_hosts());
+    if (r_.of_srun) drop_tasks_per_node();
     RETURN_IF_ERROR(settle_hosts_by_gpus());
     RETURN_IF_ERROR(settle_tasks());
     RETURN_IF_ERROR(share_total_gpus());
@@ -50,7 +68,8 @@ class JobSettler {
     if (r_.memory == Request::kPerGpu && !has_gpus && r_.tasks_per_gpu == 0) {
       return InvalidArgumentError("--mem-per-gpu needs a request for GPUs");
     }
-    if (per_task() != 0 && total() + r_.tasks + r_.tasks_per_node + r_.min_nodes == 0) {
+    const bool one_task_per_node = r_.min_nodes != 0 && r_.cpus_per_task == 0;
+    if (per_task() != 0 && total() + r_.tasks + r_.tasks_per_node == 0 && !one_task_per_node) {
       return InvalidArgumentError("--gpus-per-task needs --ntasks or --gpus");
     }
     return absl::OkStatus();
@@ -76,11 +95,14 @@ class JobSettler {
     for (std::string& host : r_.nodelist) {
       if (seen.insert(host).second) named_.push_back(std::move(host));
     }
-    const auto count = static_cast<uint32_t>(named_.size());
+    auto count = static_cast<uint32_t>(named_.size());
     if (r_.distribution.hosts == Distribution::kArbitrary) r_.min_nodes = r_.max_nodes = count;
     if (r_.max_nodes != 0 && count > r_.max_nodes) {
-      return InvalidArgumentError(
-          absl::StrCat("--nodelist names ", count, " hosts, but --nodes allows ", r_.max_nodes));
+      const std::string excess =
+          absl::StrCat("--nodelist names ", count, " hosts, but --nodes allows ", r_.max_nodes);
+      if (!r_.of_srun) return InvalidArgumentError(excess);
+      out_.warnings.push_back(excess + "; using the first ones");
+      named_.resize(count = r_.max_nodes);
     }
     r_.min_nodes = std::max(r_.min_nodes, count);
     if (r_.tasks != 0 && r_.tasks < r_.min_nodes) {
@@ -89,13 +111,28 @@ class JobSettler {
       r_.min_nodes = r_.max_nodes = r_.tasks;
       if (named_.size() > r_.tasks) named_.resize(r_.tasks);
     }
-    if (r_.contiguous &&
-        fold(std::vector<std::string>(seen.begin(), seen.end())).find(',') != std::string::npos &&
-        fold(named_).find(',') != std::string::npos &&
-        std::max(r_.max_nodes, r_.min_nodes) <= count) {
+    return absl::OkStatus();
+  }
+
+  // The job also gets the hosts between those that it names.
+  absl::Status settle_contiguous_hosts() {
+    if (!r_.contiguous || named_.size() < 2) return absl::OkStatus();
+    const uint64_t span = span_of(named_);
+    const auto exceeds = [span](uint32_t limit) { return limit != 0 && span > limit; };
+    if (span == 0 || exceeds(r_.max_nodes) || exceeds(r_.tasks) || exceeds(kMaxTasks)) {
       return InvalidArgumentError("the hosts of --nodelist are not --contiguous");
     }
+    r_.min_nodes = std::max(r_.min_nodes, static_cast<uint32_t>(span));
     return absl::OkStatus();
+  }
+
+  // Drops --ntasks-per-node if --ntasks does not fit on --nodes with it.
+  void drop_tasks_per_node() {
+    const uint32_t most = product(r_.max_nodes, r_.tasks_per_node);
+    if (most == 0 || r_.tasks <= most) return;
+    out_.warnings.push_back(absl::StrCat("can't honor --ntasks-per-node set to ", r_.tasks_per_node,
+                                         " with ", r_.tasks, " tasks on ", r_.max_nodes, " nodes"));
+    r_.tasks_per_node = 0;
   }
 
   absl::Status settle_hosts_by_gpus() {
@@ -139,7 +176,10 @@ class JobSettler {
         return InvalidArgumentError(
             "the GPUs per node must equal --ntasks-per-node times --gpus-per-task");
       }
-      if (r_.tasks_per_node == 0) r_.tasks_per_node = fit;
+      if (r_.tasks < fit) {
+        return InvalidArgumentError("the GPUs per node exceed --ntasks times --gpus-per-task");
+      }
+      r_.tasks_per_node = out_.tasks_per_node = fit;
       r_.gpus_per_task.reset();
     }
     if (r_.tasks > kMaxTasks) {
@@ -221,6 +261,10 @@ class JobSettler {
       if (r_.overcommit && r_.tasks_per_node != 0 && r_.max_nodes == 0) {
         spec->nodes = std::max(nodes(), divide_up(r_.tasks, r_.tasks_per_node));
       }
+      if (r_.tasks_per_socket != 0 && r_.tasks_per_node > r_.tasks_per_socket) {
+        options->min_sockets =
+            std::max(options->min_sockets, divide_up(r_.tasks_per_node, r_.tasks_per_socket));
+      }
       if (out_.tasks != 0) options->max_nodes = std::min(options->max_nodes, out_.tasks);
       if (!r_.overcommit) options->min_cpus = std::max(r_.min_cpus, product(each, spec->cpus));
       if (per_task() == 0) return;
@@ -240,7 +284,9 @@ class JobSettler {
     options->spread = r_.spread || (r_.tasks != 0 && r_.max_nodes > nodes() && !r_.use_min_nodes);
     const bool in_blocks = r_.distribution.hosts == Distribution::kDefault ||
                            r_.distribution.hosts == Distribution::kBlock;
-    options->fill_hosts = r_.tasks > 1 && in_blocks && !r_.spread;
+    // Filling the first host would leave the CPUs of --mincpus unused on the others.
+    const bool room_for_several = r_.min_cpus / spec->cpus > 1;
+    options->fill_hosts = r_.tasks > 1 && in_blocks && !r_.spread && !room_for_several;
   }
 
   void fill_resources(JobSpec* spec, JobOptions* options) const {

@@ -13,7 +13,8 @@
 namespace xce::layout {
 
 struct JobLayout {
-  uint32_t tasks = 0;  // for SLURM_NTASKS; 0: the options imply no number
+  uint32_t tasks = 0;           // for SLURM_NTASKS; 0: the options imply no number
+  uint32_t tasks_per_node = 0;  // if the GPUs per node and per task imply it
   std::vector<std::string> warnings;
 };
 

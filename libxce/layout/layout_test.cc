@@ -61,6 +61,36 @@ TEST(JobLayout, RefusesTaskCountsThatWouldOverflow) {
   EXPECT_FALSE(lay_out_job(request, 0, &spec, &options).ok());
 }
 
+TEST(JobLayout, ContiguousHostsIncludeThoseBetweenTheNamedOnes) {
+  Request request;
+  request.contiguous = true;
+  request.nodelist = {"n11", "n08"};
+  JobSpec spec;
+  JobOptions options;
+  ASSERT_TRUE(lay_out_job(request, 0, &spec, &options).ok());
+  EXPECT_EQ(spec.nodes, 4U);
+  request.min_nodes = request.max_nodes = 3;
+  EXPECT_FALSE(lay_out_job(request, 0, &spec, &options).ok());
+  request.nodelist = {"a1", "b2"};
+  EXPECT_FALSE(lay_out_job(request, 0, &spec, &options).ok());
+}
+
+TEST(StepLayout, UsesTheFirstNamedHostsIfNodesAllowsFewer) {
+  Request request;
+  request.min_nodes = request.max_nodes = 1;
+  request.nodelist = {"n2", "n1"};
+  EXPECT_EQ(step_of(request).step.hosts, Names{"n2"});
+  EXPECT_EQ(step_of(request).warnings.size(), 1U);
+}
+
+TEST(StepLayout, PackingKeepsTheNamedHosts) {
+  Request request;
+  request.tasks = 2;
+  request.nodelist = {"n2"};
+  request.distribution = *Distribution::parse("block,pack");
+  EXPECT_EQ(step_of(request).step.hosts, Names{"n2"});
+}
+
 TEST(StepLayout, ArbitraryDistributionFollowsTheList) {
   Request request;
   request.distribution = *Distribution::parse("arbitrary");

@@ -41,6 +41,7 @@ struct Request {
   enum Exclusive { kShared, kWholeHosts, kOwnHosts } exclusive = kShared;
   bool overcommit = false, contiguous = false, spread = false, use_min_nodes = false;
   bool exact = false, whole = false, overlap = false;  // of steps
+  bool of_srun = false;  // srun drops some contradicting options that sbatch and salloc refuse
 
   bool asks_for_gpus() const { return gpus || gpus_per_node || gpus_per_task; }
 };

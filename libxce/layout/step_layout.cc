@@ -31,6 +31,7 @@ class StepSettler {
       RETURN_IF_ERROR(place_as_listed());
     } else {
       RETURN_IF_ERROR(settle_sizes());
+      if (r_.distribution.pack) settle_packing();
       RETURN_IF_ERROR(place());
     }
     RETURN_IF_ERROR(give_gpus());
@@ -57,12 +58,19 @@ class StepSettler {
     return per_task == 0 ? room : std::min(room, gpus_on(host) / per_task);
   }
 
-  // GPU options on the command line replace all that the job has left in the environment.
+  // Whether the step's own --gpus is its number of tasks times the job's --gpus-per-task.
+  bool total_agrees_with_gpus_per_task() const {
+    const uint32_t total = count_of(typed_.gpus), per_task = count_of(r_.gpus_per_task);
+    if (total == 0 || per_task == 0 || typed_.gpus_per_node) return false;
+    return r_.tasks == 0 ? total % per_task == 0 : total == product(r_.tasks, per_task);
+  }
+
+  // GPU options on the command line replace those that the job has left in the environment.
   absl::Status settle_gpu_options() {
     if (typed_.asks_for_gpus()) {
+      if (!total_agrees_with_gpus_per_task()) r_.gpus_per_task = typed_.gpus_per_task;
       r_.gpus = typed_.gpus;
       r_.gpus_per_node = typed_.gpus_per_node;
-      r_.gpus_per_task = typed_.gpus_per_task;
       r_.tasks_per_gpu = typed_.tasks_per_gpu;
     }
     for (const Gres& gres : r_.asks_for_gpus() ? std::vector<Gres>() : job_.spec.gres.get()) {
@@ -95,7 +103,15 @@ class StepSettler {
     if (r_.relative && (!r_.nodelist.empty() || !r_.exclude.empty())) {
       return absl::InvalidArgumentError("--relative excludes --nodelist and --exclude");
     }
-    named_.insert(r_.nodelist.begin(), r_.nodelist.end());
+    const bool limited = typed_.max_nodes != 0 && r_.distribution.hosts != Distribution::kArbitrary;
+    for (const std::string& host : r_.nodelist) {
+      if (limited && named_.size() == typed_.max_nodes && named_.count(host) == 0) {
+        out_.warnings.emplace_back(
+            "--nodelist names more hosts than --nodes allows; using the first ones");
+        break;
+      }
+      named_.insert(host);
+    }
     size_t found = 0;
     for (size_t i = r_.relative.value_or(0); i < job_.allocs.size(); ++i) {
       if (excluded.contains(job_.allocs[i].host)) continue;
@@ -116,9 +132,6 @@ class StepSettler {
     const auto available = static_cast<uint32_t>(hosts_.size());
     const auto named = static_cast<uint32_t>(named_.size());
     if (typed_.min_nodes == 0) r_.min_nodes = r_.max_nodes = 0;  // the job's, as far as available
-    if (r_.max_nodes != 0 && named > r_.max_nodes) {
-      return absl::InvalidArgumentError("--nodelist names more hosts than --nodes allows");
-    }
     nodes_ = r_.max_nodes == 0 ? available : std::clamp(available, r_.min_nodes, r_.max_nodes);
     if (r_.tasks != 0 && r_.tasks < nodes_) {
       if (r_.tasks < std::max(r_.min_nodes, named)) {
@@ -132,6 +145,11 @@ class StepSettler {
           absl::StrCat("Only allocated ", available, " nodes asked for ", nodes_));
     }
     if (r_.tasks_per_node == 0) return absl::OkStatus();
+    if (r_.distribution.pack && r_.tasks == 0) {
+      r_.tasks = product(least_nodes(), r_.tasks_per_node);
+      out_.keeps_tasks_per_node = true;
+      return absl::OkStatus();
+    }
     const uint32_t most = product(nodes_, r_.tasks_per_node);
     if (r_.tasks == 0) r_.tasks = most;
     out_.keeps_tasks_per_node = r_.tasks / nodes_ == r_.tasks_per_node;
@@ -142,6 +160,28 @@ class StepSettler {
     }
     if (r_.tasks != most) r_.tasks_per_node = 0;
     return absl::OkStatus();
+  }
+
+  uint32_t least_nodes() const {
+    return std::max({r_.min_nodes, static_cast<uint32_t>(named_.size()), 1U});
+  }
+
+  // Packing takes as many hosts as the tasks fill. --nodes is only a minimum then.
+  void settle_packing() {
+    if (r_.tasks == 0) r_.tasks = default_tasks(choose_hosts(false));
+    if (r_.overcommit) {  // no host is ever full, so the tasks are spread
+      nodes_ = std::min(nodes_, r_.tasks);
+      r_.distribution.pack = false;
+      return;
+    }
+    std::vector<const Alloc*> order = hosts_;
+    std::stable_partition(order.begin(), order.end(),
+                          [this](const Alloc* host) { return named_.count(host->host) != 0; });
+    const uint32_t least = std::min(least_nodes(), r_.tasks);
+    uint64_t room = 0;
+    for (nodes_ = 0; nodes_ < order.size() && (nodes_ < least || room < r_.tasks); ++nodes_) {
+      room += room_on(*order[nodes_]);
+    }
   }
 
   // The named hosts and then the first ones, or else those with the most room.
@@ -179,12 +219,6 @@ class StepSettler {
       if (tasks > kMaxTasks || std::count(room.begin(), room.end(), 0) != 0 ||
           std::accumulate(room.begin(), room.end(), uint64_t{0}) < tasks) {
         continue;
-      }
-      // Packing leaves out the hosts that it does not need, unless options ask for them.
-      while (r_.distribution.pack && typed_.min_nodes == 0 && named_.empty() && nodes_ > 1 &&
-             std::accumulate(room.begin(), room.end() - 1, uint64_t{0}) >= tasks) {
-        room.pop_back();
-        chosen.resize(--nodes_);
       }
       hosts_ = std::move(chosen);
       out_.step.tasks = count_tasks(room, tasks, r_.distribution);
@@ -226,14 +260,13 @@ class StepSettler {
     std::vector<uint32_t> has, gets;
     has.reserve(hosts_.size());
     for (const Alloc* host : hosts_) has.push_back(gpus_on(*host));
+    const uint32_t total = count_of(r_.gpus);
+    if (total != 0 && total < nodes_ && typed_.gpus) return absl::InvalidArgumentError(kTooFewGpus);
     if (r_.gpus_per_node) {
       gets.assign(nodes_, count_of(r_.gpus_per_node));
     } else if (per_task != 0) {
       for (const uint32_t tasks : out_.step.tasks) gets.push_back(product(tasks, per_task));
     } else if (r_.gpus || r_.gpus_per_task) {
-      const uint32_t total = count_of(r_.gpus);
-      if (total != 0 && total < nodes_ && typed_.gpus)
-        return absl::InvalidArgumentError(kTooFewGpus);
       gets = count_tasks(has, total == 0 ? 0 : std::max(total, nodes_), {});
     } else {
       return absl::OkStatus();
@@ -325,10 +358,13 @@ absl::StatusOr<StepLayout> lay_out_step(const Request& all, const Request& typed
 absl::StatusOr<StepLayout> lay_out_only_step(Request request, const Job& job) {
   JobSpec spec;
   JobOptions options;
+  request.of_srun = true;
   ASSIGN_OR_RETURN(const JobLayout sizes, lay_out_job(request, 0, &spec, &options));
+  const bool tasks_choose_nodes = request.min_nodes == 0 && request.nodelist.empty();
   // The allocation has settled the hosts and the memory, and that the GPUs are there.
   if (request.distribution.hosts != Distribution::kArbitrary) request.nodelist.clear();
-  request.min_nodes = request.max_nodes = request.memory_mb = 0;
+  request.min_nodes = request.max_nodes = static_cast<uint32_t>(job.allocs.size());
+  request.memory_mb = 0;
   request.relative.reset();
   request.whole = request.tasks + request.tasks_per_node + request.cpus_per_task == 0 ||
                   request.exclusive == Request::kShared;
@@ -339,7 +375,10 @@ absl::StatusOr<StepLayout> lay_out_only_step(Request request, const Job& job) {
   }
   Request typed;
   typed.tasks = request.tasks;
-  return lay_out_step(request, typed, job);
+  if (request.distribution.pack) typed.min_nodes = request.min_nodes;  // no host stays idle
+  ASSIGN_OR_RETURN(StepLayout layout, lay_out_step(request, typed, job));
+  if (tasks_choose_nodes) layout.keeps_tasks_per_node = request.tasks_per_node != 0;
+  return layout;
 }
 
 }  // namespace xce::layout

@@ -8,6 +8,7 @@
 #include "frontend/text/script.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
+#include "slurm/submit/directives.h"
 #include "slurm/submit/submitting.h"
 
 namespace xce::slurm {
@@ -54,6 +55,12 @@ int run(const Given& typed) {
       absl::StrAppend(&program.typed, program.typed.empty() ? "" : " ", word);
   }
   given.add(typed);
+  if (given.has("bbf")) {
+    auto script = read_file(given.text("bbf"));
+    if (script.ok()) script = insert_buffer_file(program.script, *script);
+    if (!script.ok()) return complain(std::string(script.status().message()));
+    program.script = *std::move(script);
+  }
   print_options(given);
   return submit_with(
       given, std::move(program), kRefused,

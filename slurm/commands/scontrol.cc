@@ -43,6 +43,7 @@ Valid <COMMAND> values are:
   update KEY=VALUE...             change a JobId=, StepId=, NodeName= or PartitionName=
   version                         print the Slurm version that this command follows
   write batch_script JOB [FILE]   save the script of a job
+  write config [FILE]             save the settings, hosts and queues as a slurm.conf
   !!                              repeat the previous command
 )";
 

@@ -16,6 +16,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
 #include "slurm/command.h"
+#include "slurm/commands/scontrol_show.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/format.h"
 #include "slurm/display/show.h"
@@ -294,10 +295,10 @@ int put_on_top(const Words& words) {
   });
 }
 
-// "batch_script 17 [FILE]".
+// "batch_script 17 [FILE]" or "config [FILE]".
 int write_script(const Words& words) {
   if (!words.empty() && same_name(words[0], "config"))
-    return complain("write config is not supported; there is no slurm.conf");
+    return scontrol_write_config(words.size() > 1 ? words[1] : "");
   const auto ref = cli::parse_job_ref(words.size() > 1 ? words[1] : "");
   if (!same_name(words.empty() ? "" : words[0], "batch_script") || !ref.ok())
     return complain("usage: scontrol write batch_script JOB [FILE]");

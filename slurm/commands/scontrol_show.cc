@@ -8,8 +8,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/accounting/budget.h"
@@ -39,14 +43,50 @@ int none_found(const Request& request, const std::string& none, const std::strin
   return request.id.empty() ? 0 : 1;
 }
 
+// In Slurm, the pending tasks of an array share its ID until one is started or changed on its own.
+// Here, that is as long as they share a record.
+absl::Status share_array_ids(cli::Session& session, std::vector<Job>* jobs) {
+  std::map<JobId, std::map<JobId, JobId>> shared;  // by array: the first and last IDs of records
+  for (Job& job : *jobs) {
+    if (job.array_id == 0 || job.state != JobState::kPending || job.starts != 0) continue;
+    const auto inserted = shared.try_emplace(job.array_id);
+    std::map<JobId, JobId>& records = inserted.first->second;
+    if (inserted.second) {
+      JobFilter filter;
+      filter.array_id = job.array_id;
+      filter.states = bit_of(JobState::kPending);
+      filter.steps = Steps::kNone;
+      RETURN_IF_ERROR(session.all_jobs(filter, [&records](const Job& record) {
+        if (record.tasks > 1) records[record.id] = record.id + record.tasks - 1;
+        return true;
+      }));
+    }
+    const auto next = records.upper_bound(job.id);
+    if (next != records.begin() && std::prev(next)->second >= job.id) job.id = job.array_id;
+  }
+  return absl::OkStatus();
+}
+
 int show_jobs(const Request& request) {
-  const auto refs = parse_steps(request.id);
+  // Job 0 stands for every job, and "0_3" for task 3 of every array.
+  uint32_t index = 0;
+  const bool by_index =
+      absl::StartsWith(request.id, "0_") && absl::SimpleAtoi(request.id.substr(2), &index);
+  const auto refs = parse_steps(by_index || request.id == "0" ? "" : request.id);
   std::vector<Job> jobs;
   size_t missing = refs.ok() ? 0 : 1;
   absl::Status status;
   const auto keep = [&](const Job& job) { jobs.push_back(job); };
   if (refs.ok()) status = read_jobs(request.session, {}, *refs, false, keep, &missing);
   if (missing != 0) status = absl::NotFoundError(kNoJob);
+  if (status.ok() && by_index) {
+    status = split_arrays(request.session, &jobs);
+    const auto other = [index](const Job& job) {
+      return job.array_id == 0 || job.array_index != index;
+    };
+    jobs.erase(std::remove_if(jobs.begin(), jobs.end(), other), jobs.end());
+  }
+  if (status.ok() && !request.id.empty()) status = share_array_ids(request.session, &jobs);
   if (status.ok()) status = estimate_nodes(request.session, &jobs);
   if (!status.ok()) return complain("slurm_load_jobs", status);
   if (jobs.empty()) cli::print("No jobs in the system\n");
@@ -113,16 +153,22 @@ int show_hosts(const Request& request) {
   return code;
 }
 
-int show_queues(const Request& request) {
-  const auto cluster = read_cluster(request.session);
-  if (!cluster.ok()) return complain("slurm_load_partitions", cluster.status());
+// One row per queue, with all its hosts.
+std::vector<HostRow> queue_rows(const Cluster& cluster, const Facts& facts) {
   std::vector<HostRow> queues;
-  for (HostRow& row : rows_of(cluster->queues, cluster->hosts, request.facts)) {
+  for (HostRow& row : rows_of(cluster.queues, cluster.hosts, facts)) {
     if (!queues.empty() && queues.back().queue == row.queue)
       queues.back().hosts.push_back(row.hosts[0]);
     else
       queues.push_back(std::move(row));
   }
+  return queues;
+}
+
+int show_queues(const Request& request) {
+  const auto cluster = read_cluster(request.session);
+  if (!cluster.ok()) return complain("slurm_load_partitions", cluster.status());
+  const std::vector<HostRow> queues = queue_rows(*cluster, request.facts);
   if (request.verbose)
     cli::print(absl::StrCat("last_update_time=", request.facts.now_ms / 1000,
                             ", records=", queues.size(), "\n"));
@@ -164,24 +210,24 @@ int show_licenses(const Request& request) {
   return found ? 0 : none_found(request, "No licenses configured in Slurm.", "License");
 }
 
-int show_config(const Request& request) {
-  const auto conf =
-      request.session.read<ClusterConf>("cannot list controllers", client::cluster_conf);
-  if (!conf.ok()) return complain("slurm_load_ctl_conf", conf.status());
-  std::string out = absl::StrCat("Configuration data as of ",
-                                 time_text(request.facts, request.facts.now_ms, ""), "\n");
-  const auto line = [&](std::string name, const std::string& value) {
-    name.resize(std::max<size_t>(name.size(), 23), ' ');
-    absl::StrAppend(&out, name, " = ", value, "\n");
+using ConfigLines = std::vector<std::pair<std::string, std::string>>;
+
+// The Slurm settings that come closest to XCE's behavior.
+absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& facts) {
+  ASSIGN_OR_RETURN(const auto conf,
+                   session.read<ClusterConf>("cannot list controllers", client::cluster_conf));
+  ASSIGN_OR_RETURN(const auto policies,
+                   session.read<std::vector<Policy>>("cannot list accounts", client::policies));
+  ConfigLines lines;
+  const auto line = [&lines](const std::string& name, const std::string& value) {
+    lines.emplace_back(name, value);
   };
-  const auto policies =
-      request.session.read<std::vector<Policy>>("cannot list accounts", client::policies);
-  if (!policies.ok()) return complain("slurm_load_ctl_conf", policies.status());
-  const bool accounts = !policies->empty() && policies->front().kind == PolicyKind::kAssociation;
+  const bool accounts = !policies.empty() && policies.front().kind == PolicyKind::kAssociation;
   line("AccountingStorageEnforce", accounts ? "associations,limits,qos,safe" : "none");
   line("AccountingStorageTRES", "cpu,mem,node,billing,gres/gpu");
   line("AccountingStorageType", "accounting_storage/slurmdbd");
-  line("ClusterName", request.facts.cluster);
+  line("AcctGatherProfileType", "acct_gather_profile/none");
+  line("ClusterName", facts.cluster);
   line("EnforcePartLimits", "ALL");
   line("GresTypes", "gpu");
   line("InactiveLimit", "0 sec");
@@ -198,16 +244,67 @@ int show_config(const Request& request) {
   line("SchedulerType", "sched/backfill");
   line("SelectType", "select/cons_tres");
   line("SelectTypeParameters", "CR_CPU_MEMORY");
-  for (size_t i = 0; i < conf->nodes.size(); ++i)
-    line(absl::StrCat("SlurmctldHost[", i, "]"), conf->nodes[i].host);
+  for (size_t i = 0; i < conf.nodes.size(); ++i)
+    line(absl::StrCat("SlurmctldHost[", i, "]"), conf.nodes[i].host);
   line("SlurmdUser", "root(0)");
   line("SlurmUser", "root(0)");  // the administrator
   line("SLURM_VERSION", "22.05.8");
   line("TmpFS", "/tmp");
   line("TopologyPlugin", "topology/none");
   line("WaitTime", "0 sec");
+  return lines;
+}
+
+int show_config(const Request& request) {
+  auto lines = read_config(request.session, request.facts);
+  if (!lines.ok()) return complain("slurm_load_ctl_conf", lines.status());
+  std::string out = absl::StrCat("Configuration data as of ",
+                                 time_text(request.facts, request.facts.now_ms, ""), "\n");
+  for (auto& [name, value] : *lines) {
+    name.resize(std::max<size_t>(name.size(), 23), ' ');
+    absl::StrAppend(&out, name, " = ", value, "\n");
+  }
   cli::print(out);
   return 0;
+}
+
+// The KEY=VALUE words of a one-line record that have one of the keys and a value.
+std::string config_line(const std::string& record, std::initializer_list<absl::string_view> keys) {
+  std::vector<absl::string_view> kept;
+  for (const absl::string_view word : absl::StrSplit(record, absl::ByAnyChar(" \n"))) {
+    const absl::string_view key = word.substr(0, word.find('=')), value = word.substr(key.size());
+    const bool unset = value == "=(null)" || value == "=N/A" || value == "=NONE";
+    if (!unset && std::count(keys.begin(), keys.end(), key) != 0) kept.push_back(word);
+  }
+  return absl::StrJoin(kept, " ") + "\n";
+}
+
+// The settings, hosts and queues in the format of slurm.conf.
+absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& facts) {
+  ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, facts));
+  ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
+  std::string text = "# A description of the cluster. XCE's daemons do not read this file.\n";
+  for (const auto& [name, value] : lines) {
+    const std::string plain = value.substr(0, value.find_first_of(" ("));  // "5 sec", "root(0)"
+    if (name == "SLURM_VERSION") continue;
+    absl::StrAppend(&text, plain.empty() ? "#" : "", name.substr(0, name.find('[')), "=", plain,
+                    "\n");
+  }
+  for (const Host& host : cluster.hosts) {
+    const std::string record = absl::StrReplaceAll(host_record(host, {}, facts, true),
+                                                   {{"AvailableFeatures=", "Features="}});
+    text += config_line(record, {"NodeName", "CoresPerSocket", "Features", "Gres", "RealMemory",
+                                 "Sockets", "ThreadsPerCore", "TmpDisk"});
+    text.insert(text.size() - 1, absl::StrCat(" CPUs=", host.attrs.cpus));
+  }
+  for (const HostRow& row : queue_rows(cluster, facts)) {
+    text += config_line(queue_record(row, true),
+                        {"PartitionName", "AllowGroups", "AllowAccounts", "DenyAccounts",
+                         "AllowQos", "DenyQos", "Default", "QoS", "DefaultTime", "GraceTime",
+                         "MaxNodes", "MaxTime", "Nodes", "PriorityTier", "RootOnly", "PreemptMode",
+                         "State", "DefMemPerCPU", "TRESBillingWeights"});
+  }
+  return text;
 }
 
 // Each budget with the minutes used, as in "cpu=6000(12),mem=N(1200)".
@@ -376,6 +473,20 @@ int scontrol_show(const Given& given, const std::vector<std::string>& words) {
   }
   cli::write_all(2, "invalid entity:" + what + " for keyword:show \n");
   return 1;
+}
+
+int scontrol_write_config(std::string path) {
+  constexpr char kCall[] = "slurm_load_ctl_conf";
+  const auto session = connect();
+  if (!session.ok()) return complain(kCall, session.status());
+  const auto facts = read_facts(**session);
+  if (!facts.ok()) return complain(kCall, facts.status());
+  const auto text = config_file(**session, *facts);
+  if (!text.ok()) return complain(kCall, text.status());
+  if (path.empty()) path = "slurm.conf." + time_text(Facts(), facts->now_ms, "");
+  if (!(std::ofstream(path) << *text << std::flush)) return complain("cannot write " + path);
+  cli::print("Slurm config saved to " + path + "\n");
+  return 0;
 }
 
 int scontrol_completing() {

@@ -191,7 +191,7 @@ int run(const Given& typed) {
   }
   if (given->has("jobid") && !given->has("test-only"))
     return run_inside(*given, around, *std::move(tasks));
-  return submit_with(*given, {tasks->step.name, "", {}, ""}, "Unable to allocate resources",
+  return submit_with(*given, {tasks->step.name, "", {}, "", true}, "Unable to allocate resources",
                      [&](cli::Session& session, JobSpec job) -> absl::StatusOr<int> {
                        if (given->has("test-only")) return tell_start(session, std::move(job));
                        ASSIGN_OR_RETURN(const auto allocation,

@@ -1,4 +1,5 @@
 // sstat: what running jobs and steps use now.
+#include <algorithm>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -57,7 +58,29 @@ absl::Status read_usage(cli::Session& session, Job* job) {
     if (name == "peak_memory_kb") usage.peak_memory_kb = value;
   }
   job->usage = usage;
-  job->attempts = AttemptLog();  // this usage does not include steps
+  return absl::OkStatus();
+}
+
+// Sets the usage of a batch script, or of a step from its record on each host.
+absl::Status read_row_usage(cli::Session& session, const std::vector<Job>& records, JobRow* row) {
+  const Step* const step = row->job.spec.step.get();
+  std::vector<Job> parts;
+  if (step == nullptr) parts.push_back(row->job);
+  for (const Job& record : records) {
+    const Step& of = *record.spec.step;
+    if (step != nullptr && of.job == step->job && of.attempt == step->attempt &&
+        of.number == step->number)
+      parts.push_back(record);
+  }
+  Usage total;
+  for (Job& part : parts) {
+    const absl::Status read = read_usage(session, &part);
+    if (!read.ok() && !absl::IsNotFound(read)) return read;  // NotFound: it has ended meanwhile
+    const Usage usage = part.usage;
+    total.cpu_ms += usage.cpu_ms;
+    total.peak_memory_kb = std::max(total.peak_memory_kb, usage.peak_memory_kb);
+  }
+  row->job.usage = total;
   return absl::OkStatus();
 }
 
@@ -90,7 +113,7 @@ int run(const Given& given) {
   auto columns = columns_of(fields(), Spelling::kBeginnings, format, &unknown);
   if (!unknown.empty())
     return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
-  const Look look = parsed_look(given, &columns);
+  Look look = parsed_look(given, &columns);
 
   const auto session = connect();
   if (!session.ok()) return complain("slurm_job_step_stat", session.status());
@@ -108,15 +131,16 @@ int run(const Given& given) {
   auto records = read_steps(**session, jobs, false);
   if (!records.ok()) return complain("slurm_job_step_stat", records.status());
   if (jobs.empty()) complain(absl::StrCat("couldn't get steps for job ", ids));
-  for (std::vector<Job>* const some : {&jobs, &*records}) {
-    for (Job& job : *some)
-      if (const absl::Status read = read_usage(**session, &job);
-          !read.ok() && !absl::IsNotFound(read))  // it has ended meanwhile
-        return complain("slurm_job_step_stat", read);
-  }
   std::vector<JobRow> rows = rows_of(jobs, *records, *facts);
   choose(*refs, given.has("allsteps"), &rows);
-  cli::print(render(columns, rows, look));
+  if (rows.empty()) cli::print(render(columns, rows, look));
+  // Each row is printed when its hosts have answered, so a slow host delays only later rows.
+  for (JobRow& row : rows) {
+    if (const absl::Status read = read_row_usage(**session, *records, &row); !read.ok())
+      return complain("slurm_job_step_stat", read);
+    cli::print(render(columns, std::vector<JobRow>{row}, look));
+    look.header = false;
+  }
   return 0;
 }
 

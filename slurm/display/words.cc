@@ -113,6 +113,7 @@ std::string refusal_words(const absl::Status& status, Why why) {
              "limits)";
     case Why::kBadQueue: return "Invalid partition name specified";
     case Why::kBadTime: return "Requested time limit is invalid (missing or exceeds some limit)";
+    case Why::kDeadline: return "Job cannot finish by its deadline";
     case Why::kBadNodes: return "Node count specification invalid";
     case Why::kBadHost: return "Invalid node name specified";
     case Why::kBadFeature: return "Invalid feature specification";

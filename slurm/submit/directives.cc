@@ -1,6 +1,7 @@
 #include "slurm/submit/directives.h"
 
 #include <algorithm>
+#include <climits>
 #include <cstdint>
 #include <initializer_list>
 #include <map>
@@ -76,8 +77,9 @@ std::map<std::string, std::string> pbs_resources(const std::string& list) {
   std::map<std::string, std::string> all;
   for (const std::string& item : LineWords(absl::StrSplit(list, ',', absl::SkipEmpty()))) {
     const bool nested = absl::StartsWith(item, "nodes=") || absl::StartsWith(item, "select=");
+    const std::string colons = absl::StrReplaceAll(item, {{"+ppn=", ":ppn="}});
     for (const std::string& part :
-         nested ? LineWords(absl::StrSplit(item, ':')) : LineWords{item}) {
+         nested ? LineWords(absl::StrSplit(colons, ':')) : LineWords{item}) {
       all.insert(
           std::pair<std::string, std::string>(absl::StrSplit(part, absl::MaxSplits('=', 1))));
     }
@@ -207,12 +209,26 @@ absl::StatusOr<std::vector<ScriptLine>> foreign_lines(std::string_view script) {
   std::vector<ScriptLine> all;
   for (const Dialect* dialect : {&lsf, &pbs}) {
     ASSIGN_OR_RETURN(const auto lines, marked_lines(script, {dialect->mark}, kForeignCommands));
+    if (!all.empty() && !lines.empty()) {  // a script is read in one dialect
+      all.push_back({lines[0].number, {}, "the #PBS lines, because there are #BSUB lines"});
+      break;
+    }
     for (const ScriptLine& line : lines) {
       ASSIGN_OR_RETURN(ScriptLine translated, translate(*dialect, line));
       all.push_back(std::move(translated));
     }
   }
   return all;
+}
+
+absl::StatusOr<std::string> insert_buffer_file(std::string_view script, std::string_view text) {
+  const auto directives = marked_lines(text, {"#BB", "#DW"}, INT_MAX);
+  if (!directives.ok() || !directives->empty()) {
+    return absl::InvalidArgumentError(
+        "--bbf: burst buffers are not supported; copy the files in the script");
+  }
+  const size_t end = std::min(script.find('\n'), script.size());
+  return std::string(script.substr(0, end)).append("\n").append(text).append(script.substr(end));
 }
 
 }  // namespace xce::slurm

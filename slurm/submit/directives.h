@@ -23,6 +23,10 @@ absl::StatusOr<std::vector<ScriptLine>> sbatch_lines(std::string_view script);
 // The #BSUB lines and then the #PBS lines above the 100th command, translated.
 absl::StatusOr<std::vector<ScriptLine>> foreign_lines(std::string_view script);
 
+// --bbf: the script with `text` after its first line. InvalidArgument: `text` has a burst buffer
+// directive.
+absl::StatusOr<std::string> insert_buffer_file(std::string_view script, std::string_view text);
+
 }  // namespace xce::slurm
 
 #endif  // XCE_SLURM_SUBMIT_DIRECTIVES_H_

@@ -40,6 +40,20 @@ TEST(Directives, TranslatePbsAndLsf) {
             "--ntasks=4|--time=1:30:00|--exclusive");
 }
 
+TEST(Directives, PbsMayJoinTasksPerNodeWithAPlus) {
+  EXPECT_EQ(directives_text(foreign_lines("#PBS -l nodes=3+ppn=2")), "--nodes=3|--ntasks=6");
+}
+
+TEST(Directives, LsfLinesExcludePbsLines) {
+  EXPECT_EQ(directives_text(foreign_lines("#PBS -N x\n#BSUB -n 2")),
+            "--ntasks=2|[the #PBS lines, because there are #BSUB lines]");
+}
+
+TEST(BufferFile, GoesAfterTheFirstLineUnlessItAsksForABuffer) {
+  EXPECT_EQ(insert_buffer_file("#!/bin/sh\nb\n", "a").value(), "#!/bin/sh\na\nb\n");
+  EXPECT_FALSE(insert_buffer_file("#!/bin/sh\n", "a\n#DW jobdw capacity=1GB\n").ok());
+}
+
 TEST(Directives, WarnOfWhatCannotBeTranslated) {
   EXPECT_EQ(directives_text(foreign_lines("#PBS -S /bin/sh -l vmem=1gb")), "[-S vmem]");
   EXPECT_EQ(directives_text(foreign_lines("#PBS stray")), "1: stray");

@@ -13,8 +13,8 @@ enum class Effect {
   kHonoured,
   kHarmless,  // accepted; it cannot change the result
   kRefused,   // it would change where, when or how much, and XCE cannot: `note` says what to use
-  kOnlyZero,  // the same, but the value 0, which turns the feature off, is accepted
-  kWarned,    // accepted with a warning that it has no effect: it only tunes or measures speed
+  kOnlySome,  // the same, but `values`, which ask for what XCE does anyway, are accepted
+  kWarned,    // values other than `values` print a warning; Slurm needs a plugin for them
   kSpelling,  // another name of the option that `note` names
 };
 
@@ -25,6 +25,7 @@ struct Option {
   Effect effect = Effect::kHonoured;
   const char* variable = "";  // after the command's beginning: "FORMAT" of SQUEUE_FORMAT
   const char* note = "";      // what it does; of a refused one: what to use instead
+  const char* values = "";    // separated by commas; see kOnlySome and kWarned
   const char* heading = "Valid <OPTION> values are";  // of its section in --help
 };
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 
 namespace xce::slurm {
@@ -114,7 +115,7 @@ std::string tables() {
                                       {Effect::kSpelling, "Other spellings"},
                                       {Effect::kHarmless, "Accepted without effect"},
                                       {Effect::kWarned, "Ignored with a warning"},
-                                      {Effect::kOnlyZero, "Refused unless the value is 0"},
+                                      {Effect::kOnlySome, "Refused except for some values"},
                                       {Effect::kRefused, "Refused"}}) {
     std::vector<std::string> rows;
     std::map<std::string, std::string> of;  // the commands of a row
@@ -124,6 +125,10 @@ std::string tables() {
         const std::string letter =
             option.letter == '\0' ? "" : absl::StrCat("`-", std::string(1, option.letter), "` ");
         std::string row = absl::StrCat(letter, "`--", option.name, "` | ", option.note);
+        if (*option.values != '\0') {
+          absl::StrAppend(&row, ". Accepted: `",
+                          absl::StrReplaceAll(option.values, {{",", "`, `"}}), "`");
+        }
         std::string& all = of[row];
         if (all.empty()) rows.push_back(std::move(row));
         absl::StrAppend(&all, all.empty() ? "" : " ", command);

@@ -347,11 +347,13 @@ absl::Status check_deadline(const Draft& draft, Why* refused) {
   if (options.begin_ms > options.deadline_ms)
     return absl::InvalidArgumentError("Incompatible begin and deadline time specification");
   const int64_t left_ms = options.deadline_ms - std::max(options.begin_ms, draft.around.now_ms);
-  if (options.min_time_s == 0 || int64_t{options.min_time_s} * 1000 <= left_ms)
-    return absl::OkStatus();
-  *refused = Why::kBadTime;
+  const uint32_t limit_s = draft.spec.time_limit_s == kUnlimitedS ? 0 : draft.spec.time_limit_s;
+  const uint32_t least_s = options.min_time_s != 0 ? options.min_time_s : limit_s;
+  if (left_ms <= 0 || int64_t{least_s} * 1000 <= left_ms) return absl::OkStatus();
+  *refused = Why::kDeadline;
   return absl::InvalidArgumentError(
-      "Invalid time-min specification: it exceeds the time left until the deadline");
+      absl::StrCat("Invalid ", options.min_time_s != 0 ? "time-min" : "time",
+                   " specification: it exceeds the time left until the deadline"));
 }
 
 // Variables that say what was asked for. Others follow from the hosts: a job has them from there.
@@ -466,7 +468,8 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   RETURN_IF_ERROR(read_container(given, around.dir, &draft.options));
   settle(draft);
   RETURN_IF_ERROR(check_deadline(draft, refused));
-  ASSIGN_OR_RETURN(const layout::Request request, request_of(given, around.hosts));
+  ASSIGN_OR_RETURN(layout::Request request, request_of(given, around.hosts));
+  request.of_srun = program.of_srun;
   RETURN_IF_ERROR(gpu_binding_of(given).status());
   JobSpec& spec = draft.spec;
   auto sizes = layout::lay_out_job(request, most_gpus(request, draft), &spec, &draft.options);
@@ -480,6 +483,7 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   if (spec.name.empty()) spec.name = program.name;
   const bool batch = !program.script.empty();
   std::vector<std::string> environment = environment_of(given, batch, draft);
+  if (!batch && sizes->tasks_per_node != 0) request.tasks_per_node = sizes->tasks_per_node;
   for (const std::string& entry : variables_of(given, draft, request, sizes->tasks))
     put_variable(entry, &environment);
   if (batch) {

@@ -36,6 +36,7 @@ struct Program {
   std::string script;             // empty: args are a command
   std::vector<std::string> args;  // of the script, or the command with its arguments
   std::string typed;              // as squeue shows it
+  bool of_srun = false;           // the job is for one step
 };
 
 // A job that this one waits for, as typed: only the cluster knows a task's number.

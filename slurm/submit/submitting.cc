@@ -125,7 +125,8 @@ std::string shortage_words(cli::Session& session, const JobSpec& job, const std:
   const std::set<std::string> kinds = kinds_of_gres(*hosts);
   for (const std::vector<Gres>& list : {job.gres.get(), job.options->task_gres})
     for (const Gres& gres : list)
-      if (kinds.count(gres.name.substr(0, gres.name.find(':'))) == 0)
+      if (kinds.count(gres.name.substr(0, gres.name.find(':'))) == 0 ||
+          std::count(gres.name.begin(), gres.name.end(), ':') > 1)  // its count is not a number
         return "Invalid generic resource (gres) specification";
   const Facts facts;
   uint64_t count = 0, cpus = 0;

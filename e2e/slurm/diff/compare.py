@@ -16,7 +16,6 @@ NAMES = {letter: name for name, letter in LETTERS.items()} | {
 }
 HOST_CPUS = 16
 GPU_OPTIONS = ("gres", "gpus", "gpus-per-node", "gpus-per-task")
-INHERITED = ("gpus", "gpus-per-node", "gpus-per-task", "ntasks-per-gpu", "mem-per-gpu")
 GPU_VALUES = ("CUDA_VISIBLE_DEVICES", "SLURM_GPUS_ON_NODE", "SLURM_STEP_GPUS", "SLURM_JOB_GPUS")
 # What cannot differ merely because a job or step has other sizes, unless only one of them runs.
 INDEPENDENT = """
@@ -92,7 +91,12 @@ def _steps_see_exclusive_gpus(d: Difference) -> bool:
 
 def _task_counts_disagree(d: Difference) -> bool:
     job = d.job
-    if not d.follows_from_sizes or d.xce.get("job.SLURM_NTASKS") not in (job.get("ntasks"), None):
+    if not d.follows_from_sizes or d.xce["result"] == "refused":
+        return False
+    if "ntasks-per-gpu" in job and "ntasks" in d.step and "ntasks" not in job:
+        slurm, xce = d.values("tasks")
+        return xce == d.step["ntasks"] and slurm == d.slurm.get("job.SLURM_NTASKS") != xce
+    if d.xce.get("job.SLURM_NTASKS") not in (job.get("ntasks"), None):
         return False
     if job.keys() >= {"ntasks", "ntasks-per-gpu"}:
         gpus = job.get("gpus", "0")
@@ -104,17 +108,26 @@ def _task_counts_disagree(d: Difference) -> bool:
     return tasks != int(nodes) * per_node
 
 
-def _fills_a_range_of_nodes(d: Difference) -> bool:
+def _runs_all_implied_tasks(d: Difference) -> bool:
+    """Slurm's srun counts its tasks before it knows the nodes, and then runs too few."""
     job = d.job
-    if d.case.tool != "srun" or "ntasks" in job or "-" not in job.get("nodes", ""):
+    if d.case.tool != "srun" or "ntasks" in job or d.values("tasks")[0] == "":
         return False
-    per_node, nodes = int(job.get("ntasks-per-node", 0)), int(d.xce.get("job.SLURM_NNODES", 0))
-    return d.follows_from_sizes and d.xce.get("job.tasks") == str(per_node * nodes)
+    nodes = int(d.xce.get("job.SLURM_NNODES", 0))
+    gpus = nodes * int(d.xce.get("job.SLURM_GPUS_ON_NODE", "0").split()[0])
+    implied = (
+        int(job.get("ntasks-per-node", 0)) * nodes
+        or int(job.get("ntasks-per-gpu", 0)) * gpus
+        or (gpus // int(job["gpus-per-task"]) if "gpus-per-task" in job else 0)
+    )
+    slurm, xce = (int(tasks or 0) for tasks in d.values("tasks"))
+    return d.follows_from_sizes and nodes > 1 and slurm < xce == implied
 
 
 def _overloads_no_host(d: Difference) -> bool:
     if d.job.keys() >= {"ntasks-per-gpu", "cpus-per-task"} and "CPUS_" in d.name:
-        return d.slurm.get("job.SLURM_JOB_CPUS_PER_NODE") == d.job["cpus-per-task"]
+        allocated = _counts(d.slurm.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
+        return set(allocated) == {int(d.job["cpus-per-task"])}
     if not d.part.startswith("step") or "overcommit" in d.job | d.step or not d.follows_from_sizes:
         return False
     cpus = _counts(d.slurm.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
@@ -126,8 +139,11 @@ def _overloads_no_host(d: Difference) -> bool:
 
 def _keeps_mincpus(d: Difference) -> bool:
     cpus = _counts(d.xce.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
-    kept = "overcommit" in d.job and {str(count) for count in cpus} == {d.job.get("mincpus")}
-    return kept and d.follows_from_sizes
+    if {str(count) for count in cpus} != {d.job.get("mincpus")}:
+        return False
+    if "ntasks-per-socket" in d.job and d.name == "SLURM_CPUS_ON_NODE":
+        return d.values(d.name)[1] == d.job["mincpus"]
+    return "overcommit" in d.job and d.follows_from_sizes
 
 
 def _drops_inherited_sizes(d: Difference) -> bool:
@@ -139,6 +155,9 @@ def _gets_the_time_left(d: Difference) -> bool:
     state = d.slurm.get("states", "")
     waits = "limit MaxWall=10" in d.case.setup and state.startswith("PENDING")
     lowered = "time-min" in d.job and d.name == "states"
+    # Slurm lowers the limit to --time-min if its backfill pass happens to start the job.
+    if lowered and f"/{d.job['time-min']}:00" in state:
+        return re.sub(r"/\S+", "", state) == re.sub(r"/\S+", "", d.xce.get("states", ""))
     ran = "job.tasks" in d.xce
     return "time" not in d.job and ran and (lowered or waits or state.startswith("DEADLINE"))
 
@@ -155,22 +174,43 @@ def _binds_a_lone_task(d: Difference) -> bool:
     return d.name in GPU_VALUES and "gpu-bind" in d.step and (lone or d.step["gpu-bind"] == "none")
 
 
-def _inherited_sizes_give_way(d: Difference) -> bool:
+def _runs_despite_inherited_sizes(d: Difference) -> bool:
+    """Slurm refuses the step only because of a value that it has from the job."""
     job, step = d.job, d.step
-    if not d.part.startswith("step"):
+    if d.values("result") != ("refused", "ok"):
         return False
-    if d.values("result") == ("refused", "ok"):
-        return (
-            bool(step.keys() & {"relative", "exclude"})
-            or (
-                bool(job.keys() & {"gpus", "gpus-per-node"})
-                and bool(step.keys() & {"nodes", "gres"})
-            )
-            or step.get("gres") == "none"
-            or job.keys() >= {"gres", "gpus-per-node"}
-            or "ntasks-per-gpu" in job
-        )
-    return d.name in GPU_VALUES and bool(step.keys() & GPU_OPTIONS) and bool(job.keys() & INHERITED)
+    nodes = len(_counts(d.values("SLURM_STEP_TASKS_PER_NODE")[1]))
+    on_fewer_nodes = nodes < int(d.xce["job.SLURM_JOB_NUM_NODES"])
+    counts_tasks = (job | step).keys() & {"ntasks", "ntasks-per-node"}
+    causes = (
+        # All the job's nodes, its total GPUs, or as many tasks as all its CPUs hold.
+        on_fewer_nodes and "nodes" not in step and step.keys() & {"relative", "exclude"},
+        on_fewer_nodes and "gpus" in job and "gpus" not in step,
+        on_fewer_nodes and "cpus-per-task" in step and not counts_tasks,
+        # The job's --gpus-per-node, which its --gres may have overridden, or --ntasks-per-gpu.
+        "gpus-per-node" in job and step.get("gres") == "none",
+        "gres" in job and int(job.get("gpus-per-node", 0)) > _gres_count(job["gres"]),
+        "ntasks-per-gpu" in job and step.keys() & {"ntasks-per-node", "gpus-per-task"},
+    )
+    return any(causes)
+
+
+def _gets_the_gpus_it_asks_for(d: Difference) -> bool:
+    """In Slurm, an inherited GPU option overrides the step's own."""
+    step, job = d.step, d.job
+    if d.name not in GPU_VALUES or d.values("result") != ("ok", "ok"):
+        return False
+    slurm, xce = d.values("SLURM_GPUS_ON_NODE")
+    if step.get("gres") == "none":
+        return not xce and bool(job.keys() & {"mem-per-gpu", "ntasks-per-gpu"})
+    tasks = _counts(d.values("SLURM_STEP_TASKS_PER_NODE")[1])
+    asked = int(step.get("gpus", 0)) or int(step.get("gpus-per-task", 0)) * sum(tasks)
+    inherits = bool(job.keys() & {"gpus-per-node", "gpus-per-task"})
+    return inherits and slurm != xce and xce.isdigit() and int(xce) * len(tasks) == asked
+
+
+def _gres_count(text: str) -> int:
+    return int(text.partition(":")[2] or 1)
 
 
 def _shares_all_cpus(d: Difference) -> bool:
@@ -203,7 +243,8 @@ def _splits_cpus_differently(d: Difference) -> bool:
         d.slurm.get(key) == d.xce.get(key)
         for key in ("job.SLURM_NTASKS", "job.SLURM_JOB_NUM_NODES")
     )
-    uneven = "nodelist" in d.job or d.job.get("distribution", "").startswith("cyclic")
+    cyclic = d.job.get("distribution", "").startswith("cyclic")
+    uneven = cyclic or bool(d.job.keys() & {"nodelist", "mincpus"})
     moved = slurm != xce and sum(_counts(slurm or "")) == sum(_counts(xce or ""))
     return uneven and same_size and moved and d.follows_from_sizes
 
@@ -219,15 +260,17 @@ RULES: dict[str, Callable[[Difference], bool]] = {
     "--ntasks wins over other task counts": _task_counts_disagree,
     "uneven CPU counts go to other hosts": _splits_cpus_differently,
     "--gpu-bind always applies": _binds_a_lone_task,
-    "inherited sizes give way to a step's options": _inherited_sizes_give_way,
+    "a step's options override inherited ones": lambda d: (
+        _runs_despite_inherited_sizes(d) or _gets_the_gpus_it_asks_for(d)
+    ),
     "more jobs are accepted": _accepts_more_jobs,
     "an impossible step is refused": lambda d: d.values("result") == ("waits", "refused"),
     "a step that shares CPUs shares all": _shares_all_cpus,
     "a job does not inherit the sizes of another": _drops_inherited_sizes,
-    "a job without --time gets the time that is left": _gets_the_time_left,
-    "--ntasks-per-node holds on a range of nodes": _fills_a_range_of_nodes,
+    "a job gets the time that is left": _gets_the_time_left,
+    "srun runs all the tasks that its options imply": _runs_all_implied_tasks,
     "a step overloads no host": _overloads_no_host,
-    "--mincpus holds with --overcommit": _keeps_mincpus,
+    "--mincpus always holds": _keeps_mincpus,
     "a value in --export overrides the shell's": lambda d: d.values(d.name) == ("shell", "given"),
 }
 

@@ -13,6 +13,11 @@ from case import Case
 from observe import Answer, observe
 
 PATH = pathlib.Path(__file__).resolve().parent / "answers.jsonl"
+# Later seeds that are recorded too, because each once showed a kind of difference.
+REGRESSION_SEEDS = (
+    232, 453, 488, 494, 544, 639, 691, 845, 895, 950, 1030, 1102, 1260, 1264, 1321, 1374, 1390,
+    1460, 1564, 1800, 1815, 1904,
+)  # fmt: skip
 
 
 def write(answers: list[tuple[Case, Answer]]) -> None:

@@ -118,6 +118,22 @@ done""",
         "srun --gres=gpu:2 sh -c 'scontrol -d show job $SLURM_JOB_ID' | grep -o '[A-Z_]*GRES=.*'",
         "JOB_GRES=gpu:2 GRES=gpu:2(IDX:0-1)",
     ),
+    "a pending task shares the ID of its array until it is changed": (
+        """job=$(sbatch --parsable -a 4-6 --begin=now+1hour --wrap true)
+for id in ${job}_5 0_5; do
+  scontrol show job $id | grep -c "^JobId=$job ArrayJobId=$job ArrayTaskId=5 "
+done; scontrol update job=${job}_5 timelimit=2
+scontrol show job ${job}_5 | grep -c "^JobId=$job "; scancel $job""",
+        "1 1 0",
+    ),
+    "--bbf inserts a file into the script": (
+        "echo 'echo first' >part; sbatch -Q -W -o out --bbf=part --wrap 'echo second'; cat out",
+        "first second",
+    ),
+    "a GPU count that is not a number is invalid": (
+        "srun --gres=gpu:a100:many true 2>&1 | grep -c 'Invalid generic resource'",
+        "1",
+    ),
     "host names expand in Slurm's order": (
         "scontrol show hostnames 'a[0-1]b[2-3]c[4],n1,n1'",
         "a0b2c4 a1b2c4 a0b3c4 a1b3c4 n1 n1",
@@ -157,9 +173,24 @@ sbatch -Q -W -o out --export=HOME="$PWD",SHELL=/bin/bash job; cat out""",
 printf '#!/bin/sh\\n#SBATCH hetjob\\n' | sbatch; } 2>&1 | grep -c heterogeneous""",
         "4",
     ),
-    "an option without effect warns": (
-        "srun --cpu-freq=high true 2>&1 | cut -c1-25",
-        "srun: warning: --cpu-freq",
+    "--profile warns, unless it is off": (
+        "for type in task none; do srun --profile=$type echo ran 2>&1 | cut -c1-24; done",
+        "srun: warning: --profile ran ran",
+    ),
+    "only frequencies and GRES flags that change nothing are accepted": (
+        """for option in --cpu-freq=2400000 --gpu-freq=high,memory=low --gres-flags=other; do
+  srun $option echo ran 2>&1 | cut -d' ' -f3
+done; srun --cpu-freq=Performance --gpu-freq=high --gres-flags=enforce-binding echo ran 2>&1""",
+        "--cpu-freq --gpu-freq --gres-flags ran",
+    ),
+    "scontrol write config describes the hosts and queues": (
+        """scontrol write config saved; grep -c '^NodeName=n4 .*Gres=gpu:2 .*CPUs=16$' saved
+grep -c '^PartitionName=short .*MaxTime=00:10:00 Nodes=n.1-2. ' saved; grep ^KillWait saved""",
+        "Slurm config saved to saved 1 1 KillWait=5",
+    ),
+    "a deadline that is too near is not blamed on the queue's limit": (
+        "sbatch --deadline=now+1hour -t120 --wrap true 2>&1 | tail -n1 | sed 's/.*: //'",
+        "Job cannot finish by its deadline",
     ),
     "an option that would change the job is refused by name": (
         """for option in --mcs-label=a --extra=a --network=a --accel-bind=g --resv-ports=2; do
@@ -169,10 +200,10 @@ done; srun --resv-ports=0 --core-spec=0 echo ran""",
     ),
     "unsupported changes are refused by name": (
         """{ salloc -Q -N2 sh -c 'scontrol update job $SLURM_JOB_ID numnodes=1'
-scontrol update reservation=r duration=5; scontrol write config; sacctmgr load a; sdiag --reset
+scontrol update reservation=r duration=5; sacctmgr load a; sdiag --reset
 } 2>&1 | grep -c 'is not supported; '
 """,
-        "5",
+        "4",
     ),
     "a job's name cannot reorder a line": (
         r"""job=$(sbatch --parsable -H -J $'a\xe2\x80\xaeb' --wrap true)

@@ -148,9 +148,8 @@ def main() -> int:
     documented: collections.Counter[str] = collections.Counter()
     try:
         if arguments.record:
-            recorded.write(
-                list(pool.map(lambda seed: (generate(seed), slurm.ask(generate(seed))[0]), seeds))
-            )
+            cases = map(generate, sorted({*seeds, *recorded.REGRESSION_SEEDS}))
+            recorded.write(list(pool.map(lambda case: (case, slurm.ask(case)[0]), cases)))
             return 0
         for report, rules in pool.map(
             lambda seed: check(seed, slurm, xce, not arguments.no_shrink), seeds
