@@ -18,14 +18,14 @@
 #include "controller/history/keys.h"
 #include "controller/history/release_0_1.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/model/array_spec.h"
 #include "libxce/model/size.h"
 
 namespace xce::history {
 namespace {
 
-constexpr size_t kMaxVisits = 100000;  // ids a page: some hundred milliseconds. Not less
-                                       // than an array has tasks
-constexpr size_t kMaxLookUps = 10000;  // ids a page
+constexpr size_t kMaxSteps = 100000;   // of the jobs of one query
+constexpr size_t kMaxLookUps = 10000;  // per page: keeps a page within tens of milliseconds
 constexpr size_t kMaxBatchBytes = size_t{4} << 20;
 constexpr size_t kMaxKnownBodies = 4096;
 constexpr uint64_t kMaxDropBytes = uint64_t{64} << 20;  // with one write: as many as wait for it
@@ -43,7 +43,11 @@ void pin_file_format(rocksdb::Options* options, rocksdb::BlockBasedTableOptions*
   options->enable_blob_files = false;
   table->format_version = 5;
   table->checksum = rocksdb::kXXH3;
-  table->index_type = rocksdb::BlockBasedTableOptions::kBinarySearch;
+  // In small blocks, so that a look-up costs the same in a file of any size. Each file describes
+  // its own layout: releases that write whole indexes and filters read these, and the reverse.
+  table->index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table->partition_filters = true;
+  table->metadata_block_size = 4096;
   table->data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinarySearch;
   table->filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
 }
@@ -82,7 +86,9 @@ rocksdb::Options options_of(uint64_t max_bytes) {
   options.stats_persist_period_sec = 0;
   rocksdb::BlockBasedTableOptions table;
   table.block_size = size_t{16} << 10;
-  table.block_cache = rocksdb::NewLRUCache(size_t{16} << 20);
+  // One shard, since one thread reads. Smaller shards could not hold the whole index or filter of a
+  // file from an earlier release.
+  table.block_cache = rocksdb::NewLRUCache(size_t{16} << 20, /*num_shard_bits=*/0);
   table.cache_index_and_filter_blocks = true;
   pin_file_format(&options, &table);
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
@@ -138,6 +144,47 @@ class Rows {
   std::string key_;  // of body_
   std::shared_ptr<const JobBody> body_;
   std::shared_ptr<const Step> wide_step_;
+};
+
+// Walks the index in either direction. Given a user, it uses that user's rows to jump over the IDs
+// of all others.
+class IndexWalk {
+ public:
+  IndexWalk(rocksdb::DB* db, bool down, std::string user)
+      : down_(down),
+        user_(std::move(user)),
+        index_(db->NewIterator(rocksdb::ReadOptions())),
+        share_(user_.empty() ? nullptr : db->NewIterator(rocksdb::ReadOptions())) {}
+
+  // Moves to this ID, or to the next one in the walk's direction.
+  void seek(JobId id) { down_ ? index_->SeekForPrev(index_key(id)) : index_->Seek(index_key(id)); }
+  bool valid() const { return !ended_ && in_index(*index_); }
+  const rocksdb::Iterator& index() const { return *index_; }
+  // Whether the job is another user's.
+  bool foreign() const { return !user_.empty() && user_of(*index_) != user_; }
+  void next() {
+    if (foreign()) return jump();
+    down_ ? index_->Prev() : index_->Next();
+  }
+  absl::Status status() const {
+    RETURN_IF_ERROR(status_of(*index_));
+    return share_ == nullptr ? absl::OkStatus() : status_of(*share_);
+  }
+
+ private:
+  // The user's next key may be a body or a step instead of a row. Then the next call jumps again.
+  void jump() {
+    const std::string key = share_key(user_, down_ ? id_of(*index_) - 1 : id_of(*index_) + 1);
+    down_ ? share_->SeekForPrev(key) : share_->Seek(key);
+    const rocksdb::Slice prefix(key.data(), key.size() - sizeof(JobId));
+    ended_ = !share_->Valid() || !share_->key().starts_with(prefix);
+    if (!ended_) seek(id_of(share_->key().data() + prefix.size()));
+  }
+
+  const bool down_;
+  const std::string user_;
+  const std::unique_ptr<rocksdb::Iterator> index_, share_;
+  bool ended_ = false;
 };
 
 rocksdb::ReadOptions scanning() {
@@ -393,7 +440,7 @@ absl::StatusOr<std::vector<JobId>> Store::steps_of(const Query& query) const {
       user = std::string(user_of(*it));
     }
     const std::string first = step_key(user, job, 0), all = share_key(user, job);
-    for (it->Seek(first); it->Valid() && it->key().starts_with(all) && ids.size() < kMaxVisits;
+    for (it->Seek(first); it->Valid() && it->key().starts_with(all) && ids.size() < kMaxSteps;
          it->Next())
       if (it->key().size() == first.size()) ids.push_back(id_of(it->key().data() + all.size()));
     RETURN_IF_ERROR(status_of(*it));
@@ -454,35 +501,35 @@ absl::StatusOr<Page> Store::scan(const Query& query) const {
     quick = JobFilter();
     quick.array_id = filter.array_id;
   }
-  std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(scanning()));
+  IndexWalk walk(db_.get(), down, quick.user);
   if (down) {
     const JobId from = filter.after_id == 0 ? kNoId : filter.after_id - 1;
-    it->SeekForPrev(index_key(std::min(from, array ? filter.array_id + kMaxVisits : kNoId)));
+    walk.seek(std::min(from, array ? filter.array_id + kMaxArrayTasks : kNoId));
   } else {
-    it->Seek(index_key(std::max(filter.after_id + 1, filter.array_id)));
+    walk.seek(std::max(filter.after_id + 1, filter.array_id));
   }
   Rows rows(db_.get(), filter.full);
   Page page;
   size_t bytes = 0, visits = 0;
   JobId last = filter.after_id;
-  for (; in_index(*it); down ? it->Prev() : it->Next()) {
-    const JobId id = id_of(*it);
+  for (; walk.valid(); walk.next()) {
+    const JobId id = id_of(walk.index());
     if (query.stop_at != 0 && (down ? id < query.stop_at : id > query.stop_at)) break;
     if (down && id < filter.array_id) break;
-    if (visits++ == kMaxVisits || page.jobs.size() >= query.max_jobs || bytes >= query.max_bytes) {
+    if (visits++ == kMaxLookUps || page.jobs.size() >= query.max_jobs || bytes >= query.max_bytes) {
       page.next_after_id = last;
       return page;
     }
     last = id;
-    if (!quick.user.empty() && user_of(*it) != quick.user) continue;
-    ASSIGN_OR_RETURN(std::optional<Job> job, rows.job_at(*it, quick));
+    if (walk.foreign()) continue;
+    ASSIGN_OR_RETURN(std::optional<Job> job, rows.job_at(walk.index(), quick));
     if (!job && rows.was_there() && array && !down) break;
     if (!job || !matches(*job, filter)) continue;
     RETURN_IF_ERROR(rows.add_body(&*job));
     bytes += encoded_bytes(*job, true);
     page.jobs.push_back(*std::move(job));
   }
-  RETURN_IF_ERROR(status_of(*it));
+  RETURN_IF_ERROR(walk.status());
   return page;
 }
 

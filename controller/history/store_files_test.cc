@@ -1,7 +1,10 @@
 // The store and RocksDB's files: their format, and errors while reading them.
+#include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/sst_file_reader.h>
+#include <rocksdb/table.h>
 
 #include <cstring>
 #include <fstream>
@@ -10,6 +13,7 @@
 #include <thread>
 
 #include "controller/history/history_testutil.h"
+#include "controller/history/keys.h"
 #include "controller/history/store.h"
 
 namespace xce::history {
@@ -133,6 +137,50 @@ TEST_F(StoreFilesTest, WritesTablesAndExportsInThePinnedFormat) {
   expect_pinned_format(dir_ / "export", "ZSTD");
 }
 
+// Opens a store as release 0.3 does, which writes whole indexes and filters.
+std::unique_ptr<rocksdb::DB> open_as_release_0_3(const std::string& path) {
+  rocksdb::BlockBasedTableOptions table;
+  table.format_version = 5;
+  table.cache_index_and_filter_blocks = true;
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  rocksdb::Options options;
+  options.compression = rocksdb::kLZ4Compression;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  rocksdb::DB* db = nullptr;
+  const rocksdb::Status status = rocksdb::DB::Open(options, path, &db);
+  EXPECT_TRUE(status.ok()) << status.ToString();
+  return std::unique_ptr<rocksdb::DB>(db);
+}
+
+uint64_t index_partitions(rocksdb::DB* db) {
+  rocksdb::TablePropertiesCollection tables;
+  EXPECT_TRUE(db->GetPropertiesOfAllTables(&tables).ok());
+  uint64_t partitions = 0;
+  for (const auto& [path, table] : tables) partitions += table->index_partitions;
+  return partitions;
+}
+
+TEST_F(StoreFilesTest, PartitionedAndWholeIndexesAreReadInBothDirections) {
+  std::unique_ptr<rocksdb::DB> older = open_as_release_0_3(dir_ / "written");
+  ASSERT_NE(older, nullptr);
+  EXPECT_GT(index_partitions(older.get()), 0u);
+  for (JobId id = 1; id <= kJobs; ++id) {
+    std::string value;
+    const std::string key = share_key(id % 2 == 0 ? "bob" : "alice", id);
+    ASSERT_TRUE(older->Get(rocksdb::ReadOptions(), key, &value).ok()) << id;
+    ASSERT_TRUE(older->Put(rocksdb::WriteOptions(), key, value).ok());
+  }
+  ASSERT_TRUE(older->CompactRange(rocksdb::CompactRangeOptions(), nullptr, nullptr).ok());
+  EXPECT_EQ(index_partitions(older.get()), 0u);
+  older.reset();
+
+  Query query;
+  query.max_jobs = kJobs + kSteps;
+  const auto page = (*Store::open(dir_ / "written", 0))->find(query);
+  ASSERT_TRUE(page.ok()) << page.status();
+  EXPECT_EQ(page->jobs.size(), kJobs + kSteps);
+}
+
 TEST_F(StoreFilesTest, ReportsReadErrorsWhenListingSteps) {
   Query query;
   query.filter.steps_of = {1, 2000};
@@ -149,6 +197,8 @@ TEST_F(StoreFilesTest, ReportsReadErrorsWhenLookingUpIds) {
 TEST_F(StoreFilesTest, ReportsReadErrorsWhenScanning) {
   Query query;
   query.max_jobs = 50;
+  expect_each_read_error(query);
+  query.filter.user = "bob";
   expect_each_read_error(query);
 }
 

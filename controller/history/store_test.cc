@@ -233,6 +233,46 @@ TEST_F(StoreTest, ByEachCriterion) {
   EXPECT_EQ(find(filter), "3 4 5 next 0");
 }
 
+TEST_F(StoreTest, APageOfOneUserJumpsOverOtherUsersJobs) {
+  constexpr JobId kLast = 12 * kBodyRange;
+  std::vector<Row> rows;
+  for (JobId id = 1; id <= kLast; ++id) {
+    Job job = ended_job(id);
+    if (id == 3 || id == 4 || id == kBodyRange + 5 || id == kLast - 1) job.spec.user = "al";
+    if (id == kBodyRange + 5) job.spec.step = std::make_shared<const Step>(Step{700, {}});
+    rows.push_back(row(id, std::move(job)));
+  }
+  ASSERT_TRUE(store_->write(rows, kLast).ok());
+  JobFilter filter;
+  filter.user = "al";
+  EXPECT_EQ(find(filter), "3 4 1029 12287 next 0");
+  filter.after_id = 4;
+  EXPECT_EQ(find(filter), "1029 12287 next 0");
+  filter.descending = true;
+  filter.after_id = 0;
+  EXPECT_EQ(find(filter), "12287 1029 4 3 next 0");
+  filter.after_id = 1029;
+  EXPECT_EQ(find(filter), "4 3 next 0");
+  filter.user = "a";
+  EXPECT_EQ(find(filter), "next 0");
+
+  // Rows 3 and 4 are still on the disk, but no longer in the index.
+  open(/*max_jobs=*/kLast - 3);
+  ASSERT_TRUE(store_->write({row(kLast + 1, ended_job(kLast + 200))}, kLast + 1).ok());
+  filter.user = "al";
+  filter.after_id = 0;
+  EXPECT_EQ(find(filter), "12287 1029 next 0");
+}
+
+TEST_F(StoreTest, APageEndsAfterTenThousandRowsWithoutAMatch) {
+  put(1, 10'050);
+  JobFilter filter;
+  filter.name = "job-10040";
+  EXPECT_EQ(find(filter), "next 10000");
+  filter.after_id = 10'000;
+  EXPECT_EQ(find(filter), "10040 next 0");
+}
+
 TEST_F(StoreTest, ByIds) {
   put(1, 9);
   JobFilter filter;
