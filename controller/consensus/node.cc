@@ -495,7 +495,7 @@ void Node::advance() {
     if (running() && !receiver_.busy()) compaction_.step();
   } while (advancing_ == kOnceMore && running());
   advancing_ = kIdle;
-  if (running()) timer_->start(std::min(xce_core_timeout_at(raft_->core()), takeover_.due_ms()));
+  if (running()) timer_->start(std::min(raft_->timeout_at_ms(), takeover_.due_ms()));
 }
 
 void Node::update_role() {

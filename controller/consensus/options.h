@@ -45,6 +45,8 @@ struct Options {
   int heartbeat_ms = 30;
   // A follower stands after 1 to 2 times this without a word from the leader.
   int election_timeout_ms = 300;
+  // How long entries may wait for a standby that their commit does not need (core/standby_order.h).
+  uint64_t spare_delay_ms = 4;
   FileSystem* fs = nullptr;  // nullptr: the operating system's
   uint64_t seed = 0;         // of election timers and pauses; give each node another one
   // For connections between the nodes; null: without TLS. Each node's certificate names its id.

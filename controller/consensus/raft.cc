@@ -12,6 +12,8 @@ namespace {
 
 constexpr unsigned kMaxInflightEntries = 8192;       // unacknowledged, to one follower
 constexpr size_t kMaxRecordBytes = size_t{4} << 20;  // of the log, at most
+// Every so many submissions go to all standbys at once, which shows whether a spare one is faster.
+constexpr uint64_t kRaceEvery = 16;
 
 }  // namespace
 
@@ -73,6 +75,15 @@ bool Raft::is_majority(const std::set<NodeId>& others) const {
   return n > xce_core_voters(core()) / 2;
 }
 
+bool Raft::is_spare(NodeId id) const {
+  const auto usable = [this](NodeId other) { return reaches_voter(other); };
+  return usable(id) && order_.is_spare(id, xce_core_voters(core()) / 2, usable);
+}
+
+uint64_t Raft::timeout_at_ms() const {
+  return std::min(xce_core_timeout_at(core()), deferred_until_ms_);
+}
+
 // ---- updates ------------------------------------------------------------------------------------
 
 void Raft::carry_out(int result, const xce_core_update& update, const char* event) {
@@ -92,7 +103,10 @@ void Raft::carry_out(int result, const xce_core_update& update, const char* even
     append_term_vote_item(xce_core_term(core()), xce_core_vote(core()), &items);
     outbox_.hold_until(log_.writer()->enqueue(std::move(items)));
   }
-  if ((update.flags & XCE_UPDATE_STATE) != 0) own_first_ = 0;
+  if ((update.flags & XCE_UPDATE_STATE) != 0) {
+    own_first_ = 0;
+    order_.clear();
+  }
   if ((update.flags & XCE_UPDATE_ENTRIES) != 0) take_entries(update);
   if (!running()) return;
   send_messages(update);
@@ -153,6 +167,8 @@ void Raft::send_entries(const xce_core_message& message) {
     append_raft_frame(*probe, &frame);
     outbox_.send(message.peer, std::move(frame));
   }
+  const bool defer = may_defer_ && is_spare(message.peer);
+  if (defer) deferred_until_ms_ = std::min(deferred_until_ms_, now_ms() + options_->spare_delay_ms);
   do {
     entries.clear();
     size_t bytes = 0;
@@ -166,7 +182,10 @@ void Raft::send_entries(const xce_core_message& message) {
     part.n_entries = static_cast<unsigned>(entries.size());
     std::string frame;
     append_raft_frame(part, &frame);
-    outbox_.send(part.peer, std::move(frame));
+    if (defer)
+      outbox_.defer(part.peer, std::move(frame));
+    else
+      outbox_.send(part.peer, std::move(frame));
     part.prev_log_index += entries.size();
     part.prev_log_term = log.term_at(part.prev_log_index);
     // What does not fit is left out; the follower refuses what comes after the gap, and Raft fills
@@ -183,7 +202,10 @@ void Raft::submit(std::vector<LogEntry> entries) {
   xce_core_update update;
   const int rv =
       xce_core_submit(core(), now_ms(), raw.data(), static_cast<unsigned>(raw.size()), &update);
+  may_defer_ = options_->spare_delay_ms != 0 && !entries.empty() &&
+               entries[0].type == XCE_ENTRY_COMMAND && ++submissions_ % kRaceEvery != 0;
   carry_out(rv, update, "a submission");
+  may_defer_ = false;
 }
 
 int Raft::receive(const xce_core_message& message, const char* event) {
@@ -191,6 +213,8 @@ int Raft::receive(const xce_core_message& message, const char* event) {
   xce_core_update update;
   const int rv = xce_core_receive(core(), now_ms(), &message, &update);
   if (rv != XCE_CORE_BAD_MESSAGE) carry_out(rv, update, event);
+  if (message.type == XCE_MSG_APPEND_ENTRIES_RESULT && running() && leads())
+    order_.acknowledged(message.peer, xce_core_match(core(), message.peer));
   return rv;
 }
 
@@ -265,6 +289,10 @@ void Raft::settle_configurations(const xce_core_message& append) {
 
 void Raft::on_timeout() {
   const uint64_t now = now_ms();
+  if (now >= deferred_until_ms_) {
+    deferred_until_ms_ = UINT64_MAX;
+    outbox_.send_deferred();
+  }
   if (now < xce_core_timeout_at(core())) return;
   xce_core_update update;
   const int rv = xce_core_timeout(core(), now, &update);

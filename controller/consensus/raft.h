@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "controller/consensus/core/configurations.h"
 #include "controller/consensus/core/core.h"
+#include "controller/consensus/core/standby_order.h"
 #include "controller/consensus/core/term_fence.h"
 #include "controller/consensus/log/stored_log.h"
 #include "controller/consensus/options.h"
@@ -87,6 +88,8 @@ class Raft {
   int receive(const xce_core_message& message, const char* event);
   // Entries or a heartbeat. Whether the sender leads in the present term.
   bool receive_entries(xce_core_message message);
+  // When on_timeout() must be called, on the clock of now_ms().
+  uint64_t timeout_at_ms() const;
   void on_timeout();
   void on_disk_progress();
   // The entry at index, the next one, is being applied: a configuration is by this call.
@@ -103,6 +106,7 @@ class Raft {
   void take_entries(const xce_core_update& update);
   void send_messages(const xce_core_update& update);
   void send_entries(const xce_core_message& message);
+  bool is_spare(NodeId id) const;
   void skip_known(xce_core_message* message) const;
   void settle_configurations(const xce_core_message& append);
 
@@ -114,6 +118,10 @@ class Raft {
   StoredLog log_;
   Outbox outbox_;
   TermFence fence_;
+  StandbyOrder order_;
+  bool may_defer_ = false;                   // the messages of the update being carried out
+  uint64_t submissions_ = 0;                 // of commands
+  uint64_t deferred_until_ms_ = UINT64_MAX;  // UINT64_MAX: nothing is deferred
   Configurations configurations_;
   RoleInfo role_;
   uint64_t commit_ = 0;

@@ -39,6 +39,25 @@ absl::StatusOr<std::vector<uint64_t>> list_segments(FileSystem* fs, const std::s
   return numbers;
 }
 
+absl::Status fill_with_zeros(FileSystem* fs, const std::string& path, size_t bytes) {
+  // The page cache keeps each write as one folio, and every later append walks all of its blocks.
+  constexpr size_t kWriteBytes = size_t{16} << 10;
+  // One large sync would hold up the appends beside it.
+  constexpr size_t kSyncBytes = size_t{512} << 10;
+  const int fd = fs->open(path, O_RDWR, 0);
+  if (fd < 0) return file_error(fd, "open", path);
+  const std::string zeros(kWriteBytes, '\0');
+  absl::Status status;
+  for (size_t at = 0; status.ok() && at < bytes;) {
+    status = write_fully(fs, fd, std::string_view(zeros).substr(0, bytes - at), at, path);
+    at += kWriteBytes;
+    if (!status.ok() || (at % kSyncBytes != 0 && at < bytes)) continue;
+    if (const int rv = fs->fdatasync(fd); rv < 0) status = file_error(rv, "sync", path);
+  }
+  fs->close(fd);
+  return status;
+}
+
 }  // namespace
 
 LogStore::LogStore(FileSystem* fs, std::string directory, uint64_t salt, size_t segment_bytes)
@@ -166,17 +185,8 @@ absl::StatusOr<int> LogStore::make_segment(uint64_t number) {
   const std::string path = segment_path(number);
   const int fd = fs_->open(path, O_RDWR | O_CREAT | O_DSYNC, 0600);
   if (fd < 0) return file_error(fd, "create", path);
-  // In pieces, each on disk before the next: one big sync would hold up the appends beside it.
-  const std::string zeros(std::min(segment_bytes_, size_t{512} << 10), '\0');
-  for (size_t at = 0; at < segment_bytes_; at += zeros.size()) {
-    absl::Status status =
-        write_fully(fs_, fd, std::string_view(zeros).substr(0, segment_bytes_ - at), at, path);
-    if (!status.ok()) {
-      fs_->close(fd);
-      return status;
-    }
-  }
-  absl::Status status = sync_directory(fs_, directory_);
+  absl::Status status = fill_with_zeros(fs_, path, segment_bytes_);
+  if (status.ok()) status = sync_directory(fs_, directory_);
   if (!status.ok()) {
     fs_->close(fd);
     return status;

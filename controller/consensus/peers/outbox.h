@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -21,6 +22,10 @@ class Outbox {
 
   // Sends a frame, or drops it when there is no connection or too much is queued.
   void send(uint64_t to, std::string frame);
+  // Like send(), but the frame waits for send_deferred() or for the next send() to that peer, and
+  // then leaves in one write with the frames before it.
+  void defer(uint64_t to, std::string frame);
+  void send_deferred();
   // What is sent from now on waits for the disk to finish the write with this ticket.
   void hold_until(uint64_t ticket) { wanted_ticket_ = ticket; }
   // The disk has finished every write up to this ticket.
@@ -40,6 +45,7 @@ class Outbox {
   uint64_t durable_ticket_ = 0;
   std::deque<Held> held_;
   size_t held_bytes_ = 0;
+  std::map<uint64_t, std::string> deferred_;  // frames, by peer
 };
 
 }  // namespace xce::consensus

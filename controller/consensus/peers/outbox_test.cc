@@ -39,6 +39,24 @@ TEST_F(OutboxTest, NothingLeavesBeforeTheVoteIsOnDisk) {
   EXPECT_EQ(sent_[3].second.clock_ms, 4);
 }
 
+TEST_F(OutboxTest, DeferredFramesKeepTheirOrder) {
+  outbox_.defer(2, ping(1));
+  outbox_.defer(3, ping(2));
+  EXPECT_TRUE(sent_.empty());
+  outbox_.send(2, ping(3));
+  outbox_.send_deferred();
+  outbox_.send_deferred();
+  std::vector<int64_t> order;
+  for (const auto& [to, message] : sent_) order.push_back(message.clock_ms);
+  EXPECT_EQ(order, (std::vector<int64_t>{1, 3, 2}));
+}
+
+TEST_F(OutboxTest, FramesAreDeferredOnlyUpToALimit) {
+  for (int i = 0; i < 20'000; ++i) outbox_.defer(2, ping(i));
+  ASSERT_FALSE(sent_.empty());
+  EXPECT_EQ(sent_.back().second.clock_ms + 1, sent_.size());
+}
+
 TEST_F(OutboxTest, WhatIsClearedNeverLeaves) {
   outbox_.hold_until(1);
   outbox_.send(2, ping(1));

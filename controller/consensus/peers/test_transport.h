@@ -14,15 +14,19 @@
 
 namespace xce::consensus {
 
+inline std::vector<PeerMessage> decode_frames(const std::string& frames) {
+  net::FrameDecoder decoder(net::kMaxFrame);
+  decoder.feed(frames);
+  std::vector<PeerMessage> out;
+  for (auto frame = decoder.next(); frame.ok() && frame->has_value(); frame = decoder.next())
+    EXPECT_TRUE(decode_peer_message(**frame, &out.emplace_back()).ok());
+  EXPECT_EQ(decoder.pending(), 0u);
+  return out;
+}
+
 // The one message in `frame`.
 inline PeerMessage decode_frame(const std::string& frame) {
-  net::FrameDecoder decoder(net::kMaxFrame);
-  decoder.feed(frame);
-  auto payload = decoder.next();
-  EXPECT_TRUE(payload.ok() && payload->has_value());
-  PeerMessage out;
-  EXPECT_TRUE(decode_peer_message(**payload, &out).ok());
-  return out;
+  return std::move(decode_frames(frame).at(0));
 }
 
 class RecordingTransport : public Transport {
@@ -33,8 +37,9 @@ class RecordingTransport : public Transport {
   void add_peer(uint64_t peer, const std::string& host, uint16_t) override { dialled[peer] = host; }
   void remove_peer(uint64_t) override {}
   void adopt(int, std::string_view, std::shared_ptr<net::TlsSession>) override {}
-  void send(uint64_t peer, std::string frame) override {
-    sent_->emplace_back(peer, decode_frame(frame));
+  void send(uint64_t peer, std::string frames) override {
+    for (PeerMessage& message : decode_frames(frames))
+      sent_->emplace_back(peer, std::move(message));
   }
   bool can_send(uint64_t) const override { return true; }
   void hang_up() override {}
