@@ -175,6 +175,12 @@ void Daemon::apply(uint64_t index, uint64_t, std::string_view entry) {
   heap_.advise();
 }
 
+void Daemon::replay(uint64_t index, uint64_t, std::string_view entry) {
+  service_.replay(index, entry);
+  check_version();
+  heap_.advise();
+}
+
 void Daemon::skip(uint64_t index, std::string_view entry) {
   service_.apply(index, entry, true);
   check_version();

@@ -66,6 +66,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   enum class Phase { kServing, kHandingOver, kDraining, kStopped };
 
   void apply(uint64_t index, uint64_t term, std::string_view entry) override;
+  void replay(uint64_t index, uint64_t term, std::string_view entry) override;
   void skip(uint64_t index, std::string_view entry) override;
   void check_version();  // the cluster's, which the next entry is for
   std::string describe(std::string_view entry) const override;

@@ -76,6 +76,7 @@ absl::Status AuditLog::open() {
     if (before >= 0) last_ = last_position(before, &end);
     if (before >= 0) close(before);
   }
+  opened_at_ = last_.index;
   thread_ = std::thread([this] { run(); });
   return absl::OkStatus();
 }
@@ -85,6 +86,8 @@ absl::Status AuditLog::open() {
 void AuditLog::applied(AuditEntry entry) {
   const Index index = entry.index;
   const size_t bytes = entry.bytes;
+  newest_time_ms_ = entry.entry.time_ms;
+  if (index < opened_at_ || !may_have_lines(entry.entry)) return;
   post(index, bytes, [this, entry = std::make_shared<const AuditEntry>(std::move(entry))] {
     time_ms_ = entry->entry.time_ms;
     std::string lines;
@@ -112,6 +115,7 @@ void AuditLog::noted(Index index, int64_t time_ms, const Identity& who, const st
 }
 
 void AuditLog::restored(Index index, int64_t time_ms) {
+  newest_time_ms_ = time_ms;
   post(index, 0, [this, index, time_ms] {
     time_ms_ = time_ms;
     const AuditPosition to{index};
@@ -123,7 +127,8 @@ void AuditLog::restored(Index index, int64_t time_ms) {
 }
 
 void AuditLog::flush_to(Index index) {
-  post(index, 0, [this, index] {
+  post(index, 0, [this, index, time_ms = newest_time_ms_] {
+    time_ms_ = time_ms;
     write({index}, checkpoint_line(index, time_ms_));
     // A disk that fails must not keep the cluster's log from getting shorter: the gap has a line as
     // soon as one can be written.

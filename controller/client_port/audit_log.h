@@ -62,7 +62,11 @@ class AuditLog final : public Auditor {
   const AuditOptions options_;
   std::thread thread_;
   std::atomic<Index> flushed_{0};
-  WarningLimit refusals_;  // a flood of them would push everything else out
+
+  // The consensus thread's.
+  WarningLimit refusals_;       // a flood of them would push everything else out
+  Index opened_at_ = 0;         // the file had the lines of all entries before this one
+  int64_t newest_time_ms_ = 0;  // of the newest entry, whether or not it has lines
 
   std::mutex mutex_;
   std::condition_variable wake_;

@@ -92,6 +92,8 @@ void Applier::apply_command(uint64_t index, const LogEntry& entry) {
   mark_->begin(index);
   if (skipped)
     state_machine_->skip(index, command);
+  else if (index <= mark_->applied())
+    state_machine_->replay(index, entry.term, command);
   else
     state_machine_->apply(index, entry.term, command);
   mark_->end(index);

@@ -19,9 +19,11 @@ constexpr size_t kMaxIds = 100;
 // An object on one line. By hand, as there are thousands of lines a second.
 class Line {
  public:
+  Line() { out_.reserve(kMaxText); }
   void add(const char* key, const std::string& text) {
     begin(key);
-    const std::string shown = text.size() <= kMaxText ? text : text.substr(0, kMaxText) + "...";
+    const std::string cut = text.size() <= kMaxText ? "" : text.substr(0, kMaxText) + "...";
+    const std::string& shown = cut.empty() ? text : cut;
     const bool plain = std::all_of(shown.begin(), shown.end(), [](char c) {
       return c >= ' ' && c < 0x7f && c != '"' && c != '\\';
     });
@@ -46,7 +48,12 @@ class Line {
 };
 
 std::string time_text(int64_t ms) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(ms), absl::UTCTimeZone());
+  // Formatting costs more than the rest of a line, and the lines of an entry share their time.
+  thread_local std::pair<int64_t, std::string> last;
+  if (last.second.empty() || last.first != ms)
+    last = {ms, absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(ms),
+                                 absl::UTCTimeZone())};
+  return last.second;
 }
 
 void add_who(const Identity& who, Line* line) {
@@ -143,6 +150,13 @@ struct Deed {
   }
 };
 
+bool is_routine(const Command& command) {
+  const Op& op = command.op;
+  return std::holds_alternative<Dispatches>(op) || std::holds_alternative<PendReasons>(op) ||
+         std::holds_alternative<Notify>(op) || std::holds_alternative<UpdateResvals>(op) ||
+         std::holds_alternative<Tick>(op);
+}
+
 Line start_line(int64_t time_ms, Index index) {
   Line line;
   line.add("time", time_text(time_ms));
@@ -152,10 +166,14 @@ Line start_line(int64_t time_ms, Index index) {
 
 }  // namespace
 
+bool may_have_lines(const Entry& entry) {
+  return !std::all_of(entry.commands.begin(), entry.commands.end(), is_routine);
+}
+
 std::string audit_line(const AuditEntry& entry, size_t i) {
   const Command& command = entry.entry.commands[i];
   const Result& result = (*entry.results)[i];
-  if (result.status != 0 && result.status != E_XCE_PERM) return "";
+  if (is_routine(command) || (result.status != 0 && result.status != E_XCE_PERM)) return "";
   if (std::find(entry.repeated.begin(), entry.repeated.end(), i) != entry.repeated.end()) return "";
   Line line = start_line(entry.entry.time_ms, entry.index);
   line.add("command", i);

@@ -50,6 +50,8 @@ struct AuditPosition {
   }
 };
 
+// False: the entry has only the routine commands of daemons, which never get a line.
+bool may_have_lines(const Entry& entry);
 // The line of a command, with its newline; empty: it is not worth one.
 std::string audit_line(const AuditEntry& entry, size_t command);
 // left_out: refusals before this line that got none, because there were too many.

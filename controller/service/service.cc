@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,15 @@ namespace {
 
 constexpr size_t kMaxWaitingBytes = 32 * 1024 * 1024;  // of one person's requests
 constexpr int64_t kMaxOutboxBytes = 8 * 1024 * 1024;   // of answers that wait to be encoded
+constexpr int64_t kMaxCatchUpWaitMs = 500;
+
+// A new primary lets requests wait briefly while it applies its log. A refused client would back
+// off beyond the moment when it can be served, and its handshakes would slow the replay.
+bool will_serve_soon(const LocalNode& node, const Timekeeper& time) {
+  if (node.role().role != NodeRole::kLeader || node.role().ready || !node.disk_ok()) return false;
+  const int64_t elected_ms_ago = time.time_ms() - node.elections().last_ms;
+  return elected_ms_ago >= 0 && elected_ms_ago < kMaxCatchUpWaitMs;
+}
 
 }  // namespace
 
@@ -99,6 +109,7 @@ void Service::closed(ConnId conn) {
 
 // Reads are answered no faster than their answers leave: a few hundred lists would fill the memory.
 bool Service::nothing_to_serve() const {
+  if (will_serve_soon(node_, time_)) return true;
   return queue_.empty() || (outbox_ != nullptr && is_read(queue_.next().request.ask) &&
                             outbox_->full(kMaxOutboxBytes));
 }
@@ -229,35 +240,57 @@ void pass_jobs(const Entry& entry) {
     if (const auto* const job = std::get_if<JobSpec>(&command.op))
       pass_armed_crash_point(absl::StrCat("apply.job.", job->name).c_str());
 }
-}  // namespace
 
-void Service::apply(Index index, std::string_view bytes, bool skip) {
-  Entry entry;
+// Aborts if the entry cannot be read, unless it is skipped: this node's state would differ from the
+// others'.
+std::optional<Entry> read_entry(Index index, std::string_view bytes, bool skip) {
   try {
-    entry = wire::decode_entry(bytes);
+    Entry entry = wire::decode_entry(bytes);
+    if (crash_points_armed && !skip) pass_jobs(entry);
+    return entry;
   } catch (const wire::CodecError& error) {
-    if (skip) return;
+    if (skip) return std::nullopt;
     spdlog::critical(
         "log entry {} cannot be read: {}. Nothing was changed; the log is damaged or this version "
         "has a bug.",
         index, error.what());
-    std::abort();  // going on would make this node's state differ from the others'
+    std::abort();
   }
-  if (crash_points_armed && !skip) pass_jobs(entry);
+}
+}  // namespace
+
+void Service::apply(Index index, std::string_view bytes, bool skip) {
+  std::optional<Entry> entry = read_entry(index, bytes, skip);
+  if (!entry) return;
+  if (replayed_) tell_holders();
   const uint64_t begin_us = time_.now_us();
-  state::Applied applied = state_->apply(index, entry, skip);
-  if (node_.role().role != NodeRole::kLeader) time_.follow(entry.time_ms, begin_us / 1000);
-  auto results = std::make_shared<const std::vector<Result>>(std::move(applied.results));
-  writer_.set_applied({index, results, time_.now_us() - begin_us});
-  if (auditor_ != nullptr)
-    auditor_->applied(
-        {index, std::move(entry), std::move(results), std::move(applied.repeated), bytes.size()});
-  if (archive_ != nullptr && !applied.departed.empty())
-    archive_->add(index, std::move(applied.departed));
-  if (applied.limits_changed) tell_limits();
+  state::Applied applied = state_->apply(index, *entry, skip);
+  record(index, *std::move(entry), bytes.size(), &applied, begin_us);
   hosts_.on_events(applied.events, time_.now_ms());
   reader_.on_events(applied.events);
   hub_.add(index, std::move(applied.events));
+}
+
+void Service::replay(Index index, std::string_view bytes) {
+  Entry entry = *read_entry(index, bytes, /*skip=*/false);
+  const uint64_t begin_us = time_.now_us();
+  state::Applied applied = state_->replay(index, entry);
+  record(index, std::move(entry), bytes.size(), &applied, begin_us);
+  hub_.restored(index);
+  replayed_ = true;
+}
+
+void Service::record(Index index, Entry entry, size_t bytes, state::Applied* applied,
+                     uint64_t begin_us) {
+  if (node_.role().role != NodeRole::kLeader) time_.follow(entry.time_ms, begin_us / 1000);
+  auto results = std::make_shared<const std::vector<Result>>(std::move(applied->results));
+  writer_.set_applied({index, results, time_.now_us() - begin_us});
+  if (auditor_ != nullptr)
+    auditor_->applied(
+        {index, std::move(entry), std::move(results), std::move(applied->repeated), bytes});
+  if (archive_ != nullptr && !applied->departed.empty())
+    archive_->add(index, std::move(applied->departed));
+  if (applied->limits_changed) tell_limits();
 }
 
 void Service::restored() {
@@ -268,6 +301,11 @@ void Service::restored() {
   refuse_queued();
   connections_.reset_joins();
   hub_.restored(state_->applied());
+  tell_holders();
+}
+
+void Service::tell_holders() {
+  replayed_ = false;
   JobFilter holding;
   for (int s = 0; s < kJobStates; ++s)
     if (has_hosts(static_cast<JobState>(s))) holding.states |= 1u << s;

@@ -78,6 +78,9 @@ class Service {
   // Applies an entry of the log (of an empty or foreign kind: not at all). Aborts on an entry that
   // cannot be read. skip: see State::apply; one that cannot be read is left out.
   void apply(Index index, std::string_view entry, bool skip = false);
+  // Applies an entry that this controller had applied before it restarted. It makes no events: a
+  // subscriber that resumes from before it gets a GAP.
+  void replay(Index index, std::string_view entry);
   // The state was replaced by one from a snapshot: subscribers must take it anew, and what waits is
   // refused.
   void restored();
@@ -126,6 +129,10 @@ class Service {
   // Refuses queued reads and writes, and ends all subscriptions.
   void refuse_queued();
   void tell_limits();
+  // Hands the outcome of an entry, apart from its events, to the parts that need it.
+  void record(Index index, Entry entry, size_t bytes, state::Applied* applied, uint64_t begin_us);
+  // Tells the hub which jobs hold hosts, after it has missed events.
+  void tell_holders();
 
   const ServiceOptions options_;
   state::State* const state_;
@@ -135,6 +142,7 @@ class Service {
   Auditor* auditor_ = nullptr;
   push::Flow* outbox_ = nullptr;
   bool loading_ = false;
+  bool replayed_ = false;  // and tell_holders() is still to be called
   FairQueue<Waiting> queue_;
 
   push::Hub hub_;

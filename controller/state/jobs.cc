@@ -145,7 +145,7 @@ void JobTable::leave(const Job& job) {
   ended_bytes_ -= bytes_of(job);
 }
 
-Job& JobTable::append(Job job) {
+Job& JobTable::append(Job&& job) {
   const JobId id = job.id;
   Job& kept = *jobs_.emplace_hint(jobs_.end(), id, std::make_unique<Job>(std::move(job)))->second;
   enter(kept);
@@ -153,7 +153,7 @@ Job& JobTable::append(Job job) {
   return kept;
 }
 
-Job& JobTable::add(Job job) {
+Job& JobTable::add(Job&& job) {
   job.id = next_id_;
   next_id_ += job.tasks;
   return append(std::move(job));

@@ -50,7 +50,7 @@ class JobTable {
   JobId next_id() const { return next_id_; }
 
   // Adds a record without allocations; its tasks are given the next ids.
-  Job& add(Job job);
+  Job& add(Job&& job);
   // Gives some tasks of one record, `count` of them from the id `first` on, a record of their own.
   // What is left on either side stays as it was.
   Job& take_out(JobId first, uint32_t count);
@@ -141,7 +141,7 @@ class JobTable {
     it->second.erase(id);
     if (it->second.empty()) index.erase(it);
   }
-  Job& append(Job job);        // one that has a higher id than all others
+  Job& append(Job&& job);      // one that has a higher id than all others
   void enter(const Job& job);  // into all indexes
   void leave(const Job& job);
   void index_deadline(const Job& job, bool add);

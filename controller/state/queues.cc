@@ -166,8 +166,9 @@ Result check_access(const Queue& queue, const Identity& who, const std::string& 
 Result check_pending(const Tables& tables, const Queue& queue, const std::string& user,
                      size_t more) {
   const uint32_t most = queue.max_pending_per_user;
+  if (most == 0) return {};
   const uint32_t waiting = tables.jobs.waiting("queue " + queue.name, user);
-  if (most == 0 || waiting + more <= most) return {};
+  if (waiting + more <= most) return {};
   return refuse(E_XCE_BUSY, Why::kQueueLimit, "user ", user, " has ", waiting,
                 " waiting jobs in queue '", queue.name, "', which takes at most ", most,
                 " of a user: wait until some have started, or use another queue");

@@ -143,9 +143,10 @@ void Sessions::add_places(Owner& owner, size_t more) {
 void Sessions::touch(Entry& entry, int64_t now_ms) {
   Session& session = entry.second;
   if (session.used_ms == now_ms) return;
-  session.owner->by_use.erase({session.used_ms, entry.first});
-  session.used_ms = now_ms;
-  session.owner->by_use.insert({now_ms, entry.first});
+  auto& by_use = session.owner->by_use;
+  auto place = by_use.extract({session.used_ms, entry.first});
+  place.value().first = session.used_ms = now_ms;
+  by_use.insert(by_use.end(), std::move(place));
 }
 
 // Forgets the session that was idle for longest, or of an only session its first result; false:

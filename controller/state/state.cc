@@ -188,6 +188,14 @@ State::State() : impl_(std::make_unique<Impl>()) {
 State::~State() = default;
 
 Applied State::apply(Index index, const Entry& entry, bool skip) {
+  return apply(index, entry, skip, /*with_events=*/true);
+}
+
+Applied State::replay(Index index, const Entry& entry) {
+  return apply(index, entry, /*skip=*/false, /*with_events=*/false);
+}
+
+Applied State::apply(Index index, const Entry& entry, bool skip, bool with_events) {
   if (entry.version != kVersion01)
     upgrade_from_0_1(this);
   else if (impl_->tables.applied == 0)
@@ -218,9 +226,10 @@ Applied State::apply(Index index, const Entry& entry, bool skip) {
     remember(tables, command, applied.results.back());
   }
   follow_ends(context);
-  for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
+  if (tables.version < kSlurmVersion)
+    for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
   applied.departed = depart(context);
-  applied.events = events_of(context);
+  if (with_events) applied.events = events_of(context);
   applied.limits_changed = context.limits_changed;
   tables.version = std::max(tables.version, entry.version);  // from the next entry on
   return applied;

@@ -91,6 +91,8 @@ class State {
   // caller and aborts. Entries without commands are welcome: they advance applied() and now_ms().
   // skip: nothing that it asks for is done, and a client that repeats one of its requests hears so.
   Applied apply(Index index, const Entry& entry, bool skip = false);
+  // As apply(), but without events, which nobody needs while the log is replayed after a restart.
+  Applied replay(Index index, const Entry& entry);
 
   // The record that stands for the job (Job::tasks), or null: never existed, or it has departed.
   const Job* job(JobId id) const;
@@ -175,6 +177,8 @@ class State {
  private:
   friend class StateBuilder;
   struct Impl;
+  Applied apply(Index index, const Entry& entry, bool skip, bool with_events);
+
   std::unique_ptr<Impl> impl_;
 };
 

@@ -335,7 +335,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
     }
     // What it may use of the host is its job's; nothing is taken twice.
     if (job.spec.step->tasks.empty()) job.spec.cpus = owner.allocs[place].cpus;
-    Job& added = jobs.add(job);
+    Job& added = jobs.add(Job(job));
     context.touch(added);
     if (!waits) begin(context, added, owner, *whole_job.offer(added.spec, place, place));
   }

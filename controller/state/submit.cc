@@ -50,9 +50,9 @@ size_t most_bytes(std::string_view field) {
   return kMaxTextBytes;
 }
 
-Result check_text(std::string_view field, const std::string& text, size_t most) {
+// For a text that is too long or contains a zero byte.
+Result refuse_text(std::string_view field, const std::string& text, size_t most) {
   const bool long_one = text.size() > most;
-  if (!long_one && text.find('\0') == std::string::npos) return {};
   std::string what(field);
   std::replace(what.begin(), what.end(), '_', ' ');
   return refuse(E_XCE_INVALID,
@@ -65,8 +65,12 @@ Result check_texts(const Tables& tables, const JobSpec& spec) {
   Result result;
   const auto check = [&](const char* name, const auto& field) {
     if constexpr (std::is_same_v<std::decay_t<decltype(plain(field))>, std::string>)
-      if (result.status == 0 && !field.empty())
-        result = check_text(name, plain(field), tables.is_0_1() ? kMaxTextBytes : most_bytes(name));
+      if (result.status == 0 && !field.empty()) {
+        const std::string& text = plain(field);
+        const size_t most = tables.is_0_1() ? kMaxTextBytes : most_bytes(name);
+        if (text.size() > most || text.find('\0') != std::string::npos)
+          result = refuse_text(name, text, most);
+      }
   };
   each_field(spec, check);
   if (!spec.options.empty()) each_field(spec.options.get(), check);
@@ -174,6 +178,8 @@ Result check_dependencies(const Tables& tables, const JobSpec& spec) {
 
 // What the queue gives to jobs that ask for nothing of it, and whether it takes this one.
 Result settle_size(const Queue& queue, JobSpec& spec) {
+  if (spec.options.empty() && queue.default_memory_per_cpu_mb == 0 && queue.max_nodes == 0)
+    return {};  // as with most jobs
   JobOptions options = spec.options;
   if (options.tasks == 0 && options.tasks_per_host != 0)
     options.tasks = std::min(options.tasks_per_host, kMaxTasks / std::max(1U, spec.nodes)) *
@@ -259,26 +265,26 @@ Result add_jobs_0_1(ApplyContext& context, Job job, const std::vector<uint32_t>&
   result.count = static_cast<uint32_t>(std::max<size_t>(1, indices.size()));
   for (uint32_t i = 0; i < result.count; ++i) {
     if (!indices.empty()) job.array_index = indices[i];
-    context.touch(context.tables.jobs.add(job));
+    context.touch(context.tables.jobs.add(Job(job)));
   }
   context.tables.keys.add(job.spec, result.job, result.count);
   return result;
 }
 
-Result add_jobs(ApplyContext& context, const Identity& who, JobSpec spec) {
+// job: nothing but its spec is set.
+Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
+  JobSpec& spec = job.spec;
   const std::vector<uint32_t> indices = spec.array.get();
   spec.array.clear();
   if (spec.name.empty()) spec.name = default_name(spec);
   if (spec.nodes == 0) spec.nodes = 1;
   wait_for_calendar(context.now_ms, spec);
   const bool has_dependencies = !spec.dependencies.empty();
-  Job job;
   job.state = spec.hold ? JobState::kHeld : JobState::kPending;
   if (spec.hold) job.reason = "held at submission";
   job.why = spec.hold ? Why::kHeld : why_waits(spec, context.now_ms);
   job.submit_ms = context.now_ms;
   job.eligible_ms = spec.hold || has_dependencies ? 0 : context.now_ms;
-  job.spec = std::move(spec);
   if (!indices.empty()) {
     job.array_id = context.tables.jobs.next_id();
     job.array_index = indices[0];
@@ -355,7 +361,8 @@ Result settle_change(const Tables& tables, const Identity& who, uint32_t tasks, 
 
 Result submit(ApplyContext& context, const Command& command, const JobSpec& request) {
   const Tables& tables = context.tables;
-  JobSpec spec = request;
+  Job record;  // filled in place: a job is large, and each move of it slows a replay
+  JobSpec& spec = record.spec = request;
   if (spec.body == nullptr) spec.body = std::make_shared<const JobBody>();
   const bool for_ssh = tables.version >= kVersion04 && is_own_ssh_step(command.who, spec);
   if (Result r = for_ssh ? Result() : set_owner(command.who, spec); r.status) return r;
@@ -395,7 +402,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
       r.status)
     return r;
   const std::string warning = tables.version >= kVersion04 ? fit_warning(tables, spec) : "";
-  Result added = add_jobs(context, command.who, std::move(spec));
+  Result added = add_jobs(context, command.who, std::move(record));
   if (added.status == 0 && !warning.empty()) added.message = warning;
   return added;
 }

@@ -9,9 +9,9 @@ namespace {
 
 // Finds a key, whichever release stored it.
 template <typename Keys>
-auto look_up(Keys& keys, const std::string& key) {
+auto look_up(Keys& keys, const std::string& key, bool may_have_0_1) {
   const auto it = keys.find(hash128(key));
-  return it != keys.end() ? it : keys.find(key_hash_0_1(key));
+  return it != keys.end() || !may_have_0_1 ? it : keys.find(key_hash_0_1(key));
 }
 
 }  // namespace
@@ -19,7 +19,7 @@ auto look_up(Keys& keys, const std::string& key) {
 const SubmitKeys::Made* SubmitKeys::find(const std::string& user, const std::string& key) const {
   const auto keys = made_.find(user);
   if (keys == made_.end()) return nullptr;
-  const auto it = look_up(keys->second, key);
+  const auto it = look_up(keys->second, key, may_have_0_1_);
   return it == keys->second.end() ? nullptr : &it->second;
 }
 
@@ -38,7 +38,7 @@ void SubmitKeys::job_removed(const JobSpec& spec, uint32_t tasks, int64_t now_ms
   if (spec.submit_key.empty()) return;
   const auto keys = made_.find(spec.user);
   if (keys == made_.end()) return;
-  const auto it = look_up(keys->second, spec.submit_key);
+  const auto it = look_up(keys->second, spec.submit_key, may_have_0_1_);
   if (it == keys->second.end()) return;
   it->second.kept -= std::min(tasks, it->second.kept);
   if (it->second.kept == 0) restore_orphan({now_ms, spec.user, it->first});

@@ -12,6 +12,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -41,18 +42,26 @@ class SubmitKeys {
   void job_removed(const JobSpec& spec, uint32_t tasks, int64_t now_ms);
   void expire(int64_t now_ms);
 
-  using Keys = absl::btree_map<Hash128, Made>;
+  // The order of Hash128, in the form that is fastest to search. Every submission looks up a key.
+  struct Order {
+    using absl_btree_prefer_linear_node_search = std::true_type;
+    [[gnu::always_inline]] bool operator()(const Hash128& x, const Hash128& y) const {
+      return x.a != y.a ? x.a < y.a : x.b < y.b;
+    }
+  };
+  using Keys = absl::btree_map<Hash128, Made, Order>;
   const std::map<std::string, Keys>& all() const { return made_; }                       // by user
   const std::map<std::string, std::deque<Orphan>>& orphans() const { return orphans_; }  // by user
 
   // From a snapshot, in the order of all() and of orphans().
   void restore(const std::string& user, const Hash128& key, const Made& made) {
+    may_have_0_1_ = true;
     Keys& keys = made_[user];
     keys.insert(keys.end(), {key, made});
   }
   void restore_orphan(Orphan orphan);
   // New keys get the hash of release 0.1, and the orphans of all users share one queue, as there.
-  void use_rules_of_0_1() { is_0_1_ = true; }
+  void use_rules_of_0_1() { is_0_1_ = may_have_0_1_ = true; }
 
  private:
   // Leaves each user at most so many; the sum.
@@ -61,6 +70,7 @@ class SubmitKeys {
   std::map<std::string, Keys> made_;
   std::map<std::string, std::deque<Orphan>> orphans_;  // oldest first
   bool is_0_1_ = false;
+  bool may_have_0_1_ = false;  // keys with the hash of release 0.1
 };
 
 }  // namespace xce::state

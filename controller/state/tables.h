@@ -86,7 +86,7 @@ struct ApplyContext {
 
   void touch(Job& job) {
     job.modify_index = index;
-    jobs.insert(job.id);
+    jobs.insert(jobs.end(), job.id);  // mostly the highest
   }
   void touch(Host& host) {
     host.modify_index = index;

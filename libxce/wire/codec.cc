@@ -2,6 +2,7 @@
 
 #include <capnp/serialize.h>
 
+#include <algorithm>
 #include <cstring>
 #include <memory>
 #include <utility>
@@ -218,7 +219,8 @@ xce::Op read_op(Op::Reader from) {
 }
 
 std::string encode_entry(const xce::Entry& entry) {
-  capnp::MallocMessageBuilder message(8192);
+  // The first segment is zeroed, so it should not be much larger than the entry.
+  capnp::MallocMessageBuilder message(std::clamp<size_t>(256 * entry.commands.size(), 1024, 8192));
   auto root = message.initRoot<Entry>();
   root.setVersion(entry.version);
   root.setTimeMs(entry.time_ms);
@@ -243,11 +245,14 @@ xce::Entry decode_entry(std::string_view bytes) {
     entry.time_ms = root.getTimeMs();
     entry.commands.reserve(bounded(root.getCommands(), kMostItems<xce::JobSpec>, "commands"));
     for (auto from : root.getCommands()) {
-      auto to = read<xce::Command>(from);
+      xce::Command& to = entry.commands.emplace_back();  // in place: commands are large
+      read_fields(from, &to);
       to.client = {from.getClientIdHi(), from.getClientIdLo()};
-      to.who = read<xce::Identity>(from);
-      to.op = read_op(from.getOp());
-      entry.commands.push_back(std::move(to));
+      read_fields(from, &to.who);
+      if (const auto op = from.getOp(); op.isJobSubmit())
+        read_spec_into(op.getJobSubmit(), &to.op.emplace<xce::JobSpec>());
+      else
+        to.op = read_op(op);
     }
   });
   return entry;

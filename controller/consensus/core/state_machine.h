@@ -40,6 +40,10 @@ class StateMachine {
   // indexes of entries that are not proposals (barriers, configurations) are left out. `entry` is
   // valid during the call.
   virtual void apply(uint64_t index, uint64_t term, std::string_view entry) = 0;
+  // The same for an entry that an earlier run of this process has applied: only the state needs it.
+  virtual void replay(uint64_t index, uint64_t term, std::string_view entry) {
+    apply(index, term, entry);
+  }
   // The same for an entry that an operator has skipped: nothing of it is to be done.
   virtual void skip(uint64_t index, std::string_view entry) { (void)index, (void)entry; }
   // An entry in words for a person: what it asks for and whose it is.
