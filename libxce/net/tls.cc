@@ -579,6 +579,8 @@ absl::Status TlsSession::feed(std::string_view received, std::string* plain) {
     const int n = SSL_read(ssl, buffer, sizeof buffer);
     if (n <= 0) return failure(n);
     plain->append(buffer, static_cast<size_t>(n));
+    // Another read would only allocate a buffer to find that nothing is there.
+    if (BIO_ctrl_pending(bio_of(in_)) == 0 && SSL_has_pending(ssl) == 0) return absl::OkStatus();
   }
 }
 
