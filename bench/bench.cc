@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <ctime>
 #include <fstream>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -101,6 +102,21 @@ bool wait_whole(Client* client, milliseconds limit) {
       limit);
 }
 
+void wait_idle(Cluster* cluster) {
+  const auto used_us = [&] {
+    double sum = 0;
+    for (int node = 0; node < cluster->controllers(); ++node)
+      sum += cpu_us(cluster->controller(node).pid());
+    return sum;
+  };
+  const auto idle = [&] {
+    const double before = used_us();
+    std::this_thread::sleep_for(milliseconds(100));
+    return used_us() - before < 20'000;
+  };
+  wait_until(idle, milliseconds(30000));
+}
+
 size_t times_logged(Cluster* cluster, const std::string& words) {
   size_t times = 0;
   for (int node = 1; node <= cluster->controllers(); ++node) {
@@ -117,8 +133,8 @@ static void measure(Run* run) {
   } else if (run->settings.loaded_minutes != 0) {
     suspicions(run);
   } else {
-    for (auto* part :
-         {durable_writes, etcd_beside, slurm_beside, failovers, whole_jobs, many_jobs, recoveries})
+    for (auto* part : {durable_writes, etcd_beside, slurm_beside, failovers, whole_jobs, many_jobs,
+                       large_history, recoveries})
       part(run);
   }
   e2e::kill_descendants();
@@ -156,7 +172,7 @@ int main(int argc, char** argv) {
   app.add_option(
          "--only", only,
          "these rows: durable-write submissions kill stop cut term transfer running end-to-end "
-         "array memory listing kill-big recovery etcd slurm")
+         "array memory listing kill-big history recovery etcd slurm")
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);
   using xce::bench::Size;

@@ -66,6 +66,8 @@ double resident_bytes(pid_t pid);
 double cpu_us(pid_t pid);
 // Waits until every controller is connected to the primary and has nearly all of its log.
 bool wait_whole(Client* client, milliseconds limit);
+// Waits until the controllers use less than a fifth of a core.
+void wait_idle(Cluster* cluster);
 // How often these words stand in the logs of all controllers.
 size_t times_logged(Cluster* cluster, const std::string& words);
 
@@ -73,6 +75,7 @@ void durable_writes(Run* run);  // rows_write.cc
 void failovers(Run* run);       // rows_failover.cc
 void suspicions(Run* run);      // rows_failover.cc
 void many_jobs(Run* run);       // rows_queue.cc: memory, listing, failover with much memory
+void large_history(Run* run);   // rows_history.cc
 void whole_jobs(Run* run);      // rows_jobs.cc: submit -> running, end to end
 void many_hosts(Run* run);      // rows_hosts.cc
 void recoveries(Run* run);      // rows_recovery.cc

@@ -149,11 +149,21 @@ void puts(Run* run, Etcd* etcd, int leader) {
   many.what = "etcd: puts to the leader, 64 clients";
   many.value = kClients * each / since_us(begin) * 1e6;
   many.unit = "/s";
-  if (beside()->submissions_per_s > 0) {
-    many.ratio = many.value / beside()->submissions_per_s;
-    many.beside = absl::StrFormat("XCE's submissions, %.0f /s", beside()->submissions_per_s);
-  }
+  const double puts_per_s = many.value;
   run->report.add(std::move(many));
+  if (beside()->submissions_per_s == 0) return;
+
+  Row ours;
+  ours.id = "submissions-vs-etcd";
+  ours.what = "durable submissions, 64 clients, beside etcd";
+  ours.value = beside()->submissions_per_s;
+  ours.unit = "/s";
+  ours.beside = absl::StrFormat("etcd's puts without TLS, %.0f /s", puts_per_s);
+  ours.ratio = ours.value / puts_per_s;
+  ours.target = ">= 3 x";
+  ours.met = *ours.ratio >= 3;
+  ours.bound = "CPU time: the clients and three controllers share the cores";
+  run->report.add(std::move(ours));
 }
 
 // From the kill to the first put that the next leader acknowledges, for a client that gives each
@@ -199,7 +209,8 @@ void kills(Run* run, Etcd* etcd, const std::string& id, const std::string& timer
 }  // namespace
 
 void etcd_beside(Run* run) {
-  if (!run->settings.wants({"etcd", "etcd-write", "etcd-puts", "etcd-kill"})) return;
+  const bool wants_kills = run->settings.wants({"etcd", "etcd-kill"});
+  if (!wants_kills && !run->settings.wants({"etcd-write", "etcd-puts", "submissions"})) return;
   if (access("/usr/bin/etcd", X_OK) != 0) {
     run->report.skip("etcd", "etcd beside", "not installed: apt-get install etcd-server");
     return;
@@ -212,6 +223,7 @@ void etcd_beside(Run* run) {
       return;
     }
     puts(run, &etcd, leader);
+    if (!wants_kills) return;
     kills(run, &etcd, "etcd-kill", "timers as XCE's, 30/300 ms");
   }
   Etcd etcd(100, 1000);

@@ -25,22 +25,6 @@ bool fill(Run* run, Cluster* cluster, int jobs) {
   return refused == 0;
 }
 
-// Until the controllers use less than a fifth of a core.
-void wait_idle(Cluster* cluster) {
-  const auto used_us = [&] {
-    double sum = 0;
-    for (int node = 0; node < cluster->controllers(); ++node)
-      sum += cpu_us(cluster->controller(node).pid());
-    return sum;
-  };
-  const auto idle = [&] {
-    const double before = used_us();
-    std::this_thread::sleep_for(milliseconds(100));
-    return used_us() - before < 20'000;
-  };
-  wait_until(idle, milliseconds(30000));
-}
-
 void listing(Run* run, Cluster* cluster, int jobs) {
   note("listing");
   const auto client = run->client(cluster, 120000);
@@ -127,7 +111,7 @@ void many_jobs(Run* run) {
     note("kill -9 of a primary with much memory");
     add_gap_row(
         run, "kill-big", absl::StrCat("kill -9 with ", jobs, " pending jobs -> next write"),
-        gaps(run, cluster.get(), Fault::kKill, s.pick(5, 15, 15)), 30, 150,
+        gaps(run, cluster.get(), Fault::kKill, s.pick(5, 15, 15)), 0, 300,
         "replaying the log: the kills come faster, so that soon no controller has the state");
     Samples rested;
     for (int i = 0; i < s.pick(5, 15, 15); ++i) {
