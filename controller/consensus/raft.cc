@@ -12,7 +12,7 @@ namespace {
 
 constexpr unsigned kMaxInflightEntries = 8192;       // unacknowledged, to one follower
 constexpr size_t kMaxRecordBytes = size_t{4} << 20;  // of the log, at most
-// Every so many submissions go to all standbys at once, which shows whether a spare one is faster.
+// One submission in 16 goes to all standbys at once, which shows whether a spare one is faster.
 constexpr uint64_t kRaceEvery = 16;
 
 }  // namespace
