@@ -44,20 +44,29 @@ Job finished_job(JobId id, const std::shared_ptr<const JobBody>& body, std::mt19
   return job;
 }
 
-// Adds the jobs first..last to the history of a stopped controller.
-absl::Status fill_history(const std::string& data_dir, JobId first, JobId last) {
-  const auto store = history::Store::open(data_dir + "/history", /*max_jobs=*/0);
-  if (!store.ok()) return store.status();
+absl::Status write_jobs(history::Store* store, JobId first, JobId last) {
   const auto body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n./simulate\n", {}, {}});
   std::mt19937_64 random(first);
   std::vector<history::Row> rows;
   for (JobId id = first; id <= last; ++id) {
     rows.push_back({1, std::make_shared<const Job>(finished_job(id, body, &random))});
     if (rows.size() < kPageRows && id < last) continue;
-    if (absl::Status status = (*store)->write(rows, 1); !status.ok()) return status;
+    if (absl::Status status = store->write(rows, 1); !status.ok()) return status;
     rows.clear();
   }
-  return (*store)->sync();
+  return absl::OkStatus();
+}
+
+// Adds the jobs first..last to the history of a stopped controller. The newest ones are written as
+// a controller writes them, so that the store has the uncompacted files of one in use.
+absl::Status fill_history(const std::string& data_dir, JobId first, JobId last) {
+  constexpr JobId kNewest = 100'000;
+  const auto opened = history::Store::open(data_dir + "/history", /*max_jobs=*/0);
+  if (!opened.ok()) return opened.status();
+  history::Store* const store = opened->get();
+  absl::Status status = store->bulk_load([&] { return write_jobs(store, first, last - kNewest); });
+  if (status.ok()) status = write_jobs(store, last - kNewest + 1, last);
+  return status.ok() ? store->sync() : status;
 }
 
 struct PageKind {

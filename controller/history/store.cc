@@ -419,6 +419,15 @@ absl::Status Store::drop_shortened(const std::vector<Share>& shares, rocksdb::Wr
   return deleted.ok() ? absl::OkStatus() : failed("shorten", deleted.ToString());
 }
 
+absl::Status Store::bulk_load(const std::function<absl::Status()>& writes) {
+  rocksdb::Status status = db_->SetOptions({{"disable_auto_compactions", "true"}});
+  if (!status.ok()) return failed("configure", status.ToString());
+  const absl::Status written = writes();
+  status = db_->CompactRange(rocksdb::CompactRangeOptions(), nullptr, nullptr);
+  if (status.ok()) status = db_->SetOptions({{"disable_auto_compactions", "false"}});
+  return status.ok() ? written : failed("compact", status.ToString());
+}
+
 absl::Status Store::sync() {
   const rocksdb::Status status = db_->SyncWAL();
   return status.ok() ? absl::OkStatus() : failed("sync", status.ToString());

@@ -13,6 +13,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -55,6 +56,8 @@ class Store {
   // Writes the rows of whole entries, the last of them `upto`, in batches of a few MiB. Not yet
   // safe from a loss of power.
   absl::Status write(const std::vector<Row>& rows, Index upto);
+  // For benchmarks: calls `writes` with compactions switched off, and then compacts once.
+  absl::Status bulk_load(const std::function<absl::Status()>& writes);
   // Makes safe what was written.
   absl::Status sync();
   // The rows of every entry up to this one are there (apart from dropped ones).
