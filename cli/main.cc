@@ -1,10 +1,12 @@
 // xce: the tool with which people submit jobs and see what became of them. docs/reference/cli.md describes
 // every command.
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "cli/arguments.h"
 #include "cli/commands.h"
 #include "frontend/session/exit_code.h"
@@ -107,29 +109,8 @@ bool own_codes_early(const SplitArguments& split) {
   return split.command->own_codes() || std::count(split.own.begin(), split.own.end(), "--wait") > 0;
 }
 
-int run_main(std::vector<std::string> args) {
-  CLI::App app("Submit and manage jobs on an XCE cluster.", "xce");
-  GlobalOptions global;
-  Registry registry(&app);
-  register_submit(&registry);
-  register_alloc(&registry);
-  register_jobs(&registry);
-  register_top(&registry);
-  register_history(&registry);
-  register_wait(&registry);
-  register_logs(&registry);
-  register_control(&registry);
-  register_checkpoint(&registry);
-  register_queues(&registry);
-  register_reservations(&registry);
-  register_limits(&registry);
-  register_policies(&registry);
-  register_import(&registry);
-  register_cluster(&registry);
-  register_pki(&registry);
-  register_up(&registry);
-  register_down(&registry);
-  registry.add("version", "print the version of this program", "  xce version").run =
+void register_version(Registry* registry) {
+  registry->add("version", "print the version of this program", "  xce version").run =
       [](const Context& context) -> absl::StatusOr<int> {
     if (context.json)
       print_json(Json{{"version", std::string(kRelease)}});
@@ -137,8 +118,81 @@ int run_main(std::vector<std::string> args) {
       print(absl::StrCat("xce ", kRelease, "\n"));
     return kOk;
   };
-  register_setup(&registry);
-  register_doctor(&registry);
+}
+
+// Registering every option of every command takes as long as a request to the cluster, so a command
+// line is first tried with one group. A command that `names` omits still works, only more slowly.
+struct CommandGroup {
+  void (*add)(Registry*);
+  const char* names;
+};
+constexpr CommandGroup kGroups[] = {  // in the order of --help
+    {register_submit, "submit run"},
+    {register_alloc, "alloc"},
+    {register_jobs, "jobs job"},
+    {register_top, "top"},
+    {register_history, "history"},
+    {register_wait, "wait"},
+    {register_logs, "logs"},
+    {register_control, "kill hold release suspend resume requeue modify"},
+    {register_checkpoint, "checkpoint progress"},
+    {register_queues, "queues queue"},
+    {register_reservations, "reservation"},
+    {register_limits, "limits"},
+    {register_policies, "account qos license"},
+    {register_import, "import"},
+    {register_cluster, "hosts drain undrain host cluster"},
+    {register_pki, "pki join login"},
+    {register_up, "up"},
+    {register_down, "down"},
+    {register_version, "version"},
+    {register_setup, "setup"},
+    {register_doctor, "doctor"}};
+
+// The group of the first word that names a command, or nullptr.
+const CommandGroup* likely_group(const std::vector<std::string>& args) {
+  for (const std::string& word : args)
+    for (const CommandGroup& group : kGroups)
+      for (const absl::string_view name : absl::StrSplit(group.names, ' '))
+        if (name == word) return &group;
+  return nullptr;
+}
+
+int run_command(const Command& command, const GlobalOptions& global, const SplitArguments& split) {
+  const auto context = context_of(global, split);
+  if (!context.ok()) return fail(context.status(), command.own_codes());
+  const absl::StatusOr<int> code = command.run(*context);
+  return code.ok() ? *code : fail(code.status(), command.own_codes());
+}
+
+// Returns nullopt, and runs nothing, unless `args` is a valid command of this group. Help and usage
+// errors need all groups.
+std::optional<int> run_in_group(const CommandGroup& group, const std::vector<std::string>& args) {
+  CLI::App app("", "xce");
+  GlobalOptions global;
+  Registry registry(&app);
+  group.add(&registry);
+  add_global_options(&app, &global);
+  app.allow_extras();
+  const SplitArguments split = split_arguments(args, &registry);
+  if (split.command == nullptr) return std::nullopt;
+  try {
+    app.parse(std::vector<std::string>(split.own.rbegin(), split.own.rend()));
+  } catch (const CLI::ParseError&) {
+    return std::nullopt;
+  }
+  const Command* command = parsed_command(&registry);
+  if (command == nullptr || !app.remaining(true).empty()) return std::nullopt;
+  return run_command(*command, global, split);
+}
+
+int run_main(std::vector<std::string> args) {
+  if (const CommandGroup* group = likely_group(args))
+    if (const std::optional<int> code = run_in_group(*group, args)) return *code;
+  CLI::App app("Submit and manage jobs on an XCE cluster.", "xce");
+  GlobalOptions global;
+  Registry registry(&app);
+  for (const CommandGroup& group : kGroups) group.add(&registry);
   add_global_options(&app, &global);
   app.set_version_flag("--version", std::string("xce ") + kRelease);
   app.footer(kFooter);
@@ -179,10 +233,7 @@ int run_main(std::vector<std::string> args) {
   const std::string unknown = unknown_words(app.remaining(true), command, &registry);
   if (!unknown.empty()) return usage(unknown, own_codes_early(split));
   if (command == nullptr) return usage("no command; see 'xce --help'", false);
-  const auto context = context_of(global, split);
-  if (!context.ok()) return fail(context.status(), command->own_codes());
-  const absl::StatusOr<int> code = command->run(*context);
-  return code.ok() ? *code : fail(code.status(), command->own_codes());
+  return run_command(*command, global, split);
 }
 
 }  // namespace

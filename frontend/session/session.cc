@@ -1,11 +1,15 @@
 #include "frontend/session/session.h"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <map>
+#include <tuple>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -14,6 +18,7 @@
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/detached.h"
+#include "libxce/base/host_port.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/settings.h"
 
@@ -42,6 +47,7 @@ const char* next_step(absl::StatusCode code) {
 // silent or in trouble may tell later: then the connection waits for them.
 std::string unknown_name(const xce_client_config_t& config) {
   for (int i = 0; i < config.nmasters; ++i) {
+    if (in_addr numeric; inet_pton(AF_INET, config.masters[i], &numeric) == 1) return "";
     const auto answer = call_within(kNamesMs, [host = std::string(config.masters[i])] {
       addrinfo* found = nullptr;
       const int rc = getaddrinfo(host.c_str(), nullptr, nullptr, &found);
@@ -51,6 +57,37 @@ std::string unknown_name(const xce_client_config_t& config) {
     if (answer != EAI_NONAME) return "";
   }
   return config.masters[0];
+}
+
+// A redirect costs a second TLS handshake, so each command notes the primary for the next one. The
+// note is the target of a symbolic link in the user's runtime directory, which is never on a file
+// server. It only changes the order of the configured controllers. Empty: there is no directory.
+std::string primary_note_path() {
+  const char* const dir = std::getenv("XDG_RUNTIME_DIR");
+  return dir != nullptr && dir[0] == '/' ? absl::StrCat(dir, "/xce-primary") : "";
+}
+
+std::string noted_primary() {
+  char address[XCE_MAXHOSTNAME_LEN + 16];
+  const ssize_t size = readlink(primary_note_path().c_str(), address, sizeof address);
+  return size > 0 ? std::string(address, size) : "";
+}
+
+void note_primary(xcecli_ctx_t ctx) {
+  const std::string path = primary_note_path();
+  char address[XCE_MAXHOSTNAME_LEN + 16] = "";
+  xcecli_current_master(ctx, address, sizeof address);
+  if (path.empty() || noted_primary() == address) return;
+  unlink(path.c_str());
+  std::ignore = symlink(address, path.c_str());  // a failure only costs the next command time
+}
+
+void try_first(const std::string& address, xce_client_config_t* config) {
+  for (int i = 1; i < config->nmasters; ++i) {
+    if (address_text(config->masters[i], config->master_ports[i]) != address) continue;
+    std::swap(config->masters[0], config->masters[i]);
+    std::swap(config->master_ports[0], config->master_ports[i]);
+  }
 }
 
 }  // namespace
@@ -86,10 +123,12 @@ absl::Status Session::start() {
                                                ") does not resolve: correct it, or /etc/hosts or "
                                                "the name server"));
   if (connection_.patient) config->retry.max_retries = 1000 * 1000 * 1000;
+  try_first(noted_primary(), &*config);
   const int made = xcecli_ctx_init(&ctx_, &*config);
   if (made < 0) return error("cannot set up the connection", made);
   watcher_ = std::thread([this] { watch(); });
   const int rc = watched([](xcecli_ctx_t ctx) { return xcecli_start(ctx); });
+  if (rc >= 0 && config->nmasters > 1) note_primary(ctx_);
   if (rc < 0 && !connection_.any_controller) {
     return error(absl::StrCat(code_of(rc) == absl::StatusCode::kUnavailable ? "no primary at "
                                                                             : "cannot use ",

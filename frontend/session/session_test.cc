@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <cstdlib>
+#include <filesystem>
 
 #include "cli/repl/repl.h"
 #include "frontend/session/exit_code.h"
@@ -81,6 +83,44 @@ TEST(Session, AnUnknownOutcomeDecidesTheExitCodeOfSeveralWrites) {
   keep_failure(absl::UnknownError("second"), &kept);
   keep_failure(absl::UnavailableError("third"), &kept);
   EXPECT_EQ(kept, absl::UnknownError("second"));
+}
+
+class SessionWithRuntimeDir : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_NE(mkdtemp(dir_.data()), nullptr);
+    setenv("XDG_RUNTIME_DIR", dir_.c_str(), 1);
+  }
+  void TearDown() override {
+    unsetenv("XDG_RUNTIME_DIR");
+    std::filesystem::remove_all(dir_);
+  }
+  static bool connects(const MockMaster& first, const MockMaster& second) {
+    return Session::open(to(at(first.port()) + "," + at(second.port()))).ok();
+  }
+
+  std::string dir_ = testing::TempDir() + "/runtime.XXXXXX";
+  MockMaster primary_{all_but_hello(0)}, other_primary_{all_but_hello(0)};
+  MockMaster standby_{[this](const Seen&) { return client::redirect_to(primary_.port()); }};
+};
+
+TEST_F(SessionWithRuntimeDir, OnlyTheFirstCommandIsRedirected) {
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(connects(standby_, primary_));
+  EXPECT_EQ(standby_.count(Which::HELLO), 1u);
+}
+
+TEST_F(SessionWithRuntimeDir, ANotedPrimaryThatIsNotListedIsNotAsked) {
+  ASSERT_TRUE(connects(standby_, primary_));
+  const size_t hellos = primary_.count(Which::HELLO);
+  ASSERT_TRUE(connects(other_primary_, standby_));
+  EXPECT_EQ(primary_.count(Which::HELLO), hellos);
+}
+
+TEST_F(SessionWithRuntimeDir, ANotedPrimaryThatHasDiedIsReplaced) {
+  ASSERT_TRUE(connects(standby_, primary_));
+  primary_.kill();
+  ASSERT_TRUE(connects(other_primary_, primary_));
+  EXPECT_EQ(std::filesystem::read_symlink(dir_ + "/xce-primary"), at(other_primary_.port()));
 }
 
 TEST(Session, NobodyThereIsNoLeader) {
