@@ -3,6 +3,7 @@
 #include <capnp/serialize.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 
 #include "libxce/wire/codec.h"
@@ -66,10 +67,7 @@ void HollowHost::go_on() {
     for (client::Effect& effect : effects) carry_out(effect);
     more = !effects.empty();
   }
-  if (std::exchange(in_step_, state_.in_step()) != state_.in_step()) {
-    shared_->counts.in_step += in_step_ ? 1 : -1;
-    shared_->counts.joins += in_step_;
-  }
+  count(now);
   const int64_t next = std::min(
       {step_at_ms_, engine_.next_tick_ms(), ends_.empty() ? INT64_MAX : ends_.begin()->first});
   const auto tick = [](uv_timer_t* timer) {
@@ -80,11 +78,35 @@ void HollowHost::go_on() {
   uv_timer_start(&timer_, tick, std::max<int64_t>(1, next - now), 0);
 }
 
+void HollowHost::count(int64_t now_ms) {
+  HollowCounts& counts = shared_->counts;
+  if (std::exchange(in_step_, state_.in_step()) != state_.in_step()) {
+    counts.in_step += in_step_ ? 1 : -1;
+    counts.joins += in_step_;
+  }
+  counts.spares -= std::exchange(spares_, engine_.ready_spares());
+  counts.spares += spares_;
+  if (now_ms < lease_until_ms_) return;
+  ++counts.lost_leases;
+  lease_until_ms_ = INT64_MAX;
+}
+
 // ---- what worker/agent/connector.cc asks
 
 void HollowHost::fill_hello(wire::Op::Builder op) const {
   op.initHello().setRole(wire::Role::WORKER);
   op.getHello().setName(attrs_.name);
+}
+
+// As for a real worker, the lease counts from before the hello was sent.
+void HollowHost::take_hello(wire::HelloReply::Reader hello, int64_t sent_ms) {
+  confirm(hello.getOutboxApplied());
+  sent_report_ = 0;  // the others are sent again
+  const uint64_t generation = engine_.generation();
+  if (!hello.getJoined() || state_.joined() != generation) return;
+  count(steady_ms());
+  lease_until_ms_ = hello.getLeaseMs() == 0 ? INT64_MAX : sent_ms + hello.getLeaseMs();
+  shared_->counts.renewals += std::exchange(renewed_generation_, generation) != generation;
 }
 
 void HollowHost::next_step() {
@@ -93,12 +115,12 @@ void HollowHost::next_step() {
   switch (state_.next(steady_ms())) {
     case Step::kNone: step_at_ms_ = steady_ms() + state_.rest_ms(steady_ms()); return;
     case Step::kHello:
-      return call(Category::kRead, {[this](wire::Op::Builder op) { fill_hello(op); },
-                                    [this](wire::Body::Reader body, Outcome* outcome) {
-                                      outcome->joined = body.getHello().getJoined();
-                                      confirm(body.getHello().getOutboxApplied());
-                                      sent_report_ = 0;  // the others are sent again
-                                    }});
+      return call(Category::kRead,
+                  {[this](wire::Op::Builder op) { fill_hello(op); },
+                   [this, sent_ms = steady_ms()](wire::Body::Reader body, Outcome* outcome) {
+                     outcome->joined = body.getHello().getJoined();
+                     take_hello(body.getHello(), sent_ms);
+                   }});
     case Step::kJoin:
       return call(Category::kWrite, {[this](wire::Op::Builder op) {
                                        Join join{Role::kWorker, attrs_, id_};
@@ -181,6 +203,8 @@ void HollowHost::carry_out(client::Effect& effect) {
     made.reset(new client::Connection(shared_->loop, dial->connection, dial->to, shared_->names,
                                       tls_.get(), this));
     made->open();
+  } else if (const auto* greet = std::get_if<client::Greet>(&effect)) {
+    write(greet->connection, {client::kHelloSeq}, [this](wire::Op::Builder op) { fill_hello(op); });
   } else if (const auto* hang_up = std::get_if<client::HangUp>(&effect)) {
     if (const auto gone = connections_.extract(hang_up->connection)) gone.mapped()->close();
   } else if (const auto* send = std::get_if<client::Send>(&effect)) {
@@ -222,6 +246,10 @@ void HollowHost::on_failed(client::Connection* connection, int error) {
 }
 
 void HollowHost::on_frame(client::Connection* connection, client::Words words) {
+  if (engine_.is_spare(connection->id()) && !connection->still_trusted()) {
+    connection->close();
+    return on_failed(connection, ECONNABORTED);
+  }
   capnp::FlatArrayMessageReader message(
       kj::arrayPtr(reinterpret_cast<const capnp::word*>(words.data()), words.size()));
   const auto root = message.getRoot<wire::ServerMessage>();

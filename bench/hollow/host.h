@@ -20,6 +20,9 @@ struct HollowCounts {
   uint64_t joins = 0;        // with the state taken, of all hosts together
   uint64_t in_step = 0;      // hosts, now
   uint64_t connections = 0;  // that a controller has accepted
+  uint64_t spares = 0;       // spare connections that are ready, now
+  uint64_t renewals = 0;     // of a lease, counting only the first after each join
+  uint64_t lost_leases = 0;  // that expired before they were renewed
 };
 
 class HollowHost : private client::Connection::Events {
@@ -54,6 +57,8 @@ class HollowHost : private client::Connection::Events {
   void call(client::Category category, Call call);
   void write(client::ConnectionId to, const client::Envelope& envelope, const Fill& fill);
   void fill_hello(wire::Op::Builder op) const;
+  void take_hello(wire::HelloReply::Reader hello, int64_t sent_ms);
+  void count(int64_t now_ms);
   void observe(const Job& job);
   void report(NotifyKind kind, JobId job);
   void confirm(uint64_t seq);
@@ -67,6 +72,9 @@ class HollowHost : private client::Connection::Events {
   client::ReflectorState state_{1000};
   int64_t step_at_ms_;  // INT64_MAX: a step is under way
   bool in_step_ = false;
+  size_t spares_ = 0;                   // as last counted
+  int64_t lease_until_ms_ = INT64_MAX;  // INT64_MAX: it has none that could expire
+  uint64_t renewed_generation_ = 0;     // the connection on which it was last renewed
   std::map<client::ConnectionId, std::shared_ptr<client::Connection>> connections_;
   std::map<client::CallId, Call> calls_;
   wire::Body::Reader body_;  // of the reply that is being taken in

@@ -19,12 +19,15 @@ constexpr char kUsage[] =
     "usage: xce_hollow CONTROLLERS FIRST COUNT CPUS START_MS [PKI]\n"
     "Is the hosts hollowFIRST and so on, which start within START_MS. PKI: the folder of 'xce pki "
     "issue'.\n"
-    "Prints a line whenever one of these changes: hosts in step, joins, connections.\n";
+    "Prints a line whenever one of these changes: hosts in step, joins, connections,\n"
+    "spare connections, first lease renewals after a join, lost leases.\n";
 
 void tell_counts(uv_timer_t* timer) {
   static std::string told;
   const auto& counts = *static_cast<xce::bench::HollowCounts*>(timer->data);
-  const std::string line = absl::StrCat(counts.in_step, " ", counts.joins, " ", counts.connections);
+  const std::string line = absl::StrCat(counts.in_step, " ", counts.joins, " ", counts.connections,
+                                        " ", counts.spares, " ", counts.renewals, " ",
+                                        counts.lost_leases);
   if (std::exchange(told, line) != line) dprintf(1, "%s\n", line.c_str());
 }
 

@@ -24,7 +24,9 @@ client::ReplyHeader header_of(const service::Answer& answer) {
   header.index = answer.index;
   header.redirect = {answer.redirect_host, answer.redirect_port};
   header.message = answer.message;
+  header.spread_ms = answer.spread_ms;
   if (const auto* const hello = std::get_if<service::HelloBody>(&answer.body)) {
+    header.node = hello->node_id;
     header.applied = hello->applied;
     for (const auto& [host, port] : hello->members) header.members.push_back({host, port});
   }
@@ -77,11 +79,7 @@ void Context::on_event(client::ConnectionId id, const NetEvent& event) {
     engine_.closed(id, event.refused ? ECONNREFUSED : ECONNRESET, now_ms());
   } else if (event.kind == NetEvent::kUp) {
     network_->send(connections_.at(id), 0, ClientPreamble{who_});
-    service::Request hello;
-    hello.client = client_;
-    hello.seq = client::kHelloSeq;
-    hello.ask = service::OpCode::kHello;
-    send(id, std::move(hello));
+    carry_out(client::Greet{id});
   } else {
     answer_ = &std::any_cast<const ToClient>(&event.data)->answer;
     if (answer_->seq == client::kHelloSeq && answer_->status != 0 &&
@@ -125,6 +123,14 @@ void Context::carry_out(const client::Dial& dial) {
   connections_[dial.connection] =
       network_->dial(host_, dial.to.port, kPatience,
                      [this, id = dial.connection](const NetEvent& event) { on_event(id, event); });
+}
+
+void Context::carry_out(const client::Greet& greet) {
+  service::Request hello;
+  hello.client = client_;
+  hello.seq = client::kHelloSeq;
+  hello.ask = service::OpCode::kHello;
+  send(greet.connection, std::move(hello));
 }
 
 void Context::carry_out(const client::HangUp& hang_up) {

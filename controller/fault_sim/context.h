@@ -42,6 +42,7 @@ class Context {
   size_t under_way() const { return calls_.size(); }
   // Connections made so far: a daemon joins again when it has changed.
   uint64_t generation() const { return engine_.generation(); }
+  const client::Engine::Stats& stats() const { return engine_.stats(); }
 
  private:
   struct Call {
@@ -55,6 +56,7 @@ class Context {
   void on_event(client::ConnectionId id, const NetEvent& event);
   void carry_out_all();
   void carry_out(const client::Dial& dial);
+  void carry_out(const client::Greet& greet);
   void carry_out(const client::HangUp& hang_up);
   void carry_out(const client::Send& send);
   void carry_out(const client::Ping& ping);

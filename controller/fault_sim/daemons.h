@@ -30,6 +30,7 @@ class Daemon {
   }
   void stop() { stopped_ = true; }
   bool idle() const { return context_.under_way() == 0; }
+  uint64_t successors_followed() const { return context_.stats().successors; }
 
  protected:
   void next();

@@ -64,7 +64,7 @@ class HostSimulation {
     oracle_.set_observer([this](const Entry& entry, const state::Applied& applied) {
       checker_.applied(entry, applied);
     });
-    add_controllers();
+    add_controllers(/*large=*/seed % 3 == 0);
     for (int i = 1; i <= kComputeHosts; ++i)
       hosts_.push_back(std::make_unique<ComputeHost>(&site_, absl::StrCat("n", i)));
     scheduler_ = std::make_unique<Scheduler>(&world_, &network_, &oracle_, 0, site_.controllers);
@@ -104,7 +104,7 @@ class HostSimulation {
   }
 
  private:
-  void add_controllers() {
+  void add_controllers(bool large) {
     consensus::Options options;
     for (int id = 1; id <= site_.controllers; ++id)
       options.peers.push_back(
@@ -128,7 +128,7 @@ class HostSimulation {
             &world_, [this](const std::string& name) { power_cycle(site_.hosts.at(name)); });
       machines_.push_back(
           std::make_unique<Machine>(&world_, &network_, &oracle_, &acks_, options, false));
-      machines_.back()->set_service_options(service);
+      machines_.back()->set_service_options(large ? as_large_cluster(service) : service);
     }
   }
 

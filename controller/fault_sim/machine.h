@@ -27,6 +27,13 @@
 
 namespace xce::sim {
 
+// Gives a few hosts the reconnect spread of thousands, and so spare connections to the standbys.
+inline service::ServiceOptions as_large_cluster(service::ServiceOptions options) {
+  options.rejoin_at_once = 0;
+  options.rejoin_us = 100'000;
+  return options;
+}
+
 class Machine final : public consensus::StateMachine, public consensus::Listener {
  public:
   // options: for every start, until wipe(); self and peers are set. members_change: nodes may be

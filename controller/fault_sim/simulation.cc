@@ -52,6 +52,7 @@ class Simulation {
       options.join = id > controllers;
       machines_.push_back(
           std::make_unique<Machine>(&world_, &network_, &oracle_, &acks_, options, spares > 0));
+      if (seed % 3 == 0) machines_.back()->set_service_options(as_large_cluster({}));
     }
     admin_ = std::make_unique<Admin>(&world_, &machines_, controllers);
     const int candidates = controllers + spares;
@@ -223,6 +224,7 @@ class Simulation {
     report.member_changes = admin_->changes();
     report.stale_snapshot_answers = acks_.stale_snapshot_answers();
     for (const auto& user : users_) report.reads_and_writes += user->done();
+    for (const auto& daemon : daemons_) report.successors += daemon->successors_followed();
     report.simulated_s = static_cast<double>(world_.now()) / 1e9;
     report.healed_ms = healed_ms_;
     return report;

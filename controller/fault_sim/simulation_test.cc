@@ -31,9 +31,14 @@ TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
 
 TEST_F(SimulationTest, KeepsItsPromisesWithManySeeds) {
   uint64_t stale_snapshot_answers[2] = {};  // even seeds simulate standbys of release 0.3
-  for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); ++seed)
-    stale_snapshot_answers[seed % 2] += run(seed).stale_snapshot_answers;
+  uint64_t successors = 0;
+  for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); ++seed) {
+    const RunReport report = run(seed);
+    stale_snapshot_answers[seed % 2] += report.stale_snapshot_answers;
+    successors += report.successors;
+  }
   if (HasFailure()) return;
+  EXPECT_GE(successors, 20u) << "too few failovers use a spare connection";
   for (const uint64_t count : stale_snapshot_answers)
     EXPECT_GE(count, 5u) << "too few runs answer a snapshot after its sender's re-election";
 }

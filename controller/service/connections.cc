@@ -11,6 +11,8 @@
 namespace xce::service {
 namespace {
 
+constexpr uint64_t kAnnouncementPeriodsPerSpread = 5;  // 2 s for 10,000 hosts with TLS
+
 // A client id, or an operation id chosen by a caller, is private to that caller. Nobody else can
 // read the answers, use up the id, or have their writes mistaken for repetitions.
 ClientId session_key(const ClientId& id, const Identity& who) {
@@ -192,17 +194,42 @@ void Connections::announce_members() {
   std::vector<HostPort> current = members();
   if (current == announced_members_) return;
   announced_members_ = std::move(current);
-  for (const auto& [id, connection] : connections_) {
-    Request hello;
-    hello.conn = id;
-    hello.seq = connection.hello_seq;
-    hello.who = connection.who;
-    hello.ask = OpCode::kHello;
-    Answer again = node_->serving() ? replies_->answer_to(hello) : replies_->refusal_to(hello);
-    again.body = hello_body(hello);
-    again.counted = false;  // no request is in flight
-    replies_->post(std::move(again));
+  for (const auto& [id, connection] : connections_) answer_hello_again(id, connection);
+}
+
+// Workers of a large cluster keep a spare connection to each standby, and rejoin as soon as it
+// answers as the primary. The announcements are paced, so that users' requests get through too.
+void Connections::plan_announcements(uint64_t now_ms, uint32_t spread_ms) {
+  announcements_.clear();
+  if (spread_ms == 0) return;
+  for (const auto& [id, connection] : connections_)
+    if (connection.who->role == Role::kWorker) announcements_.emplace_back(now_ms, id);
+  const uint64_t period_ms = spread_ms / kAnnouncementPeriodsPerSpread;
+  for (size_t i = 0; i < announcements_.size(); ++i)
+    announcements_[i].first += period_ms * i / announcements_.size();
+}
+
+// An announcement needs no read barrier, because it renews no lease.
+void Connections::announce_primary(uint64_t now_ms) {
+  while (!announcements_.empty() && announcements_.front().first <= now_ms) {
+    const ConnId id = announcements_.front().second;
+    announcements_.pop_front();
+    const ConnectionInfo* const connection = find(id);
+    if (connection != nullptr && !connection->joined && node_->serving())
+      answer_hello_again(id, *connection);
   }
+}
+
+void Connections::answer_hello_again(ConnId id, const ConnectionInfo& connection) {
+  Request hello;
+  hello.conn = id;
+  hello.seq = connection.hello_seq;
+  hello.who = connection.who;
+  hello.ask = OpCode::kHello;
+  Answer again = node_->serving() ? replies_->answer_to(hello) : replies_->refusal_to(hello);
+  again.body = hello_body(hello);
+  again.counted = false;  // no request is in flight
+  replies_->post(std::move(again));
 }
 
 }  // namespace xce::service

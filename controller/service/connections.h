@@ -5,9 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "controller/consensus/replica.h"
@@ -73,11 +75,17 @@ class Connections {
   HelloReply hello_body(const Request& request) const;
   // If the set of controllers has changed, sends it to every connection.
   void announce_members();
+  // This node has become the primary. In a large cluster, schedules an announcement for each
+  // connected worker. spread_ms: see reconnect_spread_ms().
+  void plan_announcements(uint64_t now_ms, uint32_t spread_ms);
+  // Sends the announcements that are due.
+  void announce_primary(uint64_t now_ms);
 
  private:
   bool is_active_scheduler(const ConnectionInfo& connection) const;
   void count_watches(ConnectionInfo* connection, const std::string& user, size_t jobs);
   std::vector<HostPort> members() const;
+  void answer_hello_again(ConnId id, const ConnectionInfo& connection);
 
   const state::State* const state_;
   const consensus::Replica* const replica_;
@@ -88,6 +96,7 @@ class Connections {
   std::unordered_map<ConnId, ConnectionInfo> connections_;
   std::unordered_map<std::string, uint64_t> watches_;  // watched jobs per user
   std::vector<HostPort> announced_members_;
+  std::deque<std::pair<uint64_t, ConnId>> announcements_;  // by the time at which they are due
 };
 
 }  // namespace xce::service

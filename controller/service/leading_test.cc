@@ -18,7 +18,7 @@ constexpr uint64_t kHelloSeq = 77;
 
 class Leading : public ::testing::Test {
  protected:
-  Leading() {
+  explicit Leading(ServiceOptions options = {}) : options_(std::move(options)) {
     replica_.known.all.clear();
     replica_.later = [this](std::function<void()> job) { later_.push_back(std::move(job)); };
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };
@@ -86,7 +86,8 @@ class Leading : public ::testing::Test {
   state::State state_;
   FakeReplica replica_;
   std::vector<Outgoing> outgoing_;
-  Service service_{{},
+  const ServiceOptions options_;
+  Service service_{options_,
                    {[this] { return now_ms_ * 1000; }, [] { return int64_t{0}; }},
                    &state_,
                    &replica_,
@@ -115,6 +116,58 @@ TEST_F(Leading, WhoeverIsConnectedLearnsOfNewMembers) {
   pass(1);
   EXPECT_EQ(answers(1).back().status, E_XCE_REDIRECT);
   EXPECT_EQ(std::get<HelloBody>(answers(1).back().body).members.back().host, "c5");
+}
+
+TEST_F(Leading, ANewPrimaryOfASmallClusterAnnouncesNothing) {
+  is(NodeRole::kFollower, 2);
+  hello(1, Role::kWorker, "n1");
+  pass(1);
+  is(NodeRole::kLeader, 1);
+  pass(3);
+  EXPECT_EQ(answers(1).size(), 1u);
+}
+
+// Three hosts have a spread of 9 s, and their announcements are 600 ms apart.
+class LeadingALargeCluster : public Leading {
+ protected:
+  LeadingALargeCluster() : Leading(large()) {
+    is(NodeRole::kFollower, 2);
+    for (const ConnId conn : {1, 2, 3}) hello(conn, Role::kWorker, "n" + std::to_string(conn));
+    hello(4, Role::kUser, "ann");
+    pass(1);
+    outgoing_.clear();
+    is(NodeRole::kLeader, 1);
+    service_.turn();
+  }
+  static ServiceOptions large() {
+    ServiceOptions options;
+    options.rejoin_at_once = 0;
+    options.rejoin_us = 3'000'000;
+    return options;
+  }
+  size_t announcements() { return answers(1).size() + answers(2).size() + answers(3).size(); }
+};
+
+TEST_F(LeadingALargeCluster, ANewPrimaryAnnouncesItselfToOneWorkerAfterAnother) {
+  EXPECT_EQ(announcements(), 1u);
+  pass(1);
+  EXPECT_EQ(announcements(), 2u);
+  pass(5);
+  for (const ConnId conn : {1, 2, 3}) {
+    ASSERT_EQ(answers(conn).size(), 1u);
+    const Answer announcement = answers(conn)[0];
+    EXPECT_EQ(announcement.seq, kHelloSeq);
+    EXPECT_EQ(announcement.status, 0);
+    EXPECT_EQ(announcement.term, term_);
+    EXPECT_EQ(std::get<HelloBody>(announcement.body).lease_ms, 0u);
+  }
+  EXPECT_TRUE(answers(4).empty());
+}
+
+TEST_F(LeadingALargeCluster, AnnouncementsEndWithTheRole) {
+  is(NodeRole::kFollower, 2);
+  pass(5);
+  EXPECT_EQ(announcements(), 1u);
 }
 
 TEST_F(Leading, AListWaitsWhileThoseBeforeItHaveNotLeft) {

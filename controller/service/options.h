@@ -40,6 +40,7 @@ struct ServiceOptions {
   uint64_t first_query_id = 1;
   uint32_t operator_uid = 0;  // may change the membership and take backups, as root may
   uint32_t rejoin_us = 500;   // time that a new primary reserves for each returning worker
+  uint32_t rejoin_at_once = 100;  // number of hosts up to which a cluster has no spread
   HostNames login_hosts;      // see doubt_voucher() in rights.h
   push::HubOptions hub;
   // Hands a request to the site's submit filter, from which it comes in again. May be empty.
@@ -50,8 +51,8 @@ struct ServiceOptions {
 // would keep a new primary from serving anyone else, and would time out in its queue. All of them
 // must be back well within their lease.
 inline uint32_t reconnect_spread_ms(const ServiceOptions& options, size_t hosts) {
-  constexpr size_t kAtOnce = 100;
-  const size_t ms = (std::max(hosts, kAtOnce) - kAtOnce) * options.rejoin_us / 1000;
+  const size_t more_hosts = hosts - std::min<size_t>(hosts, options.rejoin_at_once);
+  const size_t ms = more_hosts * options.rejoin_us / 1000;
   return static_cast<uint32_t>(options.lease_ms == 0 ? ms
                                                      : std::min<size_t>(ms, options.lease_ms / 3));
 }

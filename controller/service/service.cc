@@ -336,6 +336,7 @@ void Service::role_changed(const RoleInfo& role) {
     writer_.restart_ticks(now_ms);
     scheduler_.mark_present(now_ms);
     reach_.on_became_primary(now_ms);
+    connections_.plan_announcements(now_ms, reconnect_spread_ms(options_, state_->hosts().size()));
   }
   if (was_serving && !serving()) {
     spdlog::warn("this node is no longer the primary");
@@ -370,6 +371,7 @@ bool Service::turn() {
   serve_queue(begin_us);
   writer_.propose(begin_us / 1000);
   reads_.start_barrier(begin_us, reconnect_spread_ms(options_, state_->hosts().size()));
+  connections_.announce_primary(begin_us / 1000);
   push::Hub::Out out = hub_.flush();
   for (push::Delivery& delivery : out.deliveries) replies_.post(std::move(delivery));
   for (ConnId conn : out.finished) replies_.post(CloseConn{conn, true, ""});

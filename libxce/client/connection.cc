@@ -57,6 +57,17 @@ void Connection::fail(int error) {
   events->on_failed(this, error);
 }
 
+std::shared_ptr<const net::TlsContext> Connection::current_context() {
+  std::string complaint;
+  auto context = credentials_->current(&complaint);
+  if (!complaint.empty()) log_line(XCE_LOG_WARN, complaint);
+  return context;
+}
+
+bool Connection::still_trusted() {
+  return tls_ == nullptr || (current_context() == context_ && tls_->outdated(*context_) == nullptr);
+}
+
 void Connection::open() {
   addresses_ = names_->known(peer_.host, peer_.port);
   connect_next();
@@ -151,10 +162,8 @@ void Connection::on_connect(uv_connect_t* request, int status) {
   }
   const auto self = c->shared_from_this();
   if (c->credentials_ != nullptr) {
-    std::string complaint;
-    auto context = c->credentials_->current(&complaint);
-    if (!complaint.empty()) log_line(XCE_LOG_WARN, complaint);
-    c->tls_ = std::make_unique<net::TlsSession>(std::move(context), net::TlsSession::Side::kClient);
+    c->context_ = c->current_context();
+    c->tls_ = std::make_unique<net::TlsSession>(c->context_, net::TlsSession::Side::kClient);
     c->write_raw(c->tls_->take_output());
   }
   if (c->events_ != nullptr) c->events_->on_connected(c);

@@ -45,6 +45,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // After EKEYREJECTED: the reason, for people.
   const std::string& rejection() const { return rejection_; }
 
+  // Whether a new handshake would accept the controller's certificate too: the TLS files are
+  // unchanged, and it has not expired. Always true without TLS.
+  bool still_trusted();
+
   // Starts to resolve and connect; on_connected or on_failed follows, never from inside this call.
   void open();
   // Sends bytes, in order. Only between on_connected and the end.
@@ -60,6 +64,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static void on_read(uv_stream_t* stream, ssize_t n, const uv_buf_t* buffer);
   static void on_written(uv_write_t* request, int status);
 
+  std::shared_ptr<const net::TlsContext> current_context();
   void connect_next();
   bool look_up_again();
   void drop_socket();
@@ -74,6 +79,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const uint64_t id_;
   const Address peer_;
   net::TlsCredentials* const credentials_;
+  std::shared_ptr<const net::TlsContext> context_;  // of the handshake
   std::unique_ptr<net::TlsSession> tls_;
   Events* events_;  // null when closed or failed
   net::Names* const names_;

@@ -29,7 +29,8 @@ Engine::Engine(Settings settings)
         return settings.retry;
       }()),
       random_(std::move(settings.random)),
-      next_op_seq_(settings.first_op_seq) {}
+      next_op_seq_(settings.first_op_seq),
+      spares_([this] { return random_(); }) {}
 
 // ---- calls --------------------------------------------------------------------------------------
 
@@ -80,6 +81,7 @@ void Engine::admit_writes() {
 
 // After each event: the next step of the calls that wait for a primary.
 void Engine::go_on() {
+  follow_successor();
   if (link_.serving) {
     while (!waiting_.empty()) send(*waiting_.begin(), link_.id);
   } else if (link_.id == 0 && !waiting_.empty() && races_.count(kForLink) == 0 &&
@@ -246,12 +248,15 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
 void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms) {
   now_ms_ = now_ms;
   if (reply.spread_ms != 0) spread_ms_ = reply.spread_ms;
+  if (reply.seq != kHelloSeq && is_spare(id)) return;
+  if (reply.seq == kHelloSeq && id != link_.id) consider_spare(id, reply);
   if (id == link_.id) {
-    if (reply.seq == kHelloSeq) {
-      learn(reply.members);  // they have changed
-    } else if (const auto call = in_flight_.find(reply.seq); call != in_flight_.end()) {
-      answered(call->second, reply);
+    if (reply.seq == kHelloSeq || !spares_planned_) {
+      learn(reply.members);  // they may have changed
+      plan_spares();
     }
+    if (const auto call = in_flight_.find(reply.seq); call != in_flight_.end())
+      answered(call->second, reply);
     link_.silent_ms = 0;
     link_.due = !in_flight_.empty();
   } else if (const auto visit = visits_.find(id); visit != visits_.end()) {
@@ -270,6 +275,7 @@ void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms)
 
 void Engine::closed(ConnectionId id, int error, int64_t now_ms) {
   now_ms_ = now_ms;
+  spares_.remove(id, /*refused=*/error == EKEYREJECTED, now_ms_);
   if (id == link_.id) {
     link_.broken = true;
     Outcome outcome;
@@ -293,14 +299,16 @@ void Engine::tick(int64_t now_ms) {
     Race& race = found->second;
     if (now_ms_ >= race.give_up_ms) {
       for (const auto& [id, target] : std::map<ConnectionId, Target>(race.running)) {
-        effects_.push_back(HangUp{id});
+        if (purpose == kForLink) spares_.remove(id, /*refused=*/false, now_ms_);
+        release(id);
         racer_failed(purpose, id, ETIMEDOUT);  // the last one ends the race
       }
     } else if (race.launched < race.targets.size() && now_ms_ >= race.next_launch_ms) {
-      launch(&race);
+      launch(purpose);
     }
   }
   watch_link();
+  tend_spares();
   for (const auto& [id, call] : std::map<ConnectionId, CallId>(visits_))
     if (now_ms_ >= calls_.at(call).visit_until_ms) visit_failed(id, xce_errname(ETIMEDOUT));
   for (auto it = calls_.begin(); it != calls_.end();) {
@@ -318,6 +326,7 @@ void Engine::stop(int64_t now_ms) {
   held_.clear();
   while (!calls_.empty()) end(calls_.begin()->first, -ECANCELED);
   races_.clear();
+  spares_.set_standbys({}, 0, now_ms_);
   link_ = {};
   hook_call_ = 0;
 }

@@ -15,6 +15,8 @@
 //   also asked, less and less often, when a write has waited for 250 ms and no call was answered.
 // - The workers of a large cluster must not all do that at the same moment. The primary tells them a
 //   spread: each waits a random part of it before it dials again, and is more patient with silence.
+// - Those workers also keep a spare connection to each standby (spares.h). A new primary announces
+//   itself on them, and a worker that gets the announcement rejoins at once, without a handshake.
 //
 // Two drivers run it: Loop (loop.h) over sockets, and the cluster simulation
 // (controller/fault_sim/context.h). A driver hands in each event, then carries out the effects in
@@ -35,12 +37,12 @@
 
 #include "libxce/client/address.h"
 #include "libxce/client/failover.h"
+#include "libxce/client/spares.h"
 #include "xce/client.h"
 
 namespace xce::client {
 
-using CallId = uint64_t;        // numbered by the engine, never 0
-using ConnectionId = uint64_t;  // likewise; 0: none
+using CallId = uint64_t;  // numbered by the engine, never 0
 
 // Sequence numbers of the requests that a driver composes by itself.
 inline constexpr uint64_t kHelloSeq = UINT64_MAX - 1;
@@ -84,6 +86,7 @@ struct ReplyHeader {
   uint64_t applied = 0;
   std::vector<Address> members;
   int64_t spread_ms = 0;  // 0: not said
+  uint64_t node = 0;      // of hello: the controller's id
 };
 
 struct CallResult {
@@ -101,6 +104,9 @@ struct CallResult {
 struct Dial {  // connect and say hello; its reply or closed() follows
   ConnectionId connection;
   Address to;
+};
+struct Greet {  // say hello again on a spare connection; its reply or closed() follows
+  ConnectionId connection;
 };
 struct HangUp {  // no event of the connection follows; it may have ended by itself
   ConnectionId connection;
@@ -125,7 +131,7 @@ struct LogLine {
   xce_log_level_t level;
   std::string text;
 };
-using Effect = std::variant<Dial, HangUp, Send, Ping, RunHook, EndCall, TellLoss, LogLine>;
+using Effect = std::variant<Dial, Greet, HangUp, Send, Ping, RunHook, EndCall, TellLoss, LogLine>;
 
 // ---- the engine ---------------------------------------------------------------------------------
 
@@ -140,9 +146,12 @@ class Engine {
   struct Stats {
     uint64_t retries = 0, reconnects = 0, rotations = 0, redirects = 0, exhaustions = 0,
              ff_dropped = 0, backoff_ms = 0;
+    uint64_t successors = 0;  // new primaries that were followed over a spare connection
   };
 
   explicit Engine(Settings settings);
+  Engine(const Engine&) = delete;
+  Engine& operator=(const Engine&) = delete;
 
   // Events. Every call ends with one EndCall, after stop() too.
   CallId begin(const NewCall& call, int64_t now_ms);
@@ -164,6 +173,10 @@ class Engine {
 
   ConnectionId primary_connection() const { return link_.serving ? link_.id : 0; }
   std::string primary() const;  // "host:port", or "" without a connection
+  // Before it hands in a reply on a spare, the driver checks that it would still accept that
+  // controller's certificate. If not, it closes the connection and calls closed().
+  bool is_spare(ConnectionId connection) const { return spares_.address_of(connection) != nullptr; }
+  size_t ready_spares() const { return spares_.ready(); }
   uint64_t generation() const { return generation_; }
   size_t writes_in_flight() const { return open_ops_.size(); }
   // In a large cluster: added to each time that a worker waits for the primary, or between hellos.
@@ -189,7 +202,7 @@ class Engine {
   struct Link {  // the connection to the primary
     ConnectionId id = 0;
     Target target;
-    uint64_t term = 0;
+    uint64_t term = 0, node = 0;
     bool serving = false;     // false: the hook runs
     bool broken = false;      // while the hook ran
     bool due = false;         // a reply is, or the answer to a ping
@@ -205,6 +218,10 @@ class Engine {
     std::map<ConnectionId, Target> running;
     int64_t next_launch_ms = 0, give_up_ms = 0;
     bool told = false;  // that nobody has answered yet: to a call whose time was up
+  };
+  struct Successor {  // a spare that says that it is the primary
+    ConnectionId connection = 0;
+    ReplyHeader hello;
   };
   // What a race is for: the next primary, the look whether a silent one has a successor, or the call
   // that visits any node.
@@ -238,7 +255,7 @@ class Engine {
   bool writes_stall() const;
   void probe();
   void start_race(Purpose purpose, std::vector<Target> targets, int64_t give_up_ms);
-  void launch(Race* race);
+  void launch(Purpose purpose);
   std::optional<Purpose> race_of(ConnectionId id) const;
   void race_answered(Purpose purpose, ConnectionId id, const ReplyHeader& reply);
   void racer_failed(Purpose purpose, ConnectionId id, int error);
@@ -249,6 +266,13 @@ class Engine {
   Address address_of(const Target& target) const;
   Target target_of(const Address& address) const;
   void learn(const std::vector<Address>& members);
+
+  // engine_spares.cc
+  void plan_spares();
+  void tend_spares();
+  void consider_spare(ConnectionId id, const ReplyHeader& hello);
+  void follow_successor();
+  void release(ConnectionId id);  // hangs up, unless it is a spare
 
   const std::vector<Address> candidates_;
   const FailoverConfig config_;
@@ -271,6 +295,9 @@ class Engine {
 
   Link link_;
   std::map<Purpose, Race> races_;
+  Spares spares_;  // they may take part in races
+  bool spares_planned_ = false;
+  std::optional<Successor> successor_;
   ConnectionId last_connection_ = 0;
   FailoverState failover_;
   uint64_t passes_ = 0;    // of the whole list without a primary, ever

@@ -55,7 +55,7 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
   const Decision d =
       decide_on(outcome_of(reply, Outcome::Kind::kHelloReply, target), &nobody, INT_MAX);
   if (d.action != Action::kProceed) {
-    effects_.push_back(HangUp{id});
+    release(id);
     note_attempt(target, d.fenced ? "is primary of an old term" : xce_errname(reply.status));
     if (d.action == Action::kReturn)
       while (!waiting_.empty()) end(*waiting_.begin(), d.result, &reply);
@@ -75,6 +75,9 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
   link_.id = id;
   link_.target = target;
   link_.term = reply.term;
+  link_.node = reply.node;
+  spares_.remove(id, /*refused=*/false, now_ms_);
+  plan_spares();
   hook_call_ = *waiting_.begin();
   effects_.push_back(RunHook{hook_call_});
 }
@@ -105,6 +108,7 @@ void Engine::leave_link() {
   if (link_.serving) effects_.push_back(TellLoss{});
   end_race(kForProbe);
   link_ = {};
+  plan_spares();
   for (const auto& [seq, id] : std::exchange(in_flight_, {})) {
     Call& call = calls_.at(id);
     call.seq = 0;
@@ -138,10 +142,12 @@ void Engine::heard(ConnectionId id, int64_t at_ms) {
 }
 
 int64_t Engine::next_tick_ms() const {
-  if (calls_.empty() && races_.empty())
-    return watches_idle_ && link_.serving
-               ? now_ms_ + kIdle.tick + (link_.due ? 0 : more_patience_ms())
-               : INT64_MAX;
+  if (calls_.empty() && races_.empty()) {
+    if (!link_.serving) return INT64_MAX;
+    const int64_t watch_ms =
+        watches_idle_ ? now_ms_ + kIdle.tick + (link_.due ? 0 : more_patience_ms()) : INT64_MAX;
+    return std::min(watch_ms, std::max(now_ms_ + 1, spares_.next_due_ms()));
+  }
   const bool backs_off = !waiting_.empty() && link_.id == 0 && races_.count(kForLink) == 0;
   if (backs_off && spread_ms_ != 0) return std::min(now_ms_ + kIdle.tick, failover_.not_before_ms);
   return backs_off ? std::min(now_ms_ + kBusy.tick, failover_.not_before_ms) : now_ms_ + kBusy.tick;
@@ -188,7 +194,7 @@ void Engine::probe() {
   targets.erase(std::remove(targets.begin(), targets.end(), link_.target), targets.end());
   if (targets.empty()) return;
   start_race(kForProbe, std::move(targets), now_ms_ + kProbeMs);
-  for (Race& race = races_.at(kForProbe); race.launched < race.targets.size();) launch(&race);
+  for (Race& race = races_.at(kForProbe); race.launched < race.targets.size();) launch(kForProbe);
 }
 
 // ---- races --------------------------------------------------------------------------------------
@@ -197,13 +203,20 @@ void Engine::start_race(Purpose purpose, std::vector<Target> targets, int64_t gi
   Race& race = races_[purpose];
   race.targets = std::move(targets);
   race.give_up_ms = give_up_ms;
-  launch(&race);
+  launch(purpose);
 }
 
-void Engine::launch(Race* race) {
-  const Target& target = race->targets[race->launched++];
-  race->next_launch_ms = now_ms_ + kStaggerMs + more_patience_ms();
-  race->running[++last_connection_] = target;
+void Engine::launch(Purpose purpose) {
+  Race& race = races_.at(purpose);
+  const Target& target = race.targets[race.launched++];
+  race.next_launch_ms = now_ms_ + kStaggerMs + more_patience_ms();
+  if (const ConnectionId spare = spares_.ready_to(address_of(target));
+      spare != 0 && purpose < kFirstCall) {
+    race.running[spare] = target;
+    effects_.push_back(Greet{spare});
+    return;
+  }
+  race.running[++last_connection_] = target;
   effects_.push_back(Dial{last_connection_, address_of(target)});
 }
 
@@ -220,7 +233,7 @@ void Engine::race_answered(Purpose purpose, ConnectionId id, const ReplyHeader& 
     // The same term is the same primary at another address: better only than a silent connection.
     const bool same = reply.term == link_.term && link_.silent_ms < kBusy.silence;
     if (reply.status != 0 || reply.term < link_.term || same) {
-      effects_.push_back(HangUp{id});
+      release(id);
       return racer_failed(purpose, id, ENOTCONN);
     }
     Outcome outcome;
@@ -242,13 +255,13 @@ void Engine::race_answered(Purpose purpose, ConnectionId id, const ReplyHeader& 
   if (outcome.has_hint && absl::c_any_of(race.running, names)) {
     // The primary is being connected to: to begin anew would make it and us slower when they are
     // slow already. The standby is asked again, since it may be elected meanwhile.
-    effects_.push_back(HangUp{id});
+    release(id);
     note_attempt(target, xce_errname(reply.status));
     race.targets.push_back(target);
     return;
   }
   if (waiting_.empty()) {
-    effects_.push_back(HangUp{id});
+    release(id);
     return end_race(purpose);
   }
   for (const auto& [loser, silent] : race.running) {
@@ -299,7 +312,7 @@ void Engine::race_failed(Purpose purpose, const Target& first) {
 void Engine::end_race(Purpose purpose) {
   const auto race = races_.find(purpose);
   if (race == races_.end()) return;
-  for (const auto& [id, target] : race->second.running) effects_.push_back(HangUp{id});
+  for (const auto& [id, target] : race->second.running) release(id);
   races_.erase(race);
 }
 

@@ -22,7 +22,9 @@ constexpr int64_t kPeaceMs = 6000, kEndMs = 60000;
 
 class World {
  public:
-  explicit World(uint64_t seed) : random_(seed), engine_(settings()) {
+  // spread_ms: not 0 for a worker of a large cluster, which keeps spare connections.
+  World(uint64_t seed, int64_t spread_ms)
+      : spread_ms_(spread_ms), random_(seed), engine_(settings()) {
     for (int64_t at = 0; at < kPeaceMs; at += below(400)) {
       this->at(at, [this] { call(below(3000) + 1); });
       this->at(at + below(400), [this] { fault(); });
@@ -53,7 +55,11 @@ class World {
     }
     ASSERT_TRUE(stopped_ || calls_.at(last_).result.status == 0) << "nobody serves";
     ASSERT_EQ(engine_.calls() + engine_.writes_in_flight(), 0u);
+    if (stopped_ || spread_ms_ == 0) return;
+    const auto is_open = [](const auto& line) { return line.second.open; };
+    ASSERT_EQ(std::count_if(lines_.begin(), lines_.end(), is_open), kNodes) << "one per controller";
   }
+  uint64_t successors() const { return engine_.stats().successors; }
 
  private:
   struct Node {
@@ -90,6 +96,9 @@ class World {
   void elect(int node) {
     primary_ = node;
     ++term_;
+    if (spread_ms_ == 0 || nodes_[node].dead || one_in(4)) return;
+    for (const auto& [id, line] : lines_)  // the announcement
+      if (line.open && line.greeted && line.node == node) answer(id, {kHelloSeq});
   }
   void fault() {
     if (now_ >= kPeaceMs) return;
@@ -136,6 +145,8 @@ class World {
     }
     reply.term = line.node == primary_ ? term_ : 0;
     reply.cluster_id = 1;
+    reply.node = line.node + 1;
+    reply.spread_ms = spread_ms_;
     line.back_ms = std::max(line.back_ms, now_ + delay());
     at(line.back_ms, [this, id, reply] {
       if (!lines_.at(id).open) return;
@@ -195,6 +206,10 @@ class World {
     lines_[dial.connection].node = dial.to.port;
     arrive(dial.connection, [this, id = dial.connection] { answer(id, {kHelloSeq}); });
   }
+  void take(const Greet& greet) {
+    ASSERT_TRUE(lines_.at(greet.connection).open && lines_.at(greet.connection).greeted);
+    arrive(greet.connection, [this, id = greet.connection] { answer(id, {kHelloSeq}); });
+  }
   void take(const HangUp& hang_up) { lines_.at(hang_up.connection).open = false; }
   void take(const Send& send) {
     Call& call = calls_.at(send.call);
@@ -239,6 +254,7 @@ class World {
   void take(const TellLoss&) {}
   void take(const LogLine&) {}
 
+  const int64_t spread_ms_;
   std::mt19937_64 random_;
   int64_t now_ = 0, tick_ms_ = INT64_MAX;
   std::multimap<int64_t, std::function<void()>> events_;
@@ -258,8 +274,19 @@ class World {
 TEST(EngineRandom, WhateverHappensEachCallEndsOnceAndWithTheTruth) {
   for (uint64_t seed = 1; seed <= 1000 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    World(seed).run();
+    World(seed, 0).run();
   }
+}
+
+TEST(EngineRandom, TheSameHoldsWithSpareConnections) {
+  uint64_t successors = 0;
+  for (uint64_t seed = 1; seed <= 1000 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    World world(seed, 400);
+    world.run();
+    successors += world.successors();
+  }
+  EXPECT_GE(successors, 100u);
 }
 
 }  // namespace

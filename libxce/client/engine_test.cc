@@ -50,6 +50,9 @@ class Driver {
     header.redirect = std::move(redirect);
     header.members = members_;
     header.spread_ms = spread_ms_;
+    header.cluster_id = cluster_id_;
+    for (const Dial& dial : dialled_)
+      if (dial.connection == connection) header.node = dial.to.port;
     engine_.received(connection, header, now_);
     look();
   }
@@ -103,14 +106,14 @@ class Driver {
 
   Engine engine_;
   int64_t now_ = 1000;
-  uint64_t term_ = 3, applied_ = 7;
+  uint64_t term_ = 3, applied_ = 7, cluster_id_ = 0;
   int64_t spread_ms_ = 0;
   std::vector<Address> members_;
   std::vector<Dial> dialled_;
   std::vector<Send> sent_;
   std::vector<EndCall> ended_;
   std::vector<RunHook> hooks_;
-  std::vector<ConnectionId> hung_up_;
+  std::vector<ConnectionId> greeted_, hung_up_;
   std::vector<std::string> log_;
   int pings_ = 0, losses_ = 0;
 
@@ -120,6 +123,7 @@ class Driver {
       std::visit([this](auto& each) { note(each); }, effect);
   }
   void note(const Dial& each) { dialled_.push_back(each); }
+  void note(const Greet& each) { greeted_.push_back(each.connection); }
   void note(const HangUp& each) { hung_up_.push_back(each.connection); }
   void note(const Send& each) { sent_.push_back(each); }
   void note(const Ping&) { ++pings_; }
@@ -142,6 +146,174 @@ TEST_F(EngineTest, AWorkerOfALargeClusterIsPatientAndWaitsForItsTurn) {
   EXPECT_EQ(dialled(), "a");
   pass(1);
   EXPECT_EQ(dialled(), "ab");
+}
+
+// ---- spare connections --------------------------------------------------------------------------
+
+TEST_F(EngineTest, OtherClientsKeepNoSpareConnections) {
+  call(Category::kConnect);
+  connect();
+  pass(600'000);
+  EXPECT_EQ(dialled(), "a");
+}
+
+// A worker with the primary a. It dials a missing spare after 8 s, and its turn comes after 2 s.
+class SparesTest : public EngineTest {
+ protected:
+  static constexpr int64_t kDialDelayMs = 8000, kTurnMs = 2000;
+
+  SparesTest() {
+    spread_ms_ = 4000;
+    cluster_id_ = 1;
+    call(Category::kConnect);
+    a_ = connect();
+  }
+  void open_spares() {
+    pass(kDialDelayMs - 1);
+    ASSERT_EQ(dialled(), "a");
+    pass(1);
+    ASSERT_EQ(dialled(), "abc");
+    b_ = dialled_[1].connection;
+    c_ = dialled_[2].connection;
+    for (const ConnectionId id : {b_, c_}) reply(id, kHelloSeq, E_XCE_REDIRECT, {"a", 1});
+    ASSERT_EQ(engine_.ready_spares(), 2u);
+  }
+  void announce(ConnectionId id) {
+    ++term_;
+    reply(id, kHelloSeq);
+  }
+
+  ConnectionId a_ = 0, b_ = 0, c_ = 0;
+};
+
+TEST_F(SparesTest, AreOnlyPingedWhileThePrimaryServes) {
+  open_spares();
+  pass(60'000);
+  EXPECT_EQ(pings_, 2);
+  reply(b_, kPingSeq, E_XCE_REDIRECT, {"a", 1});
+  EXPECT_EQ(dialled(), "abc");
+  EXPECT_TRUE(greeted_.empty()) << "a standby counts repeated hellos as hosts that are cut off";
+  EXPECT_TRUE(hung_up_.empty());
+}
+
+TEST_F(SparesTest, AnAnnouncementEndsTheWaitAndResendsTheWrite) {
+  open_spares();
+  const CallId write = call(Category::kWrite);
+  close(a_);
+  announce(c_);
+  hook_done();
+  EXPECT_EQ(engine_.primary(), "c:3");
+  EXPECT_EQ(engine_.generation(), 2u);
+  ASSERT_EQ(sent_.size(), 2u);
+  EXPECT_EQ(sent_[1].connection, c_);
+  EXPECT_TRUE(sent_[1].envelope.resent);
+  reply(c_, sent_[1].envelope.seq);
+  EXPECT_EQ(result_of(write)->status, 0);
+  EXPECT_EQ(dialled(), "abc");
+  pass(kDialDelayMs);
+  EXPECT_EQ(dialled(), "abca") << "the old primary gets a spare, and b keeps its own";
+}
+
+TEST_F(SparesTest, AnAnnouncementReplacesASilentPrimary) {
+  open_spares();
+  announce(b_);
+  EXPECT_TRUE(hung_up(a_));
+  EXPECT_EQ(losses_, 1);
+  call(Category::kRead);
+  hook_done();
+  EXPECT_EQ(engine_.primary_connection(), b_);
+  EXPECT_EQ(dialled(), "abc");
+}
+
+TEST_F(SparesTest, AnAnnouncementOfAnOldTermOrAnotherClusterIsIgnored) {
+  open_spares();
+  --term_;
+  reply(b_, kHelloSeq);
+  term_ = 100;
+  cluster_id_ = 2;
+  reply(c_, kHelloSeq);
+  EXPECT_EQ(engine_.primary_connection(), a_);
+  EXPECT_TRUE(hung_up(c_));
+}
+
+TEST_F(SparesTest, AnAnnouncementIsForgottenWithItsConnection) {
+  open_spares();
+  announce(b_);
+  close(b_);
+  call(Category::kRead);
+  EXPECT_TRUE(hooks_.size() == 1 && !engine_.is_spare(b_));
+}
+
+TEST_F(SparesTest, FindAPrimaryOfAnOlderReleaseThatAnnouncesNothing) {
+  open_spares();
+  call(Category::kRead);
+  close(a_);
+  pass(kTurnMs - 1);
+  EXPECT_TRUE(greeted_.empty());
+  pass(1);
+  reply(b_, kHelloSeq, E_XCE_REDIRECT, {"c", 3});
+  announce(c_);
+  hook_done();
+  EXPECT_EQ(greeted_, (std::vector<ConnectionId>{b_, c_}));
+  EXPECT_EQ(engine_.primary_connection(), c_);
+  EXPECT_EQ(dialled(), "abc");
+  EXPECT_FALSE(hung_up(b_));
+}
+
+TEST_F(SparesTest, ASearchKeepsItsConnectionsToStandbys) {
+  call(Category::kRead);
+  close(a_);
+  pass(kTurnMs);
+  const ConnectionId b = dialled_.back().connection;
+  reply(b, kHelloSeq, E_XCE_REDIRECT, {"c", 3});
+  connect();
+  EXPECT_EQ(engine_.ready_spares(), 1u);
+  EXPECT_FALSE(hung_up(b));
+}
+
+TEST_F(SparesTest, OneThatStaysSilentInASearchIsReplaced) {
+  open_spares();
+  call(Category::kRead, 60'000);
+  close(a_);
+  pass(kTurnMs + 3000);
+  EXPECT_TRUE(hung_up(b_));
+  EXPECT_FALSE(engine_.is_spare(b_));
+}
+
+TEST_F(SparesTest, NoneIsDialedWithoutAPrimary) {
+  close(a_);
+  pass(10 * kDialDelayMs);
+  EXPECT_EQ(dialled(), "a");
+}
+
+TEST_F(SparesTest, ALostOneIsDialedAgainAndARefusedOneMuchLater) {
+  pass(kDialDelayMs);
+  close(dialled_[1].connection, ECONNREFUSED);
+  reply(dialled_[2].connection, kHelloSeq, E_XCE_BUSY);
+  pass(kDialDelayMs);
+  ASSERT_EQ(dialled(), "abcb");
+  reply(dialled_.back().connection, kHelloSeq, E_XCE_NOMASTER);
+  pass(9 * kDialDelayMs - 1);
+  EXPECT_EQ(dialled(), "abcb");
+  pass(1);
+  EXPECT_EQ(dialled(), "abcbc");
+}
+
+TEST_F(SparesTest, FollowTheMembersAndSkipASecondAddressOfAController) {
+  open_spares();
+  members_ = {{"A", 1}, {"B", 2}, {"d", 4}};
+  reply(a_, kHelloSeq);
+  pass(kDialDelayMs);
+  ASSERT_EQ(dialled(), "abcABd");
+  reply(dialled_[3].connection, kHelloSeq);
+  for (const int i : {4, 5}) reply(dialled_[i].connection, kHelloSeq, E_XCE_REDIRECT, {"A", 1});
+  EXPECT_EQ(hung_up_, (std::vector<ConnectionId>{dialled_[3].connection, dialled_[4].connection}));
+  pass(100 * kDialDelayMs);
+  EXPECT_EQ(dialled(), "abcABd");
+  members_.pop_back();
+  reply(a_, kHelloSeq);
+  EXPECT_TRUE(hung_up(dialled_[5].connection));
+  EXPECT_EQ(engine_.ready_spares(), 2u);
 }
 
 // ---- writes: once, and their callers are told the truth -----------------------------------------

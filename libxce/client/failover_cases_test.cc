@@ -109,6 +109,7 @@ class Story {
   }
   void take(const EndCall& end) { result_ = end.result; }
   void take(const HangUp&) { failed_ms_ = now_; }
+  void take(const Greet&) { ADD_FAILURE() << "only workers of large clusters have spares"; }
   void take(const Ping&) {}
   void take(const TellLoss&) {}
   void take(const LogLine&) {}

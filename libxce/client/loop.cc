@@ -28,6 +28,7 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
   }
   if (reply.seq == kHelloSeq && from.getBody().isHello()) {
     const auto hello = from.getBody().getHello();
+    reply.node = hello.getNodeId();
     reply.applied = hello.getApplied();
     for (const auto node : hello.getMembers())
       if (node.getPort() != 0 && node.getHost().size() > 0)
@@ -81,7 +82,7 @@ int Loop::start(std::string hello, std::string ping) {
   std::lock_guard<std::mutex> lock(mu_);
   if (stopped_) return -ECANCELED;
   if (started_) return -EALREADY;
-  hello_ = std::string(net::kClientPreamble, net::kPreambleSize) + std::move(hello);
+  hello_ = std::move(hello);
   ping_ = std::move(ping);
   open_standard_files();  // libuv aborts when it is to close one of them
   if (const int rc = uv_loop_init(&uv_); rc != 0) return rc;
@@ -211,7 +212,9 @@ void Loop::close_all() {
   waker_.close();
 }
 
-void Loop::on_connected(Connection* connection) { connection->write(hello_); }
+void Loop::on_connected(Connection* connection) {
+  connection->write(std::string(net::kClientPreamble, net::kPreambleSize) + hello_);
+}
 
 void Loop::on_failed(Connection* connection, int error) {
   const ConnectionId id = connection->id();
@@ -242,6 +245,11 @@ void Loop::on_frame(Connection* connection, Words words) {
     connection->close();
     return on_failed(connection, EPROTO);
   }
+  if (look([id](const Engine& engine) { return engine.is_spare(id); }) &&
+      !connection->still_trusted()) {
+    connection->close();
+    return on_failed(connection, ECONNABORTED);
+  }
   if (reply.seq == kHelloSeq)
     // Names are looked up now, while there is time: the controller that is needed next may have
     // been the name server.
@@ -258,6 +266,11 @@ void Loop::carry_out(Dial& dial) {
       std::make_shared<Connection>(&uv_, dial.connection, dial.to, names_.get(), tls_.get(), this);
   connections_[dial.connection] = connection;
   connection->open();
+}
+
+void Loop::carry_out(Greet& greet) {
+  const auto connection = connections_.find(greet.connection);
+  if (connection != connections_.end()) connection->second->write(hello_);
 }
 
 void Loop::carry_out(HangUp& hang_up) {

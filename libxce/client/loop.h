@@ -99,6 +99,7 @@ class Loop final : public Connection::Events {
   void tick();
 
   void carry_out(Dial& dial);
+  void carry_out(Greet& greet);
   void carry_out(HangUp& hang_up);
   void carry_out(Send& send);
   void carry_out(Ping& ping);
