@@ -9,8 +9,10 @@
 #include <fstream>
 #include <thread>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "libxce/client/operations.h"
 
 namespace xce::bench {
@@ -162,11 +164,13 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--hosts", settings.hosts,
                  "instead of the other rows: clusters of 100, 1,000, ... up to so many hollow "
-                 "hosts; with --quick only the largest")
+                 "hosts; with --quick only the largest. Its rows for --only: " +
+                     absl::StrJoin(xce::bench::kHostRows, " "))
       ->check(CLI::Range(1, 50000));
   app.add_option("--waiting", settings.waiting_a_host,
-                 "with --hosts: jobs that wait, for each host")
-      ->check(CLI::Range(1, 1000))
+                 "with --hosts: pending jobs per host; with --only, the default is 0 unless the "
+                 "row 'memory' is selected")
+      ->check(CLI::Range(0, 1000))
       ->capture_default_str();
   app.add_option("--json", json, "write the rows to this file, too: a JSON list of the runs");
   app.add_option(
@@ -178,6 +182,14 @@ int main(int argc, char** argv) {
   using xce::bench::Size;
   settings.size = quick ? Size::kQuick : full ? Size::kFull : Size::kNormal;
   settings.only.insert(only.begin(), only.end());
+  if (settings.hosts != 0) {
+    for (const std::string& row : only)
+      if (!absl::c_linear_search(xce::bench::kHostRows, row))
+        return app.exit(CLI::ValidationError("--only", "--hosts has no row '" + row + "'"));
+    if (app.count("--waiting") == 0 && !settings.wants({"memory"})) settings.waiting_a_host = 0;
+    if (settings.waiting_a_host == 0 && settings.only.count("memory") != 0)
+      return app.exit(CLI::ValidationError("--waiting", "the row 'memory' needs pending jobs"));
+  }
 
   int errors = 0;
   std::string runs;

@@ -28,7 +28,7 @@ struct Settings {
   Size size = Size::kNormal;
   bool tls = false;
   int hosts = 0;  // hollow ones; then only their rows are measured
-  int waiting_a_host = 100;
+  int waiting_a_host = 100;    // 0: no jobs wait
   int loaded_minutes = 0;      // then only wrong suspicions are counted
   int spinners = 10;           // meanwhile, for each core
   std::set<std::string> only;  // ids of rows; empty: all
@@ -81,6 +81,11 @@ void many_hosts(Run* run);      // rows_hosts.cc
 void recoveries(Run* run);      // rows_recovery.cc
 void etcd_beside(Run* run);     // rows_etcd.cc
 void slurm_beside(Run* run);    // rows_slurm.cc
+
+// The rows of many_hosts(), as --only names them.
+inline constexpr const char* kHostRows[] = {"fill",        "memory",  "idle",  "start", "jobs",
+                                            "hosts",       "rest",    "kill",  "back",
+                                            "connections", "restart", "array", "round"};
 
 // What rows_write.cc found, for the rows that stand beside it; 0: not measured.
 struct Beside {

@@ -1,6 +1,10 @@
 // How costs grow with the size of a cluster: hollow hosts (hollow/host.h) with ten running jobs each,
 // and a hundred that wait.
+#include <fcntl.h>
 #include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <list>
 #include <sstream>
@@ -8,9 +12,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "bench/bench.h"
-#include "e2e/cluster/run.h"
 #include "libxce/client/operations.h"
 
 namespace xce::bench {
@@ -22,6 +26,7 @@ using absl::StrFormat;
 constexpr int kHostsAProcess = 5000;  // each may need three descriptors
 // Ten jobs of two processors leave one free on each host.
 constexpr int kRunningAHost = 10, kJobCpus = 2, kHostCpus = kRunningAHost * kJobCpus + 1;
+constexpr int kHostsWithSpares = 102;  // or more: see reconnect_spread_ms()
 constexpr int kLongS = 86400;
 constexpr milliseconds kLimit{100'000};
 
@@ -35,6 +40,25 @@ JobSpec sleeper(uint32_t cpus, int seconds, int tasks = 0) {
   return spec;
 }
 
+// Runs a program with these additional variables, and discards its output. Returns whether it
+// succeeded. Unlike e2e::run, this neither copies the benchmark's memory nor polls for the exit.
+bool run_to_exit(const std::vector<std::string>& args, const std::vector<std::string>& env) {
+  std::vector<char*> argv, envp;
+  for (const std::string& arg : args) argv.push_back(const_cast<char*>(arg.c_str()));
+  for (const std::string& entry : env) envp.push_back(const_cast<char*>(entry.c_str()));
+  for (char** entry = environ; *entry != nullptr; ++entry) envp.push_back(*entry);
+  argv.push_back(nullptr);
+  envp.push_back(nullptr);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
+  pid_t pid = 0;
+  const int error = posix_spawn(&pid, argv[0], &actions, nullptr, argv.data(), envp.data());
+  posix_spawn_file_actions_destroy(&actions);
+  int status = 0;
+  return error == 0 && waitpid(pid, &status, 0) == pid && status == 0;
+}
+
 class Scale {
  public:
   Scale(Run* run, Cluster* cluster, int hosts)
@@ -42,23 +66,25 @@ class Scale {
 
   void measure() {
     if (!start_hosts() || !start_jobs()) return;
-    add_waiting_jobs();
-    idle();
-    starts();
+    const Settings& settings = run_->settings;
+    if (settings.waiting_a_host != 0) add_waiting_jobs();
+    if (settings.wants({"idle"}) && wait_for_spares()) idle();
+    if (settings.wants({"start"})) starts();
     lists();
-    failovers();
-    add_waiting_arrays();
-    rounds();
+    if (settings.wants({"kill", "back", "connections", "restart"})) failovers();
+    if (settings.wants({"array", "round"})) add_waiting_arrays();
+    if (settings.wants({"round"})) rounds();
   }
 
  private:
   struct Counts {  // as xce_hollow prints them
-    int in_step = 0, joins = 0, connections = 0;
+    int in_step = 0, joins = 0, connections = 0, spares = 0, renewals = 0, lost_leases = 0;
   };
 
   // most: the target; 0: there is none.
   void add(const std::string& id, const std::string& what, double value, const char* unit,
            double most, const std::string& detail = "") {
+    if (!run_->settings.wants({id.c_str()})) return;
     Row row{StrCat(id, "-", hosts_), StrCat(hosts_, " hosts: ", what), value, unit, detail};
     if (most != 0) {
       row.target = StrCat("<= ", most, " ", unit);
@@ -84,10 +110,10 @@ class Scale {
     Counts sum;
     for (size_t i = 0; i < hollow_.size(); ++i) {
       const std::string lines = cluster_->log(StrCat("hollow", i));
-      Counts one;
-      std::istringstream(lines.substr(lines.rfind('\n', lines.size() - 2) + 1)) >> one.in_step >>
-          one.joins >> one.connections;
-      sum = {sum.in_step + one.in_step, sum.joins + one.joins, sum.connections + one.connections};
+      std::istringstream last(lines.substr(lines.rfind('\n', lines.size() - 2) + 1));
+      for (int* const total : {&sum.in_step, &sum.joins, &sum.connections, &sum.spares,
+                               &sum.renewals, &sum.lost_leases})
+        if (int one = 0; last >> one) *total += one;
     }
     return sum;
   }
@@ -108,6 +134,7 @@ class Scale {
 
   bool start_hosts() {
     const bool tls = run_->settings.tls;
+    note(StrCat("starting ", hosts_, " hosts"));
     for (int i = 0; i < hosts_; ++i) cluster_->certificate("worker", StrCat("hollow", i));
     for (int first = 0; first < hosts_; first += kHostsAProcess) {
       std::vector<std::string> argv = {e2e::find_program("bench/hollow/xce_hollow"),
@@ -124,6 +151,12 @@ class Scale {
         run_->failed("xce_hollow does not start");
     }
     return until("all hosts have joined", [&] { return counts().in_step == hosts_; });
+  }
+
+  // The steady state of a large cluster, in which each host has a connection to every controller.
+  bool wait_for_spares() {
+    const int spares = hosts_ < kHostsWithSpares ? 0 : hosts_ * (cluster_->controllers() - 1);
+    return until("all spare connections are open", [&] { return counts().spares >= spares; });
   }
 
   bool start_jobs() {
@@ -211,31 +244,50 @@ class Scale {
   }
 
   void lists() {
+    time_xce("jobs", 50);
+    time_xce("hosts", hosts_ <= 100 ? 20 : 50);
+    if (!run_->settings.wants({"rest"})) return;
+    const double us =
+        median_us({"/usr/bin/curl", "-sf", "-H", "Authorization: Bearer " + cluster_->api_token(),
+                   StrCat("http://", cluster_->api_address(), "/api/v1/jobs")});
+    add("rest", "first page over REST by curl, the whole process (p50)", us / 1000, "ms", 50);
+  }
+
+  // A standby is listed first. As in a login session, there is a runtime directory, in which the
+  // first command notes the primary. Without one, every command is redirected.
+  void time_xce(const char* command, double target_ms) {
+    if (!run_->settings.wants({command})) return;
     const e2e::ClientTls tls = cluster_->user_certificate();
-    const std::vector<std::string> env = {"XCE_MASTERS=" + cluster_->masters(),
-                                          "XCE_TLS_CA=" + tls.ca, "XCE_TLS_CERT=" + tls.cert,
-                                          "XCE_TLS_KEY=" + tls.key};
-    const auto time = [&](const char* id, const char* what, const std::string& program,
-                          const std::vector<std::string>& args) {
-      Samples samples;
-      for (int i = 0; i < 9; ++i) {
-        const auto begin = Clock::now();
-        if (e2e::run(program, args, env).code != 0) return run_->failed(StrCat(what, " failed"));
-        samples.add(since_us(begin));
-      }
-      add(id, StrCat(what, ", the whole process (p50)"), samples.quantile(0.5) / 1000, "ms", 50);
+    std::vector<std::string> masters;
+    for (int i = 1, last = primary(); i <= cluster_->controllers(); ++i)
+      masters.push_back(cluster_->address((last + i) % cluster_->controllers()));
+    const auto time_with = [&](const std::string& runtime_dir) {
+      return median_us({e2e::find_program("cli/xce"), command},
+                       {"XCE_MASTERS=" + absl::StrJoin(masters, ","), "XCE_TLS_CA=" + tls.ca,
+                        "XCE_TLS_CERT=" + tls.cert, "XCE_TLS_KEY=" + tls.key,
+                        "XDG_RUNTIME_DIR=" + runtime_dir});
     };
-    time("jobs", "xce jobs", "cli/xce", {"jobs"});
-    time("hosts", "xce hosts", "cli/xce", {"hosts"});
-    time("rest", "first page over REST by curl", "/usr/bin/curl",
-         {"-sf", "-H", "Authorization: Bearer " + cluster_->api_token(),
-          StrCat("http://", cluster_->api_address(), "/api/v1/jobs")});
+    const double us = time_with(cluster_->dir()), redirected_us = time_with("");
+    add(command, StrCat("xce ", command, ", the whole process (p50)"), us / 1000, "ms", target_ms,
+        StrCat(ms(redirected_us), " with a redirect"));
+  }
+
+  double median_us(const std::vector<std::string>& argv, const std::vector<std::string>& env = {}) {
+    Samples samples;
+    for (int i = 0; i < 21; ++i) {
+      const auto begin = Clock::now();
+      if (!run_to_exit(argv, env)) run_->failed(StrCat(argv[0], " ", argv[1], " failed"));
+      samples.add(since_us(begin));
+    }
+    return samples.quantile(0.5);
   }
 
   void failovers() {
     Samples writes, returns, restarts, loads;
     double connections = 0;
-    for (int i = 0; i < run_->settings.pick(2, 5, 15); ++i) {
+    const int kills = run_->settings.pick(2, 5, 15);
+    for (int i = 0; i < kills; ++i) {
+      if (!wait_for_spares()) return;
       const int node = primary();
       const Counts before = counts();
       auto begin = Clock::now();
@@ -243,13 +295,16 @@ class Scale {
       run_->submit_held(client_.get(), i);
       writes.add(since_us(begin));
       if (!until("all hosts are back", [&] {
-            return counts().joins >= before.joins + hosts_ && counts().in_step == hosts_;
+            const Counts now = counts();
+            return now.renewals >= before.renewals + hosts_ && now.in_step == hosts_;
           }))
         return;
       returns.add(since_us(begin));
+      note(StrCat("every host is back after ", ms(returns.us.back())));
       connections =
           std::max(connections, 1.0 * (counts().connections - before.connections) / hosts_);
       cluster_->controller(node).kill9();  // reaps it
+      if (i + 1 == kills && !run_->settings.wants({"restart", "array", "round"})) break;
       begin = Clock::now();
       if (!cluster_->start_controller(node).ok() || !wait_whole(client_.get(), kLimit))
         return run_->failed("a controller did not come back");
@@ -265,14 +320,18 @@ class Scale {
     const std::string of = StrCat(" (longest of ", writes.us.size(), ")");
     add("kill", "kill -9 -> first write" + of, writes.quantile(1) / 1000, "ms", 500,
         "p50 " + ms(writes.quantile(0.5)));
-    add("back", "kill -9 -> every host has joined" + of, returns.quantile(1) / 1e6, "s", 10,
-        StrCat(marked, " marked unreachable"));
+    const int lost_leases = counts().lost_leases;
+    add("back", "kill -9 -> every host has joined and renewed its lease" + of,
+        returns.quantile(1) / 1e6, "s", 5,
+        StrCat(lost_leases, " leases lost, ", marked, " hosts marked unreachable; ",
+               hosts_ * run_->settings.waiting_a_host, " jobs pending"));
     add("connections", "connections for that", connections, "a host", 2);
     add("restart", "restart of a controller until it votes" + of, restarts.quantile(1) / 1e6, "s",
         2,
         StrCat("p50 ", ms(restarts.quantile(0.5)), "; its state is loaded after ",
                ms(loads.quantile(1))));
     if (marked != 0) run_->failed("healthy hosts were marked unreachable");
+    if (lost_leases != 0) run_->failed("healthy hosts lost their leases");
   }
 
   void rounds() {
