@@ -6,16 +6,20 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cstdlib>
+#include <filesystem>
 #include <list>
 #include <sstream>
 #include <thread>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "bench/bench.h"
 #include "libxce/client/operations.h"
+#include "libxce/net/pki.h"
 
 namespace xce::bench {
 namespace {
@@ -28,7 +32,7 @@ constexpr int kHostsAProcess = 5000;  // each may need three descriptors
 constexpr int kRunningAHost = 10, kJobCpus = 2, kHostCpus = kRunningAHost * kJobCpus + 1;
 constexpr int kHostsWithSpares = 102;  // or more: see reconnect_spread_ms()
 constexpr int kLongS = 86400;
-constexpr milliseconds kLimit{100'000};
+constexpr milliseconds kLimit{180'000};
 
 JobSpec sleeper(uint32_t cpus, int seconds, int tasks = 0) {
   JobSpec spec;
@@ -132,10 +136,32 @@ class Scale {
     return result.job;
   }
 
+  // Makes one directory under `root` for each process, named after its first host.
+  bool issue_certificates(const std::string& root) {
+    std::vector<std::thread> threads;
+    for (int first = 0; first < hosts_; first += kHostsAProcess) {
+      const std::string dir = StrCat(root, "/", first);
+      std::filesystem::copy(cluster_->dir() + "/pki", dir);
+      threads.emplace_back([this, dir, first] {
+        for (int i = first; i < std::min(hosts_, first + kHostsAProcess); ++i)
+          if (const auto files = net::pki_issue(dir, {Role::kWorker, StrCat("hollow", i)});
+              !files.ok())
+            return run_->failed(files.status().ToString());
+      });
+    }
+    for (std::thread& thread : threads) thread.join();
+    return run_->errors == 0;
+  }
+
   bool start_hosts() {
     const bool tls = run_->settings.tls;
     note(StrCat("starting ", hosts_, " hosts"));
-    for (int i = 0; i < hosts_; ++i) cluster_->certificate("worker", StrCat("hollow", i));
+    // Issuing a certificate takes several syncs, so these are kept in memory until they are loaded.
+    std::string pki = "/dev/shm/xce-bench.XXXXXX";
+    if (tls && mkdtemp(pki.data()) == nullptr)
+      return run_->failed("cannot create a directory in /dev/shm"), false;
+    const absl::Cleanup remove_pki = [&] { e2e::remove_tree(pki); };
+    if (tls && !issue_certificates(pki)) return false;
     for (int first = 0; first < hosts_; first += kHostsAProcess) {
       std::vector<std::string> argv = {e2e::find_program("bench/hollow/xce_hollow"),
                                        cluster_->masters(),
@@ -143,7 +169,7 @@ class Scale {
                                        StrCat(std::min(kHostsAProcess, hosts_ - first)),
                                        StrCat(kHostCpus),
                                        StrCat(1000 + hosts_ * (tls ? 5 : 1))};
-      if (tls) argv.push_back(cluster_->dir() + "/pki");
+      if (tls) argv.push_back(StrCat(pki, "/", first));
       const std::string log = StrCat(cluster_->dir(), "/logs/hollow", hollow_.size(), ".log");
       // One thread does the handshakes of thousands of machines. They offer OpenSSL's default key
       // exchange, also where this machine prefers a costlier one.
@@ -160,6 +186,7 @@ class Scale {
   }
 
   bool start_jobs() {
+    note("starting their jobs");
     const auto begin = Clock::now();
     for (int i = 0; i < kRunningAHost; ++i) write(sleeper(kJobCpus, kLongS, hosts_));
     JobFilter running;
