@@ -235,6 +235,8 @@ bool looks_like_tls(std::string_view first_bytes) {
 // ---- context ------------------------------------------------------------------------------------
 
 TlsContext::TlsContext() {
+  // Freeing OpenSSL's tables at exit delays short commands, and detached threads may use them.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   ERR_clear_error();
   SSL_CTX* ctx = SSL_CTX_new(TLS_method());
   if (ctx == nullptr) std::abort();  // out of memory
