@@ -38,10 +38,10 @@ struct ServiceOptions {
   uint64_t tick_ms = 60000;        // interval of the entries that advance time while sessions exist
   uint64_t turn_budget_us = 4000;  // time for requests in one turn of the event loop
   uint64_t first_query_id = 1;
-  uint32_t operator_uid = 0;  // may change the membership and take backups, as root may
-  uint32_t rejoin_us = 500;   // time that a new primary reserves for each returning worker
+  uint32_t operator_uid = 0;      // may change the membership and take backups, as root may
+  uint32_t rejoin_us = 500;       // time that a new primary reserves for each returning worker
   uint32_t rejoin_at_once = 100;  // number of hosts up to which a cluster has no spread
-  HostNames login_hosts;      // see doubt_voucher() in rights.h
+  HostNames login_hosts;          // see doubt_voucher() in rights.h
   push::HubOptions hub;
   // Hands a request to the site's submit filter, from which it comes in again. May be empty.
   std::function<void(Request)> submit_filter;

@@ -85,7 +85,7 @@ TEST(Session, AnUnknownOutcomeDecidesTheExitCodeOfSeveralWrites) {
   EXPECT_EQ(kept, absl::UnknownError("second"));
 }
 
-class SessionWithRuntimeDir : public testing::Test {
+class SessionWithRuntimeDir : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_NE(mkdtemp(dir_.data()), nullptr);
@@ -99,7 +99,7 @@ class SessionWithRuntimeDir : public testing::Test {
     return Session::open(to(at(first.port()) + "," + at(second.port()))).ok();
   }
 
-  std::string dir_ = testing::TempDir() + "/runtime.XXXXXX";
+  std::string dir_ = ::testing::TempDir() + "/runtime.XXXXXX";
   MockMaster primary_{all_but_hello(0)}, other_primary_{all_but_hello(0)};
   MockMaster standby_{[this](const Seen&) { return client::redirect_to(primary_.port()); }};
 };
