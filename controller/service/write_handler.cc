@@ -240,9 +240,13 @@ void WriteHandler::add_own(Op op) {
 
 void WriteHandler::add_ticks(uint64_t now_ms) {
   if (common_version_ > state_->version()) add_own(Tick{});
-  if (now_ms - last_tick_ms_ < options_->tick_ms) return;
+  constexpr uint64_t kDeadlineTickMs = 10'000;
+  const uint64_t passed_ms = now_ms - last_tick_ms_;
+  if (passed_ms < std::min(options_->tick_ms, kDeadlineTickMs)) return;
+  const auto stats = state_->stats();
+  if (passed_ms < options_->tick_ms && stats.deadlines == 0) return;
   last_tick_ms_ = now_ms;
-  if (const auto stats = state_->stats(); stats.sessions + stats.deadlines > 0) add_own(Tick{});
+  if (stats.sessions + stats.deadlines > 0) add_own(Tick{});
 }
 
 // ---- cluster versions ---------------------------------------------------------------------------
