@@ -272,6 +272,8 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
 }
 
 void Service::replay(Index index, std::string_view bytes) {
+  // The entry is new, and the mark of applied entries is left over from another log.
+  if (serving()) return apply(index, bytes);
   Entry entry = *read_entry(index, bytes, /*skip=*/false);
   const uint64_t begin_us = time_.now_us();
   state::Applied applied = state_->replay(index, entry);

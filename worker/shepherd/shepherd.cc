@@ -80,6 +80,15 @@ uint64_t own_cpu_ms() {
          sysconf(_SC_CLK_TCK);
 }
 
+// A signal that came between two jobs was not meant for the second one.
+void discard_stop_signals() {
+  sigset_t set;
+  sigemptyset(&set);
+  for (int sig : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, sig);
+  const timespec at_once{};
+  while (sigtimedwait(&set, nullptr, &at_once) > 0) continue;
+}
+
 class Shepherd {
  public:
   // `may_continue`: this process can get further jobs.
@@ -709,6 +718,7 @@ int shepherd_main(const std::string& data_dir, const std::string& dir_name, int 
     job.reset();
     prctl(PR_SET_NAME, "xce-idle");
     job = wait_for_assignment(idle_queue, kIdleMs);
+    discard_stop_signals();
   }
   return 0;
 }
