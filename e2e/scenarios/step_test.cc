@@ -100,7 +100,7 @@ TEST_F(Step, RunsOnEachHostOfItsJob) {
   EXPECT_TRUE(absl::StrContains(elsewhere.err, "job 1 does not run on host 'host3'"))
       << elsewhere.err;
   EXPECT_TRUE(
-      absl::StrContains(xce({"run", "--job", "1", "-c", "2", "--", "true"}).err, "--cpus is for"));
+      absl::StrContains(xce({"run", "--job", "1", "-c", "2", "--", "true"}).err, "--cpus applies only to"));
   touch("stop");
   ASSERT_TRUE(reaches(1, XCE_JOB_COMPLETED));
   const Finished late = xce({"run", "--job", "1", "--", "true"});

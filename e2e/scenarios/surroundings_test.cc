@@ -57,7 +57,7 @@ TEST_F(Surroundings, LogsThatNobodyReadsStopNobody) {
   ASSERT_TRUE(cluster_->start_controller(first).ok());
   // It says something again.
   EXPECT_TRUE(wait_until([&] { return xce({"cluster", "transfer"}).code == 0; }, kLimit));
-  EXPECT_TRUE(logs(absl::StrCat("controller", next + 1), "lines are missing here"));
+  EXPECT_TRUE(logs(absl::StrCat("controller", next + 1), "log lines were dropped"));
 }
 
 TEST_F(Surroundings, AControllerWithLittleMemoryTakesNoMoreJobsAndSaysSo) {

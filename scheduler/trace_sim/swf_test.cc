@@ -50,8 +50,8 @@ TEST(Swf, LeavesOutWhatIsNoWholeJobAndCountsIt) {
 
 TEST(Swf, ErrorsNameFileLineAndField) {
   const std::pair<const char*, const char*> cases[] = {
-      {"", "t.swf: no job"},
-      {"; only a comment\n;\n;;;", "t.swf: no job"},
+      {"", "t.swf: the trace contains no job"},
+      {"; only a comment\n;\n;;;", "t.swf: the trace contains no job"},
       {"; x\n1 2 3\n", "t.swf line 2: 3 fields where a job has 18"},
       {"hello", "t.swf line 1: 1 field where"},
       {"1 0 -1 abc 4 -1 -1 -1 -1 -1 1 -1 -1 -1 -1 -1 -1 -1",
