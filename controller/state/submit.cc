@@ -362,7 +362,7 @@ Result settle_change(const Tables& tables, const Identity& who, uint32_t tasks, 
 Result submit(ApplyContext& context, const Command& command, const JobSpec& request) {
   const Tables& tables = context.tables;
   Job record;  // filled in place: a job is large, and each move of it slows a replay
-  JobSpec& spec = record.spec = request;
+  JobSpec& spec = record.spec = JobSpec(request);  // assigned strings would get spare capacity
   if (spec.body == nullptr) spec.body = std::make_shared<const JobBody>();
   const bool for_ssh = tables.version >= kVersion04 && is_own_ssh_step(command.who, spec);
   if (Result r = for_ssh ? Result() : set_owner(command.who, spec); r.status) return r;
