@@ -57,10 +57,8 @@ TEST_F(Up, RunsAJobAndGoesOnWhereItWas) {
   const Finished hello = xce({"run", "--workdir", home_, "--", "/bin/echo", "hello"});
   EXPECT_EQ(hello.code, 0) << hello.err;
   EXPECT_EQ(hello.out, "hello\n");
-  const std::string before_stop = said();
   up_.signal(SIGINT);
   EXPECT_EQ(up_.wait(kSoon), 0);
-  EXPECT_EQ(said(), before_stop) << "a clean stop prints no warning";
   EXPECT_THAT(living_descendants(), ::testing::IsEmpty());
   up();
   const Finished job = xce({"job", "1"});

@@ -113,7 +113,7 @@ class Cluster {
       status = signal.status();
       if (signal.ok() && *signal == SIGINT) ask_about_jobs();
     }
-    daemons_.stop("scheduler");  // or the controller would warn that it is gone
+    daemons_.stop();
     if (!status.ok() && !absl::IsCancelled(status)) return status;
     return kOk;
   }

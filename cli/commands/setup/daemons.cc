@@ -4,7 +4,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -143,9 +142,7 @@ absl::StatusOr<int> Daemons::run() {
   }
 }
 
-void Daemons::stop(const std::string& last) {
-  std::stable_partition(daemons_.begin(), daemons_.end(),
-                        [&last](const Daemon& daemon) { return daemon.name == last; });
+void Daemons::stop() {
   while (!daemons_.empty()) {
     Daemon& daemon = daemons_.back();
     const long long end = steady_ms() + kStopMs;

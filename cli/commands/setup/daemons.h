@@ -38,9 +38,8 @@ class Daemons {
   absl::StatusOr<int> run();
   // The next signal that ends a command. 0: there was none within `ms`, or a daemon has ended.
   int wait_signal(int ms);
-  // Sends SIGTERM to each, and SIGKILL after 20 s. The order is the reverse of their start, except
-  // that the daemon named `last` is stopped last.
-  void stop(const std::string& last);
+  // SIGTERM to each, the last one first, and after 20 s SIGKILL.
+  void stop();
 
  private:
   struct Daemon {
