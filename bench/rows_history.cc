@@ -182,7 +182,8 @@ void large_history(Run* run) {
   const auto large = small ? grow_and_read(run, cluster.get(), kFewer, more) : std::nullopt;
   if (!large) return;
   add_growth_row(
-      run, {"history-time", absl::StrCat("that page with ", more, " jobs"), large->slowest_ms, "ms"},
+      run,
+      {"history-time", absl::StrCat("that page with ", more, " jobs"), large->slowest_ms, "ms"},
       small->slowest_ms);
   add_growth_row(run,
                  {"history-memory", absl::StrCat("memory of the controller with ", more, " jobs"),
