@@ -12,7 +12,7 @@ class StartingTest(ClusterTest):
         prolog.write_text(f"#!/bin/sh\nuntil [ -e {HOME}/go ]; do sleep 0.05; done\n")
         prolog.chmod(0o755)
         self.start_worker("n1", f"--prolog={prolog}")
-        job = self.submit("--cpus 2 -- sleep 600")
+        job = self.submit("--cpus 2 --hosts n1 -- sleep 600")
         self.addCleanup((HOME / "go").touch)
         self.wait_for_state(job, "STARTING")
         srun = f"srun --jobid {job} --overlap"
@@ -22,6 +22,25 @@ class StartingTest(ClusterTest):
         (HOME / "go").touch()
         wait_until("the step", lambda: "exit" in (HOME / "out").read_text())
         self.assertEqual((HOME / "out").read_text(), "ran\nexit 0\n")
+
+    def test_xce_run_inside_a_starting_job_waits(self) -> None:
+        prolog = TOP / "prolog2"
+        prolog.write_text(f"#!/bin/sh\nuntil [ -e {HOME}/go2 ]; do sleep 0.05; done\n")
+        prolog.chmod(0o755)
+        self.start_worker("n2", f"--prolog={prolog}")
+        job = self.submit("--hosts n2 -- sleep 600")
+        self.addCleanup((HOME / "go2").touch)
+        self.wait_for_state(job, "STARTING")
+        self.sh("touch out2 calls")
+        inside = f"XCE_JOB_ID={job} XCE_ATTEMPT=1 strace -f -e trace=clock_nanosleep -o calls"
+        self.sh(
+            f"(set +e; {inside} xce run --quiet --job {job} -- echo ran; echo exit $?) > out2 2>&1 &"
+        )
+        out, calls = HOME / "out2", HOME / "calls"
+        wait_until("a refusal", lambda: "sleep" in calls.read_text() or "exit" in out.read_text())
+        (HOME / "go2").touch()
+        wait_until("the step", lambda: "exit" in out.read_text())
+        self.assertEqual(out.read_text(), "ran\nexit 0\n")
 
 
 if __name__ == "__main__":

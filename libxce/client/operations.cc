@@ -2,9 +2,12 @@
 
 #include <capnp/message.h>
 
+#include <chrono>
 #include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -61,7 +64,9 @@ uint32_t own_attempt_of(JobId job) {
   return inside ? attempt : 0;
 }
 
-int submit(xcecli_ctx_t ctx, const JobSpec& spec, Result* result) {
+// *too_early: the request came from inside a job that the controllers still count as STARTING, and
+// may be sent again.
+int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too_early) {
   if (spec.body != nullptr && spec.body->script.size() > XCE_MAX_SCRIPT_BYTES)
     return refuse(-E_XCE_INVALID, absl::StrCat("the script has ", spec.body->script.size(),
                                                " bytes, the limit is ", XCE_MAX_SCRIPT_BYTES,
@@ -95,7 +100,20 @@ int submit(xcecli_ctx_t ctx, const JobSpec& spec, Result* result) {
     last_error()->outcome = XCE_APPLIED;
   }
   if (rc == 0 && result != nullptr) *result = std::move(made);
+  *too_early = rc == -E_XCE_INVALID && attempt != 0 && !op.chosen &&
+               std::strstr(last_error()->message, " is STARTING: ") != nullptr;
   return rc;
+}
+
+// A script runs before the controllers have the report of its start, so its first step waits.
+int submit(xcecli_ctx_t ctx, const JobSpec& spec, Result* result) {
+  constexpr int kFirstPauseMs = 4, kLastPauseMs = 4096;
+  for (int pause_ms = kFirstPauseMs;; pause_ms *= 2) {
+    bool too_early = false;
+    const int rc = submit_once(ctx, spec, result, &too_early);
+    if (!too_early || pause_ms > kLastPauseMs) return rc;
+    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+  }
 }
 
 int take_page(Reply reply, JobPage* out) {
