@@ -33,9 +33,8 @@ class StartingTest(ClusterTest):
         self.wait_for_state(job, "STARTING")
         self.sh("touch out2 calls")
         inside = f"XCE_JOB_ID={job} XCE_ATTEMPT=1 strace -f -e trace=clock_nanosleep -o calls"
-        self.sh(
-            f"(set +e; {inside} xce run --quiet --job {job} -- echo ran; echo exit $?) > out2 2>&1 &"
-        )
+        step = f"xce run --quiet --job {job} -- echo ran"
+        self.sh(f"(set +e; {inside} {step}; echo exit $?) > out2 2>&1 &")
         out, calls = HOME / "out2", HOME / "calls"
         wait_until("a refusal", lambda: "sleep" in calls.read_text() or "exit" in out.read_text())
         (HOME / "go2").touch()
