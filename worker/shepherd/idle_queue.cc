@@ -2,11 +2,13 @@
 
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <cstring>
 #include <utility>
+#include <vector>
 
 namespace xce::worker {
 namespace {
@@ -59,6 +61,17 @@ bool make_socket_pair(UniqueFd* first, UniqueFd* second) {
 }  // namespace
 
 IdleQueue::IdleQueue() { make_socket_pair(&entrance_, &exit_); }
+
+IdleQueue::~IdleQueue() {
+  std::vector<pid_t> idle;
+  // Closing a shepherd's socket ends its wait.
+  for (std::string pid; receive_with_descriptor(exit_.get(), &pid);)
+    idle.push_back(static_cast<pid_t>(std::strtol(pid.c_str(), nullptr, 10)));
+  exit_.reset();
+  int left_ms = 500;
+  for (const pid_t pid : idle)
+    while (waitpid(pid, nullptr, WNOHANG) == 0 && left_ms-- > 0) usleep(1000);
+}
 
 pid_t IdleQueue::assign(const std::string& dir_name, int status_fd) {
   std::string pid;

@@ -17,6 +17,10 @@ namespace xce::worker {
 class IdleQueue {
  public:
   IdleQueue();
+  // Waits up to half a second for the idle shepherds to exit, so that none outlives the worker.
+  ~IdleQueue();
+  IdleQueue(const IdleQueue&) = delete;
+  IdleQueue& operator=(const IdleQueue&) = delete;
 
   // The descriptor that shepherds inherit and pass to wait_for_assignment(); -1 if there is none.
   int entrance() const { return entrance_.get(); }
