@@ -411,7 +411,6 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
     fail("the job has neither a script nor a command", 1);
     return;
   }
-  program_ = program_of(spec, job_dir);
   int sockets[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0) {
     fail(with_errno("cannot start the job on host " + spec.host, errno), 1);
@@ -421,6 +420,7 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
       spec.run_as && spec.uid != 0 && spec.max_processes != 0 && !cgroup.limits_processes();
   FirstProcess first{spec,     job_dir,   cgroup.rules_devices(), cgroup.procs_files(),
                      getpid(), sockets[1]};
+  program_ = first.command.program;
   bool entered = false;
   const pid_t pid = spec.pam_service.empty() ? cgroup.fork_into(&entered) : fork();
   if (pid == 0) {
