@@ -14,7 +14,7 @@ import (
 // before in use.
 func newCertificate(cert, key string, log *zap.Logger) (*outside.File[*tls.Certificate], error) {
 	if info, err := os.Stat(key); err == nil && info.Mode().Perm()&0o007 != 0 {
-		return nil, fmt.Errorf("everybody can read the key %s: chmod 600 it", key)
+		return nil, fmt.Errorf("key file %s is accessible to all users; run chmod 600 on it", key)
 	}
 	load := func() (*tls.Certificate, error) {
 		pair, err := tls.LoadX509KeyPair(cert, key)
@@ -22,7 +22,7 @@ func newCertificate(cert, key string, log *zap.Logger) (*outside.File[*tls.Certi
 	}
 	told := func(err error) {
 		if err != nil {
-			log.Error("the changed HTTPS certificate cannot be used; the previous one stays in use", zap.Error(err))
+			log.Error("cannot reload the HTTPS certificate; still using the previous one", zap.Error(err))
 		} else {
 			log.Info("the HTTPS certificate was reloaded", zap.String("file", cert))
 		}

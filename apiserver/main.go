@@ -105,7 +105,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 		return exitUsage
 	}
 	if options.Samples, err = samples.Open(settings.DataDir); err != nil {
-		log.Error("the cluster's statistics cannot be stored (--data-dir)", zap.Error(err))
+		log.Error("cannot open the directory for cluster statistics (--data-dir)", zap.Error(err))
 		return exitFailure
 	}
 	rest := api.New(client, hub, log, backend.Version(), options)
@@ -117,7 +117,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	served := make(chan error, 1)
 	go func() { served <- serve() }()
 	if err := writePort(settings.PortFile, listener.Addr()); err != nil {
-		log.Error("--port-file", zap.Error(err))
+		log.Error("cannot write the port file (--port-file)", zap.Error(err))
 		return exitFailure
 	}
 	log.Info("xce_apiserver ready on "+listener.Addr().String(), zap.String("version", backend.Version()), zap.Strings("candidates", client.Connection().Peers),
@@ -143,7 +143,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 				code, waiting = exitFailure, false
 			} // else it goes on trying, and has said so
 		case err := <-served:
-			log.Error("serving HTTP failed", zap.Error(err))
+			log.Error("the HTTP server failed", zap.Error(err))
 			code, waiting = exitFailure, false
 		case <-signals.Done():
 			log.Info("shutting down after the requests in progress finish")
@@ -155,7 +155,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	limit, cancel := context.WithTimeout(context.Background(), shutdownFor)
 	defer cancel()
 	if err := server.Shutdown(limit); err != nil {
-		log.Warn("some requests were cut off", zap.Error(err))
+		log.Warn("some requests were aborted because they did not finish before shutdown", zap.Error(err))
 	}
 	hub.Close()
 	if started != nil { // Close may not overtake Start
@@ -204,7 +204,7 @@ func apiOptions(settings *config.Config, log *zap.Logger) (api.Options, error) {
 	}
 	options.Anonymous = &model.Person{User: "nobody", Role: model.Viewer, UID: model.NobodyID, GID: model.NobodyID}
 	if settings.Backend.TLSCert != "" {
-		log.Warn("no --auth-key: everybody on this host has read access, and nobody can make changes")
+		log.Warn("--auth-key is not set, so the API is read-only and open to all users of this host")
 		return options, nil
 	}
 	who, ok := outside.Within(nameServicesFor, func() *user.User { who, _ := user.Current(); return who }) // an error is told below

@@ -104,7 +104,7 @@ func TestAnHTTPSCertificateIsRenewedWithoutARestart(t *testing.T) {
 	require.Equal(t, int64(22), serial())
 	require.NoError(t, os.Chmod(key, 0o644))
 	_, err = newCertificate(cert, key, zap.NewNop())
-	require.ErrorContains(t, err, "everybody can read")
+	require.ErrorContains(t, err, "accessible to all users")
 }
 
 func TestALogThatNobodyReadsStopsNobody(t *testing.T) {

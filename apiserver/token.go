@@ -48,7 +48,7 @@ func issueToken(args []string, out io.Writer) error {
 	case err != nil:
 		return fmt.Errorf("%w; xce_apiserver token --help lists the flags", err)
 	case flags.NArg() > 0 || *key == "":
-		return errors.New("token: give --key FILE, --user NAME and --role ROLE; " +
+		return errors.New("token: --key FILE, --user NAME and --role ROLE are required; " +
 			"xce_apiserver token --help lists the flags")
 	}
 	for number, to := range map[*int64]**uint32{uid: &wanted.UID, gid: &wanted.GID} {

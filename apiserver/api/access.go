@@ -81,8 +81,8 @@ func (s *Server) refusal(ctx context.Context, op *huma.Operation) *Problem {
 	}
 	detail := fmt.Sprintf("this operation requires the role %s; %s has the role %s", need.role(), person.User, person.Role)
 	if s.options.Verifier == nil {
-		detail = "this server has no --auth-key, and its cluster authenticates users: " +
-			"without tokens it is read-only"
+		detail = "this server is read-only because the cluster requires authentication and the " +
+			"server was started without --auth-key"
 	}
 	return newProblem(http.StatusForbidden, "E_XCE_PERM", detail, requestID(ctx))
 }
@@ -98,7 +98,7 @@ func unknownKeys(ctx context.Context, op *huma.Operation, query url.Values) *Pro
 	for name, values := range query {
 		switch {
 		case !slices.Contains(known, name):
-			wrong = append(wrong, fmt.Sprintf("there is no query parameter %q", name))
+			wrong = append(wrong, fmt.Sprintf("unknown query parameter %q", name))
 		case len(values) > 1:
 			wrong = append(wrong, fmt.Sprintf("the query parameter %q is given %d times", name, len(values)))
 		}
@@ -108,7 +108,7 @@ func unknownKeys(ctx context.Context, op *huma.Operation, query url.Values) *Pro
 	}
 	slices.Sort(wrong)
 	slices.Sort(known)
-	here := "this route takes none"
+	here := "this route takes no query parameters"
 	if len(known) > 0 {
 		here = "this route takes " + strings.Join(known, ", ")
 	}
@@ -261,15 +261,17 @@ func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
 	}
 	if !s.limiter.allow(callerOf(r), time.Now()) {
 		s.metrics.refused.WithLabelValues("rate").Inc()
-		return nil, busy(fmt.Sprintf("more than %v requests per second; try again later", s.options.Rate))
+		return nil, busy(fmt.Sprintf("rate limit of %v requests per second exceeded; try "+
+			"again later", s.options.Rate))
 	}
-	places, what, name, done := s.places, "requests are under way", "concurrent", func() {}
+	places, what, name, done := s.places, "requests in progress", "concurrent", func() {}
 	if r.URL.Path == eventsPath || r.URL.Query().Has("wait") {
-		places, what, name = s.waiters, "streams and waiting requests are open", "waiting"
+		places, what, name = s.waiters, "open event streams and long polls", "waiting"
 		caller := callerOf(r)
 		if !s.waiting.take(caller, s.options.WaitingEach) {
 			s.metrics.refused.WithLabelValues("waiting_each").Inc()
-			return nil, busy(fmt.Sprintf("you have %d streams and waiting requests open, which is the limit (limits.waiting_each): close some",
+			return nil, busy(fmt.Sprintf("you have reached your limit of %d open event streams "+
+				"and long polls (limits.waiting_each); close some and try again",
 				s.options.WaitingEach))
 		}
 		done = func() { s.waiting.giveBack(caller) }
@@ -280,6 +282,6 @@ func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
 	default:
 		done()
 		s.metrics.refused.WithLabelValues(name).Inc()
-		return nil, busy(fmt.Sprintf("already %d %s", cap(places), what))
+		return nil, busy(fmt.Sprintf("the server has reached its limit of %d %s", cap(places), what))
 	}
 }

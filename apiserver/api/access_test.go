@@ -169,7 +169,7 @@ func TestWaitingPlacesAreShared(t *testing.T) {
 	_, p = enter("ann")
 	require.Nil(t, p)
 	_, p = enter("ann")
-	require.Contains(t, p.Detail, "you have 2 streams and waiting requests open")
+	require.Contains(t, p.Detail, "you have reached your limit of 2 open event streams and long polls")
 	_, p = enter("bob")
 	require.Nil(t, p)
 	leave()

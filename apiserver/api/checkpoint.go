@@ -9,14 +9,14 @@ import (
 type progressInput struct {
 	Once
 	ID      uint64 `path:"id" minimum:"1"`
-	Attempt uint32 `query:"attempt" required:"true" minimum:"1" doc:"the caller's attempt, from XCE_ATTEMPT; any but the current one is refused"`
+	Attempt uint32 `query:"attempt" required:"true" minimum:"1" doc:"attempt number from XCE_ATTEMPT; must be the job's current attempt"`
 }
 
 type checkpointInput struct {
 	Once
 	ID      uint64 `path:"id" minimum:"1"`
-	Attempt uint32 `query:"attempt" required:"true" minimum:"1" doc:"the caller's attempt, from XCE_ATTEMPT; any but the current one is refused"`
-	Path    string `query:"path" required:"true" minLength:"1" maxLength:"4095" doc:"later attempts find it in XCE_CHECKPOINT"`
+	Attempt uint32 `query:"attempt" required:"true" minimum:"1" doc:"attempt number from XCE_ATTEMPT; must be the job's current attempt"`
+	Path    string `query:"path" required:"true" minLength:"1" maxLength:"4095" doc:"location of the checkpoint, passed to later attempts in XCE_CHECKPOINT"`
 }
 
 // registerCheckpoints adds the operations by which a job reports on itself.

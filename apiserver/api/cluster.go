@@ -27,7 +27,7 @@ type plain struct {
 }
 
 type limitsInput struct {
-	User string `query:"user" maxLength:"63" doc:"user whose limits are returned; default: the caller. Other users and * (everyone) require an administrator"`
+	User string `query:"user" maxLength:"63" doc:"user whose limits are returned (default: the caller); only administrators may specify another user, or * for all users"`
 }
 
 // LimitsChange has the name of its schema.
@@ -35,17 +35,17 @@ type LimitsChange struct{}
 
 type changeLimitsInput struct {
 	Once
-	User string `query:"user" maxLength:"63" doc:"user whose limits change; *: the combined limits; omitted: the per-user defaults"`
+	User string `query:"user" maxLength:"63" doc:"user whose limits to change; use * for the combined limits of all users, or omit to change the per-user defaults"`
 	Body passed[LimitsChange]
 }
 
 type resetLimitsInput struct {
 	Once
-	User string `query:"user" maxLength:"63" doc:"user whose own limits are removed; *: reset the combined limits; omitted: reset the per-user defaults"`
+	User string `query:"user" maxLength:"63" doc:"user whose limits to reset; use * for the combined limits of all users, or omit to reset the per-user defaults"`
 }
 
 type samplesInput struct {
-	Since string `query:"since" maxLength:"40" default:"24h" doc:"RFC 3339, or how long ago; 31 days are kept" example:"24h"`
+	Since string `query:"since" maxLength:"40" default:"24h" doc:"start of the period, as an RFC 3339 time or an age such as 24h; samples are kept for 31 days" example:"24h"`
 	Most  int    `query:"limit" minimum:"1" maximum:"5000" default:"300" doc:"approximate maximum number of samples; neighboring samples are averaged to fit"`
 }
 
@@ -69,14 +69,14 @@ type estimatesOutput struct {
 
 type transferInput struct {
 	Once
-	To uint64 `query:"to" doc:"ID of the controller that takes over; 0: choose automatically"`
+	To uint64 `query:"to" doc:"ID of the controller to make primary, or 0 to choose automatically"`
 }
 
 type addMemberInput struct {
 	Once
 	Body struct {
 		ID   uint64 `json:"id" minimum:"1"`
-		Host string `json:"host" minLength:"1" maxLength:"255" doc:"address at which the other controllers reach it"`
+		Host string `json:"host" minLength:"1" maxLength:"255" doc:"host name or IP address of the new controller"`
 		Port uint16 `json:"port" minimum:"1"`
 	}
 }
@@ -89,7 +89,7 @@ type memberInput struct {
 type replaceMemberInput struct {
 	Once
 	ID   uint64 `path:"id" minimum:"1"`
-	Host string `query:"host" maxLength:"255" doc:"its new address"`
+	Host string `query:"host" maxLength:"255" doc:"new host name or IP address of the controller"`
 	Port uint16 `query:"port"`
 }
 
@@ -126,7 +126,8 @@ func (s *Server) registerCluster(api huma.API) {
 			}
 			return &plain{noStore, status.with(object{"connection": s.backend.Connection()})}, nil
 		})
-	over := op("list-samples", http.MethodGet, "/api/v1/cluster/samples", "Get the history of jobs, hosts in use, failures and elections", looks)
+	over := op("list-samples", http.MethodGet, "/api/v1/cluster/samples", "Get cluster "+
+		"statistics over time: job counts, resource usage and failovers", looks)
 	over.Description = "Sampled once per minute by this API server."
 	huma.Register(api, over, func(ctx context.Context, in *samplesInput) (*samplesOutput, error) {
 		since, err := momentOf("since", in.Since)
@@ -199,7 +200,7 @@ const memberWords = " The response is sent when the change is complete. Status 4
 func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary string, need access) huma.Operation) {
 	control := func(ctx context.Context, key *Once, action string, id uint64, host string, port uint16) (*saidOutput, error) {
 		if (host == "") != (port == 0) {
-			return nil, problemOf(ctx, model.Invalid("give both host and port, or none"), true)
+			return nil, problemOf(ctx, model.Invalid("set both host and port, or neither"), true)
 		}
 		return once(ctx, &s.remembered, key, fmt.Sprint(action, " ", id, " ", host, " ", port), func() (*saidOutput, error) {
 			if _, err := s.backend.Change(ctx, "memberctrl", object{"action": action, "id": id, "host": host, "port": port}); err != nil {
@@ -218,7 +219,7 @@ func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary
 		return control(ctx, &in.Once, "add", in.Body.ID, in.Body.Host, in.Body.Port)
 	})
 	remove := op("remove-controller", http.MethodDelete, "/api/v1/cluster/members/{id}", "Remove a controller", administers)
-	remove.Description = "If it is the primary, it first hands that role to another controller." + memberWords
+	remove.Description = "If the controller is the primary, another controller takes over first." + memberWords
 	huma.Register(api, remove, func(ctx context.Context, in *memberInput) (*saidOutput, error) {
 		return control(ctx, &in.Once, "remove", in.ID, "", 0)
 	})

@@ -22,15 +22,15 @@ const (
 // Conditional are the parameters of reads that can wait for a change.
 type Conditional struct {
 	IfNoneMatch string `header:"If-None-Match" doc:"ETag of an earlier response; if the content is unchanged, the status is 304"`
-	Index       uint64 `query:"index" doc:"X-XCE-Index of an earlier response; with wait, respond when something changes after it"`
+	Index       uint64 `query:"index" doc:"X-XCE-Index of an earlier response; use with wait to block until the data changes"`
 	Wait        string `query:"wait" maxLength:"16" doc:"how long to wait for a change, such as 30s; at most 5m" example:"30s"`
 }
 
 // answer to a read. Index is a revision that Body reflects at least.
 type answer struct {
 	Status       int
-	ETag         string `header:"ETag" doc:"identifies the content, for If-None-Match"`
-	Index        string `header:"X-XCE-Index" doc:"revision that this response reflects; pass it as index to wait for a change"`
+	ETag         string `header:"ETag" doc:"version tag of the response, for use in If-None-Match"`
+	Index        string `header:"X-XCE-Index" doc:"revision of the data in this response; pass it as the index parameter to wait for a change"`
 	CacheControl string `header:"Cache-Control"`
 	Body         any
 }

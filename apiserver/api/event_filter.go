@@ -25,10 +25,10 @@ type eventFilter struct {
 
 func eventFilterParameters() (all []*huma.Param) {
 	for _, one := range [][2]string{
-		{"kind", "only events of these kinds, separated by commas: " + strings.Join(eventKinds, ", ") + "; gap and shutdown are always sent"},
-		{"id", "only events of these jobs or arrays, such as 7,8; at most 500"},
-		{"user", "only events of this user's jobs"},
-		{"queue", "only events of jobs in this queue"},
+		{"kind", "comma-separated event kinds to send: " + strings.Join(eventKinds, ", ") + "; gap and shutdown events are always sent"},
+		{"id", "send only events for these job or array IDs, such as 7,8 (at most 500)"},
+		{"user", "send only events for this user's jobs"},
+		{"queue", "send only events for jobs in this queue"},
 	} {
 		all = append(all, &huma.Param{Name: one[0], In: "query", Description: one[1], Schema: &huma.Schema{Type: huma.TypeString}})
 	}
@@ -42,7 +42,7 @@ func parseEventFilter(query url.Values) (eventFilter, error) {
 	}
 	for _, kind := range filter.kinds {
 		if !slices.Contains(eventKinds, kind) {
-			return filter, model.Invalid("there is no event kind %.40q; the kinds are %s", kind, strings.Join(eventKinds, ", "))
+			return filter, model.Invalid("unknown event kind %.40q; valid kinds are %s", kind, strings.Join(eventKinds, ", "))
 		}
 	}
 	if query.Has("id") {
@@ -58,7 +58,8 @@ func parseEventFilter(query url.Values) (eventFilter, error) {
 		if filter.kinds == nil {
 			filter.kinds = []string{"job"}
 		} else if !slices.Contains(filter.kinds, "job") {
-			return filter, model.Invalid("id, user and queue select job events, so kind must include job")
+			return filter, model.Invalid("the id, user and queue filters apply only to job " +
+				"events; add 'job' to the kind parameter")
 		}
 	}
 	return filter, nil

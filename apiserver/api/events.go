@@ -27,7 +27,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	var after, skipped uint64
 	if text := r.Header.Get("Last-Event-ID"); text != "" {
 		if after, err = strconv.ParseUint(text, 10, 64); err != nil || after == 0 {
-			newProblem(http.StatusBadRequest, "E_XCE_INVALID", "Last-Event-ID must be the id of an event, a number", requestID(r.Context())).write(w)
+			newProblem(http.StatusBadRequest, "E_XCE_INVALID", "Last-Event-ID must be a "+
+				"numeric event ID", requestID(r.Context())).write(w)
 			return
 		}
 	}
@@ -36,7 +37,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	subscription := s.hub.Subscribe(after)
 	if subscription == nil {
-		newProblem(http.StatusGone, "E_XCE_STALE", fmt.Sprintf("the events after %d are no longer available: connect without Last-Event-ID, then fetch the lists again",
+		newProblem(http.StatusGone, "E_XCE_STALE", fmt.Sprintf("the events after ID %d are no "+
+			"longer available; reconnect without Last-Event-ID, then fetch the current state again",
 			after), requestID(r.Context())).write(w)
 		return
 	}

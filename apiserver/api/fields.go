@@ -11,7 +11,7 @@ import (
 
 // Selection is the query parameter that limits which fields of a job a response contains.
 type Selection struct {
-	Fields []string `query:"fields" maxItems:"200" doc:"return only these fields of each job, such as id,state; by default, all of them" example:"id,state"`
+	Fields []string `query:"fields" maxItems:"200" doc:"return only these fields of each job, such as id,state (default: all fields)" example:"id,state"`
 }
 
 // checkFields refuses names that are not fields of a job.
@@ -19,7 +19,7 @@ func (s *Server) checkFields(names []string) error {
 	known := s.schemas["Job"].Properties
 	for _, name := range names {
 		if known[name] == nil {
-			return model.Invalid("a job has no field %.64q; the fields are %s", name, strings.Join(slices.Sorted(maps.Keys(known)), ", "))
+			return model.Invalid("unknown job field %.64q; valid fields are %s", name, strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 
 type listHostsInput struct {
 	Conditional
-	State     []string `query:"state" doc:"only these states: UP, DRAINED, UNREACHABLE, GONE"`
+	State     []string `query:"state" doc:"only hosts in these states: UP, DRAINED, UNREACHABLE, GONE"`
 	Sort      string   `query:"sort" enum:"name,state,cpus,used_cpus,running_jobs" default:"name"`
 	Order     string   `query:"order" enum:"asc,desc" default:"asc"`
 	Limit     int      `query:"limit" minimum:"1" maximum:"1000" default:"1000"`
@@ -27,8 +27,8 @@ type listHostsInput struct {
 
 type hostList struct {
 	Hosts         []passed[model.Host] `json:"hosts"`
-	Total         int                  `json:"total" doc:"hosts that match, on all pages"`
-	NextPageToken *string              `json:"next_page_token" doc:"null: the last page"`
+	Total         int                  `json:"total" doc:"number of matching hosts on all pages"`
+	NextPageToken *string              `json:"next_page_token" doc:"page_token for the next page; null on the last page"`
 }
 
 type nameInput struct {
@@ -46,7 +46,7 @@ type hostActionInput struct {
 type removeHostInput struct {
 	Once
 	Name string `path:"name" maxLength:"255"`
-	Lost bool   `query:"lost" doc:"also give up the jobs of an unreachable host: they are requeued or end as LOST"`
+	Lost bool   `query:"lost" doc:"remove an unreachable host even if it has jobs; the jobs are requeued or end as LOST"`
 }
 
 func (s *Server) registerHosts(api huma.API) {
@@ -59,7 +59,7 @@ func (s *Server) registerHosts(api huma.API) {
 		func(ctx context.Context, in *nameInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, aboutHosts, named(s, ctx, "workerlist", "host", in.Name, func(host *model.Host) string { return host.Name }))
 		})
-	drain := op("control-host", http.MethodPost, "/api/v1/hosts/{name}/{action}", "Drain a host, or let it take jobs again", administers, http.StatusOK)
+	drain := op("control-host", http.MethodPost, "/api/v1/hosts/{name}/{action}", "Drain a host, or return it to service", administers, http.StatusOK)
 	drain.Description = "A drained host finishes its jobs and gets no new ones."
 	changes(s, api, drain, func(in *hostActionInput) write {
 		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, false}
@@ -160,7 +160,7 @@ func (s *Server) listHosts(ctx context.Context, in *listHostsInput) (*answer, er
 	states := s.words("Host", "state")
 	for i, word := range in.State {
 		if in.State[i] = strings.ToUpper(word); !slices.Contains(states, in.State[i]) {
-			return nil, problemOf(ctx, model.Invalid("there is no host state %q; the states are %s", word, strings.Join(states, ", ")), true)
+			return nil, problemOf(ctx, model.Invalid("unknown host state %q; valid states are %s", word, strings.Join(states, ", ")), true)
 		}
 	}
 	return poll(ctx, s, &in.Conditional, aboutHosts, func() (reading, error) {

@@ -20,18 +20,18 @@ import (
 type listJobsInput struct {
 	Conditional
 	Selection
-	ID        []uint64 `query:"id" maxItems:"500" doc:"only these jobs, such as 7,8"`
-	State     []string `query:"state" doc:"only these states, such as PENDING,RUNNING; active and ended are groups of them" example:"PENDING,RUNNING"`
+	ID        []uint64 `query:"id" maxItems:"500" doc:"only the jobs with these IDs, such as 7,8"`
+	State     []string `query:"state" doc:"only jobs in these states, such as PENDING,RUNNING; 'active' selects all unfinished jobs and 'ended' all finished jobs" example:"PENDING,RUNNING"`
 	User      string   `query:"user" maxLength:"255"`
 	Queue     string   `query:"queue" maxLength:"255"`
 	Host      string   `query:"host" maxLength:"255" doc:"only jobs allocated to this host"`
 	Name      string   `query:"name" maxLength:"1024"`
 	ArrayID   uint64   `query:"array_id" doc:"only tasks of this array"`
 	StepOf    uint64   `query:"step_of" doc:"only the steps of this job"`
-	Steps     string   `query:"steps" enum:"all,none,only" doc:"whether to include steps, which are listed like jobs; default: all"`
-	Since     string   `query:"ended_since" maxLength:"40" doc:"only jobs that ended at this time or later: RFC 3339, or how long ago, such as 24h" example:"24h"`
+	Steps     string   `query:"steps" enum:"all,none,only" doc:"'all' (the default) lists jobs and their steps, 'none' omits the steps, and 'only' lists just the steps"`
+	Since     string   `query:"ended_since" maxLength:"40" doc:"only jobs that ended at or after this time, given as an RFC 3339 time or an age such as 24h" example:"24h"`
 	Until     string   `query:"ended_until" maxLength:"40" doc:"only jobs that ended before this time"`
-	Sort      string   `query:"sort" enum:"id,submit_time,start_time,end_time,name,user,queue,state,priority,cpus" default:"id" doc:"sorting by anything but id scans every matching job; missing times sort last"`
+	Sort      string   `query:"sort" enum:"id,submit_time,start_time,end_time,name,user,queue,state,priority,cpus" default:"id" doc:"field to sort by; any field other than id is slower, and jobs that lack the chosen time come last"`
 	Order     string   `query:"order" enum:"asc,desc" default:"asc"`
 	Limit     uint32   `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 	PageToken string   `query:"page_token" maxLength:"4096" doc:"next_page_token of the previous page, with the same filter, sort and order; tokens do not expire"`
@@ -61,9 +61,9 @@ type jobQuery struct {
 
 type jobList struct {
 	Jobs          []passed[model.Job] `json:"jobs"`
-	Total         uint64              `json:"total" doc:"number of matching jobs on all pages; with several filters, only the first 5000 candidates are counted"`
-	NextPageToken *string             `json:"next_page_token" doc:"null: the last page"`
-	Revision      uint64              `json:"revision" doc:"log index that the page reflects"`
+	Total         uint64              `json:"total" doc:"number of matching jobs on all pages; may be too low if filters are combined, because only 5000 jobs are then examined"`
+	NextPageToken *string             `json:"next_page_token" doc:"page_token for the next page; null on the last page"`
+	Revision      uint64              `json:"revision" doc:"revision of the cluster state that this page shows"`
 }
 
 type jobInput struct {
@@ -82,22 +82,22 @@ type arrayInput struct {
 type killInput struct {
 	Once
 	ID     uint64 `path:"id" minimum:"1"`
-	Signal uint32 `query:"signal" maximum:"64" doc:"signal number; 0: TERM, then KILL"`
+	Signal uint32 `query:"signal" maximum:"64" doc:"number of the signal to send; 0 sends SIGTERM, then SIGKILL"`
 	To     string `query:"to" enum:"all,script,steps" default:"all" doc:"send the signal to all processes, only the script, or only the steps"`
-	Array  bool   `query:"array" doc:"every task of the array whose id this is"`
+	Array  bool   `query:"array" doc:"treat id as an array ID, and apply the action to all tasks of the array"`
 }
 
 type actionInput struct {
 	Once
 	ID     uint64 `path:"id" minimum:"1"`
 	Action string `path:"action" enum:"kill,suspend,resume,hold,release,requeue,requeue_hold"`
-	Array  bool   `query:"array" doc:"every task of the array whose id this is"`
+	Array  bool   `query:"array" doc:"treat id as an array ID, and apply the action to all tasks of the array"`
 }
 
 type killArrayInput struct {
 	Once
 	ID     uint64 `path:"id" minimum:"1"`
-	Signal uint32 `query:"signal" maximum:"64" doc:"signal number; 0: TERM, then KILL"`
+	Signal uint32 `query:"signal" maximum:"64" doc:"number of the signal to send; 0 sends SIGTERM, then SIGKILL"`
 	To     string `query:"to" enum:"all,script,steps" default:"all" doc:"send the signal to all processes, only the script, or only the steps"`
 }
 
@@ -118,16 +118,16 @@ type changeInput struct {
 
 type outputInput struct {
 	ID     uint64 `path:"id" minimum:"1"`
-	Stream string `query:"stream" enum:"stdout,stderr,samples" default:"stdout" doc:"samples returns its usage on its first host, as lines of: time_ms cpu_ms memory_kb gpu_percent (-1 if unknown)"`
+	Stream string `query:"stream" enum:"stdout,stderr,samples" default:"stdout" doc:"stream to read; 'samples' is the job's resource usage on its first host, in the columns time_ms, cpu_ms, memory_kb and gpu_percent (-1 if unknown)"`
 	Offset uint64 `query:"offset"`
-	Limit  uint32 `query:"limit" minimum:"1" maximum:"1048576" default:"65536" doc:"bytes"`
+	Limit  uint32 `query:"limit" minimum:"1" maximum:"1048576" default:"65536" doc:"maximum number of bytes to return"`
 }
 
 type outputOutput struct {
 	ContentType  string `header:"Content-Type"`
 	CacheControl string `header:"Cache-Control"`
 	NextOffset   string `header:"X-Next-Offset" doc:"offset for the next request"`
-	EOF          string `header:"X-End-Of-Output" doc:"true: the job has ended and this was the last piece"`
+	EOF          string `header:"X-End-Of-Output" doc:"true if the job has ended and there is no more output"`
 	Body         []byte
 }
 
@@ -153,17 +153,18 @@ func (s *Server) registerJobs(api huma.API) {
 			return pollUntil(ctx, s, &in.Conditional, in.Awaited, in.Fields, about, s.ask(ctx, "jobinfo", object{"id": in.ID}))
 		})
 	kill := op("kill-job", http.MethodDelete, "/api/v1/jobs/{id}", "Kill a job", changing, http.StatusAccepted)
-	kill.Description = "Requests the kill. The job's state changes when its worker has stopped it."
+	kill.Description = "Returns without waiting. The job's state changes once its processes " +
+		"have stopped."
 	changes(s, api, kill, func(in *killInput) write { return control(in.ID, "kill", in.Array).signal(in.Signal, in.To) })
 	changes(s, api, op("modify-job", http.MethodPatch, "/api/v1/jobs/{id}", "Change a job that has not ended", changing, http.StatusAccepted),
 		func(in *changeInput) write { return modify(in, false) })
-	changes(s, api, op("control-job", http.MethodPost, "/api/v1/jobs/{id}/{action}", "Kill, suspend, resume, hold, release or requeue a job; requeue_hold requeues and holds it",
+	changes(s, api, op("control-job", http.MethodPost, "/api/v1/jobs/{id}/{action}", "Kill, suspend, resume, hold, release or requeue a job",
 		changing, http.StatusAccepted), func(in *actionInput) write { return control(in.ID, in.Action, in.Array) })
 	output := op("get-job-output", http.MethodGet, "/api/v1/jobs/{id}/output", "Read a job's output", looks, http.StatusOK)
 	output.Responses["200"] = &huma.Response{Description: "the raw bytes, starting at offset", Content: map[string]*huma.MediaType{
 		"text/plain": {Schema: &huma.Schema{Type: huma.TypeString}}}}
 	huma.Register(api, output, s.jobOutput)
-	huma.Register(api, op("list-estimates", http.MethodGet, "/api/v1/jobs/{id}/estimates", "List the start estimates that this server has seen for a pending job", looks, http.StatusOK),
+	huma.Register(api, op("list-estimates", http.MethodGet, "/api/v1/jobs/{id}/estimates", "List the history of a pending job's estimated start time", looks, http.StatusOK),
 		func(_ context.Context, in *estimatesInput) (*estimatesOutput, error) {
 			out := &estimatesOutput{CacheControl: noStore}
 			out.Body.Estimates = s.options.Samples.Estimates(in.ID)
@@ -183,16 +184,17 @@ func (s *Server) registerArrays(api huma.API) {
 		return pollUntil(ctx, s, &in.Conditional, in.Awaited, nil, about, func() (reading, error) {
 			got, err := read()
 			if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == model.StatusNoEnt {
-				e.Message += fmt.Sprintf("; one job is at /api/v1/jobs/%d", in.ID)
+				e.Message += fmt.Sprintf("; for a single job, use /api/v1/jobs/%d", in.ID)
 			}
 			return got, err
 		})
 	})
 	changes(s, api, op("kill-array", http.MethodDelete, "/api/v1/arrays/{id}", "Kill all tasks of an array", changing, http.StatusAccepted),
 		func(in *killArrayInput) write { return control(in.ID, "kill", true).signal(in.Signal, in.To) })
-	changes(s, api, op("modify-array", http.MethodPatch, "/api/v1/arrays/{id}", "Change all tasks that have not ended", changing, http.StatusAccepted),
+	changes(s, api, op("modify-array", http.MethodPatch, "/api/v1/arrays/{id}", "Change all "+
+		"unfinished tasks of an array", changing, http.StatusAccepted),
 		func(in *changeInput) write { return modify(in, true) })
-	changes(s, api, op("control-array", http.MethodPost, "/api/v1/arrays/{id}/{action}", "Kill, suspend, resume, hold, release or requeue all tasks",
+	changes(s, api, op("control-array", http.MethodPost, "/api/v1/arrays/{id}/{action}", "Kill, suspend, resume, hold, release or requeue all tasks of an array",
 		changing, http.StatusAccepted), func(in *arrayActionInput) write { return control(in.ID, in.Action, true) })
 }
 
@@ -221,7 +223,8 @@ func momentOf(name, text string) (string, error) {
 	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
 		return time.UnixMilli(max(1, time.Now().Add(-ago).UnixMilli())).UTC().Format(time.RFC3339Nano), nil
 	}
-	return "", model.Invalid("%s=%s: expected a time such as 2026-01-31T08:00:00Z, or how long ago, such as 24h", name, text)
+	return "", model.Invalid("%s=%s: expected a time such as 2026-01-31T08:00:00Z, or an age "+
+		"such as 24h", name, text)
 }
 
 func (s *Server) list(ctx context.Context, in *listJobsInput, operation string) (*answer, error) {

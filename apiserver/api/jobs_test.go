@@ -184,7 +184,7 @@ func TestSubmitRefuses(t *testing.T) {
 		`{"command": ["x"], "env": ["A"]}`:                                "KEY=VALUE",
 		`{"command": ["x"], "env": {"": "v"}}`:                            "KEY=VALUE",
 		`{"command": ["x\u0000y"]}`:                                       "zero byte",
-		`{"command": ["x"], "user": "no-such-user-here"}`:                 "not known",
+		`{"command": ["x"], "user": "no-such-user-here"}`:                 "does not exist",
 		`{"command": ["x"], "step_hosts": ["n1"]}`:                        "step_of",
 		`{"command": ["x"], "work_dir": "tmp"}`:                           "absolute",
 		`{"command": ["x"], "dependencies": [{"kind": "afterok"}]}`:       "job_id",

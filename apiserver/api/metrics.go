@@ -27,7 +27,7 @@ func newMetrics(s *Server) *metrics {
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10}}, []string{"route"}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "xce_apiserver_requests_in_flight", Help: "Requests in progress, including streams."}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "xce_apiserver_requests_refused_total",
-			Help: "Requests refused by a limit: rate, concurrent or waiting."}, []string{"limit"}),
+			Help: "Requests refused because a limit was reached, by limit."}, []string{"limit"}),
 	}
 	m.registry.MustRegister(m.requests, m.seconds, m.inFlight, m.refused, &state{server: s}, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -56,11 +56,12 @@ func gauge(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	descReady    = gauge("backend_ready", "1: the server is ready to forward requests.")
-	descDegraded = gauge("backend_degraded", "1: the controllers do not answer, requests fail at once.")
-	descJoined   = gauge("backend_joined", "1: the server is subscribed to the cluster's events.")
-	descAnswer   = gauge("backend_last_answer_seconds", "Time since a controller last "+
-		"answered; -1: never.")
+	descReady    = gauge("backend_ready", "1 if the server is ready to forward requests.")
+	descDegraded = gauge("backend_degraded", "1 if the controllers are not responding and "+
+		"requests fail immediately.")
+	descJoined = gauge("backend_joined", "1 if the server is subscribed to the cluster's events.")
+	descAnswer = gauge("backend_last_answer_seconds", "Seconds since a controller last "+
+		"responded, or -1 if none has.")
 	descCalls   = gauge("backend_calls", "Controller calls in progress.")
 	descWaiting = gauge("backend_calls_waiting", "Requests waiting because the limit on "+
 		"concurrent calls is reached.")
@@ -68,7 +69,7 @@ var (
 	descLibrary  = gauge("libxce", "Counters of the client library.", "counter")
 	descStreams  = gauge("event_streams", "Streams and long polls subscribed to events.")
 	descEvents   = gauge("events_total", "Events received from the controllers.")
-	descGaps     = gauge("event_gaps_total", "Times that a stream was too slow and missed events.")
+	descGaps     = gauge("event_gaps_total", "Number of times that a slow client missed events.")
 	descRevision = gauge("event_revision", "Revision of the newest event.")
 )
 

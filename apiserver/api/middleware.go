@@ -90,7 +90,7 @@ func (s *Server) strangers(r *http.Request, id string) *Problem {
 	host = strings.Trim(host, "[]")
 	if ip := net.ParseIP(host); !s.options.AnyHost && host != "localhost" && (ip == nil || !ip.IsLoopback()) {
 		return newProblem(http.StatusMisdirectedRequest, "MISDIRECTED",
-			"this server answers only to localhost and loopback addresses, not to the name in the Host header", id)
+			"invalid Host header: this server accepts only localhost and loopback addresses", id)
 	}
 	site := r.Header.Get("Sec-Fetch-Site")
 	origin := r.Header.Get("Origin")

@@ -78,8 +78,9 @@ func registerPolicy[T any](s *Server, api huma.API, k policyKind) {
 			return poll(ctx, s, &in.Conditional, about, func() (reading, error) { return s.policies(ctx, k) })
 		})
 	put := op("put-"+k.list, http.MethodPut, path+"/{name}", "Create "+k.one+", or replace it", administers)
-	put.Description = "Omitted fields get their defaults. If you send the modify_index of " +
-		"an earlier response, the request is refused when the record has changed since then."
+	put.Description = "Omitted fields get their defaults. To avoid overwriting a concurrent " +
+		"change, send the modify_index that you last read; the request fails if the record has " +
+		"changed since."
 	changes(s, api, put, func(in *putPolicyInput[T]) write { return k.put(in.Name, in.Body.with(object{})) })
 	changes(s, api, op("remove-"+k.list, http.MethodDelete, path+"/{name}", "Remove "+k.one, administers), func(in *removePolicyInput) write {
 		return k.remove(in.Name, object{})

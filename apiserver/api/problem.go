@@ -22,10 +22,10 @@ type Problem struct {
 	Title     string              `json:"title" example:"Service Unavailable"`
 	Status    int                 `json:"status" example:"503"`
 	Detail    string              `json:"detail" doc:"description of the error and how to fix it"`
-	Code      string              `json:"code" example:"E_XCE_NOT_READY" doc:"stable name of the error"`
-	RequestID string              `json:"request_id" doc:"also in the X-Request-Id header and in the log"`
-	Retryable bool                `json:"retryable" doc:"the request can be repeated without being applied twice"`
-	JobID     uint64              `json:"job_id,omitempty" doc:"the job that the error is about"`
+	Code      string              `json:"code" example:"E_XCE_NOT_READY" doc:"machine-readable error code"`
+	RequestID string              `json:"request_id" doc:"ID of the request, as in the X-Request-Id header and the server's log"`
+	Retryable bool                `json:"retryable" doc:"whether it is safe to send the request again"`
+	JobID     uint64              `json:"job_id,omitempty" doc:"ID of the job that the error refers to"`
 	Errors    []*huma.ErrorDetail `json:"errors,omitempty" doc:"individual errors, with their locations in the request"`
 
 	retryAfter time.Duration
@@ -173,9 +173,11 @@ func problemOfHuma(ctx huma.Context, status int, message string, errs ...error) 
 
 // whatToDo replaces words of huma that say only what is wrong.
 var whatToDo = map[int]string{
-	http.StatusUnsupportedMediaType:  "the body must be JSON: send it with Content-Type: application/json",
-	http.StatusRequestEntityTooLarge: "the body is too large for this operation: send a shorter one (a script is at most 1 MiB; put data into files)",
-	http.StatusRequestTimeout:        "the body did not arrive in time: send the request again",
+	http.StatusUnsupportedMediaType: "the request body must be JSON; send it with " +
+		"Content-Type: application/json",
+	http.StatusRequestEntityTooLarge: "the request body is too large; scripts are limited to 1 " +
+		"MiB, so keep large data in files",
+	http.StatusRequestTimeout: "timed out reading the request body; send the request again",
 }
 
 func codeOfStatus(status int) string {
@@ -223,5 +225,5 @@ func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 		newProblem(http.StatusMethodNotAllowed, "METHOD_NOT_ALLOWED", "this route allows only "+strings.Join(allowed, " and ")+" requests", id).write(w)
 		return
 	}
-	newProblem(http.StatusNotFound, "E_XCE_NOENT", "no such route: "+r.URL.Path+"; the interface is described at /openapi.json", id).write(w)
+	newProblem(http.StatusNotFound, "E_XCE_NOENT", "no such route: "+r.URL.Path+"; see /openapi.json for the available routes", id).write(w)
 }

@@ -82,7 +82,8 @@ func (s *Server) registerQueues(api huma.API) {
 	changes(s, api, op("control-queue", http.MethodPost, "/api/v1/queues/{name}/{action}", "Open or close a queue "+
 		"for submissions, or start or stop its scheduling",
 		administers, http.StatusOK), func(in *queueActionInput) write { return controlOf(in.Name, in.Action, object{}) })
-	changes(s, api, op("remove-queue", http.MethodDelete, "/api/v1/queues/{name}", "Remove a queue without jobs", administers, http.StatusOK),
+	changes(s, api, op("remove-queue", http.MethodDelete, "/api/v1/queues/{name}", "Remove an "+
+		"empty queue", administers, http.StatusOK),
 		func(in *removeQueueInput) write { return controlOf(in.Name, "remove", object{}) })
 }
 

@@ -20,7 +20,7 @@ func TestFieldsSelectPartsOfJobs(t *testing.T) {
 		require.Contains(t, s.do("GET", path+"fields=name", "").Body.String(), `"jobs":[{"name":"a"}]`, path)
 	}
 	for _, path := range []string{"/api/v1/jobs", "/api/v1/jobs/1"} {
-		require.Contains(t, s.problem(s.do("GET", path+"?fields=id,status", ""), 400).Detail, `no field "status"`)
+		require.Contains(t, s.problem(s.do("GET", path+"?fields=id,status", ""), 400).Detail, `unknown job field "status"`)
 	}
 }
 

@@ -126,7 +126,8 @@ func operation(id, method, path, summary, tag string, need access, status int) h
 
 // readable adds what a read with Conditional parameters may answer with.
 func readable(op huma.Operation) huma.Operation {
-	op.Responses["304"] = &huma.Response{Description: "Not Modified: If-None-Match still holds"}
+	op.Responses["304"] = &huma.Response{Description: "Not Modified: the content still matches " +
+		"If-None-Match"}
 	return op
 }
 
@@ -137,10 +138,12 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	config.CreateHooks = nil // no "$schema" in answers
 	config.DocsPath = ""     // its page would load scripts from elsewhere
 	config.SchemasPath = ""
-	config.Info.Description = "REST interface of an XCE cluster. Errors are problem+json with code, request_id and retryable. " +
-		"docs/reference/rest.md of the sources has examples."
+	config.Info.Description = "REST API of an XCE cluster. Errors are returned as " +
+		"application/problem+json, with the fields code, request_id and retryable. For " +
+		"examples, see docs/reference/rest.md in the source tree."
 	config.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"bearer": {Type: "http", Scheme: "bearer", BearerFormat: "JWT",
-		Description: "sub: the user, xce_role: viewer, user or admin, xce_uid and xce_gid where this server does not know the user"}}
+		Description: "The token needs the claims sub (user name) and xce_role (viewer, user or " +
+			"admin). Add xce_uid and xce_gid if the user has no account on the API server's host."}}
 	huma.NewErrorWithContext = problemOfHuma
 	huma.NewError = func(status int, msg string, errs ...error) huma.StatusError {
 		return problemOfHuma(nil, status, msg, errs...)
@@ -189,12 +192,15 @@ func plainResponse(description, mediaType string, schema *huma.Schema) map[strin
 
 // registerRaw has what huma does not serve: streams, health, metrics.
 func (s *Server) registerRaw(api huma.API, mux *http.ServeMux) {
-	stream := operation("stream-events", http.MethodGet, eventsPath, "Changes of jobs, hosts and queues, as server-sent events", "events", looks, 0)
-	stream.Responses = plainResponse("event: job, job_removed, host, host_removed, queue, queue_removed, gap or shutdown; id: revision; data: Event",
+	stream := operation("stream-events", http.MethodGet, eventsPath, "Stream changes to jobs, "+
+		"hosts and queues as server-sent events", "events", looks, 0)
+	stream.Responses = plainResponse("A stream of events. Each has a type (such as job, "+
+		"job_removed, host, queue, gap or shutdown), a revision number as its ID, and an Event "+
+		"object as its data.",
 		"text/event-stream", &huma.Schema{Type: huma.TypeString})
 	stream.Responses["410"] = &huma.Response{Description: "the events after Last-Event-ID " +
-		"are no longer available: fetch the lists again and connect without it"}
-	stream.Parameters = []*huma.Param{{Name: "Last-Event-ID", In: "header", Description: "id of the last event that was seen", Schema: &huma.Schema{Type: huma.TypeString}}}
+		"are no longer available; reconnect without that header, then fetch the current state again"}
+	stream.Parameters = []*huma.Param{{Name: "Last-Event-ID", In: "header", Description: "ID of the last event received; the stream resumes after that event", Schema: &huma.Schema{Type: huma.TypeString}}}
 	stream.Parameters = append(stream.Parameters, eventFilterParameters()...)
 	s.raw(api, mux, stream, s.serveEvents)
 
@@ -204,11 +210,11 @@ func (s *Server) registerRaw(api huma.API, mux *http.ServeMux) {
 	s.raw(api, mux, live, s.livez)
 	ready := operation("readyz", http.MethodGet, "/readyz", "Check that the server can handle requests", "health", anybody, 0)
 	ready.Responses = plainResponse("the server is ready", "application/json", object)
-	ready.Responses["503"] = &huma.Response{Description: "the server is not ready; detail " +
-		"gives the reason", Content: map[string]*huma.MediaType{"application/json": {Schema: object}}}
+	ready.Responses["503"] = &huma.Response{Description: "the server is not ready; the detail " +
+		"field has the reason", Content: map[string]*huma.MediaType{"application/json": {Schema: object}}}
 	s.raw(api, mux, ready, s.readyz)
 	numbers := operation("metrics", http.MethodGet, "/metrics", "Get Prometheus metrics", "health", looks, 0)
-	numbers.Responses = plainResponse("text exposition format", "text/plain", &huma.Schema{Type: huma.TypeString})
+	numbers.Responses = plainResponse("metrics in the Prometheus text format", "text/plain", &huma.Schema{Type: huma.TypeString})
 	s.raw(api, mux, numbers, s.metrics.handler().ServeHTTP)
 }
 

@@ -28,10 +28,10 @@ type submitInput struct {
 }
 
 type submitted struct {
-	ID       uint64   `json:"id" doc:"the job, or the first task of the array"`
+	ID       uint64   `json:"id" doc:"ID of the job, or of the array's first task"`
 	ArrayID  *uint64  `json:"array_id"`
 	Count    uint32   `json:"count" doc:"number of jobs created"`
-	Existing bool     `json:"existing" doc:"an earlier request with this Idempotency-Key created the job"`
+	Existing bool     `json:"existing" doc:"true if an earlier request with this Idempotency-Key already created the job"`
 	Notices  []string `json:"notices,omitempty" doc:"messages for the user, such as those of the site's submit filter"`
 }
 
@@ -47,9 +47,10 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 	}
 	s.schemas["Submission"].PrecomputeMessages()
 	op.MaxBodyBytes = s.options.BodyBytes
-	op.Description = "With an Idempotency-Key the request may be repeated without making a " +
+	op.Description = "With an Idempotency-Key, the request can be repeated without creating a " +
 		"second job, even across restarts and failovers."
-	op.Responses["200"] = &huma.Response{Description: "an earlier request with this Idempotency-Key made the job", Content: map[string]*huma.MediaType{
+	op.Responses["200"] = &huma.Response{Description: "an earlier request with this " +
+		"Idempotency-Key already created the job", Content: map[string]*huma.MediaType{
 		"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(submitted{}), true, "Submitted")}}}
 	huma.Register(api, op, s.submitJob)
 }
@@ -102,7 +103,7 @@ func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput,
 func ownerOf(ctx context.Context, user string) (outside.User, error) {
 	person := model.PersonOf(ctx)
 	if person == nil {
-		return outside.User{}, &model.Error{Status: model.StatusAuth, Code: "E_XCE_AUTH", Message: "the caller is not identified", Outcome: model.NotApplied}
+		return outside.User{}, &model.Error{Status: model.StatusAuth, Code: "E_XCE_AUTH", Message: "the caller is not authenticated", Outcome: model.NotApplied}
 	}
 	forbidden := func(format string, args ...any) error {
 		return &model.Error{Status: model.StatusPerm, Code: "E_XCE_PERM", Outcome: model.NotApplied, Message: fmt.Sprintf(format, args...)}
@@ -115,20 +116,20 @@ func ownerOf(ctx context.Context, user string) (outside.User, error) {
 			return outside.User{}, late(outside.ErrNoAnswer, person.User)
 		}
 		if !person.IDsKnown {
-			return outside.User{}, forbidden("user %q is not known on the apiserver's host: "+
-				"the token must contain xce_uid and xce_gid", person.User)
+			return outside.User{}, forbidden("user %q does not exist on the API server's host, "+
+				"so the token must contain xce_uid and xce_gid", person.User)
 		}
 		return outside.User{Name: person.User, UID: person.UID, GID: person.GID}, nil
 	}
 	if person.Role < model.Admin {
-		return outside.User{}, forbidden("%s may not submit for %s: only an administrator may", person.User, user)
+		return outside.User{}, forbidden("%s is not an administrator and cannot submit jobs as %s", person.User, user)
 	}
 	found, err := outside.ThisHost.Find(user)
 	switch {
 	case errors.Is(err, outside.ErrNoAnswer):
 		return found, late(err, user)
 	case err != nil:
-		return found, model.Invalid("user %q is not known on the apiserver's host", user)
+		return found, model.Invalid("user %q does not exist on the API server's host", user)
 	}
 	return found, nil
 }

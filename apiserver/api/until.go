@@ -11,7 +11,7 @@ import (
 
 // Awaited is the query parameter that makes a read wait for a job or an array to finish.
 type Awaited struct {
-	Until string `query:"until" enum:"ended" doc:"with wait: respond when it has finished or the wait expires, whichever is first; check state to tell which"`
+	Until string `query:"until" enum:"ended" doc:"use with wait to block until the job or array has finished; the wait can expire first, so check the returned state"`
 }
 
 var activeStates = []string{"PENDING", "HELD", "STARTING", "RUNNING", "SUSPENDED"}
@@ -33,7 +33,8 @@ func pollUntil(ctx context.Context, s *Server, in *Conditional, until Awaited, f
 	})
 	wait, err := in.duration()
 	if err == nil && (wait == 0 || in.Index != 0) {
-		err = model.Invalid("until=ended needs wait, such as wait=5m, and cannot be combined with index")
+		err = model.Invalid("until=ended requires the wait parameter, such as wait=5m, and " +
+			"cannot be combined with index")
 	}
 	if err != nil {
 		return nil, problemOf(ctx, err, true)

@@ -98,12 +98,12 @@ func TestTokensThatAreRefused(t *testing.T) {
 		"another service":        func(c *Claims) { c.Audience = jwt.ClaimStrings{"other"} },
 		`xce_role is ""`:         func(c *Claims) { c.Role = "" },
 		`xce_role is "superman"`: func(c *Claims) { c.Role = "superman" },
-		"sub must be":            func(c *Claims) { c.Subject = "" },
+		"sub claim must be":      func(c *Claims) { c.Subject = "" },
 		"without spaces":         func(c *Claims) { c.Subject = "a b" },
-		"both or none":           func(c *Claims) { c.UID = &one },
-		"root and the group 0":   func(c *Claims) { c.UID, c.GID = &zero, &one },
-		"the group 0 are for":    func(c *Claims) { c.UID, c.GID = &one, &zero },
-		"must be admin":          func(c *Claims) { c.Subject = "root" },
+		"xce_gid, or neither":    func(c *Claims) { c.UID = &one },
+		"for root, UID 0 or":     func(c *Claims) { c.UID, c.GID = &zero, &one },
+		"or GID 0 must have":     func(c *Claims) { c.UID, c.GID = &one, &zero },
+		"xce_role set to admin":  func(c *Claims) { c.Subject = "root" },
 	} {
 		bad := good
 		change(&bad)
@@ -181,16 +181,16 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 	der, err := x509.MarshalPKIXPublicKey(&key.PublicKey)
 	odd := pemOf(t, "PUBLIC KEY", der, err)
 	for says, path := range map[string]string{
-		"everybody can read":    write(t, secret, 0o644),
-		"at least 32":           write(t, "short", 0o600),
+		"accessible to all":     write(t, secret, 0o644),
+		"minimum 32":            write(t, "short", 0o600),
 		"private key":           write(t, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n", 0o600),
 		"no complete PEM":       write(t, "-----BEGIN PUBLIC KEY-----\n", 0o600),
-		"cannot be read":        write(t, "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", 0o600),
+		"cannot parse the":      write(t, "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", 0o600),
 		"curve P-256":           write(t, odd, 0o644),
 		"no such file":          "/nonexistent/key",
 		"expected PUBLIC KEY":   write(t, "-----BEGIN X-----\nAAAA\n-----END X-----\n", 0o600),
 		"has 2000000 bytes":     write(t, strings.Repeat("x", 2000000), 0o600),
-		"has 0 bytes, at least": write(t, "", 0o600),
+		"(0 bytes, minimum 32)": write(t, "", 0o600),
 	} {
 		_, err := NewVerifier(Options{KeyFile: path}, zap.NewNop())
 		require.ErrorContains(t, err, says)

@@ -30,16 +30,16 @@ type TokenRequest struct {
 // Issue makes a token, signed with the secret or the private key in keyFile.
 func Issue(keyFile string, wanted TokenRequest, now time.Time) (string, error) {
 	if !goodName(wanted.User) {
-		return "", errors.New("--user: give a user's name")
+		return "", errors.New("--user requires a valid user name")
 	}
 	if !slices.Contains(model.RoleNames, wanted.Role) {
 		return "", fmt.Errorf("--role %s: must be viewer, user or admin", wanted.Role)
 	}
 	if (wanted.UID == nil) != (wanted.GID == nil) {
-		return "", errors.New("give both --uid and --gid, or neither")
+		return "", errors.New("specify both --uid and --gid, or neither")
 	}
 	if wanted.For <= 0 {
-		return "", errors.New("--hours must be above 0")
+		return "", errors.New("--hours must be greater than 0")
 	}
 	data, err := readKeyFile(keyFile)
 	if err != nil {
@@ -93,5 +93,6 @@ func signer(data []byte) (jwt.SigningMethod, any, error) {
 		}
 		return nil, nil, errors.New("unsupported key type; use RSA, EC (P-256, P-384, P-521) or Ed25519")
 	}
-	return nil, nil, errors.New("the file holds no private key; signing requires a private key or a secret")
+	return nil, nil, errors.New("the file contains no private key; signing requires a private " +
+		"key or a secret")
 }

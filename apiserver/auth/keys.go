@@ -59,7 +59,8 @@ func readKeyFile(path string) ([]byte, error) {
 	data = bytes.TrimSpace(data[:n])
 	public := bytes.Contains(data, []byte("-----BEGIN")) && !bytes.Contains(data, []byte("PRIVATE KEY"))
 	if !public && info.Mode().Perm()&0o007 != 0 {
-		return nil, fmt.Errorf("everybody can read the key in %s: chmod 600 it, and replace the key if others may have seen it", path)
+		return nil, fmt.Errorf("key file %s is accessible to all users; run chmod 600 on it, "+
+			"and replace the key if it may have leaked", path)
 	}
 	return data, nil
 }
@@ -69,7 +70,8 @@ func parseKeys(data []byte) (*keySet, error) {
 	set := &keySet{byMethod: map[string][]jwt.VerificationKey{}}
 	if !bytes.Contains(data, []byte("-----BEGIN")) {
 		if len(data) < minSecretBytes {
-			return nil, fmt.Errorf("the secret has %d bytes, at least %d are needed: make one with 'openssl rand -base64 48'", len(data), minSecretBytes)
+			return nil, fmt.Errorf("the secret is too short (%d bytes, minimum %d); generate "+
+				"one with 'openssl rand -base64 48'", len(data), minSecretBytes)
 		}
 		set.add(data, "HS256")
 		return set, nil
@@ -101,13 +103,13 @@ func (k *keySet) addPEM(block *pem.Block) error {
 			public = certificate.PublicKey
 		}
 	case "PRIVATE KEY", "EC PRIVATE KEY", "RSA PRIVATE KEY":
-		return errors.New("the file holds a private key, which only the issuer of tokens should " +
-			"have: give the server the public key ('openssl pkey -pubout')")
+		return errors.New("the file contains a private key, but the server needs the public " +
+			"key; extract it with 'openssl pkey -pubout'")
 	default:
 		return fmt.Errorf("unsupported PEM block %q; expected PUBLIC KEY or CERTIFICATE", block.Type)
 	}
 	if err != nil {
-		return fmt.Errorf("a %s cannot be read: %w", block.Type, err)
+		return fmt.Errorf("cannot parse the %s block: %w", block.Type, err)
 	}
 	switch key := public.(type) {
 	case *rsa.PublicKey:

@@ -46,7 +46,8 @@ func NewSignOn(settings OIDC, tokens Options) (http.Handler, error) {
 	s := &signOn{OIDC: settings, tokens: tokens}
 	s.PublicURL = strings.TrimSuffix(s.PublicURL, "/")
 	if s.ClientID == "" || !strings.HasPrefix(s.PublicURL, "http") {
-		return nil, errors.New("auth.oidc needs client_id, and public_url such as https://xce.example.org")
+		return nil, errors.New("auth.oidc requires client_id and public_url (such as " +
+			"https://xce.example.org)")
 	}
 	if s.UserClaim == "" {
 		s.UserClaim = "preferred_username"
@@ -77,7 +78,8 @@ func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Conf
 		if s.provider.Load() == nil {
 			provider, err := oidc.NewProvider(ctx, s.Issuer)
 			if err != nil {
-				http.Error(w, fmt.Sprintf("The single sign-on provider is unavailable: %v. 'xce login' can still issue a token.", err), http.StatusBadGateway)
+				http.Error(w, fmt.Sprintf("The single sign-on provider is unavailable: %v. Run "+
+					"'xce login' to get a token instead.", err), http.StatusBadGateway)
 				return
 			}
 			s.provider.Store(provider)
@@ -115,7 +117,7 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 	}
 	s.setCookie(w, "", -time.Second)
 	if refusal := r.FormValue("error"); refusal != "" {
-		return "", fmt.Errorf("the provider says %q", refusal)
+		return "", fmt.Errorf("the sign-on provider returned the error %q", refusal)
 	}
 	granted, err := client.Exchange(r.Context(), r.FormValue("code"), oauth2.VerifierOption(cookie.Value))
 	if err != nil {
@@ -139,7 +141,7 @@ func (s *signOn) userOf(ctx context.Context, granted *oauth2.Token, nonce string
 	}
 	var claims map[string]any
 	if id.Nonce != nonce || id.Claims(&claims) != nil {
-		return "", errors.New("the provider's ID token belongs to another sign-on")
+		return "", errors.New("the provider's ID token does not match this sign-on attempt")
 	}
 	if claims[s.UserClaim] == nil {
 		if info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(granted)); err == nil && info.Subject == id.Subject {
@@ -148,8 +150,8 @@ func (s *signOn) userOf(ctx context.Context, granted *oauth2.Token, nonce string
 	}
 	user, _ := claims[s.UserClaim].(string)
 	if !goodName(user) || user == "root" {
-		return "", fmt.Errorf("the provider's claim %s is %q, which is not a user who may "+
-			"sign in (auth.oidc.user_claim)", s.UserClaim, user)
+		return "", fmt.Errorf("the provider's %s claim is %q, which is not an allowed user "+
+			"name; check auth.oidc.user_claim", s.UserClaim, user)
 	}
 	return user, nil
 }

@@ -46,7 +46,7 @@ func NewVerifier(options Options, log *zap.Logger) (*Verifier, error) {
 	load := func() (*keySet, error) { return loadKeys(options.KeyFile) }
 	told := func(err error) {
 		if err != nil {
-			log.Error("the changed key file cannot be used; the previous keys stay in use", zap.Error(err))
+			log.Error("cannot reload the key file; still using the previous keys", zap.Error(err))
 		} else {
 			log.Info("the key file was reloaded", zap.String("file", options.KeyFile))
 		}
@@ -73,7 +73,7 @@ func loadKeys(path string) (*keySet, error) {
 // Verify says whose a token is. The error is for the sender and never repeats the token.
 func (v *Verifier) Verify(token string) (*model.Person, error) {
 	if len(token) > maxTokenBytes {
-		return nil, fmt.Errorf("the token has more than %d bytes", maxTokenBytes)
+		return nil, fmt.Errorf("the token is too long: the limit is %d bytes", maxTokenBytes)
 	}
 	keys := v.keys.Get()
 	options := []jwt.ParserOption{jwt.WithValidMethods(keys.methods), jwt.WithExpirationRequired(), jwt.WithIssuedAt(), jwt.WithLeeway(leeway), jwt.WithTimeFunc(v.now)}
@@ -98,13 +98,14 @@ func explain(err error) string {
 	case errors.Is(err, jwt.ErrTokenExpired):
 		return "the token has expired: get a new one"
 	case errors.Is(err, jwt.ErrTokenNotValidYet), errors.Is(err, jwt.ErrTokenUsedBeforeIssued):
-		return "the token is not valid yet: compare the clocks of its issuer and of this server"
+		return "the token is not valid yet; check that the clocks of the issuer and this " +
+			"server agree"
 	case errors.Is(err, jwt.ErrTokenInvalidIssuer):
 		return "the token is from an issuer that this server does not trust"
 	case errors.Is(err, jwt.ErrTokenInvalidAudience):
-		return "the token is for another service: its aud is not this server's"
+		return "the token is for another service: its aud claim does not match --auth-audience"
 	case errors.Is(err, jwt.ErrTokenRequiredClaimMissing):
-		return "the token lacks a claim that this server requires (exp; iss and aud where set)"
+		return "the token lacks a claim that this server requires (exp, iss or aud)"
 	case errors.Is(err, jwt.ErrTokenMalformed):
 		return "the token is not a JWT"
 	}
@@ -122,13 +123,14 @@ func (v *Verifier) person(claims *Claims) (*model.Person, error) {
 		return nil, fmt.Errorf("the token's xce_role is %q; it must be viewer, user or admin", claims.Role)
 	}
 	if !goodName(person.User) {
-		return nil, errors.New("the token's sub must be a user's name: 1 to 63 characters, without spaces")
+		return nil, errors.New("the token's sub claim must be a user name of 1 to 63 " +
+			"characters, without spaces")
 	}
 	switch {
 	case claims.UID != nil && claims.GID != nil:
 		person.UID, person.GID, person.IDsKnown = *claims.UID, *claims.GID, true
 	case claims.UID != nil || claims.GID != nil:
-		return nil, errors.New("the token has one of xce_uid and xce_gid: give both or none")
+		return nil, errors.New("the token must contain both xce_uid and xce_gid, or neither")
 	case person.Role > model.Viewer:
 		found, err := v.users.Find(person.User)
 		if err == nil {
@@ -137,7 +139,7 @@ func (v *Verifier) person(claims *Claims) (*model.Person, error) {
 		person.IDsLate = errors.Is(err, outside.ErrNoAnswer)
 	}
 	if person.Role < model.Admin && (person.IDsKnown && (person.UID == 0 || person.GID == 0) || person.User == "root") {
-		return nil, errors.New("root and the group 0 are for administrators: the token's xce_role must be admin")
+		return nil, errors.New("a token for root, UID 0 or GID 0 must have xce_role set to admin")
 	}
 	return person, nil
 }

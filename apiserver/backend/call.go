@@ -55,7 +55,8 @@ func callIn[T any](ctx context.Context, c *caller, slots chan struct{}, write bo
 	marked := c.health.Marked()
 	admitted, probe := c.health.Admit()
 	if !admitted {
-		return none, model.NotReady("the controllers do not answer; the request was not forwarded", c.health.RetryAfter())
+		return none, model.NotReady("the controllers are not responding; the request was "+
+			"not forwarded", c.health.RetryAfter())
 	}
 	if err := c.acquire(ctx, slots, marked); err != nil {
 		c.health.Done(probe)
@@ -102,7 +103,7 @@ func callIn[T any](ctx context.Context, c *caller, slots chan struct{}, write bo
 	case r := <-done:
 		return r.value, r.err
 	default:
-		return none, model.NotReady("the controllers do not answer", c.health.RetryAfter())
+		return none, model.NotReady("the controllers are not responding", c.health.RetryAfter())
 	}
 }
 
@@ -123,7 +124,7 @@ func (c *caller) acquire(ctx context.Context, slots chan<- struct{}, marked <-ch
 	case <-timer.C:
 		return model.NotReady("too many requests are waiting for the controllers", time.Second)
 	case <-marked:
-		return model.NotReady("the controllers do not answer; the request was not forwarded", c.health.RetryAfter())
+		return model.NotReady("the controllers are not responding; the request was not forwarded", c.health.RetryAfter())
 	case <-ctx.Done():
 		return model.NotReady("the request was cancelled before it was forwarded", time.Second)
 	}

@@ -127,7 +127,7 @@ func candidates(config *Config) (*C.xce_cluster_config_t, error) {
 			return nil, fmt.Errorf("%s:%d: the port must be between 1 and 65535", config.Address, config.Port)
 		}
 		if len(config.Address) >= C.XCE_MAXHOSTNAME_LEN {
-			return nil, fmt.Errorf("%.40s...: a host name may have at most %d bytes", config.Address, C.XCE_MAXHOSTNAME_LEN-1)
+			return nil, fmt.Errorf("%.40s...: the host name is too long (limit: %d bytes)", config.Address, C.XCE_MAXHOSTNAME_LEN-1)
 		}
 		host := C.CString(config.Address)
 		defer C.free(unsafe.Pointer(host))
@@ -330,7 +330,7 @@ func (c *Client) withThread(ctx context.Context, deadline time.Duration, op func
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if rc := c.actFor(ctx); rc < 0 { // never go on as the apiserver itself
-		return &model.Error{Status: int(-rc), Code: C.GoString(C.xce_errname(rc)), Message: "cannot forward the user name: " + statusText(int(-rc)),
+		return &model.Error{Status: int(-rc), Code: C.GoString(C.xce_errname(rc)), Message: "cannot pass the user name to the controllers: " + statusText(int(-rc)),
 			Outcome: model.NotApplied}
 	}
 	defer c.actFor(context.Background())
@@ -402,9 +402,9 @@ func (c *Client) Connection() model.Connection {
 	}
 	switch {
 	case state.Degraded:
-		state.Detail = "the controllers do not answer"
+		state.Detail = "the controllers are not responding"
 	case !state.Joined:
-		state.Detail = "not joined to the cluster yet"
+		state.Detail = "not connected to the cluster yet"
 	case state.LastAnswerMs < 0 || state.LastAnswerMs > readyAnswerLimit.Milliseconds():
 		state.Detail = "no controller has answered recently"
 	default:

@@ -76,35 +76,37 @@ const help = `xce_apiserver: the REST API and the dashboard of an XCE cluster.
 Usage: xce_apiserver [flags]
        xce_apiserver token --key FILE --user NAME --role viewer|user|admin [--hours N] [--uid N --gid N] [--issuer I] [--audience A]
 
-  --listen HOST:PORT     address to serve HTTP on; port 0 picks one (default 127.0.0.1:9980).
-                         Any address but loopback requires --https-cert and --auth-key.
+  --listen HOST:PORT     address to serve HTTP on; port 0 picks a free port (default 127.0.0.1:9980).
+                         A non-loopback address requires --https-cert and --auth-key.
   --https-cert FILE      serve HTTPS with this certificate (PEM, with any intermediate certificates)
-  --https-key FILE       its key
-  --auth-key FILE        require a bearer token (JWT) signed by a key in FILE, which holds
-                         public keys in PEM or a secret
+  --https-key FILE       private key for --https-cert
+  --auth-key FILE        require a bearer token (JWT) signed by a key in FILE, which contains
+                         PEM public keys or a shared secret
   --auth-issuer NAME     require this value in the token's iss claim
   --auth-audience NAME   require this value in the token's aud claim
-  --rate N               requests per second per caller; further requests get status 429
+  --rate N               maximum requests per second per caller; excess requests get status 429
                          (default 1000; 0: no limit)
-  --peers LIST           the controllers, [name=]host:port[,...] (default localhost:9990; environment XCE_MASTERS)
-  --data-dir FOLDER      directory for a month of cluster statistics, a few hundred kB
-                         (default: the state directory from systemd; otherwise memory only)
-  --config FILE          YAML: listen, log_level, exit_if_unreachable, data_dir, https: {cert, key}, auth: {key_file, issuer, audience,
+  --peers LIST           addresses of the controllers, as [name=]host:port[,...]
+                         (default: $XCE_MASTERS, or localhost:9990)
+  --data-dir FOLDER      directory in which to store the last month's cluster statistics
+                         (default: systemd's state directory if set, or keep them in memory)
+  --config FILE          read settings from this YAML file, which can have these keys:
+                         listen, log_level, exit_if_unreachable, data_dir, https: {cert, key}, auth: {key_file, issuer, audience,
                          oidc: {issuer, client_id, client_secret_file, public_url, user_claim, admins}},
                          limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}
-  --name NAME            name of this apiserver for the controllers (default: the host's name)
+  --name NAME            name that this server reports to the controllers (default: host name)
   --tls-ca FILE          the cluster's CA certificate (XCE_TLS_CA); with --tls-cert and
                          --tls-key, enables TLS to the controllers
-  --tls-cert FILE        certificate of this apiserver (XCE_TLS_CERT)
-  --tls-key FILE         its key (XCE_TLS_KEY)
-  --timeout-ms N         deadline of one call to the controllers (default 10000)
-  --max-calls N          concurrent calls to the controllers; more requests wait (default 64)
-  --exit-if-unreachable  exit when no controller can be reached at the start, instead of waiting for one
+  --tls-cert FILE        certificate to present to the controllers (XCE_TLS_CERT)
+  --tls-key FILE         private key for --tls-cert (XCE_TLS_KEY)
+  --timeout-ms N         timeout for each call to the controllers (default 10000)
+  --max-calls N          maximum number of concurrent calls to the controllers (default 64)
+  --exit-if-unreachable  exit instead of waiting if no controller is reachable at startup
   --port-file FILE       write the listening port to this file
   --log-level LEVEL      debug, info, warn or error (default info)
   --version              print the version
-  --help                 print this
+  --help                 print this help
 
 Examples:
   xce_apiserver --peers 127.0.0.1:9990,127.0.0.1:9992,127.0.0.1:9994
@@ -205,7 +207,7 @@ func read(path string) (*Config, error) {
 func (c *Config) check() error {
 	host, port, err := net.SplitHostPort(c.Listen)
 	if err != nil {
-		return fmt.Errorf("--listen %s: write host:port, such as 127.0.0.1:9980", c.Listen)
+		return fmt.Errorf("--listen %s: expected host:port, such as 127.0.0.1:9980", c.Listen)
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 {
 		return fmt.Errorf("--listen %s: the port must be between 0 and 65535", c.Listen)
@@ -220,7 +222,7 @@ func (c *Config) check() error {
 				"--https-key and --auth-key. Alternatively, listen on 127.0.0.1:%s and "+
 				"connect through ssh -L", c.Listen, port)
 		case c.Auth.KeyFile == "":
-			return fmt.Errorf("--listen %s: anyone on the network would have access; give --auth-key too", c.Listen)
+			return fmt.Errorf("--listen %s: a non-loopback address also requires --auth-key", c.Listen)
 		}
 	}
 	if err := c.Limits.check(); err != nil {

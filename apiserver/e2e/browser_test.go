@@ -98,7 +98,7 @@ func TestSingleSignOnAtARealProvider(t *testing.T) {
 	c.apiFlags = []string{"--config", c.write("api.yaml", fmt.Sprintf("auth: {key_file: %q, oidc: {issuer: %q, client_id: xce, client_secret_file: %q, public_url: %q, admins: [bob]}}",
 		c.write("key", strings.Repeat("k", 32)), strings.TrimSpace(issuer), c.write("secret", "the client's secret"), "http://"+c.listen))}
 	c.startAll()
-	for user, sees := range map[string]string{"ann": "ann, user", "bob": "bob, admin", "root": "not a user who may sign in"} {
+	for user, sees := range map[string]string{"ann": "ann, user", "bob": "bob, admin", "root": "not an allowed user name"} {
 		b := c.browse()
 		b.press("Sign in with")
 		b.fill("[name=login]", user)

@@ -57,7 +57,7 @@ type Connection struct {
 	Ready    bool     `json:"ready"`
 	Joined   bool     `json:"joined"`
 	Degraded bool     `json:"degraded"`
-	Master   string   `json:"master" doc:"host:port of the current connection"`
+	Master   string   `json:"master" doc:"host:port of the controller that this server is connected to"`
 	Peers    []string `json:"peers" doc:"addresses of all controllers"`
 	// LastAnswerMs is how long ago a controller last answered; -1: never.
 	LastAnswerMs int64  `json:"last_answer_ms"`

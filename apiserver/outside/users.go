@@ -16,7 +16,7 @@ const (
 )
 
 // ErrNoAnswer means that the name services did not answer in time, or not at all.
-var ErrNoAnswer = errors.New("the name services of the apiserver's host do not answer")
+var ErrNoAnswer = errors.New("the user database (NSS) on the API server's host is not responding")
 
 // User of this host.
 type User struct {

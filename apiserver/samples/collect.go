@@ -24,7 +24,7 @@ func (s *Store) Collect(ctx context.Context, ask Ask, log *zap.Logger) {
 			pause = fineStep
 			s.lookAtEstimates(ctx, ask, one.Time)
 			if err = errors.Join(s.Add(one), s.hosts.save()); err != nil {
-				log.Warn("the cluster's statistics are kept only in memory (--data-dir)", zap.Error(err))
+				log.Warn("cannot save cluster statistics to --data-dir; keeping them in memory only", zap.Error(err))
 			}
 		}
 		select {

@@ -25,19 +25,19 @@ const (
 // Sample is the cluster at a time, or the mean of several.
 type Sample struct {
 	Time      time.Time  `json:"time"`
-	Seconds   int        `json:"seconds" doc:"length of the period that ends at time; gaps mean that this server or the controllers were down"`
-	Running   float64    `json:"running" doc:"jobs"`
-	Waiting   float64    `json:"waiting" doc:"jobs"`
+	Seconds   int        `json:"seconds" doc:"length of the sampled period in seconds; a gap between periods means that this server or the controllers were down"`
+	Running   float64    `json:"running" doc:"number of running jobs"`
+	Waiting   float64    `json:"waiting" doc:"number of pending jobs"`
 	Failed    int        `json:"failed" doc:"number of jobs that failed, timed out or were lost in this period"`
 	Hosts     float64    `json:"hosts" doc:"number of hosts that are up"`
-	CPUs      float64    `json:"cpus" doc:"total for the hosts that are up, like the following fields"`
+	CPUs      float64    `json:"cpus" doc:"total number of CPUs; all CPU and GPU counts include only hosts that are up"`
 	UsedCPUs  float64    `json:"used_cpus"`
 	GPUs      float64    `json:"gpus"`
 	UsedGPUs  float64    `json:"used_gpus"`
-	Elections []Election `json:"elections" doc:"failovers, at most 8"`
+	Elections []Election `json:"elections" doc:"failovers in this period (at most 8 are listed)"`
 
-	Users    []Share `json:"users,omitempty" doc:"what the running jobs of the 8 largest users held; the entry without a name is everyone else"`
-	Accounts []Share `json:"accounts,omitempty" doc:"the same by account; jobs without an account are left out"`
+	Users    []Share `json:"users,omitempty" doc:"resources allocated to each of the top 8 users; the unnamed entry is the total for all other users"`
+	Accounts []Share `json:"accounts,omitempty" doc:"resources allocated to each of the top 8 accounts; excludes jobs without an account"`
 }
 
 // Election of a primary.

@@ -19,12 +19,12 @@ const fitting = (state) =>
     SUSPENDED: ["resume", "kill"],
   })[state] || ["requeue"];
 const OUTCOME = {
-  hold: "It will not start until it is released.",
-  release: "It can start again.",
-  suspend: "Its processes are paused and keep their memory.",
-  resume: "Its processes continue.",
-  requeue: "Running processes are stopped, and it starts again from the beginning.",
-  kill: "Its processes get SIGTERM, then SIGKILL. This cannot be undone.",
+  hold: "Held jobs do not start until they are released.",
+  release: "Released jobs become eligible to start.",
+  suspend: "Suspended jobs are paused and keep their memory.",
+  resume: "Resumed jobs continue from where they were paused.",
+  requeue: "Requeued jobs are stopped if they are running, and start again from the beginning.",
+  kill: "Running processes get SIGTERM, then SIGKILL. This cannot be undone.",
 };
 
 // Buttons for what can be done to a job or an array whose tasks are in these states. `what` has its title, and what will be touched.

@@ -55,7 +55,7 @@ function requeueFailed(id, cells) {
   const ask = () =>
     propose(
       `Requeue ${count(cells.length, "failed task")} of array ${id}?`,
-      make("p", {}, "They start again from the beginning. The other tasks are not affected."),
+      make("p", {}, "The failed tasks start again from the beginning. The other tasks are not affected."),
       "Requeue",
       cells.map((cell) => ({ name: `task ${cell.index}`, path: `jobs/${cell.id}/requeue` })),
     );
@@ -85,7 +85,7 @@ export async function refreshArray(id) {
     make(
       "p",
       { class: "story" },
-      `${count(array.tasks, "task")}: ${states}${array.limit ? `; at most ${array.limit} at once` : ""}`,
+      `${count(array.tasks, "task")}: ${states}${array.limit ? `; at most ${array.limit} run at once` : ""}`,
     ),
     actions(
       Object.keys(array.states),
@@ -121,7 +121,7 @@ export async function refreshArray(id) {
       make(
         "p",
         { class: "quiet" },
-        `The first ${count(cells.length, "task")} of ${array.tasks.toLocaleString("en")}.`,
+        `Showing the first ${count(cells.length, "task")} of ${array.tasks.toLocaleString("en")}.`,
       ),
     array.failed.length > 0 &&
       make(

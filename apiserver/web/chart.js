@@ -58,7 +58,7 @@ function draw(samples, from, to) {
   show(
     byId("failovers"),
     last &&
-      `◆ ${marks.length === 1 ? "1 failover" : `${marks.length} failovers`}, the last ${ago(last.time)}: controller ${last.leader_id} took over in ${last.took_ms} ms`,
+      `◆ ${marks.length === 1 ? "1 failover" : `${marks.length} failovers`}, most recently ${ago(last.time)}, when controller ${last.leader_id} took over in ${last.took_ms} ms`,
   );
 }
 

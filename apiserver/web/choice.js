@@ -48,7 +48,7 @@ async function chooseAll(filter, note) {
     token = page.next_page_token;
     const last = page.jobs.at(-1);
     if (token && last.array_id) token = `desc-${last.array_id}`;
-    note(`${count(chosen.size, "row")} so far`);
+    note(`${count(chosen.size, "row")} selected so far`);
   }
   showChoice();
   changed();
@@ -64,7 +64,7 @@ function ask(action) {
     make(
       "p",
       {},
-      `${count(rows.length - arrays.length, "job")}${arrays.length ? ` and ${count(arrays.length, "array")} with all unfinished tasks` : ""}`,
+      `${count(rows.length - arrays.length, "job")}${arrays.length ? ` and ${count(arrays.length, "array")} (all unfinished tasks)` : ""}`,
       `, owned by ${users.slice(0, 5).join(", ")}${users.length > 5 ? " and others" : ""}.`,
     ),
     make(

@@ -158,8 +158,8 @@ export function showHosts(hosts, chosen) {
   );
   byId("hosts-note").textContent =
     hosts.length === 0
-      ? "No host has joined. Start xcecd on a machine."
-      : "Color shows each host's scarcest resource.";
+      ? "No hosts have joined yet. Start the worker (xcecd) on a machine."
+      : "Color shows the utilization of each host's most used resource.";
 }
 
 // The button that drains or resumes a host.
@@ -172,7 +172,7 @@ export function hostActions(host) {
         make(
           "p",
           {},
-          `Its ${count(host.running_jobs, "running job")} can finish, but no new jobs start there.`,
+          `The host's ${count(host.running_jobs, "running job")} can finish, but no new jobs will start.`,
         ),
         make(
           "label",
@@ -188,8 +188,8 @@ export function hostActions(host) {
     );
   const resume = () =>
     propose(
-      `Let ${host.name} take jobs again?`,
-      make("p", {}, `It was drained${host.drain_reason ? `: ${host.drain_reason}` : ""}.`),
+      `Return ${host.name} to service?`,
+      make("p", {}, `This host was drained${host.drain_reason ? `: ${host.drain_reason}` : ""}.`),
       "Resume",
       [{ name: host.name, path: `${path}/resume` }],
     );
@@ -228,7 +228,7 @@ export async function showQueues(queues) {
     [
       !queue.open && "closed to submissions",
       !queue.active && "stopped: starts no jobs",
-      queue.max_time_s && `jobs up to ${span(queue.max_time_s * 1000)}`,
+      queue.max_time_s && `time limit ${span(queue.max_time_s * 1000)}`,
       queue.max_running && `at most ${queue.max_running} running`,
       queue.preemptible && "preemptible",
     ]

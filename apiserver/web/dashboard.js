@@ -101,7 +101,7 @@ function showAge() {
     state.lastOk === 0
       ? state.problem || "connecting"
       : old || state.problem
-        ? `${span(age)} old: ${state.problem || "waiting for a response"}`
+        ? `data is ${span(age)} old: ${state.problem || "waiting for a response"}`
         : state.leader
           ? `live, controller ${state.leader} is primary`
           : "live";

@@ -186,7 +186,8 @@ export function readDirectives(script) {
       problems.push(`Line ${index + 1}: ${/** @type {Error} */ (error).message}.`);
     }
   }
-  if (marks.size > 1) problems.push("The script has both #XCE and #SBATCH lines. Keep one kind.");
+  if (marks.size > 1)
+    problems.push("The script has both #XCE and #SBATCH lines. Use only one kind.");
   if (marks.has("#SBATCH")) {
     settings.stdout_path ??= settings.array ? "slurm-%A_%a.out" : "slurm-%j.out";
     if (settings.tasks_per_host)

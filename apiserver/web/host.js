@@ -95,7 +95,7 @@ export async function refreshHost(name) {
       "No jobs have failed here recently.",
     ),
     table(
-      "Outages that ended an attempt",
+      "Outages that interrupted a job",
       ["Time", "Job"],
       (one.losses || []).map((/** @type {Resource} */ loss) => [
         dateTime(loss.time),

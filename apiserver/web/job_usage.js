@@ -52,13 +52,13 @@ function adviceFor(job) {
     usedCpus > 0 &&
       usedCpus < cpus * WASTEFUL &&
       enoughCpus < cpus &&
-      `It used ${usedCpus.toFixed(1)} of ${cpus} CPUs on average. Try ${count(enoughCpus, "CPU")}.`,
+      `The job used ${usedCpus.toFixed(1)} of ${cpus} CPUs on average. Try requesting ${count(enoughCpus, "CPU")}.`,
     peakMb > 0 &&
       peakMb < (memoryMb / hosts) * WASTEFUL &&
       enoughMb < memoryMb / hosts &&
-      `It used at most ${memory(peakMb)} of memory. Try ${memory(enoughMb)}${hosts > 1 ? " per host" : ""}.`,
+      `The job used at most ${memory(peakMb)} of memory. Try requesting ${memory(enoughMb)}${hosts > 1 ? " per host" : ""}.`,
     wall < job.time_limit_s * 1000 * WASTEFUL &&
-      `It ran for ${span(wall)} of its ${span(job.time_limit_s * 1000)} limit. Try ${span(2 * wall)}.`,
+      `The job ran for ${span(wall)} of its ${span(job.time_limit_s * 1000)} limit. Try requesting ${span(2 * wall)}.`,
   ].filter(Boolean);
 }
 

@@ -84,7 +84,7 @@ function draw() {
     "output-note",
     `${size}${reading.done ? "" : " so far"}`,
     search && `; ${count(lines.length, "matching line")}`,
-    partial && "; showing only the end, download it to see everything",
+    partial && "; only the end is shown, so use Download for the full output",
   );
 }
 

@@ -108,7 +108,7 @@ export async function refreshUsage(range) {
     make(
       "p",
       { class: "quiet" },
-      "Charts and hours are estimates for this range, from one sample per minute. Budgets are exact.",
+      "Charts and hours are estimated from one sample per minute. Budget figures are exact.",
     ),
     table(
       "Users",
