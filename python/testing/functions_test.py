@@ -144,7 +144,7 @@ class OutcomeTest(ClusterTest):
             self.executor(gpu=1).submit(pow, 2, 5)
         with self.assertRaisesRegex(xce.Error, "there is no queue 'none'"):
             self.executor(queue="none").submit(pow, 2, 5)
-        self.assertRaisesRegex(TypeError, "list of words", self.executor().run, "echo hi")
+        self.assertRaisesRegex(TypeError, "must be a list", self.executor().run, "echo hi")
         self.assertEqual(self.stored(), [])
 
     def test_variable_that_is_not_utf8_is_left_out(self):
@@ -186,7 +186,7 @@ class StorageTest(ClusterTest):
 
     def test_directory_that_is_not_the_users_own_is_refused(self):
         (self.folder / f"xce-{os.geteuid()}").symlink_to(self.scratch)
-        self.assertRaisesRegex(PermissionError, "not a directory of your own", self.executor)
+        self.assertRaisesRegex(PermissionError, "not a directory that you own", self.executor)
 
     def test_files_of_a_killed_program_are_deleted_once_its_jobs_have_ended(self):
         done = self.cluster.python(

@@ -31,7 +31,7 @@ def connect() -> Connection:
     connection = Connection(context)
     where = ", ".join(context.controllers)
     problem = (
-        f"no XCE cluster answers at {where}. Start one with `xce up`, or name your cluster's "
+        f"no XCE cluster answers at {where}. Start one with `xce up`, or set your cluster's "
         "controllers in XCE_MASTERS or ~/.config/xce/config.toml."
     )
     try:

@@ -143,7 +143,7 @@ class Executor(concurrent.futures.Executor):
             if name in self._fields:
                 raise ValueError(f"the setting '{name}' does not apply to functions")
         if "submit_key" in self._fields and not self._session.workspace.keyed:
-            raise ValueError("for functions, give Executor(key=...) instead of submit_key")
+            raise ValueError("submit_key does not apply to functions; use Executor(key=...)")
         name = str(getattr(getattr(fn, "func", fn), "__name__", "function"))[:_MAX_NAME_CHARS]
         return _settings.submission({"name": name, **self._fields})
 

@@ -86,4 +86,4 @@ class Inline:
             try:
                 self._connection.call("jobsub", _PATIENCE_S, **request)
             except Error as error:
-                log.warning("xce: results remain in /tmp on host %s: %s", host, error)
+                log.warning("xce: cannot delete result files in /tmp on host %s: %s", host, error)

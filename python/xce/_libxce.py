@@ -169,7 +169,7 @@ class Context:
     def _use(self, deadline_s: float) -> Iterator[c_void_p]:
         if os.getpid() != self._pid:
             raise Error(
-                "this connection belongs to the parent process: create a new one", "E_XCE_FORKED"
+                "a connection cannot be used after fork(); create a new one", "E_XCE_FORKED"
             )
         with self._lock:
             if self._closed:

@@ -26,7 +26,7 @@ def memory_mb(value: object) -> int:
     """Reads MiB or a size such as "1.5G", and rounds up to MiB."""
     match = re.fullmatch(r"(\d+(?:\.\d+)?) ?(?:([kmgt])(?:i?b)?)?", _text(value))
     if not match:
-        raise ValueError(f'invalid memory {value!r}: give MiB, or a size such as "512M" or "2G"')
+        raise ValueError(f'invalid memory {value!r}: expected MiB, or a size such as "2G"')
     return math.ceil(Fraction(match[1]) * _MIB[match[2] or ""])
 
 
@@ -44,7 +44,7 @@ def duration_s(value: object) -> int:
     elif re.fullmatch(r"\d+(:\d+){1,2}", text):
         seconds = sum(int(n) * 60**i for i, n in enumerate(reversed(text.split(":"))))
     if seconds < 1:
-        raise ValueError(f'invalid time {value!r}: give seconds, or a duration such as "1h30m"')
+        raise ValueError(f'invalid time {value!r}: expected seconds, or a duration such as "1h30m"')
     return seconds
 
 
@@ -52,7 +52,7 @@ def _gpus(value: object) -> dict[str, int]:
     text = str(value) if len(str(value)) <= _MAX_VALUE_CHARS else ""
     match = re.fullmatch(r"(?:([\w.-]+):)?(\d+)", text, re.ASCII)
     if not match:
-        raise ValueError(f'invalid gpus {value!r}: give a count, or a type and count: "h100:2"')
+        raise ValueError(f'invalid gpus {value!r}: expected a count or "TYPE:COUNT"')
     return {f"gpu:{match[1]}" if match[1] else "gpu": int(match[2])} if int(match[2]) else {}
 
 
@@ -79,7 +79,7 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
         if name in _SHORTHANDS:
             field, read = _SHORTHANDS[name]
             if field in settings:
-                raise ValueError(f"give either {name} or {field}, not both")
+                raise ValueError(f"set either {name} or {field}, not both")
             fields[field] = None if value is None else read(value)
         elif name == "work_dir" and value is not None:
             fields[name] = os.path.abspath(value)
@@ -87,7 +87,7 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
             fields[name] = os.fspath(value) if isinstance(value, os.PathLike) else value
     if "gpus" in settings:
         if any(map(_is_gpu, settings.get("gres") or {})):
-            raise ValueError("give GPUs in either gpus or gres, not both")
+            raise ValueError("request GPUs with either gpus or gres, not both")
         others = {name: n for name, n in (fields.get("gres") or {}).items() if not _is_gpu(name)}
         fields["gres"] = {**others, **_gpus(settings["gpus"] or 0)}
     return {name: value for name, value in fields.items() if value is not None}
@@ -110,7 +110,7 @@ def submission(fields: Mapping[str, Any]) -> dict[str, Any]:
 
 def command_words(command: Command) -> list[str]:
     if isinstance(command, (str, bytes)):
-        raise TypeError(f'a command is a list of words, such as ["sh", "-c", {command!r}]')
+        raise TypeError(f'the command must be a list, such as ["sh", "-c", {command!r}]')
     return [os.fspath(word) for word in command]
 
 
@@ -133,4 +133,4 @@ def _environment() -> dict[str, str]:
 
 @functools.cache
 def _warn_left_out(name: bytes) -> None:
-    log.warning("xce: jobs do not get the variable %r: it is not UTF-8", os.fsdecode(name))
+    log.warning("xce: not passing non-UTF-8 environment variable %r to jobs", os.fsdecode(name))

@@ -19,7 +19,7 @@ from xce._tracker import Task
 
 _TAIL_BYTES = 2000
 _TAIL_PATIENCE_S = 3
-_FOLDER_ADVICE = "pass Executor(folder=...) a directory that the hosts share"
+_FOLDER_ADVICE = "set Executor(folder=...) to a directory that all hosts share"
 
 
 class CommandTask(Task):

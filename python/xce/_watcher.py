@@ -179,7 +179,7 @@ class Watcher:
             self._report(row)
         for job_id in unknown:
             self._modify_index.pop(job_id, None)
-            self._report({"id": job_id, "state": "LOST", "reason": "the cluster does not know it"})
+            self._report({"id": job_id, "state": "LOST", "reason": "unknown job ID"})
 
     def _report(self, row: dict[str, Any]) -> None:
         index = row.get("modify_index", 0)

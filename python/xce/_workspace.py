@@ -49,7 +49,7 @@ def _make_private(path: Path) -> Path:
     status = path.lstat()
     # Results are unpickled, so anyone who could write here could run code as this user.
     if status.st_uid != os.geteuid() or not stat.S_ISDIR(status.st_mode):
-        raise PermissionError(f"{path} is not a directory of your own: pass another `folder`")
+        raise PermissionError(f"{path} is not a directory that you own; choose another `folder`")
     if status.st_mode & 0o077:
         path.chmod(0o700)
     return path
