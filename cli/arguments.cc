@@ -187,12 +187,12 @@ std::string unknown_words(const std::vector<std::string>& extras, const Command*
       }
     }
   } else if (command == nullptr || !commands_within(command->app).empty()) {
-    what = command == nullptr ? absl::StrCat("there is no command '", word, "'")
-                              : absl::StrCat("'", name, "' has no command '", word, "'");
+    what = command == nullptr ? absl::StrCat("unknown command '", word, "'")
+                              : absl::StrCat("'", name, "' has no subcommand '", word, "'");
     for (const CLI::App* app : commands_within(command == nullptr ? root : command->app))
       known.push_back(app->get_name());
   } else {
-    what = absl::StrCat("'", name, "' does not expect '", word, "'");
+    what = absl::StrCat("'", name, "' does not accept the argument '", word, "'");
   }
   const std::string hint = hint_for(word.substr(0, word.find('=')), known);
   if (hint.empty()) return absl::StrCat(what, "; see '", name, " --help'");

@@ -76,7 +76,7 @@ TEST_F(ArgumentsTest, UnknownWordsGetAdvice) {
   EXPECT_EQ(unknown_words({"--cpu"}, split.command, &registry_),
             "'xce submit' has no option --cpu; did you mean --cpus? See 'xce submit --help'");
   EXPECT_EQ(unknown_words({"sumbit"}, nullptr, &registry_),
-            "there is no command 'sumbit'; did you mean submit? See 'xce --help'");
+            "unknown command 'sumbit'; did you mean submit? See 'xce --help'");
   EXPECT_EQ(unknown_words({}, nullptr, &registry_), "");
 }
 
@@ -94,7 +94,7 @@ TEST_F(ArgumentsTest, TheInnermostCommandIsNamed) {
   EXPECT_THROW(app_.parse(Words{"ad", "queue"}), CLI::RequiredError);
   EXPECT_EQ(name_of_parsed(&app_), "xce queue");
   EXPECT_EQ(unknown_words({"ad"}, split_arguments({"queue", "ad"}, &registry_).command, &registry_),
-            "'xce queue' has no command 'ad'; did you mean add? See 'xce queue --help'");
+            "'xce queue' has no subcommand 'ad'; did you mean add? See 'xce queue --help'");
 }
 
 }  // namespace

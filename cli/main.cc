@@ -42,7 +42,9 @@ constexpr char kFooter[] =
     "same way, for example through --tls-ca, XCE_TLS_CA or the tls_ca setting.\n"
     "Exit codes: 0 ok, 1 failure, 2 usage, 3 not found, 4 permission, 5 no primary, 6 outcome "
     "unknown,\n"
-    "7 wait timeout. 'xce wait' and 'xce run' exit with the job's code, and add 120 to their own.";
+    "7 wait timeout. 'xce wait' and 'xce run' exit with the job's exit code; for their own "
+    "errors,\n"
+    "they add 120 to the codes above.";
 
 void add_global_options(CLI::App* app, GlobalOptions* global) {
   app->add_option("--masters", global->masters, "addresses of the controllers")->type_name("HOST:PORT,...");
@@ -54,8 +56,10 @@ void add_global_options(CLI::App* app, GlobalOptions* global) {
       ->type_name("FORMAT")
       ->check(CLI::IsMember({"table", "json"}));
   app->add_flag("--json", global->json, "the same as --output json");
-  add_parsed(app, "--deadline", &global->deadline_ms, parse_duration_ms,
-             "give up if the cluster does not respond within this time: 30, 500ms, 2m", "TIME");
+  add_parsed(
+      app, "--deadline", &global->deadline_ms, parse_duration_ms,
+      "give up if the cluster does not respond within this time, such as 30 (seconds), 500ms or 2m",
+      "TIME");
   app->add_flag("-v,--verbose", global->verbose, "list every connection attempt in error messages");
 }
 
@@ -232,7 +236,7 @@ int run_main(std::vector<std::string> args) {
   const Command* command = parsed_command(&registry);
   const std::string unknown = unknown_words(app.remaining(true), command, &registry);
   if (!unknown.empty()) return usage(unknown, own_codes_early(split));
-  if (command == nullptr) return usage("no command; see 'xce --help'", false);
+  if (command == nullptr) return usage("missing command; see 'xce --help'", false);
   return run_command(*command, global, split);
 }
 

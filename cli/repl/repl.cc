@@ -23,15 +23,15 @@ constexpr size_t kShown = 50;  // items on a line of answer
 constexpr char kHelp[] =
     "ok commands:\n"
     "  set masters HOST:PORT,...   the controllers to try\n"
-    "  set timeout MS              deadline of each call\n"
-    "  hello                       who answers\n"
-    "  joblist [STATE,...]         jobs by id\n"
-    "  jobinfo ID                  one job\n"
+    "  set timeout MS              timeout for each call\n"
+    "  hello                       show which controller responds\n"
+    "  joblist [STATE,...]         list jobs by ID\n"
+    "  jobinfo ID                  show a job\n"
     "  jobsub [NAME] -- COMMAND... submit a command\n"
     "  jobctrl ACTION ID...        kill suspend resume hold release requeue\n"
     "  workerlist, queuelist       hosts, queues\n"
     "  clusterconf, clusterstatus  the controllers\n"
-    "  stats                       counters of libxce\n"
+    "  stats                       show the client library's counters\n"
     "  help, quit";
 
 // In the order of JobAction.
@@ -131,7 +131,7 @@ Repl::Reply Repl::run(const Words& words) {
     std::replace(text.begin(), text.end(), '\n', ' ');
     return text;
   }
-  return invalid(absl::StrCat("no command '", command, "'; try help"));
+  return invalid(absl::StrCat("unknown command '", command, "'; type 'help' for a list"));
 }
 
 Repl::Reply Repl::set(const Words& words) {
@@ -151,7 +151,7 @@ Repl::Reply Repl::set(const Words& words) {
     if (ctx_ != nullptr) xcecli_set_deadline(ctx_, settings_.call_deadline_ms);
     return absl::StrCat("timeout=", *ms);
   }
-  return invalid("set masters HOST:PORT,... or set timeout MS");
+  return invalid("usage: set masters HOST:PORT,... or set timeout MS");
 }
 
 Repl::Reply Repl::hello() {
@@ -186,7 +186,7 @@ Repl::Reply Repl::joblist(const Words& words) {
 
 Repl::Reply Repl::jobinfo(const Words& words) {
   const auto ref = parse_job_ref(words.size() == 2 ? words[1] : "");
-  if (!ref.ok() || ref->indices.has_value()) return invalid("jobinfo ID, a number");
+  if (!ref.ok() || ref->indices.has_value()) return invalid("usage: jobinfo ID");
   ASSIGN_OR_RETURN(const auto page,
                    read<client::JobPage>([&](xcecli_ctx_t ctx, client::JobPage* out) {
                      return client::job(ctx, ref->id, out);
@@ -198,7 +198,7 @@ Repl::Reply Repl::jobinfo(const Words& words) {
 Repl::Reply Repl::jobsub(const Words& words) {
   const auto dashes = std::find(words.begin(), words.end(), "--");
   if (dashes == words.end() || dashes + 1 == words.end() || dashes - words.begin() > 2)
-    return invalid("jobsub [NAME] -- COMMAND...");
+    return invalid("usage: jobsub [NAME] -- COMMAND...");
   char dir[4096] = "/";
   if (::getcwd(dir, sizeof(dir)) == nullptr) dir[1] = '\0';
   JobSpec spec;
@@ -216,13 +216,13 @@ Repl::Reply Repl::jobctrl(const Words& words) {
                           ? std::end(kActions)
                           : std::find(std::begin(kActions), std::end(kActions), words[1]);
   if (action == std::end(kActions))
-    return invalid("jobctrl kill|suspend|resume|hold|release|requeue ID...");
+    return invalid("usage: jobctrl kill|suspend|resume|hold|release|requeue ID...");
   JobControl control;
   control.action = static_cast<JobAction>(action - std::begin(kActions));
   for (size_t i = 2; i < words.size(); ++i) {
     const auto ref = parse_job_ref(words[i]);
     if (!ref.ok() || ref->indices.has_value())
-      return invalid(absl::StrCat("'", words[i], "' is no number"));
+      return invalid(absl::StrCat("'", words[i], "' is not a job ID"));
     control.ids.push_back(ref->id);
   }
   ASSIGN_OR_RETURN(const auto changed,

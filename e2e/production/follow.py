@@ -202,7 +202,7 @@ def main():
     site.do("root", "ctl1", "xce pki token")
     site.do("root", "ctl1", "scp worker.xce node1:")
     code, said = site.hosts["node1"].run("xce join --again worker.xce")
-    assert code != 0 and "there is a worker node1 already" in said, said
+    assert code != 0 and "for worker node1 already exists" in said, said
     site.do("root", "ctl1", "xce pki revoke /etc/xce/authority --role worker --name node1")
     site.do("root", "ctl1", "xce pki renew")
     site.do("root", "ctl2", "xce pki renew")

@@ -263,7 +263,7 @@ TEST_F(CommandLine, NoLeaderIsSaidAsSuch) {
   // Each controller by its address and condition, as none serves.
   for (int node = 0; node < 3; ++node)
     EXPECT_TRUE(absl::StrContains(status.out, cluster_->address(node))) << status.out << status.err;
-  EXPECT_TRUE(absl::StrContains(status.out, "is electing a primary")) << status.out;
+  EXPECT_TRUE(absl::StrContains(status.out, "waiting for an election")) << status.out;
 }
 
 TEST_F(CommandLine, ReplTakesCommandsFromStdin) {

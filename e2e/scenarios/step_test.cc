@@ -94,7 +94,8 @@ TEST_F(Step, RunsOnEachHostOfItsJob) {
                             "sh", "-c", "echo $XCE_HOST $XCE_STEP_ID $OWN"});
   EXPECT_EQ(one.code, 0) << one.err;
   EXPECT_EQ(one.out, "host2 4 2\n");
-  EXPECT_TRUE(absl::StrContains(xce({"job", "4"}).out, "job 1, with which it ends"));
+  EXPECT_TRUE(
+      absl::StrContains(xce({"job", "4"}).out, "job 1 (this step ends when that job ends)"));
   EXPECT_TRUE(absl::StrContains(xce({"jobs", "4"}).out, "host2 in job 1"));
   const Finished elsewhere = xce({"run", "--job", "1", "--host", "host3", "--", "true"});
   EXPECT_TRUE(absl::StrContains(elsewhere.err, "job 1 does not run on host 'host3'"))

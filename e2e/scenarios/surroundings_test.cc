@@ -85,7 +85,7 @@ TEST_F(Surroundings, WhoeverAsksWithoutNamesIsToldSo) {
   std::vector<std::string> env = faults.environment();
   env.insert(env.end(), {"XCE_MASTERS=c1.xce.test:9990,c2.xce.test:9990", "NO_COLOR=1"});
   const Finished done = run("cli/xce", {"--deadline", "2s", "cluster", "status"}, env);
-  EXPECT_TRUE(absl::StrContains(done.out, "its name does not resolve")) << done.out << done.err;
+  EXPECT_TRUE(absl::StrContains(done.out, "unknown host name")) << done.out << done.err;
   remove_tree(dir);
 }
 

@@ -36,7 +36,8 @@ class Up : public ClusterTest {
   void up() {
     remove_tree(home_ + "/log");
     ASSERT_TRUE(up_.start({find_program("cli/xce"), "up"}, home_ + "/log", env_).ok());
-    ASSERT_TRUE(wait_until([&] { return absl::StrContains(said(), "Ctrl-C stops it"); }, kSoon));
+    ASSERT_TRUE(
+        wait_until([&] { return absl::StrContains(said(), "Ctrl-C stops the cluster"); }, kSoon));
   }
   std::string said() const { return read_file(home_ + "/log"); }
   Finished xce(const std::vector<std::string>& args) { return run("cli/xce", args, env_); }
@@ -111,7 +112,7 @@ TEST_F(Up, ADaemonThatDiesIsStartedAgain) {
     const Finished job = xce({"run", "--workdir", home_, "--", "/bin/true"});
     EXPECT_EQ(job.code, 0) << program << ": " << job.err;
   }
-  EXPECT_THAT(said(), HasSubstr("the worker ended by signal 9; restarting it"));
+  EXPECT_THAT(said(), HasSubstr("the worker exited on signal 9; restarting it"));
 }
 
 TEST_F(Up, ServesItsOwnerAlone) {
@@ -143,14 +144,15 @@ TEST_F(Up, SaysWhatIsWrong) {
   ASSERT_TRUE(
       other.start({find_program("cli/xce"), "up"}, home_ + "/log2", {"HOME=" + elsewhere}).ok());
   EXPECT_TRUE(wait_until(
-      [&] { return absl::StrContains(read_file(home_ + "/log2"), "Ctrl-C stops it"); }, kSoon))
+      [&] { return absl::StrContains(read_file(home_ + "/log2"), "Ctrl-C stops the cluster"); },
+      kSoon))
       << read_file(home_ + "/log2");
   EXPECT_EQ(other.terminate(kSoon), 0);
   // A program is missing.
   std::filesystem::copy_file(find_program("cli/xce"), home_ + "/xce");
   const Finished alone = run(home_ + "/xce", {"up"}, {"HOME=" + elsewhere, "PATH=/nonexistent"});
   EXPECT_EQ(alone.code, 3);
-  EXPECT_THAT(alone.err, HasSubstr("the program xce_controller is neither beside"));
+  EXPECT_THAT(alone.err, HasSubstr("cannot find the program xce_controller next to"));
 }
 
 }  // namespace

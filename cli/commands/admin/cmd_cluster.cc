@@ -33,7 +33,7 @@ absl::StatusOr<int> show_host_limits(const Context& context) {
         return {host.attrs.name,       method(enforces.memory), method(enforces.processes),
                 method(enforces.cpus), method(enforces.gpus),   method(enforces.tmp)};
       },
-      "no host has joined yet; start xcecd on a machine");
+      "no host has joined yet; start the worker (xcecd) on a machine");
 }
 
 struct HostListOptions {
@@ -63,7 +63,7 @@ absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& opt
                 absl::StrCat(host.running_jobs),
                 host.drain_reason};
       },
-      "no host has joined yet; start xcecd on a machine");
+      "no host has joined yet; start the worker (xcecd) on a machine");
 }
 
 struct HostOptions {
@@ -114,11 +114,12 @@ std::string status_text(const ClusterStatus& s, int64_t now_ms) {
   absl::StrAppend(&out, "Jobs       ", s.jobs_pending, " pending, ", s.jobs_running, " running, ",
                   s.jobs_finished, " ended\n");
   const std::string scheduler = printable(s.scheduler);
-  absl::StrAppend(&out, "Scheduler  ",
-                  scheduler.empty()
-                      ? paint("none: jobs wait until an xce_scheduler joins", Colour::kRed, colour)
-                      : scheduler,
-                  "\n");
+  absl::StrAppend(
+      &out, "Scheduler  ",
+      scheduler.empty()
+          ? paint("none; no jobs will start until xce_scheduler is running", Colour::kRed, colour)
+          : scheduler,
+      "\n");
   absl::StrAppend(&out, "Version    ", printable(s.version), "\n");
   const std::string trouble = printable(s.disk);
   absl::StrAppend(&out, trouble == "ok" ? "Disk       " : "Trouble    ", trouble, "\n\n");
@@ -156,23 +157,24 @@ std::string condition_of(const std::string& trail) {
   std::string name = last.substr(from + 1, last.find(" at ", from) - from - 1);
   if (name == "ECONNREFUSED") return "not running: connection refused";
   if (name == "EHOSTUNREACH" || name == "ENETUNREACH")
-    return "unreachable: its name does not resolve, or there is no route to it";
+    return "unreachable: unknown host name, or no route to the host";
   if (name == "ECONNRESET") return "closes connections immediately; check its log";
   if (name == "E_XCE_NOMASTER") return "running, but has found no primary";
-  if (name == "E_XCE_NOT_READY") return "running, is electing a primary or catching up";
+  if (name == "E_XCE_NOT_READY") return "running, waiting for an election or catching up";
   if (name == "E_XCE_STANDBY" || name == "E_XCE_REDIRECT") return "running as a standby";
-  if (name == "ETIMEDOUT") return "does not answer: paused, overloaded or cut off";
+  if (name == "ETIMEDOUT") return "does not answer: may be paused, overloaded or disconnected";
   return name;
 }
 
 // The same in its own words.
 std::string condition_of(const ClusterStatus& s) {
-  if (s.leader_id == s.node_id) return s.ready ? "primary" : "running, elected and catching up";
+  if (s.leader_id == s.node_id)
+    return s.ready ? "primary" : "running, elected as primary but not ready yet";
   if (s.leader_id != 0) return "running as a standby";
   const std::string role = printable(s.role);
   if (role == "unknown")
-    return printable(s.disk) == "ok" ? "running, still starting" : "serves nothing";
-  return role == "candidate" ? "running, is electing a primary"
+    return printable(s.disk) == "ok" ? "running, still starting" : "not serving requests";
+  return role == "candidate" ? "running, waiting for an election to finish"
                              : "running, but has found no primary";
 }
 
@@ -241,9 +243,9 @@ absl::StatusOr<int> run_status(const Context& context) {
   if (!context.json) print(conditions);
   if (found_primary)
     return absl::UnavailableError(
-        "the primary did not answer in time, but it does now; run this command again");
+        "the primary did not answer in time but is responding now; run this command again");
   return absl::UnavailableError(
-      "there is no primary now; more than half of the controllers must run and reach one another");
+      "there is no primary now; a majority of the controllers must be running and connected");
 }
 
 absl::StatusOr<int> run_transfer(const Context& context, uint64_t to) {
@@ -259,9 +261,9 @@ absl::StatusOr<int> run_transfer(const Context& context, uint64_t to) {
   if (context.json) {
     print_json(Json{{"leader_id", leader}, {"term", status.ok() ? status->term : 0}});
   } else if (leader == 0) {
-    print("Handed the primary role over\n");
+    print("Transferred the primary role\n");
   } else {
-    print(absl::StrCat("Handed the primary role over: controller ", leader, " is the primary",
+    print(absl::StrCat("Transferred the primary role: controller ", leader, " is the primary",
                        status.ok() ? absl::StrCat(", term ", status->term) : "", "\n"));
   }
   return kOk;
@@ -273,7 +275,8 @@ void register_cluster(Registry* registry) {
   auto [hosts, listing] = registry->add_with<HostListOptions>(
       "hosts", "list the hosts that run jobs",
       "  xce hosts\n  xce hosts --limits\n  xce hosts --output json", run_hosts);
-  hosts.app->add_flag("--limits", listing.limits, "show how each host enforces the limits of jobs");
+  hosts.app->add_flag("--limits", listing.limits,
+                      "show how each host enforces jobs' resource limits");
   const auto control = [](HostAction action) {
     return [action](const Context& context, const HostOptions& options) {
       return control_hosts(context, action, options);
@@ -282,12 +285,12 @@ void register_cluster(Registry* registry) {
   auto [drain, drained] = registry->add_with<HostOptions>(
       "drain", "stop starting jobs on hosts; running jobs continue",
       "  xce drain n1 --reason 'new disk'", control(HostAction::kDrain));
-  drain.app->add_option("HOST", drained.names, "hosts")->required();
+  drain.app->add_option("HOST", drained.names, "hosts to drain")->required();
   drain.app->add_option("--reason", drained.reason, "reason to show to other users")
       ->type_name("TEXT");
   auto [undrain, back] = registry->add_with<HostOptions>(
       "undrain", "let jobs start on hosts again", "  xce undrain n1", control(HostAction::kResume));
-  undrain.app->add_option("HOST", back.names, "hosts")->required();
+  undrain.app->add_option("HOST", back.names, "hosts to return to service")->required();
 
   Command& host = registry->add("host", "show or manage a host",
                                 "  xce host n1          the same as 'xce host show n1'\n"
@@ -306,14 +309,16 @@ void register_cluster(Registry* registry) {
       "  xce host remove n1 --lost   remove a dead host; its jobs are requeued or end as LOST",
       forget, host.app);
   remove.app->add_option("HOST", gone.names, "the host")->required()->expected(1);
-  remove.app->add_flag("--lost", gone.lost,
-                       "also give up its jobs; make sure first that the host is powered off");
+  remove.app->add_flag(
+      "--lost", gone.lost,
+      "remove the host even if it has jobs; make sure first that it is powered off");
 
   auto [fenced, off] = registry->add_with<HostOptions>(
       "fenced",
       "confirm that an unreachable host is powered off, so that its jobs can restart at once",
       "  xce host fenced n1", control(HostAction::kFenced), host.app);
-  fenced.app->add_option("HOST", off.names, "hosts that are certainly powered off")->required();
+  fenced.app->add_option("HOST", off.names, "hosts that you have verified are powered off")
+      ->required();
 
   Command& cluster = registry->add("cluster", "manage the controllers", "  xce cluster status");
   cluster.app->require_subcommand(1);
@@ -325,7 +330,8 @@ void register_cluster(Registry* registry) {
       "transfer", "transfer the primary role without interrupting clients",
       "  xce cluster transfer\n  xce cluster transfer --to 2", run_transfer, cluster.app);
   transfer.app
-      ->add_option("--to", to, "id of the controller that takes over (default: the best one)")
+      ->add_option("--to", to,
+                   "ID of the controller to make primary (default: chosen automatically)")
       ->type_name("ID")
       ->check(CLI::PositiveNumber);
   register_members(registry, cluster.app);

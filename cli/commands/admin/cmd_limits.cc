@@ -67,8 +67,8 @@ absl::Status read_setting(const std::string& text, LimitControl* control) {
   });
   if (equals == std::string::npos || field == std::end(kFields))
     return absl::InvalidArgumentError(absl::StrCat(
-        "'", printable(text), "' is not a valid limit; write jobs=N, bytes=SIZE, sessions=N, ",
-        "connections=N, watches=N or requests=N, or none for the number"));
+        "'", printable(text), "' is not a valid limit; expected jobs=N, bytes=SIZE, sessions=N, ",
+        "connections=N, watches=N or requests=N (the value none removes a limit)"));
   control->mask |= 1u << (field - kFields);
   const std::string value = text.substr(equals + 1);
   if (value == "none") return absl::OkStatus();
@@ -100,25 +100,23 @@ absl::StatusOr<int> run_change(const Context& context, const LimitOptions& optio
 }
 
 void add_whose(CLI::App* app, LimitOptions* options) {
-  CLI::Option* user =
-      app->add_option(
-             "--user", options->control.user,
-             "this user's limits (default: the limits of users who have none of their own)")
-          ->type_name("NAME");
-  app->add_flag("--all", options->all, "the combined limits of all users")->excludes(user);
+  CLI::Option* user = app->add_option("--user", options->control.user,
+                                      "change this user's limits instead of the per-user defaults")
+                          ->type_name("NAME");
+  app->add_flag("--all", options->all, "change the combined limits of all users")->excludes(user);
   app->add_flag("--quiet", options->quiet, "print nothing");
 }
 
 }  // namespace
 
 void register_limits(Registry* registry) {
-  auto [limits, user] =
-      registry->add_with<std::string>("limits", "show your request limits and current use",
-                                      "  xce limits\n"
-                                      "  xce limits ann\n"
-                                      "  xce limits set --user ann jobs=20000 bytes=256M",
-                                      run_list);
-  limits.app->add_option("USER", user, "another user, or '*' for all users (root only)");
+  auto [limits, user] = registry->add_with<std::string>(
+      "limits", "show your limits on jobs, connections and requests, and your usage",
+      "  xce limits\n"
+      "  xce limits ann\n"
+      "  xce limits set --user ann jobs=20000 bytes=256M",
+      run_list);
+  limits.app->add_option("USER", user, "user to show, or '*' for all users (root only)");
 
   auto [set, changed] =
       registry->add_with<LimitOptions>("set", "change limits (root only)",
@@ -135,14 +133,14 @@ void register_limits(Registry* registry) {
   set.app
       ->add_option_function<std::vector<std::string>>(
           "LIMIT", read,
-          "jobs=N (a pending array counts once), bytes=SIZE (total size of the jobs), sessions=N "
-          "(clients and idempotency keys with stored replies), connections=N, watches=N (watched "
-          "jobs), requests=N (per second); the value none removes a limit")
+          "limits to set: jobs=N (a pending array counts as one job), bytes=SIZE (total size of "
+          "the stored jobs), sessions=N (client sessions and idempotency keys), connections=N, "
+          "watches=N (watched jobs), requests=N (per second); the value none removes a limit")
       ->required();
 
-  auto [reset, restored] = registry->add_with<LimitOptions>(
-      "reset", "remove a user's own limits, or without --user restore the defaults (root only)",
-      "  xce limits reset --user ann", run_change, limits.app);
+  auto [reset, restored] =
+      registry->add_with<LimitOptions>("reset", "reset limits to their defaults (root only)",
+                                       "  xce limits reset --user ann", run_change, limits.app);
   add_whose(reset.app, &restored);
 }
 

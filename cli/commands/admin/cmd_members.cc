@@ -17,7 +17,7 @@ constexpr int kChangeMs = 120000;
 
 absl::Status bad_controller(const std::string& text) {
   return absl::InvalidArgumentError(
-      absl::StrCat("'", text, "' is not ID=HOST:PORT, as in 4=node4.example:9990"));
+      absl::StrCat("'", text, "' is not in the form ID=HOST:PORT, such as 4=node4.example:9990"));
 }
 
 // "4=host:port", "4=[v6]:port"; "4" where the address may be left out.
@@ -55,7 +55,7 @@ absl::StatusOr<int> run_change(const Context& context, MemberControl::Action act
   controller.action = action;
   if (action == MemberControl::kRemove && !controller.host.empty())
     return absl::InvalidArgumentError(
-        "give the id of the controller to remove, without an address");
+        "specify only the ID of the controller to remove, without an address");
   Connection connection = context.connection;
   if (!connection.deadline_given) connection.deadline_ms = kChangeMs;
   connection.notice = false;  // a change takes long although there is a primary
@@ -79,8 +79,9 @@ absl::StatusOr<int> run_change(const Context& context, MemberControl::Action act
   if (context.json) {
     print_json(Json{{"id", id}, {"action", verb}});
   } else if (action == MemberControl::kRemove) {
-    print(absl::StrCat("Removed controller ", id,
-                       ": stop it, and remove it from XCE_MASTERS and --peers when convenient\n"));
+    print(absl::StrCat(
+        "Removed controller ", id,
+        ". You can now stop it and remove its address from XCE_MASTERS and --peers\n"));
   } else {
     print(absl::StrCat(action == MemberControl::kAdd ? "Added" : "Replaced", " controller ", id,
                        ": it has caught up and can vote\n"));
@@ -141,8 +142,8 @@ absl::StatusOr<int> run_backup(const Context& context, const BackupOptions& opti
   if (context.json) {
     print_json(Json{{"file", path}, {"index", done->index}, {"bytes", done->total}});
   } else {
-    print(absl::StrCat("Wrote ", path, ": ", done->total, " bytes, everything up to log entry ",
-                       done->index, "; 'xce_controller --restore ", path, "' restores it\n"));
+    print(absl::StrCat("Wrote ", path, ": ", done->total, " bytes, up to log entry ", done->index,
+                       ". To restore it, run 'xce_controller --restore ", path, "'\n"));
   }
   return kOk;
 }
@@ -160,18 +161,18 @@ void register_members(Registry* registry, CLI::App* cluster) {
     command.app->add_option(operand, controller, about)->required();
   };
   change("add", "add a controller that was started with --join",
-         "  xce cluster add 4=node4.example:9990", "ID=HOST:PORT", "its ID and address",
-         MemberControl::kAdd);
-  change("remove", "remove a controller; a primary transfers its role first",
-         "  xce cluster remove 4", "ID", "its id", MemberControl::kRemove);
-  change("replace", "readmit a controller that lost its disk and was restarted with an empty one",
+         "  xce cluster add 4=node4.example:9990", "ID=HOST:PORT",
+         "ID and address of the new controller", MemberControl::kAdd);
+  change("remove", "remove a controller; if it is the primary, another takes over first",
+         "  xce cluster remove 4", "ID", "ID of the controller", MemberControl::kRemove);
+  change("replace", "re-add a controller that was restarted with an empty data directory",
          "  xce cluster replace 2\n  xce cluster replace 2=newhost.example:9990", "ID[=HOST:PORT]",
-         "its ID and address (default: its previous address)", MemberControl::kReplace);
+         "ID of the controller, and its new address if that has changed", MemberControl::kReplace);
   auto [backup, options] = registry->add_with<BackupOptions>(
       "backup", "back up the running cluster's state to a file",
       "  xce cluster backup /backup/xce-monday", run_backup, cluster);
   backup.app->add_option("FILE", options.path, "the file to write")->required();
-  backup.app->add_flag("--force", options.force, "overwrite FILE");
+  backup.app->add_flag("--force", options.force, "overwrite FILE if it exists");
 }
 
 }  // namespace xce::cli

@@ -42,9 +42,9 @@ struct Kind {
 
 enum Verb { kAdd, kModify, kRemove };
 constexpr const char* kVerbs[][3] = {
-    {"add", "Added", "add a new one"},
+    {"add", "Added", "add an entry"},
     {"modify", "Modified", "change only the given settings"},
-    {"remove", "Removed", "remove it; existing jobs keep its name"},
+    {"remove", "Removed", "remove an entry; existing jobs are not changed"},
 };
 
 // An option for what `member` gives of a record.
@@ -75,7 +75,7 @@ constexpr Limit kLimits[] = {
     {"--max-cpus", &Quota::max_cpus, "maximum number of CPUs in use", "cpus"},
     {"--max-gpus", &Quota::max_gpus, "maximum number of GPUs in use", "gpus"},
     {"--max-nodes", &Quota::max_nodes, "maximum number of hosts per job", "hosts per job"},
-    {"--max-time", &Quota::max_time_s, "maximum time limit per job: 8h", "per job"},
+    {"--max-time", &Quota::max_time_s, "maximum time limit per job, such as 8h", "per job"},
     {"--max-submitted", &Quota::max_submitted, "maximum number of pending and running jobs",
      "submitted"},
     {"--max-hosts", &Quota::max_hosts, "maximum number of hosts in use", "hosts"},
@@ -100,8 +100,9 @@ void add_quota(CLI::App* app, PolicyOptions* options, const std::string& suffix,
       quota(policy).zero_limits &= ~zero_bit(value);  // here 0 means no limit
       return quota(policy).*value;
     };
-    add_setting(app, options, limit.name + suffix, member, parse, is_time(limit) ? "TIME" : "N",
-                absl::StrCat(limit.help, suffix.empty() ? "" : ", per user", "; or none"));
+    add_setting(
+        app, options, limit.name + suffix, member, parse, is_time(limit) ? "TIME" : "N",
+        absl::StrCat(limit.help, suffix.empty() ? "" : ", per user", " ('none': no limit)"));
   }
 }
 
@@ -129,9 +130,10 @@ absl::Status read_budget_hours(const std::string& list, std::vector<TimeBudget>*
     const bool none = pair.second == "none";
     if (!Resources::kind_named(pair.first) ||
         !(none || (absl::SimpleAtod(pair.second, &hours) && hours >= 0 && hours <= kMaxHours)))
-      return absl::InvalidArgumentError(absl::StrCat(
-          "invalid budget '", part, "'; write RESOURCE=HOURS or RESOURCE=none, where RESOURCE is ",
-          "cpu, gpu, mem, node, billing or wall"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("invalid budget '", part,
+                       "'; expected RESOURCE=HOURS or RESOURCE=none, where RESOURCE is ",
+                       "cpu, gpu, mem, node, billing or wall"));
     set_budget(pair.first, none ? std::nullopt : std::optional<uint64_t>(std::llround(hours * 60)),
                budgets);
   }
@@ -149,10 +151,12 @@ void add_budget_options(CLI::App* app, PolicyOptions* options) {
           .IgnoreError();
     });
   };
-  app->add_option_function<std::string>("--budget", read,
-                                        "in hours: cpu=10000,gpu=500, or cpu=none")
+  app->add_option_function<std::string>(
+         "--budget", read,
+         "budgets in hours, such as cpu=10000,gpu=500; cpu=none removes the CPU budget")
       ->type_name("LIST");
-  app->add_flag("--reset-usage", options->reset_usage, "reset the used hours to 0");
+  app->add_flag("--reset-usage", options->reset_usage,
+                "reset the hours charged to the budgets to 0");
 }
 
 // Appends budgets and further limits to the words for a quota.
@@ -186,14 +190,15 @@ void add_account_options(CLI::App* app, PolicyOptions* options) {
       app, options, "--shares",
       [](Policy& policy) -> uint32_t& { return policy.association.shares; },
       number<uint32_t>(1, UINT32_MAX), "N",
-      "fair-share weight relative to the other accounts under its parent");
+      "fair-share weight relative to other accounts with the same parent");
   add_setting(
       app, options, "--qos",
       [](Policy& policy) -> std::vector<std::string>& {
         policy.association.default_qos.clear();  // the first one takes its place
         return policy.association.qos;
       },
-      names, "LIST", "QOS names that its jobs may use, or all; the first is the default");
+      names, "LIST",
+      "QOS names that the account's jobs may use, or 'all'; the first name is the default");
   add_quota(app, options, "", [](Policy& policy) -> Quota& { return policy.association.quota; });
   add_budget_options(app, options);
   app->add_flag_callback(
@@ -222,7 +227,7 @@ void add_license_options(CLI::App* app, PolicyOptions* options) {
   add_setting(
       app, options, "--elsewhere",
       [](Policy& policy) -> uint32_t& { return policy.license.elsewhere; },
-      number<uint32_t>(0, UINT32_MAX), "N", "number in use outside this cluster");
+      number<uint32_t>(0, UINT32_MAX), "N", "number of these licenses in use outside this cluster");
 }
 
 constexpr Kind kKinds[] = {
@@ -232,7 +237,7 @@ constexpr Kind kKinds[] = {
      "  xce account add lab --parent physics\n"
      "  xce account add lab --user ann,bob --max-running 50\n"
      "  xce account show\n"
-     "Once an account exists, only users who belong to one can submit jobs.",
+     "Once an account exists, users must belong to an account to submit jobs.",
      []() -> std::vector<Column> {
        return {{"ACCOUNT", Align::kLeft, 30}, {"USER", Align::kLeft, 20},
                {"PARENT", Align::kLeft, 30},  {"SHARES", Align::kRight},
@@ -343,7 +348,7 @@ absl::StatusOr<int> run_show(const Context& context, const Kind& kind, const std
         out->push_back(std::move(policy));
     return rc;
   };
-  return show_list<Policy>(context, kind.list, read, kind.columns(), kind.row, "there are none");
+  return show_list<Policy>(context, kind.list, read, kind.columns(), kind.row, "no entries found");
 }
 
 }  // namespace
@@ -355,10 +360,10 @@ void register_policies(Registry* registry) {
     const auto show = [&kind](const Context& context, const std::string& name) {
       return run_show(context, kind, name);
     };
-    auto [list, name] = registry->add_with<std::string>("show", "list all, or show one",
-                                                        absl::StrCat("  xce ", kind.name, " show"),
-                                                        show, group.app);
-    list.app->add_option("NAME", name, "show only this one");
+    auto [list, name] = registry->add_with<std::string>(
+        "show", "list all entries, or show one by name", absl::StrCat("  xce ", kind.name, " show"),
+        show, group.app);
+    list.app->add_option("NAME", name, "show only the entry with this name");
     for (const Verb verb : {kAdd, kModify, kRemove}) {
       const auto run = [&kind, verb](const Context& context, const PolicyOptions& options) {
         return run_change(context, kind, verb, options);
@@ -366,7 +371,7 @@ void register_policies(Registry* registry) {
       auto [command, options] = registry->add_with<PolicyOptions>(
           kVerbs[verb][0], absl::StrCat(kVerbs[verb][2], " (root only)"), kind.examples, run,
           group.app);
-      command.app->add_option("NAME", options.name, "its name")->required();
+      command.app->add_option("NAME", options.name, "name of the entry")->required();
       if (kind.kind == PolicyKind::kAssociation)
         add_parsed(command.app, "--user", &options.users, parse_names,
                    "apply to these users of the account, instead of the account itself", "LIST");

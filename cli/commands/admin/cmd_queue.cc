@@ -41,7 +41,7 @@ constexpr Verb kVerbs[] = {
     {"remove", QueueAction::kRemove, "Removed", "remove queues that have no jobs left"},
     {"open", QueueAction::kOpen, "Opened", "accept submissions again"},
     {"close", QueueAction::kClose, "Closed", "refuse new submissions; existing jobs still run"},
-    {"start", QueueAction::kStart, "Started", "let jobs of stopped queues start again"},
+    {"start", QueueAction::kStart, "Started", "resume starting jobs in stopped queues"},
     {"stop", QueueAction::kStop, "Stopped", "stop starting jobs; running jobs continue"},
 };
 
@@ -181,11 +181,11 @@ void add_fields(CLI::App* app, QueueOptions* options) {
   add("-p,--priority", XCE_QUEUE_PRIORITY, &queue.priority, number<int32_t>(-kMax, kMax), "N",
       "jobs with a higher value start first");
   add("--default-time", XCE_QUEUE_DEFAULT_TIME, &queue.default_time_s, time, "TIME",
-      "default time limit: 90, 10:00, 2h, or none");
+      "default time limit for jobs, such as 90 (seconds), 10:00 or 2h, or 'none'");
   add("--max-time", XCE_QUEUE_MAX_TIME, &queue.max_time_s, time, "TIME",
       "longest time limit that a job may ask for");
   add("--max-running", XCE_QUEUE_MAX_RUNNING, &queue.max_running, count, "N",
-      "maximum number of running jobs, or none");
+      "maximum number of running jobs, or 'none' for no limit");
   add("--max-running-per-user", XCE_QUEUE_MAX_RUNNING_PER_USER, &queue.max_running_per_user, count,
       "N", "maximum number of running jobs per user");
   add("--max-cpus-per-user", XCE_QUEUE_MAX_CPUS_PER_USER, &queue.max_cpus_per_user, count, "N",
@@ -193,15 +193,15 @@ void add_fields(CLI::App* app, QueueOptions* options) {
   add("--max-pending-per-user", XCE_QUEUE_MAX_PENDING_PER_USER, &queue.max_pending_per_user, count,
       "N", "maximum number of pending jobs per user");
   add("--allow-users", XCE_QUEUE_ALLOWED_USERS, &queue.allowed_users, names, "LIST",
-      "users who may submit: ann,bob, or all");
+      "users who may submit jobs, such as ann,bob, or 'all'");
   add("--allow-groups", XCE_QUEUE_ALLOWED_GROUPS, &queue.allowed_groups, names, "LIST",
-      "groups whose members may also submit: physics,staff, or all");
+      "groups whose members may submit jobs, such as physics,staff, or 'all'");
   add("--allow-accounts", XCE_QUEUE_ALLOWED_ACCOUNTS, &queue.allowed_accounts, names, "LIST",
-      "accounts whose jobs it accepts: physics,lab, or all");
+      "accounts that may use the queue, such as physics,lab, or 'all'");
   add("--allow-qos", XCE_QUEUE_ALLOWED_QOS, &queue.allowed_qos, names, "LIST",
-      "QOS names whose jobs it accepts, or all");
+      "QOS names allowed in the queue, or 'all'");
   add("--allow-sub-accounts", bit_of(QueueChange::allow_sub_accounts), &queue.allow_sub_accounts,
-      yes, "yes|no", "whether --allow-accounts includes their sub-accounts")
+      yes, "yes|no", "whether to also allow sub-accounts of the accounts in --allow-accounts")
       ->check(CLI::IsMember({"yes", "no"}));
   const auto denied = [](const std::string& text) {
     return parse_names(text == "none" ? "" : text);
@@ -210,27 +210,29 @@ void add_fields(CLI::App* app, QueueOptions* options) {
     return text == "none" ? "" : text;
   };
   add("--deny-accounts", bit_of(QueueChange::denied_accounts), &queue.denied_accounts, denied,
-      "LIST", "accounts whose jobs it refuses, including their sub-accounts, or none");
+      "LIST", "accounts that may not use the queue (includes their sub-accounts), or 'none'");
   add("--deny-qos", bit_of(QueueChange::denied_qos), &queue.denied_qos, denied, "LIST",
-      "QOS names whose jobs it refuses, or none");
+      "QOS names not allowed in the queue, or 'none'");
   add("--limits-qos", bit_of(QueueChange::limits_qos), &queue.limits_qos, word, "QOS",
-      "apply the limits and budgets of this QOS to all its jobs, or none");
+      "QOS whose limits and budgets apply to all jobs in the queue, or 'none'");
   add("--billing-weights", bit_of(QueueChange::billing_weights), &queue.billing_weights, word,
-      "LIST", "prices for billing budgets: cpu=1,mem=0.25G,gres/gpu=8, or none");
+      "LIST",
+      "cost of each resource for billing budgets, such as cpu=1,mem=0.25G,gres/gpu=8, or 'none'");
   add("--hosts", XCE_QUEUE_HOSTS, &queue.hosts, hosts, "LIST",
-      "hosts on which its jobs run: n[1-64], or all");
+      "hosts that run the queue's jobs, such as n[1-64], or 'all'");
   add("--max-nodes", XCE_QUEUE_MAX_NODES, &queue.max_nodes, count, "N",
       "maximum number of hosts per job");
   add("--memory-per-cpu", XCE_QUEUE_DEFAULT_MEMORY_PER_CPU, &queue.default_memory_per_cpu_mb,
-      or_none(memory), "SIZE", "default memory per CPU: 2G, or none");
+      or_none(memory), "SIZE", "default memory per CPU, such as 2G, or 'none'");
   add("--preemptible", XCE_QUEUE_PREEMPTIBLE, &queue.preemptible, yes, "yes|no",
-      "requeue its running jobs when a higher-priority queue needs their hosts")
+      "requeue this queue's running jobs when a higher-priority queue needs their hosts")
       ->check(CLI::IsMember({"yes", "no"}));
   add("--requeue", bit_of(QueueChange::requeue), &queue.requeue, yes, "yes|no",
-      "its batch jobs start again when a host is lost, unless they forbid it")
+      "requeue batch jobs by default when one of their hosts is lost")
       ->check(CLI::IsMember({"yes", "no"}));
   add("--grace", bit_of(QueueChange::grace_s), &queue.grace_s, time, "TIME",
-      "default time from SIGTERM to SIGKILL for its jobs, or none for 5 s");
+      "default and maximum time between SIGTERM and SIGKILL when a job is stopped; with 'none', "
+      "the default is 5 s");
   app->add_flag_callback(
       "--default",
       [options] {

@@ -25,7 +25,7 @@ absl::Status read_window(const ReservationOptions& options, int64_t now_ms, Rese
   ASSIGN_OR_RETURN(const auto start, parse_ahead(options.start, now_ms));
   to->start_ms = options.start == "now" ? 0 : start;
   if (options.end.empty() == options.duration.empty())
-    return absl::InvalidArgumentError("give either --end or --duration");
+    return absl::InvalidArgumentError("specify either --end or --duration");
   if (!options.end.empty()) {
     ASSIGN_OR_RETURN(const auto end, parse_ahead(options.end, now_ms));
     to->end_ms = end;
@@ -116,21 +116,26 @@ void register_reservations(Registry* registry) {
   CLI::App* app = create.app;
   Reservation& what = made.reservation;
   app->add_option("NAME", what.name, "the reservation")->required();
-  add_parsed(app, "--hosts", &what.hosts, parse_hosts, "which hosts: n[1-4],m1", "LIST")
+  add_parsed(app, "--hosts", &what.hosts, parse_hosts, "hosts to reserve, such as n[1-4],m1",
+             "LIST")
       ->required();
   add_parsed(app, "--cpus", &what.cpus, number<uint32_t>(1, UINT32_MAX),
              "CPUs to reserve per host (default: whole hosts)", "N");
-  app->add_option("--start", made.start, "now, +2h, 14:30, or 2026-12-01 09:00")
+  app->add_option("--start", made.start,
+                  "start time, such as now, +2h, 14:30 or '2026-12-01 09:00'")
       ->type_name("TIME")
       ->capture_default_str();
-  app->add_option("--end", made.end, "likewise")->type_name("TIME");
-  app->add_option("--duration", made.duration, "how long, instead of --end: 90m, 2h, 3d")
+  app->add_option("--end", made.end, "end time, in the same formats as --start")->type_name("TIME");
+  app->add_option("--duration", made.duration,
+                  "length of the reservation, such as 90m, 2h or 3d (instead of --end)")
       ->type_name("TIME");
-  add_parsed(app, "--users", &what.users, parse_names, "users who may use it", "LIST");
-  add_parsed(app, "--queues", &what.queues, parse_names, "queues whose jobs may use it", "LIST");
-  add_parsed(app, "--accounts", &what.accounts, parse_names, "accounts whose jobs may use it",
-             "LIST");
-  app->add_option("--comment", what.comment, "for people")->type_name("TEXT");
+  add_parsed(app, "--users", &what.users, parse_names, "users who may use the reservation", "LIST");
+  add_parsed(app, "--queues", &what.queues, parse_names,
+             "queues whose jobs may use the reservation", "LIST");
+  add_parsed(app, "--accounts", &what.accounts, parse_names,
+             "accounts whose jobs may use the reservation", "LIST");
+  app->add_option("--comment", what.comment, "a note to keep with the reservation")
+      ->type_name("TEXT");
   app->add_flag("--quiet", made.quiet, "print nothing");
 
   registry

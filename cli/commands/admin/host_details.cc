@@ -63,7 +63,7 @@ absl::StatusOr<int> show_host(const Context& context, const std::string& name) {
   if (jobs.table.rows() != 0) print("\n" + jobs.table.render(terminal_width(), use_colour()));
   if (jobs.more)
     complain(absl::StrCat("only ", kHostJobRows, " jobs are shown; 'xce jobs --host ",
-                          printable(name), " --limit 0' shows all"));
+                          printable(name), " --limit 0' shows all jobs"));
   return kOk;
 }
 

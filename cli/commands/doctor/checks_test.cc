@@ -93,7 +93,7 @@ TEST(Doctor, FindsNothingOnAHealthySite) {
 TEST(Doctor, FindsControllerFaults) {
   expect_finding("listen", kFail, "only on 127.0.1.1:9990",
                  [](auto& m, auto&) { m.listeners[1].address = "127.0.1.1"; });
-  expect_finding("listen", kFail, "port, 7000",
+  expect_finding("listen", kFail, "port 7000",
                  [](auto& m, auto&) { m.settings["controller.listen"] = "0.0.0.0:7000"; });
   expect_finding("settings", kFail, "no [controller] table",
                  [](auto& m, auto&) { m.tables.erase("controller"); });
@@ -111,7 +111,7 @@ TEST(Doctor, FindsUnitFaults) {
   };
   expect_finding("units", kFail, "is failed", with("xce-worker", "ActiveState", "failed"));
   expect_finding("units", kWarn, "enable", with("xce-worker", "UnitFileState", "disabled"));
-  expect_finding("units", kWarn, "looks started", with("xce-controller", "Type", "simple"));
+  expect_finding("units", kWarn, "reports success", with("xce-controller", "Type", "simple"));
   expect_finding("jobs-unit", kFail, "cannot restart", with("xce-worker", "Requires", ""));
   expect_finding("jobs-unit", kFail, "not running", with("xce-jobs", "ActiveState", "failed"));
   expect_finding("boot-order", kFail, "After=remote-fs.target",
@@ -134,7 +134,7 @@ TEST(Doctor, FindsWorkerFaults) {
                  [](auto& m, auto&) { m.logind_removes_ipc = true; });
   expect_finding("gpu-driver", kWarn, "persistenced",
                  [](auto& m, auto&) { m.gpu_drivers.clear(); });
-  expect_finding("gpus", kWarn, "offers none",
+  expect_finding("gpus", kWarn, "does not offer them",
                  [](auto&, auto& c) { c.hosts[0].attrs.gres.clear(); });
   expect_finding("pam", kFail, "cannot be read", [](auto& m, auto&) { m.pam.reset(); });
   expect_finding("pam", kFail, "pam_systemd",
@@ -150,7 +150,7 @@ TEST(Doctor, FindsClusterFaults) {
                  [](auto&, auto& c) { c.status.nodes[1].connected = false; });
   expect_finding("controllers", kFail, "is full",
                  [](auto&, auto& c) { c.status.disk = "is full"; });
-  expect_finding("scheduler", kFail, "no job starts",
+  expect_finding("scheduler", kFail, "no jobs can start",
                  [](auto&, auto& c) { c.status.scheduler = ""; });
   expect_finding("hosts", kFail, "no hosts", [](auto&, auto& c) { c.hosts.clear(); });
   expect_finding("hosts", kFail, "and 995 more", [](auto&, auto& c) {

@@ -63,12 +63,12 @@ void check_controllers(const ClusterStatus& status, Check check) {
                   "finish the upgrade, one controller at a time");
   }
   check.otherwise_ok(StrCat("controller ", status.leader_id, " of ", status.nodes.size(),
-                            " is the primary, and all are connected"));
+                            " is the primary, and all controllers are connected"));
 }
 
 void check_scheduler(const ClusterStatus& status, Check check) {
   if (status.scheduler.empty()) {
-    check.problem("no scheduler is active, so no job starts",
+    check.problem("no scheduler is active, so no jobs can start",
                   "on a controller, run: systemctl enable --now xce-scheduler");
   }
   check.otherwise_ok(status.scheduler + " is active");
@@ -80,12 +80,15 @@ void check_hosts(const ClusterFacts& cluster, Check check) {
   const std::string lost = hosts_where(cluster, [](const Host& host) {
     return host.state == HostState::kUnreachable || host.state == HostState::kGone;
   });
-  if (!lost.empty()) check.problem("not connected: " + lost, "run 'xce doctor' on each of them");
+  if (!lost.empty())
+    check.problem("hosts that are not connected: " + lost,
+                  "run 'xce doctor' on each of these hosts");
   const std::string drained =
       hosts_where(cluster, [](const Host& host) { return host.state == HostState::kDrained; });
   if (!drained.empty()) {
-    check.warning("drained: " + drained,
-                  "'xce hosts' shows why; 'xce undrain HOST' reverses 'xce drain'");
+    check.warning(
+        "drained hosts: " + drained,
+        "see the reason with 'xce hosts'; return a host to service with 'xce undrain HOST'");
   }
   check.otherwise_ok(StrCat(cluster.hosts.size(), " up"));
 }
@@ -95,11 +98,10 @@ void check_isolation(const ClusterFacts& cluster, Check check) {
   const std::string old =
       hosts_where(cluster, [](const Host& host) { return host.attrs.enforces.empty(); });
   if (!old.empty()) {
-    check.problem(
-        StrCat("workers older than 0.4 cannot restart under systemd while jobs run, lose jobs at a "
-               "reboot, set wrong GPU variables and miss MIG instances: ",
-               old),
-        "upgrade the controllers, then xce-worker on these hosts");
+    check.problem(StrCat("these hosts run a worker older than 0.4, which has known problems with "
+                         "restarts, reboots and GPUs: ",
+                         old),
+                  "upgrade the controllers, then xce-worker on these hosts");
   }
   const auto warn = [&](const char* message,
                         const std::function<bool(const Host&, const Enforcement&)>& weak) {
@@ -108,8 +110,8 @@ void check_isolation(const ClusterFacts& cluster, Check check) {
     });
     if (names.empty()) return;
     check.warning(StrCat(message, ": ", names),
-                  "run the worker as root from xce-worker.service, without cpus, cgroup or "
-                  "limit_* settings; 'xce doctor' there checks the kernel");
+                  "run the worker as root from xce-worker.service, without the cpus, cgroup or "
+                  "limit_* settings; run 'xce doctor' on those hosts to check the kernel");
   };
   warn("the kernel does not limit the memory of jobs",
        [](const Host&, const Enforcement& by) { return by.memory != "cgroup"; });
@@ -129,10 +131,10 @@ void check_own_gpus(const ClusterFacts& cluster, const MachineFacts& machine, Ch
   for (const Host& host : cluster.hosts) {
     if (host.attrs.name != name) continue;
     if (!offers_gpus(host)) {
-      check.warning("this machine has GPU devices, but its worker offers none",
+      check.warning("this machine has GPUs, but its worker does not offer them to jobs",
                     "systemctl restart xce-worker");
     }
-    check.otherwise_ok("this machine offers its GPUs");
+    check.otherwise_ok("this machine's GPUs are available to jobs");
   }
 }
 
@@ -143,7 +145,7 @@ std::vector<Finding> check_cluster(const ClusterFacts& cluster, const MachineFac
   check_ports(cluster, {"ports", &findings});
   if (!cluster.error.empty()) {
     Check("controllers", &findings)
-        .problem(cluster.error, "'xce cluster status' reports the condition of each controller");
+        .problem(cluster.error, "run 'xce cluster status' to see the state of each controller");
     return findings;
   }
   check_controllers(cluster.status, {"controllers", &findings});

@@ -65,7 +65,7 @@ void register_doctor(Registry* registry) {
   auto [command, options] = registry->add_with<DoctorOptions>(
       "doctor", "check this machine and the cluster, and print how to fix what is wrong",
       "  xce doctor            exits with 1 if it finds a problem; warnings do not count\n"
-      "  xce doctor --local    only this machine",
+      "  xce doctor --local    check only this machine",
       run_doctor);
   command.app->add_flag("--local", options.local, "do not contact the cluster");
 }

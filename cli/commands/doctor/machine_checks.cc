@@ -59,15 +59,16 @@ void check_settings(const MachineFacts& machine, Check check) {
   if (machine.tables.count("controller") == 0 && machine.has_controller_key) {
     check.problem(
         "this machine has a controller's key, but /etc/xce/xce.toml has no [controller] table",
-        "restore the table from /etc/xce/xce.toml.old or from another controller; if this is no "
-        "longer a controller, delete /etc/xce/pki/controller.*");
+        "restore the table from /etc/xce/xce.toml.old or from another controller; if this machine "
+        "is no longer a controller, delete /etc/xce/pki/controller.*");
   }
   const bool controller_removed =
       !machine.units.empty() && machine.units.count("xce-controller") == 0;
   if (machine.has_authority_key && controller_removed) {
-    check.warning("the controller is not installed, but the cluster's CA key is still here",
-                  "move /etc/xce/authority to a safe place, unless this machine issues the "
-                  "certificates");
+    check.warning(
+        "the controller is not installed, but the cluster's CA key is still on this machine",
+        "move /etc/xce/authority to a safe place, unless this machine issues the "
+        "certificates");
   }
   check.otherwise_ok(machine.tables.empty()
                          ? "/etc/xce/xce.toml configures no daemon on this machine"
@@ -87,9 +88,10 @@ void check_units(const MachineFacts& machine, Check check) {
       check.warning(StrCat(name, " will not start after a reboot"), "systemctl enable " + name);
     }
     if (value_of(unit, "Type") == "simple") {
-      check.warning(StrCat(name, " looks started even when it cannot start"),
-                    StrCat("replace ", value_of(unit, "FragmentPath"),
-                           " with this release's unit, and remove any Type= override"));
+      check.warning(
+          StrCat(name, " has Type=simple, so systemd reports success even if it fails to start"),
+          StrCat("replace ", value_of(unit, "FragmentPath"),
+                 " with this release's unit, and remove any Type= override"));
     }
   }
   if (!used.empty()) check.otherwise_ok(StrCat("running: ", absl::StrJoin(used, ", ")));
@@ -121,7 +123,7 @@ void check_listen(const MachineFacts& machine, Check check) {
     loopback = address;
   }
   if (loopback.empty()) {
-    check.problem(StrCat("nothing listens on the controller's port, ", port),
+    check.problem(StrCat("nothing is listening on controller port ", port),
                   "systemctl restart xce-controller");
     return;
   }
@@ -134,7 +136,7 @@ void check_listen(const MachineFacts& machine, Check check) {
 
 void check_certificates(const MachineFacts& machine, Check check) {
   for (const std::string& path : machine.due_certificates) {
-    check.warning(path + " has expired or is in the last third of its validity",
+    check.warning(path + " has expired or is due for renewal",
                   "run 'xce pki renew', and check that xce-certificates is running");
   }
   check.otherwise_ok("no certificate is due for renewal");
@@ -149,9 +151,11 @@ void check_clock(const MachineFacts& machine, Check check) {
 void check_mail(const MachineFacts& machine, Check check) {
   if (!machine.has_exim || !uses_unit(machine, "xce-scheduler")) return;
   if (property(machine, "xce-scheduler", "ProtectHome") == "yes") {
-    check.warning("Exim runs inside the scheduler's unit, where it cannot reach home directories",
-                  "if mail is delivered on this machine, " +
-                      override_fix("xce-scheduler", "Service", "ProtectHome=no"));
+    check.warning(
+        "Exim cannot deliver the scheduler's mail to home directories, because xce-scheduler has "
+        "ProtectHome=yes",
+        "if mail is delivered on this machine, " +
+            override_fix("xce-scheduler", "Service", "ProtectHome=no"));
   }
   check.otherwise_ok("Exim can reach home directories");
 }
@@ -159,15 +163,15 @@ void check_mail(const MachineFacts& machine, Check check) {
 void check_jobs_unit(const MachineFacts& machine, Check check) {
   if (!lists(property(machine, "xce-worker", "Requires"), "xce-jobs.service")) {
     check.problem(
-        "jobs run inside xce-worker.service: the worker cannot restart while a job runs, and a "
-        "reboot does not stop jobs in order",
+        "jobs run inside xce-worker.service, so the worker cannot restart while a job runs, and a "
+        "reboot does not stop jobs cleanly",
         StrCat("replace ", property(machine, "xce-worker", "FragmentPath"),
                " with this release's unit and install xce-jobs.service", kRestartWorker));
   } else if (property(machine, "xce-jobs", "ActiveState") != "active") {
     check.problem("xce-jobs.service is not running",
                   StrCat("read 'journalctl -u xce-jobs'", kRestartWorker));
   }
-  check.otherwise_ok("jobs outlive the worker and are stopped in order at shutdown");
+  check.otherwise_ok("jobs survive a worker restart and are stopped cleanly at shutdown");
 }
 
 // Whether an fstab entry is a remote file system that remote-fs.target does not wait for.
@@ -193,7 +197,7 @@ void check_boot_order(const MachineFacts& machine, Check check) {
     check.warning(StrCat("after a boot, jobs can start before ", entry[1], " is mounted"),
                   override_fix("xce-worker", "Unit", "RequiresMountsFor=" + entry[1]));
   }
-  check.otherwise_ok("jobs start after remote file systems and user lookup");
+  check.otherwise_ok("at boot, jobs wait until remote file systems and user lookup are available");
 }
 
 void check_process_limits(const MachineFacts& machine, Check check) {
@@ -219,7 +223,7 @@ void check_cgroups(const MachineFacts& machine, Check check) {
                   StrCat("remove cgroup_disable=", controller,
                          " from the kernel command line, or use a kernel that has the controller"));
   }
-  check.otherwise_ok("the cpu, cpuset, memory and pids controllers are available");
+  check.otherwise_ok("the cpu, cpuset, memory and pids cgroup controllers are available");
 }
 
 void check_system_memory(const MachineFacts& machine, Check check) {
@@ -228,7 +232,7 @@ void check_system_memory(const MachineFacts& machine, Check check) {
       absl::SimpleAtoi(value_of(machine.settings, "worker.memory_mb"), &offered_mb) &&
       offered_mb >= machine.memory_mb;
   if (offers_all || value_of(machine.settings, "worker.reserved_memory_mb") == "0") {
-    check.warning("jobs may use all of the machine's memory",
+    check.warning("no memory is reserved for the system, so jobs can use all of it",
                   StrCat("remove memory_mb and reserved_memory_mb from [worker]", kRestartWorker));
   }
   if (uses_unit(machine, "xce-worker") &&
@@ -266,7 +270,7 @@ void check_pam(const MachineFacts& machine, Check check) {
   if (service.empty()) return;
   if (!machine.pam) {
     check.problem(StrCat("the PAM service '", service, "' cannot be read"),
-                  "create it in /etc/pam.d, as docs/admin/hosts.md shows");
+                  "create the service's file in /etc/pam.d; see docs/admin/hosts.md");
     return;
   }
   for (const std::vector<std::string>& line : lines_of(*machine.pam)) {

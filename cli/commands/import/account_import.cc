@@ -17,7 +17,7 @@ namespace {
 
 constexpr char kRootAccount[] = "root";
 constexpr char kUsageIsNotImported[] =
-    "usage starts at 0: lower the budget by what has been used (sshare -o GrpTRESRaw)";
+    "past usage is not imported; subtract it from the budget (see 'sshare -o GrpTRESRaw')";
 
 Policy association_policy(Association of) {
   Policy policy;
@@ -64,7 +64,8 @@ AccountImport::AccountImport(ImportReport* report) : report_(report) {
 
 absl::Status AccountImport::read_dump(const std::string& name, std::string_view text) {
   const std::vector<ConfigLine> lines = config_lines(text, Comments::kWholeLines);
-  if (lines.empty()) return absl::InvalidArgumentError(name + " is empty; repeat 'sacctmgr dump'");
+  if (lines.empty())
+    return absl::InvalidArgumentError(name + " is empty; recreate it with 'sacctmgr dump'");
   std::string parent = kRootAccount;
   for (const ConfigLine& line : lines) {
     report_->where = absl::StrCat(name, ":", line.number);
@@ -114,7 +115,7 @@ absl::Status AccountImport::read_qos(const std::string& name, std::string_view t
     if (!first) take_qos(cells[0], settings);
   }
   if (header.empty())
-    return absl::InvalidArgumentError(name + " is empty; repeat 'sacctmgr -P show qos'");
+    return absl::InvalidArgumentError(name + " is empty; recreate it with 'sacctmgr -P show qos'");
   return absl::OkStatus();
 }
 
@@ -150,7 +151,7 @@ void AccountImport::take_association(Association of, const Settings& settings) {
     const bool apart = !of.user.empty() && absl::StartsWithIgnoreCase(setting.key, "Grp");
     absl::Status taken = take_setting(setting, apart ? &group : &of, inherited);
     if (is_qos_list(setting) && setting.value.empty())
-      taken = absl::FailedPreconditionError("no QOS is allowed");
+      taken = absl::FailedPreconditionError("the list of allowed QOS is empty");
     if (!taken.ok()) closed = report_->refused(setting, taken, key) || closed;
   }
   if (!of.user.empty() && (has_limits(group.quota) || !group.budgets.empty())) {
@@ -187,15 +188,16 @@ void AccountImport::merge(const Association& other, Association* to) {
   const std::string key = association_key(to->account, to->user);
   if (!common.empty())
     to->qos = common;
-  else if (report_->refused({"QOS", ""},
-                            absl::FailedPreconditionError("its partitions have no QOS in common"),
-                            key))
+  else if (report_->refused(
+               {"QOS", ""},
+               absl::FailedPreconditionError("the per-partition records have no QOS in common"),
+               key))
     set_quota_limit(&to->quota, &Quota::max_submitted, 0);
   if (other.queues.empty()) to->queues.clear();
   if (!to->queues.empty())
     to->queues.insert(to->queues.end(), other.queues.begin(), other.queues.end());
   to->is_default = to->is_default || other.is_default;
-  report_->rows.back().xce += " (one record for all its partitions, with the strictest limits)";
+  report_->rows.back().xce += " (per-partition records are merged, using the strictest limits)";
 }
 
 std::vector<Policy> AccountImport::defined_qos() const {

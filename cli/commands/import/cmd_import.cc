@@ -82,7 +82,7 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   absl::Status last;
   size_t done = 0;
   for (const SlurmImport::Change& change : import.changes(queues, policies)) {
-    const absl::Status status = session->write("cannot make " + change.name, change.op).status();
+    const absl::Status status = session->write("cannot import " + change.name, change.op).status();
     if (status.ok()) {
       ++done;
       continue;
@@ -104,7 +104,10 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
         "some queues, accounts or QOS will refuse all jobs, because XCE cannot enforce their "
         "restrictions; --accept-wider imports them without the restrictions");
   if (options.apply) return apply(context, import);
-  if (!context.json) print("Nothing has been changed; --apply imports the first table.\n");
+  if (!context.json)
+    print(
+        "Nothing has been changed; run again with --apply to import the items in the first "
+        "table.\n");
   return kOk;
 }
 
@@ -127,7 +130,8 @@ void register_import(Registry* registry) {
   app->add_option("--qos", options.files.qos, "output of 'sacctmgr -P show qos'")
       ->type_name("FILE");
   app->add_flag("--accept-wider", options.accept_wider,
-                "leave out restrictions that XCE cannot enforce, instead of refusing all jobs");
+                "drop restrictions that XCE cannot enforce (by default, the affected queue, "
+                "account or QOS refuses all jobs)");
   app->add_flag("--apply", options.apply, "create the queues, licenses and accounts (root only)");
 }
 

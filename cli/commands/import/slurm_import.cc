@@ -25,8 +25,7 @@ struct Global {
 constexpr Global kByHandGlobals[] = {
     {"Epilog", "xcecd --epilog %"},
     {"HealthCheckProgram", "xcecd --health-check %"},
-    {"JobSubmitPlugins",
-     "its rules do not apply until you port them: xce_controller --submit-filter"},
+    {"JobSubmitPlugins", "port the plugin's rules to a script for xce_controller --submit-filter"},
     {"MaxJobCount", "xce limits set --all jobs=%"},
     {"MpiDefault", "mpi = \"%\" in xce.toml (none, pmi or pmix)"},
     {"PriorityDecayHalfLife", "xce_scheduler --fair-share-half-life-s, in seconds"},
@@ -37,10 +36,10 @@ constexpr Global kByHandGlobals[] = {
 constexpr Global kMissingGlobals[] = {
     {"BurstBufferType", "copy the files in the job script"},
     {"DefMemPerNode", "use DefMemPerCPU"},
-    {"EpilogSlurmctld", "follow the cluster's events: /api/v1/events"},
-    {"MailProg", "mail goes through sendmail: xce_scheduler --sendmail"},
+    {"EpilogSlurmctld", "watch the event stream at /api/v1/events instead"},
+    {"MailProg", "XCE uses sendmail; set its path with xce_scheduler --sendmail"},
     {"PreemptType", "preemption is set per queue: xce queue modify --preemptible yes"},
-    {"PrologSlurmctld", "follow the cluster's events: /api/v1/events"},
+    {"PrologSlurmctld", "watch the event stream at /api/v1/events instead"},
     {"ResumeProgram", "XCE does not power hosts on or off"},
     {"SrunEpilog", "use srun --epilog"},
     {"SrunProlog", "use srun --prolog"},
@@ -112,7 +111,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   report_.where = files.accounts;
   for (const Policy& policy : accounts_.undefined_qos())
     report_.add(kByHand, "QOS " + policy.qos.name,
-                "imported without limits, because the dump has none; add --qos");
+                "imported without limits; use --qos FILE to import them");
   for (const Partition& partition : partitions_) {
     report_.where = partition.where;
     take_partition(partition.own, partition.defaults);
@@ -120,9 +119,9 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   report_.where = files.conf;
   if (!queues_.empty() && queues_.count(kFirstQueue) == 0)
     report_.add(replaces_default_queue() ? kMade : kByHand, "",
-                replaces_default_queue()
-                    ? "a new cluster's queue 'default' is closed"
-                    : "a new cluster's queue 'default' allows every host: xce queue close default");
+                replaces_default_queue() ? "the built-in queue 'default' will be closed"
+                                         : "the built-in queue 'default' can use every host; to "
+                                           "close it, run: xce queue close default");
   return absl::OkStatus();
 }
 
@@ -154,7 +153,8 @@ void SlurmImport::take_conf_line(Settings settings) {
   const Setting first = settings[0];
   if (same_word(first.key, "NodeName")) return take_nodes(std::move(settings));
   if (same_word(first.key, "NodeSet")) {
-    report_.add(kMade, text_of(settings), "a host list in each queue that uses it");
+    report_.add(kMade, text_of(settings),
+                "expanded to a host list in each queue that uses the node set");
     node_sets_[first.value] = std::move(settings);
   } else if (!same_word(first.key, "PartitionName")) {
     for (const Setting& setting : settings) take_global(setting);
@@ -199,7 +199,8 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     if (names_accounts_or_qos(setting.key)) absl::AsciiStrToLower(&setting.value);
     absl::Status taken = take_setting(setting, &queue);
     if (std::string& qos = queue.queue.limits_qos; !qos.empty() && !accounts_.defines_qos(qos)) {
-      taken = absl::FailedPreconditionError("the limits of this QOS are unknown; add --qos");
+      taken = absl::FailedPreconditionError(
+          "the limits of this QOS are unknown; import them with --qos FILE");
       qos.clear();
       queue.mask &= ~bit_of(QueueChange::limits_qos);
     }
@@ -242,9 +243,9 @@ void SlurmImport::take_nodes(Settings settings) {
     if (!absl::StartsWith(gres, "gpu")) others.push_back(gres);
   report_.add(
       kByHand, line,
-      absl::StrCat("on each of them: xcecd", features.empty() ? "" : " --features " + features,
+      absl::StrCat("on each host, run: xcecd", features.empty() ? "" : " --features " + features,
                    others.empty() ? "" : " --gres " + absl::StrJoin(others, ","),
-                   "; it detects CPUs, memory and GPUs"));
+                   "; CPUs, memory and GPUs are detected automatically"));
 }
 
 void SlurmImport::take_global(const Setting& setting) {
@@ -253,13 +254,13 @@ void SlurmImport::take_global(const Setting& setting) {
   if (same_word(setting.key, "ClusterName")) cluster_name_ = absl::AsciiStrToLower(setting.value);
   if (same_word(setting.key, "JobRequeue")) {
     requeue_ = setting.value == "1";
-    return report_.add(kMade, text, "of all queues");
+    return report_.add(kMade, text, "applied to all queues");
   }
   if (same_word(setting.key, "DefMemPerCPU") ||
       absl::StartsWithIgnoreCase(setting.key, "MaxMemPer")) {
     cluster_defaults_.push_back(setting);
     if (same_word(setting.key, "DefMemPerCPU"))
-      report_.add(kMade, text, "the default for queues that do not set it");
+      report_.add(kMade, text, "default memory per CPU for queues that do not set their own");
     return;
   }
   for (const Global& known : kByHandGlobals)
@@ -294,7 +295,7 @@ void SlurmImport::take_gres_line(const Settings& settings) {
   const bool found = kind.empty() || same_word(kind, "gpu");  // "AutoDetect=nvml"
   const std::string count = value_of(settings, "Count");
   report_.add(kByHand, text_of(settings),
-              found ? "none: xcecd detects GPUs and their types"
+              found ? "not needed: xcecd detects GPUs and their types"
                     : absl::StrCat("xcecd --gres ", kind, ":", count.empty() ? "N" : count));
 }
 

@@ -80,15 +80,16 @@ TEST(SlurmImport, WhatHasNoCounterpartIsTold) {
                              {"gres.conf",
                               "NodeName=n4 Name=gpu File=/dev/nvidia[0-1]\nName=fpga Count=1\n"}})
                   .ok());
-  EXPECT_EQ(text_of(import, ImportReport::kByHand),
-            "slurm.conf:5 Prolog=/etc/slurm/prolog.sh -> xcecd --prolog /etc/slurm/prolog.sh\n"
-            "slurm.conf:9 NodeName=n[1-3] Feature=small -> on each of them: xcecd --features "
-            "small; it detects CPUs, memory and GPUs\n"
-            "slurm.conf:10 NodeName=n4 Gres=gpu:2,fpga:1 -> on each of them: xcecd --gres fpga:1; "
-            "it detects CPUs, memory and GPUs\n"
-            "gres.conf:1 NodeName=n4 Name=gpu File=/dev/nvidia[0-1] -> none: xcecd detects GPUs "
-            "and their types\n"
-            "gres.conf:2 Name=fpga Count=1 -> xcecd --gres fpga:1\n");
+  EXPECT_EQ(
+      text_of(import, ImportReport::kByHand),
+      "slurm.conf:5 Prolog=/etc/slurm/prolog.sh -> xcecd --prolog /etc/slurm/prolog.sh\n"
+      "slurm.conf:9 NodeName=n[1-3] Feature=small -> on each host, run: xcecd --features "
+      "small; CPUs, memory and GPUs are detected automatically\n"
+      "slurm.conf:10 NodeName=n4 Gres=gpu:2,fpga:1 -> on each host, run: xcecd --gres fpga:1; "
+      "CPUs, memory and GPUs are detected automatically\n"
+      "gres.conf:1 NodeName=n4 Name=gpu File=/dev/nvidia[0-1] -> not needed: xcecd detects GPUs "
+      "and their types\n"
+      "gres.conf:2 Name=fpga Count=1 -> xcecd --gres fpga:1\n");
   const std::string missing = text_of(import, ImportReport::kMissing);
   EXPECT_NE(missing.find("NewIn2031=yes"), std::string::npos);
   EXPECT_NE(missing.find("OverSubscribe=NO"), std::string::npos);
@@ -150,8 +151,9 @@ TEST(SlurmImport, StopsAtWhatItCannotRead) {
     SlurmImport import;
     return std::string(read(&import, {{file, text}}).message());
   };
-  EXPECT_EQ(error("accounts", "# nothing\n"), "accounts is empty; repeat 'sacctmgr dump'");
-  EXPECT_EQ(error("qos", "\n"), "qos is empty; repeat 'sacctmgr -P show qos'");
+  EXPECT_EQ(error("accounts", "# nothing\n"),
+            "accounts is empty; recreate it with 'sacctmgr dump'");
+  EXPECT_EQ(error("qos", "\n"), "qos is empty; recreate it with 'sacctmgr -P show qos'");
   EXPECT_EQ(error("slurm.conf", "\nInclude gone.conf"), "slurm.conf:2: cannot read gone.conf");
   EXPECT_NE(error("slurm.conf", "Include slurm.conf").find("include itself"), std::string::npos);
   EXPECT_NE(error("accounts", "Acount - 'lab'"), "");

@@ -29,15 +29,17 @@ absl::StatusOr<int> report_progress(const Context& context, const char* path) {
 void register_checkpoint(Registry* registry) {
   auto [checkpoint, path] = registry->add_with<std::string>(
       "checkpoint",
-      "inside a job: record the checkpoint that later attempts find in XCE_CHECKPOINT",
+      "record the current job's checkpoint; after a restart, its path is in XCE_CHECKPOINT",
       "  xce checkpoint model-200.pt", [](const Context& context, const std::string& given) {
         return report_progress(context, given.c_str());
       });
   add_parsed(checkpoint.app, "PATH", &path, parse_text,
-             "a file, directory or URL that is completely written", "")
+             "file, directory or URL of the completed checkpoint", "")
       ->required();
-  registry->add("progress", "inside a job: reset its --progress-timeout", "  xce progress").run =
-      [](const Context& context) { return report_progress(context, nullptr); };
+  registry
+      ->add("progress", "report that the current job is making progress (see --progress-timeout)",
+            "  xce progress")
+      .run = [](const Context& context) { return report_progress(context, nullptr); };
 }
 
 }  // namespace xce::cli

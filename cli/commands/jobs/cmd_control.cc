@@ -43,7 +43,7 @@ constexpr Verb kVerbs[] = {
     {"resume", JobAction::kResume, "Resuming", "resume suspended jobs", "  xce resume 17"},
     {"requeue", JobAction::kRequeue, "Requeued", "stop jobs and put them back in the queue",
      "  xce requeue 17\n"
-     "  xce requeue --hold 17  until 'xce release 17'"},
+     "  xce requeue --hold 17  requeue the job and hold it until 'xce release 17'"},
     {"modify", JobAction::kModify, "Modified", "change pending or running jobs",
      "  xce modify 17 --priority 10 --time 2h\n"
      "  xce modify 17 --afterok none --gres none   remove its dependencies and GPUs"},
@@ -107,7 +107,8 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   ASSIGN_OR_RETURN(control->modify, changed.spec());
   control->modify.body = nullptr;
   if (control->modify.options->all_memory)
-    return absl::InvalidArgumentError("give an amount of memory; 'all' works only at submission");
+    return absl::InvalidArgumentError(
+        "--memory all works only at submission; specify a size instead");
   return absl::OkStatus();
 }
 
@@ -182,7 +183,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
       absl::StrAppend(&text, verb.done, target->array ? " job array " : " job ", target->text,
                       "\n");
     for (const Resolved* target : ended)
-      absl::StrAppend(&text, "Job ", target->text, " has ended already (", name_of(target->state),
+      absl::StrAppend(&text, "Job ", target->text, " has already ended (", name_of(target->state),
                       ")\n");
     print(text);
   }
@@ -193,7 +194,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
 
 void add_signal_options(CLI::App* app, JobControl& control) {
   add_parsed(app, "-s,--signal", &control.signal, parse_signal,
-             "send only this signal, by name or number: USR1, 10", "SIGNAL");
+             "send this signal instead of killing the job, such as USR1 or 10", "SIGNAL");
   CLI::Option* const script = app->add_flag_callback(
       "--script", [&control] { control.signal_to = SignalTo::kScript; },
       "signal only the job's script");
@@ -230,7 +231,7 @@ void register_control(Registry* registry) {
     if (verb.action == JobAction::kKill) add_signal_options(app, control);
     if (verb.action == JobAction::kModify) continue;
     add_filter(app, &options.filter);
-    app->add_flag("--all-users", options.all_users, "select from all users' jobs");
+    app->add_flag("--all-users", options.all_users, "apply the filters to all users' jobs");
   }
 }
 

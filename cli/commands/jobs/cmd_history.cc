@@ -83,16 +83,17 @@ void register_history(Registry* registry) {
       "  xce history                            at most 50 rows\n"
       "  xce history -u ada --since 7d          one user's jobs from the last seven days\n"
       "  xce history -s failed,timeout --since yesterday --until today\n"
-      "  xce history -w n17 -q night --limit 0  all jobs of a queue that ran on a host\n"
+      "  xce history -w n17 -q night --limit 0  all jobs in queue night that ran on n17\n"
       "  xce history 17 20[0-4]                 specific jobs\n"
       "  xce history --output json              JSON, with no row limit by default",
       run_history);
   add_selection(command.app, &options,
-                {"only these states, separated by commas", "only jobs in this queue",
+                {"only jobs in these states, separated by commas", "only jobs in this queue",
                  "only jobs that ran on this host"});
   command.app
       ->add_option("-S,--since", options.since,
-                   "only jobs that finished since: 2h (ago), today, yesterday, 14:30, 2026-11-30")
+                   "only jobs that finished since this time, such as 2h (ago), today, yesterday, "
+                   "14:30 or 2026-11-30")
       ->type_name("WHEN");
   command.app->add_option("-E,--until", options.until, "only jobs that finished before this time")
       ->type_name("WHEN");

@@ -29,7 +29,8 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
     if (!options.steps) filter.steps = Steps::kNone;
     ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(*session, filter, usual, rows));
     print(jobs.table.render(terminal_width(), use_colour()));
-    if (jobs.more) complain(absl::StrCat("only ", rows, " jobs are shown; --limit 0 shows all"));
+    if (jobs.more)
+      complain(absl::StrCat("only ", rows, " jobs are shown; use --limit 0 to show all"));
     return kOk;
   }
   ASSIGN_OR_RETURN(const int64_t now, session->now_ms());
@@ -49,11 +50,11 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
 std::string why(const Job& job) {
   std::string reason = printable(job.reason);
   if (job.state == JobState::kHeld) {
-    return absl::StrCat(reason.empty() ? "held" : reason, "; 'xce release ", id_of(job),
-                        "' lets it start");
+    return absl::StrCat(reason.empty() ? "held" : reason, "; run 'xce release ", id_of(job),
+                        "' to let it start");
   }
   if (job.state == JobState::kPending && reason.empty())
-    return "the scheduler has not considered it yet; there may be thousands of jobs ahead of it";
+    return "the scheduler has not considered this job yet; many jobs may be ahead of it";
   return reason;
 }
 
@@ -108,7 +109,7 @@ void add_request(const JobSpec& spec, Sheet* sheet) {
   sheet->line("Image", printable(options.container_image));
   sheet->line("Container", printable(options.container_name));
   sheet->line("Mounts", printable(absl::StrJoin(options.container_mounts, ",")));
-  sheet->line("Calendar", printable(options.calendar));
+  sheet->line("Schedule", printable(options.calendar));
   sheet->line("Mail to", printable(options.mail));
   sheet->line("Webhook", printable(options.webhook));
   if (options.begin_ms != 0 && options.calendar.empty())
@@ -172,7 +173,8 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
                                      job.id, ")"));
   }
   if (job.spec.step != nullptr)
-    sheet.line("Inside", absl::StrCat("job ", job.spec.step->job, ", with which it ends"));
+    sheet.line("Inside",
+               absl::StrCat("job ", job.spec.step->job, " (this step ends when that job ends)"));
   sheet.line("User", printable(job.spec.user));
   sheet.line("Queue", printable(job.spec.queue));
   sheet.line("Account", printable(job.spec.account.get()));
@@ -275,8 +277,8 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
   add_request(first.spec, &sheet);
   sheet.line("Runs", command_of(first.spec));
   sheet.line("In", printable(first.spec.work_dir));
-  print(absl::StrCat(sheet.text(), "One task: xce job ", id_of(first), "   All: xce jobs ",
-                     first.array_id, "\n"));
+  print(absl::StrCat(sheet.text(), "Show one task: xce job ", id_of(first),
+                     "   List all: xce jobs ", first.array_id, "\n"));
   return kOk;
 }
 
@@ -316,7 +318,7 @@ void register_jobs(Registry* registry) {
   jobs.app->add_flag("-a,--all", options.all,
                      "include older finished jobs that are not archived yet");
   jobs.app->add_flag("--steps", options.steps,
-                     "also list steps, which JSON output always includes");
+                     "also list job steps (always included in JSON output)");
 
   auto [job, ref] = registry->add_with<JobRef>(
       "job", "show a job's details, including why it is pending or how it ended",

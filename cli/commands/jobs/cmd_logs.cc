@@ -74,7 +74,7 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
   if (is_waiting(job.state)) {
     return absl::FailedPreconditionError(
         absl::StrCat("job ", job.text, " is ", name_of(job.state),
-                     ": no output yet; wait for it with 'xce logs -f ", job.text,
+                     " and has no output yet; wait for output with 'xce logs -f ", job.text,
                      "', or see why with 'xce job ", job.text, "'"));
   }
   RETURN_IF_ERROR(reader.pump(*session, false));
@@ -96,7 +96,8 @@ void register_logs(Registry* registry) {
   command.app->add_flag("-f,--follow", options.follow, "follow the output until the job ends");
   add_parsed(command.app, "-n,--tail", &options.tail, number<uint64_t>(0, INT32_MAX),
              "start with the last N lines", "N");
-  command.app->add_flag("-e,--stderr", options.error, "standard error instead of standard output");
+  command.app->add_flag("-e,--stderr", options.error,
+                        "show standard error instead of standard output");
 }
 
 }  // namespace xce::cli

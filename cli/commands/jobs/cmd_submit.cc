@@ -34,17 +34,16 @@ constexpr char kSubmitExamples[] =
     "These lines take the same options, and the command line overrides them. Arguments after the "
     "script\n"
     "are passed to it.\n"
-    "'--output json' prints JSON here too (write ./json for a file of that name); so does --json.";
+    "--json and '--output json' select JSON output; for an output file named json, use ./json.";
 
 constexpr char kRunExamples[] =
-    "  xce run -- make test                run a command on the cluster, see its output, exit with "
-    "its code\n"
+    "  xce run -- make test                run a command on the cluster and show its output\n"
     "  xce run hostname                    -- is optional for a command on your PATH\n"
     "  xce run -- sort < words             standard input reaches the command\n"
     "  xce run -c 4 job.sh in.txt          run a script\n"
     "  xce run --job 17 -- nvidia-smi      inside job 17, on its first host\n"
     "  xce run --job 17 --all-hosts -- sh -c 'echo $XCE_HOST $XCE_HOST_INDEX'\n"
-    "                                      on each of its hosts; exits with the highest code\n"
+    "                                      on every host of job 17; exits with the highest code\n"
     "  xce run --tasks 8 -- ./solver       eight parallel tasks, with MPI or $XCE_RANK\n"
     "  xce run --pty -- bash               a shell on a host of the cluster\n"
     "With --job, the command starts immediately as a step of that job. It shares the job's "
@@ -96,9 +95,9 @@ absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
   if (rc.status().code() != absl::StatusCode::kAlreadyExists || last.job == 0) return rc.status();
   ASSIGN_OR_RETURN(const auto same, runs_the_same(session, last.job, spec));
   if (same > 0) return Submitted{last.job, same, true};
-  return absl::AlreadyExistsError(
-      absl::StrCat("the submit key belongs to job ", last.job, ", which runs something else; ",
-                   "use another --submit-key, or see 'xce job ", last.job, "'"));
+  return absl::AlreadyExistsError(absl::StrCat(
+      "the submit key was already used for job ", last.job, ", which runs a different command; ",
+      "use another --submit-key, or see 'xce job ", last.job, "'"));
 }
 
 void report(const Context& context, const SubmitCommand& command, bool array,
@@ -150,7 +149,8 @@ int kill_and_leave(Session& session, const std::vector<JobId>& ids) {
   kill.ids = ids;
   const auto rc = session.write("cannot kill " + jobs, kill);
   if (rc.ok()) {
-    complain(absl::StrCat("interrupted: ", jobs, ids.size() == 1 ? " is" : " are", " killed"));
+    complain(
+        absl::StrCat("interrupted: ", jobs, ids.size() == 1 ? " is" : " are", " being killed"));
   } else {
     complain(absl::StrCat("interrupted, but ", jobs,
                           " may still be running: ", std::string(rc.status().message()),
@@ -184,10 +184,10 @@ absl::Status check_run(const SubmitCommand& command) {
   if (!command.job && (command.all_hosts || !command.hosts.empty()))
     return absl::InvalidArgumentError("--host and --all-hosts require --job");
   if (command.all_hosts && !command.hosts.empty())
-    return absl::InvalidArgumentError("give --host or --all-hosts, not both");
+    return absl::InvalidArgumentError("--host and --all-hosts cannot be used together");
   if (command.has_tasks() && (command.all_hosts || !command.hosts.empty()))
     return absl::InvalidArgumentError(
-        "tasks run on all hosts of the job; use --hosts to choose some");
+        "--host and --all-hosts cannot be used with parallel tasks; use --hosts to select hosts");
   return absl::OkStatus();
 }
 
@@ -225,14 +225,14 @@ bool passes_input(const Context& context, const SubmitCommand& command) {
       (S_ISREG(input.st_mode) && input.st_size == 0))
     return false;
   std::string obstacle = !context.tail.after_dashes                    ? "a script"
-                         : command.all_hosts || !command.hosts.empty() ? "a choice of hosts"
+                         : command.all_hosts || !command.hosts.empty() ? "--host or --all-hosts"
                                                                        : "";
   for (const char* option :
        {"--requeue", "--submit-key", "--output", "--error", "--warn", "--calendar"})
     if (command.options.has(option)) obstacle = option;
   if (!obstacle.empty() && !command.quiet)
-    complain(
-        absl::StrCat("with ", obstacle, ", standard input is not forwarded; use --input FILE"));
+    complain(absl::StrCat("standard input is not forwarded when you use ", obstacle,
+                          "; use --input FILE instead"));
   return obstacle.empty();
 }
 
@@ -277,21 +277,21 @@ void register_submit(Registry* registry) {
       "submit", "submit a script or a command as a job", kSubmitExamples, run_submit);
   add_submit_options(submit.app, &submitted.options);
   submit.app->add_flag("--wait,-W", submitted.wait,
-                       "wait for the job to finish, and exit like 'xce wait'");
-  submit.app->add_flag("--quiet", submitted.quiet, "print only the id");
+                       "wait for the job to finish, and exit with its exit code");
+  submit.app->add_flag("--quiet", submitted.quiet, "print only the job ID");
   submit.takes_tail = true;
   show_tail(submit.app, kTail);
   submit.own_codes = [&wait = submitted.wait] { return wait; };
 
   auto [run, followed] = registry->add_with<SubmitCommand>(
-      "run", "submit, show the output, exit with the job's exit code", kRunExamples, run_run);
+      "run", "submit a job, show its output, and exit with its exit code", kRunExamples, run_run);
   add_submit_options(run.app, &followed.options);
   run.app->add_flag("--quiet", followed.quiet, "print nothing but the job's output");
   add_parsed(run.app, "-J,--job", &followed.job, parse_job_ref,
-             "run inside this running job (17 or 20[3])", "ID");
+             "run as a step of this running job, such as 17 or 20[3]", "ID");
   run.app
       ->add_option("-w,--host", followed.hosts,
-                   "with --job: run on this host (default: the job's first); can be repeated")
+                   "with --job: run on this host (default: the job's first host); can be repeated")
       ->type_name("HOST")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);

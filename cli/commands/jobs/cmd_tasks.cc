@@ -89,12 +89,12 @@ absl::StatusOr<int> run_alloc(const Context& context, const SubmitCommand& comma
   ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
   const Job& held = allocation->job();
   if (!command.quiet)
-    complain(absl::StrCat("job ", held.id, " holds ", hosts_of(held),
-                          " until this command ends: ", own.tail.words[0]));
+    complain(absl::StrCat("job ", held.id, " has allocated ", hosts_of(held), " until '",
+                          own.tail.words[0], "' exits"));
   bool revoked = false;
   ASSIGN_OR_RETURN(const int code, allocation->run(own.tail.words, &revoked));
   if (revoked)
-    complain(absl::StrCat("job ", held.id, " has ended; 'xce job ", held.id, "' says why"));
+    complain(absl::StrCat("job ", held.id, " has ended; run 'xce job ", held.id, "' to see why"));
   allocation->end(code);
   return code;
 }
@@ -134,7 +134,7 @@ void register_alloc(Registry* registry) {
       "  xce alloc --tasks 8 -- mpirun ./solver\n"
       "  xce run --job $XCE_JOB_ID --tasks 8 -- ./solver\n"
       "                                      in that shell: run on the allocated hosts\n"
-      "Its exit codes are those of 'xce run'.",
+      "The exit codes are the same as for 'xce run'.",
       run_alloc);
   add_submit_options(alloc.app, &command.options);
   alloc.app->add_flag("--quiet", command.quiet, "print only errors");

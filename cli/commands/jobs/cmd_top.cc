@@ -20,7 +20,7 @@ namespace {
 
 constexpr int kEveryMs = 1000;
 constexpr size_t kHeadLines = 9;  // with the table's titles and the last line
-constexpr char kKeys[] = "Keys: r running, p pending, m my jobs (again to undo), q quit";
+constexpr char kKeys[] = "Keys: r running, p pending, m my jobs (press again to undo), q quit";
 constexpr char kEnter[] = "\x1b[?1049h\x1b[?25l", kLeave[] = "\x1b[?25h\x1b[?1049l";
 
 // The terminal's second screen, with keys that need no Enter, while it lives.
@@ -100,9 +100,10 @@ std::string host_lines(const std::vector<Host>& hosts) {
 }
 
 absl::StatusOr<std::string> picture(Session& session, const JobFilter& filter, size_t rows) {
-  ASSIGN_OR_RETURN(const auto status,
-                   session.read<ClusterStatus>("no status", client::cluster_status));
-  ASSIGN_OR_RETURN(const auto hosts, session.read<std::vector<Host>>("no hosts", client::hosts));
+  ASSIGN_OR_RETURN(const auto status, session.read<ClusterStatus>("cannot get the cluster's status",
+                                                                  client::cluster_status));
+  ASSIGN_OR_RETURN(const auto hosts,
+                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
   JobFilter without_steps = filter;
   without_steps.steps = Steps::kNone;
   ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(session, without_steps, true, rows));

@@ -60,11 +60,11 @@ void register_wait(Registry* registry) {
       "  xce wait 20                  an array: all its tasks\n"
       "  xce wait --timeout 10m 17    exits with 127 after ten minutes\n"
       "Exit codes of xce itself: 122 usage, 123 no such job, 125 no primary, 127 timeout.\n"
-      "It keeps waiting through failovers and outages, unless --deadline is given.",
+      "The command keeps waiting through failovers and outages, unless --deadline is given.",
       run_wait);
   add_job_refs(command.app, &options.refs, "jobs, arrays, or tasks (17[3])")->required();
   add_parsed(command.app, "--timeout", &options.timeout_ms, parse_duration_ms,
-             "wait no longer than this: 90, 10m", "TIME");
+             "maximum time to wait, such as 90 (seconds) or 10m", "TIME");
   command.app->add_flag("--quiet", options.quiet, "print nothing");
   command.own_codes = [] { return true; };
 }

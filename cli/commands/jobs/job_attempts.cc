@@ -32,7 +32,7 @@ std::string retry_words(const Recovery& recovery) {
     absl::StrAppend(&words, ", the first after ", seconds_words(recovery.retry_delay_s));
   if (recovery.retry_memory_percent != 0)
     absl::StrAppend(&words, ", with ", recovery.retry_memory_percent,
-                    "% more memory after running out");
+                    "% more memory after an out-of-memory failure");
   return words;
 }
 
@@ -108,7 +108,7 @@ void add_progress(const Job& job, int64_t now_ms, Sheet* sheet) {
   if (log.first_start_ms == 0 || !share) return;
   sheet->line("Time lost",
               absl::StrCat(long_duration(static_cast<int64_t>(time_lost_ms(job, now_ms))), "; ",
-                           std::lround(*share * 100), "% of the time was useful"));
+                           std::lround(*share * 100), "% of the time was spent on useful work"));
 }
 
 std::string attempts_table(const Job& job, int64_t now_ms) {

@@ -41,7 +41,7 @@ void add_selection(CLI::App* command, JobSelection* selection, const SelectionHe
   add_job_refs(command, &selection->refs, "only these jobs, arrays or tasks");
   add_filter(command, &selection->filter, help);
   add_parsed(command, "-l,--limit", &selection->limit, number<uint64_t>(0, 1000000000),
-             "maximum number of rows; 0: no limit", "N");
+             "maximum number of rows, or 0 for no limit", "N");
 }
 
 absl::Status JobList::add(Session& session, const JobFilter& filter,
@@ -98,7 +98,8 @@ absl::StatusOr<int> JobList::finish() {
   } else {
     print(table_.render(terminal_width(), use_colour()));
     if (more_)
-      complain(absl::StrCat("only the newest ", limit_, " jobs are shown; --limit 0 shows all"));
+      complain(
+          absl::StrCat("only the newest ", limit_, " jobs are shown; use --limit 0 to show all"));
   }
   if (!missing_.empty()) return no_such_job(missing_[0]);
   return kOk;

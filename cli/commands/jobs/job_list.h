@@ -23,8 +23,8 @@ struct JobSelection {
 
 // What --help says of some of the options.
 struct SelectionHelp {
-  const char* state = "states, with commas; also alive, ended";
-  const char *queue = "in this queue", *host = "on this host";
+  const char* state = "only jobs in these comma-separated states, or 'alive' or 'ended'";
+  const char *queue = "only jobs in this queue", *host = "only jobs on this host";
 };
 
 // Adds the options that fill `filter`, which outlives the command. -s is --state unless it is taken.

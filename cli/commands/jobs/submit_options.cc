@@ -235,7 +235,7 @@ Read recovery(void (*set)(bool, JobSpec*)) {
 
 absl::Status check_env(const std::string& text, const Draft&) {
   if (!text.empty() && text[0] != '=') return absl::OkStatus();
-  return absl::InvalidArgumentError("write KEY=VALUE, or KEY alone to copy its current value");
+  return absl::InvalidArgumentError("expected KEY=VALUE, or KEY alone to copy its current value");
 }
 
 constexpr uint32_t kNodes = bit_of(JobChange::nodes) | bit_of(JobChange::max_nodes);
@@ -254,44 +254,49 @@ const std::vector<Option>& options() {
        bit_of(JobChange::tasks)},
       {"--tasks-per-node", "N", kTasks, number(&JobOptions::tasks_per_host, 1),
        "maximum number of tasks per host"},
-      {"-m,--memory", "SIZE", kOwn, read_memory, "memory on each host: 512 (MiB), 2G, 1.5G, all",
-       bit_of(JobChange::memory_mb)},
+      {"-m,--memory", "SIZE", kOwn, read_memory,
+       "memory per host, such as 512 (MiB), 2G or 1.5G, or 'all'", bit_of(JobChange::memory_mb)},
       {"--memory-per-cpu", "SIZE", kOwn, value(&JobOptions::memory_per_cpu_mb, parse_memory_mb),
        "memory per CPU, instead of --memory", bit_of(JobChange::memory_per_cpu_mb)},
       {"--gres", "NAME:N", kMany | kOwn, read_gres,
-       "other resources on each host: gpu:1, gpu:h100:2", bit_of(JobChange::gres)},
+       "GPUs or other resources per host, such as gpu:1 or gpu:h100:2", bit_of(JobChange::gres)},
       {"--gpus-per-task", "[TYPE:]N", kTasks, read_task_gpus, "GPUs per task"},
-      {"--license", "NAME:N", kMany | kOwn, read_licenses, "licenses that the job needs: matlab:1",
-       bit_of(JobChange::licenses)},
+      {"--license", "NAME:N", kMany | kOwn, read_licenses,
+       "licenses that the job needs, such as matlab:1", bit_of(JobChange::licenses)},
       {"--features", "EXPR", kOwn, value(&JobOptions::features, check_features),
-       "required host features: intel&(ib|opa); with [rack1|rack2], all hosts have the same one",
+       "required host features, such as intel&(ib|opa); [rack1|rack2] means all hosts in rack1 or "
+       "all in rack2",
        bit_of(JobChange::features)},
       {"--hosts", "LIST", kTasks, value(&JobOptions::wanted_hosts, check_hosts),
-       "hosts that must be included: n[1-3,7]", bit_of(JobChange::wanted_hosts)},
+       "hosts that the job must use, such as n[1-3,7]", bit_of(JobChange::wanted_hosts)},
       {"--not-hosts", "LIST", kTasks, value(&JobOptions::refused_hosts, check_hosts),
        "hosts to exclude", bit_of(JobChange::refused_hosts)},
       {"--spread,--no-spread", "", kFlag | kOwn, flag(&JobOptions::spread),
        "spread the tasks over as many hosts as possible"},
       {"-t,--time", "TIME", 0, value(&JobSpec::time_limit_s, parse_duration_s),
-       "time limit: 90, 10:00, 1:00:00, 1-00:00:00, 10m, 2h", bit_of(JobChange::time_limit_s)},
+       "time limit, such as 90 (seconds), 10m, 2h, 10:00 (MM:SS), 1:00:00 or 1-00:00:00",
+       bit_of(JobChange::time_limit_s)},
       {"--warn", "SIG@TIME", 0, read_warning,
-       "send a signal before the time limit: USR1@30; prefix script: or steps: to signal only "
-       "those"},
+       "send a signal before the time limit, such as USR1@30 for 30 s before; script:USR1@30 "
+       "signals only the script, and steps:USR1@30 only the steps"},
       {"--begin", "WHEN", kOwn, value(&JobOptions::begin_ms, parse_begin),
-       "earliest start: 2h (from now), 18:00, 2026-11-30, '2026-11-30 14:30'",
+       "earliest start time, such as 2h (from now), 18:00, 2026-11-30 or '2026-11-30 14:30'",
        bit_of(JobChange::begin_ms)},
       {"-a,--array", "SPEC", kOwn, read_array,
-       "submit an array with these indices: 0-9, 1,3,5, 0-9:2, 0-99%4"},
+       "submit a job array with these indices, such as 0-9, 1,3,5, 0-9:2 (step 2) or 0-99%4 (4 at "
+       "a time)"},
       {"-p,--priority", "N", kOwn, number(&JobSpec::priority, -kMax32),
        "jobs with a higher priority start first", bit_of(JobChange::priority)},
-      {"-i,--input", "PATH", 0, text(&JobSpec::stdin_path), "standard input"},
+      {"-i,--input", "PATH", 0, text(&JobSpec::stdin_path), "file for standard input"},
       {"-o,--output", "PATH", 0, text(&JobSpec::stdout_path),
-       "standard output: %j job, %A array, %a index, %x name, %u user (default xce-%j.out)"},
+       "file for standard output (default: xce-%j.out); %j is the job ID, %A the array ID, %a the "
+       "array index, %x the job name and %u the user"},
       {"-e,--error", "PATH", 0, text(&JobSpec::stderr_path),
-       "standard error (default: with the output)"},
+       "file for standard error (default: the same file as standard output)"},
       {"--append,--no-append", "", kFlag, flag(&JobOptions::append),
        "append to the output files instead of truncating them"},
-      {"-D,--workdir", "DIR", 0, text(&JobSpec::work_dir), "working directory (default: this one)"},
+      {"-D,--workdir", "DIR", 0, text(&JobSpec::work_dir),
+       "working directory (default: the current directory)"},
       {"--env", "KEY=VALUE", kMany | kSum, check_env,
        "set an environment variable; KEY alone copies its current value"},
       {"--export-none,--export-all", "", kFlag, nullptr,
@@ -299,13 +304,13 @@ const std::vector<Option>& options() {
       {"--container-image", "IMAGE", 0, container("container-image"),
        "run in this image: a .sif or .sqsh file, a directory, or [REGISTRY#]IMAGE[:TAG]"},
       {"--container-name", "NAME", 0, container("container-name"),
-       "keep the container on the host under this name, or use the one kept there"},
+       "save the container on the host under this name, or reuse it if it exists"},
       {"--container-mounts", "SRC:DST[:ro],...", kMany | kSum, container("container-mounts"),
        "bind mounts in the container"},
       {"--container-workdir", "DIR", 0, container("container-workdir"),
        "working directory in the container"},
       {"--container-env", "NAME,...", kMany | kSum, container("container-env"),
-       "variables for which the job's value overrides the image's"},
+       "environment variables to take from the job instead of from the image"},
       {"--container-mount-home,--no-container-mount-home", "", kFlag,
        flag(&JobOptions::container_mount_home), "mount your home directory in the container"},
       {"--container-readonly,--container-writable", "", kFlag,
@@ -313,42 +318,43 @@ const std::vector<Option>& options() {
       {"--container-remap-root,--no-container-remap-root", "", kFlag,
        flag(&JobOptions::container_remap_root), "appear as root in the container"},
       {"--hold,--no-hold", "", kFlag | kOwn, flag(&JobSpec::hold),
-       "do not start it before 'xce release'"},
+       "hold the job until 'xce release'"},
       {"--requeue,--no-requeue", "", kFlag | kOwn, flag(&JobSpec::requeue),
-       "start it again when any of its hosts is lost", bit_of(JobChange::requeue)},
+       "requeue the job if one of its hosts is lost", bit_of(JobChange::requeue)},
       {"--expedite,--no-expedite", "", kFlag | kOwn, recovery(set_expedite),
-       "like --requeue, but within seconds and ahead of the queue"},
+       "like --requeue, but restart the job within seconds, ahead of pending jobs"},
       {"--no-restart,--allow-restart", "", kFlag | kOwn, flag(&JobOptions::never_again),
-       "never start it a second time, even in a queue that requeues by default"},
+       "never restart the job, even in a queue that requeues by default"},
       {"--no-kill,--kill", "", kFlag | kOwn, recovery(set_no_kill),
-       "keep running when a host other than the first is lost"},
+       "keep the job running when a host other than the first is lost"},
       {"--retries", "N", kOwn, recovery(RecoveryOption::kRetries),
-       "start it again after a failure, at most N times"},
+       "retry the job up to N times if it fails"},
       {"--retry-on", "CODE,...", kOwn, recovery(RecoveryOption::kRetryOn),
        "retry only after these exit codes"},
       {"--retry-delay", "TIME", kOwn, recovery(RecoveryOption::kRetryDelay),
-       "wait before the first retry; doubles with each retry"},
+       "delay before the first retry; the delay doubles with each retry"},
       {"--retry-memory", "PERCENT", kOwn, recovery(RecoveryOption::kRetryMemory),
-       "add this much memory for the retry after it ran out of memory"},
+       "if the job runs out of memory, retry it with this much more"},
       {"--grace", "TIME", kOwn, recovery(RecoveryOption::kGrace),
-       "time from SIGTERM to SIGKILL when it is stopped (default: the queue's, or 5 s)"},
+       "time between SIGTERM and SIGKILL when the job is stopped (default: the queue's setting, or "
+       "5 s)"},
       {"--progress-timeout", "TIME", kOwn, recovery(RecoveryOption::kProgressTimeout),
-       "restart it after this time without 'xce checkpoint' or 'xce progress'"},
+       "restart the job if it does not run 'xce checkpoint' or 'xce progress' for this long"},
       {"--exclusive,--no-exclusive", "", kFlag | kOwn, flag(&JobSpec::exclusive),
-       "share its hosts with no other job"},
+       "do not share hosts with other jobs"},
       {"--after", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfter),
        "start after these jobs have started", bit_of(JobChange::dependencies)},
       {"--afterok", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterOk),
-       "start after these jobs have completed", bit_of(JobChange::dependencies)},
+       "start after these jobs have succeeded", bit_of(JobChange::dependencies)},
       {"--afternotok", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterNotOk),
        "start after these jobs have failed", bit_of(JobChange::dependencies)},
       {"--afterany", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterAny),
        "start after these jobs have ended", bit_of(JobChange::dependencies)},
       {"--aftercorr", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterCorr),
-       "start each array task after the task with the same index in these arrays has completed",
+       "start each array task once the matching task of these arrays has succeeded",
        bit_of(JobChange::dependencies)},
       {"--singleton,--no-singleton", "", kFlag | kOwn, read_singleton,
-       "one job of this name and user at a time", bit_of(JobChange::dependencies)},
+       "run only one of your jobs with this name at a time", bit_of(JobChange::dependencies)},
       {"--submit-key", "KEY", 0, text(&JobSpec::submit_key),
        "idempotency key: repeating a submission with the same key creates no second job"},
       {"--comment", "TEXT", 0, read_comment, "a note to keep with the job",
@@ -361,12 +367,12 @@ const std::vector<Option>& options() {
        flag(&JobOptions::notify_failure_only),
        "send the email and call the webhook only on failure"},
       {"--calendar", "TIMES", kOwn, value(&JobOptions::calendar, check_calendar),
-       "repeat on this cron schedule until killed: '0 3 * * mon-fri', @daily"},
+       "repeat the job on a cron schedule, such as '0 3 * * mon-fri' or @daily"},
       {"--account", "NAME", 0, text(&JobSpec::account), "account to charge the job to",
        bit_of(JobChange::account)},
       {"--qos", "NAME", kOwn, text(&JobOptions::qos), "quality of service", bit_of(JobChange::qos)},
-      {"--reservation", "NAME", kOwn, text(&JobOptions::reservation), "run in this reservation",
-       bit_of(JobChange::reservation)},
+      {"--reservation", "NAME", kOwn, text(&JobOptions::reservation),
+       "run the job in this reservation", bit_of(JobChange::reservation)},
   };
   return *kOptions;
 }
@@ -455,7 +461,7 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
       }
       const std::string hint = nearest(extras[0], known);
       return absl::InvalidArgumentError(absl::StrCat(
-          name, ":", line.line, ": #XCE does not know ", extras[0],
+          name, ":", line.line, ": unknown #XCE option ", extras[0],
           hint.empty() ? "" : "; did you mean " + hint + "?", "; see 'xce submit --help'"));
     }
     all = merge(given, all);
@@ -470,7 +476,7 @@ absl::Status Submission::set_options(const SubmitOptions& given) {
   if (spec_.time_limit_s != 0 && spec_.warn_before_s >= spec_.time_limit_s)
     return absl::InvalidArgumentError("the time in --warn must be shorter than the time limit");
   if (given.has("--memory") && given.has("--memory-per-cpu"))
-    return absl::InvalidArgumentError("give --memory or --memory-per-cpu, not both");
+    return absl::InvalidArgumentError("--memory and --memory-per-cpu cannot be used together");
   return check_container(spec_.options);
 }
 
@@ -503,7 +509,7 @@ absl::Status Submission::set_environment(const SubmitOptions& options, const cha
     const char* value = std::getenv(text.c_str());
     if (value == nullptr) {
       return absl::InvalidArgumentError(
-          absl::StrCat("--env ", text, ": the variable is not set; write ", text, "=VALUE"));
+          absl::StrCat("--env ", text, ": the variable is not set; use ", text, "=VALUE"));
     }
     put(text + "=" + value);
   }
@@ -538,10 +544,9 @@ absl::StatusOr<JobSpec> Submission::spec() const {
   for (const std::vector<std::string>* texts : {&body_.args, &body_.env.list()})
     for (const std::string& text : *texts) bytes += text.size() + 16;
   if (bytes > kMaxRequestBytes) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("script, arguments and environment have ", bytes,
-                     " bytes together, more than the limit of ", kMaxRequestBytes,
-                     "; keep data in files, or leave the environment out with --export-none"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the script, arguments and environment total ", bytes, " bytes, more than the limit of ",
+        kMaxRequestBytes, "; keep data in files, or leave the environment out with --export-none"));
   }
   JobSpec spec = spec_;
   spec.body = std::make_shared<const JobBody>(body_);

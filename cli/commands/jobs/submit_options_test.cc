@@ -181,7 +181,7 @@ TEST(SubmitOptions, ABadDirectiveNamesItsLine) {
             std::string::npos)
       << refusal("#!/bin/sh\n#XCE --cpus two\n");
   EXPECT_NE(refusal("#!/bin/sh\n\n#XCE --cpu 2\n")
-                .find("job.sh:3: #XCE does not know --cpu; did you mean --cpus?"),
+                .find("job.sh:3: unknown #XCE option --cpu; did you mean --cpus?"),
             std::string::npos)
       << refusal("#!/bin/sh\n\n#XCE --cpu 2\n");
   EXPECT_NE(refusal("#!/bin/sh\n#XCE --time\n"), "");

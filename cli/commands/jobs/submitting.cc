@@ -60,7 +60,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
   const Tail& tail = context.tail;
   if (tail.words.empty()) {
     return absl::InvalidArgumentError(
-        "nothing to run; name a script, or a command after --, as in 'xce submit -- hostname'");
+        "nothing to run; specify a script, or a command after --, as in 'xce submit -- hostname'");
   }
   if (tail.after_dashes) {
     job->set_what("", tail.words);
@@ -75,12 +75,13 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     const auto head = read_directives(path, script);
     for (int line : head->ignored) {
       complain(absl::StrCat(path, ":", line,
-                            ": #XCE below the first command is ignored; move it to the top"));
+                            ": ignoring an #XCE line after the first command; move the line to the "
+                            "top of the script"));
     }
     if (head->lines.empty() && script.find("\n#SBATCH") != script.npos)
       complain(absl::StrCat(path,
-                            ": its #SBATCH lines are ignored; submit it with sbatch (package "
-                            "xce-slurm), or write #XCE lines"));
+                            ": #SBATCH lines are ignored; submit the script with sbatch (package "
+                            "xce-slurm), or use #XCE lines"));
     options = merge(options, directives);
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
   }
@@ -88,7 +89,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
   for (const std::string& time : options.texts("--time"))
     if (isatty(2) == 1 && time.find_first_not_of("0123456789") == time.npos)
       complain(absl::StrCat("--time ", time, " means seconds; write ", time, "m for minutes, or ",
-                            time, "s"));
+                            time, "s to silence this warning"));
   for (const std::string& name : options.texts("--name"))
     if (isatty(2) == 1 && !name.empty() && name.find_first_not_of("0123456789") == name.npos)
       complain(absl::StrCat("the job will be named ", name, "; for ", name,

@@ -110,7 +110,7 @@ absl::StatusOr<std::string> chain_for(int fd, const std::string& line, const net
   passwd entry, *found = nullptr;
   char buffer[16384];
   if (getpwuid_r(who.uid, &entry, buffer, sizeof buffer, &found) != 0 || found == nullptr)
-    return absl::NotFoundError(absl::StrCat("the user database has no uid ", who.uid));
+    return absl::NotFoundError(absl::StrCat("no user found with UID ", who.uid));
   return net::pki_vouch(own, {Role::kUser, found->pw_name, true, who.uid, who.gid}, who.open_key,
                         net::kVouchedLifeS);
 }
@@ -224,8 +224,7 @@ class Authority {
   }
 
   Json answer(const Json& request, const net::CertIdentity& known) {
-    if (known.voucher != Role::kNone)
-      return error_of("a temporary certificate from a host cannot be renewed");
+    if (known.voucher != Role::kNone) return error_of("temporary certificates cannot be renewed");
     net::CertIdentity identity = known;
     const bool joins = known.role == Role::kNone;
     if (joins) {
@@ -237,9 +236,9 @@ class Authority {
     std::lock_guard<std::mutex> lock(mutex_);  // two hosts may say the same name
     const bool repeats_join = joins && !key.empty() && net::pki_has_issued(dir_, identity, key);
     if (!repeats_join && joins == net::pki_has_issued(dir_, identity))
-      return error_of(joins ? absl::StrCat("there is a ", name,
-                                           " already. If this host was reinstalled, first run on "
-                                           "the first controller: xce pki revoke ",
+      return error_of(joins ? absl::StrCat("a certificate for ", name,
+                                           " already exists. If this host was reinstalled, revoke "
+                                           "it on the first controller with: xce pki revoke ",
                                            dir_, " --role worker --name ", identity.name)
                             : absl::StrCat("the certificates of ", name, " were revoked"));
     Json out = Json::object();
@@ -251,7 +250,7 @@ class Authority {
     if (key.empty() && !joins) return out;
     const auto certificate = net::pki_certify(dir_, identity, key);
     if (!certificate.ok()) return error_of(std::string(certificate.status().message()));
-    complain(absl::StrCat("a certificate for ", name, joins ? ", which joins" : ", renewed"));
+    complain(absl::StrCat(joins ? "issued" : "renewed", " a certificate for ", name));
     out["certificate"] = *certificate;
     return out;
   }
@@ -264,7 +263,7 @@ class Authority {
     if (who.role == Role::kWorker && !net::pki_has_issued(dir_, {Role::kScheduler, who.name}))
       return net::pki_revoked_controllers(dir_).value_or(list);
     complain(absl::StrCat("the revocation list may be too long for ", net::to_string(who),
-                          ": upgrade XCE on its machine"));
+                          ", which runs an older release; upgrade XCE on that machine"));
     return list;
   }
 

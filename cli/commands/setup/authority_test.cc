@@ -97,7 +97,7 @@ TEST_F(AuthorityTest, ANameIsFreeAgainOnceItsHostWasRevoked) {
   ASSERT_TRUE(made.ok()) << made.status();
   const net::TlsFiles its = files(*made);
   const auto thief = join("host1", token(60));
-  EXPECT_TRUE(absl::StrContains(thief.status().message(), "there is a worker host1 already"));
+  EXPECT_TRUE(absl::StrContains(thief.status().message(), "for worker host1 already exists"));
   ASSERT_TRUE(net::pki_revoke(dir_, {Role::kWorker, "host1"}).ok());
   EXPECT_FALSE(renew(address_, its, key_.open).ok());
   EXPECT_TRUE(join("host1", token(60)).ok());

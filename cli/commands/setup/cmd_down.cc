@@ -46,7 +46,8 @@ absl::StatusOr<int> run_down(const Context& context) {
   if (context.json) {
     print_json(Json{{"stopped", running}});
   } else {
-    print(running ? "Stopped your cluster. Running jobs continue, and 'xce up' finds them again.\n"
+    print(running ? "Stopped your cluster. Running jobs continue, and the next 'xce up' reconnects "
+                    "to them.\n"
                   : "'xce up' is not running.\n");
   }
   return kOk;

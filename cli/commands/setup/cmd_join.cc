@@ -49,14 +49,14 @@ absl::Status join(const JoinOptions& options) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
-      "certificates and settings are in place, but the daemons could not be started; without "
-      "systemd, start the services listed above by hand");
+      "installed the certificates and settings, but could not start the daemons; if this machine "
+      "has no systemd, start the services listed above manually");
 }
 
 absl::StatusOr<int> run_join(const Context& context, const JoinOptions& options) {
   if (geteuid() != 0)
-    return absl::PermissionDeniedError("only root can join a machine: sudo xce join " +
-                                       options.file);
+    return absl::PermissionDeniedError(
+        "only root can add a machine to a cluster; run: sudo xce join " + options.file);
   try {
     RETURN_IF_ERROR(join(options));
   } catch (const Json::exception&) {
@@ -158,8 +158,8 @@ absl::StatusOr<int> run_serve(const Context&) {
 void register_join(Registry* registry, CLI::App* pki) {
   auto [join, options] = registry->add_with<JoinOptions>(
       "join", "add this machine to a cluster, using a file from 'xce setup'",
-      "  xce join ctl1.xce      a controller's own file\n"
-      "  xce join worker.xce    any new worker, also on a controller's machine",
+      "  xce join ctl1.xce      set up the controller ctl1\n"
+      "  xce join worker.xce    set up a worker (can share a machine with a controller)",
       run_join);
   join.app->add_option("FILE", options.file, "a join file from 'xce setup' or 'xce pki token'")
       ->required();
@@ -174,13 +174,14 @@ void register_join(Registry* registry, CLI::App* pki) {
       "  xce login --hours 720    for a pipeline, if the cluster allows it",
       run_login);
   add_parsed(login.app, "--hours", &hours, number<uint32_t>(1, kMaxLoginHours),
-             "lifetime of the token (default: 12; with 'xce up', until it restarts)", "N");
+             "lifetime of the token in hours (default: 12, or until an 'xce up' cluster restarts)",
+             "N");
 
   auto [renew, renewal] = registry->add_with<RenewOptions>(
       "renew",
       "renew this machine's certificates that have less than a third of their lifetime left",
-      "  xce pki renew --all    new keys and certificates at once", run_renew, pki);
-  renew.app->add_flag("--all", renewal.all, "renew all of them now");
+      "  xce pki renew --all    replace all keys and certificates now", run_renew, pki);
+  renew.app->add_flag("--all", renewal.all, "renew all certificates, even those that are not due");
 
   registry
       ->add("serve", "run the daemon that authenticates users, and issues and renews certificates",

@@ -53,8 +53,8 @@ absl::Status add_ids(const PkiOptions& options, net::CertIdentity* identity) {
     char buffer[4096];
     if (getpwnam_r(options.name.c_str(), &entry, buffer, sizeof buffer, &found) != 0 ||
         found == nullptr)
-      return absl::InvalidArgumentError(absl::StrCat("this machine has no user '", options.name,
-                                                     "': give --uid and --gid as well"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("this machine has no user '", options.name, "'; specify --uid and --gid"));
     if (uid < 0) uid = found->pw_uid;
     if (gid < 0) gid = found->pw_gid;
   }
@@ -102,11 +102,12 @@ absl::StatusOr<int> run_issue(const Context& context, const PkiOptions& options)
   identity.name = options.name;
   RETURN_IF_ERROR(add_ids(options, &identity));
   if (options.install && role != Role::kUser)
-    return absl::InvalidArgumentError("--install is for --role user");
+    return absl::InvalidArgumentError("--install requires --role user");
   ASSIGN_OR_RETURN(const auto files, net::pki_issue(options.dir, identity, options.days));
   if (options.install) {
     ASSIGN_OR_RETURN(const std::string folder, install(options.name, files));
-    print(absl::StrCat(options.name, " can use the cluster now: ", folder, "\n"));
+    print(absl::StrCat(options.name, " can use the cluster now; the certificate is installed in ",
+                       folder, "\n"));
   } else if (context.json)
     print_json(Json{{"ca", files.ca}, {"cert", files.cert}, {"key", files.key}});
   else
@@ -127,7 +128,7 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   else
     print(absl::StrCat(revoked, revoked == 1 ? " certificate" : " certificates", " of ",
                        net::to_string(identity), " revoked: copy ", list,
-                       " beside ca.crt on each controller; no restart is needed\n"));
+                       " to the directory of ca.crt on each controller; no restart is needed\n"));
   return kOk;
 }
 
@@ -142,9 +143,9 @@ void register_pki(Registry* registry) {
       "  xce pki issue /etc/xce/pki --role user --name ann        the name is the user\n"
       "  xce pki revoke /etc/xce/pki --role user --name ann       for example, after a key is "
       "lost\n"
-      "'issue' prints the flags for using the certificate. Issuing it again renews it, and daemons "
-      "use\n"
-      "the new certificate from their next connection.");
+      "'issue' prints the flags for using the certificate. To renew a certificate, issue it "
+      "again;\n"
+      "daemons use the new certificate for new connections.");
   pki.app->require_subcommand(1);
   CLI::App* const parent = pki.app;
 
@@ -157,7 +158,7 @@ void register_pki(Registry* registry) {
       "issue", "issue a certificate: DIR/ROLE-NAME.crt and DIR/ROLE-NAME.key",
       "  xce pki issue /etc/xce/pki --role worker --name host1 --days 90", run_issue, parent);
   const CLI::Range any_id(int64_t{0}, int64_t{UINT32_MAX});
-  issue.app->add_option("DIR", issued.dir, "the authority's directory")->required();
+  issue.app->add_option("DIR", issued.dir, "directory of the certificate authority")->required();
   issue.app->add_option("--role", issued.role, "user, worker, scheduler, apiserver, controller")
       ->required();
   issue.app
@@ -169,22 +170,22 @@ void register_pki(Registry* registry) {
       ->capture_default_str();
   issue.app
       ->add_option("--uid", issued.uid,
-                   "for a user certificate (default: looked up on this machine)")
+                   "UID for a user certificate (default: looked up on this machine)")
       ->check(any_id);
   issue.app
       ->add_option("--gid", issued.gid,
-                   "for a user certificate (default: looked up on this machine)")
+                   "GID for a user certificate (default: looked up on this machine)")
       ->check(any_id);
 
   issue.app->add_flag("--install", issued.install,
                       "install a user certificate in that user's home directory");
 
   auto [revoke, revoked] = registry->add_with<PkiOptions>(
-      "revoke", "revoke all certificates issued so far for a name, by listing them in DIR/ca.crl",
+      "revoke", "revoke all certificates of a user, host or daemon (adds them to DIR/ca.crl)",
       "  xce pki revoke /etc/xce/pki --role user --name ann", run_revoke, parent);
-  revoke.app->add_option("DIR", revoked.dir, "the authority's directory")->required();
-  revoke.app->add_option("--role", revoked.role, "the value that was used to issue it")->required();
-  revoke.app->add_option("--name", revoked.name, "the value that was used to issue it")->required();
+  revoke.app->add_option("DIR", revoked.dir, "directory of the certificate authority")->required();
+  revoke.app->add_option("--role", revoked.role, "role in the certificates to revoke")->required();
+  revoke.app->add_option("--name", revoked.name, "name in the certificates to revoke")->required();
 
   register_token(registry, parent);
   register_join(registry, parent);

@@ -63,7 +63,7 @@ class Setup {
     std::error_code error;
     if (!fs::create_directories(dir_, error))
       return absl::FailedPreconditionError(
-          error ? absl::StrCat("cannot make ", dir_, ": ", error.message())
+          error ? absl::StrCat("cannot create ", dir_, ": ", error.message())
                 : absl::StrCat(dir_,
                                " already exists. To create a new cluster, remove it first. To add "
                                "workers, run 'xce pki token' on the first controller"));
@@ -110,7 +110,7 @@ class Setup {
                      "\"\nmetrics_listen = \"127.0.0.1:9991\"\n", tls_lines(kPki, "controller"),
                      "\n[scheduler]\nname = \"", host, "\"\n", tls_lines(kPki, "scheduler")));
     file.add("/etc/xce/apiserver.yaml",
-             absl::StrCat("# Beyond loopback it needs https: docs/admin/api-server.md\n"
+             absl::StrCat("# A non-loopback address requires HTTPS; see docs/admin/api-server.md\n"
                           "listen: 127.0.0.1:9980\nauth:\n  key_file: ",
                           kPki, "/token.key\nbackend:\n  peers: [\"", masters_, "\"]\n  name: ",
                           host, "\n  tls_ca: ", kPki, "/ca.crt\n  tls_cert: ", kPki,
@@ -139,7 +139,7 @@ class Setup {
 absl::StatusOr<int> run_setup(const Context& context, const SetupOptions& options) {
   if (options.controllers.size() != 1 && options.controllers.size() != 3)
     return absl::InvalidArgumentError(
-        "--controllers: name one machine, or three to tolerate the failure of one");
+        "--controllers: list one machine, or three for high availability");
   for (const std::string& host : options.controllers)
     if (!net::valid_cert_name(host) || host == "worker" ||
         std::count(options.controllers.begin(), options.controllers.end(), host) > 1)
@@ -151,10 +151,10 @@ absl::StatusOr<int> run_setup(const Context& context, const SetupOptions& option
     print_json(Json{{"files", files}});
     return kOk;
   }
-  print(absl::StrCat("Copy each file to its machine, and run there, as root: xce join FILE\n  ",
-                     absl::StrJoin(files, "\n  "), "    for every worker, within ",
+  print(absl::StrCat("Copy each file to its machine, and run 'xce join FILE' there as root:\n  ",
+                     absl::StrJoin(files, "\n  "), "    for all workers; valid for ",
                      kTokenHours / 24, " days\nThen remove ", options.dir,
-                     ": anyone who has it can control the cluster.\n"));
+                     ": anyone who has these files can control the cluster.\n"));
   return kOk;
 }
 
@@ -172,9 +172,9 @@ absl::StatusOr<int> run_token(const Context& context, const TokenOptions& option
   if (context.json)
     print_json(Json{{"file", options.file}});
   else
-    print(absl::StrCat("Copy ", options.file,
-                       " to each new worker, and run there, as root, within ", options.hours,
-                       " hours: xce join ", options.file, "\n"));
+    print(absl::StrCat("Copy ", options.file, " to each new worker, and run 'xce join ",
+                       options.file, "' there as root. The file is valid for ", options.hours,
+                       " hours.\n"));
   return kOk;
 }
 
@@ -188,12 +188,13 @@ void register_setup(Registry* registry) {
       "for the full procedure.",
       run_setup);
   add_parsed(setup.app, "--controllers", &options.controllers, parse_names,
-             "one or three controller machines, by names that all other machines can resolve",
+             "host names of one or three controllers; all machines must be able to resolve them",
              "HOST,...")
       ->required();
   setup.app
-      ->add_option("--login-hosts", options.login_hosts,
-                   "machines other than the controllers from which users submit jobs: login[1-2]")
+      ->add_option(
+          "--login-hosts", options.login_hosts,
+          "machines from which users submit jobs, besides the controllers, such as login[1-2]")
       ->type_name("HOSTS");
   setup.app->add_option("--dir", options.dir, "directory for the join files")
       ->type_name("DIR")
@@ -205,10 +206,10 @@ void register_token(Registry* registry, CLI::App* pki) {
       "token", "create a join file for new workers",
       "  xce pki token              on the first controller; then 'xce join worker.xce' on the "
       "worker\n"
-      "Until it expires, anyone who has the file can add workers. It allows nothing else.",
+      "Anyone who has the file can add workers until it expires. It grants no other access.",
       run_token, pki);
-  token.app->add_option("FILE", options.file, "the file")->capture_default_str();
-  token.app->add_option("--hours", options.hours, "how long the file is valid")
+  token.app->add_option("FILE", options.file, "the join file to write")->capture_default_str();
+  token.app->add_option("--hours", options.hours, "number of hours until the join file expires")
       ->check(CLI::Range(int64_t{1}, int64_t{24 * 365}))
       ->capture_default_str();
 }

@@ -194,14 +194,15 @@ class Cluster {
   }
 
   void greet() const {
-    print(absl::StrCat("Your cluster is up, with its data in ", dir_,
-                       ". Nobody else can use it.\n\nIn another terminal:\n", path_command(),
-                       "  xce run -- echo hello\n  xce submit --array 0-9 -- sleep 5\n  xce jobs\n"
-                       "In a browser:\n  http://",
-                       web_, "/#token=", token_,
-                       "\n"
-                       "\n"
-                       "Ctrl-C stops it. The next 'xce up' continues with the same jobs.\n"));
+    print(absl::StrCat(
+        "Your cluster is up, with its data in ", dir_,
+        ". Nobody else can use it.\n\nIn another terminal:\n", path_command(),
+        "  xce run -- echo hello\n  xce submit --array 0-9 -- sleep 5\n  xce jobs\n"
+        "In a browser:\n  http://",
+        web_, "/#token=", token_,
+        "\n"
+        "\n"
+        "Ctrl-C stops the cluster. The next 'xce up' continues with the same jobs.\n"));
   }
 
   // Jobs do not end with the daemons: who wants that says so.
@@ -257,7 +258,7 @@ void register_up(Registry* registry) {
   auto [up, options] = registry->add_with<UpOptions>(
       "up", "run a private cluster on this machine until Ctrl-C or 'xce down'",
       "  xce up                       then, in another terminal: xce submit job.sh\n"
-      "  xce up --data-dir /data/xce  where its jobs, certificates and settings are kept",
+      "  xce up --data-dir /data/xce  keep the cluster's data in /data/xce",
       run_up);
   options.data_dir = default_data_dir();
   up.app->add_option("--data-dir", options.data_dir, "directory for the cluster's data")

@@ -41,9 +41,8 @@ absl::StatusOr<std::string> find_program(const std::string& folder, const std::s
   for (const std::string& place : places)
     if (const std::string found = absl::StrCat(place, "/", name); access(found.c_str(), X_OK) == 0)
       return found;
-  return absl::NotFoundError(
-      absl::StrCat("the program ", name, " is neither beside ", exe,
-                   " nor on PATH: install it, or build it with ./dev build"));
+  return absl::NotFoundError(absl::StrCat("cannot find the program ", name, " next to ", exe,
+                                          " or on PATH; install it, or build it with ./dev build"));
 }
 
 Daemons::Daemons() {
@@ -88,7 +87,7 @@ std::string Daemons::how_it_ended(Daemon* daemon) {
   int status = 0;
   if (waitpid(daemon->pid, &status, WNOHANG) != daemon->pid) return "";
   daemon->pid = -1;
-  return WIFSIGNALED(status) ? absl::StrCat("by signal ", WTERMSIG(status))
+  return WIFSIGNALED(status) ? absl::StrCat("on signal ", WTERMSIG(status))
                              : absl::StrCat("with exit code ", WEXITSTATUS(status));
 }
 
@@ -100,8 +99,8 @@ absl::Status Daemons::start(std::string name, std::vector<std::string> argv,
   RETURN_IF_ERROR(launch(&daemon));
   while (!ready.empty() && access(ready.c_str(), F_OK) != 0) {
     if (const std::string how = how_it_ended(&daemon); !how.empty())
-      return absl::FailedPreconditionError(
-          absl::StrCat("the ", daemon.name, " did not start (it ended ", how, "): see above"));
+      return absl::FailedPreconditionError(absl::StrCat("the ", daemon.name, " exited ", how,
+                                                        " during startup; see the messages above"));
     if (steady_ms() - daemon.started_ms > kReadyMs)
       return absl::FailedPreconditionError(
           absl::StrCat("the ", daemon.name, " is not ready after 30 s"));
@@ -132,9 +131,9 @@ absl::StatusOr<int> Daemons::run() {
         const bool short_life = steady_ms() - daemon.started_ms < kShortLifeMs;
         daemon.short_lives = short_life ? daemon.short_lives + 1 : 0;
         if (daemon.short_lives > kMostShortLives)
-          return absl::FailedPreconditionError(
-              absl::StrCat("the ", daemon.name, " keeps exiting, this time ", how, ": see above"));
-        complain(absl::StrCat("the ", daemon.name, " ended ", how, "; restarting it"));
+          return absl::FailedPreconditionError(absl::StrCat(
+              "the ", daemon.name, " keeps exiting, this time ", how, "; see the messages above"));
+        complain(absl::StrCat("the ", daemon.name, " exited ", how, "; restarting it"));
       }
       if (daemon.short_lives > 1 && steady_ms() - daemon.started_ms < kPauseMs) continue;
       RETURN_IF_ERROR(launch(&daemon));

@@ -107,14 +107,14 @@ absl::Status check_replaces_nothing(const MachineFile& machine, const std::strin
   ASSIGN_OR_RETURN(const bool same_cluster, is_installed(files, ca, root));
   if (!same_cluster)
     return absl::AlreadyExistsError(
-        "this machine belongs to another cluster already; --again replaces its settings and "
+        "this machine already belongs to another cluster; use --again to replace its settings and "
         "certificates");
   ASSIGN_OR_RETURN(const std::string old, read_setup_file_if_any(root + kSettings));
   const std::string table = shared_table(old, files.at(kSettings).at("text"));
   if (table.empty()) return absl::OkStatus();
   return absl::AlreadyExistsError(
-      absl::StrCat("this machine belongs to a cluster already, and ", kSettings, " has a [", table,
-                   "] table; --again replaces that table and its certificates"));
+      absl::StrCat("this machine already belongs to a cluster, and ", kSettings, " has a [", table,
+                   "] table; use --again to replace that table and its certificates"));
 }
 
 absl::Status enroll(MachineFile machine, const std::string& host, const std::string& root) {
