@@ -145,38 +145,39 @@ static void measure(Run* run) {
 }  // namespace xce::bench
 
 int main(int argc, char** argv) {
-  CLI::App app{"Measures XCE beside this machine's limits, etcd and Slurm."};
+  CLI::App app{"Benchmarks XCE and compares it with this machine's limits, etcd and Slurm."};
   xce::bench::Settings settings;
   bool quick = false, full = false;
   std::string json;
   std::vector<std::string> only;
-  app.add_flag("--quick", quick, "fewer repetitions");
-  app.add_flag("--full", full, "more repetitions, and a million pending jobs");
+  app.add_flag("--quick", quick, "run fewer repetitions");
+  app.add_flag("--full", full, "run more repetitions, and test with a million pending jobs");
   int tls = 0;
   app.add_flag("--tls,!--no-tls", tls,
-               "only with TLS on every link, or only without (default: both)");
-  app.add_option(
-         "--loaded", settings.loaded_minutes,
-         "instead of the other rows: counts wrong suspicions of the primary for so many minutes")
+               "measure only with TLS, or only without TLS (default: both)");
+  app.add_option("--loaded", settings.loaded_minutes,
+                 "instead of the usual benchmarks, run under load for this many minutes and count "
+                 "how often the primary is wrongly suspected of having failed")
       ->check(CLI::Range(1, 1440));
-  app.add_option("--spinners", settings.spinners, "with --loaded: busy threads for each core")
+  app.add_option("--spinners", settings.spinners, "number of busy threads per core during --loaded")
       ->check(CLI::Range(0, 100))
       ->capture_default_str();
-  app.add_option("--hosts", settings.hosts,
-                 "instead of the other rows: clusters of 100, 1,000, ... up to so many hollow "
-                 "hosts; with --quick only the largest. Its rows for --only: " +
-                     absl::StrJoin(xce::bench::kHostRows, " "))
+  app.add_option(
+         "--hosts", settings.hosts,
+         "instead of the usual benchmarks, measure clusters of 100, 1,000, ... up to this many "
+         "simulated workers (with --quick, only the largest). In this mode, --only accepts: " +
+             absl::StrJoin(xce::bench::kHostRows, " "))
       ->check(CLI::Range(1, 50000));
-  app.add_option("--waiting", settings.waiting_a_host,
-                 "with --hosts: pending jobs per host; with --only, the default is 0 unless the "
-                 "row 'memory' is selected")
+  app.add_option(
+         "--waiting", settings.waiting_a_host,
+         "number of pending jobs per host during --hosts; defaults to 0 if --only omits 'memory'")
       ->check(CLI::Range(0, 1000))
       ->capture_default_str();
-  app.add_option("--json", json, "write the rows to this file, too: a JSON list of the runs");
-  app.add_option(
-         "--only", only,
-         "these rows: durable-write submissions kill stop cut term transfer running end-to-end "
-         "array memory listing kill-big history recovery etcd slurm")
+  app.add_option("--json", json, "also write the results to this file, as a JSON list of runs");
+  app.add_option("--only", only,
+                 "run only these benchmarks (comma-separated): durable-write submissions kill stop "
+                 "cut term transfer running end-to-end array memory listing kill-big history "
+                 "recovery etcd slurm")
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);
   using xce::bench::Size;
@@ -185,10 +186,12 @@ int main(int argc, char** argv) {
   if (settings.hosts != 0) {
     for (const std::string& row : only)
       if (!absl::c_linear_search(xce::bench::kHostRows, row))
-        return app.exit(CLI::ValidationError("--only", "--hosts has no row '" + row + "'"));
+        return app.exit(CLI::ValidationError(
+            "--only", "benchmark '" + row + "' is not available with --hosts"));
     if (app.count("--waiting") == 0 && !settings.wants({"memory"})) settings.waiting_a_host = 0;
     if (settings.waiting_a_host == 0 && settings.only.count("memory") != 0)
-      return app.exit(CLI::ValidationError("--waiting", "the row 'memory' needs pending jobs"));
+      return app.exit(
+          CLI::ValidationError("--waiting", "the 'memory' benchmark needs pending jobs"));
   }
 
   int errors = 0;
@@ -199,7 +202,7 @@ int main(int argc, char** argv) {
     xce::bench::Run run(settings);
     xce::bench::measure(&run);
     if (run.report.empty()) {
-      fprintf(stderr, "bench: nothing was measured; --help names the rows\n");
+      fprintf(stderr, "bench: nothing was measured; see --help for the list of benchmarks\n");
       return 2;
     }
     fputs(run.report.table().c_str(), stdout);
@@ -207,7 +210,7 @@ int main(int argc, char** argv) {
     errors += run.errors;
     absl::StrAppend(&runs, runs.empty() ? "" : ",", run.report.json());
   }
-  if (errors > 0) printf("\n%d calls failed: the figures are not to be trusted\n", errors);
+  if (errors > 0) printf("\n%d calls failed: the results are unreliable\n", errors);
   if (!json.empty() && !(std::ofstream(json) << "[" << runs << "]" << std::endl)) {
     fprintf(stderr, "bench: cannot write %s\n", json.c_str());
     return 1;
