@@ -30,7 +30,7 @@ std::vector<Option> all_options(const Command& command) {
   };
   add("help", h ? 'h' : '\0', "print this help");
   add("usage", '\0', "list the options without descriptions");
-  add("version", 'V', "print the Slurm version that this command follows");
+  add("version", 'V', "print the Slurm version that this command emulates");
   return all;
 }
 

@@ -65,7 +65,7 @@ int main(std::vector<std::string> words) {
   }
   std::string names;
   for (const Name& known : kCommands) names += std::string(" ") + known.name;
-  cli::complain("which command? one of" + names);
+  cli::complain("specify one of these commands:" + names);
   return 2;
 }
 

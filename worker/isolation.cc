@@ -72,8 +72,8 @@ absl::StatusOr<KernelLimits> choose_cgroups(const Options& options, JobSettings*
   if (given && settings->cgroups.empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat("--cgroup ", options.cgroup,
-                     ": cannot create a cgroup with limits there; give a delegated cgroup that "
-                     "holds no processes, or none"));
+                     ": cannot create job cgroups in this directory; specify a delegated cgroup "
+                     "that has no processes, or use --cgroup none"));
   }
   absl::StatusOr<KernelLimits> limits = probe(settings->cgroups);
   if (limits.ok() || given) return limits;
@@ -87,12 +87,12 @@ absl::Status choose_private_tmp(const Options& options, JobSettings* settings) {
   const auto refuse = [](const std::string& why) {
     return absl::FailedPreconditionError("--private-tmp: " + why);
   };
-  if (geteuid() != 0) return refuse("requires a worker that runs as root");
+  if (geteuid() != 0) return refuse("this option requires running xcecd as root");
   std::error_code error;
   const std::string data_dir = std::filesystem::canonical(options.data_dir, error).string() + "/";
   if (absl::StartsWith(data_dir, "/tmp/") || absl::StartsWith(data_dir, "/dev/shm/"))
-    return refuse("jobs could not reach their scripts in " + options.data_dir +
-                  "; give a --data-dir outside /tmp and /dev/shm");
+    return refuse("a private /tmp would hide the job scripts in " + options.data_dir +
+                  "; use a --data-dir outside /tmp and /dev/shm");
   // The given directory may be a scratch file system that users write to, so it is left as it is.
   settings->private_tmp = absl::StrCat(options.private_tmp, "/xce-private.", options.name);
   if (const std::string unsafe = make_data_dir(settings->private_tmp, 0700); !unsafe.empty())

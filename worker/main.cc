@@ -67,22 +67,22 @@ bool lock_data_dir(const std::string& dir) {
   }
   if (const std::string foreign = foreign_entry(entries_of(dir)); !foreign.empty()) {
     spdlog::error(
-        "{} holds {} and no worker data: give the worker its own directory with --data-dir", dir,
-        foreign);
+        "{} is not a worker's data directory (it contains {}); use --data-dir to give the worker "
+        "its own directory",
+        dir, foreign);
     return false;
   }
   const std::string path = dir + "/lock";
   const int fd = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) {
-    spdlog::error("cannot open {}: {}; give another --data-dir", path, std::strerror(errno));
+    spdlog::error("cannot open {}: {}; use a different --data-dir", path, std::strerror(errno));
     return false;
   }
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     std::string pid = read_small_file(path);
     spdlog::error(
-        "another xcecd (process {}) uses the data directory {}; stop that one first, or give this "
-        "one another "
-        "--data-dir and --name",
+        "another xcecd (process {}) is using the data directory {}; stop that process, or use a "
+        "different --data-dir and --name",
         pid.empty() ? "?" : pid, dir);
     return false;
   }
@@ -147,11 +147,11 @@ bool choose_users(const Options& options, JobSettings* settings) {
   settings->min_uid = options.min_uid;
   settings->allow_root_jobs = options.allow_root_jobs;
   if (!options.jobs_as.empty()) {
-    const auto user =
-        call_within(std::chrono::seconds(kNameServicesS),
-                    [name = options.jobs_as] { return look_up_user(name); })
-            .value_or(absl::UnavailableError(absl::StrCat(
-                "this host's name service has not answered within ", kNameServicesS, " s")));
+    const auto user = call_within(std::chrono::seconds(kNameServicesS),
+                                  [name = options.jobs_as] { return look_up_user(name); })
+                          .value_or(absl::UnavailableError(absl::StrCat(
+                              "the user lookup in this host's name service timed out after ",
+                              kNameServicesS, " s")));
     if (!user.ok()) {
       spdlog::error("--jobs-as: {}", std::string(user.status().message()));
       return false;
@@ -163,7 +163,7 @@ bool choose_users(const Options& options, JobSettings* settings) {
     if (root) settings->all_as = *user;
     spdlog::info("all jobs run as {}", options.jobs_as);
   } else if (root && options.jobs_as_root) {
-    spdlog::warn("--jobs-as-root: {} is root on this machine",
+    spdlog::warn("--jobs-as-root gives root access on this host to {}",
                  tls ? "everybody who can submit jobs" : "everybody who can reach a controller");
   } else if (root && tls) {
     settings->submitters = std::make_shared<UserDirectory>();
@@ -229,7 +229,7 @@ bool choose_programs(Options* options) {
     if (program->empty()) continue;
     *program = absolute(*program);
     if (access(program->c_str(), X_OK) == 0) continue;
-    spdlog::error("{} cannot be run: {}; make it executable, or remove the option", *program,
+    spdlog::error("cannot run {}: {}; make it executable, or remove the option", *program,
                   std::strerror(errno));
     return false;
   }
@@ -244,7 +244,9 @@ int prepare(Options* options, JobSettings* settings) {
   if (!options->private_tmp.empty()) options->private_tmp = absolute(options->private_tmp);
   if (!lock_data_dir(options->data_dir)) return 1;
   if (options->shepherd.empty()) {
-    spdlog::error("xce_shepherd was not found beside this program; give its path with --shepherd");
+    spdlog::error(
+        "xce_shepherd was not found in the same directory as xcecd; specify its path with "
+        "--shepherd");
     return 1;
   }
   if (!choose_pam(*options, settings) || !choose_programs(options)) return 2;
@@ -252,7 +254,8 @@ int prepare(Options* options, JobSettings* settings) {
   const std::string closed = other_users ? closed_on_the_way(options->data_dir) : "";
   if (!closed.empty())
     spdlog::warn(
-        "jobs cannot run their scripts below {}: run 'chmod o+x {}', or give another --data-dir",
+        "jobs cannot access their scripts because other users cannot enter {}; run 'chmod o+x {}', "
+        "or use a different --data-dir",
         closed, closed);
   return 0;
 }
@@ -375,7 +378,7 @@ int main(int argc, char** argv) {
   const std::string wrong =
       xce::log::init("xcecd", parsed.options.log_level, parsed.options.log_format);
   if (!wrong.empty()) {
-    fprintf(stderr, "xcecd: %s\nxcecd --help lists the flags\n", wrong.c_str());
+    fprintf(stderr, "xcecd: %s\nRun 'xcecd --help' for a list of options.\n", wrong.c_str());
     return 2;
   }
   return xce::worker::run(parsed.options);

@@ -135,7 +135,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   CLI::App app(kAbout, "xcecd");
   app.set_version_flag("--version", std::string("xcecd ") + kRelease);
   app.add_option("--peers", o.peers,
-                 "controller candidates, [name=]host:port[,...]; default localhost:9990")
+                 "addresses of the controllers, as [name=]host:port[,...]; default: localhost:9990")
       ->envname("XCE_MASTERS");
   app.add_option("--name", o.name, "name of this host in the cluster; default: its host name");
   app.add_option("--tls-ca", o.tls_ca,
@@ -144,27 +144,30 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->envname("XCE_TLS_CA");
   app.add_option("--tls-cert", o.tls_cert, "PEM file of this host's certificate")
       ->envname("XCE_TLS_CERT");
-  app.add_option("--tls-key", o.tls_key, "PEM file of its key")->envname("XCE_TLS_KEY");
-  app.add_option("--data-dir", o.data_dir, "directory for job files and unsent reports")
+  app.add_option("--tls-key", o.tls_key, "PEM file of this host's private key")
+      ->envname("XCE_TLS_KEY");
+  app.add_option("--data-dir", o.data_dir,
+                 "directory for job files and for job results not yet sent to the controllers")
       ->capture_default_str();
   app.add_option("--cpus", o.cpus,
                  "number of CPUs to offer; default: all that this process may use");
-  CLI::Option* const memory = app.add_option(
-      "--memory-mb", o.memory_mb, "memory to offer, in MiB; default: all but --reserved-memory-mb");
+  CLI::Option* const memory =
+      app.add_option("--memory-mb", o.memory_mb,
+                     "memory to offer, in MiB; default: total memory minus --reserved-memory-mb");
   o.reserved_memory_mb = default_reserved_memory_mb(own_memory_mb());
   app.add_option("--reserved-memory-mb", o.reserved_memory_mb,
-                 "memory to keep for the system, in MiB; default: 5% of the machine's, at least "
+                 "memory to keep for the system, in MiB; default: 5% of total memory, but at least "
                  "256 and at most 4096")
       ->check(CLI::Range(uint64_t{0}, own_memory_mb() - 1).description(""))
       ->excludes(memory);
   app.add_option(
       "--gres", gres,
       "generic resources to offer, for example gpu:2,disk:10, or gpu:h100:2 with a type; GPUs and "
-      "their types are detected automatically unless you list them (gpu:0: none)");
+      "their types are detected automatically unless you list them; gpu:0 offers no GPUs");
   app.add_option("--features", features,
                  "features that jobs can request, for example infiniband,rack7");
   app.add_option("--container-runtime", o.container_runtime,
-                 "path of Apptainer, or its name on the job's PATH")
+                 "path of the Apptainer program, or a command name to look up in the job's PATH")
       ->capture_default_str();
   app.add_option("--container-dir", o.container_dir,
                  "local directory, writable by all users, in which named containers are kept")
@@ -173,10 +176,11 @@ ParsedOptions parse_options(int argc, char** argv) {
       "--prolog", o.prolog,
       "program that runs, as the worker's user, before a job's first process on this host");
   app.add_option("--epilog", o.epilog, "program that runs after a job's last process on this host");
-  app.add_option("--health-check", o.health_check, "program that runs once a minute");
+  app.add_option("--health-check", o.health_check,
+                 "program that checks this host's health once a minute; a failure drains the host");
   app.add_option("--site-timeout-s", o.site_timeout_s,
-                 "timeout for the prolog, epilog and health check. A failure or timeout drains the "
-                 "host, and requeues a job that has not started")
+                 "timeout for the prolog, epilog and health check, in seconds. A failure or "
+                 "timeout drains the host, and requeues a job that has not started")
       ->check(CLI::Range(1, 24 * 3600))
       ->capture_default_str();
   app.add_option("--hello-interval-ms", o.hello_interval_ms,
@@ -188,68 +192,71 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->check(CLI::Range(100, 3600 * 1000))
       ->capture_default_str();
   app.add_flag("--exit-if-unreachable", o.exit_if_unreachable,
-               "exit with status 1 when no controller can be reached at start");
-  app.add_option("--shepherd", o.shepherd, "path of xce_shepherd; default: beside this program");
+               "exit with status 1 when no controller can be reached at startup");
+  app.add_option("--shepherd", o.shepherd,
+                 "path of xce_shepherd; default: in the same directory as xcecd");
   app.add_option("--cgroup", o.cgroup,
-                 "parent cgroup directory for jobs; with none, limits are enforced by polling and "
-                 "very short jobs start faster; default: detected");
+                 "parent cgroup directory for jobs, or 'none' to enforce limits by polling, which "
+                 "starts very short jobs faster; default: detected automatically");
   app.add_option("--jobs-unit", o.jobs_unit,
                  "runtime directory of xce-jobs.service, the systemd unit in which jobs run; "
-                 "xce-worker.service sets it")
+                 "normally set by xce-worker.service")
       ->envname("XCE_JOBS_UNIT");
   app.add_option("--private-tmp", o.private_tmp,
                  "give each job its own /tmp and /dev/shm, stored below this directory and removed "
                  "when the job ends; requires root");
   app.add_option("--max-launch-failures", o.max_launch_failures,
-                 "drain the host for five minutes when this many jobs in a row, of at least two "
-                 "users, fail to start; 0: never")
+                 "drain the host for five minutes after this many consecutive jobs (from at least "
+                 "two users) fail to start; 0 disables this")
       ->capture_default_str();
   app.add_flag(
       "--limit-cpus,!--no-limit-cpus", o.limit_cpus,
-      "limit each job to the CPUs that it requested, if cgroups are available; the default");
+      "limit each job to the CPUs that it requested, if cgroups are available (on by default)");
   app.add_flag("--limit-memory,!--no-limit-memory", o.limit_memory,
-               "kill a job that uses more memory than it requested; the default");
+               "kill a job that uses more memory than it requested (on by default)");
   app.add_option("--max-processes", o.max_processes,
-                 "maximum number of processes and threads per job; 0: no limit")
+                 "maximum number of processes and threads per job; 0 means no limit")
       ->capture_default_str();
   app.add_option("--memory-per-cpu-mb", o.memory_per_cpu_mb,
-                 "memory limit per CPU, in MiB, for jobs that request none; 0: no limit; default: "
-                 "the host's memory per CPU, at least 512")
+                 "memory limit per CPU, in MiB, for jobs that do not request memory; 0 means no "
+                 "limit; default: the host's memory per CPU, but at least 512")
       ->check(CLI::NonNegativeNumber);
-  app.add_option("--jobs-as", o.jobs_as, "user that all jobs run as, whoever submitted them");
+  app.add_option("--jobs-as", o.jobs_as,
+                 "run all jobs as this user, regardless of who submitted them");
   app.add_flag(
       "--jobs-as-root", o.jobs_as_root,
       "run all jobs as root; anyone who can submit a job then has root access to this host");
-  app.add_option("--min-uid", o.min_uid, "refuse jobs of users with a lower UID, except root")
+  app.add_option("--min-uid", o.min_uid,
+                 "refuse jobs from users whose UID is below this value; does not apply to root")
       ->capture_default_str();
   app.add_flag(
       "--allow-root-jobs", o.allow_root_jobs,
       "allow root's jobs; anyone who can submit for other users then has root access to this host");
   app.add_flag("--no-new-privs", o.no_new_privs,
                "prevent jobs from gaining privileges, so that sudo and su fail");
-  app.add_option(
-      "--pam", o.pam,
-      "open a PAM session around each job, for limits, audit and the like: the service's "
-      "name in /etc/pam.d, or the path of its file; default: none");
+  app.add_option("--pam", o.pam,
+                 "run each job in a session of this PAM service (a name in /etc/pam.d, or a file "
+                 "path), for example for limits or auditing; default: none");
   app.add_option("--min-free-mb", o.min_free_mb,
                  "drain the host when the data directory has less free space than this, in MiB")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   app.add_option("--worker-id", o.worker_id,
-                 "a stable ID for this worker, such as a serial number, if its data directory does "
-                 "not survive a reboot")
+                 "stable ID for this worker, such as a serial number; needed if the data directory "
+                 "does not survive a reboot")
       ->envname("XCE_WORKER_ID");
-  app.add_option("--log-level", o.log_level, "trace, debug, info, warn, error or off")
+  app.add_option("--log-level", o.log_level, "log level: trace, debug, info, warn, error or off")
       ->capture_default_str();
   app.add_option("--log-format", o.log_format,
-                 "text, json (one object per line), or auto: text on a terminal, else json")
+                 "log format: text, json (one object per line) or auto (text on a terminal, "
+                 "otherwise json)")
       ->capture_default_str();
   use_settings_file(&app, "worker", Masters::kArePeers);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& e) {
     const int status = app.exit(e);
-    if (status != 0) std::cerr << "xcecd --help lists the flags\n";
+    if (status != 0) std::cerr << "Run 'xcecd --help' for a list of options.\n";
     parsed.exit_status = status == 0 ? 0 : 2;
     return parsed;
   }

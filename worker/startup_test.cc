@@ -88,7 +88,7 @@ TEST(Startup, RootWithoutTlsMustSayAsWhomJobsRun) {
   as_nobody.back() = "no such user";
   Program unknown(as_nobody);
   EXPECT_EQ(unknown.wait(), 2);
-  EXPECT_THAT(unknown.said(), HasSubstr("this host has no user no such user"));
+  EXPECT_THAT(unknown.said(), HasSubstr("no such user on this host: no such user"));
 }
 
 TEST(Startup, APamSessionThatCannotBeHadIsSaid) {

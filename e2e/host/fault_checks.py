@@ -43,7 +43,7 @@ def launch_failures(host: Host) -> None:
     expect(host.record()["state"], "UP")
     host.ended(host.submit("true", "-D /absent", user="bob"))
     job_id = host.submit("true")
-    _expect_waiting_because(host, job_id, "3 jobs of 2 users")
+    _expect_waiting_because(host, job_id, "3 consecutive jobs from 2 users")
     host.sh("systemctl restart xce-worker")
     expect(host.ended(job_id)["state"], "COMPLETED")
 
@@ -58,7 +58,7 @@ def failed_unit(host: Host) -> None:
         host.until("systemctl -q is-failed xce-worker")
     finally:
         host.configure()
-    expect_in("/absent cannot be run", host.sh("journalctl -u xce-worker -p err -n 99 -o cat"))
+    expect_in("cannot run /absent", host.sh("journalctl -u xce-worker -p err -n 99 -o cat"))
 
 
 def journal(host: Host) -> None:

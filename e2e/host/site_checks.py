@@ -41,7 +41,7 @@ def pam(host: Host) -> None:
         expect(host.run(f"{show}; {STEP} sh -c '{show}'").splitlines(), [expected] * 2)
         record = host.ended(host.submit("true", user="bob"))
         expect(record["state"], "FAILED")
-        expect_in("no PAM session for bob", record["reason"])
+        expect_in("cannot open a PAM session for bob", record["reason"])
     finally:
         host.sh("usermod --expiredate '' bob; rm /etc/security/limits.d/xce.conf")
         host.sh(": > /etc/environment")

@@ -29,7 +29,7 @@ FILE = re.compile(r'^```\w+ title="([^"]+)"\n(.*?)^```$', re.M | re.S)
 CONSOLE = re.compile(r"^(<!-- numbers vary -->\n)?```console\n(.*?)^```$", re.M | re.S)
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.M)
 # A command prints this whenever a call takes a second, as it may on a busy machine.
-SLOW_CALL_NOTICE = re.compile(r"^\w+: no primary yet, still trying .*\n", re.MULTILINE)
+SLOW_CALL_NOTICE = re.compile(r"^\w+: no primary controller yet, still trying .*\n", re.MULTILINE)
 TIME = re.compile(
     r"\d{4}-\d\d-\d\d(T[\d:.]+Z)?|\b\d+(:\d\d)+\b|\b[\d.]+ ?(ms|s|min)\b( ago)?|\bnow\b"
 )

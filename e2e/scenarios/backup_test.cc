@@ -182,7 +182,8 @@ TEST_F(Backup, WorkersThatWereDownKnowTheRestoredCluster) {
   EXPECT_TRUE(becomes(&again, runs_on, XCE_JOB_COMPLETED)) << cluster_->log("worker1");
   EXPECT_EQ(again.jobs().count(unknown), 0u);
   EXPECT_TRUE(wait_until(
-      [&] { return absl::StrContains(cluster_->log("worker1"), "does not know it"); }, kLimit))
+      [&] { return absl::StrContains(cluster_->log("worker1"), "has no record of the job"); },
+      kLimit))
       << "the job that is unknown is ended";
   // And so it is at each further start.
   cluster_->worker(0).kill9();

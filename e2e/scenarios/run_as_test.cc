@@ -105,7 +105,7 @@ TEST_F(RunAs, WhoIsNoUserOfTheHostIsRefusedWithTheReason) {
       {issue("root", "0"), "--allow-root-jobs"},
       {issue("daemon", "1"), "--min-uid"},
       {issue("carl", "65534"), "belongs to nobody"},
-      {issue("dora", "54321"), "no user with that UID"}};
+      {issue("dora", "54321"), "no user on the host has this UID"}};
   for (const auto& [who, reason] : cases) {
     const Finished submitted = xce_as(who, {"submit", "--quiet", "--workdir", "/", "--", "id"});
     ASSERT_EQ(submitted.code, 0) << submitted.err;

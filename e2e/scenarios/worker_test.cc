@@ -86,7 +86,7 @@ TEST_F(Worker, ANameBelongsToOneWorkerUntilItsHostIsRemoved) {
   std::filesystem::remove_all(cluster_->dir() + "/w1");
   EXPECT_TRUE(std::filesystem::exists(proc)) << "its job runs on";
   ASSERT_TRUE(cluster_->start_worker(0).ok());
-  EXPECT_TRUE(logs(0, "orphan: job")) << "what it finds running it ends";
+  EXPECT_TRUE(logs(0, "killing orphaned job")) << "what it finds running it ends";
   EXPECT_TRUE(wait_until([&] { return !std::filesystem::exists(proc); }, kLimit));
   EXPECT_TRUE(logs(0, "belongs to a worker with")) << log_of_worker(0);
   EXPECT_TRUE(logs(0, "xce host remove host1"));
@@ -122,7 +122,7 @@ TEST_F(Worker, AHostWithoutRoomForJobsDrainsItself) {
                          cluster_->dir() + "/logs/poor.log")
                   .ok());
   EXPECT_TRUE(shows({"hosts"}, "DRAINED"));
-  EXPECT_TRUE(shows({"hosts"}, "MiB free")) << xce({"hosts"}).out;
+  EXPECT_TRUE(shows({"hosts"}, "MiB of free disk space")) << xce({"hosts"}).out;
   Client client(cluster_->masters());
   const int64_t id = client.submit("true", "waits", work());
   ASSERT_TRUE(cluster_->start_worker(0).ok());

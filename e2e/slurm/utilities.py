@@ -16,7 +16,7 @@ def windows_scripts(folder: pathlib.Path) -> None:
     )
     (folder / "job.sh").write_bytes(script.replace("\n", "\r\n").encode())
     for command in ("sbatch --wait job.sh", "xce submit --wait job.sh"):
-        expect_match(folder, command, "job.sh has a byte order mark and Windows line ends")
+        expect_match(folder, command, "job.sh has a byte order mark and Windows line endings")
     expect(folder, "cat -v ran", "clean!\nclean!")
 
 

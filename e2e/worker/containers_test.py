@@ -119,7 +119,7 @@ class ContainersTest(ClusterTest):
         self.sh("sbatch --wait -w n1 --container-name=kept --container-mount-home --wrap ': > sb'")
         self.assertTrue((HOME / "sb").exists())
         self.fails(f"{reuse} --container-readonly touch /new", "Read-only file system")
-        self.fails(f"{reuse} --container-image={SQSH} id", "was made from another image")
+        self.fails(f"{reuse} --container-image={SQSH} id", "was created from a different image")
 
     def test_each_task_gets_its_gpu_and_the_driver(self) -> None:
         script = "echo $CUDA_VISIBLE_DEVICES $(nvidia-smi) /.singularity.d/libs/libcuda*"

@@ -99,14 +99,14 @@ absl::StatusOr<std::unique_ptr<Allocation>> Allocation::get(
     turn.run();
     if (signal != 0) {
       records->kill();
-      return absl::CancelledError(absl::StrCat("interrupted: job ", result.job, " is killed"));
+      return absl::CancelledError(absl::StrCat("interrupted: job ", result.job, " was killed"));
     }
     for (Job& now : news) {
       const bool changed = job.id == 0 || now.state != job.state || now.why != job.why;
       job = std::move(now);
       if (is_ended(job.state))
-        return absl::AbortedError(
-            absl::StrCat("job ", job.id, " has ended before it could be used: ", job.reason));
+        return absl::AbortedError(absl::StrCat(
+            "job ", job.id, " ended before its allocation could be used: ", job.reason));
       if (changed && is_waiting(job.state) && waits) waits(job);
     }
   }
@@ -117,7 +117,7 @@ Allocation::~Allocation() {
   if (holder_->ended) return;
   JobControl kill;
   kill.ids = {holder_->job.id};
-  (void)holder_->session.write("cannot end the job", kill);
+  (void)holder_->session.write("cannot cancel the job", kill);
 }
 
 // While the connection is away the holder waits for a minute: enough for one that breaks.

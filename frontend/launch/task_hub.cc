@@ -98,8 +98,8 @@ absl::Status TaskHub::listen(Ports ports) {
   socklen_t size = sizeof bound;
   if (fd_ < 0 || getsockname(fd_, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
     return absl::UnavailableError(absl::StrCat(
-        "cannot listen for the hosts of the step: ", std::strerror(errno),
-        ports.first == 0 ? "" : "; step_ports in xce.toml says which ports may be used"));
+        "cannot open a port for the step's hosts to connect to: ", std::strerror(errno),
+        ports.first == 0 ? "" : "; check the step_ports setting in xce.toml"));
   meeting_.port =
       ntohs(bound.ss_family == AF_INET6 ? reinterpret_cast<sockaddr_in6*>(&bound)->sin6_port
                                         : reinterpret_cast<sockaddr_in*>(&bound)->sin_port);

@@ -28,22 +28,25 @@ absl::StatusOr<TaskPlaces> place_tasks(const std::vector<Alloc>& allocs, const T
   }
   for (const std::string& name : wanted.expand(allocs.size() + 1))
     if (std::find(out.hosts.begin(), out.hosts.end(), name) == out.hosts.end())
-      return InvalidArgumentError(StrCat("the job does not have host ", name));
+      return InvalidArgumentError(StrCat("host ", name, " is not allocated to the job"));
   size_t hosts = need.hosts != 0 ? need.hosts : out.hosts.size();
   uint32_t tasks = need.tasks;
   if (tasks == 0) tasks = static_cast<uint32_t>(hosts) * std::max(1u, need.tasks_per_host);
   if (need.hosts == 0) hosts = std::min<size_t>(hosts, tasks);
   if (hosts == 0 || hosts > out.hosts.size())
-    return InvalidArgumentError(StrCat("the job has ", out.hosts.size(), " such hosts, fewer than ",
-                                       std::max<size_t>(hosts, 1)));
+    return InvalidArgumentError(StrCat("the step needs ", std::max<size_t>(hosts, 1),
+                                       " host(s), but only ", out.hosts.size(),
+                                       " of the job's hosts can be used"));
   if (tasks < hosts)
-    return InvalidArgumentError(StrCat(tasks, " tasks cannot run on ", hosts, " hosts"));
+    return InvalidArgumentError(
+        StrCat("more hosts (", hosts, ") than tasks (", tasks, ") were requested"));
   out.hosts.resize(hosts);
   room.resize(hosts);
   const uint64_t fit = std::accumulate(room.begin(), room.end(), uint64_t{0});
   if (tasks > fit || tasks > stream::kMaxTasks)
-    return InvalidArgumentError(StrCat("the job has room for ", fit, " tasks of ", need.cpus,
-                                       " CPUs there, not for ", tasks));
+    return InvalidArgumentError(StrCat("the step needs ", tasks, " tasks of ", need.cpus,
+                                       " CPUs each, but only ", fit,
+                                       " fit in the job's allocation"));
   out.tasks.assign(hosts, 1);
   uint32_t left = tasks - static_cast<uint32_t>(hosts);
   if (need.overlap) {  // evenly: no host is ever full

@@ -46,11 +46,11 @@ TEST(TaskLayout, HostsAreWantedOrRefused) {
   need.wanted_hosts = "n[2-3]";
   EXPECT_EQ(placed(three, need), "n2:1 n3:1");
   need.refused_hosts = "n3";
-  EXPECT_EQ(placed(three, need), "the job does not have host n3");
+  EXPECT_EQ(placed(three, need), "host n3 is not allocated to the job");
   need.wanted_hosts = "";
   EXPECT_EQ(placed(three, need), "n1:1 n2:1");
   need.wanted_hosts = "m1";
-  EXPECT_EQ(placed(three, need), "the job does not have host m1");
+  EXPECT_EQ(placed(three, need), "host m1 is not allocated to the job");
 }
 
 TEST(TaskLayout, WhatDoesNotFitIsRefusedUnlessItMayOverlap) {
@@ -58,16 +58,18 @@ TEST(TaskLayout, WhatDoesNotFitIsRefusedUnlessItMayOverlap) {
   TaskNeed need;
   need.tasks = 4;
   need.cpus = 2;
-  EXPECT_EQ(placed(two, need), "the job has room for 3 tasks of 2 CPUs there, not for 4");
+  EXPECT_EQ(placed(two, need),
+            "the step needs 4 tasks of 2 CPUs each, but only 3 fit in the job's allocation");
   need.overlap = true;
   EXPECT_EQ(placed(two, need), "n1:2 n2:2");
   need.tasks = 5;
   EXPECT_EQ(placed(two, need), "n1:3 n2:2");
   need.hosts = 3;
-  EXPECT_EQ(placed(two, need), "the job has 2 such hosts, fewer than 3");
+  EXPECT_EQ(placed(two, need),
+            "the step needs 3 host(s), but only 2 of the job's hosts can be used");
   need.hosts = 2;
   need.tasks = 1;
-  EXPECT_EQ(placed(two, need), "1 tasks cannot run on 2 hosts");
+  EXPECT_EQ(placed(two, need), "more hosts (2) than tasks (1) were requested");
 }
 
 }  // namespace

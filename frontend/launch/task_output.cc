@@ -115,7 +115,7 @@ void TaskOutput::write_some(Sink* sink) {
   if (error != 0) {
     if (status_.ok())
       status_ = error == EPIPE
-                    ? absl::CancelledError("nobody reads the output any more")
+                    ? absl::CancelledError("cannot write the output: broken pipe")
                     : absl::InternalError(absl::StrCat(
                           "cannot write ", sink->path.empty() ? "the output" : sink->path, ": ",
                           std::strerror(error)));

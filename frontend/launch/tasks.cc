@@ -50,7 +50,8 @@ absl::StatusOr<Ports> step_ports() {
   if (text.empty()) return Ports{};
   if (std::sscanf(text.c_str(), "%u-%u", &first, &last) != 2 || first == 0 || first > last ||
       last > 65535)
-    return InvalidArgumentError(StrCat("step_ports is ", text, "; write ", kExample));
+    return InvalidArgumentError(
+        StrCat("invalid step_ports '", text, "'; use a range such as ", kExample));
   return Ports{static_cast<uint16_t>(first), static_cast<uint16_t>(last)};
 }
 
@@ -174,7 +175,7 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
   }
   if (mpi.empty()) mpi = "pmi";
   if (mpi != "none" && mpi != "pmi" && mpi != "pmix")
-    return InvalidArgumentError(StrCat("unknown MPI type ", mpi, ": use none, pmi or pmix"));
+    return InvalidArgumentError(StrCat("unknown MPI type ", mpi, "; use none, pmi or pmix"));
   std::vector<std::string> args = {"--mpi=" + mpi};
   if (!run_.bind) args.push_back("--no-bind");
   if (run_.gpus_per_task != 0) args.push_back(StrCat("--gpus=", run_.gpus_per_task));
@@ -236,7 +237,9 @@ absl::Status TaskRunner::submit(const Job& job) {
   ASSIGN_OR_RETURN(const TaskPlaces places,
                    run_.places ? *run_.places : place_tasks(job.allocs, need));
   layout_ = stream::Layout::ordered(places.tasks, run_.cyclic, run_.order);
-  if (!layout_) return InvalidArgumentError("the order of the ranks does not match the tasks");
+  if (!layout_)
+    return InvalidArgumentError(
+        "the requested rank order does not match the number of tasks on each host");
   left_ = layout_->tasks();
   ended_.resize(left_);
   for (size_t i = 0; i < places.hosts.size(); ++i)
@@ -265,7 +268,7 @@ absl::Status TaskRunner::open_files(const Job& job) {
                      {'u', job.spec.user}};
   if (needs_number(run_.in) || needs_number(run_.out) || needs_number(run_.err)) {
     ASSIGN_OR_RETURN(const auto page,
-                     session_.read<client::JobPage>("cannot read the step",
+                     session_.read<client::JobPage>("cannot get the step's details",
                                                     [this](xcecli_ctx_t ctx, client::JobPage* out) {
                                                       return client::job(ctx, first_, out);
                                                     }));
@@ -303,7 +306,7 @@ absl::Status TaskRunner::open_files(const Job& job) {
 absl::Status TaskRunner::open_input(const NameParts& parts) {
   const uint32_t reader = run_.input == TaskRun::kOne ? run_.input_rank : stream::kAllTasks;
   if (reader != stream::kAllTasks && reader >= layout_->tasks())
-    return InvalidArgumentError(StrCat("there is no task ", reader, " to read the input"));
+    return InvalidArgumentError(StrCat("cannot send the input to task ", reader, ": no such task"));
   if (run_.input != TaskRun::kAll)
     for (uint32_t rank = 0; rank < layout_->tasks(); ++rank)
       if (run_.input == TaskRun::kNone || rank != reader) give(rank, "");

@@ -36,8 +36,9 @@ bool worth_waiting(int rc) {
 const char* next_step(absl::StatusCode code) {
   switch (code) {
     case absl::StatusCode::kUnavailable:
-      return "see 'xce cluster status', or name the controllers with --masters";
-    case absl::StatusCode::kUnknown: return "check whether it was done before you do it again";
+      return "see 'xce cluster status', or specify the controllers with --masters";
+    case absl::StatusCode::kUnknown:
+      return "check whether the request took effect before you retry";
     case absl::StatusCode::kResourceExhausted: return "try again later";
     default: return "";
   }
@@ -102,7 +103,8 @@ absl::StatusOr<std::unique_ptr<Session>> Session::open(const Connection& connect
     quick.notice = quick.patient = quick.any_controller = false;
     if (absl::IsUnavailable(open(quick).status()))
       return absl::UnavailableError(
-          "your cluster is not running; start it with 'xce up', or name another with --masters");
+          "your cluster is not running; start it with 'xce up', or select another cluster with "
+          "--masters");
   }
   std::unique_ptr<Session> session(new Session(connection));
   RETURN_IF_ERROR(session->start());
@@ -114,14 +116,13 @@ absl::Status Session::start() {
   auto config = client::config_of({connection_.masters.text, Role::kUser, "", tls.ca, tls.cert,
                                    tls.key, connection_.deadline_ms});
   if (!config.ok())
-    return absl::InvalidArgumentError(absl::StrCat("masters from ", connection_.masters.origin,
-                                                   ": ", std::string(config.status().message()),
-                                                   "; write host:port,host:port"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("invalid controller list from ", connection_.masters.origin, ": ",
+                     std::string(config.status().message()), "; expected host:port,host:port"));
   if (const std::string name = unknown_name(*config); !name.empty() && !connection_.any_controller)
-    return absl::UnavailableError(absl::StrCat("the name ", name, " (from ",
+    return absl::UnavailableError(absl::StrCat("cannot resolve the host name ", name, " (from ",
                                                connection_.masters.origin,
-                                               ") does not resolve: correct it, or /etc/hosts or "
-                                               "the name server"));
+                                               "); check the spelling, /etc/hosts and DNS"));
   if (connection_.patient) config->retry.max_retries = 1000 * 1000 * 1000;
   try_first(noted_primary(), &*config);
   const int made = xcecli_ctx_init(&ctx_, &*config);
@@ -164,7 +165,7 @@ void Session::watch() {
       continue;
     }
     noticed_ = true;
-    if (connection_.notice) complain("no primary yet, still trying (Ctrl-C to stop)");
+    if (connection_.notice) complain("no primary controller yet, still trying (Ctrl-C to stop)");
   }
 }
 
@@ -210,8 +211,7 @@ absl::StatusOr<int> Session::follow(const std::string& what, long long until_ste
   while (true) {
     if (until_steady_ms != 0) {
       const long long left = until_steady_ms - steady_ms();
-      if (left <= 0)
-        return absl::DeadlineExceededError(absl::StrCat(what, ": the timeout has passed"));
+      if (left <= 0) return absl::DeadlineExceededError(absl::StrCat(what, ": timed out"));
       xcecli_set_deadline(ctx_,
                           static_cast<int>(std::min<long long>(left, connection_.deadline_ms)));
     }
@@ -253,8 +253,9 @@ absl::Status Session::pages(ReadPage read_page, JobFilter filter,
   do {
     client::JobPage page;
     const auto read = [&](xcecli_ctx_t ctx) { return read_page(ctx, filter, &page, false); };
-    RETURN_IF_ERROR((until_steady_ms ? follow("cannot follow the job", *until_steady_ms, read)
-                                     : call("cannot list jobs", read))
+    RETURN_IF_ERROR((until_steady_ms
+                         ? follow("cannot watch the job's state", *until_steady_ms, read)
+                         : call("cannot list jobs", read))
                         .status());
     for (const Job& job : page.jobs)
       if (!each(job)) return absl::OkStatus();
@@ -267,7 +268,7 @@ absl::StatusOr<std::vector<JobId>> Session::changed_jobs(const std::vector<JobId
                                                          long long until_steady_ms, int wait_ms) {
   if (watch_ == nullptr) watch_ = std::make_unique<JobWatch>(ctx_);
   if (!watch_->covers(ids)) {
-    RETURN_IF_ERROR(follow("cannot follow the job", until_steady_ms, [&](xcecli_ctx_t) {
+    RETURN_IF_ERROR(follow("cannot watch the job's state", until_steady_ms, [&](xcecli_ctx_t) {
                       return watch_->subscribe(ids);
                     }).status());
     return ids;
@@ -276,14 +277,14 @@ absl::StatusOr<std::vector<JobId>> Session::changed_jobs(const std::vector<JobId
   const std::vector<JobId> changed = watch_->wait(std::min<long long>(left, wait_ms));
   if (interrupted() != 0) return absl::CancelledError("interrupted");
   if (until_steady_ms != 0 && steady_ms() >= until_steady_ms)
-    return absl::DeadlineExceededError("the timeout has passed");
+    return absl::DeadlineExceededError("timed out");
   return changed.empty() && wait_ms == kLookAnywayMs ? ids : changed;
 }
 
 absl::StatusOr<int64_t> Session::now_ms() {
   if (!clock_known_) {
     xce_hello_t hello{};
-    RETURN_IF_ERROR(call("cannot ask for the time", [&](xcecli_ctx_t ctx) {
+    RETURN_IF_ERROR(call("cannot get the current time from the controller", [&](xcecli_ctx_t ctx) {
                       return xcecli_hello(ctx, &hello);
                     }).status());
     clock_offset_ms_ = hello.server_ms - steady_ms();
@@ -433,11 +434,12 @@ absl::StatusOr<std::vector<Resolved>> resolve_all(Session& session,
 
 absl::StatusOr<Resolved> resolve_one(Session& session, const JobRef& ref) {
   ASSIGN_OR_RETURN(const auto found, resolve_all(session, {ref}));
-  if (found.size() > 1) return absl::InvalidArgumentError("name one job, as in 17[3]");
+  if (found.size() > 1)
+    return absl::InvalidArgumentError("specify only one job or array task, such as 17[3]");
   const Resolved& one = (found)[0];
   if (one.array) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(one.text, " is an array; name one of its tasks, as in ", one.text, "[0]"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        one.text, " is an array; specify one of its tasks, such as ", one.text, "[0]"));
   }
   return one;
 }

@@ -19,7 +19,7 @@ constexpr size_t kMostArrays = 1024;  // watched at once
 absl::Status still_under_way(const std::string& first, size_t n) {
   return absl::DeadlineExceededError(
       absl::StrCat(first, n == 1 ? " is" : absl::StrCat(" and ", n - 1, " more are"),
-                   " not finished yet; wait longer with --timeout"));
+                   " not finished yet; use a larger --timeout to wait longer"));
 }
 
 // Waits for jobs and arrays. Of an array one task that is alive, its witness, is watched: while it
@@ -191,10 +191,10 @@ std::string stuck_words(const Job& job) {
   const std::string reason = printable(job.reason);
   const std::string rest = reason.empty() ? "" : absl::StrCat(" (", reason, ")");
   if (job.state == JobState::kHeld)
-    return absl::StrCat("job ", id_of(job), " is held", rest, " and waits until 'xce release ",
-                        id_of(job), "'");
-  return absl::StrCat("job ", id_of(job), " cannot start at present: ", reason, "; 'xce kill ",
-                      id_of(job), "' cancels it");
+    return absl::StrCat("job ", id_of(job), " is held", rest,
+                        "; to let it start, run 'xce release ", id_of(job), "'");
+  return absl::StrCat("job ", id_of(job), " cannot start at present: ", reason,
+                      "; to cancel it, run 'xce kill ", id_of(job), "'");
 }
 
 std::string outcome_words(const EndedJob& job) {

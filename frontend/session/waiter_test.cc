@@ -103,7 +103,7 @@ TEST_F(WaiterTest, TheTimeoutNamesWhatIsLeft) {
   start(steady_ms() + 100);
   const absl::Status status = finish();
   EXPECT_EQ(status.code(), absl::StatusCode::kDeadlineExceeded);
-  EXPECT_EQ(status.message(), "job 42 is not finished yet; wait longer with --timeout");
+  EXPECT_EQ(status.message(), "job 42 is not finished yet; use a larger --timeout to wait longer");
 }
 
 TEST_F(WaiterTest, OfAnArrayOneTaskIsWatched) {

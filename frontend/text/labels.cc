@@ -26,7 +26,8 @@ absl::StatusOr<uint32_t> parse_states(std::string_view text) {
     }
   }
   if (bits == 0)
-    return absl::InvalidArgumentError("no state is named; write running or pending,held");
+    return absl::InvalidArgumentError(
+        "the list of states is empty; specify states such as running or pending,held");
   return bits;
 }
 

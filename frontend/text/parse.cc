@@ -40,7 +40,7 @@ constexpr uint64_t kMaxSeconds = std::numeric_limits<uint32_t>::max();
 absl::Status bad_duration(std::string_view text) {
   return absl::InvalidArgumentError(
       absl::StrCat("'", view(text),
-                   "' is not a valid duration; write seconds (90), M:S (1:30), H:M:S (1:00:00), "
+                   "' is not a valid duration; use seconds (90), M:S (1:30), H:M:S (1:00:00), "
                    "D-H:M:S (1-00:00:00) or units (10m, 2h)"));
 }
 
@@ -146,9 +146,10 @@ absl::StatusOr<int64_t> parse_duration_ms(std::string_view text) {
 }
 
 absl::StatusOr<uint64_t> parse_memory_mb(std::string_view text) {
-  const absl::Status bad = absl::InvalidArgumentError(absl::StrCat(
-      "'", view(text),
-      "' is not a valid memory size; write MiB (512) or a unit (300K, 512M, 2G, 1.5G, 1T)"));
+  const absl::Status bad =
+      absl::InvalidArgumentError(absl::StrCat("'", view(text),
+                                              "' is not a valid memory size; use a number of MiB "
+                                              "(512) or add a unit (300K, 512M, 2G, 1.5G, 1T)"));
   std::string word = lower(text);
   if (word.size() > 2 && word.back() == 'b') {  // "2GB", "2GiB"
     word.pop_back();
@@ -208,9 +209,10 @@ absl::StatusOr<ArraySpec> parse_array(std::string_view text) {
 }
 
 absl::StatusOr<JobRef> parse_job_ref(std::string_view text) {
-  const absl::Status bad = absl::InvalidArgumentError(absl::StrCat(
-      "'", view(text),
-      "' is not a valid job ID; write 17 for a job or an array, 17[3] or 17_3 for a task"));
+  const absl::Status bad =
+      absl::InvalidArgumentError(absl::StrCat("'", view(text),
+                                              "' is not a valid job ID; use 17 for a job or an "
+                                              "array, and 17[3] or 17_3 for an array task"));
   JobRef ref;
   const size_t mark = text.find_first_of("[_");
   constexpr uint64_t kMax = std::numeric_limits<int64_t>::max();
@@ -240,14 +242,15 @@ absl::StatusOr<NodeRange> parse_nodes(std::string_view text) {
   if (!read_digits(text.substr(0, dash), kMost, &least) ||
       !read_digits(text.substr(dash == text.npos ? 0 : dash + 1), kMost, &most) || least == 0 ||
       most < least)
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", view(text), "' is not a valid number of hosts; write 2, or 2-4"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "'", view(text), "' is not a valid number of hosts; use a number (2) or a range (2-4)"));
   return NodeRange{static_cast<uint32_t>(least), static_cast<uint32_t>(most)};
 }
 
 absl::StatusOr<std::vector<std::pair<std::string, uint32_t>>> parse_gres(std::string_view text) {
-  const absl::Status bad = absl::InvalidArgumentError(
-      absl::StrCat("'", view(text), "' names no resources; write gpu, gpu:2 or gpu:h100:2,disk:3"));
+  const absl::Status bad = absl::InvalidArgumentError(absl::StrCat(
+      "'", view(text),
+      "' is not a valid resource list; examples are gpu, gpu:2 and gpu:h100:2,disk:3"));
   std::vector<std::pair<std::string, uint32_t>> out;
   for (const std::string& part : split_commas(text)) {
     std::string name = part;
@@ -277,7 +280,8 @@ absl::StatusOr<uint32_t> parse_signal(std::string_view text) {
   for (uint32_t signal = 1; signal < 32; ++signal)
     if (signal_name(signal) == word) return signal;
   return absl::InvalidArgumentError(
-      absl::StrCat("'", view(text), "' is not a signal; write TERM, KILL, USR1, ... or a number"));
+      absl::StrCat("'", view(text),
+                   "' is not a valid signal; use a number or a name such as TERM, KILL or USR1"));
 }
 
 std::string signal_name(uint32_t signal) {
@@ -291,9 +295,10 @@ absl::StatusOr<Warning> parse_warning(std::string_view text) {
   const auto before =
       parse_duration_s(at == std::string_view::npos ? std::string_view("60") : text.substr(at + 1));
   if (!signal.ok() || !before.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "'", view(text),
-        "' is not a valid warning; write USR1@30 for SIGUSR1 30 seconds before the time limit"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", view(text),
+                     "' is not a valid warning signal; for example, USR1@30 sends SIGUSR1 30 "
+                     "seconds before the time limit"));
   }
   return Warning{*signal, *before};
 }

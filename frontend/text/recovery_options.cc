@@ -30,7 +30,8 @@ absl::Status read_exit_codes(std::string_view text, std::vector<uint32_t>* to) {
     ASSIGN_OR_RETURN(const int64_t code, parse_number(part, 1, 255));
     to->push_back(static_cast<uint32_t>(code));
   }
-  return to->empty() ? absl::InvalidArgumentError("give at least one exit code") : absl::OkStatus();
+  return to->empty() ? absl::InvalidArgumentError("specify at least one exit code")
+                     : absl::OkStatus();
 }
 
 absl::Status read_into(RecoveryOption option, std::string_view text, Recovery* to) {

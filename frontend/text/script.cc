@@ -34,7 +34,7 @@ std::string convert_script(std::string_view name, std::string* bytes, size_t max
   if (crlf) *bytes = std::move(converted);
   if (!mark && !crlf) return "";
   return absl::StrCat(std::string(name), " has ", mark ? "a byte order mark" : "",
-                      mark && crlf ? " and " : "", crlf ? "Windows line ends" : "",
+                      mark && crlf ? " and " : "", crlf ? "Windows line endings" : "",
                       "; the job runs a converted copy");
 }
 
@@ -45,10 +45,9 @@ absl::Status check_script(std::string_view name, std::string_view bytes, size_t 
         absl::StrCat(who, " is empty; write a script that begins with #!/bin/sh"));
   }
   if (bytes.size() > max_bytes) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(who, " has more than ", max_bytes,
-                     " bytes, the limit for a script; "
-                     "keep its data in a file that the script reads"));
+    return absl::InvalidArgumentError(absl::StrCat(who, " is too large: a script is limited to ",
+                                                   max_bytes,
+                                                   " bytes; move its data to a separate file"));
   }
   if (bytes.substr(0, 2) == "\xff\xfe" || bytes.substr(0, 2) == "\xfe\xff")
     return absl::InvalidArgumentError(absl::StrCat(who, " is in UTF-16; save it as UTF-8"));
@@ -56,21 +55,21 @@ absl::Status check_script(std::string_view name, std::string_view bytes, size_t 
           "\x7f"
           "ELF" ||
       bytes.find('\0') != std::string_view::npos) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(who, " is a program, not a script; run it with 'xce submit -- ", who, "'"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        who, " is a binary file, not a script; run it with 'xce submit -- ", who, "'"));
   }
   if (bytes.substr(0, 2) != "#!") {
-    return absl::InvalidArgumentError(absl::StrCat(
-        who, " has no #! line; make #!/bin/sh (or the interpreter that it is for) its first line"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(who, " has no #! line; add a first line such as #!/bin/sh"));
   }
   const std::string_view first = bytes.substr(0, bytes.find('\n'));
   if (first.find('\r') != std::string_view::npos) {
     return absl::InvalidArgumentError(absl::StrCat(
-        who, " has a carriage return in its #! line; save it with Unix or Windows line ends"));
+        who, " has a carriage return in its #! line; save it with Unix or Windows line endings"));
   }
   if (first.find_first_not_of(" \t", 2) == std::string_view::npos) {
     return absl::InvalidArgumentError(
-        absl::StrCat(who, " names no interpreter after #!; write #!/bin/sh"));
+        absl::StrCat(who, " has no interpreter after #!; use a line such as #!/bin/sh"));
   }
   return absl::OkStatus();
 }

@@ -28,10 +28,11 @@ TEST(CheckScript, RefusesWithAdvice) {
                                        "ELF\2\1\1\0",
                                        8)),
               "xce submit -- job.sh");
-  expect_says(refusal(std::string_view("#!/bin/sh\n\0", 11)), "is a program, not a script");
-  expect_says(refusal("#!/bin/sh\r\necho\r\n"), "Windows line ends");
-  expect_says(refusal("#!\necho\n"), "names no interpreter");
-  expect_says(refusal("#!/bin/sh\n" + std::string(100, '#'), 50), "more than 50 bytes, the limit");
+  expect_says(refusal(std::string_view("#!/bin/sh\n\0", 11)), "is a binary file, not a script");
+  expect_says(refusal("#!/bin/sh\r\necho\r\n"), "Windows line endings");
+  expect_says(refusal("#!\necho\n"), "has no interpreter");
+  expect_says(refusal("#!/bin/sh\n" + std::string(100, '#'), 50),
+              "too large: a script is limited to 50 bytes");
 }
 
 TEST(ConvertScript, UndoesWindowsLineEndsAndTheByteOrderMark) {
@@ -39,9 +40,10 @@ TEST(ConvertScript, UndoesWindowsLineEndsAndTheByteOrderMark) {
     const std::string notice = convert_script("job.sh", &bytes, kLimit);
     return bytes + notice;
   };
-  EXPECT_EQ(converted("\xef\xbb\xbf#!/bin/sh\r\necho\r\n"),
-            "#!/bin/sh\necho\njob.sh has a byte order mark and Windows line ends; the job runs a "
-            "converted copy");
+  EXPECT_EQ(
+      converted("\xef\xbb\xbf#!/bin/sh\r\necho\r\n"),
+      "#!/bin/sh\necho\njob.sh has a byte order mark and Windows line endings; the job runs a "
+      "converted copy");
   expect_says(converted("#!/bin/sh\r\na\nb\nc\n"), "#!/bin/sh\na\nb\nc\njob.sh has Windows");
   expect_says(converted("#!/bin/sh\na\r\nb\r\n"), "#!/bin/sh\na\nb\njob.sh has Windows");
   const std::string data = "#!/bin/sh\ncat <<E\nGET /\r\nE\n";

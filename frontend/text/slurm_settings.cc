@@ -124,7 +124,8 @@ absl::Status read_state(Text value, QueueSettings* to) {
 absl::Status read_preemption(Text value, QueueSettings* to) {
   to->queue.preemptible = same_word(value, "REQUEUE");
   if (to->queue.preemptible || same_word(value, "OFF")) return absl::OkStatus();
-  return absl::UnimplementedError("jobs that give way are put back into their queue: REQUEUE");
+  return absl::UnimplementedError(
+      "only REQUEUE and OFF are supported; preempted jobs are always requeued");
 }
 
 // In a queue, 0 would mean no limit.
@@ -226,25 +227,26 @@ constexpr Key<QueueSettings> kPartition[] = {
     {"MaxMemPerNode", unenforced_above_0<QueueSettings>},
     {"MinNodes", read_min_nodes},
     {"ReqResv", unenforced<QueueSettings>},
-    {"Alternate", nullptr, "a closed queue refuses jobs"},
+    {"Alternate", nullptr, "XCE has no alternate queues; a closed queue refuses new jobs"},
     {"CpuBind", nullptr, "use srun --cpu-bind"},
-    {"DefCpuPerGPU", nullptr, "set it in a submit filter"},
+    {"DefCpuPerGPU", nullptr, "use a submit filter to set this default"},
     {"DefMemPerGPU", nullptr, "use DefMemPerCPU"},
     {"DefMemPerNode", nullptr, "use DefMemPerCPU"},
-    {"DisableRootJobs", nullptr, "workers decide: xcecd --jobs-as-root"},
-    {"ExclusiveUser", nullptr, "--exclusive gives whole hosts"},
-    {"Hidden", nullptr, "every queue is listed"},
-    {"JobDefaults", nullptr, "set them in a submit filter"},
-    {"LLN", nullptr, "jobs can ask for it with --spread-job"},
-    {"OverSubscribe", nullptr, "jobs never share a CPU; --exclusive gives whole hosts"},
-    {"OverTimeLimit", nullptr, "give the queue a longer MaxTime"},
-    {"PowerDownOnIdle", nullptr, "hosts are neither started nor stopped"},
-    {"PriorityJobFactor", nullptr, "PriorityTier orders the queues"},
-    {"ResumeTimeout", nullptr, "hosts are neither started nor stopped"},
-    {"SelectTypeParameters", nullptr, "CPUs and memory are always counted"},
-    {"Shared", nullptr, "jobs never share a CPU; --exclusive gives whole hosts"},
-    {"SuspendTime", nullptr, "hosts are neither started nor stopped"},
-    {"SuspendTimeout", nullptr, "hosts are neither started nor stopped"},
+    {"DisableRootJobs", nullptr,
+     "each worker decides whether root may run jobs; see xcecd --allow-root-jobs"},
+    {"ExclusiveUser", nullptr, "jobs can request whole hosts with --exclusive"},
+    {"Hidden", nullptr, "XCE has no hidden queues"},
+    {"JobDefaults", nullptr, "use a submit filter to set these defaults"},
+    {"LLN", nullptr, "submit jobs with --spread-job to spread them over hosts"},
+    {"OverSubscribe", nullptr, "jobs never share a CPU; use --exclusive to request whole hosts"},
+    {"OverTimeLimit", nullptr, "increase the queue's MaxTime instead"},
+    {"PowerDownOnIdle", nullptr, "XCE does not power hosts on or off"},
+    {"PriorityJobFactor", nullptr, "use PriorityTier to set a queue's priority"},
+    {"ResumeTimeout", nullptr, "XCE does not power hosts on or off"},
+    {"SelectTypeParameters", nullptr, "XCE always allocates both CPUs and memory"},
+    {"Shared", nullptr, "jobs never share a CPU; use --exclusive to request whole hosts"},
+    {"SuspendTime", nullptr, "XCE does not power hosts on or off"},
+    {"SuspendTimeout", nullptr, "XCE does not power hosts on or off"},
 };
 
 // ---- accounts and qualities of service
@@ -352,7 +354,7 @@ absl::Status user_amounts(Text value, Qos* to) {
   return read_amounts(value, kGroupResourceLimits, &to->each_user);
 }
 
-constexpr char kNoAge[] = "the priority of a job does not grow with its age";
+constexpr char kNoAge[] = "XCE does not increase a job's priority with its age";
 
 // clang-format off
 #define XCE_QUOTA_KEYS(T)                                                                          \
@@ -421,7 +423,8 @@ absl::Status read_qos(Text value, char sign, const InheritedQos& inherited, Asso
     if (sign == '+' && std::count(list.begin(), list.end(), name) == 0) list.push_back(name);
   }
   if (list.empty())
-    return absl::FailedPreconditionError("no QOS would be left; use MaxSubmitJobs=0 instead");
+    return absl::FailedPreconditionError(
+        "cannot remove the last QOS; to block submissions, set MaxSubmitJobs=0");
   to->qos = std::move(list);
   return absl::OkStatus();
 }
@@ -450,13 +453,14 @@ constexpr Key<Association> kAccount[] = {
     {"MaxSubmit", max_limit<Association, &Quota::max_submitted>},
     {"Organization",
      [](Text value, Association* to) { return to->organization = value, absl::OkStatus(); }},
-    {"AdminLevel", nullptr, "root administers, and who has a token or certificate of that role"},
+    {"AdminLevel", nullptr,
+     "the administrators are root and anyone with an admin token or certificate"},
     {"Comment", nullptr, "use Description"},
-    {"Coordinator", nullptr, "only administrators change accounts"},
-    {"DefaultWCKey", nullptr, "there are no workload keys"},
+    {"Coordinator", nullptr, "XCE has no coordinators; only administrators can change accounts"},
+    {"DefaultWCKey", nullptr, "XCE does not support workload keys (wckeys)"},
     {"MaxJobsAccrue", nullptr, kNoAge},
-    {"Priority", nullptr, "give a priority to a QOS"},
-    {"WCKeys", nullptr, "there are no workload keys"},
+    {"Priority", nullptr, "set the priority on a QOS instead"},
+    {"WCKeys", nullptr, "XCE does not support workload keys (wckeys)"},
 };
 
 absl::Status read_qos_flags(Text value, Qos* /*to*/) {
@@ -466,20 +470,22 @@ absl::Status read_qos_flags(Text value, Qos* /*to*/) {
   }
   for (const std::string& flag : split_commas(value))
     if (!same_word(flag, "DenyOnLimit") && !same_word(flag, "NoDecay") && !is_none(flag))
-      return absl::UnimplementedError("a QOS has no flag " + flag);
+      return absl::UnimplementedError("unsupported QOS flag " + flag);
   return absl::OkStatus();  // XCE always behaves so
 }
 
 absl::Status read_usage_factor(Text value, Qos* /*to*/) {
   double factor = 1;
   if (!is_none(value) && !absl::SimpleAtod(value, &factor)) return wrong(value);
-  constexpr char kInstead[] = "usage is weighted by the TRESBillingWeights of queues only";
+  constexpr char kInstead[] =
+      "usage factors are not supported; set TRESBillingWeights on a queue instead";
   return factor == 1  ? absl::OkStatus()
          : factor < 1 ? absl::UnimplementedError(kInstead)
                       : absl::FailedPreconditionError(kInstead);
 }
 
-constexpr char kNoQosPreemption[] = "queues give way to others: xce queue modify --preemptible yes";
+constexpr char kNoQosPreemption[] =
+    "preemption is set per queue, not per QOS; use 'xce queue modify --preemptible yes'";
 
 constexpr Key<Qos> kQos[] = {
     XCE_QUOTA_KEYS(Qos),
@@ -512,7 +518,7 @@ constexpr Key<Qos> kQos[] = {
     {"MaxTRESPerAccount", unenforced<Qos>},
     {"MinTRESPerJob", unenforced<Qos>},
     {"UsageThreshold", unenforced<Qos>},
-    {"GraceTime", nullptr, "set it on the partition"},
+    {"GraceTime", nullptr, "set GraceTime on the partition instead"},
     {"MaxJobsAccruePA", nullptr, kNoAge},
     {"MaxJobsAccruePU", nullptr, kNoAge},
     {"MaxJobsAccruePerAccount", nullptr, kNoAge},

@@ -60,8 +60,8 @@ absl::StatusOr<int64_t> parse_when(std::string_view text, int64_t now_ms) {
   }
   return absl::InvalidArgumentError(
       absl::StrCat("'", std::string(text),
-                   "' is not a valid time: write 2h (ago), today, yesterday, 14:30, 2026-11-30 or "
-                   "'2026-11-30 14:30'"));
+                   "' is not a valid time; examples are 2h (two hours ago), today, yesterday, "
+                   "14:30, 2026-11-30 and '2026-11-30 14:30'"));
 }
 
 absl::StatusOr<int64_t> parse_ahead(std::string_view text, int64_t now_ms) {

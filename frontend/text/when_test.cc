@@ -65,8 +65,8 @@ TEST_F(When, WhatIsNoTime) {
                            "2025-11-30 1", "1:2:3:4", "xd"})
     EXPECT_EQ(when(text), -1) << text;
   EXPECT_EQ(parse_when("soon", kNow).status().message(),
-            "'soon' is not a valid time: write 2h (ago), today, yesterday, 14:30, 2026-11-30 or "
-            "'2026-11-30 14:30'");
+            "'soon' is not a valid time; examples are 2h (two hours ago), today, yesterday, 14:30, "
+            "2026-11-30 and '2026-11-30 14:30'");
 }
 
 }  // namespace

@@ -92,7 +92,7 @@ std::string exit_code_words(int exit_code, uint32_t exit_signal) {
   if (exit_code == 127) return "127 (command not found)";
   if (exit_code == 126) return "126 (command could not be executed)";
   if (exit_code > 128 && exit_code <= 192) {
-    return absl::StrCat(exit_code, " (as after ",
+    return absl::StrCat(exit_code, " (usually means ",
                         signal_name(static_cast<uint32_t>(exit_code - 128)), ")");
   }
   return absl::StrCat(exit_code);

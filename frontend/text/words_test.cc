@@ -43,7 +43,7 @@ TEST(Words, ExitCodes) {
   EXPECT_EQ(exit_code_words(3, 0), "3");
   EXPECT_EQ(exit_code_words(137, 9), "137 (killed by SIGKILL)");
   EXPECT_EQ(exit_code_words(127, 0), "127 (command not found)");
-  EXPECT_EQ(exit_code_words(143, 0), "143 (as after SIGTERM)");
+  EXPECT_EQ(exit_code_words(143, 0), "143 (usually means SIGTERM)");
 }
 
 TEST(Words, PrintableKeepsTextAndDropsControl) {

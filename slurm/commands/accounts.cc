@@ -106,7 +106,8 @@ absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request,
     if (accounts.empty() && has_key(setting, "DefaultAccount", 8)) accounts = {setting.value};
   if (request.names.empty() || kind == AccountEntity::kAssociation ||
       (kind == AccountEntity::kUser && accounts.empty()))
-    return absl::InvalidArgumentError("say which: add account lab, add user ann account=lab");
+    return absl::InvalidArgumentError(
+        "specify what to add, e.g. 'add account lab' or 'add user ann account=lab'");
   std::vector<Policy> out;
   for (const std::string& name : request.names) {
     for (const std::string& account : kind == AccountEntity::kUser ? accounts : Words{name}) {
@@ -161,7 +162,8 @@ absl::StatusOr<std::vector<Policy>> modified(const AccountRequest& request,
                                              const AccountTable& table,
                                              std::vector<Policy> records) {
   if (request.settings.empty() && !request.reset_usage)
-    return absl::InvalidArgumentError("say what to change: modify user ann set MaxJobs=5");
+    return absl::InvalidArgumentError(
+        "specify what to change, e.g. 'modify user ann set MaxJobs=5'");
   for (Policy& policy : records) {
     RETURN_IF_ERROR(apply_settings(request.settings, table, &policy));
     for (const Setting& setting : request.settings)
@@ -190,7 +192,8 @@ std::vector<Policy> with_users(const std::vector<Policy>& chosen, const AccountT
 absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const AccountTable& table) {
   if (request.names.empty() && request.users.empty() && request.accounts.empty() &&
       request.conditions.empty())
-    return absl::InvalidArgumentError("say which: modify account lab, delete user ann");
+    return absl::InvalidArgumentError(
+        "specify which records to change, e.g. 'modify account lab' or 'delete user ann'");
   request.associations = false;
   std::vector<Policy> out;
   for (const auto& [key, policy] : table.all()) {
@@ -200,8 +203,10 @@ absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const Accou
       for (const std::string& queue : policy.association.queues)
         if (has_key(condition, "Partitions", 4) &&
             !is_listed_in(cli::split_commas(condition.value), queue))
-          return absl::InvalidArgumentError(absl::StrCat(
-              key, " is one record for all its partitions; change them with set Partition=LIST"));
+          return absl::InvalidArgumentError(
+              absl::StrCat(key,
+                           " has a single record for all its partitions; to change the partitions, "
+                           "use 'set Partition=LIST'"));
     out.push_back(policy);
   }
   return out;
@@ -252,7 +257,7 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
       request.entity = &entity;
   if (request.entity == nullptr)
     return absl::InvalidArgumentError(
-        "name what it is about: user, account, association, qos or cluster");
+        "missing or unknown entity; specify user, account, association, qos or cluster");
   const AccountEntity::Kind kind = request.entity->kind;
   const auto add = [](const std::string& list, Words* to) {
     for (std::string& name : cli::split_commas(list)) to->push_back(std::move(name));
@@ -318,7 +323,8 @@ absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, Accou
   ASSIGN_OR_RETURN(
       records, change == AccountChange::kAdd ? added(request, table) : selected(request, table));
   if (change == AccountChange::kRemove) {
-    if (!request.settings.empty()) return absl::InvalidArgumentError("delete takes no settings");
+    if (!request.settings.empty())
+      return absl::InvalidArgumentError("delete does not accept a 'set' clause");
     records = with_users(records, table);
   } else if (change == AccountChange::kModify) {
     ASSIGN_OR_RETURN(records, modified(request, table, std::move(records)));

@@ -71,7 +71,7 @@ absl::Status take_cron_line(const std::string& line, CronEntry* next) {
 
 absl::StatusOr<std::vector<CronEntry>> parse_crontab(const std::string& table) {
   if (table.size() > kMaxCrontabBytes || table.find('\0') != table.npos)
-    return absl::InvalidArgumentError("a crontab is text of at most 64 KiB");
+    return absl::InvalidArgumentError("the crontab is larger than 64 KiB or is not a text file");
   std::vector<CronEntry> entries;
   CronEntry next;
   for (const std::string& line : table_lines(table)) {
@@ -81,7 +81,7 @@ absl::StatusOr<std::vector<CronEntry>> parse_crontab(const std::string& table) {
     if (next.command.empty()) continue;
     if (entries.size() == kMaxCronEntries)
       return absl::InvalidArgumentError(
-          absl::StrCat("a crontab has at most ", kMaxCronEntries, " entries"));
+          absl::StrCat("the crontab has too many entries: the limit is ", kMaxCronEntries));
     entries.push_back(next);
     next.command.clear();
     next.options.clear();

@@ -42,7 +42,7 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
                           const AccountRequest& request, const std::vector<Policy>& all) {
   if (request.entity->kind == AccountEntity::kCluster) {
     if (verb.change == AccountChange::kAdd) return 0;  // it is this one
-    return absl::InvalidArgumentError("there is one cluster, and it has no settings here");
+    return absl::InvalidArgumentError("the cluster cannot be modified or deleted with sacctmgr");
   }
   ASSIGN_OR_RETURN(const auto records, changed(request, verb.change, all));
   if (records.empty()) return cli::print(absl::StrCat(" Nothing ", verb.done, "\n")), 1;
@@ -136,11 +136,12 @@ Command sacctmgr() {
           {"json", 0, kNo, Effect::kRefused, "", "use xce account show --json"},
           {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
           {"oneliner", 'o', kNo, kHarmless, "", "records are always printed on one line"},
-          {"parsable", 'p', kNo, kHonoured, "", "end each column with '|'"},
+          {"parsable", 'p', kNo, kHonoured, "",
+           "separate the columns with '|', and end each line with '|'"},
           {"parsable2", 'P', kNo, kHonoured, "", "separate the columns with '|'"},
           {"quiet", 'Q', kNo, kHonoured, "", "print only errors"},
-          {"readonly", 'r', kNo, kHonoured, "", "refuse changes"},
-          {"verbose", 'v', kNo, kHonoured, "", "print the options"},
+          {"readonly", 'r', kNo, kHonoured, "", "do not allow changes"},
+          {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
           {"yaml", 0, kNo, Effect::kRefused, "", "use xce account show --json"},
       },
       run};

@@ -32,10 +32,11 @@ absl::StatusOr<std::vector<std::string>> hosts_of_step(cli::Session& session, Jo
 }
 
 absl::Status copy_file(const Given& given) {
-  if (given.words.size() != 2) return absl::InvalidArgumentError("give a source and a destination");
+  if (given.words.size() != 2)
+    return absl::InvalidArgumentError("specify a source file and a destination");
   const char* const own = std::getenv("SLURM_JOB_ID");
   if (!given.has("jobid") && own == nullptr)
-    return absl::InvalidArgumentError("Need a job id to run this command: give --jobid");
+    return absl::InvalidArgumentError("Need a job id to run this command; use --jobid");
   const std::string id = given.has("jobid") ? given.text("jobid") : own;
   const size_t dot = id.find('.');
   ASSIGN_OR_RETURN(const cli::JobRef ref, cli::parse_job_ref(id.substr(0, dot)));
@@ -74,17 +75,20 @@ Command sbcast() {
   Command command{
       "sbcast",
       {
-          {"compress", 'C', kMay, kHarmless, "", "the file is sent as it is"},
-          {"exclude", 0, kNeeded, kHarmless, "", "no libraries are sent"},
-          {"fanout", 'F', kNeeded, kHarmless, "", "every host gets the file from this process"},
+          {"compress", 'C', kMay, kHarmless, "", "the file is always sent uncompressed"},
+          {"exclude", 0, kNeeded, kHarmless, "", "shared libraries are never sent"},
+          {"fanout", 'F', kNeeded, kHarmless, "", "sbcast sends the file directly to every host"},
           {"force", 'f', kNo, kHonoured, "FORCE", "replace an existing file"},
-          {"jobid", 'j', kNeeded, kHonoured, "", "job or step whose hosts get the file: 17, 17.2"},
-          {"preserve", 'p', kNo, kHonoured, "PRESERVE", "keep the modification time"},
-          {"send-libs", 0, kMay, Effect::kRefused, "", "send each library with sbcast"},
+          {"jobid", 'j', kNeeded, kHonoured, "",
+           "copy to the hosts of this job or step, e.g. 17 or 17.2"},
+          {"preserve", 'p', kNo, kHonoured, "PRESERVE", "preserve the file's modification time"},
+          {"send-libs", 0, kMay, Effect::kRefused, "",
+           "copy each library with a separate sbcast command"},
           {"size", 's', kNeeded, kHarmless, "", "the block size is chosen automatically"},
-          {"timeout", 't', kNeeded, kHarmless, "", "the transfer ends when a host is lost"},
-          {"treewidth", 0, kNeeded, kHarmless, "", "every host gets the file from this process"},
-          {"verbose", 'v', kNo, kHonoured, "", "print the options"},
+          {"timeout", 't', kNeeded, kHarmless, "",
+           "the transfer has no timeout; it fails if a host is lost"},
+          {"treewidth", 0, kNeeded, kHarmless, "", "sbcast sends the file directly to every host"},
+          {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
       },
       run_sbcast};
   command.variables = "SBCAST_";

@@ -22,17 +22,17 @@ Without a command, scontrol reads commands from standard input.
 
 Valid <COMMAND> values are:
   completing                      list the jobs that are being stopped
-  create KEY=VALUE...             create a PartitionName= or ReservationName=
-  delete KEY=NAME                 delete a PartitionName= or ReservationName=
+  create KEY=VALUE...             create a partition or reservation
+  delete KEY=NAME                 delete a partition or reservation, e.g. PartitionName=debug
   help                            print this help
   hold JOBS, uhold JOBS           keep pending jobs from starting
   listpids [JOB[.STEP]] [HOST]    list the job processes on this host
-  pidinfo PID                     print the job of a process and its remaining time
+  pidinfo PID                     print a process's job ID and the job's remaining time
   ping                            print the primary controller
   quit, exit                      stop reading commands
-  reconfigure                     do nothing, because changes apply immediately
+  reconfigure                     has no effect; accepted for compatibility with Slurm
   release JOBS                    let held jobs start
-  requeue JOBS                    run jobs again
+  requeue JOBS                    put jobs back in the queue to run again
   requeuehold JOBS                requeue jobs and hold them
   show ENTITY [NAME]              show a job, step, node, partition or reservation
   show config|licenses|assoc_mgr  show the settings, licenses or budgets
@@ -40,8 +40,8 @@ Valid <COMMAND> values are:
   show hostlist[sorted] NAMES     combine host names into ranges
   suspend JOBS, resume JOBS       pause and continue running jobs
   top JOBS                        move jobs ahead of their owner's other jobs
-  update KEY=VALUE...             change a JobId=, StepId=, NodeName= or PartitionName=
-  version                         print the Slurm version that this command follows
+  update KEY=VALUE...             change a job, step, node or partition, e.g. JobId=17 Nice=5
+  version                         print the Slurm version that this command emulates
   write batch_script JOB [FILE]   save the script of a job
   write config [FILE]             save the settings, hosts and queues as a slurm.conf
   !!                              repeat the previous command
@@ -97,18 +97,19 @@ Command scontrol() {
   Command command{
       "scontrol",
       {
-          {"all", 'a', kNo, kHarmless, "ALL", "no queue is hidden"},
-          {"clusters", 'M', kNeeded, kHarmless, "", "there is one cluster"},
+          {"all", 'a', kNo, kHarmless, "ALL", "XCE has no hidden queues"},
+          {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
           {"details", 'd', kNo, kHonoured, "", "show more details of jobs"},
-          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
-          {"future", 'F', kNo, kHarmless, "FUTURE", "there are no FUTURE hosts"},
-          {"hide", 0, kNo, kHarmless, "", "no queue is hidden"},
-          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
+          {"future", 'F', kNo, kHarmless, "FUTURE", "XCE has no hosts in the FUTURE state"},
+          {"hide", 0, kNo, kHarmless, "", "XCE has no hidden queues"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"oneliner", 'o', kNo, kHonoured, "", "print one line per record"},
           {"quiet", 'Q', kNo, kHonoured, "", "print only errors"},
-          {"sibling", 0, kNo, kHarmless, "SIBLING", "there is one cluster"},
-          {"uid", 'u', kNeeded, Effect::kRefused, "", "run the command as that user: sudo -u USER"},
-          {"verbose", 'v', kNo, kHonoured, "", "print the options"},
+          {"sibling", 0, kNo, kHarmless, "SIBLING", "XCE has only one cluster"},
+          {"uid", 'u', kNeeded, Effect::kRefused, "",
+           "to act as another user, run the command with sudo -u USER"},
+          {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
       },
       run};
   command.variables = "SCONTROL_";

@@ -172,7 +172,7 @@ int control_jobs(const Words& words) {
     else if (action != JobAction::kRequeueHold || !cli::same_word(word, "State=SpecialExit"))
       lists.push_back(word.substr(word.find('=') + 1));
   }
-  if (lists.empty() && names.empty()) return complain("name the jobs");
+  if (lists.empty() && names.empty()) return complain("specify at least one job");
   return with_cluster(call, [&](Session& session) -> absl::StatusOr<int> {
     for (const std::string& name : names) RETURN_IF_ERROR(add_jobs_named(session, name, &lists));
     return each_job(session, lists, [&](const cli::Resolved& job) {
@@ -359,12 +359,13 @@ int update_hosts(const std::string& list, const Settings& settings) {
     } else if (state({"DOWN"})) {
       given = down = true;
     } else {
-      return unsupported(setting, "a host's resources and features are options of its xcecd");
+      return unsupported(
+          setting, "to change a host's resources or features, restart its xcecd with new options");
     }
   }
   const auto hosts = HostNames::parse(list);
   if (!hosts.ok()) return complain("Invalid node name specified: " + list);
-  if (!given) return complain("give State=DRAIN, State=DOWN or State=RESUME");
+  if (!given) return complain("specify State=DRAIN, State=DOWN or State=RESUME");
   const bool resumes = control.action == HostAction::kResume;
   if (!resumes && control.reason.empty()) {
     cli::write_all(2,
@@ -454,9 +455,9 @@ absl::Status take_reservation(const Setting& setting, int64_t now_ms, Reservatio
     for (const std::string& flag : cli::split_commas(value))
       if (!cli::same_word(flag, "MAINT") && !cli::same_word(flag, "IGNORE_JOBS") &&
           !cli::same_word(flag, "SPEC_NODES"))
-        return absl::UnimplementedError("a reservation has no flag " + flag);
+        return absl::UnimplementedError("unsupported reservation flag " + flag);
   } else {
-    return absl::UnimplementedError("name the hosts with Nodes=n[1-4], or Nodes=ALL");
+    return absl::UnimplementedError("select the hosts with Nodes=, e.g. Nodes=n[1-4] or Nodes=ALL");
   }
   return absl::OkStatus();
 }
@@ -540,7 +541,7 @@ int change_entity(const Words& words) {
     if (named && entity.*run == nullptr) return unsupported({entity.key, name});
     if (named) return (entity.*run)(name, rest);
   }
-  return complain("name a job, node, partition or reservation: JobId=17");
+  return complain("specify a job, node, partition or reservation, e.g. JobId=17");
 }
 
 int nothing(const Words&) { return 0; }
@@ -566,13 +567,13 @@ constexpr Verb kVerbs[] = {
     {"reconfigure", nothing},  // daemons read their settings when they start
     {"wait_job", nothing},     // hosts are up when a job starts
     {"abort", nullptr, "stop the daemons with systemctl"},
-    {"cancel_reboot", nullptr, "reboot hosts by hand"},
+    {"cancel_reboot", nullptr, "XCE never reboots hosts"},
     {"notify", nullptr, "contact the job's owner directly"},
     {"reboot", nullptr, "drain the host, then reboot it by hand"},
     {"setdebug", nullptr, "start the daemon with --log-level"},
     {"shutdown", nullptr, "stop the daemons with systemctl"},
-    {"takeover", nullptr, "see xce cluster transfer"},
-    {"token", nullptr, "see xce_apiserver token"},
+    {"takeover", nullptr, "use 'xce cluster transfer' to change the primary controller"},
+    {"token", nullptr, "use 'xce_apiserver token' to create a token"},
 };
 
 }  // namespace

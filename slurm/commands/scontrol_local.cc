@@ -57,7 +57,7 @@ bool is_this_host(const std::string& name) {
 int scontrol_listpids(const std::vector<std::string>& words) {
   const std::string wanted = words.empty() || words[0] == "*" ? "" : words[0];
   if (words.size() > 2 || (words.size() == 2 && !is_this_host(words[1])))
-    return complain("listpids takes one job, and lists only this host's processes");
+    return complain("listpids accepts at most one job, and can list processes only on this host");
   std::map<uint32_t, std::string> lines;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator("/proc", ignored)) {
@@ -80,7 +80,8 @@ int scontrol_listpids(const std::vector<std::string>& words) {
 int scontrol_pidinfo(const std::vector<std::string>& words) {
   constexpr char kPidCall[] = "slurm_pid2jobid";
   uint32_t pid = 0;
-  if (words.size() != 1 || !absl::SimpleAtoi(words[0], &pid)) return complain("give a process ID");
+  if (words.size() != 1 || !absl::SimpleAtoi(words[0], &pid))
+    return complain("specify a process ID");
   const std::optional<JobProcess> process = job_process(pid);
   if (!process) return complain(kPidCall, absl::NotFoundError(""));
   const auto session = connect();

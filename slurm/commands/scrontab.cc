@@ -23,8 +23,8 @@ namespace xce::slurm {
 namespace {
 
 constexpr char kEmptyCrontab[] =
-    "# Each entry is MINUTE HOUR DAY MONTH WEEKDAY COMMAND. Lines that begin with #SCRON give\n"
-    "# sbatch options to the next entry.\n";
+    "# Each entry is MINUTE HOUR DAY MONTH WEEKDAY COMMAND. Lines that begin with #SCRON set\n# "
+    "sbatch options for the next entry.\n";
 
 struct InstalledCrontab {
   std::string table;  // "": there is none
@@ -68,8 +68,7 @@ absl::StatusOr<JobSpec> cron_job(const CronEntry& entry, const std::string& tabl
   if (!given.words.empty()) return absl::InvalidArgumentError("invalid option " + given.words[0]);
   for (const char* const option : {"array", "begin", "dependency", "test-only", "wait", "wrap"})
     if (given.has(option))
-      return absl::InvalidArgumentError(
-          absl::StrCat("--", option, " is not possible in a crontab"));
+      return absl::InvalidArgumentError(absl::StrCat("--", option, " cannot be used in a crontab"));
   Surroundings around = surroundings();
   if (const passwd* const user = ::getpwuid(::getuid())) around.dir = user->pw_dir;
   around.environment = around.login;
@@ -81,7 +80,7 @@ absl::StatusOr<JobSpec> cron_job(const CronEntry& entry, const std::string& tabl
   program.typed = entry.command;
   Why why = Why::kNone;
   ASSIGN_OR_RETURN(Submission asked, submission_of(given, around, std::move(program), &why));
-  if (asked.queues.size() > 1) return absl::InvalidArgumentError("name one partition");
+  if (asked.queues.size() > 1) return absl::InvalidArgumentError("specify only one partition");
   JobSpec& job = asked.spec;
   if (!asked.queues.empty()) job.queue = asked.queues[0];
   if (job.stdout_path.empty()) job.stdout_path = std::string("slurm-%j.out");
@@ -107,8 +106,9 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
   ASSIGN_OR_RETURN(const std::vector<CronEntry> entries, parse_crontab(table));
   ASSIGN_OR_RETURN(const InstalledCrontab old, read_crontab(session, user));
   if (old.running != 0)
-    return absl::FailedPreconditionError(
-        absl::StrCat("job ", old.running, " of the crontab is running; wait for it, or cancel it"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "job ", old.running,
+        " from the current crontab is still running; wait for it to finish, or cancel it"));
   std::vector<JobId> made;
   for (const CronEntry& entry : entries) {
     const absl::StatusOr<JobSpec> job = cron_job(entry, table);
@@ -144,7 +144,8 @@ absl::Status edit_crontab(cli::Session& session, const std::string& user,
   if (const absl::Status status =
           edited == table ? absl::OkStatus() : install_crontab(session, user, edited);
       !status.ok())
-    return absl::InvalidArgumentError(absl::StrCat(status.message(), "; your edit is in ", path));
+    return absl::InvalidArgumentError(
+        absl::StrCat(status.message(), "; your changes were saved in ", path));
   ::unlink(path.c_str());
   return absl::OkStatus();
 }
@@ -153,7 +154,7 @@ absl::Status serve_crontab(const Given& given) {
   const std::string me = user_name(::getuid());
   const std::string user = given.has("user") ? given.text("user") : me;
   if (given.words.size() + given.has("list") + given.has("remove") + given.has("edit") > 1)
-    return absl::InvalidArgumentError("give one of -e, -l, -r and FILE");
+    return absl::InvalidArgumentError("specify only one of -e, -l, -r or FILE");
   if (user != me && (::getuid() != 0 || !(given.has("list") || given.has("remove"))))
     return absl::PermissionDeniedError("only root may use -u, and only with -l or -r");
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
@@ -186,7 +187,8 @@ Command scrontab() {
           {"edit", 'e', Option::kNo, kHonoured, "", "edit the crontab with $EDITOR"},
           {"list", 'l', Option::kNo, kHonoured, "", "print the crontab"},
           {"remove", 'r', Option::kNo, kHonoured, "", "remove the crontab and cancel its jobs"},
-          {"user", 'u', Option::kNeeded, kHonoured, "", "use this user's crontab; only for root"},
+          {"user", 'u', Option::kNeeded, kHonoured, "",
+           "list or remove this user's crontab (root only)"},
       },
       run_scrontab};
   command.words = "[FILE]";

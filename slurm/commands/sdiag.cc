@@ -90,18 +90,18 @@ int run_sdiag(const Given& given) {
 Command sdiag() {
   constexpr Option::Value kNo = Option::kNo;
   constexpr Effect kHarmless = Effect::kHarmless;
-  static constexpr char kNoCalls[] = "remote procedure calls are not listed";
+  static constexpr char kNoCalls[] = "sdiag prints no RPC statistics, so there is nothing to sort";
   return {"sdiag",
           {
-              {"all", 'a', kNo, kHarmless, "", "this is the default"},
-              {"cluster", 'M', Option::kNeeded, kHarmless, "", "there is one cluster"},
+              {"all", 'a', kNo, kHarmless, "", "all statistics are printed by default"},
+              {"cluster", 'M', Option::kNeeded, kHarmless, "", "XCE has only one cluster"},
               {"json", 0, kNo, Effect::kHonoured, "", "print JSON"},
               {"reset", 'r', kNo, Effect::kRefused, "",
-               "subtract an earlier reading; the counters restart with the scheduler"},
+               "the counters are reset only when the scheduler restarts"},
               {"sort-by-id", 'i', kNo, kHarmless, "", kNoCalls},
               {"sort-by-time", 't', kNo, kHarmless, "", kNoCalls},
               {"sort-by-time2", 'T', kNo, kHarmless, "", kNoCalls},
-              {"yaml", 0, kNo, Effect::kHonoured, "", "same as --json, which is valid YAML"},
+              {"yaml", 0, kNo, Effect::kHonoured, "", "same as --json (JSON is valid YAML)"},
           },
           run_sdiag};
 }

@@ -12,7 +12,7 @@ namespace {
 
 int run_seff(const Given& given) {
   constexpr const char* kLoadJobs = "slurm_load_jobs";
-  if (given.words.size() != 1) return complain("give one job ID");
+  if (given.words.size() != 1) return complain("specify exactly one job ID");
   const auto refs = parse_steps(given.words[0]);
   if (!refs.ok() || refs->size() != 1 || !refs->front().step.empty())
     return complain("Invalid job id: " + given.words[0]);

@@ -119,7 +119,7 @@ int read_question(const Given& given, Question* question) {
   read_look(given, question);
   // Either option overrides the other one's variable.
   if (given.has("all") && given.has("partition") && given.typed("all") == given.typed("partition"))
-    return complain("Conflicting options: give either --all or --partition");
+    return complain("Conflicting options: use either --all or --partition");
   if (!given.typed("all")) question->queues = cli::split_commas(given.text("partition"));
   for (std::string states : cli::split_commas(given.text("states"))) {
     std::replace(states.begin(), states.end(), '&', ',');
@@ -201,31 +201,34 @@ Command sinfo() {
   Command command{
       "sinfo",
       {
-          {"all", 'a', kNo, kHonoured, "ALL", "show all queues, which is the default"},
-          {"clusters", 'M', kNeeded, kHarmless, "", "there is one cluster"},
+          {"all", 'a', kNo, kHonoured, "ALL", "show all queues (the default)"},
+          {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
           {"dead", 'd', kNo, kHonoured, "", "only hosts that do not respond"},
-          {"exact", 'e', kNo, kHonoured, "", "group only hosts with identical values"},
-          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
-          {"format", 'o', kNeeded, kHonoured, "", "columns by letter: '%P %D'"},
-          {"Format", 'O', kNeeded, kHonoured, "", "columns by name: nodelist:20,cpus"},
-          {"hide", 0, kNo, kHarmless, "", "no queue is hidden"},
+          {"exact", 'e', kNo, kHonoured, "",
+           "group hosts on one line only if their configurations are identical"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%P %D'"},
+          {"Format", 'O', kNeeded, kHonoured, "",
+           "columns to print, by name, e.g. nodelist:20,cpus"},
+          {"hide", 0, kNo, kHarmless, "", "XCE has no hidden queues"},
           {"iterate", 'i', kNeeded, kHonoured, "", "repeat at this interval, in seconds"},
           {"json", 0, kNo, kHonoured, "", "print the hosts as JSON"},
           {"list-reasons", 'R', kNo, kHonoured, "", "print why hosts are down or drained"},
-          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"long", 'l', kNo, kHonoured, "", "print more columns"},
-          {"noconvert", 0, kNo, kHarmless, "", "sizes are in MiB"},
+          {"noconvert", 0, kNo, kHarmless, "", "sizes are always printed in MiB"},
           {"Node", 'N', kNo, kHonoured, "", "print one line per host and queue"},
-          {"nodes", 'n', kNeeded, kHonoured, "", "only these hosts: n[1-3]"},
+          {"nodes", 'n', kNeeded, kHonoured, "", "only these hosts, e.g. n[1-3]"},
           {"noheader", 'h', kNo, kHonoured, "", "omit the header"},
           {"partition", 'p', kNeeded, kHonoured, "PARTITION", "only these queues"},
           {"reservation", 'T', kNo, kHonoured, "", "list reservations instead of hosts"},
           {"responding", 'r', kNo, kHonoured, "", "only hosts that respond"},
-          {"sort", 'S', kNeeded, kHonoured, "SORT", "sort by these letters of --format: P,-t"},
-          {"states", 't', kNeeded, kHonoured, "", "only hosts in these states: idle,mix"},
+          {"sort", 'S', kNeeded, kHonoured, "SORT",
+           "sort by these --format letters (- for descending), e.g. P,-t"},
+          {"states", 't', kNeeded, kHonoured, "", "only hosts in these states, e.g. idle,mix"},
           {"summarize", 's', kNo, kHonoured, "", "print one line per queue"},
-          {"verbose", 'v', kNo, kHonoured, "", "print the options"},
-          {"yaml", 0, kNo, kHonoured, "", "same as --json, which is valid YAML"},
+          {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
+          {"yaml", 0, kNo, kHonoured, "", "same as --json (JSON is valid YAML)"},
       },
       run};
   command.variables = "SINFO_";

@@ -112,22 +112,24 @@ Command sprio() {
   Command command{
       "sprio",
       {
-          {"clusters", 'M', kNeeded, kHarmless, "", "there is one cluster"},
-          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
-          {"format", 'o', kNeeded, kHonoured, "", "columns by letter: '%i %Y'"},
+          {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%i %Y'"},
           {"jobs", 'j', kMay, kHonoured, "", "only these jobs"},
-          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"long", 'l', kNo, kHonoured, "", "print more columns"},
           {"noheader", 'h', kNo, kHonoured, "", "omit the header"},
-          {"norm", 'n', kNo, kHonoured, "", "print the factors as fractions"},
+          {"norm", 'n', kNo, kHonoured, "", "print the priority factors as normalized fractions"},
           {"partition", 'p', kNeeded, kHonoured, "", "only jobs in these queues"},
-          {"sibling", 0, kNo, kHarmless, "SIBLING", "there is one cluster"},
-          {"sort", 'S', kNeeded, kHonoured, "", "sort by these letters of --format: r,-Y"},
+          {"sibling", 0, kNo, kHarmless, "SIBLING", "XCE has only one cluster"},
+          {"sort", 'S', kNeeded, kHonoured, "",
+           "sort by these --format letters (- for descending), e.g. r,-Y"},
           {"user", 'u', kNeeded, kHonoured, "", "only jobs of these users"},
           {"users", 0, kNeeded, kHonoured, "", "same as --user"},
-          {"verbose", 'v', kNo, kHonoured, "", "print the options"},
+          {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
           {"weights", 'w', kNo, Effect::kRefused, "",
-           "jobs are ordered by queue priority, then QOS, job priority and fair share"},
+           "XCE has no priority weights: jobs are ordered by queue priority, then QOS, job "
+           "priority and fair share"},
       },
       run};
   command.variables = "SPRIO_";

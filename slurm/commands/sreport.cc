@@ -96,7 +96,7 @@ struct Report {
   const char* instead = "";  // of what XCE cannot tell
 };
 constexpr char kSizesOf[] = "cluster,account,size1,size2,size3,size4,size5,part";
-constexpr char kNoKeys[] = "there are no workload keys; see the reports by account";
+constexpr char kNoKeys[] = "XCE does not support workload keys (wckeys); use a report by account";
 constexpr Report kReports[] = {
     {"cluster", "Utilization", "Cluster Utilization",
      "cluster,allocated,down,planneddown,idle,planned,reported"},
@@ -110,7 +110,7 @@ constexpr Report kReports[] = {
     {"job", "SizesByAccountAndWcKey", "", "", Report::kCluster, kNoKeys},
     {"job", "SizesByWckey", "", "", Report::kCluster, kNoKeys},
     {"reservation", "Utilization", "", "", Report::kCluster,
-     "see scontrol show reservation: those that have ended are not kept"},
+     "XCE keeps no history of reservations; 'scontrol show reservation' lists the current ones"},
     {"user", "TopUsage", "Top 10 Users", "cluster,login,proper,accounts,used,energy",
      Report::kUsers},
 };
@@ -158,11 +158,13 @@ int read_option(const std::string& word, int64_t now_ms, Question* to) {
 
 int read_question(const Given& given, int64_t now_ms, Question* to) {
   const auto midnight = parse_when("today", now_ms), yesterday = parse_when("yesterday", now_ms);
-  if (!midnight.ok() || !yesterday.ok()) return complain("the time is not known");
+  if (!midnight.ok() || !yesterday.ok())
+    return complain("cannot determine the default report period");
   to->since_ms = *yesterday;
   to->until_ms = *midnight;
   if (given.words.size() < 2)
-    return complain("name a report: cluster utilization, user top, job sizesbyaccount");
+    return complain(
+        "specify a report, e.g. 'cluster utilization', 'user top' or 'job sizesbyaccount'");
   for (const Report& report : kReports)
     if (to->report == nullptr && begins_with(report.type, given.words[0]) &&
         begins_with(report.name, given.words[1]))
@@ -237,7 +239,7 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
 
 int run(const Given& given) {
   if (given.has("tres") && !same_name(given.text("tres"), "cpu"))
-    return complain("--tres: processors alone are reported; leave it out");
+    return complain("--tres: only cpu is supported");
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
   const auto facts = read_facts(**session);
@@ -271,17 +273,19 @@ Command sreport() {
   Command command{
       "sreport",
       {
-          {"all_clusters", 'a', kNo, kHarmless, "", "there is one cluster"},
-          {"cluster", 'M', kNeeded, kHarmless, "", "there is one cluster"},
-          {"federation", 0, kNo, kHarmless, "FEDERATION", "there is one cluster"},
-          {"local", 0, kNo, kHarmless, "LOCAL", "there is one cluster"},
+          {"all_clusters", 'a', kNo, kHarmless, "", "XCE has only one cluster"},
+          {"cluster", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
+          {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
-          {"parsable", 'p', kNo, kHonoured, "", "end each column with '|'"},
+          {"parsable", 'p', kNo, kHonoured, "",
+           "separate the columns with '|', and end each line with '|'"},
           {"parsable2", 'P', kNo, kHonoured, "", "separate the columns with '|'"},
-          {"quiet", 'Q', kNo, kHarmless, "", "only the report is printed"},
-          {"time", 't', kNeeded, kHonoured, "", "Seconds, Minutes, Hours, Percent, SecPer, ..."},
+          {"quiet", 'Q', kNo, kHarmless, "", "sreport prints no informational messages"},
+          {"time", 't', kNeeded, kHonoured, "",
+           "unit of time in the report, e.g. Seconds, Minutes, Hours or Percent"},
           {"tres", 'T', kNeeded, kHonoured, "TRES", "resource to report; only cpu is supported"},
-          {"verbose", 'v', kNo, kHonoured, "", "print the options"},
+          {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
       },
       run};
   command.variables = "SREPORT_";

@@ -115,24 +115,26 @@ int run(const Given& given) {
 Command sshare() {
   constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded;
   constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
-  return {"sshare",
-          {
-              {"accounts", 'A', kNeeded, kHonoured, "", "only these accounts"},
-              {"all", 'a', kNo, kHonoured, "", "show all users"},
-              {"clusters", 'M', kNeeded, kHarmless, "", "there is one cluster"},
-              {"format", 'o', kNeeded, kHonoured, "", "columns: account,rawusage%12"},
-              {"helpformat", 'e', kNo, kHonoured, "", "list the column names"},
-              {"long", 'l', kNo, kHonoured, "", "print more columns"},
-              {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
-              {"parsable", 'p', kNo, kHonoured, "", "end each column with '|'"},
-              {"parsable2", 'P', kNo, kHonoured, "", "separate the columns with '|'"},
-              {"partition", 'm', kNo, kHonoured, "", "add the Partition column, which is empty"},
-              {"user", 0, kNeeded, kHonoured, "", "same as --users"},
-              {"users", 'u', kNeeded, kHonoured, "", "only these users"},
-              {"Users", 'U', kNo, kHonoured, "", "omit the rows of accounts"},
-              {"verbose", 'v', kNo, kHonoured, "", "print the options"},
-          },
-          run};
+  return {
+      "sshare",
+      {
+          {"accounts", 'A', kNeeded, kHonoured, "", "only these accounts"},
+          {"all", 'a', kNo, kHonoured, "", "show all users"},
+          {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns to print, e.g. account,rawusage%12"},
+          {"helpformat", 'e', kNo, kHonoured, "", "list the column names that --format accepts"},
+          {"long", 'l', kNo, kHonoured, "", "print more columns"},
+          {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
+          {"parsable", 'p', kNo, kHonoured, "",
+           "separate the columns with '|', and end each line with '|'"},
+          {"parsable2", 'P', kNo, kHonoured, "", "separate the columns with '|'"},
+          {"partition", 'm', kNo, kHonoured, "", "add a Partition column (always empty in XCE)"},
+          {"user", 0, kNeeded, kHonoured, "", "same as --users"},
+          {"users", 'u', kNeeded, kHonoured, "", "only these users"},
+          {"Users", 'U', kNo, kHonoured, "", "show only users, not accounts"},
+          {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
+      },
+      run};
 }
 
 }  // namespace xce::slurm

@@ -47,9 +47,10 @@ Fields<JobRow> fields() {
 absl::Status read_usage(cli::Session& session, Job* job) {
   ASSIGN_OR_RETURN(
       const OutputChunk now,
-      session.read<OutputChunk>("cannot ask its host", [&](xcecli_ctx_t ctx, OutputChunk* to) {
-        return client::output(ctx, {job->id, Stream::kUsage}, to);
-      }));
+      session.read<OutputChunk>("cannot get the job's resource usage from its host",
+                                [&](xcecli_ctx_t ctx, OutputChunk* to) {
+                                  return client::output(ctx, {job->id, Stream::kUsage}, to);
+                                }));
   Usage usage;
   std::istringstream in(now.data);  // "cpu_ms 5 memory_kb 4096 peak_memory_kb 4100 processes 2"
   std::string name;
@@ -149,21 +150,23 @@ int run(const Given& given) {
 Command sstat() {
   constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded;
   constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
-  return {"sstat",
-          {
-              {"allsteps", 'a', kNo, kHonoured, "", "show all steps of the jobs"},
-              {"fields", 0, kNeeded, kHonoured, "", "same as --format"},
-              {"format", 'o', kNeeded, kHonoured, "", "columns: jobid,maxrss%12"},
-              {"helpformat", 'e', kNo, kHonoured, "", "list the column names"},
-              {"jobs", 'j', kNeeded, kHonoured, "", "these jobs and steps: 17,18.0"},
-              {"noconvert", 0, kNo, kHonoured, "", "do not convert sizes to larger units"},
-              {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
-              {"parsable", 'p', kNo, kHonoured, "", "end each column with '|'"},
-              {"parsable2", 'P', kNo, kHonoured, "", "separate the columns with '|'"},
-              {"pidformat", 'i', kNo, kHonoured, "", "print the hosts of the steps"},
-              {"verbose", 'v', kNo, kHarmless, "", "there are no further messages"},
-          },
-          run};
+  return {
+      "sstat",
+      {
+          {"allsteps", 'a', kNo, kHonoured, "", "show all steps of the jobs"},
+          {"fields", 0, kNeeded, kHonoured, "", "same as --format"},
+          {"format", 'o', kNeeded, kHonoured, "", "columns to print, e.g. jobid,maxrss%12"},
+          {"helpformat", 'e', kNo, kHonoured, "", "list the column names that --format accepts"},
+          {"jobs", 'j', kNeeded, kHonoured, "", "jobs and steps to show, e.g. 17,18.0"},
+          {"noconvert", 0, kNo, kHonoured, "", "do not convert sizes to larger units"},
+          {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
+          {"parsable", 'p', kNo, kHonoured, "",
+           "separate the columns with '|', and end each line with '|'"},
+          {"parsable2", 'P', kNo, kHonoured, "", "separate the columns with '|'"},
+          {"pidformat", 'i', kNo, kHonoured, "", "print the hosts that each step runs on"},
+          {"verbose", 'v', kNo, kHarmless, "", "sstat has no verbose output"},
+      },
+      run};
 }
 
 }  // namespace xce::slurm

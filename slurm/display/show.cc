@@ -162,14 +162,14 @@ absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& que
   constexpr size_t kLongest = (size_t{1} << 20) + 1;
   std::string answer(kLongest, '\0');
   RETURN_IF_ERROR(session
-                      .call("the scheduler does not answer",
+                      .call("the request to the scheduler failed",
                             [&](xcecli_ctx_t ctx) {
                               return xcecli_schedadmin(ctx, question.c_str(), answer.data(),
                                                        answer.size());
                             })
                       .status());
   Json json = Json::parse(answer.c_str(), nullptr, false);
-  if (json.is_discarded()) return absl::InternalError("the scheduler's answer makes no sense");
+  if (json.is_discarded()) return absl::InternalError("the scheduler's reply is not valid JSON");
   return json;
 }
 
@@ -193,7 +193,8 @@ int repeat(const Given& given, const std::function<int()>& show) {
   if (!given.has("iterate")) return show();
   int every_s = 0;
   if (!absl::SimpleAtoi(given.text("iterate"), &every_s) || every_s < 1)
-    return complain("--iterate=" + given.text("iterate") + ": write a number of seconds");
+    return complain("--iterate=" + given.text("iterate") +
+                    ": expected a positive number of seconds");
   for (;; cli::sleep_ms(std::min(every_s, 86400) * 1000))
     if (const int code = show(); code != 0) return code;
 }

@@ -210,7 +210,8 @@ absl::StatusOr<std::vector<ScriptLine>> foreign_lines(std::string_view script) {
   for (const Dialect* dialect : {&lsf, &pbs}) {
     ASSIGN_OR_RETURN(const auto lines, marked_lines(script, {dialect->mark}, kForeignCommands));
     if (!all.empty() && !lines.empty()) {  // a script is read in one dialect
-      all.push_back({lines[0].number, {}, "the #PBS lines, because there are #BSUB lines"});
+      all.push_back(
+          {lines[0].number, {}, "all #PBS lines, because the script also has #BSUB lines"});
       break;
     }
     for (const ScriptLine& line : lines) {
@@ -225,7 +226,7 @@ absl::StatusOr<std::string> insert_buffer_file(std::string_view script, std::str
   const auto directives = marked_lines(text, {"#BB", "#DW"}, INT_MAX);
   if (!directives.ok() || !directives->empty()) {
     return absl::InvalidArgumentError(
-        "--bbf: burst buffers are not supported; copy the files in the script");
+        "--bbf: burst buffers are not supported; copy the files from within the job script");
   }
   const size_t end = std::min(script.find('\n'), script.size());
   return std::string(script.substr(0, end)).append("\n").append(text).append(script.substr(end));

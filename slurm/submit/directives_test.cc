@@ -46,7 +46,7 @@ TEST(Directives, PbsMayJoinTasksPerNodeWithAPlus) {
 
 TEST(Directives, LsfLinesExcludePbsLines) {
   EXPECT_EQ(directives_text(foreign_lines("#PBS -N x\n#BSUB -n 2")),
-            "--ntasks=2|[the #PBS lines, because there are #BSUB lines]");
+            "--ntasks=2|[all #PBS lines, because the script also has #BSUB lines]");
 }
 
 TEST(BufferFile, GoesAfterTheFirstLineUnlessItAsksForABuffer) {

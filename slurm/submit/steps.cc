@@ -196,7 +196,8 @@ absl::StatusOr<std::vector<std::string>> programs_by_rank(
           (!all && (!absl::SimpleAtoi(range.substr(0, dash), &first) ||
                     !absl::SimpleAtoi(range.substr(dash == range.npos ? 0 : dash + 1), &last) ||
                     last < first)))
-        return absl::InvalidArgumentError("no ranks and program: " + line);
+        return absl::InvalidArgumentError(
+            "invalid --multi-prog line (expected task ranks and a program): " + line);
       const std::string program = absl::StrReplaceAll(
           parts[1], {{"%t", "$r"}, {"%o", absl::StrCat("$((r-", first, "+", before, "))")}});
       absl::StrAppend(

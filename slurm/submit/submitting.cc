@@ -50,8 +50,8 @@ absl::Status check_same_indices(cli::Session& session, JobId array,
   for (size_t i = 0; i < tasks.size(); ++i)
     if (tasks[i].id != array + i ||
         tasks[i].text != cli::format_job_id(tasks[i].id, array, indices[i]))
-      return absl::InvalidArgumentError(
-          absl::StrCat("aftercorr:", array, " needs two arrays that begin with the same indices"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "aftercorr:", array, " requires both job arrays to start with the same indices"));
   return absl::OkStatus();
 }
 
@@ -70,10 +70,11 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
       ASSIGN_OR_RETURN(const auto tasks, cli::resolve(session, {one.job}, &missing));
       for (const cli::Resolved& task : tasks) ids.push_back(task.id);
     } else {
-      const auto page = session.read<client::JobPage>(
-          "cannot look for a job to wait for", [&one](xcecli_ctx_t ctx, client::JobPage* out) {
-            return client::job(ctx, one.job.id, out);
-          });
+      const auto page =
+          session.read<client::JobPage>("cannot look up a job listed in --dependency",
+                                        [&one](xcecli_ctx_t ctx, client::JobPage* out) {
+                                          return client::job(ctx, one.job.id, out);
+                                        });
       if (!page.ok() && !absl::IsNotFound(page.status())) return page.status();
       if (page.ok() && !page->jobs.empty()) ids = {one.job.id};
     }
@@ -315,7 +316,8 @@ absl::StatusOr<JobId> submit(cli::Session& session, JobSpec job) {
   job.submit_key = "slurm";
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job.submit_key, "-", random());
   const int64_t busy_until = cli::steady_ms() + kBusyMs;
-  cli::set_interrupt_note("\ninterrupted: the job may be there all the same, see squeue --me\n");
+  cli::set_interrupt_note(
+      "\ninterrupted: the job may have been submitted anyway; check with squeue --me\n");
   bool in_doubt = false;  // an earlier attempt may have created the job
   while (true) {
     Result result;
@@ -333,7 +335,7 @@ absl::StatusOr<JobId> submit(cli::Session& session, JobSpec job) {
     if (!busy && !absl::IsUnavailable(status) && !absl::IsUnknown(status)) {
       if (!in_doubt) return status;
       return absl::UnknownError(absl::StrCat(
-          status.message(), "; an earlier attempt may have created the job, see squeue --me"));
+          status.message(), "; the job may have been submitted anyway, so check with squeue --me"));
     }
     cli::sleep_ms(kPauseMs);
   }

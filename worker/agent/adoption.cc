@@ -33,8 +33,9 @@ void Supervisor::adopt_jobs() {
   for (const auto& [key, state] : launches) {
     if (!handled.insert(key).second) continue;
     step(Found{key, Phase::kLaunching, state.start_reported, state.suspend_reported, "", ""});
-    step(Vanished{key, wall_ms(), JobState::kLost,
-                  absl::StrCat("its directory on host ", options_.host, " is gone")});
+    step(
+        Vanished{key, wall_ms(), JobState::kLost,
+                 absl::StrCat("the job's directory on host ", options_.host, " no longer exists")});
   }
 }
 
@@ -65,7 +66,7 @@ void Supervisor::adopt(Key key, const std::map<Key, Outbox::LaunchState>& launch
   if (spec.ok())
     found.part_of = job_of_step(spec->job);
   else if (known)
-    spdlog::error("{}: job {} was recovered from its status file only, without its CPU binding",
+    spdlog::error("{}; job {} was recovered from its status file, but its CPU binding is unknown",
                   std::string(spec.status().message()), key.job);
   if (known) {
     found.start_reported = launch->second.start_reported;
@@ -82,8 +83,9 @@ void Supervisor::adopt(Key key, const std::map<Key, Outbox::LaunchState>& launch
       tracks_[key] = Track{};
       to_ask_.push_back(key);
     } else {
-      step(Vanished{key, wall_ms(), JobState::kLost,
-                    absl::StrCat("host ", options_.host, " was restarted while it ran")});
+      step(Vanished{
+          key, wall_ms(), JobState::kLost,
+          absl::StrCat("host ", options_.host, " was restarted while the job was running")});
     }
     return;
   }
@@ -114,7 +116,8 @@ void Supervisor::adopt(Key key, const std::map<Key, Outbox::LaunchState>& launch
     look_at(key, true);
     return;
   }
-  spdlog::info("job {} (attempt {}) is still running under its shepherd", key.job, key.attempt);
+  spdlog::info("job {} (attempt {}) is still running; the worker has resumed monitoring it",
+               key.job, key.attempt);
   if (status.started && status.started->boot_id == boot_id_ &&
       start_ticks(status.started->shepherd_pid) == status.started->shepherd_start_ticks) {
     watch(key, status.started->shepherd_pid);

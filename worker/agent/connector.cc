@@ -54,7 +54,7 @@ void Connector::event(Index, Push push) {
   if (auto* job = std::get_if<Job>(event))
     supervisor_->observe(std::move(*job));
   else if (const auto* removed = std::get_if<JobRemoved>(event))
-    supervisor_->disown_all(removed->id, "the controller has forgotten it");
+    supervisor_->disown_all(removed->id, "the controller has deleted the job's record");
   else if (const auto* applied = std::get_if<OutboxApplied>(event); applied && reflector_.in_step())
     supervisor_->confirm(applied->seq);  // else it may overtake a join's answer; hello confirms it
 }
@@ -98,10 +98,9 @@ int Connector::check_cluster(const xce_hello_t& hello) {
     if (restored == 0) {
       spdlog::error(
           "this worker's data directory belongs to cluster {}, but the controllers belong to "
-          "cluster {}, which does not know it. Give this worker another --data-dir, or remove the "
-          "old directory once its jobs have ended. If that cluster was restored from a backup "
-          "older than this worker, "
-          "remove {}; jobs that are not in the backup are then killed",
+          "cluster {}. Use a different --data-dir, or remove the old directory once its jobs have "
+          "ended. If the cluster was restored from a backup made before this worker joined, remove "
+          "{}; jobs that are not in the backup are then killed",
           known, hello.cluster_id, file);
       if (on_fatal_) on_fatal_();
       return -ECANCELED;
@@ -109,8 +108,8 @@ int Connector::check_cluster(const xce_hello_t& hello) {
   }
   if (known != 0 && known != hello.cluster_id)
     spdlog::warn(
-        "cluster {} was restored from a backup, as cluster {}: this worker now belongs to that "
-        "cluster",
+        "cluster {} was restored from a backup and is now cluster {}; this worker has joined the "
+        "restored cluster",
         known, hello.cluster_id);
   cluster_ = hello.cluster_id;
   if (known != cluster_ && !file.empty()) remember_cluster(hello);
@@ -122,7 +121,7 @@ void Connector::remember_cluster(const xce_hello_t& hello) {
   if (const absl::Status written = write_new_file(options_.cluster_id_file, text, 0644);
       !written.ok())
     spdlog::warn(
-        "{}: the cluster ID was not saved, so this worker may not recognize its cluster after a "
+        "{}; the cluster ID was not saved, so this worker may not recognize its cluster after a "
         "restart",
         std::string(written.message()));
 }
@@ -188,18 +187,19 @@ int Connector::settle_unlisted(Key key) {
   const int status = link_->job(key.job, &found);
   if (status < 0 && status != -E_XCE_NOENT) return status;
   if (found.jobs.empty()) {
-    supervisor_->disown(key, "the controller does not know it");
+    supervisor_->disown(key, "the controller has no record of the job");
     return 0;
   }
   Job& job = found.jobs[0];
   if (!has_hosts(job.state)) {
-    supervisor_->disown(key, absl::StrCat("the controller counts it as ", name_of(job.state)));
+    supervisor_->disown(key,
+                        absl::StrCat("the controller reports the job as ", name_of(job.state)));
   } else if (job.attempt != key.attempt) {
-    supervisor_->disown(key, absl::StrCat("the controller is at attempt ", job.attempt));
+    supervisor_->disown(key, absl::StrCat("the job's current attempt is ", job.attempt));
   } else if (std::none_of(job.allocs.begin(), job.allocs.end(), [this](const Alloc& alloc) {
                return alloc.host == options_.host.name;
              })) {
-    supervisor_->disown(key, "the controller runs it on another host");
+    supervisor_->disown(key, "the controller has assigned the job to another host");
   } else {
     supervisor_->observe(std::move(job));
   }

@@ -31,7 +31,7 @@ void GpuInventory::scan() {
       instances_.empty() ? cards_ : split_mig_cards(cards_, nvidia_smi_, root_);
   const std::string error(split.status().message());
   if (!split.ok() && error != error_)
-    spdlog::warn("no GPUs are offered until the MIG instances are known: {}", error);
+    spdlog::warn("cannot list the MIG instances, so this host offers no GPUs for now: {}", error);
   error_ = error;
   found_ = split.value_or(std::vector<Gpu>());  // beside MIG instances, cards need UUIDs too
 }

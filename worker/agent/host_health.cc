@@ -30,8 +30,8 @@ void HostHealth::look(int64_t now_ms, const std::string& of_site) {
   full_ = free_mb < needed;
   if (now_ms >= failure_until_ms_) failure_.clear();
   if (full_)
-    fault_ = absl::StrCat("its data directory ", data_dir_, " has less than ", options_.min_free_mb,
-                          " MiB free: free space there");
+    fault_ = absl::StrCat("the worker's data directory ", data_dir_, " has less than ",
+                          options_.min_free_mb, " MiB of free disk space");
   else
     fault_ = failure_.empty() ? of_site : failure_;
 }
@@ -47,8 +47,8 @@ void HostHealth::launch_failed(const std::string& user, uint64_t job, int64_t no
   failed_users_.insert(user);
   if (++launch_failures_ < options_.max_launch_failures || failed_users_.size() < 2) return;
   // Every user can read the drain reason, so it does not quote the job's own error.
-  failed(absl::StrCat(launch_failures_, " jobs of ", failed_users_.size(),
-                      " users in a row failed to start; the last was job ", job),
+  failed(absl::StrCat(launch_failures_, " consecutive jobs from ", failed_users_.size(),
+                      " users failed to start; the last was job ", job),
          now_ms);
   failure_until_ms_ = now_ms + options_.launch_failure_drain_ms;
   launch_succeeded();  // counts from zero after the drain

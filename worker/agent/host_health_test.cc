@@ -20,7 +20,7 @@ TEST(LaunchFailures, OfSeveralUsersDrainTheHostForAWhile) {
   EXPECT_EQ(health.fault(), "");
   health.launch_failed("ann", 3, 0);
   health.look(59'999);
-  EXPECT_EQ(health.fault(), "3 jobs of 2 users in a row failed to start; the last was job 3");
+  EXPECT_EQ(health.fault(), "3 consecutive jobs from 2 users failed to start; the last was job 3");
   health.look(60'000);
   health.launch_failed("bob", 4, 60'000);
   EXPECT_EQ(health.fault(), "");

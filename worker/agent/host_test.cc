@@ -76,7 +76,8 @@ TEST_F(AgentTest, AFullDataDiskDrainsTheHostAndGivesJobsBack) {
   daemon_->link.dispatch(16, 1, until("stop"), data_);
   ASSERT_TRUE(reaches(16, JobState::kRunning));
   free_mb_ = 3;
-  ASSERT_TRUE(eventually([&] { return told_fault().find("MiB free") != std::string::npos; }));
+  ASSERT_TRUE(
+      eventually([&] { return told_fault().find("MiB of free disk space") != std::string::npos; }));
   daemon_->link.dispatch(17, 1, {"sh", "-c", "echo x >> ran2"}, data_);
   ASSERT_TRUE(reaches(17, JobState::kPending));  // as the report says: it waits again
   EXPECT_EQ(reports(17), "X");
@@ -135,7 +136,8 @@ TEST_F(AgentTest, AfterARebootItsJobsAreLostAndNoProcessIsMistaken) {
   start();
   for (const JobId id : {JobId{17}, JobId{18}}) {
     EXPECT_TRUE(reaches(id, JobState::kLost));
-    EXPECT_NE(message(id).find("was restarted while it ran"), std::string::npos) << message(id);
+    EXPECT_NE(message(id).find("was restarted while the job was running"), std::string::npos)
+        << message(id);
   }
   EXPECT_NE(start_ticks(stranger), 0u);
   EXPECT_EQ(read_small_file(data_ + "/ran"), "x\nx\n") << "neither was started again";
@@ -190,7 +192,8 @@ TEST_F(AgentTest, AKillReachesAJobWhoseDirectoryIsGone) {
   std::system(("rm -rf " + data_ + "/jobs/17.1").c_str());
   daemon_->link.wish(17, Desired::kKill);
   ASSERT_TRUE(reaches(17, JobState::kLost));
-  EXPECT_NE(message(17).find("removed while it ran"), std::string::npos) << message(17);
+  EXPECT_NE(message(17).find("removed while the job was running"), std::string::npos)
+      << message(17);
 }
 
 }  // namespace

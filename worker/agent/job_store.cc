@@ -107,19 +107,20 @@ void remove_directory(const std::string& path) {
 std::string refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
                     const UserOnHost& user) {
   const std::string who =
-      absl::StrCat("host ", host, " does not run jobs of ", spec.user, " (user ", spec.uid, ")");
+      absl::StrCat("host ", host, " refuses jobs from ", spec.user, " (UID ", spec.uid, ")");
   if (user.name.empty())
-    return absl::StrCat(who, ": it has no user with that UID; its administrator can add one");
+    return absl::StrCat(who,
+                        ": no user on the host has this UID; ask an administrator to add the user");
   if (user.name != spec.user)
-    return absl::StrCat(who, ": on that host the UID belongs to ", user.name,
-                        "; its administrator can make UIDs the same on all hosts");
+    return absl::StrCat(who, ": on that host, the UID belongs to ", user.name,
+                        "; ask an administrator to make UIDs the same on all hosts");
   if (spec.uid == 0 && !settings.allow_root_jobs)
     return absl::StrCat(who,
-                        ": submit as another user, or have its administrator start xcecd with ",
+                        "; submit as another user, or ask an administrator to start xcecd with ",
                         "--allow-root-jobs");
   if (spec.uid != 0 && spec.uid < settings.min_uid)
-    return absl::StrCat(who, ": the lowest UID allowed there is ", settings.min_uid,
-                        "; its administrator can lower it (xcecd --min-uid)");
+    return absl::StrCat(who, ": the lowest UID allowed on that host is ", settings.min_uid,
+                        "; ask an administrator to lower xcecd's --min-uid");
   return "";
 }
 

@@ -67,7 +67,7 @@ TEST_F(JobsAs, RootIsRefusedUnlessAllowed) {
             std::string::npos);
   settings.allow_root_jobs = true;
   EXPECT_EQ(refusal(settings, "n1", spec, person(0, "root")), "");
-  EXPECT_NE(refusal(settings, "n1", spec, person(0, "")).find("no user with that UID"),
+  EXPECT_NE(refusal(settings, "n1", spec, person(0, "")).find("no user on the host has this UID"),
             std::string::npos);
 }
 
@@ -82,7 +82,8 @@ class JobsInPam : public JobsAs {
 TEST_F(JobsInPam, WithoutTheSessionThatIsConfiguredNoJobRuns) {
   dispatch(17, "ann", geteuid());
   EXPECT_TRUE(reaches(17, JobState::kFailed));
-  EXPECT_NE(message(17).find("no PAM session for ann"), std::string::npos) << message(17);
+  EXPECT_NE(message(17).find("cannot open a PAM session for ann"), std::string::npos)
+      << message(17);
 }
 
 TEST_F(JobsAs, NameServicesThatHangDelayNobodyElseAndGiveTheJobBack) {

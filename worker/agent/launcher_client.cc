@@ -74,7 +74,7 @@ absl::Status LauncherClient::start() {
   if (error != 0) {
     close(fds[0]);
     return absl::NotFoundError(absl::StrCat("cannot run ", binary_, ": ", std::strerror(error),
-                                            "; give its path with --shepherd"));
+                                            "; specify its path with --shepherd"));
   }
   fd_ = fds[0];
   pid_ = pid;
@@ -82,8 +82,9 @@ absl::Status LauncherClient::start() {
     if (enter_cgroups({cgroup + "/cgroup.procs"}, pid)) continue;
     const std::string cause = std::strerror(errno);
     stop();
-    return absl::UnavailableError(absl::StrCat("cannot move the launcher into ", cgroup, ": ",
-                                               cause, "; see systemctl status xce-jobs"));
+    return absl::UnavailableError(absl::StrCat("cannot move the job launcher process into cgroup ",
+                                               cgroup, ": ", cause,
+                                               "; see systemctl status xce-jobs"));
   }
   return absl::OkStatus();
 }
@@ -95,8 +96,9 @@ absl::Status LauncherClient::ask(Key key) {
     return absl::OkStatus();
   }
   if (errno == EAGAIN || errno == ENOBUFS)
-    return absl::ResourceExhaustedError("the launcher is busy");
-  return absl::UnavailableError(absl::StrCat("the launcher is gone: ", std::strerror(errno)));
+    return absl::ResourceExhaustedError("the job launcher process is busy");
+  return absl::UnavailableError(
+      absl::StrCat("lost the connection to the job launcher process: ", std::strerror(errno)));
 }
 
 bool LauncherClient::read_answers(std::vector<Answer>* out) {

@@ -29,7 +29,7 @@ void Supervisor::renew_now(const RenewLease& renewal) {
     lease.epoch = (uint64_t{random()} << 32) | random() | 1;
   }
   if (!write_lease(options_.data_dir, lease)) {
-    spdlog::error("the lease in {} cannot be written: {}; jobs with --requeue will be stopped",
+    spdlog::error("cannot write the lease file in {}: {}; jobs with --requeue will be stopped",
                   options_.data_dir, std::strerror(errno));
     return;
   }
@@ -65,8 +65,9 @@ bool Supervisor::end_put_off(Key key) {
 void Supervisor::put_off(const Launch& launch) {
   // Given back only once nobody sends jobs here any more: it would just come back.
   if (!health_.fault().empty() && !told_fault_.empty()) {
-    step(GivenBack{launch.key, wall_ms(),
-                   absl::StrCat("host ", options_.host, " could not start it: ", health_.fault())});
+    step(GivenBack{
+        launch.key, wall_ms(),
+        absl::StrCat("host ", options_.host, " could not start the job: ", health_.fault())});
     return;
   }
   put_off_.push_back(launch);

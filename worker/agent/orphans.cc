@@ -43,8 +43,8 @@ void Supervisor::end_orphans() {
       any = true;
       if (told.insert(process.job_dir_name).second)
         spdlog::warn(
-            "orphan: job {} runs here (process {}), but this worker's data directory has no record "
-            "of it; killing it",
+            "killing orphaned job {} (process {}): this worker's data directory has no record of "
+            "it",
             process.job_dir_name, process.pid);
       const pid_t shepherd = shepherd_above(process.pid, options_.data_dir);
       if (shepherd == 0 || passed_ms > kOrderlyMs) {

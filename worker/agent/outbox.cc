@@ -50,9 +50,10 @@ absl::Status failed(const char* to, const std::string& path) {
 }
 
 absl::Status damaged(const std::string& path, const std::string& where) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      path, " is damaged ", where,
-      ": move this file away and start again; job results that were not yet reported are lost"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(path, " is damaged ", where,
+                   "; move this file away and restart the worker (job results that were not yet "
+                   "reported will be lost)"));
 }
 
 }  // namespace

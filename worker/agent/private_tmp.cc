@@ -50,7 +50,7 @@ void delete_in_background(const std::string& path) {
         run_site_command({"/bin/rm", "-rf", "--one-file-system", path}, "", {}, kDeletionLimit);
     if (!end.failure.empty()) spdlog::warn("cannot delete {}: {}", path, end.failure);
   });
-  if (!started) spdlog::warn("cannot delete {} now; retrying when the worker restarts", path);
+  if (!started) spdlog::warn("cannot delete {} now; will retry when the worker restarts", path);
 }
 
 }  // namespace
@@ -67,7 +67,7 @@ absl::Status PrivateTmp::create(Key job, bool script_is_elsewhere) {
       make_directory(path + kPrivateTmp, 01777) && mount_shm(path))
     return absl::OkStatus();
   return absl::UnavailableError(
-      absl::StrCat("cannot create the private /tmp ", path, ": ", std::strerror(errno)));
+      absl::StrCat("cannot create the job's private /tmp in ", path, ": ", std::strerror(errno)));
 }
 
 void PrivateTmp::remove(Key job) {

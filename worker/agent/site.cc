@@ -66,7 +66,7 @@ Site::Site(Settings settings, const std::string& data_dir)
     : state_(std::make_shared<State>(std::move(settings), data_dir + "/site")) {
   absl::MutexLock lock(&state_->mutex);
   if (!state_->settings.health_check.empty())
-    state_->illness = "its health check has not ended yet";
+    state_->illness = "the host's first health check has not finished yet";
 }
 
 Site::~Site() {
@@ -91,7 +91,7 @@ bool Site::State::ended(Key job, bool epilog, const std::string& why) {
     failure = absl::StrCat(epilog ? "epilog" : "prolog", " of job ", job.job, ": ", why);
     failure_until_ms = monotonic_ms() + settings.distrust_ms;
   } else if (!epilog && std::rename((file(job) + kNotDone).c_str(), file(job).c_str()) != 0) {
-    spdlog::warn("cannot write {}: the prolog will run again if the worker restarts", file(job));
+    spdlog::warn("cannot write {}; the prolog will run again if the worker restarts", file(job));
   }
   const bool epilog_due = prologs.ended(job, why.empty());
   if (!prologs.knows(job)) {
@@ -121,7 +121,8 @@ void Site::run(const std::shared_ptr<State>& state, Key job, bool epilog) {
     if (run_one(epilog)) run_one(true);
     state->tell_news();
   });
-  if (!runs && state->ended(job, epilog, "no thread can be made now")) state->ended(job, true, "");
+  if (!runs && state->ended(job, epilog, "cannot create a thread to run the program"))
+    state->ended(job, true, "");
 }
 
 bool Site::prepare(Key job, const ShepherdSpec& given) {
@@ -137,7 +138,7 @@ bool Site::prepare(Key job, const ShepherdSpec& given) {
     std::ofstream out(state_->file(job) + kNotDone, std::ios::binary);
     out << encode_spec(spec);
     if (!out.flush())
-      spdlog::warn("cannot write {}: if the worker crashes now, the job's epilog will not run",
+      spdlog::warn("cannot write {}; if the worker crashes now, the job's epilog will not run",
                    state_->file(job));
     state_->environments[job] = environment_of(std::move(spec));
   }

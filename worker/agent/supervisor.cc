@@ -123,7 +123,7 @@ void Supervisor::stop() {
   stopping_ = true;
   const uint64_t one = 1;
   if (write(wake_fd_, &one, sizeof one) < 0)
-    spdlog::error("cannot wake the supervisor: {}", std::strerror(errno));
+    spdlog::error("cannot wake the worker's job supervisor thread: {}", std::strerror(errno));
 }
 
 void Supervisor::post(Input input) {
@@ -132,7 +132,7 @@ void Supervisor::post(Input input) {
   if (inputs_.size() != 1) return;  // it has been woken already
   const uint64_t one = 1;
   if (write(wake_fd_, &one, sizeof one) < 0)
-    spdlog::error("cannot wake the supervisor: {}", std::strerror(errno));
+    spdlog::error("cannot wake the worker's job supervisor thread: {}", std::strerror(errno));
 }
 
 void Supervisor::observe(Job job) { post(Event(Observed{std::move(job)})); }
@@ -312,7 +312,7 @@ void Supervisor::step(const Event& event) {
 
 void Supervisor::act(const Action& action) {
   if (auto* l = std::get_if<Launch>(&action)) {
-    spdlog::debug("job {} (attempt {}) is launched", l->key.job, l->key.attempt);
+    spdlog::debug("launching job {} (attempt {})", l->key.job, l->key.attempt);
     launch(*l);
   } else if (auto* send = std::get_if<Send>(&action)) {
     const Report& report = send->report;
@@ -413,8 +413,9 @@ void Supervisor::handle_answers() {
       if (track->second.started) begin_watching(answer.key);
     } else if (!answer.launched_before) {
       host_failed(answer.error);
-      step(GivenBack{answer.key, wall_ms(),
-                     absl::StrCat("host ", options_.host, " could not start it: ", answer.error)});
+      step(GivenBack{
+          answer.key, wall_ms(),
+          absl::StrCat("host ", options_.host, " could not start the job: ", answer.error)});
     }
   }
   if (!there) restart_launcher();
@@ -516,8 +517,9 @@ void Supervisor::exited(Key key, const StatusExit& exit, bool started) {
   const Exited event = exited_event(key, exit);
   if (event.outcome == JobState::kPending) {
     host_failed(exit.message);
-    step(GivenBack{key, exit.time_ms,
-                   absl::StrCat("host ", options_.host, " could not start it: ", exit.message)});
+    step(GivenBack{
+        key, exit.time_ms,
+        absl::StrCat("host ", options_.host, " could not start the job: ", exit.message)});
     return;
   }
   if (!started && event.why == Why::kLaunch) {
@@ -529,8 +531,9 @@ void Supervisor::exited(Key key, const StatusExit& exit, bool started) {
 // A shepherd that was killed: its job goes too, as nobody is left to watch it.
 void Supervisor::vanished(Key key, const Status& status) {
   if (status.started && status.started->boot_id != boot_id_) {
-    step(Vanished{key, wall_ms(), JobState::kLost,
-                  absl::StrCat("host ", options_.host, " was restarted while it ran")});
+    step(
+        Vanished{key, wall_ms(), JobState::kLost,
+                 absl::StrCat("host ", options_.host, " was restarted while the job was running")});
     return;
   }
   if (status.started) {
@@ -541,11 +544,12 @@ void Supervisor::vanished(Key key, const Status& status) {
         signal_process(member, SIGKILL, [&] { return getsid(member) == pid; });
     }
   }
-  vanishing_[key] = {store_.launched(key)
-                         ? "the process that watches it (its shepherd) was killed"
-                         : absl::StrCat("its directory on host ", options_.host,
-                                        " was removed while it ran, so its exit status is unknown"),
-                     monotonic_ms() + kVanishingMs, cgroups_of(key)};
+  vanishing_[key] = {
+      store_.launched(key)
+          ? "the job's supervising process (xce_shepherd) was killed"
+          : absl::StrCat("the job's directory on host ", options_.host,
+                         " was removed while the job was running, so its exit status is unknown"),
+      monotonic_ms() + kVanishingMs, cgroups_of(key)};
 }
 
 void Supervisor::look_at_all() {

@@ -89,7 +89,7 @@ absl::StatusOr<UserOnHost> look_up_user(const std::string& name) {
   std::vector<char> buffer(65536);
   const int error = getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
   if (found == nullptr)
-    return absl::NotFoundError(absl::StrCat("this host has no user ", name,
+    return absl::NotFoundError(absl::StrCat("no such user on this host: ", name,
                                             error == 0 ? "" : absl::StrCat(": ", strerror(error))));
   return from_entry(found->pw_uid, found->pw_gid, 0, found);
 }
@@ -150,8 +150,9 @@ std::optional<absl::StatusOr<UserOnHost>> UserDirectory::find(uint32_t uid, uint
   // An older answer serves while the name services are asked anew, or are away.
   if (good && age < kKeptMs) return entry.answer;
   if (now - entry.wanted_ms < state_->deadline_ms) return std::nullopt;
-  return absl::UnavailableError(absl::StrCat("this host's name service has not answered for user ",
-                                             uid, " within ", state_->deadline_ms / 1000, " s"));
+  return absl::UnavailableError(absl::StrCat("the lookup of user ", uid,
+                                             " in this host's name service timed out after ",
+                                             state_->deadline_ms / 1000, " s"));
 }
 
 absl::StatusOr<UserOnHost> UserDirectory::wait(uint32_t uid, uint32_t gid) {

@@ -84,7 +84,7 @@ void Lifecycle::observe_known(Key key, LocalJob* local, const Job& job, Actions*
   local->modify_index = job.modify_index;
   if (local->phase == Phase::kEnded) return;
   if (!has_hosts(job.state)) {
-    orphan(key, local, std::string("the controller counts it as ") + name_of(job.state), out);
+    orphan(key, local, std::string("the controller reports the job as ") + name_of(job.state), out);
     return;
   }
   if (local->orphan) return;
@@ -131,10 +131,11 @@ void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
     Report report = report_of(key, NotifyKind::kFail, now_ms);
     report.outcome = JobState::kLost;
     report.why = Why::kHostLost;
-    report.message = "lost on host " + host_ +
-                     ": its worker has no record of this attempt (was its data directory removed?)";
-    out->push_back(
-        Note{true, words(key) + " should be running here, but is unknown: reported as lost"});
+    report.message =
+        "lost on host " + host_ +
+        ": the worker has no record of this attempt (was the worker's data directory removed?)";
+    out->push_back(Note{true, words(key) + " should be running on this host, but the worker has no "
+                                           "record of it; reporting it as lost"});
     end(key, &jobs_.emplace(key, local).first->second, report, out);
     return;
   }
@@ -142,7 +143,8 @@ void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
   if (job.desired == Desired::kKill || too_late) {
     Report report = report_of(key, NotifyKind::kFail, now_ms);
     report.outcome = JobState::kKilled;
-    report.message = too_late ? "its job ended before it started" : "killed before it started";
+    report.message =
+        too_late ? "the job ended before this step started" : "killed before it started";
     end(key, &jobs_.emplace(key, local).first->second, report, out);
     return;
   }
@@ -170,7 +172,7 @@ void Lifecycle::orphan(Key key, LocalJob* local, const std::string& why, Actions
   local->wanted = Desired::kKill;
   local->wanted_signal = 0;
   out->push_back(
-      Note{true, words(key) + " is no longer assigned to this host (" + why + "): killing it"});
+      Note{true, words(key) + " is no longer assigned to this host (" + why + "); killing it"});
   abandon(key, local, out);
 }
 
@@ -205,7 +207,8 @@ void Lifecycle::end_steps(Key job, Actions* out) {
     local.orphan = true;
     local.wanted = Desired::kKill;
     local.wanted_signal = kSignalKill;
-    out->push_back(Note{false, words(key) + " is killed: its " + words(job) + " has ended"});
+    out->push_back(Note{
+        false, "killing " + words(key) + ": it is a step of " + words(job) + ", which has ended"});
     align(key, &local, out);
   }
 }
@@ -400,7 +403,7 @@ void Lifecycle::on(const GivenBack& event, int64_t, Actions* out) {
   Report report = report_of(event.key, NotifyKind::kFail, event.time_ms);
   report.outcome = JobState::kPending;
   report.message = event.message;
-  out->push_back(Note{true, words(event.key) + " is given back: " + event.message});
+  out->push_back(Note{true, words(event.key) + " was returned to the queue: " + event.message});
   end(event.key, &it->second, std::move(report), out);
 }
 

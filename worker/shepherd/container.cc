@@ -129,7 +129,7 @@ absl::StatusOr<std::string> named_root(const ShepherdSpec& spec, const JobOption
   const std::string dir = absl::StrCat(store, "/", name);
   RETURN_IF_ERROR(make_own_directory(store));
   absl::Status missing = absl::NotFoundError(
-      absl::StrCat("there is no container named ", name, "; give an image to create it"));
+      absl::StrCat("there is no container named ", name, "; specify an image to create it"));
   if (image.empty() && !is_directory(dir)) return missing;
   RETURN_IF_ERROR(make_own_directory(dir));
   const UniqueFd lock(open((dir + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
@@ -137,8 +137,9 @@ absl::StatusOr<std::string> named_root(const ShepherdSpec& spec, const JobOption
   if (!is_directory(dir + "/rootfs"))
     RETURN_IF_ERROR(image.empty() ? missing : unpack(runtime, image, dir, env));
   if (!image.empty() && read_small_file(dir + "/image") != image) {
-    return absl::AlreadyExistsError(absl::StrCat(
-        "the container ", name, " was made from another image; use another name or delete ", dir));
+    return absl::AlreadyExistsError(
+        absl::StrCat("the container ", name,
+                     " was created from a different image; use another name or delete ", dir));
   }
   return dir + "/rootfs";
 }
@@ -172,7 +173,8 @@ absl::StatusOr<std::vector<ContainerMount>> mounts_of(const JobOptions& options,
   std::vector<ContainerMount> mounts;
   if (options.container_mount_home) {
     const std::string home = variable_or_empty(env, "HOME");
-    if (home.empty()) return absl::FailedPreconditionError("cannot mount HOME, which is not set");
+    if (home.empty())
+      return absl::FailedPreconditionError("cannot mount the home directory: HOME is not set");
     mounts.push_back({home, home});
   }
   // PMIx has its socket there. Apptainer mounts /tmp and /var/tmp anyway.
@@ -254,7 +256,7 @@ absl::Status wrap_in_container(const ShepherdSpec& spec, Strings* words, Strings
   if (spec.job.spec.options->launch == Launch::kTasks) {  // after the options of xce_step
     command = std::find(words->begin(), words->end(), "--");
     if (command == words->end() || ++command == words->end())
-      return absl::InvalidArgumentError("there is no command after --");
+      return absl::InvalidArgumentError("missing command after --");
     add_mpi_defaults(env);
   }
   ASSIGN_OR_RETURN(Container container, resolve_container(spec, env));

@@ -119,7 +119,7 @@ int start_jobs_unit(const std::string& runtime_dir) {
   const pid_t keeper = fork();
   if (keeper == 0) keep(unit);
   if (keeper < 0) {
-    std::perror("xce_shepherd: cannot start the keeper");
+    std::perror("xce_shepherd: cannot start the main process of xce-jobs.service");
     return 1;
   }
   return write_file(runtime_dir + kKeeperPidFile, std::to_string(keeper) + "\n") ? 0 : 1;

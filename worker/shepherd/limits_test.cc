@@ -210,7 +210,8 @@ TEST_F(ShepherdTest, TheNumberOfProcessesIsLimitedByLooking) {
   spec_.max_processes = 5;
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_NE(exit.message.find("more than the 5 processes"), std::string::npos) << exit.message;
+  EXPECT_NE(exit.message.find("exceeded this host's limit of 5 processes"), std::string::npos)
+      << exit.message;
 }
 
 TEST_F(ShepherdTest, WithinItsLimitsAJobIsLeftAlone) {

@@ -15,11 +15,11 @@ namespace xce::worker {
 namespace {
 
 constexpr char kNotOpened[] =
-    "it had not started: its input and output were still being opened (a FIFO that nobody reads, "
-    "or an unreachable file server?)";
+    "the job never started because opening its input or output blocked (check for a FIFO with no "
+    "reader or an unreachable file server)";
 constexpr char kNoSessionYet[] =
-    "it had not started: its PAM session, its input or its output were still being opened (a PAM "
-    "module that hangs, a FIFO that nobody reads, or an unreachable file server?)";
+    "the job never started because opening its PAM session, input or output blocked (check for a "
+    "hung PAM module, a FIFO with no reader or an unreachable file server)";
 
 // "" or, when the file system of that output file is full, "cannot write FILE: No space left on
 // device". `root`: for a writer who may use what is reserved for root.
@@ -29,7 +29,7 @@ std::string full_disk_message(const std::string& file, bool root) {
   if (fs.f_blocks == 0 || (root ? fs.f_bfree : fs.f_bavail) > 0)
     return "";  // devices such as /dev/null have no blocks at all
   return "cannot write " + file +
-         ": No space left on device; free space there or submit with another output file";
+         ": No space left on device; free some disk space or submit with another output file";
 }
 
 // A file server that is away does not keep the job from its end.
@@ -77,8 +77,8 @@ void decide(const ShepherdSpec& spec, const Course& course, const JobCgroup& cgr
   } else if (course.over_processes) {
     exit->outcome = "FAILED";
     set(Why::kProcesses,
-        "had more than the " + std::to_string(spec.max_processes) +
-            " processes at once that this host allows a job",
+        "exceeded this host's limit of " + std::to_string(spec.max_processes) +
+            " processes per job",
         exit);
   } else if (course.killed ||
              (course.user_signal != 0 && exit->exit_signal == course.user_signal)) {
@@ -97,8 +97,8 @@ void decide(const ShepherdSpec& spec, const Course& course, const JobCgroup& cgr
       set(Why::kExitCode, "", exit);
     }
     if (exit->exit_code != 0 && cgroup.refused_a_process())
-      add("it reached the " + std::to_string(spec.max_processes) +
-              " processes that this host allows a job",
+      add("the job reached this host's limit of " + std::to_string(spec.max_processes) +
+              " processes per job",
           &exit->message);
   }
 }
@@ -116,7 +116,7 @@ void tell_outcome(const ShepherdSpec& spec, const Course& course, const JobCgrou
   }
   decide(spec, course, cgroup, stdout_file, stderr_file, exit);
   if (!course.opened) add(spec.pam_service.empty() ? kNotOpened : kNoSessionYet, &exit->message);
-  if (course.stuck) add("some of its processes could not be killed", &exit->message);
+  if (course.stuck) add("some of the job's processes could not be killed", &exit->message);
 }
 
 }  // namespace xce::worker

@@ -56,7 +56,8 @@ class Session {
     // Looked up at run time, so that this program also starts with the PAM 1.3 of RHEL 8.
     const auto start_in_dir =
         reinterpret_cast<decltype(&pam_start_confdir)>(dlsym(RTLD_DEFAULT, "pam_start_confdir"));
-    if (!named && start_in_dir == nullptr) return "a service given as a path needs Linux-PAM 1.4";
+    if (!named && start_in_dir == nullptr)
+      return "specifying the PAM service as a path requires Linux-PAM 1.4 or later";
     const char* const user = spec.pam_user.c_str();
     int result = named ? pam_start(service.c_str(), user, &conversation_, &pam_)
                        : start_in_dir(service.c_str(), user, &conversation_, dir.c_str(), &pam_);
@@ -177,7 +178,8 @@ void keep_process_limit(const rlimit& before) {
 
 int main(int argc, char** argv) {
   if (argc < 4) {
-    std::cerr << "xce_pam_session is started for jobs by the worker; see xcecd --help, --pam\n";
+    std::cerr << "xce_pam_session is started by the worker, not by hand; see the --pam option in "
+                 "xcecd --help\n";
     return 2;
   }
   xce::worker::hold_session(argv[1], std::atoi(argv[2]), std::strcmp(argv[3], "1") == 0,

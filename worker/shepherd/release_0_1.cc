@@ -101,7 +101,8 @@ Report report_of_0_1(const Record& record) {
   constexpr uint64_t kKinds01 = 6, kOutcomes01 = 10;
   const uint64_t kind = record.unsigned_number("kind");
   const uint64_t outcome = record.unsigned_number("outcome");
-  if (kind >= kKinds01 || outcome >= kOutcomes01) throw wire::CodecError("unknown kind or outcome");
+  if (kind >= kKinds01 || outcome >= kOutcomes01)
+    throw wire::CodecError("a job report saved by release 0.1 has an unknown kind or outcome");
   Report report;
   report.kind = static_cast<NotifyKind>(kind);
   report.outcome = static_cast<JobState>(outcome);

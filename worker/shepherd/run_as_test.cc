@@ -66,7 +66,7 @@ TEST_F(RunAs, NorToItsInput) {
   spec_.args = {"cat"};
   spec_.job.spec.stdin_path = closed;
   const StatusExit exit = run();
-  EXPECT_NE(exit.message.find("cannot read the input " + closed), std::string::npos);
+  EXPECT_NE(exit.message.find("cannot read the input file " + closed), std::string::npos);
 }
 
 TEST_F(RunAs, ItStillDiesWithItsShepherd) {

@@ -52,10 +52,10 @@ constexpr int64_t kUnsyncedMs = 500;      // that the result of a brief job may 
 constexpr int64_t kLookMs = 500;          // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;     // between two looks at a short lease that has expired
 constexpr char kLeaseRanOut[] =
-    "stopped by its host: the job has --requeue, and no controller renewed the host's lease";
+    "stopped because the job has --requeue and no controller renewed the host's lease";
 constexpr char kGuardKilled[] =
-    "stopped by its host: the job has --requeue, and the process that enforces the host's lease "
-    "(its guard) was killed";
+    "stopped because the job has --requeue and the guard process that enforces its lease was "
+    "killed";
 constexpr char kHostStopped[] =
     "stopped because its host was shutting down, or its shepherd process was terminated";
 
@@ -259,7 +259,7 @@ bool Shepherd::run() {
   const bool readable = read_spec();
   if (readable && spec_.leased()) {
     guard_ = start_guarded(data_dir_, spec_);
-    if (guard_ == 0) return fail("its host has no room for its processes", 1);
+    if (guard_ == 0) return fail("the host cannot create any more processes", 1);
   }
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   watch_signals();
@@ -275,7 +275,7 @@ bool Shepherd::run() {
   cgroup_ = carryover_->cgroup_for(spec_, name, limits);
   if (!cgroup_->error().empty()) return give_back(cgroup_->error());
   if (spec_.must_isolate_gpus && !limits.closed_devices.empty() && !cgroup_->rules_devices())
-    return give_back("cannot deny the job access to the GPUs of other jobs");
+    return give_back("cannot block the job's access to other jobs' GPUs");
   started_.earlier_cpu_ms = own_cpu_ms();
   start_ms_ = now_ms();
   set_limit(spec_.job.spec.time_limit_s);

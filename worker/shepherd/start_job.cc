@@ -84,24 +84,25 @@ std::string exec_error(const ShepherdSpec& spec, const std::string& program, int
   if (!spec.has_script || is_by_step(spec)) {
     if (error == ENOENT)
       return "command " + program + " was not found on host " + spec.host +
-             " (PATH of the job is searched)";
+             " (searched the job's PATH)";
     return with_errno("command " + program + " cannot be executed on host " + spec.host, error);
   }
   std::string first = read_small_file(program, 256);
   first = first.substr(0, first.find('\n'));
   if (first.compare(0, 2, "#!") != 0)
-    return "the script has no #! line: make its first line, for example, #!/bin/sh";
+    return "the script has no #! line; add a first line such as #!/bin/sh";
   const size_t begin = first.find_first_not_of(" \t", 2);
   const std::string interpreter =
       begin == std::string::npos ? ""
                                  : first.substr(begin, first.find_first_of(" \t\r", begin) - begin);
   std::string hint;
-  if (error == ENOENT && first.back() == '\r') hint = "; the script has Windows line ends (\\r\\n)";
+  if (error == ENOENT && first.back() == '\r')
+    hint = "; the script has Windows line endings (\\r\\n)";
   if (error == ENOENT)
-    return "interpreter " + interpreter + " of the script does not exist on host " + spec.host +
+    return "the script's interpreter " + interpreter + " does not exist on host " + spec.host +
            hint;
   return with_errno(
-      "interpreter " + interpreter + " of the script cannot be run on host " + spec.host, error);
+      "the script's interpreter " + interpreter + " cannot be run on host " + spec.host, error);
 }
 
 // Whether an environment entry is one that the shepherd sets.
@@ -245,7 +246,7 @@ std::string stage_error(const ShepherdSpec& spec, const JobPaths& paths, const s
     case kStageMounts:
       return with_errno("cannot mount the job's private /tmp and /dev/shm", error.error);
     case kStagePam:
-      return "no PAM session for " + spec.pam_user + here + " (" + spec.pam_service +
+      return "cannot open a PAM session for " + spec.pam_user + here + " (" + spec.pam_service +
              "): " + error.reason + "; an administrator can find the cause in that host's log";
     case kStageUser:
       return with_errno(
@@ -256,8 +257,9 @@ std::string stage_error(const ShepherdSpec& spec, const JobPaths& paths, const s
         return "work directory " + spec.job.spec.work_dir + " is not a directory" + here;
       return with_errno("work directory " + spec.job.spec.work_dir + " cannot be used" + here,
                         error.error) +
-             "; create it there or submit with another work directory";
-    case kStageInput: return with_errno("cannot read the input " + paths.in + here, error.error);
+             "; create it on that host or submit with another work directory";
+    case kStageInput:
+      return with_errno("cannot read the input file " + paths.in + here, error.error);
     case kStageOutput:
       return with_errno("cannot write " + paths.out + here, error.error) +
              "; submit with another output file (-o)";
@@ -266,7 +268,7 @@ std::string stage_error(const ShepherdSpec& spec, const JobPaths& paths, const s
              "; submit with another error file (-e)";
     case kStageContainer: return "cannot start the container" + here + ": " + error.reason;
     case kStageExec: return exec_error(spec, program, error.error);
-    default: return with_errno("cannot make a session" + here, error.error);
+    default: return with_errno("cannot create a process session (setsid)" + here, error.error);
   }
 }
 

@@ -130,7 +130,7 @@ absl::StatusOr<SshLogins::Packets> SshLogins::answer(const std::string& request,
   uint32_t uid = 0;
   if ((request[0] != kSshCheck && request[0] != kSshEnter) || user.empty() ||
       !absl::SimpleAtoi(words.first, &uid))
-    return absl::InvalidArgumentError("the worker does not understand the request");
+    return absl::InvalidArgumentError("the worker received an invalid SSH login request");
   ASSIGN_OR_RETURN(const std::vector<Job> jobs, list_jobs(user));
   const Job* const job = newest_running_job(jobs, uid);
   if (job == nullptr)
@@ -140,7 +140,8 @@ absl::StatusOr<SshLogins::Packets> SshLogins::answer(const std::string& request,
   const Job* const existing = find_ssh_step(jobs, *job);
   ASSIGN_OR_RETURN(const JobId id, existing != nullptr ? existing->id : submit_step(*job));
   ASSIGN_OR_RETURN(const Key step, wait_until_running(id));
-  if (start_ticks(sender) != sender_ticks) return absl::CancelledError("the login was abandoned");
+  if (start_ticks(sender) != sender_ticks)
+    return absl::CancelledError("the SSH login process exited before it could be added to the job");
   spdlog::info("adding the login session of {} (process {}) to job {}", user, sender, job->id);
   return move_into(step, sender);
 }
@@ -188,10 +189,11 @@ absl::StatusOr<Key> SshLogins::wait_until_running(JobId step) {
     const Job& found = page.jobs.front();
     if (found.state == JobState::kRunning) return Key{found.id, found.attempt};
     if (found.state == JobState::kStarting) continue;
-    return absl::UnavailableError(
-        absl::StrCat("the job's ssh step is ", name_of(found.state), ": ", found.reason));
+    return absl::UnavailableError(absl::StrCat("the job step that holds SSH logins is ",
+                                               name_of(found.state), ": ", found.reason));
   }
-  return absl::DeadlineExceededError("the job's ssh step has not started yet; try again");
+  return absl::DeadlineExceededError(
+      "the job step that holds SSH logins has not started yet; try again");
 }
 
 absl::StatusOr<SshLogins::Packets> SshLogins::move_into(Key step, pid_t sender) {
@@ -207,7 +209,7 @@ absl::StatusOr<SshLogins::Packets> SshLogins::move_into(Key step, pid_t sender) 
   // If the step's process is still there, its shepherd will see the new member before it exits.
   const std::optional<StatusStarted> started = store_.read_status(step).started;
   if (!started || start_ticks(started->pid) != started->start_ticks)
-    return absl::UnavailableError("the job has just ended");
+    return absl::UnavailableError("the job ended during the login");
   const std::vector<pid_t> below = descendants(started->pid);  // if that holds a PAM session
   copy_affinity(below.empty() ? started->pid : below.front(), sender);
 

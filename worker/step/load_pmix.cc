@@ -14,8 +14,9 @@ std::unique_ptr<PmixServer> load_pmix(const Plan& plan, std::string* error) {
   void* const library = dlopen(part.c_str(), RTLD_NOW | RTLD_GLOBAL);  // it loads parts itself
   void* const open = library == nullptr ? nullptr : dlsym(library, "xce_open_pmix");
   if (open == nullptr) {
-    *error = std::string("PMIx cannot be used: ") + dlerror() +
-             "; install libpmix2 and xce_pmix.so, or start the program by its own mpirun";
+    *error =
+        std::string("PMIx cannot be used: ") + dlerror() +
+        "; install libpmix2 and xce_pmix.so, or start the program with its MPI library's mpirun";
     return nullptr;
   }
   return std::unique_ptr<PmixServer>(reinterpret_cast<OpenPmix*>(open)(plan, error));

@@ -66,14 +66,14 @@ absl::Status read_option(const std::string& option, Plan* plan) {
     plan->bind = false;
   } else if (name == "--pty") {
     plan->pty = std::sscanf(value.c_str(), "=%ux%u%c", &plan->rows, &plan->columns, &more) == 2;
-    if (!plan->pty) return InvalidArgumentError(option + ": give rows and columns, 24x80");
+    if (!plan->pty) return InvalidArgumentError(option + ": expected ROWSxCOLUMNS, such as 24x80");
   } else if (name == "--gpus") {
     if (std::sscanf(value.c_str(), "=%u%c", &plan->gpus, &more) != 1)
-      return InvalidArgumentError(option + ": give a number");
+      return InvalidArgumentError(option + ": expected a number");
   } else if (name == "--mpi" && (value == "=none" || value == "=pmi" || value == "=pmix")) {
     plan->mpi = value == "=pmix" ? Plan::kPmix : value == "=pmi" ? Plan::kPmi : Plan::kNone;
   } else {
-    return InvalidArgumentError("there is no option " + option);
+    return InvalidArgumentError("unknown option " + option);
   }
   return absl::OkStatus();
 }
@@ -82,10 +82,12 @@ absl::Status read_option(const std::string& option, Plan* plan) {
 absl::Status read_hosts(const Variables& variable, Plan* plan) {
   const std::string text = text_of(variable, "XCE_STEP_TASKS");
   const auto counts = stream::parse_counts(text.empty() ? "1" : text);
-  if (!counts) return InvalidArgumentError(StrCat("XCE_STEP_TASKS is ", text, ", not as 2(x3),1"));
+  if (!counts)
+    return InvalidArgumentError(
+        StrCat("invalid XCE_STEP_TASKS '", text, "'; expected a list such as 2(x3),1"));
   size_t host = 0;
   if (counts->size() > 1 && !absl::SimpleAtoi(text_of(variable, "XCE_HOST_INDEX"), &host))
-    return InvalidArgumentError("XCE_HOST_INDEX must say which of the hosts this is");
+    return InvalidArgumentError("XCE_HOST_INDEX must be set to this host's index in the step");
   if (host >= counts->size() || (*counts)[host] == 0)
     return InvalidArgumentError(StrCat("XCE_STEP_TASKS has no tasks for host ", host));
   std::vector<std::string> names = absl::StrSplit(text_of(variable, "XCE_NODELIST"), ',');
@@ -127,12 +129,15 @@ absl::StatusOr<Plan> read_plan(const std::vector<std::string>& arguments,
     RETURN_IF_ERROR(read_option(*option, &plan));
   if (dashes != arguments.end()) plan.command.assign(dashes + 1, arguments.end());
   if (!plan.hold && (plan.command.empty() || plan.command[0].empty()))
-    return InvalidArgumentError("give the command after --, as in xce_step --label -- hostname");
+    return InvalidArgumentError(
+        "missing command; put it after --, as in xce_step --label -- hostname");
   const std::string link = text_of(variable, plan.hold ? stream::kHoldLink : stream::kStepLink);
   if (!link.empty() && !(plan.meeting = stream::parse_meeting(link)))
-    return InvalidArgumentError("the address of the command that started this is damaged");
+    return InvalidArgumentError(
+        "the environment has an invalid address for the command that started this step");
   if (!plan.meeting && (plan.hold || plan.pty))
-    return InvalidArgumentError("only a command that waits for it can start this");
+    return InvalidArgumentError(
+        "--hold and --pty work only when xce_step is started by a command such as srun or salloc");
   plan.slurm = variable("SLURM_JOB_ID") != nullptr;
   if (!plan.hold) RETURN_IF_ERROR(read_hosts(variable, &plan));
   // The step has an id on each host, one after another. Ranks meet only under the same name.

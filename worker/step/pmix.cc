@@ -140,7 +140,7 @@ std::string Server::open() {
   dir_ = absl::StrCat(base == nullptr ? "/tmp" : base, "/xce-pmix-XXXXXX");
   if (mkdtemp(dir_.data()) == nullptr) {
     dir_.clear();
-    return "there is no room for temporary files";
+    return "cannot create a temporary directory for PMIx";
   }
   pmix_server_module_t calls{};
   calls.fence_nb = on_fence;

@@ -123,7 +123,7 @@ TEST(SlurmImport, ADumpBecomesAccounts) {
   EXPECT_EQ(ann.quota.max_running, 5u);
   EXPECT_EQ(ann.qos, (std::vector<std::string>{"normal", "high"})) << "the default comes first";
   EXPECT_EQ(text_of(import, ImportReport::kMissing),
-            "accounts:7 Priority=60 -> give a priority to a QOS\n");
+            "accounts:7 Priority=60 -> set the priority on a QOS instead\n");
 }
 
 TEST(SlurmImport, FollowsIncludeAndNodeSetInEverySpelling) {
