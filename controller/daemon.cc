@@ -102,7 +102,8 @@ Daemon::~Daemon() {
     end();
     uv_run(&loop_, UV_RUN_DEFAULT);
   }
-  if (uv_loop_close(&loop_) != 0) spdlog::error("the consensus loop was not empty at the end");
+  if (uv_loop_close(&loop_) != 0)
+    spdlog::error("the consensus event loop was still busy at shutdown");
 }
 
 absl::Status Daemon::start() {
@@ -230,20 +231,24 @@ absl::StatusOr<std::unique_ptr<consensus::StateMachine::Restored>> Daemon::load(
   if (const Index applied = loaded->loader.applied(); applied > history_.stored_index())
     return absl::OutOfRangeError(absl::StrCat(
         "the history of ended jobs in ", options_.consensus.data_dir, "/history ends at entry ",
-        history_.stored_index(), ", before the snapshot up to entry ", applied));
+        history_.stored_index(), ", but the snapshot needs it up to entry ", applied));
   return loaded;
 }
 
 void Daemon::restore(uint64_t index, Restored* state) {
   auto* const from = static_cast<LoadedState*>(state);
   if (from->loader.applied() > index) {
-    spdlog::critical("a snapshot up to entry {} holds entry {}: please report this", index,
-                     from->loader.applied());
+    spdlog::critical(
+        "internal error: the snapshot up to entry {} contains the later entry {}; please report "
+        "this",
+        index, from->loader.applied());
     std::abort();  // entries would be applied twice
   }
   from->overtaken = std::move(loading_);
   if (from->loader.loaded() != nullptr) return use_state(from->loader.loaded());
-  spdlog::info("the state is being loaded; meanwhile this node votes and stores entries");
+  spdlog::info(
+      "loading the cluster state from the snapshot; this node can already vote and store log "
+      "entries");
   const consensus::Options& node = options_.consensus;
   loading_.reset(new Loading{consensus::SnapshotReader::open(
       node.fs != nullptr ? node.fs : consensus::posix_file_system(),
@@ -272,7 +277,7 @@ void Daemon::load_more() {
     use_state(std::exchange(loading_, nullptr)->loader.loaded());
   }
   uv_idle_stop(&loader_);
-  spdlog::info("the state is loaded");
+  spdlog::info("finished loading the cluster state");
   service_.set_loading(false);
   on_role(replica_.role());
   replica_.resume();
@@ -286,8 +291,9 @@ void Daemon::on_role(const consensus::RoleInfo& role) {
 void Daemon::on_fatal(absl::Status status) {
   disk_failed_ = absl::IsResourceExhausted(status) || absl::IsUnavailable(status) ||
                  absl::StrContains(status.message(), std::strerror(ENOSPC));
-  service_.failed(absl::StrCat(std::string(status.message()),
-                               disk_failed_ ? " It then rejoins automatically" : ""));
+  service_.failed(
+      absl::StrCat(std::string(status.message()),
+                   disk_failed_ ? " The controller then rejoins the cluster automatically" : ""));
   if (started_) publish();
 }
 
@@ -325,7 +331,7 @@ void Daemon::begin_stop() {
     return;
   }
   if (phase_ != Phase::kServing) {
-    spdlog::warn("second stop signal: exiting immediately");
+    spdlog::warn("received a second stop signal; exiting immediately");
     std::_Exit(1);
   }
   stopping_ = true;

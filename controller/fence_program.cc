@@ -29,7 +29,8 @@ class FenceProgram final : public Fencer {
       shared->ends.emplace_back(request, end.failure);
     };
     if (running_ >= kMaxFencePrograms || !run_detached(run)) {
-      spdlog::error("cannot fence host {}: too many programs are running", request.host);
+      spdlog::error("cannot fence host {}: too many fence programs are already running",
+                    request.host);
       return;
     }
     ++running_;

@@ -39,8 +39,8 @@ int skip_entry(const std::string& data_dir, uint64_t index) {
     return 1;
   }
   std::printf(
-      "This controller will skip log entry %llu. Do the same on each controller that it has "
-      "crashed, then start them without --skip-entry.\n",
+      "This controller will skip log entry %llu. Do the same on each controller that this entry "
+      "has crashed, then start the controllers without --skip-entry.\n",
       static_cast<unsigned long long>(index));
   return 0;
 }
@@ -80,66 +80,72 @@ int main(int argc, char** argv) {
   app.set_version_flag("--version", std::string("xce_controller ") + xce::kRelease);
   app.add_flag("--single", flags.single, "Run as the cluster's only controller");
   app.add_flag("--join", flags.join,
-               "Start empty and wait for 'xce cluster add'; --peers names the existing cluster's "
-               "controllers");
-  app.add_option("--id", flags.id, "This node's id, as in --peers (with --single: 1)");
+               "Join an existing cluster: start with no data and wait for 'xce cluster add'. List "
+               "that cluster's controllers in --peers");
+  app.add_option("--id", flags.id,
+                 "This controller's node ID, as listed in --peers (default with --single: 1)");
   app.add_option("--peers", flags.peers, "All controllers, this one included: id=host:port,...");
   app.add_option("--listen", flags.listen,
-                 "host:port to listen on; port 0 picks one (default: own entry of --peers, else "
-                 "127.0.0.1:9990). With TLS, a host name that resolves to loopback means all "
-                 "addresses");
+                 "host:port to listen on; port 0 picks a free port (default: this node's entry in "
+                 "--peers, otherwise 127.0.0.1:9990). With TLS, if the host name resolves to a "
+                 "loopback address, the controller listens on all addresses");
   app.add_option("--advertise", flags.advertise,
-                 "host:port to advertise to others (default: own entry of --peers)");
-  app.add_option("--data-dir", flags.data_dir, "Directory for the log, on a local disk")
+                 "host:port at which others can reach this controller (default: this node's entry "
+                 "in --peers)");
+  app.add_option("--data-dir", flags.data_dir,
+                 "Directory for the controller's data; must be on a local disk")
       ->capture_default_str();
   app.add_option("--dial", flags.dial,
-                 "id=host:port: reach that node there instead (for tests; may be given again)");
+                 "For tests: connect to a node at another address than the one in --peers, written "
+                 "as id=host:port; repeatable");
   app.add_option("--heartbeat-ms", flags.heartbeat_ms, "Interval between the primary's heartbeats")
       ->capture_default_str();
   app.add_option("--election-timeout-ms", flags.election_timeout_ms,
-                 "Raft's election timeout. A primary that is silent for three quarters of it (and "
-                 "for seven heartbeats) is replaced")
+                 "Raft's election timeout. The primary is replaced once it has not responded for "
+                 "three quarters of this time and for at least seven heartbeats")
       ->capture_default_str();
   app.add_option("--host-grace-ms", flags.host_grace_ms,
-                 "Time without a worker's heartbeat after which its host is unreachable")
+                 "Mark a host as unreachable after this long without a heartbeat from its worker")
       ->capture_default_str();
   app.add_option("--snapshot-log-bytes", flags.snapshot_log_bytes,
-                 "Take a snapshot after the log has grown by this much; 0: never")
+                 "Take a snapshot after the log has grown by this many bytes; 0: never")
       ->capture_default_str();
-  app.add_option("--snapshot-trailing", flags.snapshot_trailing,
-                 "Number of log entries to keep before a snapshot, for standbys that are behind")
+  app.add_option(
+         "--snapshot-trailing", flags.snapshot_trailing,
+         "Number of old log entries to keep after a snapshot, so that slow standbys can catch up")
       ->capture_default_str();
   app.add_option("--history-max-jobs", flags.history_max_jobs,
-                 "Delete finished jobs whose ID is this far below the newest; 0: keep all")
+                 "Keep finished jobs in the history only for this many of the most recent job IDs; "
+                 "0: keep all")
       ->capture_default_str();
   app.add_option("--history-max-mb", flags.history_max_mb,
                  "Approximate disk limit for the job history, in MiB. Above it, the oldest jobs of "
                  "the user with the most data are deleted; 0: no limit")
       ->capture_default_str();
-  app.add_option(
-      "--metrics-listen", flags.metrics_listen,
-      "host:port for /metrics (Prometheus), /livez, /readyz and /leader over HTTP; port 0 "
-      "picks one (default: not served; 127.0.0.1:9991 is the usual place)");
+  app.add_option("--metrics-listen", flags.metrics_listen,
+                 "host:port for /metrics (Prometheus), /livez, /readyz and /leader over HTTP; port "
+                 "0 picks a free port (default: disabled; the usual address is 127.0.0.1:9991)");
   app.add_option("--tls-ca", flags.tls.ca,
                  "PEM file of the certificate authority. With --tls-cert and --tls-key, enables "
                  "mutual TLS on every connection")
       ->envname("XCE_TLS_CA");
   app.add_option("--tls-cert", flags.tls.cert, "PEM file of this controller's certificate")
       ->envname("XCE_TLS_CERT");
-  app.add_option("--tls-key", flags.tls.key, "PEM file of its key")->envname("XCE_TLS_KEY");
+  app.add_option("--tls-key", flags.tls.key, "PEM file of this controller's private key")
+      ->envname("XCE_TLS_KEY");
   app.add_option("--tls-crl", flags.tls.crl,
                  "PEM file of revoked certificates ('xce pki revoke'); read again when it changes "
                  "(default: ca.crl beside --tls-ca, if there is one)");
-  app.add_option(
-      "--audit-log", flags.audit_log,
-      "Audit log, in JSON lines; 'none' disables it (default: audit.jsonl in --data-dir)");
+  app.add_option("--audit-log", flags.audit_log,
+                 "Path of the audit log, which is written as JSON lines; 'none' disables it "
+                 "(default: audit.jsonl in --data-dir)");
   xce::Restore restore;
   app.add_option(
       "--restore", restore.file,
       "Restore this backup into the empty --data-dir and exit; then start without this option");
   app.add_flag("--restore-pending", restore.keep_pending,
-               "With --restore: do not hold pending jobs. Use it only if none of them can have run "
-               "since the backup");
+               "With --restore: let pending jobs start instead of holding them. Use this only if "
+               "none of them can have run since the backup");
   app.add_flag("--accept-loss", restore.accept_loss,
                "With --restore: recover the readable parts of a damaged backup or snapshot, and "
                "list what is lost");
@@ -152,42 +158,45 @@ int main(int argc, char** argv) {
                  "primary for this long; 0: wait for the host")
       ->capture_default_str();
   app.add_option("--expedite-lease-ms", flags.expedite_lease_ms,
-                 "Expedited jobs pause after this time without contact between a host and the "
-                 "primary, and restart soon after; 0: they use --lease-ms")
+                 "Pause expedited jobs after their host has had no contact with the primary for "
+                 "this long, and restart them soon afterwards; 0: use --lease-ms")
       ->capture_default_str();
   app.add_option("--host-timeout-s", flags.host_timeout_s,
-                 "Mark a host's jobs without --requeue as LOST after it has been silent for this "
-                 "long; 0: never")
+                 "After a host has not responded for this long, mark its jobs as LOST, except for "
+                 "--requeue jobs; 0: never")
       ->capture_default_str();
-  app.add_option("--mass-silence-hosts", flags.mass_silence_hosts,
-                 "If this many hosts, or most of the cluster, go silent together, their jobs are "
-                 "kept for 24 hours and no host is fenced; 0: no such guard")
+  app.add_option(
+         "--mass-silence-hosts", flags.mass_silence_hosts,
+         "If this many hosts, or most of the cluster, stop responding at the same time, keep their "
+         "jobs for 24 hours and do not fence any host; 0: disable this safeguard")
       ->capture_default_str();
   app.add_option(
       "--fence-program", flags.fence_program,
-      "Program that the primary runs when a host with jobs is unreachable, with its name "
-      "in XCE_HOST. It must exit with 0 only if the host is powered off");
+      "Program that the primary runs to power off an unreachable host that has jobs. The host's "
+      "name is in XCE_HOST. The program must exit with 0 only if the host is off");
   app.add_option("--drain-after-losses", flags.drain_after_losses,
-                 "Drain a host whose outages ended jobs this many times in 24 hours; 0: never")
+                 "Drain a host after it has had this many outages that interrupted jobs within 24 "
+                 "hours; 0: never")
       ->capture_default_str();
   app.add_option("--login-hosts", flags.login_hosts,
-                 "Hosts from which every logged-in user but root may submit and control jobs: "
-                 "login[1-2]. On other hosts only users with a job there may");
+                 "Hosts from which any user except root may submit and control jobs, such as "
+                 "login[1-2]. On other hosts, users may do so only while they have a job there");
   app.add_option("--submit-filter", flags.submit_filter,
                  "Program that may reject or change each job before it is accepted");
   app.add_option("--submit-filter-timeout-s", flags.submit_filter_timeout_s,
-                 "Time after which the submit filter is killed and counts as failed")
+                 "Kill the submit filter after this many seconds and treat it as failed")
       ->check(CLI::Range(1, 20))
       ->capture_default_str();
   app.add_option("--submit-filter-failure", flags.submit_filter_failure,
-                 "What happens to a job when the submit filter fails")
+                 "Whether to accept or reject a job when the submit filter fails")
       ->check(CLI::IsMember({"accept", "reject"}))
       ->capture_default_str();
   app.add_option("--port-file", flags.port_file, "Write the listening port to this file");
-  app.add_option("--log-level", log_level, "trace, debug, info, warn, error or off")
+  app.add_option("--log-level", log_level, "Log level: trace, debug, info, warn, error or off")
       ->capture_default_str();
   app.add_option("--log-format", log_format,
-                 "text, json (one object per line), or auto: text on a terminal, else json")
+                 "Log format: text, json (one object per line), or auto (text on a terminal, "
+                 "otherwise json)")
       ->capture_default_str();
   xce::use_settings_file(&app, "controller", xce::Masters::kAreForOthers);
   try {

@@ -66,7 +66,7 @@ MemoryUse memory_use(const std::string& root) {
 std::string memory_shortage(const MemoryUse& use) {
   if (use.limit == 0 || use.used / kMostPercent < use.limit / 100) return "";
   constexpr uint64_t kMb = uint64_t{1} << 20;
-  return absl::StrCat("the controller uses ", use.used / kMb, " of the ", use.limit / kMb,
+  return absl::StrCat("the controller is using ", use.used / kMb, " of the ", use.limit / kMb,
                       " MB of memory that ", use.limit_by, " allows");
 }
 

@@ -32,7 +32,7 @@ struct Address {
 absl::StatusOr<Address> parse_address(const std::string& flag, const std::string& text) {
   Address address;
   if (!parse_host_port(text, &address.host, &address.port))
-    return InvalidArgumentError(StrCat(flag, " '", text, "' is not host:port"));
+    return InvalidArgumentError(StrCat(flag, " '", text, "' is not of the form host:port"));
   return address;
 }
 
@@ -45,7 +45,7 @@ absl::StatusOr<std::string> resolve(const std::string& flag, const std::string& 
   const int rc = getaddrinfo(host.c_str(), nullptr, &hints, &found);
   if (rc != 0)
     return InvalidArgumentError(
-        StrCat(flag, ": host '", host, "' is not known: ", gai_strerror(rc)));
+        StrCat(flag, ": cannot resolve host '", host, "': ", gai_strerror(rc)));
   std::string best;
   for (addrinfo* each = found; each != nullptr; each = each->ai_next) {
     char text[INET6_ADDRSTRLEN] = "";
@@ -106,7 +106,8 @@ absl::Status take_members(const Flags& flags, consensus::Options* out) {
     return InvalidArgumentError("--single and --peers cannot be combined");
   if (!flags.single && flags.peers.empty())
     return InvalidArgumentError(
-        "give --single for one controller, or --id N with --peers '1=host:port,2=host:port,...'");
+        "specify either --single for one controller, or --id N with --peers "
+        "'1=host:port,2=host:port,...'");
   if (flags.single && flags.join)
     return InvalidArgumentError("--single and --join cannot be combined");
   out->self = flags.id == 0 && flags.single ? 1 : flags.id;
@@ -118,12 +119,13 @@ absl::Status take_members(const Flags& flags, consensus::Options* out) {
   }
   if (flags.id == 0)
     return InvalidArgumentError(flags.join
-                                    ? "--id is missing: give the new controller an unused ID"
+                                    ? "--id is missing: choose an unused ID for the new controller"
                                     : "--id is missing: specify this node's ID from --peers");
   absl::Status peers = take_peers(flags, out);
   if (!peers.ok()) return peers;
   if (flags.join && out->peers.size() == (own_entry(*out) != nullptr ? 1u : 0u))
-    return InvalidArgumentError("--join: --peers must name controllers of the cluster to join");
+    return InvalidArgumentError(
+        "with --join, --peers must list controllers of the cluster to join");
   if (own_entry(*out) == nullptr && !flags.join)
     return InvalidArgumentError(StrCat("--peers has no entry for this node, --id ", flags.id));
   return absl::OkStatus();
@@ -155,8 +157,7 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
     address = {own->host, own->port};
     flag = "--peers";
   } else if (flags.join) {
-    return InvalidArgumentError(
-        "--join: --listen is missing (or an entry for this node in --peers)");
+    return InvalidArgumentError("--join requires --listen, or an entry for this node in --peers");
   }
   if (flags.join && own == nullptr) {
     out->consensus.advertise_host = address.host;
@@ -166,9 +167,8 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
   if (!ip.ok()) return ip.status();
   if (!is_loopback_address(*ip) && out->tls == nullptr)
     return InvalidArgumentError(StrCat(flag, ": ", address.host,
-                                       " is reachable from other machines, but without TLS only "
-                                       "loopback is served: use 127.0.0.1, or give --tls-ca, "
-                                       "--tls-cert and --tls-key"));
+                                       " is reachable from other machines, which requires TLS; use "
+                                       "127.0.0.1, or set --tls-ca, --tls-cert and --tls-key"));
   out->listen_host = *ip;
   // Debian's and Ubuntu's installers map the machine's own name to 127.0.1.1. Other machines
   // resolve that name to an address that is not known here.
@@ -182,12 +182,14 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
       out->consensus.advertise_host = advertised->host;
       out->consensus.advertise_port = advertised->port;
     } else if (!flags.single && (advertised->host != own->host || advertised->port != own->port))
-      return InvalidArgumentError(
-          StrCat("--advertise ", flags.advertise, " differs from this node's entry in --peers, ",
-                 address_text(own->host, own->port), ", which is the address that the others use"));
+      return InvalidArgumentError(StrCat("--advertise ", flags.advertise,
+                                         " differs from this node's entry in --peers, ",
+                                         address_text(own->host, own->port),
+                                         ", which is the address that the other controllers use"));
   }
   if (flags.join && own == nullptr && out->consensus.advertise_port == 0)
-    return InvalidArgumentError("--join: the others must know the port: give one to --listen");
+    return InvalidArgumentError(
+        "with --join, --listen needs a fixed port so that the other controllers can connect");
   return absl::OkStatus();
 }
 
@@ -198,10 +200,10 @@ absl::Status take_metrics(const Flags& flags, service::DaemonOptions* out) {
   const auto ip = resolve("--metrics-listen", address->host);
   if (!ip.ok()) return ip.status();
   if (!is_loopback_address(*ip))
-    return InvalidArgumentError(StrCat("--metrics-listen: ", address->host,
-                                       " is not a loopback address. Metrics have no "
-                                       "authentication: use 127.0.0.1, and a local agent or proxy "
-                                       "to collect them from other machines"));
+    return InvalidArgumentError(
+        StrCat("--metrics-listen: ", address->host,
+               " is not a loopback address. Metrics are served without authentication, so listen "
+               "on 127.0.0.1 and use a local agent or proxy for remote access"));
   out->metrics_host = *ip;
   out->metrics_port = address->port;
   return absl::OkStatus();
@@ -211,7 +213,7 @@ absl::Status set_recovery(const Flags& flags, service::ServiceOptions* out) {
   if (flags.expedite_lease_ms != 0 &&
       (flags.expedite_lease_ms < 1000 || flags.expedite_lease_ms > 60000))
     return InvalidArgumentError(StrCat("--expedite-lease-ms ", flags.expedite_lease_ms,
-                                       " must be 0 (off) or in 1000..60000"));
+                                       " must be 0 (off) or between 1000 and 60000"));
   if (flags.drain_after_losses > 20)
     return InvalidArgumentError(
         StrCat("--drain-after-losses ", flags.drain_after_losses, " must be in 0..20"));
@@ -252,7 +254,7 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
                                        " is too large; the maximum is 1000000"));
   if (flags.history_max_mb != 0 && (flags.history_max_mb < 64 || flags.history_max_mb > 1 << 30))
     return InvalidArgumentError(StrCat("--history-max-mb ", flags.history_max_mb,
-                                       " must be 0 (no limit) or in 64..", 1 << 30));
+                                       " must be 0 (no limit) or between 64 and ", 1 << 30));
   if (flags.data_dir.empty()) return InvalidArgumentError("--data-dir is empty");
   out.consensus.data_dir = flags.data_dir;
   out.consensus.heartbeat_ms = flags.heartbeat_ms;
@@ -263,8 +265,8 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
   out.consensus.election_timeout_ms = flags.election_timeout_ms;
   out.service.node_id = out.consensus.self;
   if (flags.lease_ms != 0 && (flags.lease_ms < 2000 || flags.lease_ms > 86400000))
-    return InvalidArgumentError(
-        StrCat("--lease-ms ", flags.lease_ms, " must be 0 (no requeue) or in 2000..86400000"));
+    return InvalidArgumentError(StrCat("--lease-ms ", flags.lease_ms,
+                                       " must be 0 (no requeue) or between 2000 and 86400000"));
   out.service.host_grace_ms = flags.host_grace_ms;
   out.service.lease_ms = flags.lease_ms;
   if (absl::Status set = set_recovery(flags, &out.service); !set.ok()) return set;

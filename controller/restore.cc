@@ -57,7 +57,7 @@ absl::StatusOr<std::unique_ptr<state::State>> read_rest(consensus::BackupReader*
   auto holed = service::load_state([&](char* to, size_t n) { return backup->read(to, n); }, &lost);
   if (!holed.ok())
     return absl::Status(holed.status().code(),
-                        absl::StrCat(file, ": nothing can be restored from it: ",
+                        absl::StrCat(file, ": nothing can be restored from this file: ",
                                      std::string(holed.status().message())));
   const absl::Status end = backup->finish();
   if (!end.ok()) lost.parts.emplace_back(end.message());
@@ -146,11 +146,12 @@ absl::StatusOr<std::string> restore(const Restore& what, const consensus::Option
   const auto stats = (*restored)->stats();
   return absl::StrCat(
       "Restored the backup of ", when, " into ", options.data_dir, ": ", stats.pending,
-      " jobs wait", what.keep_pending ? "" : " (all held: release those that have not run since)",
+      " jobs are waiting",
+      what.keep_pending ? "" : " (all are held; release those that have not run since the backup)",
       ", ", stats.running,
-      " were on a host. Start this controller without --restore; it is the only controller of a "
-      "new cluster. Start the others with --join and an empty directory, and add "
-      "them with 'xce cluster add'.");
+      " were running. Start this controller without --restore; it will be the only controller of a "
+      "new cluster. Start the other controllers with --join and an empty directory, and add them "
+      "with 'xce cluster add'.");
 }
 
 }  // namespace xce

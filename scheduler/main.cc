@@ -177,12 +177,14 @@ int main(int argc, char** argv) {
       ->envname("XCE_TLS_CA");
   app.add_option("--tls-cert", flags.tls_cert, "PEM file of this scheduler's certificate")
       ->envname("XCE_TLS_CERT");
-  app.add_option("--tls-key", flags.tls_key, "PEM file of its key")->envname("XCE_TLS_KEY");
+  app.add_option("--tls-key", flags.tls_key, "PEM file of this scheduler's private key")
+      ->envname("XCE_TLS_KEY");
   app.add_flag("--exit-if-unreachable", flags.exit_if_unreachable,
-               "exit with code 1 when no controller could be joined within --start-timeout-s (10 s "
-               "unless given), instead of waiting for one");
+               "exit with code 1 if no controller is reachable within --start-timeout-s (10 s by "
+               "default), instead of waiting");
   app.add_option("--start-timeout-s", flags.start_timeout_s,
-                 "exit if the cluster is not joined within this time; 0: wait indefinitely")
+                 "exit if the scheduler cannot join the cluster within this many seconds; 0: wait "
+                 "indefinitely")
       ->check(CLI::Range(0, 86'400))
       ->capture_default_str();
   app.add_option("--backfill", flags.backfill,
@@ -191,12 +193,13 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember({"none", "easy", "conservative"}))
       ->capture_default_str();
   app.add_option("--fair-share-half-life-s", flags.fair_share_half_life_s,
-                 "half-life of fair-share usage, in seconds (one week is 604800); 0: first come, "
-                 "first served")
+                 "half-life of fair-share usage, in seconds (one week is 604800); 0 turns fair "
+                 "share off, so jobs are first come, first served")
       ->check(CLI::Range(int64_t{0}, int64_t{3'153'600'000}))
       ->capture_default_str();
   app.add_option("--dead-dependencies", flags.dead_dependencies,
-                 "what to do with a job whose dependency can never be met: end or wait")
+                 "what to do with a job whose dependency can never be met: end (cancel the job) or "
+                 "wait (keep it pending)")
       ->check(CLI::IsMember({"end", "wait"}))
       ->capture_default_str();
   app.add_option("--license-program", flags.license_program,
@@ -213,7 +216,8 @@ int main(int argc, char** argv) {
                  "sign webhook calls with the secrets in this file, one per line: "
                  "[NAME or URL] whsec_BASE64; default: calls are not signed");
   xce::sched::SimCommand sim(&app);
-  app.add_option("--log-level", flags.log_level, "trace, debug, info, warn, error or off")
+  app.add_option("--log-level", flags.log_level,
+                 "log level: trace, debug, info, warn, error or off")
       ->capture_default_str();
   app.add_option("--log-format", flags.log_format,
                  "log format: text, json (one object per line), or auto (text on a terminal, "

@@ -64,12 +64,12 @@ absl::Status AuditLog::open() {
   if (options_.path.empty()) return absl::OkStatus();
   fd_ = open_file(options_.path);
   if (fd_ < 0)
-    return absl::UnavailableError(absl::StrCat("the audit log ", options_.path,
-                                               " cannot be written: ", std::strerror(errno)));
+    return absl::UnavailableError(
+        absl::StrCat("cannot write the audit log ", options_.path, ": ", std::strerror(errno)));
   last_ = last_position(fd_, &size_);
   if (size_ != size_of(fd_) && ftruncate(fd_, static_cast<off_t>(size_)) != 0)  // a torn line
     return absl::UnavailableError(
-        absl::StrCat("the audit log ", options_.path, " cannot be cut: ", std::strerror(errno)));
+        absl::StrCat("cannot truncate the audit log ", options_.path, ": ", std::strerror(errno)));
   if (last_.index == 0) {  // the next file had just begun
     uint64_t end = 0;
     const int before = ::open((options_.path + ".1").c_str(), O_RDONLY | O_CLOEXEC);
@@ -201,8 +201,9 @@ bool AuditLog::append(const std::string& lines) {
     return true;
   }
   if (missing_ == 0)
-    spdlog::error("the audit log {} cannot be written: {}; the other controllers have theirs",
-                  options_.path, n < 0 ? std::strerror(errno) : "no space");
+    spdlog::error(
+        "cannot write the audit log {}: {}; the other controllers keep their own audit logs",
+        options_.path, n < 0 ? std::strerror(errno) : "no space");
   if (n > 0 && ftruncate(fd_, static_cast<off_t>(size_)) != 0) size_ += static_cast<uint64_t>(n);
   return false;
 }

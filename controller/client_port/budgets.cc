@@ -26,11 +26,11 @@ std::string Budgets::too_many_connections(const Identity& who, size_t most) cons
   if (most < limit)
     return absl::StrCat(
         "user ", who.user, " has ", found->second.connections,
-        " connections, half of what this controller allows for all users: close some, or ask an "
-        "administrator to raise the controller's file descriptor limit (LimitNOFILE)");
+        " open connections, which is half of this controller's limit for all users; close some, or "
+        "ask an administrator to raise the controller's file descriptor limit (LimitNOFILE)");
   return absl::StrCat("user ", who.user, " has ", found->second.connections,
                       " connections, and the limit is ", limit,
-                      ": close some, or ask an administrator to raise it ('xce limits')");
+                      "; close some, or ask an administrator to raise the limit with 'xce limits'");
 }
 
 std::string Budgets::too_many_requests(const Identity& who, uint64_t now_ms) {
@@ -45,9 +45,9 @@ std::string Budgets::too_many_requests(const Identity& who, uint64_t now_ms) {
     use.requests = 0;
   }
   if (++use.requests <= most) return "";
-  return absl::StrCat("user ", who.user, " has sent ", most,
-                      " requests within a second, which is the limit: wait a moment, or ask an "
-                      "administrator to raise it ('xce limits')");
+  return absl::StrCat("user ", who.user, " has reached the limit of ", most,
+                      " requests per second; wait a moment, or ask an administrator to raise the "
+                      "limit with 'xce limits'");
 }
 
 void Budgets::count_connection(const Identity& who, int by) {

@@ -7,12 +7,12 @@ namespace xce::service {
 std::string apply_certificate(const net::CertIdentity& certificate, Identity* hello) {
   const bool user = certificate.role == Role::kUser;
   if (hello->role != certificate.role)
-    return absl::StrCat("a certificate of ", net::to_string(certificate), " cannot be used as ",
-                        name_of(hello->role));
+    return absl::StrCat("the certificate of ", net::to_string(certificate),
+                        " cannot be used to connect as ", name_of(hello->role));
   if (user ? !hello->user.empty() && hello->user != certificate.name
            : hello->name != certificate.name)
-    return absl::StrCat("a certificate of ", net::to_string(certificate),
-                        " cannot be used as that of ", name_of(hello->role), " '",
+    return absl::StrCat("the certificate of ", net::to_string(certificate),
+                        " cannot be used to connect as ", name_of(hello->role), " '",
                         user ? hello->user : hello->name, "'");
   if (user) hello->user = certificate.name;
   hello->voucher = certificate.voucher;
@@ -40,7 +40,7 @@ bool apply_person(const Identity& connection, const Person& person, Identity* wh
     return false;
   }
   if (person.user.empty()) {
-    *why = "a request on behalf of another user must name that user";
+    *why = "a request on behalf of another user must include that user's name";
     return false;
   }
   *who = connection;

@@ -112,7 +112,7 @@ void Connection::received_tls(std::string_view bytes) {
   // are usual.
   constexpr int kMostHandshakeSteps = 32;
   if (!tls_->established() && ++handshake_steps_ > kMostHandshakeSteps)
-    return end_with_alert("its TLS handshake is split into too many records");
+    return end_with_alert("the peer's TLS handshake is split into too many records");
   std::string plain;
   const absl::Status status = tls_->feed(bytes, &plain);
   const bool ended = absl::IsUnavailable(status);  // like the end of the TCP stream
@@ -234,7 +234,7 @@ void Connection::send(std::string_view payload) {
   if (static_cast<int64_t>(out_.size() + writing_.size()) <= limits_->output_bytes) return;
   owner_->on_complaint(absl::StrCat("connection ", id_, " from ", address_,
                                     " is not reading its replies (", out_.size() + writing_.size(),
-                                    " bytes are queued): closed"));
+                                    " bytes are queued); closing the connection"));
   close();
 }
 

@@ -156,16 +156,17 @@ bool Gateway::let_in(Connection* connection) {
         " connections are open",
         limits_.descriptors == 0
             ? ""
-            : absl::StrCat(", and this controller may have ", limits_.descriptors,
-                           " file descriptors: raise LimitNOFILE (ulimit -n) and start it again")));
+            : absl::StrCat(
+                  ", and this controller is limited to ", limits_.descriptors,
+                  " file descriptors; raise LimitNOFILE (ulimit -n) and restart the controller")));
     return false;
   }
   Address& address = by_address_[connection->address()];
   if (counts(*connection) && address.connections > limits_.connections_an_address &&
       !drop_oldest(&address.greeting)) {
     on_complaint(absl::StrCat("connection from ", connection->address(),
-                              " refused: that address has ", limits_.connections_an_address,
-                              " connections already"));
+                              " refused: that address has reached the limit of ",
+                              limits_.connections_an_address, " connections"));
     return false;
   }
   return true;
@@ -189,7 +190,7 @@ bool Gateway::drop_oldest(std::set<ConnId>* greeting) {
   Connection* const oldest = connections_.at(*greeting->begin()).get();
   on_complaint(absl::StrCat(
       "connection ", oldest->id(), " from ", oldest->address(),
-      " closed: it has not sent a hello request, and the connection limit is reached"));
+      " closed: the connection limit is reached, and this client has not identified itself yet"));
   ++refused_connections_;
   by_address_[oldest->address()].greeting.erase(oldest->id());
   greeting_.erase(oldest->id());
@@ -287,7 +288,8 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
   }
   if (decoded.is_release_0_1 && decoded.hello.role == Role::kScheduler) {
     // It would take the waiting tasks of an array for one job, and never start the others.
-    const std::string why = "a scheduler of release 0.1 cannot serve these controllers: upgrade it";
+    const std::string why =
+        "a release 0.1 scheduler cannot work with these controllers; upgrade the scheduler";
     on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", why));
     refuse(connection, request.seq, E_XCE_AUTH, why);
     connection->close_after_flush();
@@ -367,15 +369,15 @@ bool Gateway::take_hello(Connection* connection, Request* request, const Identit
     on_complaint(absl::StrCat("connection ", connection->id(), " from ", connection->address(),
                               ": ", wrong));
   else if (hello.role == Role::kNone || hello.role == Role::kController)
-    wrong = absl::StrCat("hello with role ", name_of(hello.role),
-                         ": the role must be user, worker, scheduler or apiserver");
+    wrong = absl::StrCat("invalid role '", name_of(hello.role),
+                         "' in the hello request; expected user, worker, scheduler or apiserver");
   else if (hello.role == Role::kWorker && hello.name.empty())
     wrong = "a worker's hello request must include its host name";
   else if (who && (who->role != hello.role || who->name != hello.name))
-    wrong = "a connection cannot change its role or name: open another one";
+    wrong = "a connection cannot change its role or name; open a new connection";
   else if (who && who->role != Role::kApiserver &&
            (who->user != hello.user || who->uid != hello.uid))
-    wrong = "a connection cannot change its user: open another one";
+    wrong = "a connection cannot change its user; open a new connection";
   if (wrong.empty() && who == nullptr) {
     std::string full = no_room_for(*connection, hello);
     if (!full.empty()) {

@@ -82,27 +82,29 @@ class Page {
 
 void put_raft(const Telemetry& t, Page* page) {
   const ClusterStatus& c = t.cluster;
-  page->family("xce_raft_role", "gauge", "1 for the role that this controller has now");
+  page->family("xce_raft_role", "gauge",
+               "Current Raft role of this controller: 1 for the current role, 0 for the others");
   for (const char* role : {"leader", "follower", "candidate", "unknown"})
     page->value(StrCat("role=\"", role, "\""), c.role == role ? 1 : 0);
-  page->gauge("xce_raft_term", "Term of the Raft log", c.term);
-  page->gauge("xce_raft_leader_id", "ID of the primary; 0: none is known", c.leader_id);
+  page->gauge("xce_raft_term", "Current Raft term", c.term);
+  page->gauge("xce_raft_leader_id", "Node ID of the primary, or 0 if no primary is known",
+              c.leader_id);
   page->gauge("xce_raft_commit_index",
               "Highest log index stored on disk by a majority of controllers", c.commit);
   page->gauge("xce_raft_applied_index", "Last log index that was applied to the state", c.applied);
   page->gauge("xce_raft_last_index", "Last log index", c.last_index);
   page->family("xce_raft_peer_connected", "gauge",
-               "Whether there is a connection to that controller");
+               "Whether this controller is connected to the peer controller");
   for (const NodeStatus& node : c.nodes)
     if (node.id != c.node_id) page->value(StrCat("peer=\"", node.id, "\""), node.connected ? 1 : 0);
   page->family("xce_raft_peer_last_contact_seconds", "gauge",
-               "Time since the last message from that controller; -1: never");
+               "Time since the last message from the peer controller, or -1 if there was none");
   for (const NodeStatus& node : c.nodes)
     if (node.id != c.node_id)
       page->value(StrCat("peer=\"", node.id, "\""),
                   node.last_contact_ms < 0 ? -1.0 : node.last_contact_ms / 1e3);
   page->family("xce_raft_peer_match_index", "gauge",
-               "Last log index stored by that controller, as reported by the leader");
+               "Last log index stored by the peer controller, as reported by the leader");
   for (const NodeStatus& node : c.nodes)
     if (node.id != c.node_id && c.leader_id == c.node_id)
       page->value(StrCat("peer=\"", node.id, "\""), node.match_index);
@@ -112,12 +114,13 @@ void put_raft(const Telemetry& t, Page* page) {
               "Time without a known leader before the last leader change",
               c.last_election_took_ms / 1e3);
   page->gauge("xce_raft_last_failover_timestamp_seconds",
-              "Time of the last leader change; 0: never", c.last_election_ms / 1e3);
+              "Time of the last leader change, or 0 if there was none", c.last_election_ms / 1e3);
 }
 
 void put_work(const Telemetry& t, Page* page) {
   const ClusterStatus& c = t.cluster;
-  page->gauge("xce_sessions", "Client sessions kept to detect repeated writes", c.sessions);
+  page->gauge("xce_sessions", "Number of client sessions kept to detect repeated writes",
+              c.sessions);
   page->family("xce_jobs", "gauge", "Jobs by state; archived jobs are not counted");
   for (int s = 0; s < kJobStates; ++s)
     page->value(StrCat("state=\"", absl::AsciiStrToLower(name_of(static_cast<JobState>(s))), "\""),
@@ -128,7 +131,7 @@ void put_work(const Telemetry& t, Page* page) {
                 t.hosts[s]);
   page->gauge("xce_scheduler_active", "Whether a scheduler is active; reported by the primary only",
               c.scheduler.empty() ? 0 : 1);
-  page->counter("xce_jobs_finished_total", "Jobs that have ended since the cluster began",
+  page->counter("xce_jobs_finished_total", "Jobs that have ended since the cluster was created",
                 c.jobs_finished);
   page->family("xce_requests_total", "counter", "Requests answered, by operation and status");
   for (const auto& [key, count] : t.requests)
@@ -137,12 +140,15 @@ void put_work(const Telemetry& t, Page* page) {
   page->histogram("xce_proposal_commands", "Number of commands batched into one log entry",
                   t.proposal_commands);
   page->histogram("xce_disk_sync_seconds", "Duration of one durable log write", t.disk.sync_s);
-  page->gauge("xce_disk_ok", "0: the disk has failed and this controller is out of service",
+  page->gauge("xce_disk_ok",
+              "1 if the disk works; 0 if it has failed and this controller is out of service",
               c.disk == "ok" ? 1 : 0);
-  page->gauge("xce_trouble",
-              "1: 'xce cluster status' reports a problem, such as failing snapshots or low memory",
-              t.trouble.empty() ? 0 : 1);
-  page->gauge("xce_disk_backlog_bytes", "Log bytes queued for the disk", t.disk.backlog_bytes);
+  page->gauge(
+      "xce_trouble",
+      "1 if 'xce cluster status' reports a problem, such as failing snapshots or low memory",
+      t.trouble.empty() ? 0 : 1);
+  page->gauge("xce_disk_backlog_bytes",
+              "Bytes of the Raft log that are waiting to be written to disk", t.disk.backlog_bytes);
 }
 
 std::string metrics(const Telemetry& t, const GatewayCounts& gateway, uint64_t now_us) {
@@ -162,7 +168,8 @@ std::string metrics(const Telemetry& t, const GatewayCounts& gateway, uint64_t n
   page.counter("xce_connections_refused_total", "Connections refused because of a limit",
                gateway.refused_connections);
   page.counter("xce_requests_refused_total",
-               "Requests refused as malformed, sent before hello, or over the in-flight limit",
+               "Requests refused because they were malformed, came before the client identified "
+               "itself, or exceeded the limit on concurrent requests",
                gateway.refused_requests);
   page.family("xce_queue_depth", "gauge", "Items waiting in each internal queue");
   page.value("queue=\"inbox\"", t.inbox);
@@ -182,7 +189,7 @@ std::string unready_reason(const Telemetry& t, uint64_t now_us) {
   const ClusterStatus& c = t.cluster;
   if (t.stopping) return "stopping";
   if (c.disk != "ok") return StrCat("not serving: ", c.disk);
-  if (c.role == "leader") return c.ready ? "" : "elected, and catching up";
+  if (c.role == "leader") return c.ready ? "" : "just elected as primary and still catching up";
   if (c.role == "candidate") return "electing a primary";
   if (c.role != "follower") return "starting";
   if (c.leader_id == 0) return "no primary is known";
@@ -213,9 +220,9 @@ HttpReply answer_http(const std::string& path, const Telemetry& t, const Gateway
     else if (t.cluster.leader_id != 0 && t.cluster.leader_id != t.cluster.node_id)
       say(503, StrCat("the primary is node ", t.cluster.leader_id, " at ", t.primary));
     else
-      say(503, "no primary is known here");
+      say(503, "this controller does not know of a primary");
   } else {
-    say(404, "not found; the paths are /metrics, /livez, /readyz and /leader");
+    say(404, "not found; the valid paths are /metrics, /livez, /readyz and /leader");
   }
   return reply;
 }

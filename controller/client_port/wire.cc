@@ -58,8 +58,8 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   switch (request.ask) {
     case OpCode::kTick:
     case OpCode::kHostLost:
-      return absl::InvalidArgumentError(
-          absl::StrCat("operation ", name_of(request.ask), " is internal to the primary"));
+      return absl::InvalidArgumentError(absl::StrCat("operation ", name_of(request.ask),
+                                                     " is reserved for the primary controller"));
     case OpCode::kHello:
       out->hello = read_hello(op.getHello());
       out->is_release_0_1 = op.getHello().getVersion().startsWith("0.1.");
@@ -211,9 +211,8 @@ std::string encode_answer(const Answer& answer) {
   Answer failed;
   failed.seq = answer.seq;
   failed.status = E_XCE_INVALID;
-  failed.message =
-      absl::StrCat("the answer has ", bytes.size(), " bytes, more than a frame holds (",
-                   net::kMaxFrame, "): ask for fewer rows");
+  failed.message = absl::StrCat("the reply is too large (", bytes.size(), " bytes; the limit is ",
+                                net::kMaxFrame, "); ask for fewer rows");
   failed.term = answer.term;
   failed.index = answer.index;
   failed.outcome = kNotApplied;

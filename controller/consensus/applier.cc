@@ -88,7 +88,8 @@ void Applier::apply_command(uint64_t index, const LogEntry& entry) {
   const std::string_view command = strip_padding(entry.data);
   const bool skipped = skipped_.count(index) != 0;
   if (skipped)
-    spdlog::warn("consensus: {} is skipped, as an operator has decided", describe(index));
+    spdlog::warn("consensus: {} is skipped because an operator marked it with --skip-entry",
+                 describe(index));
   mark_->begin(index);
   if (skipped)
     state_machine_->skip(index, command);
@@ -120,10 +121,10 @@ void Applier::stop_at(uint64_t index) {
   mark_->set_ended(index, kMostEnds - 1);
   raft_->fail(absl::AbortedError(absl::StrCat(
       what, " has crashed this controller ", kMostEnds,
-      " times while it was being applied, and is not tried again. If the other controllers keep "
-      "running, the cause is on this machine, such as too little memory: fix it and restart the "
-      "controller. If they all stop at this entry, skip it: stop each controller, run "
-      "`xce_controller --skip-entry ",
+      " times while it was being applied, and will not be retried. If the other controllers keep "
+      "running, the cause is on this machine (for example, too little memory); fix the cause and "
+      "restart the controller. If all controllers crash on this entry, skip the entry: stop each "
+      "controller, run `xce_controller --skip-entry ",
       index, " --data-dir ", raft_->options().data_dir,
       "` as its user, and start it again. The requests in that entry must then be sent again")));
 }
@@ -140,10 +141,10 @@ std::string Applier::compare_skips(NodeId peer, const SkipView& skips) {
   const SkipComparison found = compare_skipped(this->skips(), skips);
   const auto differ = [](uint64_t index, NodeId applied, NodeId skips) {
     return absl::StrCat(
-        "controller ", applied, " has applied log entry ", index, " and controller ", skips,
-        " skips it, so that their states differ. Keep the controllers that agree with the "
-        "majority. For each of the others, stop it, move its data directory aside, start it with "
-        "an empty one, and run `xce cluster replace` with its id");
+        "controller ", applied, " has applied log entry ", index, " but controller ", skips,
+        " skips it, so their states differ. Keep the controllers that agree with the majority. For "
+        "each of the others, stop it, move its data directory aside, start it with an empty one, "
+        "and run `xce cluster replace` with its id");
   };
   if (found.applied_here != 0) return differ(found.applied_here, options.self, peer);
   if (found.applied_there != 0) return differ(found.applied_there, peer, options.self);
@@ -155,8 +156,8 @@ std::string Applier::compare_skips(NodeId peer, const SkipView& skips) {
     return std::string(status.message());
   }
   spdlog::warn(
-      "consensus: controller {} skips log entry {}, as an operator has decided; so does "
-      "this one",
+      "consensus: an operator told controller {} to skip log entry {}; this controller will skip "
+      "it too",
       peer, absl::StrJoin(found.take_over, ", "));
   skips_changed_ = true;
   return "";

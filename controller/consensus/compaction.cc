@@ -111,8 +111,9 @@ void Compaction::on_installed() {
 void Compaction::on_failed(const absl::Status& status) {
   const Options& options = env_.raft->options();
   not_before_ms_ = env_.raft->now_ms() + options.snapshot_retry_ms;
-  trouble_ = absl::StrCat("no snapshot since entry ", env_.raft->log().memory().snapshot_index(),
-                          ": ", std::string(status.message()));
+  trouble_ =
+      absl::StrCat("no snapshot has succeeded since log entry ",
+                   env_.raft->log().memory().snapshot_index(), ": ", std::string(status.message()));
   env_.backups->refuse(status);
   spdlog::error(
       "consensus: snapshot failed: {}. No data is lost, but the log grows until a snapshot "
@@ -144,8 +145,7 @@ void Compaction::on_taken(const SnapshotMeta& meta) {
   if (!raft->running()) return;
   bytes_before_ = bytes_at_begin_;
   spdlog::info(
-      "consensus: snapshot of everything up to entry {} is on disk after {} ms; the log begins at "
-      "{}",
+      "consensus: wrote the snapshot up to log entry {} in {} ms; the log now begins at entry {}",
       meta.index, raft->now_ms() - begun_ms_, log.first_index());
   crash_point("snapshot.before_shortening");
   // The one before stays if the log goes on from it: something to fall back on.

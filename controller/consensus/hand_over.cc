@@ -17,7 +17,8 @@ constexpr uint64_t kOfferAgainMs = 250;    // the others may be loading, too
 
 void log_failure(const absl::Status& status) {
   if (!status.ok())
-    spdlog::warn("consensus: no standby has taken over: {}", std::string(status.message()));
+    spdlog::warn("consensus: could not hand the primary role over to a standby: {}",
+                 std::string(status.message()));
 }
 
 }  // namespace
@@ -65,13 +66,13 @@ void HandOver::check() {
   if (role.role == NodeRole::kLeader) {
     if (xce_core_transferee(raft_->core()) == 0)
       end(absl::DeadlineExceededError(
-          absl::StrCat("node ", transfer_->to, " did not take over in time")));
+          absl::StrCat("node ", transfer_->to, " did not become the primary in time")));
   } else if (role.leader == transfer_->to) {
     end(absl::OkStatus());
   } else if (role.leader != 0) {
-    end(absl::UnavailableError(absl::StrCat("node ", role.leader, " has taken over instead")));
+    end(absl::UnavailableError(absl::StrCat("node ", role.leader, " became the primary instead")));
   } else if (raft_->now_ms() >= transfer_->deadline_ms) {
-    end(absl::UnavailableError("no node has taken over yet"));
+    end(absl::UnavailableError("no node has become the primary yet"));
   }
 }
 
@@ -130,7 +131,8 @@ bool HandOver::leave_to_who_has_applied(const PeerReports& reports) {
   if (best == 0) return false;
   left_in_term_ = role.term;
   spdlog::info(
-      "consensus: node {} has {} entries to apply; node {} has applied them and takes over",
+      "consensus: node {} still has {} log entries to apply; handing the primary role over to node "
+      "{}, which is up to date",
       raft_->options().self, raft_->commit() - raft_->applied(), best);
   begin(best, log_failure);
   return true;

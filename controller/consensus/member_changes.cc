@@ -64,7 +64,8 @@ void MemberChanges::request(const MemberChange& request, Done done) {
     hand_over_to_leave(kHandOvers, done);
     return;
   }
-  give_up(absl::AbortedError("the change was abandoned in favor of another change"));
+  give_up(
+      absl::AbortedError("the membership change was cancelled because another one was requested"));
   if (raft_->running()) begin(request, plan, std::move(done));
 }
 
@@ -74,7 +75,7 @@ void MemberChanges::hand_over_to_leave(int tries, const Done& done) {
     if (absl::IsDeadlineExceeded(status) && tries > 1 && raft_->running()) {
       hand_over_to_leave(tries - 1, done);
     } else if (status.ok() || absl::IsUnavailable(status)) {
-      done(absl::UnavailableError("leadership was handed over"));
+      done(absl::UnavailableError("the primary role was handed over to another controller"));
     } else {
       done(absl::AbortedError(
           absl::StrCat("the primary must transfer its role before it is removed, but ",
@@ -172,9 +173,9 @@ bool MemberChanges::step_change() {
       return true;
     case Change::kCatchingUp:
       if (there == nullptr)
-        give_up(removes
-                    ? absl::OkStatus()
-                    : absl::AbortedError(absl::StrCat("controller ", id, " was removed again")));
+        give_up(removes ? absl::OkStatus()
+                        : absl::AbortedError(absl::StrCat(
+                              "controller ", id, " was removed before it finished joining")));
       else if (there->voter && !removes)
         give_up(absl::OkStatus());
       break;
@@ -197,8 +198,9 @@ bool MemberChanges::check_candidate() {
   give_up(absl::FailedPreconditionError(
       !candidate.problem.empty()
           ? absl::StrCat("the controller at ", where, " cannot be used: ", candidate.problem)
-          : absl::StrCat("no controller answers at ", where, ": start it there first, with --id ",
-                         member.id, " and an empty data directory (a new one also with --join), ",
+          : absl::StrCat("no controller answers at ", where,
+                         "; start the controller there with --id ", member.id,
+                         " and an empty data directory (and with --join if its ID is new), ",
                          "then try again")));
   return false;
 }
@@ -228,7 +230,7 @@ bool MemberChanges::promote() {
   for (Member& member : next.all)
     if (member.id == id) member.voter = true;
   if (!submit(next)) return false;
-  spdlog::info("consensus: node {} has caught up: making it a voter", id);
+  spdlog::info("consensus: node {} has caught up and is becoming a voting member", id);
   return true;
 }
 

@@ -151,7 +151,7 @@ void Node::stop() {
 void Node::fail(absl::Status status) {
   if (life_ != kAlive) return;
   life_ = kFailed;
-  spdlog::critical("consensus: this node stops serving: {}", status.ToString());
+  spdlog::critical("consensus: this node is going out of service: {}", status.ToString());
   raft_->halt();
   if (raft_->outbox().net() != nullptr) raft_->outbox().net()->hang_up();
   if (timer_ != nullptr) timer_->stop();
@@ -165,7 +165,8 @@ void Node::fail(absl::Status status) {
 }
 
 void Node::refuse_all() {
-  const absl::Status stopped = absl::UnavailableError("this node has stopped taking part");
+  const absl::Status stopped =
+      absl::UnavailableError("this node is no longer participating in the cluster");
   proposals_.refuse_new();
   proposals_.give_up();
   reads_.refuse_all();
@@ -339,7 +340,7 @@ Greeting Node::check_hello(const Hello& hello, bool dialled) {
   if (hello.release.empty())  // it would abort at the first log entry of a later release
     return {absl::StrCat("controller ", hello.node,
                          " runs release 0.1, which cannot share a cluster with release ", kRelease,
-                         ": upgrade it")};
+                         "; upgrade that controller")};
   Greeting greeting = registry_.check(hello, dialled);
   if (greeting.refused.empty()) greeting.refused = applier_.compare_skips(hello.node, hello.skips);
   if (greeting.refused.empty()) releases_[hello.node] = hello.release;
@@ -376,8 +377,8 @@ void Node::on_message(uint64_t from, PeerMessage& message) {
           takeover_.on_primary_heard(from, message.raft.term);
         registry_.on_entries(message.raft.leader_commit);
       } else if (raft_->receive(message.raft, "a message") == XCE_CORE_BAD_MESSAGE) {
-        spdlog::warn("consensus: node {} sent a message of type {} that breaks the protocol", from,
-                     message.raft.type);
+        spdlog::warn("consensus: node {} sent a message of type {} that violates the Raft protocol",
+                     from, message.raft.type);
       } else if (message.raft.type == XCE_MSG_TIMEOUT_NOW) {
         takeover_.on_handed_over(message.raft);
       }

@@ -93,9 +93,9 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   if (configurations.members().all.empty()) return check_newcomer(hello, dialled);
   // One that has still to join is of no cluster.
   if (hello.cluster != dir_->cluster() && hello.cluster != 0)
-    return {absl::StrCat("it belongs to cluster ", absl::Hex(hello.cluster, absl::kZeroPad16),
-                         ", this is cluster ", absl::Hex(dir_->cluster(), absl::kZeroPad16),
-                         ": the controllers must be given the same node ids and addresses")};
+    return {absl::StrCat("the peer belongs to cluster ", absl::Hex(hello.cluster, absl::kZeroPad16),
+                         ", but this is cluster ", absl::Hex(dir_->cluster(), absl::kZeroPad16),
+                         "; start all controllers with the same node IDs and addresses")};
   const Member* const member = known(hello.node);
   // It was taken in while this node was away, and may lead by now: from it we learn who belongs.
   if (member == nullptr && hello.conf_index > configurations.newest_index())
@@ -116,11 +116,11 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
       return {};
     // Replaced while this node was away. One that has forgotten its vote knows of nothing newer.
     if (hello.conf_index > configurations.newest_index()) return make_contact(hello, dialled);
-    return {
-        absl::StrCat("node ", hello.node,
-                     " has come back with another data directory: it could vote twice and lose "
-                     "acknowledged work. Give it its old directory, or run `xce cluster replace ",
-                     hello.node, "`")};
+    return {absl::StrCat(
+        "node ", hello.node,
+        " has restarted with a different data directory, so it could vote twice and lose "
+        "acknowledged writes. Restore its old directory, or run `xce cluster replace ",
+        hello.node, "`")};
   }
   // A founder, seen for the first time. A peer that dials us may be an impostor, or have been
   // started with a wrong id; who answers at the member's address is the member.
@@ -129,9 +129,8 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
     return {};
   }
   Greeting greeting;
-  greeting.refused =
-      absl::StrCat("node ", hello.node, " at ", address_text(member->host, member->port),
-                   " has not been reached from here yet");
+  greeting.refused = absl::StrCat("this controller has not yet been able to connect to node ",
+                                  hello.node, " at ", address_text(member->host, member->port));
   greeting.retry = true;
   return greeting;
 }
@@ -153,8 +152,8 @@ Greeting PeerRegistry::check_newcomer(const Hello& hello, bool dialled) {
     greeting.refused = "this node has not reached any of the controllers that it was told to join";
     greeting.retry = true;
   } else if (hello.cluster != dir_->cluster()) {
-    greeting.refused =
-        absl::StrCat("this node is to join cluster ", absl::Hex(dir_->cluster(), absl::kZeroPad16));
+    greeting.refused = absl::StrCat("this node is already joining another cluster, ",
+                                    absl::Hex(dir_->cluster(), absl::kZeroPad16));
   } else {
     return make_contact(hello, dialled);
   }
@@ -169,7 +168,7 @@ Greeting PeerRegistry::make_contact(const Hello& hello, bool dialled) {
   if (!parse_host_port(hello.advertise, &contact.host, &contact.port) || contact.port == 0)
     return {"the peer did not report its address"};
   if (contacts_.size() >= kMaxContacts)
-    return {"too many non-member nodes have connected to this controller"};
+    return {"too many nodes that are not cluster members have connected to this controller"};
   contacts_[hello.node] = std::move(contact);
   connect();
   return {};
@@ -197,18 +196,18 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
     if (hello.cluster != dir_->cluster() || waits_to_join_) return;
     waits_to_join_ = true;
     spdlog::info(
-        "consensus: this node is waiting to be added: run `xce cluster add {}={}` (or replace, if "
-        "there is a controller {} already)",
+        "consensus: this node is waiting to be added: run `xce cluster add {}={}` (or `xce cluster "
+        "replace` if controller {} already exists)",
         options.self, own_address(), options.self);
     return;
   }
   if (hello.removed && (caught_up_once_ || !options.join) && hello.cluster == dir_->cluster() &&
       hello.conf_index > raft_->configurations().applied_index())
     raft_->fail(absl::FailedPreconditionError(
-        absl::StrCat("node ", options.self, " was removed from the cluster, as node ", peer,
-                     " reports. Stop it; its data directory ", options.data_dir,
-                     " is no longer usable. To add it again, start it with an empty directory and "
-                     "--join, and run `xce cluster add ",
+        absl::StrCat("node ", options.self, " was removed from the cluster, according to node ",
+                     peer, ". Stop this controller; its data directory ", options.data_dir,
+                     " is no longer usable. To add the controller again, start it with an empty "
+                     "directory and --join, and run `xce cluster add ",
                      options.self, "`")));
 }
 

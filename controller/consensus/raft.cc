@@ -36,7 +36,7 @@ absl::Status Raft::start(uint64_t term, uint64_t vote, const SnapshotMeta& snaps
                            static_cast<unsigned>(options_->election_timeout_ms),
                            static_cast<unsigned>(options_->heartbeat_ms), kMaxInflightEntries,
                            static_cast<unsigned>(options_->seed ^ runtime_->random())));
-  if (core_ == nullptr) return absl::ResourceExhaustedError("no memory for the Raft core");
+  if (core_ == nullptr) return absl::ResourceExhaustedError("out of memory while starting Raft");
   const MemoryLog& log = log_.memory();
   std::vector<xce_core_entry> entries;
   for (uint64_t i = log.first_index(); i <= log.last_index(); i++) {
@@ -51,8 +51,7 @@ absl::Status Raft::start(uint64_t term, uint64_t vote, const SnapshotMeta& snaps
       core(), now_ms(), term, vote, snapshot.index == 0 ? nullptr : &raw, log.first_index(),
       entries.data(), static_cast<unsigned>(entries.size()), &update);
   if (rv != 0)
-    return absl::InternalError(
-        absl::StrCat("the Raft core refuses the log: ", xce_core_strerror(rv)));
+    return absl::InternalError(absl::StrCat("Raft cannot load the log: ", xce_core_strerror(rv)));
   carry_out(rv, update, "start");
   return absl::OkStatus();
 }
@@ -92,8 +91,8 @@ void Raft::carry_out(int result, const xce_core_update& update, const char* even
     fail(absl::InternalError(
         absl::StrCat("Raft cannot continue after ", event, ": ", xce_core_strerror(result),
                      ". The log in ", options_->data_dir,
-                     "/log contradicts the cluster's: move the directory aside and bring this node "
-                     "back with `xce cluster replace ",
+                     "/log conflicts with the cluster's log; move the directory aside and bring "
+                     "this node back with `xce cluster replace ",
                      options_->self, "`.")));
     return;
   }
@@ -117,9 +116,9 @@ void Raft::take_entries(const xce_core_update& update) {
   const uint64_t first = update.entries_index;
   const uint64_t last = log_.memory().last_index();
   if (first == 0 || first > last + 1 || first <= applied_) {
-    fail(absl::InternalError(absl::StrCat("Raft wants entries written at index ", first,
-                                          ", the log ends at ", last, " and is applied up to ",
-                                          applied_, ". Please report this.")));
+    fail(absl::InternalError(absl::StrCat(
+        "internal error: Raft tried to write entries at index ", first, ", but the log ends at ",
+        last, " and is applied up to ", applied_, ". Please report this.")));
     return;
   }
   bool changed = configurations_.truncate(first);
@@ -159,7 +158,7 @@ void Raft::send_entries(const xce_core_message& message) {
   const uint64_t end = message.prev_log_index + message.n_entries;
   if (end > log.last_index()) {
     fail(absl::InternalError(
-        "Raft wants entries sent that the log does not have. Please report this."));
+        "internal error: Raft tried to send entries that are not in the log. Please report this."));
     return;
   }
   if (const auto probe = fence_.probe_before(message)) {
@@ -237,7 +236,7 @@ bool Raft::receive_entries(xce_core_message message) {
     xce_core_update update;
     const int rv = xce_core_receive(core(), now_ms(), &message, &update);
     if (rv == XCE_CORE_BAD_MESSAGE || rv == XCE_CORE_IGNORED) {
-      spdlog::warn("consensus: entries from node {} in term {} were not taken: {}", message.peer,
+      spdlog::warn("consensus: rejected log entries from node {} in term {}: {}", message.peer,
                    message.term, xce_core_strerror(rv));
       break;
     }
@@ -366,9 +365,9 @@ bool Raft::install(const SnapshotMeta& meta, NodeId from, uint64_t term) {
   if (rv != XCE_CORE_BAD_MESSAGE) carry_out(rv, update, "a snapshot");
   if (!taken || !running()) return false;
   if (meta.index <= applied_) {
-    fail(absl::InternalError(absl::StrCat("Raft wants the state of entry ", meta.index,
-                                          " installed, but ", applied_,
-                                          " are applied. Please report this.")));
+    fail(absl::InternalError(absl::StrCat(
+        "internal error: Raft tried to install a snapshot up to entry ", meta.index,
+        ", but the log is already applied up to entry ", applied_, ". Please report this.")));
     return false;
   }
   return true;

@@ -41,9 +41,9 @@ absl::Status with_way_out(const absl::Status& status, NodeId self) {
   if (!absl::IsDataLoss(status)) return status;
   return absl::DataLossError(
       absl::StrCat(std::string(status.message()),
-                   ". The entries that it covers are no longer in the log. Restore the file from "
-                   "a copy of the directory, or move the data directory aside and let the other "
-                   "controllers rebuild this node with `xce cluster replace ",
+                   ". The entries that this snapshot covers are no longer in the log. Restore the "
+                   "file from a copy of the directory, or move the data directory aside and let "
+                   "the other controllers rebuild this node with `xce cluster replace ",
                    self, "`."));
 }
 
@@ -57,7 +57,8 @@ absl::Status read_snapshot(const Options& options, uint64_t cluster, uint64_t in
   if (meta->index != index || meta->cluster != cluster ||
       !xce_core_valid_configuration(meta->conf.data(), meta->conf.size()))
     return absl::DataLossError(
-        absl::StrCat("snapshot ", path, " belongs to another cluster or does not match its name"));
+        absl::StrCat("snapshot ", path,
+                     " belongs to another cluster, or its contents do not match its file name"));
   auto loaded = state_machine->load([&](char* to, size_t n) { return (*reader)->read(to, n); });
   absl::Status status = (*reader)->finish();
   if (!status.ok()) return status;
@@ -101,7 +102,8 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
     }
     if (absl::IsOutOfRange(status)) {
       // A crash came between the snapshot and the history that goes with it.
-      spdlog::info("consensus: {}. Continuing without it", std::string(status.message()));
+      spdlog::info("consensus: {}. Continuing without that snapshot",
+                   std::string(status.message()));
       status = absl::DataLossError(status.message());
       if (behind.ok()) behind = status;
       continue;
@@ -145,9 +147,8 @@ absl::Status reconcile(const Options& options, Recovered* out) {
       return absl::DataLossError(
           absl::StrCat(options.data_dir, "/log begins at entry ", log->first_index,
                        ", but the snapshot ends at ", meta.index,
-                       ". Restore the missing files from a copy of the directory, or move it "
-                       "aside and bring this node back with `xce "
-                       "cluster replace ",
+                       ". Restore the missing files from a copy of the data directory, or move the "
+                       "directory aside and bring this node back with `xce cluster replace ",
                        options.self, "`."));
     fits = last >= meta.index && (log->first_index > meta.index ||
                                   log->entries[meta.index - log->first_index].term == meta.term);
@@ -177,14 +178,14 @@ absl::Status check_options(Options* options) {
   std::set<std::string> addresses;
   for (const Peer& peer : options->peers) {
     if (peer.id == 0 || peer.host.empty())
-      return absl::InvalidArgumentError("a peer needs an id above 0 and a host");
+      return absl::InvalidArgumentError("each peer needs a node ID above 0 and a host name");
     if (!ids.insert(peer.id).second)
-      return absl::InvalidArgumentError(absl::StrCat("two peers have id ", peer.id));
+      return absl::InvalidArgumentError(absl::StrCat("two peers have the same node ID, ", peer.id));
     const std::string address = address_text(peer.host, peer.port);
     if (!addresses.insert(address).second)
-      return absl::InvalidArgumentError(absl::StrCat("two peers have address ", address));
+      return absl::InvalidArgumentError(absl::StrCat("two peers have the same address, ", address));
   }
-  if (options->self == 0) return absl::InvalidArgumentError("this node has no id");
+  if (options->self == 0) return absl::InvalidArgumentError("this node's ID is not set");
   if (ids.count(options->self) == 0 && !options->join)
     return absl::InvalidArgumentError(
         absl::StrCat("this node's id, ", options->self, ", is not among the peers"));
@@ -199,7 +200,7 @@ absl::StatusOr<Recovered> recover(const Options& options, Runtime* runtime,
                                   StateMachine* state_machine) {
   const std::string first_entry = options.join ? "" : first_entry_of(options.peers);
   if (first_entry.empty() && !options.join)
-    return absl::InvalidArgumentError("the peers' addresses are not a valid configuration");
+    return absl::InvalidArgumentError("the list of peer addresses is invalid");
   auto dir = DataDir::open(options.fs, options.data_dir, options.self, first_entry,
                            options.segment_bytes, [runtime] { return runtime->random(); });
   if (!dir.ok()) return dir.status();
@@ -208,8 +209,8 @@ absl::StatusOr<Recovered> recover(const Options& options, Runtime* runtime,
   out.log = std::move(out.dir->log()->contents());
   if (out.dir->log()->had_torn_tail())
     spdlog::info(
-        "consensus: the log's last write had been cut short by a crash and was dropped; it had not "
-        "been acknowledged");
+        "consensus: dropped the last write to the log, which a crash left incomplete; the write "
+        "had not been acknowledged");
   absl::Status status = state_machine->open(options.data_dir);
   if (status.ok()) status = load_snapshot(options, runtime, state_machine, &out);
   if (status.ok()) status = reconcile(options, &out);
@@ -232,8 +233,8 @@ absl::Status check_founders(const Options& options, const Members& members, uint
   return absl::FailedPreconditionError(
       absl::StrCat(options.data_dir, " belongs to cluster ", absl::Hex(cluster, absl::kZeroPad16),
                    ", whose members are ", addresses,
-                   ", but none of them is among the peers given. List those members in --peers, or "
-                   "use another data directory."));
+                   ", but none of them is in --peers. List those members in --peers, or use "
+                   "another data directory."));
 }
 
 }  // namespace xce::consensus

@@ -11,14 +11,16 @@ void Takeover::on_primary_heard(NodeId primary, uint64_t term) {
   if (primary == failover_.primary() && term == failover_.term()) failover_.set_suspecting(false);
 }
 
-bool Takeover::on_gone(NodeId peer) { return peer == failover_.primary() && suspect("gone"); }
+bool Takeover::on_gone(NodeId peer) {
+  return peer == failover_.primary() && suspect("no longer running");
+}
 
 bool Takeover::suspect(const char* why) {
   if (failover_.suspecting()) return false;
   failover_.set_suspecting(true);
   if (!failover_.suspecting()) return false;
   applied_at_suspicion_ = raft_->applied();
-  spdlog::warn("consensus: the process of primary {} is {}; asking the other nodes",
+  spdlog::warn("consensus: the process of primary {} is {}; asking the other nodes to confirm",
                failover_.primary(), why);
   tell_suspicion();
   return true;
@@ -59,7 +61,7 @@ uint64_t Takeover::due_ms() const {
 // Called after every event. In particular it comes again after each completed write: the core
 // ignores the request to stand while entries are on their way to the disk.
 bool Takeover::step() {
-  if (failover_.silent(raft_->now_ms())) suspect("silent");
+  if (failover_.silent(raft_->now_ms())) suspect("not responding");
   const bool stands = take_over();
   return (raft_->running() && stand()) || stands;
 }

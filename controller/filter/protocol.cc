@@ -38,8 +38,9 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
     else if (item.key() == "set" && item->is_object())
       changes = &*item;
     else
-      throw BadRequest("invalid '" + item.key().substr(0, 100) +
-                       "'; expected reject (boolean), message (string) or set (object)");
+      throw BadRequest(
+          "invalid field '" + item.key().substr(0, 100) +
+          "' in the filter's output; expected reject (boolean), message (string) or set (object)");
   }
   if (verdict.rejected && verdict.message.empty())
     verdict.message = "rejected by the site's submit filter";

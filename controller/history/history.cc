@@ -218,7 +218,8 @@ absl::StatusOr<Page> History::answer(const Query& query) {
 void History::pack(Index after, std::function<void(absl::StatusOr<std::string>)> done) {
   if (packing_.exchange(true)) {
     post_([done = std::move(done)] {
-      done(absl::UnavailableError("the history is being packed for another node"));
+      done(absl::UnavailableError(
+          "the job history is already being exported for another controller"));
     });
     return;
   }

@@ -72,7 +72,7 @@ absl::Status convert_rows_of_0_1(rocksdb::DB* db, const WriteRows& write) {
   const Index upto = departed_of(position);
   if (upto == 0) return absl::DataLossError("the stored log position is damaged");
 
-  spdlog::info("converting the history of release 0.1 in {}", db->GetName());
+  spdlog::info("converting the job history in {} from the format of release 0.1", db->GetName());
   std::string from = kFirstRow;
   uint64_t converted = 0;
   for (bool more = true; more;) {

@@ -205,9 +205,9 @@ Store::~Store() {
 absl::Status Store::failed(const char* what, const std::string& why) const {
   return absl::DataLossError(
       absl::StrCat("cannot ", what, " the history of ended jobs in ", directory_, ": ", why,
-                   ". Free or repair the disk and restart the controller. If the files are "
-                   "damaged, move the data directory aside and bring this node back with `xce "
-                   "cluster replace`: the other controllers have the history."));
+                   ". Free up space or repair the disk, and restart the controller. If the files "
+                   "are damaged, move the data directory aside and bring this node back with `xce "
+                   "cluster replace`; the other controllers have copies of the history."));
 }
 
 absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory, uint64_t max_jobs,
@@ -239,7 +239,7 @@ absl::Status Store::load() {
   if (!status.ok() && !status.IsNotFound()) return failed("read", status.ToString());
   if (status.ok()) {
     const Index written = departed_of(value);
-    if (written == 0) return failed("read", "its stored position is invalid");
+    if (written == 0) return failed("read", "the stored log position is invalid");
     written_ = written;
   }
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
@@ -348,7 +348,7 @@ absl::Status Store::drop_beyond_max_bytes() {
   grown_ = 0;
   uint64_t bytes = 0;
   if (!db_->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes))
-    return failed("measure", "its size is not known");
+    return failed("measure", "the database does not report its size");
   if (bytes <= max_bytes_) return absl::OkStatus();
   ASSIGN_OR_RETURN(std::vector<Share> all, shares());
   uint64_t kept = 0;  // the rest was dropped, and is still on the disk
@@ -558,7 +558,7 @@ absl::Status Store::export_to(const std::string& path, Index after,
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(reading));
   // A body that departed before is there already: so was a job that had it.
   for (it->Seek(index_key(0)); status.ok() && (in_index(*it) || in_share(*it)); it->Next()) {
-    if (stop) status = absl::CancelledError("the export was given up");
+    if (stop) status = absl::CancelledError("the export was cancelled");
     if (status.ok() && departed_of(view_of(it->value())) > after)
       status = checked(writer.Put(it->key(), it->value()));
   }

@@ -60,7 +60,8 @@ class Parts final : public state::StateSink {
   // Empty: the second row was like the first.
   std::string difference() const {
     if (!difference_.empty() || at_ == sums_.size()) return difference_;
-    return absl::StrCat("it holds ", at_, " of the state's ", sums_.size(), " parts");
+    return absl::StrCat("the snapshot contains only ", at_, " of the state's ", sums_.size(),
+                        " parts");
   }
 
  private:

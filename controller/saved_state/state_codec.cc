@@ -299,7 +299,7 @@ class Decoder {
              [&](auto reservation) { to_.reservation(wire::read<Reservation>(reservation)); });
         break;
       case wire::StateRecord::POLICIES:
-        each(from.getPolicies(), "an account, a QOS or a licence",
+        each(from.getPolicies(), "an account, a QOS or a license",
              [&](auto policy) { to_.policy(wire::read<Policy>(policy)); });
         break;
       case wire::StateRecord::LIMITS:
@@ -317,14 +317,15 @@ class Decoder {
         });
         break;
       case wire::StateRecord::OUTBOXES:
-        each(from.getOutboxes(), "the report counter of a removed host",
+        each(from.getOutboxes(), "the last report number of a removed host",
              [&](auto outbox) { to_.outbox(string_of(outbox.getHost()), outbox.getSeq()); });
         break;
       case wire::StateRecord::BODIES:
-        each(from.getBodies(), "a script that jobs share", [&](auto body) { take_body(body); });
+        each(from.getBodies(), "a script shared by several jobs",
+             [&](auto body) { take_body(body); });
         break;
       case wire::StateRecord::ENVS:
-        each(from.getEnvs(), "an environment that jobs share",
+        each(from.getEnvs(), "an environment shared by several jobs",
              [&](auto env) { envs_[env.getId()] = texts_of(env.getEnv()); });
         break;
       case wire::StateRecord::JOBS:
@@ -342,9 +343,9 @@ class Decoder {
         break;
       case wire::StateRecord::END:
         if (from.getEnd() != n_jobs_ && lost_ == nullptr)
-          throw wire::CodecError("the number of jobs is wrong");
+          throw wire::CodecError("the number of jobs in the file does not match the stored total");
         return false;
-      default: throw wire::CodecError("a record of an unknown type");
+      default: throw wire::CodecError("the file contains a record of unknown type");
     }
     return true;
   }
@@ -439,7 +440,8 @@ class Decoder {
     if (from.getBodyId() != 0) {
       const auto body = bodies_.find(from.getBodyId());
       if (body == bodies_.end())
-        throw wire::CodecError(absl::StrCat("the body of job ", job.id, " is missing"));
+        throw wire::CodecError(
+            absl::StrCat("the script or command of job ", job.id, " is missing"));
       job.spec.body = body->second;
     } else if (from.getEnvId() != 0) {  // its body was made for it a moment ago
       std::const_pointer_cast<JobBody>(job.spec.body)->env = env_of(from.getEnvId());
@@ -486,13 +488,13 @@ struct RecordReader {
     uint64_t n = 0;
     std::string problem;
     if (!read_fully(source, reinterpret_cast<char*>(&n), sizeof n))
-      problem = "the state is cut short";
+      problem = "the saved state is truncated";
     else if (n == 0 || n > kMaxRecordWords)
       problem = absl::StrCat("a record of ", n, " words");
     words.resize(problem.empty() ? n : 0);
     if (problem.empty() &&
         !read_fully(source, reinterpret_cast<char*>(words.data()), n * sizeof(uint64_t)))
-      problem = "the state is cut short";
+      problem = "the saved state is truncated";
     if (!problem.empty()) {  // where the next record begins is not known either
       if (lost == nullptr || decoder.version() == 0) return absl::DataLossError(problem);
       lost->parts.push_back(absl::StrCat("everything after byte ", at, " of the state: ", problem));

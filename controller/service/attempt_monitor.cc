@@ -146,12 +146,13 @@ void AttemptMonitor::scan_short_lease(const Host& host, const ShortLease& lease,
       std::min(short_silence_ms(host, lease), silence_ms(host, outage.guarded_ms));
   if (host.state < HostState::kUnreachable) {
     if (silent_ms < lease.length_ms || !is_due(&outage.reported_ms)) return;
-    spdlog::warn("host {} has an expedited job, and was silent for {} ms", host.attrs.name,
+    spdlog::warn("host {} runs an expedited job and has not responded for {} ms", host.attrs.name,
                  silent_ms);
     ops_->emplace_back(HostLost{host.attrs.name});
   } else if (host.short_lease_ms != 0 &&
              silent_ms >= lease.length_ms + lease.length_ms / 10 + kPauseMarginMs) {
-    propose(HostAction::kExpire, host, outage, "has let its short leases expire");
+    propose(HostAction::kExpire, host, outage,
+            "has not responded for so long that the leases of its expedited jobs have expired");
   }
 }
 
@@ -165,10 +166,12 @@ void AttemptMonitor::scan_unreachable(const Host& host, Outage& outage) {
   if (options_->fencer != nullptr && !std::exchange(outage.fencing, true))
     options_->fencer->start({name, now_ms_});
   if (any([&](const Job* job) { return state::is_overdue(*job, name, time_ms_); }))
-    propose(HostAction::kOverdue, host, outage, "is silent, and has jobs past their time limits");
+    propose(HostAction::kOverdue, host, outage,
+            "is not responding and has jobs that are past their time limits");
   if (options_->host_timeout_ms != 0 && silent_ms >= options_->host_timeout_ms &&
       any([&host](const Job* job) { return !state::has_lease(*job, host); }))
-    propose(HostAction::kTimeOut, host, outage, "was silent for too long: its jobs are lost");
+    propose(HostAction::kTimeOut, host, outage,
+            "has not responded for too long; marking its jobs as lost");
 }
 
 // A host that sent a heartbeat after the request may have received new jobs since its power-off.

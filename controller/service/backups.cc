@@ -41,8 +41,8 @@ void Backups::on_ready(const Request& request,
   if (connections_->find(request.conn) == nullptr) return;
   if (!source.ok()) {
     replies_->fail(request, E_XCE_BUSY,
-                   absl::StrCat("no backup could be taken: ",
-                                std::string(source.status().message()), ". Try again"));
+                   absl::StrCat("cannot take a backup: ", std::string(source.status().message()),
+                                ". Try again"));
     return;
   }
   if (!make_room(request)) return;  // others may have waited for the same snapshot

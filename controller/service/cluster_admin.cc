@@ -34,7 +34,7 @@ void ClusterAdmin::change_members(const Request& request) {
     replies_->fail(request, E_XCE_INVALID,
                    "this controller was created with --single, and other controllers would try to "
                    "reach it at " XCE_DEFAULT_HOST
-                   ": start it again with --advertise HOST:PORT, then add others");
+                   "; restart it with --advertise HOST:PORT before you add controllers");
     return;
   }
   const uint64_t key = next_key_++;

@@ -43,7 +43,8 @@ std::string wrong_clocks(const std::vector<NodeClock>& clocks, int64_t time_ms) 
     absl::StrAppend(&words, words.empty() ? "" : ", ", "controller ", each.id, "'s clock is ",
                     amount(std::abs(ahead)), ahead > 0 ? " ahead" : " behind");
   }
-  if (!words.empty()) absl::StrAppend(&words, ": correct it, and keep it synchronized with NTP");
+  if (!words.empty())
+    absl::StrAppend(&words, "; correct the time and keep it synchronized with NTP");
   return words;
 }
 

@@ -118,10 +118,11 @@ void Connections::subscribe(const Request& request) {
   const uint64_t watched = others == watches_.end() ? 0 : others->second;
   if (limit != 0 && !what.jobs.empty() && watched + what.jobs.size() > limit) {
     hub_->remove(request.conn);
-    replies_->fail(request, E_XCE_BUSY,
-                   absl::StrCat("user ", who.user, " watches ", watched, " jobs already and wants ",
-                                what.jobs.size(), " more, but the limit is ", limit,
-                                ": an administrator can raise it ('xce limits')"));
+    replies_->fail(
+        request, E_XCE_BUSY,
+        absl::StrCat("user ", who.user, " is already watching ", watched, " jobs and asked for ",
+                     what.jobs.size(), " more, but the limit is ", limit,
+                     "; an administrator can raise the limit with 'xce limits'"));
     return;
   }
   count_watches(&connection, who.user, what.jobs.size());

@@ -33,7 +33,7 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
         request, E_XCE_NOENT,
         absl::StrCat("job ", what.job,
                      is_ended(job.state) ? " never ran (it is " : " has not run yet (it is ",
-                     name_of(job.state), "): it has no output"));
+                     name_of(job.state), "), so it has no output"));
     return;
   }
   const std::string& host = job.allocs.front().host;
@@ -41,12 +41,12 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
                                 ? job.stderr_file
                                 : job.stdout_file;
   const std::string where =
-      absl::StrCat(file.empty() ? "the file that its -o option names" : file, " on host ", host);
+      absl::StrCat(file.empty() ? "the job's output file" : file, " on host ", host);
   const ConnId worker = node_->serving() ? hub_->worker_of(host) : 0;
   if (worker == 0) {
     replies_->fail(request, E_XCE_BUSY,
                    absl::StrCat("the worker of host ", host,
-                                " is not connected now; try again, or read ", where));
+                                " is not connected; try again later, or read ", where));
     return;
   }
   const uint32_t wait_ms = std::min<uint32_t>(what.wait_ms, XCE_MAX_LOG_WAIT_MS);
@@ -67,7 +67,7 @@ void DaemonQueries::ask_scheduler(const Request& request) {
   }
   const ConnId scheduler = connections_->active_scheduler();
   if (scheduler == 0) {
-    replies_->fail(request, E_XCE_BUSY, "no scheduler is connected now; start one, or try again");
+    replies_->fail(request, E_XCE_BUSY, "no scheduler is connected; start one, or try again later");
     return;
   }
   Question question{request, scheduler,

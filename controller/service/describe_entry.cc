@@ -20,21 +20,23 @@ struct Words {
     return absl::StrCat("the submission of job '", op.name.substr(0, 64), "'");
   }
   std::string operator()(const JobControl& op) const {
-    return absl::StrCat("a kill, hold or change of ", op.ids.size(), " jobs");
+    return absl::StrCat("a request to kill, hold or modify ", op.ids.size(), " jobs");
   }
   std::string operator()(const QueueControl& op) const {
     return absl::StrCat("a change of queue '", op.queue.name.substr(0, 64), "'");
   }
   std::string operator()(const HostControl&) const { return "a change of a host"; }
-  std::string operator()(const Dispatches&) const { return "decisions of the scheduler"; }
-  std::string operator()(const PendReasons&) const { return "reasons why jobs wait"; }
+  std::string operator()(const Dispatches&) const { return "a set of scheduling decisions"; }
+  std::string operator()(const PendReasons&) const {
+    return "an update of the reasons why jobs are pending";
+  }
   std::string operator()(const Notify&) const { return "reports of a worker"; }
   std::string operator()(const UpdateResvals&) const { return "a host's resources"; }
   std::string operator()(const Tick&) const { return "the time"; }
   std::string operator()(const HostLost&) const { return "a silent host"; }
   std::string operator()(const ReservationControl&) const { return "a change of a reservation"; }
   std::string operator()(const PolicyControl&) const {
-    return "a change of an account, a QOS or a licence";
+    return "a change to an account, a QOS or a license";
   }
   std::string operator()(const LimitControl&) const { return "a change of limits"; }
 };

@@ -69,7 +69,8 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
   }
   for (std::string& host : liveness_.gone(state_->hosts(), now_ms)) {
     spdlog::warn(
-        "host {} was silent for longer than its lease: its --requeue jobs will restart elsewhere",
+        "host {} has not responded for longer than its lease; its --requeue jobs will restart "
+        "elsewhere",
         host);
     ops.emplace_back(HostControl{HostAction::kGiveUp, std::move(host), ""});
   }

@@ -38,7 +38,7 @@ void LocalNode::set_failed(std::string why) {
 void LocalNode::set_shortage(std::string why) {
   if (why.empty() != shortage_.empty()) {
     if (why.empty())
-      spdlog::info("memory is available again: jobs are accepted");
+      spdlog::info("enough memory is available again; accepting new jobs");
     else
       spdlog::error(
           "{}. New jobs are refused until some have ended. Give the controller more memory", why);

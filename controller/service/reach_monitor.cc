@@ -14,9 +14,10 @@ constexpr uint64_t kWarningMs = 3600 * 1000;
 void ReachMonitor::on_became_primary(uint64_t now_ms) {
   stays_until_ms_ = now_ms + kStaysMs;
   if (last_report_.at_ms == 0 || now_ms - last_report_.at_ms >= kRecentReportMs) return;
-  warning_ = absl::StrCat(
-      "node ", last_report_.primary, " handed the primary role over: ", last_report_.hosts,
-      " hosts reached this node and not that one; check the network between them");
+  warning_ = absl::StrCat("node ", last_report_.primary,
+                          " handed the primary role over to this node because ", last_report_.hosts,
+                          " hosts could reach this node but not the old primary; check the network "
+                          "between those hosts and the old primary");
   spdlog::warn("{}", warning_);
 }
 
@@ -39,8 +40,9 @@ void ReachMonitor::check(uint64_t now_ms) {
   if (!Reach::better_there(here, best.cut_off)) return;
   stays_until_ms_ = now_ms + kStaysMs;
   spdlog::warn(
-      "handing the primary role over to node {}: {} hosts can reach that node but not this one, "
-      "which receives heartbeats from {} of {}. Check the network between them",
+      "handing the primary role over to node {} because {} hosts can reach that node but not this "
+      "one. This node receives heartbeats from {} of {} hosts; check its network connection to the "
+      "others",
       best.id, best.cut_off, here.heard, here.hosts);
   replica_->transfer(best.id, [](const absl::Status& status) {
     if (!status.ok()) spdlog::warn("hand-over: {}", std::string(status.message()));

@@ -133,7 +133,7 @@ void answer_resource(const state::State& state, const std::string& name, Answer*
     }
   answer->status = E_XCE_NOENT;
   answer->message =
-      absl::StrCat("no host that is up has a resource '", name.substr(0, kMaxShownName), "'");
+      absl::StrCat("no available host has the resource '", name.substr(0, kMaxShownName), "'");
 }
 
 // What comes behind the name `after`, as much as a page may hold.

@@ -64,7 +64,8 @@ void Replies::fill_refusal(Answer* answer) const {
     return;
   }
   answer->status = E_XCE_NOMASTER;
-  answer->message = absl::StrCat("node ", self, " is a standby and knows of no primary; try again");
+  answer->message =
+      absl::StrCat("node ", self, " is a standby and does not know of a primary; try again");
 }
 
 void Replies::fail(const Request& request, int32_t status, std::string message) {

@@ -10,8 +10,8 @@ namespace xce::service {
 bool may_ask(Role role, OpCode ask, std::string* why) {
   const auto only = [&](bool allowed, const char* who) {
     if (!allowed)
-      *why = absl::StrCat(name_of(ask), " is for ", who, "; this connection's role is ",
-                          name_of(role));
+      *why = absl::StrCat(name_of(ask), " is allowed only for ", who,
+                          "; this connection's role is ", name_of(role));
     return allowed;
   };
   switch (ask) {
@@ -59,7 +59,7 @@ bool may_change(const Identity& who, const Op& op, std::string* why) {
                      : std::holds_alternative<PolicyControl>(op)      ? "accounts, QOS and licenses"
                                                                       : nullptr;
   if (what == nullptr || state::is_privileged(who)) return true;
-  *why = absl::StrCat("only an administrator may change ", what, ": ask root");
+  *why = absl::StrCat("only an administrator may change ", what);
   return false;
 }
 
@@ -72,9 +72,10 @@ std::string doubt_voucher(const Identity& who, const HostNames& login_hosts,
   if (who.voucher == Role::kController || login_hosts.contains(who.name) ||
       state.runs_on(who.name, who.user, who.uid))
     return "";
-  return absl::StrCat("on ", who.name, " user ", who.user,
-                      " has read-only access without a job there: use a login host, or have ",
-                      who.name, " added to login_hosts in /etc/xce/xce.toml on the controllers");
+  return absl::StrCat("on host ", who.name, ", user ", who.user,
+                      " has read-only access because the user has no job there; use a login host, "
+                      "or ask an administrator to add ",
+                      who.name, " to login_hosts in /etc/xce/xce.toml on the controllers");
 }
 
 }  // namespace xce::service

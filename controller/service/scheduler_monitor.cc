@@ -24,8 +24,10 @@ void SchedulerMonitor::check(uint64_t now_ms) {
 void SchedulerMonitor::mark_gone() {
   if (std::exchange(gone_, true)) return;
   const state::State::Scheduler& active = state_->scheduler();
-  spdlog::warn("scheduler {} is gone: jobs wait until it comes back or another one takes over",
-               active.name);
+  spdlog::warn(
+      "lost contact with scheduler {}; no jobs will start until it reconnects or another scheduler "
+      "takes over",
+      active.name);
   hub_->to_schedulers(std::make_shared<const Event>(SchedulerChanged{active.epoch, ""}));
 }
 

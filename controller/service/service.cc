@@ -198,7 +198,7 @@ void Service::serve(Request request) {
     replies_.fail(request, E_XCE_BUSY,
                   absl::StrCat("no more jobs are accepted for now: ", node_.shortage(),
                                ". Try again when some jobs have ended, or ask an administrator to "
-                               "give it more memory"));
+                               "give the controller more memory"));
     return;
   }
   if (is_write(request.ask))
@@ -226,8 +226,8 @@ bool Service::may_operate(const Request& request) {
                 request.ask == OpCode::kMemberCtrl
                     ? "only root and the user that runs the controller may change the controllers "
                       "or hand over the primary role"
-                    : "only root and the user that runs the controller may take a backup: it "
-                      "holds everybody's scripts");
+                    : "only root and the user that runs the controller may take a backup, because "
+                      "a backup contains every user's scripts");
   return false;
 }
 
@@ -332,8 +332,8 @@ void Service::role_changed(const RoleInfo& role) {
   node_.set_role(role, now_ms);
   if (!was_serving && serving()) {
     time_.compare_clocks();
-    spdlog::info("this node is the primary, in term {}, applied up to {}", role.term,
-                 state_->applied());
+    spdlog::info("this node is the primary in term {}; the log is applied up to entry {}",
+                 role.term, state_->applied());
     hosts_.restart(now_ms);
     writer_.restart_ticks(now_ms);
     scheduler_.mark_present(now_ms);
@@ -378,8 +378,8 @@ bool Service::turn() {
   for (push::Delivery& delivery : out.deliveries) replies_.post(std::move(delivery));
   for (ConnId conn : out.finished) replies_.post(CloseConn{conn, true, ""});
   for (ConnId conn : out.too_slow)
-    replies_.post(
-        CloseConn{conn, false, "it reads events more slowly than they arrive, and must resync"});
+    replies_.post(CloseConn{
+        conn, false, "the client reads events more slowly than they arrive, and must resync"});
   if (std::vector<Outgoing> outgoing = replies_.take(); !outgoing.empty())
     outlet_(std::move(outgoing));
   return !nothing_to_serve();

@@ -110,7 +110,7 @@ void WriteHandler::add(Request request) {
   if (bytes > kMaxWriteBytes) {
     replies_->fail(request, E_XCE_INVALID,
                    absl::StrCat(name_of(request.ask), " of ", bytes, " bytes is over the limit of ",
-                                kMaxWriteBytes, " bytes: split it"));
+                                kMaxWriteBytes, " bytes; split the request"));
     return;
   }
   const uint64_t us = work_us(*state_, command.op, bytes);
@@ -128,7 +128,7 @@ bool WriteHandler::check_request(const Request& request) {
       control != nullptr && control->ids.size() > kMaxControlIds) {
     replies_->fail(request, E_XCE_INVALID,
                    absl::StrCat(control->ids.size(), " jobs in one request are over the limit of ",
-                                kMaxControlIds, ": specify fewer jobs at a time"));
+                                kMaxControlIds, "; specify fewer jobs at a time"));
     return false;
   }
   if (std::max(request.who->user.size(), request.who->name.size()) > state::kMaxUserNameBytes) {
@@ -196,14 +196,13 @@ std::string WriteHandler::user_with_unknown_groups(const Request& request) const
 
 bool WriteHandler::prepare_join(const Request& request, Join* join) {
   if (request.op_hash != 0) {
-    replies_->fail(request, E_XCE_INVALID,
-                   "a join request cannot have a caller-chosen operation id");
+    replies_->fail(request, E_XCE_INVALID, "a join request must not set its own operation id");
     return false;
   }
   if (join->role != request.who->role) {
     replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat("join as ", name_of(join->role), " on a connection of role ",
-                                name_of(request.who->role)));
+                   absl::StrCat("cannot join as ", name_of(join->role),
+                                " on a connection whose role is ", name_of(request.who->role)));
     return false;
   }
   if (join->role != Role::kWorker) return true;
@@ -215,13 +214,13 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
   if (std::any_of(name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; })) {
     replies_->fail(
         request, E_XCE_INVALID,
-        "a host name must not contain control characters: give this worker another --name");
+        "a host name must not contain control characters; start this worker with another --name");
     return false;
   }
   if (!hosts_->admit(request, time_->now_ms())) {
     replies_->fail(request, E_XCE_BUSY,
-                   absl::StrCat("another worker runs as host ", name,
-                                ": stop that one, or give this one another --name"));
+                   absl::StrCat("another worker is already running as host ", name,
+                                "; stop that worker, or start this one with another --name"));
     return false;
   }
   return true;
@@ -272,7 +271,8 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     // This happens in a new cluster's first moments. The version takes effect after the next entry,
     // and libxce retries.
     add_own(Tick{});
-    replies_->fail(request, E_XCE_NOMASTER, "the cluster version is about to be raised");
+    replies_->fail(request, E_XCE_NOMASTER,
+                   "the cluster is switching to a newer version; try again");
     return false;
   }
   if (std::holds_alternative<Join>(*op)) connections_->set_left_out(request.conn, needed);
@@ -283,11 +283,10 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     needed = missing_version(*op);
   }
   if (needed == 0) return true;
-  replies_->fail(
-      request, E_XCE_INVALID,
-      absl::StrCat(
-          "this feature requires release ", version_text(needed),
-          ", and not every controller runs that release yet: upgrade them all, then try again"));
+  replies_->fail(request, E_XCE_INVALID,
+                 absl::StrCat("this feature requires release ", version_text(needed),
+                              ", but not every controller runs that release yet; upgrade all "
+                              "controllers, then try again"));
   return false;
 }
 
@@ -309,7 +308,7 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
       break;
     case Writes::Fate::kTooLate:
       reply.status = E_XCE_NOT_READY;
-      reply.message = "the caller's deadline passed before the write could be proposed";
+      reply.message = "the caller's deadline passed before the write could be added to the log";
       break;
     case Writes::Fate::kBusy:
       reply.status = E_XCE_BUSY;
@@ -329,7 +328,8 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
     case Writes::Fate::kUnknown:
       reply.status = E_XCE_OUTCOME_UNKNOWN;
       reply.message =
-          "this node lost the primary role after proposing the write: it may or may not be applied";
+          "this node lost the primary role while committing the write, so the write may or may not "
+          "be applied";
       reply.outcome = kUnknown;
       break;
   }

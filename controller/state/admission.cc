@@ -74,22 +74,23 @@ Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t 
   const uint64_t waiting = tables.jobs.waiting(holder.counted, holder.user);
   if (exceeds(quota, &Quota::max_pending, waiting + tasks))
     return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", waiting,
-                  " waiting jobs and may have ", quota.max_pending,
-                  ": wait until some have started");
+                  " waiting jobs; the limit is ", quota.max_pending,
+                  "; wait for some jobs to start");
   if (!quota_limit(quota, &Quota::max_submitted)) return {};
   if (quota.max_submitted == 0)
-    return refuse(E_XCE_PERM, holder.why, holder.name, " may not submit jobs: its limit is 0");
+    return refuse(E_XCE_PERM, holder.why, holder.name,
+                  " may not submit jobs, because the job limit is 0");
   const uint64_t submitted = tasks == 0 ? 0 : submitted_jobs(tables, holder);
   if (submitted + tasks <= quota.max_submitted) return {};
   return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", submitted,
-                " pending or running jobs, and may have ", quota.max_submitted);
+                " pending or running jobs, and the limit is ", quota.max_submitted);
 }
 
 Result check_job_size(const QuotaHolder& holder, const Resources& asked, const JobSpec& spec) {
   const Quota& quota = holder.quota;
   if (exceeds(quota, &Quota::max_nodes, asked[Resources::kNode]))
-    return refuse(E_XCE_INVALID, holder.why, holder.name, " may have ", quota.max_nodes,
-                  " hosts a job, not ", spec.nodes, ": ask for fewer");
+    return refuse(E_XCE_INVALID, holder.why, holder.name, " may use ", quota.max_nodes,
+                  " hosts per job; this job asks for ", spec.nodes);
   constexpr struct {
     QuotaField field;
     Resources::Kind kind;
@@ -99,8 +100,8 @@ Result check_job_size(const QuotaHolder& holder, const Resources& asked, const J
                  {&Quota::max_job_memory_mb, Resources::kMemory, " MiB of memory"}};
   for (const auto& limit : kPerJob)
     if (exceeds(quota, limit.field, asked[limit.kind]))
-      return refuse(E_XCE_INVALID, holder.why, holder.name, " may have ", quota.*limit.field,
-                    limit.unit, " per job, and this job asks for ", asked[limit.kind]);
+      return refuse(E_XCE_INVALID, holder.why, holder.name, " is limited to ", quota.*limit.field,
+                    limit.unit, " per job, but this job asks for ", asked[limit.kind]);
   return {};
 }
 
@@ -111,8 +112,8 @@ Result settle_time(const QuotaHolder& holder, bool lower, JobSpec& spec) {
   if (*most_s != 0 && (spec.time_limit_s == 0 || (lower && spec.time_limit_s > *most_s)))
     spec.time_limit_s = *most_s;
   if (*most_s != 0 && spec.time_limit_s <= *most_s) return {};
-  return refuse(E_XCE_INVALID, holder.why, holder.name, " may run a job for ", *most_s, " s, not ",
-                spec.time_limit_s, " s: ask for less time");
+  return refuse(E_XCE_INVALID, holder.why, holder.name, " has a time limit of ", *most_s,
+                " s, but the job asks for ", spec.time_limit_s, " s");
 }
 
 // A budget can only be kept if the cost of each job has a bound.
@@ -121,7 +122,7 @@ Result check_bounded(const QuotaHolder& holder, const Resources& asked, const Jo
   for (const TimeBudget& budget : *holder.budgets)
     if (const auto kind = Resources::kind_named(budget.resource); kind && asked[*kind] != 0)
       return refuse(E_XCE_INVALID, holder.why, holder.name, " has a ", budget.resource,
-                    " budget, so its jobs need a time limit: give --time");
+                    " budget, so its jobs need a time limit; set one with --time");
   return {};
 }
 
@@ -138,11 +139,11 @@ Result check_queue_lists(const Queue& queue, const AccountChain& chain, const Jo
       allowed = allowed && !absl::EqualsIgnoreCase(name, denied);
   if (!allowed)
     return refuse(E_XCE_PERM, Why::kBadAccount, "queue '", queue.name,
-                  "' takes no jobs of account '", account, "': use another queue or account");
+                  "' does not accept account '", account, "'; pick another queue or account");
   if ((!queue.allowed_qos.empty() && !is_one_of(queue.allowed_qos, qos)) ||
       is_one_of(queue.denied_qos, qos.empty() ? kNormalQos : qos))
-    return refuse(E_XCE_PERM, Why::kBadQos, "queue '", queue.name, "' takes no jobs of QOS '", qos,
-                  "': use another queue or QOS");
+    return refuse(E_XCE_PERM, Why::kBadQos, "queue '", queue.name, "' does not accept QOS '", qos,
+                  "'; pick another queue or QOS");
   if (!chain.empty() && !chain[0]->queues.empty() && !is_one_of(chain[0]->queues, queue.name))
     return refuse(E_XCE_PERM, Why::kBadAccount, "user ", spec.user, " may use account '", account,
                   "' only in these queues: ", absl::StrJoin(chain[0]->queues, ", "));

@@ -61,17 +61,17 @@ Result check_after_end(const JobSpec& spec, bool rules_of_04) {
   const JobOptions& options = spec.options;
   if (!is_made_of(options.mail, "@.-_+=,") ||
       std::count(options.mail.begin(), options.mail.end(), ',') >= kMaxAddresses)
-    return refuse(E_XCE_INVALID, "mail goes to at most ", kMaxAddresses,
-                  " plain addresses: write them as ann@example.org,bob");
+    return refuse(E_XCE_INVALID, "invalid mail address list: specify at most ", kMaxAddresses,
+                  ", such as ann@example.org,bob");
   if (!is_made_of(options.webhook, "-._~:/?[]@!$&()*+,;=%"))
-    return refuse(E_XCE_INVALID, "a webhook is a URL of at most ", kMaxTargetBytes,
-                  " bytes, or the name of one: write other characters as %XX");
+    return refuse(E_XCE_INVALID, "invalid webhook: use a name or a URL of at most ",
+                  kMaxTargetBytes, " bytes; write special characters as %XX");
   if (options.calendar.empty()) return {};
   if (spec.step || !spec.array.empty() || !spec.dependencies.empty() ||
       options.launch != Launch::kProgram)
     return refuse(E_XCE_INVALID,
-                  "a recurring job must be a single script or command without an array or "
-                  "dependencies: its script can submit them");
+                  "a recurring job must be a single script or command, with no array or "
+                  "dependencies; submit those from its script");
   const absl::Status status = Calendar::parse(options.calendar, !rules_of_04).status();
   return status.ok() ? Result{} : refuse(E_XCE_INVALID, Why::kBadTime, status.message());
 }
@@ -100,7 +100,7 @@ void follow_ends(ApplyContext& context) {
 
 Result take_notification(ApplyContext& context, const Command& command, const JobControl& control) {
   if (command.who.role != Role::kScheduler)
-    return refuse(E_XCE_PERM, "only a scheduler sends mail and calls webhooks");
+    return refuse(E_XCE_PERM, "only a scheduler may deliver job notifications");
   JobTable& jobs = context.tables.jobs;
   const JobId id = control.ids.front();
   Result result;

@@ -26,7 +26,7 @@ void stop_steps(ApplyContext& context, const Job& job) {
     Job& step = context.tables.jobs.at(id);
     if (is_waiting(step.state)) {
       end_job(context, step, JobState::kKilled, context.now_ms,
-              absl::StrCat("its job ", job.id, " ended before it could start"));
+              absl::StrCat("job ", job.id, " ended before this step could start"));
       continue;
     }
     const bool stopping = step.desired == Desired::kKill;
@@ -107,8 +107,8 @@ uint64_t peak_memory_of_step_kb(const JobTable& jobs, const Job& step) {
 
 Result store_checkpoint(ApplyContext& context, Job& job, const std::string& path) {
   if (path.empty() || path.size() > kMaxCheckpointBytes || path.find('\0') != std::string::npos)
-    return refuse(E_XCE_INVALID, "a checkpoint path must have 1 to ", kMaxCheckpointBytes,
-                  " bytes and no zero byte");
+    return refuse(E_XCE_INVALID, "invalid checkpoint path: it must be 1 to ", kMaxCheckpointBytes,
+                  " bytes long and contain no NUL byte");
   edit_attempts(job, [&](AttemptLog& log) {
     log.checkpoint = path;
     log.checkpoint_attempt = job.attempt;
@@ -233,8 +233,8 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (stop == StopCause::kNone) {
     job.desired = Desired::kKill;
     job.kill_signal = timed_out ? 0 : kSigkill;
-    job.reason = unconfirmed ? "its script failed: checking whether a host was lost"
-                             : "its script has ended: waiting for its steps";
+    job.reason = unconfirmed ? "the script failed; checking whether a host was lost"
+                             : "the script has ended; waiting for the job's steps to end";
   }
   if (!grants_grace(job)) job.kill_signal = kSigkill;
   context.touch(job);
@@ -331,9 +331,10 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
   if (!tracks_attempts(context.tables))
     return refuse(E_XCE_INVALID, "checkpoints need release 0.4: upgrade all controllers first");
   if (internal && who.role != Role::kController)
-    return refuse(E_XCE_PERM, "only the primary may judge an attempt");
+    return refuse(E_XCE_PERM,
+                  "only the primary controller may confirm a job's hosts or stop a hung job");
   if (control.ids.size() != 1 || control.attempt == 0)
-    return refuse(E_XCE_INVALID, "name exactly one job, and the number of its attempt");
+    return refuse(E_XCE_INVALID, "the request must specify exactly one job and its attempt number");
   const JobId id = control.ids.front();
   const Job* const found = context.tables.jobs.find(id);
   if (found == nullptr)
@@ -342,13 +343,14 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
                : refuse(E_XCE_NOENT, "there is no job ", id);
   if (!is_privileged(who) && (who.role != Role::kUser || who.user != found->spec.user))
     return refuse(E_XCE_PERM, "job ", id, " belongs to ", found->spec.user,
-                  ": only its owner or an administrator may report for it");
+                  ": only its owner or an administrator may report its checkpoints and progress");
   if (found->spec.step)
-    return refuse(E_XCE_INVALID, "job ", id, " is a step: name its job ", found->spec.step->job);
+    return refuse(E_XCE_INVALID, "job ", id, " is a step; use the ID of its parent job, ",
+                  found->spec.step->job);
   if (!has_hosts(found->state) || found->attempt != control.attempt)
     return refuse(E_XCE_STALE, "attempt ", control.attempt, " of job ", id,
-                  " is not running: the job is ", name_of(found->state), " at attempt ",
-                  found->attempt);
+                  " is not running; the job is ", name_of(found->state),
+                  " and its current attempt is ", found->attempt);
   Job& job = context.tables.jobs.at(id);
   if (control.action == JobAction::kCheckpoint) {
     if (Result r = store_checkpoint(context, job, control.checkpoint); r.status) return r;
@@ -360,7 +362,7 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
   } else if (job.desired == Desired::kRun) {
     job.desired = Desired::kKill;
     job.kill_signal = 0;
-    job.reason = "being killed: it has stopped making progress";
+    job.reason = "being killed because it has stopped making progress";
     stop_attempt(context, job, StopCause::kHung);
   }
   Result result;

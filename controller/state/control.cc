@@ -112,7 +112,7 @@ bool all_hosts_unreachable(const ApplyContext& context, const Job& job) {
 }
 
 Verdict signal(const Request& request, const Tasks& of) {
-  if (is_waiting(of.job.state)) return refused(of, ": neither its script nor steps have started");
+  if (is_waiting(of.job.state)) return refused(of, ", so it cannot be signalled until it starts");
   const bool has_steps = !request.context.tables.jobs.steps_of(of.first).empty();
   const SignalTo to = request.control.signal_to;
   // Steps are told by control_steps; tasks without a script are what steps are elsewhere.
@@ -198,12 +198,12 @@ Verdict check_admin_hold(const Request& request, const Tasks& of) {
   if (!of.job.admin_hold || is_privileged(request.command.who)) return {};
   return {false, E_XCE_PERM,
           absl::StrCat(label(of), " was ", of.job.state == JobState::kHeld ? "held" : "suspended",
-                       " by an administrator: only an administrator can reverse that")};
+                       " by an administrator, so only an administrator can undo that")};
 }
 
 Verdict resume(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state))
-    return refused(of, ": it has not started; release it if it is held");
+    return refused(of, ", not suspended; release the job if it is held");
   if (is_ended(of.job.state)) return refused(of, ": it has ended; requeue it to run it again");
   if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
@@ -227,7 +227,7 @@ Verdict hold(const Request& request, const Tasks& of) {
     if (!is_new(request) || of.job.spec.step)
       return refused(of, ": it has started; suspend it instead");
     if (!of.job.spec.options->calendar.empty())
-      return refused(of, ": it is recurring; hold its next run once this one has ended");
+      return refused(of, " and recurring; wait for this run to end, then hold the next");
     if (of.job.why == why) return unchanged();
     Job& job = own(request, of);
     job.why = why;
@@ -236,7 +236,7 @@ Verdict hold(const Request& request, const Tasks& of) {
             absl::StrCat(label(of), " is running: it will be held if requeued; to stop it now, ",
                          "suspend it")};
   }
-  if (of.job.spec.step) return refused(of, " and a command inside a job: kill it instead");
+  if (of.job.spec.step) return refused(of, ", but a job step cannot be held, only killed");
   Job& job = own(request, of);
   request.context.tables.jobs.set_state(job, JobState::kHeld);
   job.why = why;
@@ -252,7 +252,7 @@ Verdict release(const Request& request, const Tasks& of) {
   if (has_hosts(of.job.state) && is_hold(of.job.why)) {  // for later
     if (of.job.why == Why::kHeldByAdmin && !is_privileged(request.command.who))
       return {false, E_XCE_PERM,
-              absl::StrCat(label(of), " is held by an administrator: ask one to release it now")};
+              absl::StrCat(label(of), " is held by an administrator, and you cannot release it")};
     Job& job = own(request, of);
     job.why = Why::kNone;
     request.context.touch(job);
@@ -275,19 +275,19 @@ Verdict release(const Request& request, const Tasks& of) {
 Verdict requeue(const Request& request, const Tasks& of) {
   if (of.job.spec.step) {
     const JobId inside = of.job.spec.step->job;
-    return refused(of, absl::StrCat(" and a command inside job ", inside,
-                                    ": run it there anew with 'xce run --job ", inside, "'"));
+    return refused(of, absl::StrCat(" but is a step of job ", inside,
+                                    "; to run the step again, use 'xce run --job ", inside, "'"));
   }
   const bool held = request.control.action == JobAction::kRequeueHold;
-  if (is_waiting(of.job.state)) return held ? hold(request, of) : refused(of, ": it waits already");
+  if (is_waiting(of.job.state)) return held ? hold(request, of) : refused(of, " and still waiting");
   if (of.job.spec.options->never_again)
-    return refused(of, ": it was submitted with an option that rules out requeueing; resubmit it");
+    return refused(of, " but was submitted with an option that prohibits requeueing; resubmit it");
   if (is_ended(of.job.state)) {
     if (!of.job.spec.options->calendar.empty())
       return refused(of, " and is recurring, so a requeue would run it twice: resubmit it");
     if (!request.context.tables.queues.count(of.job.spec.queue))
       return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
-                                      "' is gone: resubmit to another queue"));
+                                      "' no longer exists; resubmit the job"));
     Job& job = own(request, of);
     record_attempt(request.context.tables, job);
     job.why = held ? Why::kRequeuedHeld : Why::kNone;
@@ -327,21 +327,22 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   const Job& job = of.job;
   const uint32_t mask = request.control.modify_mask;
   const JobSpec& to = request.control.modify;
-  if (is_ended(job.state)) return refused(of, ": it has ended; requeue it or submit anew");
+  if (is_ended(job.state)) return refused(of, " and cannot be modified; requeue it first");
   if ((mask & bit_of(JobChange::array_limit)) &&
       (job.array_id == 0 || !request.control.whole_array))
-    return {false, E_XCE_INVALID, "the limit of running tasks belongs to a whole array"};
+    return {false, E_XCE_INVALID,
+            "the limit on running tasks can be changed only for a whole job array"};
   if ((mask & bit_of(JobChange::admin_comment)) && !is_privileged(request.command.who))
     return {false, E_XCE_PERM, "only an administrator may change the admin comment"};
   if ((mask & kQueue) && !is_waiting(job.state))
-    return refused(of, ": it has started and cannot change its queue");
+    return refused(of, "; the queue cannot change after a job starts");
   if ((mask & ~kWhileRunning) && (!is_waiting(job.state) || job.spec.step))
     return refused(of, ": only its priority, time limit, name and comment can be changed now");
   const std::string& name = mask & kQueue ? to.queue : job.spec.queue;
   const auto queue = request.context.tables.queues.find(name);
   if (queue == request.context.tables.queues.end())
     return {false, E_XCE_NOENT,
-            absl::StrCat("there is no queue '", name, "': list the queues and name one of them")};
+            absl::StrCat("there is no queue '", name, "'; run 'xce queues' for the queue names")};
   if ((mask & kQueue) && name != job.spec.queue && !queue->second.open)
     return {false, E_XCE_INVALID,
             absl::StrCat("queue '", name,
@@ -359,10 +360,10 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   const uint32_t time_s = mask & kTimeLimit ? to.time_limit_s : job.spec.time_limit_s;
   if ((mask & (kTimeLimit | kQueue)) && max_s && (time_s == 0 || time_s > max_s) &&
       !is_privileged(request.command.who)) {
-    return {
-        false, E_XCE_INVALID,
-        absl::StrCat("queue '", name, "' allows ", max_s, " s and ", label(of), " would ask for ",
-                     time_s ? absl::StrCat(time_s, " s") : "no limit", ": ask for less time")};
+    return {false, E_XCE_INVALID,
+            absl::StrCat("queue '", name, "' allows ", max_s, " s at most, but ", label(of),
+                         " asks for ", time_s ? absl::StrCat(time_s, " s") : "no limit",
+                         "; use less time")};
   }
   const uint32_t old_s = job.spec.time_limit_s;
   const bool more = old_s != 0 && (time_s == 0 || time_s > old_s);
@@ -372,8 +373,8 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   if ((mask & kPriority) && to.priority > std::max(0, job.spec.priority) &&
       !is_privileged(request.command.who) && !request.context.tables.is_0_1())
     return {false, E_XCE_PERM,
-            absl::StrCat("a priority of ", to.priority, " is for administrators: give ", label(of),
-                         " 0 or less")};
+            absl::StrCat("a priority of ", to.priority, " is for admins only; set ", label(of),
+                         " to 0 or lower")};
   return {};
 }
 
@@ -386,10 +387,10 @@ Verdict modify(const Request& request, const Tasks& of) {
   if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
   if (is_new(request) && (mask & ~kWhileRunning)) {
     if (++*request.checked > kMaxChecked)
-      return {
-          false, E_XCE_BUSY,
-          absl::StrCat("at most ", kMaxChecked, " jobs can be changed like this at once: change ",
-                       label(of), " and the others after it with another request")};
+      return {false, E_XCE_BUSY,
+              absl::StrCat("this kind of change is limited to ", kMaxChecked,
+                           " jobs per request; send another request for ", label(of),
+                           " and the jobs after it")};
     const Result r = settle_change(request.context.tables, request.command.who,
                                    mask & kHolders ? of.count : 0, spec);
     if (r.status) return {false, r.status, r.message, r.why};
@@ -473,7 +474,7 @@ Verdict control_one(const Request& request, const Tasks& of) {
     case JobAction::kConfirmHosts:
     case JobAction::kHung: break;
   }
-  return {false, E_XCE_INVALID, "no such action on a job"};
+  return {false, E_XCE_INVALID, "unrecognized job action"};
 }
 
 // On an id without a job in the state.
@@ -482,7 +483,7 @@ Verdict of_none(JobAction action, JobId id, JobId next_id) {
   const std::string ended = absl::StrCat("job ", id, " ended long ago");
   if (action == JobAction::kKill) return unchanged(ended);
   return {false, E_XCE_NOENT,
-          absl::StrCat(ended, " and is in history: 'xce history ", id, "' shows it; resubmit it")};
+          absl::StrCat(ended, " and has been archived (see 'xce history ", id, "'); resubmit it")};
 }
 
 // Gathers the verdicts on several jobs into one result.
@@ -582,7 +583,7 @@ void control_in_order(const Request& request, Sum& sum) {
 
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
   if (control.ids.empty())
-    return refuse(E_XCE_INVALID, "no job is named: give at least one job id");
+    return refuse(E_XCE_INVALID, "no job specified; specify at least one ID");
   if (command.filter_rejected) return refuse(E_XCE_PERM, command.filter_message);
   if (control.action == JobAction::kNotified) return take_notification(context, command, control);
   if (is_about_attempt(control.action)) return control_attempt(context, command, control);
@@ -594,9 +595,9 @@ Result control_jobs(ApplyContext& context, const Command& command, const JobCont
     return refuse(
         E_XCE_INVALID,
         known == kFirstChanges
-            ? "only priority, time limit, name and queue of a job can be modified: name one of them"
-            : "the request modifies no job field that this version knows: name one, or upgrade the "
-              "controllers first");
+            ? "only a job's priority, time limit, name and queue can be changed; choose one of them"
+            : "the request modifies no job field that this version supports; specify one, or "
+              "upgrade the controllers");
   }
   const bool is_0_1 = context.tables.is_0_1();
   const size_t name_bytes = is_0_1 ? kMaxTextBytes : kMaxNameBytes;

@@ -32,8 +32,9 @@ Result settle_deadline(const Queue& queue, int64_t now_ms, JobSpec& spec) {
       std::max(now_ms, spec.options->begin_ms) <= latest_start_ms(spec)) {
     return {};
   }
-  return refuse(E_XCE_INVALID, Why::kBadTime,
-                "the job cannot finish by its deadline: give a later deadline or less time");
+  return refuse(
+      E_XCE_INVALID, Why::kBadTime,
+      "the job cannot finish by its deadline; set a later deadline or a shorter time limit");
 }
 
 bool end_if_overdue(ApplyContext& context, JobId id) {
@@ -43,7 +44,8 @@ bool end_if_overdue(ApplyContext& context, JobId id) {
   }
   Job& job = context.tables.jobs.at(record.id);
   job.why = Why::kDeadline;
-  end_job(context, job, JobState::kKilled, context.now_ms, "it could not finish by its deadline");
+  end_job(context, job, JobState::kKilled, context.now_ms,
+          "the job could not finish by its deadline");
   return true;
 }
 

@@ -32,16 +32,16 @@ const Queue& queue_of(const Tables& tables, const JobSpec& spec) {
 Result check_wanted(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
   const std::vector<std::string> wanted = choice.wanted().expand(kMaxNodes + 1);
   if (wanted.size() > most_hosts(spec))
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job wants ", wanted.size(),
-                  " hosts by name and has at most ", most_hosts(spec),
-                  ": ask for more hosts, or name fewer");
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job requires ", wanted.size(),
+                  " hosts but may use at most ", most_hosts(spec),
+                  "; raise the host count or list fewer");
   for (const std::string& name : wanted) {
     const Host* const host = tables.hosts.find(name);
     if (host == nullptr || !choice.allows(host->attrs))
       return refuse(E_XCE_INVALID, Why::kBadHost,
-                    host == nullptr ? "there is no host '" : "the job cannot have host '", name,
-                    host == nullptr ? "'" : "' by its features or its queue",
-                    ": list the hosts and name others");
+                    host == nullptr ? "there is no host '" : "this job cannot use host '", name,
+                    host == nullptr ? "'" : "' (features or queue mismatch)",
+                    "; see 'xce hosts' for host names");
   }
   return {};
 }
@@ -78,15 +78,15 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
   }
   if (allowed == 0 && !options.features.empty())
     return refuse(E_XCE_INVALID, Why::kBadFeature, "no host has the features '", options.features,
-                  "': list the hosts");
+                  "'; see: xce hosts");
   const bool by_size = (options.min_tmp_mb | options.min_sockets | options.min_cores |
                         options.min_threads) != 0;
   if (allowed < nodes && !by_size)
     return refuse(E_XCE_INVALID, Why::kBadNodes, "the job asks for ", nodes, " hosts, but only ",
-                  allowed, " are eligible for it: use fewer hosts");
+                  allowed, " are eligible; ask for a lower number");
   return refuse(E_XCE_INVALID, Why::kBadResources,
-                "no hosts in this cluster have the CPUs, memory and other resources that the job "
-                "asks for: see 'xce hosts' and reduce them");
+                "no hosts in this cluster have the CPUs, memory and other resources the job asks "
+                "for; reduce the request (see 'xce hosts')");
 }
 
 }  // namespace

@@ -89,11 +89,11 @@ Result check_gres(const std::vector<Gres>& gres) {
   std::set<std::string> names;
   for (const Gres& item : gres) {
     if (item.name.empty() || !names.insert(item.name).second)
-      return refuse(E_XCE_INVALID, "generic resource names must be unique, and not empty: '",
+      return refuse(E_XCE_INVALID, "the host lists a duplicate or empty generic resource: '",
                     item.name, "'");
     if (!item.indices.empty() && item.indices.size() != item.count)
-      return refuse(E_XCE_INVALID, "the host has ", item.count, " ", item.name, " but indices of ",
-                    item.indices.size(), ": give one index for each, or none");
+      return refuse(E_XCE_INVALID, "the host has ", item.count, " ", item.name, " but ",
+                    item.indices.size(), " device indices; list one per device, or none");
   }
   return {};
 }
@@ -105,8 +105,8 @@ Result check_size(const HostAttrs& attrs) {
   host.attrs = attrs;
   const size_t bytes = encoded_bytes(host);
   if (bytes <= kMaxHostBytes) return {};
-  return refuse(E_XCE_INVALID, "a host can report ", kMaxHostBytes, " bytes of resources, not ",
-                bytes, ": give it fewer resources, or shorter names");
+  return refuse(E_XCE_INVALID, "a host's resource list is limited to ", kMaxHostBytes,
+                " bytes; this one has ", bytes, "; use fewer or shorter names");
 }
 
 }  // namespace
@@ -251,7 +251,7 @@ JobId HostTable::exclusive_holder(const std::string& name) const {
 
 Result join_host(ApplyContext& context, const Join& join) {
   const std::string& name = join.host.name;
-  if (name.empty()) return refuse(E_XCE_INVALID, "a worker joins under its host's name: give one");
+  if (name.empty()) return refuse(E_XCE_INVALID, "this worker has an empty host name; use --name");
   if (join.host.cpus == 0)
     return refuse(E_XCE_INVALID, "host '", name, "' has no CPUs: it needs at least one");
   if (Result r = check_gres(join.host.gres); r.status) return r;
@@ -260,7 +260,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   Host* host = hosts.find(name);
   if (!host && hosts.all().size() >= kMaxHosts && !context.tables.is_0_1())
     return refuse(E_XCE_BUSY, "there are ", kMaxHosts,
-                  " hosts already: remove some with 'xce host remove'");
+                  " hosts, the maximum; run 'xce host remove' for one");
   if (host && host->attrs.worker_id != 0 && host->attrs.worker_id != join.host.worker_id) {
     return refuse(E_XCE_PERM, "the name '", name,
                   "' belongs to a worker with a different data directory: give this one another "
@@ -300,11 +300,11 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
   const bool internal =
       control.action >= HostAction::kGiveUp && control.action != HostAction::kFenced;
   if (!is_privileged(command.who) || (internal && command.who.role != Role::kController))
-    return refuse(E_XCE_PERM, "only an administrator may change hosts: ask root");
+    return refuse(E_XCE_PERM, "changing hosts requires administrator privileges");
   Host* host = context.tables.hosts.find(control.name);
   if (!host)
     return refuse(E_XCE_NOENT, "there is no host '", control.name,
-                  "': list the hosts and name one of them");
+                  "'; run 'xce hosts' for a list of hosts");
   switch (control.action) {
     case HostAction::kDrain:
       host->drained = true;
@@ -320,15 +320,15 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       if (const size_t running = jobs_there(context, control.name))
         return refuse(E_XCE_BUSY, "host '", control.name, "' still runs ", running, " jobs: ",
                       lost_sight_of(*host)
-                          ? "if it is lost for good, remove it as lost (--lost)"
-                          : "drain it, wait for them or kill them, then remove it");
+                          ? "if the host will not return, remove it with --lost"
+                          : "drain the host, and let the jobs finish or kill them");
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
       return {};
     case HostAction::kRemoveLost:
       if (!lost_sight_of(*host))
-        return refuse(E_XCE_BUSY, "host '", control.name, "' is not lost, it is ",
-                      name_of(host->state), ": drain it and remove it once its jobs have ended");
+        return refuse(E_XCE_BUSY, "host '", control.name, "' is not lost but ",
+                      name_of(host->state), "; drain it, then remove it after its jobs have ended");
       if (tracks_attempts(context.tables))
         give_up_host(context, *host, control.action);
       else
@@ -351,13 +351,14 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
     case HostAction::kOverdue:
     case HostAction::kTimeOut:
       if (!tracks_attempts(context.tables))
-        return refuse(E_XCE_INVALID, "this needs release 0.4: upgrade all controllers first");
+        return refuse(E_XCE_INVALID,
+                      "this action needs release 0.4: upgrade all controllers first");
       if (!lost_sight_of(*host))
         return refuse(E_XCE_BUSY, "host '", control.name, "' is ", name_of(host->state),
                       ": only an unreachable host can be declared dead");
       give_up_host(context, *host, control.action);
       return {};
-    default: return refuse(E_XCE_INVALID, "no such action on a host: drain, resume or remove it");
+    default: return refuse(E_XCE_INVALID, "unknown host action; choose drain, resume, or remove");
   }
   context.touch(*host);
   return {};
@@ -367,7 +368,7 @@ Result update_resvals(ApplyContext& context, const Command& command, const Updat
   if (command.who.role != Role::kWorker)
     return refuse(E_XCE_PERM, "only a host's worker may send its resources");
   Host* host = context.tables.hosts.find(command.who.name);
-  if (!host) return refuse(E_XCE_NOENT, "host '", command.who.name, "' has not joined: join first");
+  if (!host) return refuse(E_XCE_NOENT, "host '", command.who.name, "' has not joined the cluster");
   if (Result r = check_gres(update.gres); r.status) return r;
   if (host->attrs.gres == update.gres) return {};
   HostAttrs attrs = host->attrs;

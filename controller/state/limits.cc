@@ -43,12 +43,12 @@ Result check(const LimitField& field, const std::string& user, uint64_t used, ui
   const uint64_t enough = std::max(2 * limit, used + more);
   std::string has, setting;
   if (field.value == &Limits::bytes) {
-    has = absl::StrCat("the jobs of ", whose, " that wait or run take ", size_words(used), ", and ",
+    has = absl::StrCat("unfinished jobs of ", whose, " already occupy ", size_words(used), ", and ",
                        size_words(more), " more would be over the limit of ", size_words(limit),
                        ": wait until some have ended");
     setting = absl::StrCat((enough + (1 << 20) - 1) >> 20, "M");
   } else {
-    has = absl::StrCat(whose, all ? " have " : " has ", used, " jobs that wait or run, and ", more,
+    has = absl::StrCat(whose, all ? " have " : " has ", used, " queued or running jobs, so ", more,
                        " more would be over the limit of ", limit, ": wait until some have ended",
                        ", use one array instead of many jobs");
     setting = absl::StrCat(enough);
@@ -142,19 +142,19 @@ Result check_limits(const Tables& tables, const Identity& who, const std::string
 
 Result control_limits(ApplyContext& context, const Command& command, const LimitControl& control) {
   if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM, "only an administrator may change limits: ask root");
+    return refuse(E_XCE_PERM, "changing limits requires administrator privileges");
   if (control.mask & ~kAllLimits)
     return refuse(
         E_XCE_INVALID,
-        "the change names a limit that this version does not know: upgrade the controllers first");
+        "the request sets a limit that this version does not know; upgrade the controllers first");
   LimitTable& limits = context.tables.limits;
   if (control.user.size() > kMaxUserNameBytes)
-    return refuse(E_XCE_INVALID, "a user's name has at most ", kMaxUserNameBytes, " bytes");
+    return refuse(E_XCE_INVALID, "user name must not exceed ", kMaxUserNameBytes, " bytes");
   if (control.mask != 0 && limits.own().size() >= kMaxLimitedUsers &&
       limits.own().count(control.user) == 0 && !control.user.empty() && control.user != kAllUsers)
     return refuse(
         E_XCE_BUSY, kMaxLimitedUsers,
-        " users have limits of their own already: reset some, or change the defaults of all users");
+        " users already have their own limits, which is the maximum; reset the limits of one user");
   limits.set(control);
   context.limits_changed = true;
   return {};

@@ -45,7 +45,7 @@ void count_loss(ApplyContext& context, Host& host, const Job& job) {
       !may_drain_another(context.tables.hosts))
     return;
   host.drained = true;
-  host.drain_reason = absl::StrCat("lost ", losses.size(), " times in 24 hours, which ended");
+  host.drain_reason = absl::StrCat("lost ", losses.size(), " times in 24 hours, interrupting");
   for (const HostLoss& loss : losses)
     absl::StrAppend(&host.drain_reason, &loss == &losses.front() ? "" : ",", " job ", loss.job,
                     " attempt ", loss.attempt);

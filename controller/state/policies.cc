@@ -35,20 +35,20 @@ bool is_license_name(const std::string& name) {  // "matlab", "matlab@server"
 }
 
 Result refuse_name(const char* what) {
-  return refuse(E_XCE_INVALID, "the name of ", what,
-                " has 1 to 64 letters, digits, '-', '_' or '.': choose another");
+  return refuse(E_XCE_INVALID, "invalid name for ", what,
+                ": it must have 1 to 64 letters, digits, '-', '_', or '.'");
 }
 
 Result check_account(const PolicyTable& policies, const Association& of) {
   if (!is_good_name(of.account)) return refuse_name("an account");
   if (of.user.size() > 256)
-    return refuse(E_XCE_INVALID, "the name of a user has at most 256 bytes");
+    return refuse(E_XCE_INVALID, "this user name must not exceed 256 bytes");
   if (!of.user.empty() && policies.account(of.account) == nullptr)
     return refuse(E_XCE_NOENT, "there is no account '", of.account, "': add it first");
   if (!of.user.empty() && !of.parent.empty())
     return refuse(E_XCE_INVALID, "only an account can have a parent; users have none");
   if (of.qos.size() > kMaxQosOfOne)
-    return refuse(E_XCE_INVALID, "an account names at most ", kMaxQosOfOne, " QOS");
+    return refuse(E_XCE_INVALID, "an account is limited to ", kMaxQosOfOne, " QOS");
   for (const std::string& qos : of.qos)
     if (policies.qos(qos) == nullptr)
       return refuse(E_XCE_NOENT, "there is no QOS '", qos, "': add it first");
@@ -56,8 +56,7 @@ Result check_account(const PolicyTable& policies, const Association& of) {
     return refuse(E_XCE_NOENT, "there is no QOS '", of.default_qos, "': add it first");
   if (of.user.empty() ? !of.queues.empty() : has_limits(of.user_defaults))
     return refuse(E_XCE_INVALID,
-                  "only a user has a list of queues, and only an account has "
-                  "defaults for its users");
+                  "a queue list can be set only on a user, and user defaults only on an account");
   if (of.queues.size() > kMaxQueues ||
       !std::all_of(of.queues.begin(), of.queues.end(), is_good_name))
     return refuse(E_XCE_INVALID, "invalid list of queues");
@@ -67,9 +66,8 @@ Result check_account(const PolicyTable& policies, const Association& of) {
     if (parent == nullptr)
       return refuse(E_XCE_NOENT, "there is no account '", above, "': add it first");
     if (above == of.account || depth == kMaxAccountDepth)
-      return refuse(E_XCE_INVALID, "account '", of.account,
-                    "' would be its own ancestor, or more than ", kMaxAccountDepth,
-                    " deep: choose another parent");
+      return refuse(E_XCE_INVALID, "account '", of.account, "' would be its own ancestor, or over ",
+                    kMaxAccountDepth, " levels deep; pick another parent");
     above = parent->parent;
   }
   return {};
@@ -96,7 +94,7 @@ Result check(const PolicyTable& policies, const Policy& policy) {
     case PolicyKind::kLicense:
       return is_license_name(policy.license.name) ? Result() : refuse_name("a licence");
   }
-  return refuse(E_XCE_INVALID, "no such kind: association, qos or license");
+  return refuse(E_XCE_INVALID, "kind must be association, qos, or license");
 }
 
 // Of a policy only what its kind says.
@@ -128,8 +126,8 @@ Result unlist_qos(ApplyContext& context, const std::string& name) {
   PolicyTable& policies = context.tables.policies;
   for (const auto& [queue_name, queue] : context.tables.queues)
     if (queue.limits_qos == name)
-      return refuse(E_XCE_BUSY, "queue '", queue_name, "' has the limits of QOS '", name,
-                    "': change the queue first");
+      return refuse(E_XCE_BUSY, "queue '", queue_name, "' takes its limits from QOS '", name,
+                    "'; change the queue first");
   std::vector<std::string> listing;
   for (const auto& [key, policy] : policies.all()) {
     const Association& of = policy.association;
@@ -271,13 +269,13 @@ bool PolicyTable::licenses_free(const JobSpec& spec) const {
 Result control_policy(ApplyContext& context, const Command& command, const PolicyControl& control) {
   if (!is_privileged(command.who))
     return refuse(E_XCE_PERM,
-                  "only an administrator may change accounts, QOS and licences: ask root");
+                  "changing accounts, QOS and licenses requires administrator privileges");
   PolicyTable& policies = context.tables.policies;
   Policy wanted = trimmed(control.policy);
   const std::string key = key_of(wanted);
   const Policy* const there = policies.find(key);
   if (there == nullptr && control.remove)
-    return refuse(E_XCE_NOENT, "there is no ", key, ": list them and name one");
+    return refuse(E_XCE_NOENT, "there is no ", key, " defined in this cluster");
   const Index seen = control.policy.modify_index;
   if (seen != 0 && (there == nullptr || there->modify_index != seen))
     return refuse(E_XCE_STALE, key, " changed since you read it: please retry");
@@ -287,7 +285,7 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   if (Result r = check(policies, wanted); r.status) return r;
   if (there == nullptr && policies.all().size() >= kMaxPolicies)
     return refuse(E_XCE_BUSY, "there are ", kMaxPolicies,
-                  " accounts, users, QOS and licences: remove some first");
+                  " accounts, users, QOS and licenses; this is the limit");
   Association& of = wanted.association;
   if (!of.user.empty()) {  // each user has one default account
     const std::string old = policies.default_account(of.user);

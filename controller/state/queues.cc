@@ -26,11 +26,11 @@ uint32_t known_changes(const Tables& tables) {
 
 Result check_names(const std::vector<std::string>& names) {
   if (names.size() > kMaxAllowedNames)
-    return refuse(E_XCE_INVALID, "a queue names at most ", kMaxAllowedNames,
-                  " users and as many groups: name a group of them instead");
+    return refuse(E_XCE_INVALID, "the user and group lists of a queue are limited to ",
+                  kMaxAllowedNames, " entries each; use a group");
   for (const std::string& name : names) {
     if (name.empty() || name.size() > 256)
-      return refuse(E_XCE_INVALID, "a user or group of a queue has a name of 1 to 256 bytes");
+      return refuse(E_XCE_INVALID, "a queue's user and group names must have 1 to 256 bytes");
   }
   return {};
 }
@@ -39,8 +39,8 @@ Result check_names(const std::vector<std::string>& names) {
 Result check(const Queue& queue) {
   if (queue.max_time_s && queue.default_time_s > queue.max_time_s)
     return refuse(E_XCE_INVALID, "the default time of ", queue.default_time_s,
-                  " s is above the maximum of ", queue.max_time_s,
-                  " s: lower the one or raise the other");
+                  " s is longer than the maximum time of ", queue.max_time_s,
+                  " s; change one of the two");
   if (queue.grace_s > kMaxGraceS)
     return refuse(E_XCE_INVALID, "the grace period can be at most ", kMaxGraceS, " s");
   if (queue.hosts.size() > kMaxTextBytes)
@@ -86,7 +86,7 @@ void make_default(ApplyContext& context, Queue& queue) {
 Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t mask) {
   if (mask & ~known_changes(context.tables))
     return refuse(E_XCE_INVALID,
-                  "the change names a field of queues that this version does not know: upgrade the "
+                  "the change sets a queue setting that this version does not support; upgrade the "
                   "controllers first");
   if (mask == 0) mask = kFirstFields;
   Queue to = merged(queue, given, mask);
@@ -101,12 +101,12 @@ Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t 
 Result create(ApplyContext& context, const Queue& given) {
   if (!is_good_name(given.name))
     return refuse(E_XCE_INVALID,
-                  "a queue's name has 1 to 64 letters, digits, '-', '_' or '.': choose another");
+                  "invalid queue name: use 1 to 64 letters, digits, '-', '_' or '.' characters");
   if (context.tables.queues.count(given.name))
     return refuse(E_XCE_INVALID, "queue '", given.name,
-                  "' exists already: update it, or choose another name");
+                  "' already exists; update it, or choose another name");
   if (context.tables.queues.size() >= kMaxQueues)
-    return refuse(E_XCE_BUSY, "there are ", kMaxQueues, " queues already: remove one first");
+    return refuse(E_XCE_BUSY, "there are ", kMaxQueues, " queues, the maximum; remove some");
   Queue queue;
   queue.name = given.name;
   const uint32_t all = known_changes(context.tables);
@@ -118,15 +118,15 @@ Result create(ApplyContext& context, const Queue& given) {
 Result remove(ApplyContext& context, const Queue& queue) {
   if (queue.is_default)
     return refuse(E_XCE_INVALID, "queue '", queue.name,
-                  "' is the default: make another the default first");
+                  "' is the default queue; pick a new default first");
   if (queue.pending || queue.running)
     return refuse(E_XCE_BUSY, "queue '", queue.name, "' has ", queue.pending, " pending and ",
                   queue.running,
-                  " running jobs: close it, wait for them or move or kill them, then remove it");
+                  " running jobs; close it, and move, kill or wait for the jobs before removal");
   for (const JobId id : context.tables.jobs.of_queue(queue.name))
     if (!is_ended(context.tables.jobs.at(id).state))
       return refuse(E_XCE_BUSY, "queue '", queue.name, "' still has step ", id,
-                    ": wait until it has ended, then remove the queue");
+                    "; wait until the step has ended, then remove the queue");
   context.queues_removed.insert(queue.name);
   context.tables.queues.erase(std::string(queue.name));
   return {};
@@ -170,18 +170,18 @@ Result check_pending(const Tables& tables, const Queue& queue, const std::string
   const uint32_t waiting = tables.jobs.waiting("queue " + queue.name, user);
   if (waiting + more <= most) return {};
   return refuse(E_XCE_BUSY, Why::kQueueLimit, "user ", user, " has ", waiting,
-                " waiting jobs in queue '", queue.name, "', which takes at most ", most,
-                " of a user: wait until some have started, or use another queue");
+                " waiting jobs in queue '", queue.name, "', where the limit is ", most,
+                " per user; wait for some of them to start, or use another queue");
 }
 
 Result control_queue(ApplyContext& context, const Command& command, const QueueControl& control) {
   if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM, "only an administrator may change queues: ask root");
+    return refuse(E_XCE_PERM, "changing queues requires administrator privileges");
   if (control.action == QueueAction::kCreate) return create(context, control.queue);
   const auto it = context.tables.queues.find(control.queue.name);
   if (it == context.tables.queues.end())
     return refuse(E_XCE_NOENT, "there is no queue '", control.queue.name,
-                  "': list the queues, or create it");
+                  "'; see 'xce queues' to list them");
   Queue& queue = it->second;
   switch (control.action) {
     case QueueAction::kUpdate: return update(context, queue, control.queue, control.mask);
@@ -193,7 +193,7 @@ Result control_queue(ApplyContext& context, const Command& command, const QueueC
     default:
       return refuse(
           E_XCE_INVALID,
-          "no such action on a queue: create, update, remove, open, close, start or stop it");
+          "unknown queue action; choose create, update, remove, open, close, start, or stop");
   }
   context.touch(queue);
   return {};

@@ -16,24 +16,24 @@ namespace {
 Result check_recovery(const JobSpec& spec) {
   const Recovery& asked = spec.recovery;
   if (asked.retries > kMaxRetries)
-    return refuse(E_XCE_INVALID, "a job can have at most ", kMaxRetries, " retries, not ",
-                  asked.retries);
+    return refuse(E_XCE_INVALID, "too many retries: the limit is ", kMaxRetries,
+                  ", but the job asks for ", asked.retries);
   if (asked.retry_on.size() > kMaxExitCode ||
       std::any_of(asked.retry_on.begin(), asked.retry_on.end(),
                   [](uint32_t code) { return code == 0 || code > kMaxExitCode; }))
-    return refuse(E_XCE_INVALID, "the exit codes to retry must be at most ", kMaxExitCode,
-                  " numbers from 1 to ", kMaxExitCode);
+    return refuse(E_XCE_INVALID, "invalid exit codes to retry: list at most ", kMaxExitCode,
+                  " codes, each from 1 to ", kMaxExitCode);
   if (asked.retry_delay_s > kMaxRetryDelayS)
-    return refuse(E_XCE_INVALID, "the retry delay can be at most ", kMaxRetryDelayS, " s");
+    return refuse(E_XCE_INVALID, "the retry delay is too long: the limit is ", kMaxRetryDelayS,
+                  " s");
   if (asked.retry_memory_percent > kMaxRetryMemoryPercent)
-    return refuse(E_XCE_INVALID, "a retry can add at most ", kMaxRetryMemoryPercent,
-                  " percent of memory");
+    return refuse(E_XCE_INVALID, "the memory increase per retry is too large: the limit is ",
+                  kMaxRetryMemoryPercent, " percent");
   if (asked.retries == 0 &&
       (!asked.retry_on.empty() || asked.retry_delay_s != 0 || asked.retry_memory_percent != 0))
-    return refuse(E_XCE_INVALID, "the retry options need a number of retries");
+    return refuse(E_XCE_INVALID, "retry options were set, but the number of retries is 0");
   if (spec.options->never_again && (asked.expedite || asked.retries != 0))
-    return refuse(E_XCE_INVALID,
-                  "a job that must not be requeued cannot be expedited or have retries");
+    return refuse(E_XCE_INVALID, "a job with requeueing disabled cannot be expedited or retried");
   return {};
 }
 
@@ -101,7 +101,7 @@ Result check_grace(const Queue& queue, const JobSpec& spec) {
   const uint32_t most_s = queue.grace_s != 0 ? queue.grace_s : kDefaultMaxGraceS;
   if (spec.recovery->grace_s <= most_s) return {};
   return refuse(E_XCE_INVALID, "queue '", queue.name, "' allows a grace period of at most ", most_s,
-                " s, not ", spec.recovery->grace_s, " s");
+                " s, but the job asks for ", spec.recovery->grace_s, " s");
 }
 
 Result settle_recovery(const Queue& queue, JobSpec& spec) {
@@ -133,7 +133,7 @@ Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested
   if (job.attempts->unfenced) {
     restart.refusal = "it may still run on an unreachable host";
   } else if (interrupted && !requested && fruitless_starts(job) >= kMaxLostStarts) {
-    restart.refusal = absl::StrCat("it was started ", fruitless_starts(job), " times already");
+    restart.refusal = absl::StrCat("it has already been started ", fruitless_starts(job), " times");
   } else {
     restart.wanted = true;
     if (restart.retry)

@@ -145,10 +145,10 @@ Result notify(ApplyContext& context, const Command& command, const Notify& notif
     return refuse(E_XCE_PERM, "only the worker of host '", notify.host, "' may report for it");
   Host* host = context.tables.hosts.find(notify.host);
   if (!host)
-    return refuse(E_XCE_NOENT, "host '", notify.host, "' has not joined: join first, then report");
+    return refuse(E_XCE_NOENT, "host '", notify.host, "' must join the cluster before it reports");
   if (notify.instance != 0 && notify.instance != host->instance)
-    return refuse(E_XCE_STALE, "a newer worker process for the host '", notify.host,
-                  "' has joined since: join again, or stop this one");
+    return refuse(E_XCE_STALE, "a newer worker has joined as host '", notify.host,
+                  "'; this older worker must join again or be stopped");
   hear_from(context, *host);
   for (const Report& report : notify.items) {
     if (report.outbox_seq <= host->outbox_applied) continue;

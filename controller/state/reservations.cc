@@ -41,15 +41,15 @@ const Reservation* clash(const Tables& tables, const Reservation& wanted) {
 
 Result check_hosts(const Tables& tables, const Reservation& wanted) {
   if (wanted.hosts.empty() || wanted.hosts.size() > kMaxKeptHosts)
-    return refuse(E_XCE_INVALID, "a reservation keeps 1 to ", kMaxKeptHosts, " hosts");
+    return refuse(E_XCE_INVALID, "a reservation needs 1 to ", kMaxKeptHosts, " hosts");
   for (const std::string& name : wanted.hosts) {
     const Host* host = tables.hosts.find(name);
     if (!host)
       return refuse(E_XCE_NOENT, "there is no host '", name,
-                    "': list the hosts and name some of them");
+                    "'; run 'xce hosts' to see all the hosts");
     if (wanted.cpus > host->attrs.cpus)
-      return refuse(E_XCE_INVALID, "host '", name, "' has ", host->attrs.cpus, " cpus, not ",
-                    wanted.cpus, ": reserve fewer");
+      return refuse(E_XCE_INVALID, "host '", name, "' has ", host->attrs.cpus,
+                    " CPUs; you cannot reserve ", wanted.cpus);
   }
   return {};
 }
@@ -59,32 +59,32 @@ Result check(const ApplyContext& context, const Reservation& wanted) {
   if (!is_good_name(wanted.name))
     return refuse(
         E_XCE_INVALID,
-        "a reservation's name has 1 to 64 letters, digits, '-', '_' or '.': choose another");
+        "invalid reservation name: use 1 to 64 letters, digits, '-', '_' or '.' characters");
   if (tables.reservations.count(wanted.name))
     return refuse(E_XCE_INVALID, "reservation '", wanted.name,
-                  "' exists already: delete it, or choose another name");
+                  "' already exists; delete it, or choose another name");
   if (tables.reservations.size() >= kMaxReservations)
     return refuse(E_XCE_BUSY, "there are ", kMaxReservations,
-                  " reservations already: delete one first");
+                  " reservations, the maximum; delete some");
   if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || wanted.end_ms <= context.now_ms)
     return refuse(E_XCE_INVALID, "a reservation must end in the future, after its start");
   if (wanted.users.empty() && wanted.queues.empty() && wanted.accounts.empty())
-    return refuse(E_XCE_INVALID, "a reservation must name the users or queues allowed in it");
+    return refuse(E_XCE_INVALID, "a reservation must list the users or queues allowed in it");
   if (wanted.users.size() > kMaxAllowedNames || wanted.queues.size() > kMaxQueues ||
       wanted.accounts.size() > kMaxAllowedNames)
-    return refuse(E_XCE_INVALID, "a reservation names at most ", kMaxAllowedNames,
-                  " users: give them a queue of their own");
+    return refuse(E_XCE_INVALID, "a reservation can list at most ", kMaxAllowedNames,
+                  " users; for more users, use a queue");
   if (const size_t bytes = encoded_bytes(wanted); bytes > kMaxBytes && !tables.is_0_1())
-    return refuse(E_XCE_INVALID, "a reservation has at most ", kMaxBytes, " bytes, not ", bytes,
-                  ": use a smaller list");
+    return refuse(E_XCE_INVALID, "a reservation is limited to ", kMaxBytes,
+                  " bytes, but this one takes up ", bytes);
   for (const std::string& queue : wanted.queues) {
     if (!tables.queues.count(queue))
-      return refuse(E_XCE_NOENT, "there is no queue '", queue, "': list the queues");
+      return refuse(E_XCE_NOENT, "there is no queue '", queue, "'; check the names");
   }
   if (Result r = check_hosts(tables, wanted); r.status) return r;
   if (const Reservation* other = clash(tables, wanted))
     return refuse(E_XCE_BUSY, "reservation '", other->name,
-                  "' keeps some of these hosts at that time: choose other hosts or another time");
+                  "' holds some of these hosts at that time; choose other hosts or another time");
   return {};
 }
 
@@ -106,13 +106,13 @@ uint64_t held_by_others(const Tables& tables, const Reservation& reservation,
 Result control_reservation(ApplyContext& context, const Command& command,
                            const ReservationControl& control) {
   if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM, "only an administrator may change reservations: ask root");
+    return refuse(E_XCE_PERM, "changing reservations requires administrator privileges");
   const std::string& name = control.reservation.name;
   auto& reservations = context.tables.reservations;
   if (control.action == ReservationAction::kRemove) {
     if (reservations.erase(name) == 0)
       return refuse(E_XCE_NOENT, "there is no reservation '", name,
-                    "': list the reservations; it may be over");
+                    "'; it may have expired or been cancelled");
     context.reservations_removed.insert(name);
     return {};
   }
@@ -145,7 +145,7 @@ Result check_reservation(const Tables& tables, const JobSpec& spec) {
   if (it != tables.reservations.end() && is_for(it->second, spec)) return {};
   return refuse(it == tables.reservations.end() ? E_XCE_NOENT : E_XCE_PERM, Why::kBadReservation,
                 "there is no reservation '", name,
-                "' for this job: list the reservations; it may be over, or for others");
+                "' that this job may use; it may have ended, or belong to other users");
 }
 
 bool reservations_permit(const Tables& tables, const Job& job, const std::vector<Alloc>& allocs) {

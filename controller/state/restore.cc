@@ -34,7 +34,7 @@ class Restorer final : public StateBuilder {
       }
       job.spec.requeue = false;
       job.reason = absl::StrCat("restored from the backup of ", how_.when,
-                                ": goes on if its host still runs it");
+                                "; the job continues if it is still running on its host");
       job.modify_index = how_.index;
     } else {
       job.attempt += kRestoreAttempts;
@@ -43,7 +43,7 @@ class Restorer final : public StateBuilder {
           job.state = JobState::kHeld;
           job.eligible_ms = 0;
           job.reason = absl::StrCat("restored from the backup of ", how_.when,
-                                    ": it may have run since; release it if not");
+                                    "; release the job unless it has run since that backup");
         }
         job.modify_index = how_.index;
       }

@@ -82,7 +82,7 @@ class Mender final : public StateBuilder {
     while (there_.queues.count(queue.name) != 0) queue.name += "-new";
     default_queue_ = queue.name;
     this->queue(queue);
-    lost_->push_back(absl::StrCat("the default queue: queue ", queue.name, " is it now"));
+    lost_->push_back(absl::StrCat("the default queue; queue ", queue.name, " is now the default"));
   }
   void host(const Host& host, bool shrunk, JobId holder) override {
     StateBuilder::host(there_.hosts.at(host.attrs.name), shrunk,
@@ -95,8 +95,8 @@ class Mender final : public StateBuilder {
     }
     if (is_waiting(from.state) && from.spec.step &&
         there_.holding.count(from.spec.step->job) == 0) {
-      lost_->push_back(absl::StrCat("job ", from.id, ", with job ", from.spec.step->job,
-                                    ", in which it was to run"));
+      lost_->push_back(absl::StrCat("job ", from.id, ", a step of job ", from.spec.step->job,
+                                    ", which was also lost"));
       return;
     }
     Job job = from;
@@ -104,7 +104,7 @@ class Mender final : public StateBuilder {
       const std::string& queue =
           there_.default_queue.empty() ? default_queue_ : there_.default_queue;
       lost_->push_back(absl::StrCat("queue ", job.spec.queue.c_str(), " of job ", job.id,
-                                    ", which is in queue ", queue, " now"));
+                                    "; the job was moved to queue ", queue));
       job.spec.queue = queue;
     }
     if (!job.spec.submit_key.empty() &&

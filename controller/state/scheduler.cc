@@ -17,11 +17,11 @@ constexpr int64_t kSlackMs = 10'000;  // so much may the scheduler's clock be ah
 Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch) {
   if (command.who.role != Role::kScheduler && command.who.role != Role::kController)
     return refuse(E_XCE_PERM, "role ", name_of(command.who.role),
-                  " may not schedule: only the active scheduler may");
+                  " cannot start jobs; only the scheduler can do so");
   if (epoch != tables.scheduler.epoch || epoch == 0)
-    return refuse(E_XCE_STALE, "epoch ", epoch, " is over: the active scheduler is '",
-                  tables.scheduler.name, "' of epoch ", tables.scheduler.epoch,
-                  "; join to take over");
+    return refuse(E_XCE_STALE, "epoch ", epoch, " is stale; the active scheduler is '",
+                  tables.scheduler.name, "' (epoch ", tables.scheduler.epoch,
+                  "); join to take over");
   return {};
 }
 

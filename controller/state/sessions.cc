@@ -54,12 +54,12 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
     const uint64_t first = known->second.op_hash;
     if (first == command.op_hash || first == 0 || command.op_hash == 0) return known->second;
     return refused(
-        "this operation id was used for another request before: give each request an id of its "
-        "own");
+        "this operation id was used for another request earlier; each request must have its own "
+        "id");
   }
   if (command.op_seq < session.lowest)
     return unknown(
-        "the result of this write is no longer kept; it is not applied again: check if it took "
+        "this repeated write was ignored; its first result is no longer kept; check if it took "
         "effect");
   return std::nullopt;
 }

@@ -97,7 +97,7 @@ void StateBuilder::job(const Job& job, bool requeue_wanted) { take_job(job, requ
 void StateBuilder::take_job(Job job, bool requeue_wanted) {
   Tables& tables = state_->impl_->tables;
   const JobId id = job.id;
-  if (job.spec.body == nullptr) return fault(absl::StrCat("job ", id, " has no body"));
+  if (job.spec.body == nullptr) return fault(absl::StrCat("job ", id, " has no script or command"));
   if (requeue_wanted) tables.requeue_wanted.insert(id);
   if (has_hosts(job.state) && !job.spec.step) {  // what a step has is its job's
     for (const Alloc& alloc : job.allocs) tables.hosts.restore_indices(alloc);
@@ -105,7 +105,8 @@ void StateBuilder::take_job(Job job, bool requeue_wanted) {
   }
   if (job.tasks > 1 && uint64_t{job.indices_at} + job.tasks > job.indices.get().size())
     return fault(absl::StrCat("job ", id, " lacks indices"));
-  if (!tables.jobs.restore(std::move(job))) fault(absl::StrCat("job ", id, " comes out of order"));
+  if (!tables.jobs.restore(std::move(job)))
+    fault(absl::StrCat("job ", id, " is stored out of order"));
 }
 
 void StateBuilder::session(const SavedSession& session) {
@@ -129,7 +130,7 @@ void StateBuilder::orphan(const SubmitKeys::Orphan& orphan) {
 }
 
 absl::StatusOr<std::unique_ptr<State>> StateBuilder::finish() {
-  if (!has_totals_) fault("the totals are missing");
+  if (!has_totals_) fault("the record of totals is missing");
   if (!fault_.empty()) return absl::DataLossError(fault_);
   JobTable& jobs = state_->impl_->tables.jobs;  // of a salvaged snapshot some may be missing
   absl::erase_if(jobs.to_notify(), [&jobs](JobId id) { return jobs.all().count(id) == 0; });

@@ -29,12 +29,12 @@ constexpr size_t kMaxMessageBytes = 500;
 Result join(ApplyContext& context, const Command& command, const Join& join) {
   const Identity& who = command.who;
   if (who.role != join.role)
-    return refuse(E_XCE_PERM, "this connection said hello as ", name_of(who.role),
-                  " and cannot join as ", name_of(join.role));
+    return refuse(E_XCE_PERM, "this connection has the role ", name_of(who.role),
+                  ", and cannot join as ", name_of(join.role));
   if (join.role == Role::kWorker) {
     if (who.name != join.host.name)
-      return refuse(E_XCE_PERM, "this connection said hello as worker of '", who.name,
-                    "' and cannot join for '", join.host.name, "'");
+      return refuse(E_XCE_PERM, "the connection belongs to worker '", who.name,
+                    "', so it cannot join as host '", join.host.name, "'");
     return join_host(context, join);
   }
   if (join.role == Role::kScheduler) return join_scheduler(context, command);
@@ -45,7 +45,7 @@ Result join(ApplyContext& context, const Command& command, const Join& join) {
 
 Result tick(ApplyContext& context, const Command& command) {
   if (command.who.role != Role::kController)
-    return refuse(E_XCE_PERM, "only the primary sends the time");
+    return refuse(E_XCE_PERM, "only the primary may send ticks");
   context.tables.sessions.expire(context.tables.served_ms);
   context.tables.keys.expire(context.tables.served_ms);
   end_reservations(context);

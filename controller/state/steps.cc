@@ -175,14 +175,15 @@ void begin(ApplyContext& context, Job& step, const Job& job, Alloc alloc) {
 Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t>& places) {
   const Step& step = *spec.step;
   if (!step.tasks.empty() && step.tasks.size() != places.size())
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "task numbers for ", step.tasks.size(),
-                  " hosts given, but the step has ", places.size(), ": give one per host");
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "found ", step.tasks.size(),
+                  " task counts, but the step has ", places.size(),
+                  " hosts; set one count per host");
   for (const auto list : {&Step::gpus, &Step::memory_mb})
     if (!(step.*list).empty() && (step.*list).size() != places.size())
       return refuse(E_XCE_INVALID, Why::kBadNodes, "the step has ", places.size(),
-                    " hosts: give its GPUs and its memory for each of them");
+                    " hosts, so its GPU and memory lists need one entry per host");
   if (step.gpu_type.size() > kMaxHostName)
-    return refuse(E_XCE_INVALID, "a GPU type has at most ", kMaxHostName, " bytes");
+    return refuse(E_XCE_INVALID, "the GPU type is too long: the limit is ", kMaxHostName, " bytes");
   JobSpec placed = spec;
   placed.step = std::make_shared<const Step>(placed_step(step, job, places));
   const std::vector<uint32_t>& tasks = placed.step->tasks;
@@ -190,8 +191,8 @@ Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t
     if (tasks.empty()) break;
     const Alloc& has = job.allocs[place];
     if (tasks[place] == 0 || tasks[place] > kMaxTasksThere)
-      return refuse(E_XCE_INVALID, Why::kBadNodes, "a step has 1 to ", kMaxTasksThere,
-                    " tasks on a host, not ", tasks[place]);
+      return refuse(E_XCE_INVALID, Why::kBadNodes, "a step runs 1 to ", kMaxTasksThere,
+                    " tasks per host, not ", tasks[place]);
     const uint64_t cpus = uint64_t{tasks[place]} * spec.cpus;
     if (step.share == StepShare::kExact && cpus > has.cpus)
       return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for ", cpus, " CPUs on host ",
@@ -260,7 +261,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   if (!job) {
     const bool ever = id < tables.jobs.next_id();
     return refuse(E_XCE_NOENT, ever ? "job " : "there is no job ", id,
-                  ever ? " ended long ago" : "", ": a command runs in a job that runs");
+                  ever ? " ended long ago" : "", "; commands run only in running jobs");
   }
   const Identity& who = command.who;
   if (!is_privileged(who) && !is_own_ssh_step(who, spec) &&
@@ -268,12 +269,12 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
     return refuse(E_XCE_PERM, "job ", id, " belongs to ", job->spec.user,
                   ": only its owner or an administrator may run a command in it");
   if (job->spec.step)
-    return refuse(E_XCE_INVALID, "job ", id, " is itself a command inside job ",
-                  job->spec.step->job, ": name that one");
+    return refuse(E_XCE_INVALID, "job ", id, " is itself a step of job ", job->spec.step->job,
+                  "; use that job instead");
   const uint32_t attempt = spec.step->attempt;
   if (tables.version >= kVersion04 && attempt != 0 && attempt != job->attempt)
     return refuse(E_XCE_STALE, "this command belongs to attempt ", attempt, " of job ", id,
-                  ", but the job is at attempt ", job->attempt);
+                  ", but the job's current attempt is ", job->attempt);
   if (job->state != JobState::kRunning || job->desired != Desired::kRun) {
     const bool leaving = job->state == JobState::kRunning;
     return refuse(E_XCE_INVALID, "job ", id, " is ",
@@ -287,7 +288,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   const std::vector<std::string>& named = spec.step->hosts;
   if (tables.is_0_1() && named.size() > 1 && named.front() == kAllHosts) foreign = kAllHosts;
   if (!foreign.empty())
-    return refuse(E_XCE_INVALID, "job ", id, " does not run on host '", foreign, "': it has ",
+    return refuse(E_XCE_INVALID, "job ", id, " does not run on host '", foreign, "', but on ",
                   absl::StrJoin(hosts_of(*job), ", "));
   for (const size_t place : places) {
     const std::string& name = job->allocs[place].host;
@@ -322,7 +323,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   const bool waits = job.spec.step->share != StepShare::kNone;
   if (waits) {
     job.why = Why::kResources;
-    job.reason = absl::StrCat("waits for processors of job ", owner.id);
+    job.reason = absl::StrCat("waiting for free CPUs in job ", owner.id);
   }
   // Told with the job's next change: not each step is worth an event to all its hosts.
   if (context.tables.version >= kSlurmVersion) ++owner.steps;
@@ -374,12 +375,12 @@ void kill_steps(ApplyContext& context, const Job& job) {
     Job& step = context.tables.jobs.at(id);
     if (is_waiting(step.state)) {
       end_job(context, step, JobState::kKilled, context.now_ms,
-              absl::StrCat("its job ", job.id, " ended before it could start"));
+              absl::StrCat("job ", job.id, " ended before this step could start"));
       continue;
     }
     step.desired = Desired::kKill;
     step.kill_signal = kSignalKill;
-    step.reason = absl::StrCat("being killed: its job ", job.id, " does not run any more");
+    step.reason = absl::StrCat("being killed because its job ", job.id, " is no longer running");
     if (job.attempts->stop != StopCause::kNone && step.attempts->stop == StopCause::kNone)
       edit_attempts(step, [&job](AttemptLog& log) { log.stop = job.attempts->stop; });
     context.touch(step);
@@ -399,7 +400,7 @@ void step_ended(ApplyContext& context, Job& step) {
     return;
   Job& waits = context.tables.jobs.at(job->id);
   if (is_hold(waits.why)) {
-    waits.reason = "held while it ran";
+    waits.reason = "held because a hold was requested while it was running";
     return context.touch(waits);
   }
   context.tables.jobs.set_state(waits, JobState::kPending);

@@ -40,7 +40,7 @@ Result set_owner(const Identity& who, JobSpec& spec) {
   if (spec.user.empty())
     return refuse(
         E_XCE_INVALID,
-        "the job's owner is unknown: give a user name in the hello request, or in the job");
+        "the job has no owner; set a user name either in the job, or in the hello request");
   return {};
 }
 
@@ -58,7 +58,7 @@ Result refuse_text(std::string_view field, const std::string& text, size_t most)
   return refuse(E_XCE_INVALID,
                 long_one
                     ? absl::StrCat("the ", what, " is longer than ", most, " bytes: shorten it")
-                    : absl::StrCat("the ", what, " holds a zero byte: leave it out"));
+                    : absl::StrCat("the ", what, " may not contain a NUL character"));
 }
 
 Result check_texts(const Tables& tables, const JobSpec& spec) {
@@ -79,14 +79,14 @@ Result check_texts(const Tables& tables, const JobSpec& spec) {
 
 Result check_priority(const Identity& who, const JobSpec& spec) {
   if (spec.priority <= 0 || is_privileged(who)) return {};
-  return refuse(E_XCE_PERM, "a priority of ", spec.priority,
-                " is for administrators: leave it out, or give 0 or less");
+  return refuse(E_XCE_PERM, "only an administrator can set priority ", spec.priority,
+                "; use a priority of 0 or lower");
 }
 
 Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
   if (bounded && wanted.size() > kMaxResources)
-    return refuse(E_XCE_INVALID, Why::kBadResources, "at most ", kMaxResources,
-                  " kinds of resources, not ", wanted.size(), ": ask for fewer");
+    return refuse(E_XCE_INVALID, Why::kBadResources, "a job can use ", kMaxResources,
+                  " kinds of resources; this job has ", wanted.size());
   std::set<std::string> names;
   for (const Gres& gres : wanted) {
     if (gres.name.empty() || (bounded && gres.name.size() > kMaxHostName) || gres.count == 0)
@@ -94,7 +94,7 @@ Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
                     kMaxHostName, " bytes and a count >= 1, such as gpu:1");
     if (!names.insert(gres.name).second)
       return refuse(E_XCE_INVALID, Why::kBadResources, "the resource ", gres.name,
-                    " is asked for twice: give one count");
+                    " is listed twice; list it only once");
   }
   return {};
 }
@@ -102,11 +102,11 @@ Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
 Result check_options(const Tables& tables, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   if (options.tasks > kMaxTasks)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "at most ", kMaxTasks, " tasks a job, not ",
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "up to ", kMaxTasks, " tasks per job, not ",
                   options.tasks);
   if (options.max_nodes > kMaxNodes || (options.max_nodes != 0 && options.max_nodes < spec.nodes))
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "from ", spec.nodes, " to ", options.max_nodes,
-                  " hosts is a bad range; the maximum is ", kMaxNodes, " hosts");
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "invalid host count range: ", spec.nodes, " to ",
+                  options.max_nodes, "; the maximum is ", kMaxNodes, " hosts");
   if (options.tasks != 0 && (options.tasks < spec.nodes ||
                              (options.tasks_per_host != 0 &&
                               options.tasks > uint64_t{options.tasks_per_host} * most_hosts(spec))))
@@ -117,7 +117,7 @@ Result check_options(const Tables& tables, const JobSpec& spec) {
                       : absl::StrCat(", and ", options.tasks_per_host, " at most"));
   if (options.begin_ms < 0)
     return refuse(E_XCE_INVALID, Why::kBadTime,
-                  "the time to begin lies before 1970: give a later one");
+                  "the job's begin time is before 1970; set a later one");
   if (Result r = check_after_end(spec, tables.version >= kVersion04); r.status) return r;
   if (Result r = check_gres(options.task_gres); r.status) return r;
   return check_gres(options.licenses);
@@ -131,8 +131,8 @@ Result check_container_job(const Tables& tables, const JobOptions& options) {
   for (const auto& [name, host] : tables.hosts.all()) {
     const ClusterVersion version = version_of(host.attrs.version);
     if (version != 0 && version < kVersion04 && host.state != HostState::kGone)
-      return refuse(E_XCE_INVALID, "containers need release 0.4 on every host, and ", name, " has ",
-                    host.attrs.version);
+      return refuse(E_XCE_INVALID, "containers need release 0.4 on every host, but ", name,
+                    " runs ", host.attrs.version);
   }
   return {};
 }
@@ -140,11 +140,11 @@ Result check_container_job(const Tables& tables, const JobOptions& options) {
 Result check_resources(const Tables& tables, const JobSpec& spec) {
   if ((!spec.body || (spec.body->script.empty() && spec.body->args.empty())) &&
       spec.options->launch != Launch::kHold)
-    return refuse(E_XCE_INVALID, "there is nothing to run: give a script or a command");
+    return refuse(E_XCE_INVALID, "there is nothing to run; pass a script or a command");
   if (spec.cpus == 0)
-    return refuse(E_XCE_INVALID, "a job needs at least one CPU: ask for cpus >= 1");
+    return refuse(E_XCE_INVALID, "the job requests no CPUs; it needs at least one");
   if (spec.nodes > kMaxNodes)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "at most ", kMaxNodes, " hosts a job, not ",
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "up to ", kMaxNodes, " hosts per job, not ",
                   spec.nodes);
   if (!spec.options.empty()) {
     if (Result r = check_options(tables, spec); r.status) return r;
@@ -155,14 +155,14 @@ Result check_resources(const Tables& tables, const JobSpec& spec) {
 
 Result check_array(const JobSpec& spec) {
   if (spec.array.size() > kMaxArrayTasks)
-    return refuse(E_XCE_INVALID, Why::kBadArray, "an array has at most ", kMaxArrayTasks,
-                  " tasks, not ", spec.array.size(), ": submit several arrays");
+    return refuse(E_XCE_INVALID, Why::kBadArray, "the array limit is ", kMaxArrayTasks,
+                  " tasks, but this array has ", spec.array.size(), "; split it");
   std::vector<uint32_t> sorted = spec.array;
   std::sort(sorted.begin(), sorted.end());
   const auto twice = std::adjacent_find(sorted.begin(), sorted.end());
   if (twice != sorted.end())
     return refuse(E_XCE_INVALID, Why::kBadArray, "array index ", *twice,
-                  " appears twice: give each index once");
+                  " appears twice; list each index once");
   return {};
 }
 
@@ -171,7 +171,7 @@ Result check_dependencies(const Tables& tables, const JobSpec& spec) {
     if (dependency.kind == DependencyKind::kSingleton) continue;
     if (dependency.job == 0 || dependency.job >= tables.jobs.next_id())
       return refuse(E_XCE_INVALID, Why::kBadDependency, "the dependency ", name_of(dependency.kind),
-                    ":", dependency.job, " names a job that never existed: check the id");
+                    ":", dependency.job, " refers to a job number that was never issued");
   }
   return {};
 }
@@ -189,8 +189,8 @@ Result settle_size(const Queue& queue, JobSpec& spec) {
     options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
   if (queue.max_nodes != 0 && spec.nodes > queue.max_nodes)
     return refuse(E_XCE_INVALID, Why::kBadNodes, "queue '", queue.name, "' allows ",
-                  queue.max_nodes, " hosts a job, and this one asks for ", spec.nodes,
-                  ": ask for fewer, or use another queue");
+                  queue.max_nodes, " hosts per job, but this job asks for ", spec.nodes,
+                  "; use fewer hosts, or another queue");
   spec.options = std::move(options);
   if (queue.max_nodes != 0 && most_hosts(spec) > queue.max_nodes) {
     options = spec.options.get();
@@ -207,12 +207,12 @@ Result settle_queue(const Tables& tables, const Identity& who, JobSpec& spec) {
       if (queue.is_default) spec.queue = name;
     }
     if (spec.queue.empty())
-      return refuse(E_XCE_INVALID, Why::kBadQueue, "there is no default queue: name a queue");
+      return refuse(E_XCE_INVALID, Why::kBadQueue, "no default queue is set; choose a queue");
   }
   const auto it = tables.queues.find(spec.queue);
   if (it == tables.queues.end())
     return refuse(E_XCE_NOENT, Why::kBadQueue, "there is no queue '", spec.queue,
-                  "': list the queues and name one of them");
+                  "'; run 'xce queues' for the queue names");
   const Queue& queue = it->second;
   if (!queue.open)
     return refuse(E_XCE_INVALID, Why::kQueueStopped, "queue '", spec.queue,
@@ -227,12 +227,12 @@ Result settle_queue(const Tables& tables, const Identity& who, JobSpec& spec) {
     spec.time_limit_s = queue.default_time_s ? queue.default_time_s : queue.max_time_s;
   if (queue.max_time_s && spec.time_limit_s > queue.max_time_s)
     return refuse(E_XCE_INVALID, Why::kBadTime, "queue '", spec.queue, "' allows ",
-                  queue.max_time_s, " s, and the job asks for ", spec.time_limit_s,
-                  " s: ask for less time, or use another queue");
+                  queue.max_time_s, " s, but the job asks for ", spec.time_limit_s,
+                  " s; ask for less time, or use another queue");
   if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
-    return refuse(E_XCE_INVALID, Why::kBadTime, "the warning would come ", spec.warn_before_s,
-                  " s before the limit of ", spec.time_limit_s,
-                  " s, before the job starts: warn later");
+    return refuse(E_XCE_INVALID, Why::kBadTime, "a warning signal time of ", spec.warn_before_s,
+                  " s must be less than the job's time limit of ", spec.time_limit_s,
+                  " s; reduce it");
   if (Result r = settle_recovery(queue, spec); r.status) return r;
   return settle_size(queue, spec);
 }
@@ -245,9 +245,9 @@ Result duplicate(const SubmitKeys::Made& made, const JobSpec& spec) {
   result.existing = made.body_hash == spec.body_hash;
   result.message =
       result.existing
-          ? absl::StrCat("this submission was made before, with the same key: it is job ", made.job)
+          ? absl::StrCat("this job was already submitted with the same key; that job is ", made.job)
           : absl::StrCat("the submit key '", spec.submit_key, "' belongs to job ", made.job,
-                         ", which is another submission: choose another key, or none");
+                         ", which is a different submission; use another key or none");
   return result;
 }
 
@@ -312,8 +312,8 @@ Result check_licenses(const PolicyTable& policies, const JobSpec& spec) {
     const License* const has = policies.license(wanted.name);
     if (has == nullptr || wanted.count > has->total)
       return refuse(E_XCE_INVALID, Why::kBadResources, "the cluster has ",
-                    has == nullptr ? 0 : has->total, " licences of ", wanted.name, ", not ",
-                    wanted.count, ": list the licences");
+                    has == nullptr ? 0 : has->total, " licences of ", wanted.name,
+                    ", but the job would need ", wanted.count);
   }
   return {};
 }
@@ -337,18 +337,18 @@ Why why_waits(const JobSpec& spec, int64_t now_ms) {
 Result check_size(const Job& job) {
   const JobSpec& spec = job.spec;
   if (spec.body->args.size() > kMaxTexts || spec.body->env.size() > kMaxTexts)
-    return refuse(E_XCE_INVALID, "a job has at most ", kMaxTexts,
-                  " arguments and as many variables in its environment: put them into a file");
+    return refuse(E_XCE_INVALID,
+                  "too many arguments or environment variables: a job is limited to ", kMaxTexts,
+                  " each; pass them in a file");
   size_t host = kAllocBytes + kMaxHostName;  // what each host that it gets adds
   for (const Gres& gres : spec.gres)
     host += 64 + gres.name.size() + 4 * std::min(gres.count, kMaxIndexed);
   const size_t bytes =
       encoded_bytes(job, true) + host * most_hosts(spec) + kMaxReasonBytes + 2 * kMaxTextBytes;
   if (bytes <= kMaxJobBytes) return {};
-  return refuse(E_XCE_INVALID, "the job takes ", bytes, " bytes with its hosts, at most ",
-                kMaxJobBytes,
-                ": put what is large into files, leave out the environment (--export-none), or "
-                "split the array");
+  return refuse(
+      E_XCE_INVALID, "the job description is too large (", bytes, " bytes, limit ", kMaxJobBytes,
+      "); move large data to files, leave out the environment (--export-none), or split the array");
 }
 
 Result settle_change(const Tables& tables, const Identity& who, uint32_t tasks, JobSpec& spec) {
@@ -385,7 +385,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
     if (!spec.recovery.empty())
       return refuse(E_XCE_INVALID,
                     "a step cannot have retries, a grace period or other recovery options of its "
-                    "own: give them to its job");
+                    "own; set these options on the job instead");
     if (Result r = find_owner(tables, command, spec); r.status) return r;
     if (spec.name.empty()) spec.name = default_name(spec);
     return add_steps(context, command.who, std::move(spec));
@@ -394,7 +394,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   if (Result r = check_array(spec); r.status) return r;
   const size_t tasks = std::max<size_t>(1, spec.array.size());
   if (tables.is_0_1() && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
-    return refuse(E_XCE_BUSY, "the cluster takes at most ", kMaxWaitingJobs01, " waiting jobs");
+    return refuse(E_XCE_BUSY, "the cluster is limited to ", kMaxWaitingJobs01, " waiting jobs");
   if (Result r = check_dependencies(tables, spec); r.status) return r;
   if (Result r = settle_queue(tables, command.who, spec); r.status) return r;
   if (Result r = settle_rest(tables, command.who, tasks, spec.options->must_fit, spec,

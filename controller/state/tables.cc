@@ -108,8 +108,8 @@ void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const std::string
   const bool too_often = again && !wanted && job.starts >= kMaxLostStarts;
   const bool preempted = job.why == Why::kPreempted;
   end_job(context, job, killed ? JobState::kKilled : JobState::kLost, end_ms,
-          too_often ? absl::StrCat(reason, "; not requeued: it was started ", job.starts,
-                                   " times already")
+          too_often ? absl::StrCat(reason, "; not requeued: it has already been started ",
+                                   job.starts, " times")
                     : reason);
   if (again && !too_often) return wait_again(context, job, absl::StrCat("requeued: ", reason));
   job.why = !killed ? Why::kHostLost : preempted ? Why::kPreempted : Why::kNone;

@@ -51,8 +51,8 @@ absl::StatusOr<BillingWeights> BillingWeights::parse(std::string_view text) {
   BillingWeights weights;
   if (text.empty()) return weights;
   if (text.size() > kMaxWeightsBytes)
-    return absl::InvalidArgumentError(
-        absl::StrCat("billing weights are limited to ", kMaxWeightsBytes, " bytes"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the list of billing weights is too long: the limit is ", kMaxWeightsBytes, " bytes"));
   weights.given_ = true;
   const std::vector<std::string> parts =
       absl::StrSplit(absl::AsciiStrToLower(std::string(text)), ',');
@@ -77,8 +77,9 @@ absl::StatusOr<BillingWeights> BillingWeights::parse(std::string_view text) {
     else if (weight && absl::StartsWith(name, "gres/"))
       weights.gres_.emplace_back(name.substr(name.find('/') + 1), *weight);
     else
-      return absl::InvalidArgumentError(absl::StrCat("invalid billing weight '", part,
-                                                     "'; write cpu=1,mem=0.25G,node=0,gres/gpu=8"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("invalid billing weight '", part,
+                       "'; expected a list such as cpu=1,mem=0.25G,node=0,gres/gpu=8"));
   }
   return weights;
 }

@@ -28,9 +28,9 @@ std::string danger(const std::string& part, const struct stat& st) {
       st.st_uid == 0 || st.st_uid == geteuid() || (st.st_uid == kOverflow && in_user_namespace());
   if (!trusted) return part + " belongs to another user (" + std::to_string(st.st_uid) + ")";
   if (S_ISLNK(st.st_mode) || (st.st_mode & S_ISVTX) != 0) return "";
-  if ((st.st_mode & S_IWOTH) != 0) return part + " can be changed by every user";
+  if ((st.st_mode & S_IWOTH) != 0) return part + " is writable by every user";
   if ((st.st_mode & S_IWGRP) != 0 && st.st_gid != getegid())
-    return part + " can be changed by the group " + std::to_string(st.st_gid);
+    return part + " is writable by group " + std::to_string(st.st_gid);
   return "";
 }
 
@@ -62,7 +62,8 @@ std::string make_data_dir(const std::string& path, mode_t mode) {
   for (size_t slash = full.find('/', 1);; slash = full.find('/', slash + 1)) {
     const std::string part = full.substr(0, slash);
     if (mkdir(part.c_str(), slash == std::string::npos ? mode : 0755) != 0 && errno != EEXIST)
-      return refused + "cannot make " + part + ": " + strerror(errno) + "; give another --data-dir";
+      return refused + "cannot create " + part + ": " + strerror(errno) +
+             "; use another --data-dir";
     if (slash == std::string::npos) break;
   }
   char real[PATH_MAX];
@@ -71,13 +72,14 @@ std::string make_data_dir(const std::string& path, mode_t mode) {
   if (wrong.empty()) wrong = danger_on_the_way(real);
   if (!wrong.empty())
     return refused + wrong +
-           "; give a --data-dir that only you and root can change, such as one in your home "
+           "; use a --data-dir that only you and root can write to, such as one in your home "
            "directory";
   struct stat st;
   if (stat(real, &st) != 0) return refused + strerror(errno);
   if ((st.st_mode & 0077 & ~mode) != 0 && chmod(real, st.st_mode & (0700 | mode)) != 0)
-    return refused + "other users can read it, and it will hold everybody's scripts and " +
-           "environments; first run: chmod 700 " + path;
+    return refused +
+           "other users can read the directory, which will hold every user's scripts and " +
+           "environments; fix this with chmod 700 " + path;
   return "";
 }
 

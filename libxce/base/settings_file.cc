@@ -101,8 +101,8 @@ class Table final : public CLI::Config {
 void use_settings_file(CLI::App* app, const std::string& table, Masters masters) {
   app->config_formatter(std::make_shared<Table>(app, table, masters));
   app->set_config("--config", kFile,
-                  "settings file; its [" + table +
-                      "] table applies where no flag or environment variable is set");
+                  "settings file, from which the [" + table +
+                      "] table is read; flags and environment variables take precedence");
 }
 
 }  // namespace xce

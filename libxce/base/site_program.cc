@@ -72,7 +72,7 @@ std::string last_line(std::string text) {
 }
 
 std::string words_for(int status) {
-  if (WIFSIGNALED(status)) return "was ended by signal " + std::to_string(WTERMSIG(status));
+  if (WIFSIGNALED(status)) return "was killed by signal " + std::to_string(WTERMSIG(status));
   return "ended with " + std::to_string(WEXITSTATUS(status));
 }
 
@@ -120,7 +120,7 @@ ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::
   if (pid < 0) {
     end.failure = path + " cannot be run: " + strerror(fork_error);
   } else if (killed) {
-    end.failure = path + " had not ended after " + std::to_string(limit.count() / 1000) + " s";
+    end.failure = path + " timed out after " + std::to_string(limit.count() / 1000) + " s";
   } else if (status != 0) {
     end.failure = path + " " + words_for(status);
   }

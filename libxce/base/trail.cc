@@ -49,9 +49,10 @@ std::string candidate_line(int index, int count, const std::string& host, uint16
 }
 
 std::string unreached_line(int attempt, const std::string& trail, bool waiting) {
-  return absl::StrCat("no controller serves yet (attempt ", attempt, "): ",
-                      trail.empty() ? "none was tried in time" : outcomes_by_candidate(trail),
-                      waiting ? "; waiting for a cluster" : "");
+  return absl::StrCat(
+      "no controller is available yet (attempt ", attempt, "): ",
+      trail.empty() ? "timed out before any controller was tried" : outcomes_by_candidate(trail),
+      waiting ? "; waiting for a cluster" : "");
 }
 
 }  // namespace xce

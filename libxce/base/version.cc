@@ -23,8 +23,8 @@ std::string version_text(ClusterVersion version) {
 
 std::string too_old(ClusterVersion cluster) {
   return absl::StrCat("the cluster's version is ", version_text(cluster),
-                      ", and this controller is of release ", kRelease, ": start release ",
-                      version_text(cluster), " or a newer one");
+                      ", but this controller runs release ", kRelease, "; upgrade it to release ",
+                      version_text(cluster), " or later");
 }
 
 }  // namespace xce

@@ -73,7 +73,7 @@ absl::StatusOr<Calendar> Calendar::parse(std::string_view text, bool as_in_0_3) 
       absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
   if (words.size() != std::size(kFields) || text.size() > kMaxBytes)
     return absl::InvalidArgumentError(
-        "a calendar is MINUTE HOUR DAY MONTH WEEKDAY as in a crontab, such as '0 3 * * mon-fri', "
+        "invalid cron schedule; expected MINUTE HOUR DAY MONTH WEEKDAY, as in '0 3 * * mon-fri', "
         "or @daily");
   Calendar out;
   uint64_t* const bits[] = {&out.minutes_, &out.hours_, &out.days_, &out.months_, &out.weekdays_};
@@ -81,14 +81,14 @@ absl::StatusOr<Calendar> Calendar::parse(std::string_view text, bool as_in_0_3) 
     const Field& field = kFields[i];
     *bits[i] = read_field(field, words[i], as_in_0_3);
     if (*bits[i] == 0)
-      return absl::InvalidArgumentError(absl::StrCat("'", words[i], "' is no ", field.what,
-                                                     " of a calendar: give *, or numbers from ",
-                                                     field.least, " to ", field.most));
+      return absl::InvalidArgumentError(absl::StrCat("'", words[i], "' is not a valid ", field.what,
+                                                     " field; use *, or numbers from ", field.least,
+                                                     " to ", field.most));
   }
   out.weekdays_ |= (out.weekdays_ & 1) << 7;  // Sunday is 0 or 7
   out.either_day_ = words[2][0] != '*' && words[4][0] != '*';
   if (!out.find(absl::CivilMinute(2000, 1, 1)))
-    return absl::InvalidArgumentError("the calendar's months have no such day: choose another one");
+    return absl::InvalidArgumentError("this cron schedule never runs: its months have no such day");
   return out;
 }
 

@@ -91,7 +91,8 @@ int give_item(const void* result, size_t index, xce_fields_t** out) {
   if (result == nullptr || out == nullptr) return refuse_null();
   const auto& items = arena_of(result)->source<std::vector<T>>();
   if (index >= items.size())
-    return refuse(-ERANGE, absl::StrCat("index ", index, " is outside a result of ", items.size()));
+    return refuse(-ERANGE, absl::StrCat("index ", index, " is out of range for a result of size ",
+                                        items.size()));
   return give_fields(json_of_item(items[index]), out);
 }
 

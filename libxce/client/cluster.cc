@@ -49,7 +49,7 @@ std::string parse_entry(std::string_view entry, xce_candidate_t* out) {
   std::string host;
   if (!xce::parse_host_port(entry, &host, &out->port) || out->port == 0 ||
       (entry[0] != '[' && host.find(':') != std::string::npos))
-    return "is not host:port with a port in 1..65535; an IPv6 address needs brackets: "
+    return "is not host:port with a port from 1 to 65535; an IPv6 address needs brackets: "
            "[address]:port";
   if (host.size() >= sizeof out->host) return "has a host name that is too long";
   copy_text(host, out->host);
@@ -75,8 +75,8 @@ extern "C" int xce_parse_peers(const char* text, xce_cluster_config_t* out, char
       return refuse(err, err_len, absl::StrCat("candidate ", n, " '", av(entry), "' ", wrong));
     if (out->candidates_count == MAX_HA_CANDIDATES)
       return refuse(err, err_len,
-                    absl::StrCat("candidate ", n, " '", av(entry), "' is one too many: at most ",
-                                 MAX_HA_CANDIDATES, " are allowed"));
+                    absl::StrCat("controller candidate ", n, " '", av(entry),
+                                 "' exceeds the limit of ", MAX_HA_CANDIDATES, " candidates"));
     out->candidates[out->candidates_count++] = candidate;
     if (comma == std::string_view::npos) break;
     rest = rest.substr(comma + 1);
@@ -88,9 +88,11 @@ extern "C" int xce_cluster_config_validate(const xce_cluster_config_t* cfg, char
                                            size_t err_len) {
   if (cfg == nullptr) return refuse(err, err_len, "no candidate list");
   if (cfg->candidates_count < 1 || cfg->candidates_count > MAX_HA_CANDIDATES)
-    return refuse(err, err_len,
-                  absl::StrCat(cfg->candidates_count, " candidates: 1 to ", MAX_HA_CANDIDATES,
-                               " are allowed"));
+    return refuse(
+        err, err_len,
+        absl::StrCat(cfg->candidates_count,
+                     " controller candidates were listed, but the number must be from 1 to ",
+                     MAX_HA_CANDIDATES));
   for (int i = 0; i < cfg->candidates_count; ++i) {
     const xce_candidate_t& c = cfg->candidates[i];
     if (!terminated(c.host, sizeof c.host) || !terminated(c.name, sizeof c.name))
@@ -99,9 +101,9 @@ extern "C" int xce_cluster_config_validate(const xce_cluster_config_t* cfg, char
     if (c.host[0] == '\0')
       return refuse(err, err_len, absl::StrCat("candidate ", i + 1, " lacks a host"));
     if (c.port == 0)
-      return refuse(
-          err, err_len,
-          absl::StrCat("candidate ", i + 1, " '", c.host, "' has port 0: 1..65535 are allowed"));
+      return refuse(err, err_len,
+                    absl::StrCat("candidate ", i + 1, " '", c.host,
+                                 "' has port 0; the port must be from 1 to 65535"));
     for (int j = 0; j < i; ++j) {
       const xce_candidate_t& d = cfg->candidates[j];
       if (c.port == d.port && std::strcmp(c.host, d.host) == 0)
@@ -112,7 +114,7 @@ extern "C" int xce_cluster_config_validate(const xce_cluster_config_t* cfg, char
         return refuse(
             err, err_len,
             absl::StrCat("candidate ", i + 1, " '", c.name, "=", xce::address_text(c.host, c.port),
-                         "' has the name of candidate ", j + 1));
+                         "' has the same name as candidate ", j + 1));
     }
   }
   return 0;
@@ -126,7 +128,7 @@ extern "C" int xce_cluster_config_to_client_config(const xce_cluster_config_t* c
   if (n > N_MAX_MASTERS || cfg->candidates_count > n) {
     xce::client::log_line(XCE_LOG_WARN,
                           absl::StrCat("only the first ", int{N_MAX_MASTERS}, " of ",
-                                       cfg->candidates_count, " candidates are used"));
+                                       cfg->candidates_count, " controller candidates are used"));
     if (n > N_MAX_MASTERS) n = N_MAX_MASTERS;
   }
   std::memset(out->masters, 0, sizeof out->masters);

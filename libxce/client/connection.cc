@@ -186,8 +186,8 @@ void Connection::on_read(uv_stream_t* stream, ssize_t n, const uv_buf_t* buffer)
   if (n < 0) {
     if (c->tls_ != nullptr && !c->tls_->established())
       log_line(XCE_LOG_WARN, absl::StrCat(to_string(c->peer_),
-                                          " ended the connection during the TLS handshake: "
-                                          "does that controller use TLS?"));
+                                          " closed the connection during the TLS handshake; check "
+                                          "that this controller uses TLS"));
     c->fail(n == UV_EOF ? ECONNRESET : static_cast<int>(-n));
     return;
   }
@@ -201,10 +201,10 @@ void Connection::received(std::string_view bytes) {
     if (!decrypt(bytes, &plain)) return;
     bytes = plain;
   } else if (bytes == net::kTlsMismatch) {
-    rejection_ = absl::StrCat(to_string(peer_),
-                              " asks for a certificate, and this client has none: set tls_ca, "
-                              "tls_cert and tls_key; an administrator makes them with 'xce pki "
-                              "issue'");
+    rejection_ =
+        absl::StrCat(to_string(peer_),
+                     " requires a certificate, but this client has none; set tls_ca, tls_cert and "
+                     "tls_key. An administrator can create these files with 'xce pki issue'");
     fail(EKEYREJECTED);
     return;
   }

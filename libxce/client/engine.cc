@@ -136,7 +136,7 @@ void Engine::answered(CallId id, const ReplyHeader& reply) {
   call.message = reply.message;
   in_flight_.erase(std::exchange(call.seq, 0));
   waiting_.insert(id);
-  note_attempt(link_.target, d.fenced ? "is primary of an old term" : xce_errname(outcome.status));
+  note_attempt(link_.target, d.fenced ? "is an outdated primary" : xce_errname(outcome.status));
   leave_link();
   wait_for_turn();
   give_up_hopeless(d.delay_ms);
@@ -234,12 +234,12 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
   const int64_t took_ms = now_ms_ - call.what.started_ms;
   if (call.what.category != Category::kFireAndForget) {
     ++stats_.exhaustions;
-    log(XCE_LOG_WARN, absl::StrCat("no controller serves as primary: gave up after ", failed,
+    log(XCE_LOG_WARN, absl::StrCat("no primary controller is available; gave up after ", failed,
                                    " attempts in ", took_ms, " ms (", result->trail, ")"));
   }
   result->message = absl::StrCat(
-      "the cluster is not ready: none of its controllers served as primary in ", failed,
-      " attempts over ", took_ms, " ms", call.message.empty() ? "" : ": ", call.message,
+      "the cluster is not ready: no primary controller was found in ", failed, " attempts over ",
+      took_ms, " ms", call.message.empty() ? "" : ": ", call.message,
       result->outcome == XCE_OUTCOME_MAYBE ? "; the request may have been applied" : "");
 }
 

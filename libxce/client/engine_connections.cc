@@ -56,7 +56,7 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
       decide_on(outcome_of(reply, Outcome::Kind::kHelloReply, target), &nobody, INT_MAX);
   if (d.action != Action::kProceed) {
     release(id);
-    note_attempt(target, d.fenced ? "is primary of an old term" : xce_errname(reply.status));
+    note_attempt(target, d.fenced ? "is an outdated primary" : xce_errname(reply.status));
     if (d.action == Action::kReturn)
       while (!waiting_.empty()) end(*waiting_.begin(), d.result, &reply);
     for (const CallId waiting : waiting_) calls_.at(waiting).message = reply.message;
@@ -65,7 +65,7 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
   learn(reply.members);
   if (old_cluster != 0 && reply.cluster_id != 0 && reply.cluster_id != old_cluster) {
     log(XCE_LOG_WARN,
-        absl::StrCat(to_string(address_of(target)), " belongs to another cluster than before"));
+        absl::StrCat(to_string(address_of(target)), " now belongs to a different cluster"));
     session_start_index_ = 0;
   }
   session_start_index_ = std::max(session_start_index_, reply.applied);

@@ -75,7 +75,7 @@ void Engine::follow_successor() {
   if (link_.serving) {
     Outcome outcome;
     outcome.from = link_.target;
-    lose_link(outcome, "is primary of an old term");
+    lose_link(outcome, "is an outdated primary");
   }
   if (link_.id != 0) return;  // the hook runs
   failover_.not_before_ms = now_ms_;

@@ -29,7 +29,7 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
   if (!in) {
     if (errno == ENOENT || errno == ENOTDIR) return std::string();
     return absl::InvalidArgumentError(absl::StrCat("cannot read ", path, ": ", std::strerror(errno),
-                                                   "; correct its permissions, or give --masters"));
+                                                   "; correct its permissions, or use --masters"));
   }
   std::stringstream text;
   text << in.rdbuf();

@@ -57,7 +57,7 @@ int wait_for_end(xcecli_ctx_t own, uint64_t id, int64_t end_ms, News* news, xce_
       const bool known = (*out)->njobs > 0;
       xce_free_job_page(*out);
       *out = nullptr;
-      if (!known) return refuse(-E_XCE_NOENT, "the cluster does not know this job");
+      if (!known) return refuse(-E_XCE_NOENT, "no such job in this cluster");
     } else if (!xce_is_retriable(rc)) {
       return rc;
     }

@@ -239,7 +239,7 @@ int xcecli_json(xcecli_ctx_t ctx, const char* operation, const char* request, ch
     }
   }
   return refuse(-EINVAL,
-                absl::StrCat("there is no operation '", operation,
+                absl::StrCat("unknown operation '", operation,
                              "'; docs/reference/c-api.md lists the operations under xcecli_json"));
 }
 

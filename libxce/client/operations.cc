@@ -68,9 +68,10 @@ uint32_t own_attempt_of(JobId job) {
 // may be sent again.
 int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too_early) {
   if (spec.body != nullptr && spec.body->script.size() > XCE_MAX_SCRIPT_BYTES)
-    return refuse(-E_XCE_INVALID, absl::StrCat("the script has ", spec.body->script.size(),
-                                               " bytes, the limit is ", XCE_MAX_SCRIPT_BYTES,
-                                               ": put the data in a file that the job reads"));
+    return refuse(
+        -E_XCE_INVALID,
+        absl::StrCat("the script is too large (", spec.body->script.size(), " bytes; the limit is ",
+                     XCE_MAX_SCRIPT_BYTES, "); put the data in a file that the job reads"));
   const uint64_t hash = body_hash(spec);
   const uint32_t attempt = spec.step ? own_attempt_of(spec.step->job) : 0;
   Result made;

@@ -107,8 +107,8 @@ void Reflector::report(int status, const std::string& why, bool go_on) {
   if (why == refusal_ && steady_ms() - refusal_ms_ < kRefusalAgainMs) return;
   refusal_ = why;
   refusal_ms_ = steady_ms();
-  log_line(XCE_LOG_ERROR,
-           absl::StrCat("the controllers refuse the join: ", why, "; retrying periodically"));
+  log_line(XCE_LOG_ERROR, absl::StrCat("the controllers refused the request to join the cluster: ",
+                                       why, "; retrying periodically"));
 }
 
 void Reflector::rest() {

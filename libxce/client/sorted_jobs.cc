@@ -108,8 +108,8 @@ int sorted_jobs(const Sorting& sorting, JobFilter filter, std::chrono::seconds p
     }
     filter.after_id = part.next_after_id;
     if (filter.after_id != 0 && std::chrono::steady_clock::now() >= give_up)
-      throw BadRequest(absl::StrCat("sorting stopped after scanning ", page.total, " jobs within ",
-                                    patience.count(), " s, and more match: sort by id, or filter ",
+      throw BadRequest(absl::StrCat("too many jobs to sort: stopped after scanning ", page.total,
+                                    " jobs in ", patience.count(), " s; sort by id, or filter ",
                                     "by state, user, queue or end time"));
   } while (filter.after_id != 0);
   if (rows.size() > limit) {

@@ -36,7 +36,7 @@ bool is_path_text(const std::string& text) {
 
 absl::Status check_image(const std::string& text) {
   if (is_path_text(text) && text.front() != '-') return absl::OkStatus();
-  return invalid("image", text, "give a path, or [REGISTRY#]IMAGE[:TAG]");
+  return invalid("image", text, "expected a path or [REGISTRY#]IMAGE[:TAG]");
 }
 
 absl::Status check_name(const std::string& text) {
@@ -46,12 +46,13 @@ absl::Status check_name(const std::string& text) {
 
 absl::Status check_workdir(const std::string& text) {
   if (is_path_text(text) && text.front() == '/') return absl::OkStatus();
-  return invalid("working directory", text, "give an absolute path");
+  return invalid("working directory", text, "the path must be absolute");
 }
 
 absl::Status check_variable(const std::string& text) {
   if (is_word(text, "_") && !absl::ascii_isdigit(text.front())) return absl::OkStatus();
-  return invalid("variable", text, "give only its name, and set its value in the environment");
+  return invalid("variable", text,
+                 "specify only the variable's name, and set its value in the environment");
 }
 
 absl::Status check_mount(const std::string& text) { return parse_container_mount(text).status(); }
@@ -128,11 +129,12 @@ absl::Status check_container(const JobOptions& options) {
         options.container_env.empty() && !options.container_mount_home &&
         !options.container_readonly && !options.container_remap_root)
       return absl::OkStatus();
-    return absl::InvalidArgumentError("container options need a container image or name");
+    return absl::InvalidArgumentError(
+        "container options require a container image or a container name");
   }
   if (std::max(options.container_mounts.size(), options.container_env.size()) > kMaxListItems) {
-    return absl::InvalidArgumentError(absl::StrCat("a container can have at most ", kMaxListItems,
-                                                   " mounts and as many variables"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "too many container mounts or variables: the limit is ", kMaxListItems, " of each"));
   }
   if (!options.container_image.empty()) RETURN_IF_ERROR(check_image(options.container_image));
   if (!options.container_name.empty()) RETURN_IF_ERROR(check_name(options.container_name));

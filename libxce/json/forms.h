@@ -202,9 +202,9 @@ struct JsonForm<std::string> {
     *to = from.get<std::string>();
     if (field.most != 0 && to->size() > field.most)
       refuse(field,
-             absl::StrCat("has ", to->size(), " bytes; at most ", field.most, " are allowed"));
+             absl::StrCat("is too long (", to->size(), " bytes; the limit is ", field.most, ")"));
     if (!field.is(kText) && to->find('\0') != std::string::npos)
-      refuse(field, "must not contain a zero byte (only script may)");
+      refuse(field, "must not contain a zero byte (only 'script' may contain one)");
   }
   static Json schema(const JsonField& field) {
     Json out = {{"type", "string"}};
@@ -240,8 +240,8 @@ constexpr size_t kMostJsonItems = 100000;
 
 inline void check_items(const JsonField& field, const JsonRequest& from) {
   if (from.size() > kMostJsonItems)
-    refuse(field,
-           absl::StrCat("has ", from.size(), " items; at most ", kMostJsonItems, " are allowed"));
+    refuse(field, absl::StrCat("has too many items (", from.size(), "; the limit is ",
+                               kMostJsonItems, ")"));
 }
 
 template <typename T>
@@ -344,8 +344,7 @@ bool JsonReader::read_member(const JsonField& field, T* member) {
   if constexpr (std::is_same_v<Value, std::shared_ptr<const Step>>) {
     Step step = *member == nullptr ? Step{} : **member;
     read_fields(&step);
-    if (step.job == 0 && !step.hosts.empty())
-      throw BadRequest("step_hosts are of the job that step_of names");
+    if (step.job == 0 && !step.hosts.empty()) throw BadRequest("step_hosts requires step_of");
     if (step.job != 0) *member = std::make_shared<const Step>(std::move(step));
     return step.job != 0;
   } else if constexpr (is_merged<Value>) {
@@ -381,7 +380,7 @@ void describe_fields(Json* properties) {
   if constexpr (std::is_same_v<T, Alloc>)
     append(properties, "gres_indices",
            {{"type", "object"},
-            {"description", "indices of the devices allocated to the job, from 0"}});
+            {"description", "indices of the devices allocated to the job, counted from 0"}});
 }
 
 #undef XCE_VISIT_JSON_FIELD

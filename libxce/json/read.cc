@@ -44,12 +44,12 @@ uint32_t read_changes(const std::vector<std::string>& names, const JsonRequest& 
 
 [[noreturn]] void refuse_no_change(const std::vector<std::string>& names) {
   throw BadRequest(
-      absl::StrCat("nothing to change: give at least one of ", absl::StrJoin(names, ", ")));
+      absl::StrCat("nothing to change: set at least one of ", absl::StrJoin(names, ", ")));
 }
 
 void check_names(const char* key, const std::vector<std::string>& names) {
   if (std::find(names.begin(), names.end(), "") != names.end())
-    throw BadRequest(absl::StrCat("a name in ", key, " is empty"));
+    throw BadRequest(absl::StrCat("the list ", key, " contains an empty name"));
 }
 
 template <typename T>
@@ -68,11 +68,12 @@ void read_body(JsonReader* in, JobSpec* spec) {
   in->read_fields(&body);
   in->read_member({"command"}, &command);
   if (command.empty() && body.script.empty())
-    throw BadRequest("nothing to run: give command, such as [\"sleep\", \"10\"], or script");
+    throw BadRequest("nothing to run: set 'script' or 'command', such as [\"sleep\", \"10\"]");
   if (!command.empty() && !body.script.empty())
-    throw BadRequest("give either command or script, not both");
+    throw BadRequest("set either 'command' or 'script', not both");
   if (!command.empty() && !body.args.empty())
-    throw BadRequest("args is only for a script; put a command's arguments into command");
+    throw BadRequest(
+        "'args' can be used only with 'script'; put a command's arguments in 'command'");
   if (!command.empty() && command[0].empty())
     throw BadRequest("the program name (the first element of command) is empty");
   if (!body.script.empty() && !absl::StartsWith(body.script, "#!"))
@@ -100,7 +101,7 @@ void read_array(JsonReader* in, JobSpec* spec) {
   } else {
     JsonForm<std::vector<uint32_t>>::read({"array"}, *from, &indices);
   }
-  if (indices.empty()) throw BadRequest("array has no indices");
+  if (indices.empty()) throw BadRequest("array must contain at least one index");
   std::sort(indices.begin(), indices.end());
   indices.erase(std::unique(indices.begin(), indices.end()), indices.end());
   spec->array = std::move(indices);
@@ -128,11 +129,12 @@ void JsonReader::finish() const {
 JsonRequest parse_request(const char* text) {
   const std::string_view all = text == nullptr || *text == '\0' ? "{}" : text;
   if (all.size() > kMostBytes)
-    throw BadRequest(absl::StrCat("the request has ", all.size(), " bytes; at most ", kMostBytes,
-                                  " are allowed"));
+    throw BadRequest(absl::StrCat("the request is too large (", all.size(), " bytes; the limit is ",
+                                  kMostBytes, ")"));
   const auto check = [](int depth, JsonRequest::parse_event_t, const JsonRequest&) {
     if (depth > kMostDepth)
-      throw BadRequest(absl::StrCat("the request nests more than ", kMostDepth, " deep"));
+      throw BadRequest(
+          absl::StrCat("the request's JSON is nested more than ", kMostDepth, " levels deep"));
     return true;
   };
   JsonRequest out = JsonRequest::parse(all, check, false);
@@ -208,13 +210,13 @@ QueueControl read_queue_control(const JsonRequest& from) {
       control.action == QueueAction::kCreate || control.action == QueueAction::kUpdate;
   const uint32_t mask = settings ? read_changes(kQueueChanges, from, &in, &control.queue) : 0;
   in.finish();
-  if (control.queue.name.empty()) throw BadRequest("give the name of the queue");
+  if (control.queue.name.empty()) throw BadRequest("the name of the queue is missing");
   check_names("allowed_users", control.queue.allowed_users);
   check_names("allowed_groups", control.queue.allowed_groups);
   if (control.action != QueueAction::kUpdate) return control;
   if (mask == 0) refuse_no_change(kQueueChanges);
   if ((mask & 1 << 5) != 0 && !control.queue.is_default)
-    throw BadRequest("there must be a default queue: make another one the default instead");
+    throw BadRequest("the default queue cannot be unset; make another queue the default instead");
   control.mask = mask;
   return control;
 }
@@ -228,7 +230,7 @@ LimitControl read_limit_control(const JsonRequest& from) {
   control.mask = read_changes(kLimitChanges, from, &in, &control.limits);
   in.finish();
   if (control.mask == 0 && !reset) refuse_no_change(kLimitChanges);
-  if (control.mask != 0 && reset) throw BadRequest("give limits or reset, not both");
+  if (control.mask != 0 && reset) throw BadRequest("set either limits or 'reset', not both");
   return control;
 }
 

@@ -38,24 +38,27 @@ Json list_of(Json items) { return {{"type", "array"}, {"items", std::move(items)
 Json job_schema() {
   Json out = written<Job>();
   Json& properties = out["properties"];
-  properties["tasks"] = type("integer",
-                             "number of array tasks that this row represents, with consecutive IDs "
-                             "from id; above 1 only for tasks that have not started");
-  properties["indices"] = type(
-      "string",
-      "indices of these tasks, such as 2-499; a long list ends with ,...; null for a single job",
-      true);
+  properties["tasks"] =
+      type("integer",
+           "number of array tasks that this row represents; their job IDs are consecutive, "
+           "starting at id. Only tasks that have not started share a row");
+  properties["indices"] = type("string",
+                               "array indices of the tasks in this row, such as 2-499; a long list "
+                               "is truncated and ends with \"...\"; null for a single job",
+                               true);
   properties["hosts"] = list_of(type("string"));
   properties["attempts"] = list_of(written<Attempt>());
   properties["attempts"]["description"] =
-      "the last 20 earlier attempts and the current one; in lists and events, empty for a job that "
-      "was never restarted";
-  properties["lost_time_ms"] =
-      type("integer", "spent on waiting for restarts, and on work after the last checkpoints");
-  properties["useful_share"] = type("number",
-                                    "0 to 1, from the first start to the end or to the last "
-                                    "progress report; null: it never started",
-                                    true);
+      "the job's current attempt and up to 20 earlier ones. In lists and events, this is empty if "
+      "the job was never restarted";
+  properties["lost_time_ms"] = type("integer",
+                                    "time lost to restarts, in milliseconds: waiting to restart, "
+                                    "and work that no checkpoint had saved");
+  properties["useful_share"] = type(
+      "number",
+      "fraction (0 to 1) of the time since the job's first start that was not lost to restarts, "
+      "measured up to its end or last progress report; null if the job never started",
+      true);
   describe_fields<JobSpec>(&properties);
   out = all_required(std::move(out));
   describe_fields<JobBody>(&out["properties"]);  // only of one job
@@ -69,7 +72,8 @@ Json submission_schema() {
   describe_fields<JobSpec>(&properties);
   describe_fields<JobBody>(&properties);
   properties["command"] = list_of(type("string"));
-  properties["command"]["description"] = "program and arguments; either this or script";
+  properties["command"]["description"] =
+      "program to run and its arguments; set either this or script";
   properties["array"] = {
       {"description",
        "array indices: \"0-9\", \"1,3,5\", \"0-99%4\" (at most 4 at once), or a list of numbers"},
@@ -80,7 +84,7 @@ Json submission_schema() {
 Json limit_use_schema() {
   Json limits = Json::object();
   describe_fields<Limits>(&limits);
-  Json properties = {{"user", type("string", "*: all users together")}};
+  Json properties = {{"user", type("string", "user name, or * for all users together")}};
   for (const auto& [name, limit] : limits.items()) {
     properties[name] = all_required(object_schema(
         {{"used", type("integer")}, {"limit", type("integer", "null: no limit", true)}}));
@@ -100,27 +104,29 @@ Json policy_schema(const char* kind) {
 Json array_schema() {
   const Json counts = {{"type", "object"}, {"additionalProperties", {{"type", "integer"}}}};
   Json states = counts, exit_codes = counts, failed = list_of(type("integer"));
-  states["description"] = "tasks by state; states without tasks are left out";
-  exit_codes["description"] = "tasks that ran and ended, by exit code";
+  states["description"] = "number of tasks in each state; states without tasks are left out";
+  exit_codes["description"] = "number of finished tasks for each exit code";
   failed["description"] = "indices of the tasks that did not succeed, at most 1000";
   return all_required(object_schema(
-      {{"id", type("integer", "ID of its first task")},
+      {{"id", type("integer", "job ID of the array's first task")},
        {"name", type("string")},
        {"user", type("string")},
        {"queue", type("string")},
        {"state",
         type("string",
-             "the first of RUNNING, STARTING, SUSPENDED, PENDING and HELD that any task is in; "
-             "when finished, COMPLETED if all tasks succeeded, otherwise the worst outcome")},
+             "overall state of the array. While tasks remain, it is the first state in this order "
+             "that any task has: RUNNING, STARTING, SUSPENDED, PENDING, HELD. Afterwards it is "
+             "COMPLETED if all tasks succeeded, otherwise the worst outcome")},
        {"tasks", type("integer", "number of tasks that the cluster still has records of")},
        {"limit", type("integer", "maximum number of array tasks running at once; 0: no limit")},
        {"states", states},
        {"submit_time", type("string", "", true)},
        {"start_time", type("string", "when the first task started", true)},
-       {"end_time", type("string", "when the last task ended; null until all have", true)},
+       {"end_time",
+        type("string", "when the last task ended; null until all tasks have ended", true)},
        {"exit_codes", exit_codes},
        {"failed", failed},
-       {"modify_index", type("integer", "highest modify_index of its tasks")}}));
+       {"modify_index", type("integer", "highest modify_index among the array's tasks")}}));
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ class JobSettler {
     }
     const bool has_gpus = total() + per_node() + per_task() != 0;
     if (r_.tasks_per_gpu != 0 && !has_gpus && r_.tasks + r_.min_nodes == 0) {
-      return InvalidArgumentError("--ntasks-per-gpu needs a number of GPUs or of tasks");
+      return InvalidArgumentError("--ntasks-per-gpu also requires a GPU count or a task count");
     }
     if (r_.memory == Request::kPerGpu && !has_gpus && r_.tasks_per_gpu == 0) {
       return InvalidArgumentError("--mem-per-gpu needs a request for GPUs");
@@ -99,7 +99,7 @@ class JobSettler {
     if (r_.distribution.hosts == Distribution::kArbitrary) r_.min_nodes = r_.max_nodes = count;
     if (r_.max_nodes != 0 && count > r_.max_nodes) {
       const std::string excess =
-          absl::StrCat("--nodelist names ", count, " hosts, but --nodes allows ", r_.max_nodes);
+          absl::StrCat("--nodelist has ", count, " hosts, but --nodes allows only ", r_.max_nodes);
       if (!r_.of_srun) return InvalidArgumentError(excess);
       out_.warnings.push_back(excess + "; using the first ones");
       named_.resize(count = r_.max_nodes);
@@ -120,7 +120,7 @@ class JobSettler {
     const uint64_t span = span_of(named_);
     const auto exceeds = [span](uint32_t limit) { return limit != 0 && span > limit; };
     if (span == 0 || exceeds(r_.max_nodes) || exceeds(r_.tasks) || exceeds(kMaxTasks)) {
-      return InvalidArgumentError("the hosts of --nodelist are not --contiguous");
+      return InvalidArgumentError("--contiguous cannot be satisfied with the hosts in --nodelist");
     }
     r_.min_nodes = std::max(r_.min_nodes, static_cast<uint32_t>(span));
     return absl::OkStatus();
@@ -183,7 +183,8 @@ class JobSettler {
       r_.gpus_per_task.reset();
     }
     if (r_.tasks > kMaxTasks) {
-      return InvalidArgumentError(absl::StrCat("a job can have at most ", kMaxTasks, " tasks"));
+      return InvalidArgumentError(
+          absl::StrCat("too many tasks: a job is limited to ", kMaxTasks, " tasks"));
     }
     out_.tasks = tasks_follow_hosts_ ? 0 : r_.tasks;
     return absl::OkStatus();

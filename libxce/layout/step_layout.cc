@@ -107,7 +107,7 @@ class StepSettler {
     for (const std::string& host : r_.nodelist) {
       if (limited && named_.size() == typed_.max_nodes && named_.count(host) == 0) {
         out_.warnings.emplace_back(
-            "--nodelist names more hosts than --nodes allows; using the first ones");
+            "--nodelist has more hosts than --nodes allows; using the first ones");
         break;
       }
       named_.insert(host);
@@ -250,7 +250,8 @@ class StepSettler {
     r_.tasks = static_cast<uint32_t>(order.size());
     out_.order = fold(order);
     if (out_.order.size() <= kMaxOrderBytes) return absl::OkStatus();
-    return absl::InvalidArgumentError("the host list of --distribution=arbitrary is too irregular");
+    return absl::InvalidArgumentError(
+        "the host list of --distribution=arbitrary is too long, even in compressed form");
   }
 
   absl::Status give_gpus() {

@@ -42,7 +42,7 @@ absl::StatusOr<ArraySpec> parse_array_spec(std::string_view text) {
   const auto bad = [&](const std::string& why) {
     return absl::InvalidArgumentError(
         absl::StrCat("array '", std::string(text.substr(0, 100)), "': ", why,
-                     "; write 0-9, 1,3,5, 0-9:2, and %4 for at most 4 at once"));
+                     "; valid examples are 0-9, 1,3,5, 0-9:2 and 0-9%4 (at most 4 tasks at once)"));
   };
   ArraySpec spec;
   const size_t percent = text.find('%');

@@ -21,8 +21,8 @@ std::string number_text(uint64_t number, size_t digits) {
 
 absl::Status wrong(std::string_view text, const char* what) {
   return absl::InvalidArgumentError(absl::StrCat("'", std::string(text.substr(0, 100)),
-                                                 "' is no list of hosts: ", what,
-                                                 "; write it as n1,n[3-7]"));
+                                                 "' is not a host list: ", what,
+                                                 "; for example, n1,n[3-7]"));
 }
 
 // The place of the next comma outside brackets, or the end.
@@ -52,7 +52,7 @@ absl::StatusOr<HostNames::Pattern> HostNames::parse_name(std::string_view text) 
     const size_t open = std::min(text.find('['), text.size());
     part.text = std::string(text.substr(0, open));
     if (part.text.find_first_of("] \t\n") != std::string::npos)
-      return wrong(all, "stray ] or blank in name");
+      return wrong(all, "stray ] or space in name");
     text.remove_prefix(open);
     if (!text.empty()) {
       const size_t close = text.find(']');
@@ -70,7 +70,7 @@ absl::StatusOr<HostNames::Pattern> HostNames::parse_name(std::string_view text) 
         range.last = range.first;
         if (dash < one.size() && !read_number(one.substr(dash + 1), &range.last))
           return wrong(all, "brackets can only hold numbers");
-        if (range.last < range.first) return wrong(all, "a range begins with its smaller number");
+        if (range.last < range.first) return wrong(all, "a range's start is larger than its end");
         part.ranges.push_back(range);
         if (end == ranges.size()) break;
         ranges.remove_prefix(end + 1);
@@ -78,7 +78,7 @@ absl::StatusOr<HostNames::Pattern> HostNames::parse_name(std::string_view text) 
     }
     pattern.push_back(std::move(part));
     if (pattern.size() > kMostParts)
-      return wrong(all, "a name has at most three pairs of brackets");
+      return wrong(all, "a name has more than three bracketed parts");
   } while (!text.empty());
   if (pattern.size() == 1 && pattern[0].text.empty() && pattern[0].ranges.empty())
     return wrong(all, "a name is empty");

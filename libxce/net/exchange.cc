@@ -54,7 +54,7 @@ absl::StatusOr<int> dial(const std::string& address, Deadline until) {
   wanted.ai_socktype = SOCK_STREAM;
   if (const int unknown = getaddrinfo(host.c_str(), absl::StrCat(port).c_str(), &wanted, &found))
     return absl::UnavailableError(
-        absl::StrCat("the name ", host, " does not resolve: ", gai_strerror(unknown)));
+        absl::StrCat("cannot resolve host name ", host, ": ", gai_strerror(unknown)));
   absl::StatusOr<int> fd;
   for (const addrinfo* each = found; each != nullptr && !fd.ok(); each = each->ai_next)
     fd = connect_to(each->ai_addr, each->ai_addrlen, until);

@@ -56,7 +56,8 @@ absl::StatusOr<std::optional<std::vector<uint64_t>>> FrameDecoder::next() {
   Header header;
   std::memcpy(&header, buffer_.data() + offset_, sizeof header);
   if (header.magic != kFrameMagic)
-    return absl::InvalidArgumentError("not an XCE frame: is this an XCE client or daemon?");
+    return absl::InvalidArgumentError(
+        "received data that is not an XCE frame; the peer may not be an XCE client or daemon");
   if (header.version != kFrameVersion)
     return absl::InvalidArgumentError(absl::StrCat("frame version ", int{header.version},
                                                    " is not supported; this program uses version ",

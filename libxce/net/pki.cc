@@ -131,8 +131,8 @@ absl::Status pki_init(const std::string& dir) {
     if (key == nullptr && exists(file))
       return absl::AlreadyExistsError(
           StrCat(dir, file,
-                 " exists already: a new authority would invalidate every certificate of the old "
-                 "one; choose another directory"));
+                 " already exists, and a new certificate authority would invalidate every "
+                 "certificate that the old one issued; choose another directory"));
   ERR_clear_error();
   if (key == nullptr) key.reset(EVP_EC_gen("P-256"));
   if (key == nullptr) return openssl_error("making a key");
@@ -143,7 +143,7 @@ absl::Status pki_init(const std::string& dir) {
       add_extension(ca.get(), ca.get(), NID_key_usage, "critical,keyCertSign,cRLSign") &&
       add_extension(ca.get(), ca.get(), NID_subject_key_identifier, "hash") &&
       X509_sign(ca.get(), key.get(), EVP_sha256()) > 0;
-  if (!ok) return openssl_error("making the authority's certificate");
+  if (!ok) return openssl_error("creating the certificate authority's certificate");
   return write_pair(dir + "/ca", ca.get(), key.get());
 }
 
@@ -156,8 +156,9 @@ absl::StatusOr<Certificate> certify(const std::string& dir, const CertIdentity& 
   const Certificate ca(read_pem<X509>(dir + "/ca.crt", PEM_read_X509), X509_free);
   const Key ca_key(read_pem<EVP_PKEY>(dir + "/ca.key", PEM_read_PrivateKey), EVP_PKEY_free);
   if (ca == nullptr || ca_key == nullptr)
-    return absl::NotFoundError(StrCat("no authority in ", dir, " (", ca ? "ca.key" : "ca.crt",
-                                      " cannot be read): make one with xce pki init ", dir));
+    return absl::NotFoundError(StrCat("no certificate authority in ", dir, " (",
+                                      ca ? "ca.key" : "ca.crt",
+                                      " cannot be read); create one with xce pki init ", dir));
   Certificate made = draft(key, to_string(identity), days);
   X509* cert = made.get();
   const bool server = identity.role == Role::kController;
@@ -201,7 +202,7 @@ absl::StatusOr<KeyPair> pki_new_key() {
 absl::StatusOr<KeyPair> pki_parse_key(const std::string& secret) {
   const Key key = parse_private_key(secret);
   ERR_clear_error();
-  if (key == nullptr) return absl::InvalidArgumentError("not a private key in PEM");
+  if (key == nullptr) return absl::InvalidArgumentError("not a private key in PEM format");
   return KeyPair{secret, open_pem_of(key.get())};
 }
 

@@ -62,7 +62,7 @@ bool add_entry(X509_CRL* crl, const std::string& digits, int64_t revoked_s) {
 
 absl::Status no_authority(const std::string& dir) {
   return absl::NotFoundError(
-      StrCat("no authority in ", dir, "; specify the directory that contains ca.key"));
+      StrCat("no certificate authority in ", dir, "; specify the directory that contains ca.key"));
 }
 
 // Returns a signed list in PEM.
@@ -83,7 +83,7 @@ absl::StatusOr<std::string> sign_list(const std::string& dir, const Revocations&
        X509_CRL_sort(crl.get()) == 1 && X509_CRL_sign(crl.get(), ca_key.get(), EVP_sha256()) > 0;
   const std::string pem =
       ok ? pem_of([&](BIO* bio) { return PEM_write_bio_X509_CRL(bio, crl.get()); }) : "";
-  if (pem.empty()) return openssl_error("making the revocation list");
+  if (pem.empty()) return openssl_error("creating the revocation list");
   return pem;
 }
 
@@ -131,8 +131,8 @@ absl::StatusOr<int> pki_revoke(const std::string& dir, const CertIdentity& ident
   std::vector<std::string> serials;
   if (!identity.name.empty()) serials = issued_serials(dir, identity.role, identity.name);
   if (serials.empty())
-    return absl::NotFoundError(StrCat("no certificate of ", to_string(identity),
-                                      " was issued here: see ", dir, "/issued.txt"));
+    return absl::NotFoundError(StrCat("this certificate authority has issued no certificate to ",
+                                      to_string(identity), "; see ", dir, "/issued.txt"));
   RETURN_IF_ERROR(update_list(dir, serials, std::time(nullptr)));
   return static_cast<int>(serials.size());
 }

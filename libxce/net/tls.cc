@@ -66,14 +66,15 @@ bool is_proxy(X509* certificate) {
 // A proxy certificate is a user's, and only a controller or a worker may have signed it.
 absl::StatusOr<CertIdentity> identity_of(X509* certificate, X509* signer) {
   if (!is_proxy(certificate)) return parse_cert_uris(uris_of(certificate));
-  if (signer == nullptr || is_proxy(signer)) return InvalidArgumentError("no daemon has signed it");
+  if (signer == nullptr || is_proxy(signer))
+    return InvalidArgumentError("the user certificate was not signed by a controller or worker");
   const auto voucher = parse_cert_uris(uris_of(signer));
   if (!voucher.ok() || (voucher->role != Role::kController && voucher->role != Role::kWorker))
     return InvalidArgumentError("only controllers and workers may authenticate users");
   const X509_NAME* subject = X509_get_subject_name(certificate);
   const ASN1_STRING* last =
       X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, X509_NAME_entry_count(subject) - 1));
-  if (last == nullptr) return InvalidArgumentError("it names no user");
+  if (last == nullptr) return InvalidArgumentError("the certificate contains no user name");
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(absl::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(last)),
                                        ASN1_STRING_length(last)),
@@ -127,7 +128,7 @@ std::string words_of(long verified, int64_t time_s) {
   const std::time_t seconds = time_s;
   char now[64] = "?";
   if (gmtime_r(&seconds, &utc) != nullptr) std::strftime(now, sizeof now, "%Y-%m-%d %H:%M", &utc);
-  return StrCat(words, " by this machine's clock, which says ", now, " UTC");
+  return StrCat(words, " according to this machine's clock, which shows ", now, " UTC");
 }
 
 std::string crl_path(const TlsFiles& files) {
@@ -142,11 +143,11 @@ absl::Status check_key_file(const std::string& path) {
     return InvalidArgumentError(StrCat("key file ", path, ": ", std::strerror(errno)));
   if (faccessat(AT_FDCWD, path.c_str(), R_OK, AT_EACCESS) != 0)
     return InvalidArgumentError(StrCat("key file ", path, " belongs to user ", st.st_uid,
-                                       ", and this program, of user ", geteuid(),
-                                       ", cannot read it: run chown ", geteuid(), " ", path));
+                                       " and cannot be read by this program, which runs as user ",
+                                       geteuid(), "; run chown ", geteuid(), " ", path));
   if ((st.st_mode & S_IRWXO) == 0) return absl::OkStatus();
   return InvalidArgumentError(
-      StrCat("key file ", path, " can be read by everybody: run chmod 600 ", path));
+      StrCat("key file ", path, " is accessible to all users; run chmod 600 ", path));
 }
 
 // Loads the key file's first key or, during a renewal, the one that matches the certificate.
@@ -156,7 +157,7 @@ absl::Status use_key(SSL_CTX* ctx, const TlsFiles& files) {
     complaint =
         StrCat("key file ", files.key, " for the certificate ", files.cert, ": ", openssl_reason());
   else if (SSL_CTX_check_private_key(ctx) != 1)
-    complaint = StrCat("the key ", files.key, " is not that of the certificate ", files.cert);
+    complaint = StrCat("the key ", files.key, " does not match the certificate ", files.cert);
   else
     return absl::OkStatus();
   const absl::StatusOr<PemPair> pair = read_key_pair({files.cert, files.key});
@@ -198,27 +199,31 @@ absl::StatusOr<CertIdentity> parse_cert_uris(const std::vector<std::string>& uri
   CertIdentity out;
   for (const std::string& uri : uris) {
     if (starts_with(uri, kRolePrefix)) {
-      if (out.role != Role::kNone) return InvalidArgumentError("it names more than one xce:role");
+      if (out.role != Role::kNone)
+        return InvalidArgumentError("the certificate contains more than one xce:role");
       const std::vector<std::string> parts =
           absl::StrSplit(uri.substr(std::strlen(kRolePrefix)), '/');
       for (const Role role : kRoles)
         if (parts.size() == 2 && parts[0] == name_of(role)) out.role = role;
       if (out.role == Role::kNone || !valid_cert_name(parts[1]))
-        return InvalidArgumentError("its xce:role is not xce:role/ROLE/NAME");
+        return InvalidArgumentError(
+            "the certificate's xce:role is not of the form xce:role/ROLE/NAME");
       out.name = parts[1];
     } else if (starts_with(uri, kIdsPrefix)) {
       const std::vector<std::string> parts =
           absl::StrSplit(uri.substr(std::strlen(kIdsPrefix)), '/');
       if (out.has_ids || parts.size() != 2 || !absl::SimpleAtoi(parts[0], &out.uid) ||
           !absl::SimpleAtoi(parts[1], &out.gid))
-        return InvalidArgumentError("its xce:ids is not xce:ids/UID/GID");
+        return InvalidArgumentError("the certificate's xce:ids is not of the form xce:ids/UID/GID");
       out.has_ids = true;
     } else if (starts_with(uri, "xce:")) {
-      return InvalidArgumentError("it has an xce: name that this version does not know");
+      return InvalidArgumentError(
+          "the certificate contains an 'xce:' URI that this version does not support");
     }
   }
   if (out.role == Role::kNone)
-    return InvalidArgumentError("it names no role (xce:role/ROLE/NAME): issue it with xce pki");
+    return InvalidArgumentError(
+        "the certificate contains no role (xce:role/ROLE/NAME); issue one with xce pki");
   return out;
 }
 
@@ -357,7 +362,7 @@ absl::Status TlsContext::load_crl(const std::string& path) {
         StrCat("revocation list ", path, " cannot be read: it must be a PEM file"));
   if (!all_signed)
     return InvalidArgumentError(
-        StrCat("revocation list ", path, " is not signed by the authority that we trust"));
+        StrCat("revocation list ", path, " is not signed by the trusted certificate authority"));
   return absl::OkStatus();
 }
 
@@ -389,11 +394,12 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsCredentials::Shared::load_a
   auto fresh = TlsContext::load(files);
   if (!fresh.ok()) return fresh;
   if (to_string((*fresh)->own()) != to_string(own))
-    return InvalidArgumentError(
-        StrCat("certificate file ", files.cert, " is now that of ", to_string((*fresh)->own())));
+    return InvalidArgumentError(StrCat("certificate file ", files.cert,
+                                       " now belongs to a different identity, ",
+                                       to_string((*fresh)->own())));
   if (had_crl && !(*fresh)->has_crl())
     return InvalidArgumentError(
-        StrCat("revocation list ", crl_path(files), " is gone: put it back"));
+        StrCat("revocation list ", crl_path(files), " no longer exists; restore the file"));
   return fresh;
 }
 
@@ -423,7 +429,7 @@ absl::StatusOr<std::shared_ptr<TlsCredentials>> TlsCredentials::load(
     const TlsFiles& files, std::chrono::milliseconds look_every) {
   if (!files.all())
     return InvalidArgumentError(
-        "TLS needs three files: give all of --tls-ca, --tls-cert and --tls-key, or none");
+        "TLS needs three files: set all of --tls-ca, --tls-cert and --tls-key, or none of them");
   const auto shared = std::make_shared<Shared>();
   shared->files = files;
   shared->look_every = look_every;
@@ -512,7 +518,8 @@ int TlsSession::on_verify(int ok, void* opaque) {
   if (!identity.ok())
     self->why_ = std::string(identity.status().message());
   else if (self->side_ == Side::kClient && identity->role != Role::kController)
-    self->why_ = StrCat("it is that of ", to_string(*identity), ", not of a controller");
+    self->why_ =
+        StrCat("the certificate belongs to ", to_string(*identity), ", not to a controller");
   else
     self->peer_ = *std::move(identity);
   if (self->why_.empty()) return 1;
@@ -521,9 +528,9 @@ int TlsSession::on_verify(int ok, void* opaque) {
 }
 
 const char* TlsSession::outdated(const TlsContext& now) const {
-  if (ends_s_ != 0 && now.time_s() > ends_s_) return "its certificate has expired";
+  if (ends_s_ != 0 && now.time_s() > ends_s_) return "the connection's certificate has expired";
   for (const std::string& number : shown_)
-    if (now.revoked_.count(number) != 0) return "its certificate was revoked";
+    if (now.revoked_.count(number) != 0) return "the connection's certificate was revoked";
   return nullptr;
 }
 
@@ -540,15 +547,15 @@ absl::Status TlsSession::failure(int rv) {
   if (ERR_GET_LIB(code) == ERR_LIB_SSL) {
     if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
       return absl::UnauthenticatedError(
-          StrCat("its certificate is not accepted: ",
+          StrCat("the peer's certificate is not accepted: ",
                  why_.empty() ? words_of(verified, context_->time_s()) : why_));
     if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE)
-      return absl::UnauthenticatedError("it presented no certificate");
+      return absl::UnauthenticatedError("the peer presented no certificate");
     const int alert = reason - SSL_AD_REASON_OFFSET;
     if (alert == SSL_AD_PROTOCOL_VERSION)  // kTlsMismatch
       return absl::UnauthenticatedError(
-          "it does not use TLS 1.3: unset tls_ca, tls_cert and tls_key if its cluster does not use "
-          "TLS");
+          "the peer does not use TLS 1.3; if the cluster runs without TLS, unset tls_ca, tls_cert "
+          "and tls_key");
     // 42 to 49: bad, unsupported, revoked, expired, unknown certificate, illegal parameter, unknown
     // CA, access denied; 116: certificate required.
     if ((alert >= 42 && alert <= 49 && alert != 47) || alert == 116)
@@ -564,7 +571,8 @@ absl::Status TlsSession::feed(std::string_view received, std::string* plain) {
   SSL* ssl = ssl_of(ssl_);
   // write() drains out_, so it holds only what OpenSSL has sent on its own.
   if (established_ && BIO_ctrl_pending(bio_of(out_)) > kMaxUnsentAnswerBytes)
-    return absl::ResourceExhaustedError("TLS: the other side does not read its key updates");
+    return absl::ResourceExhaustedError(
+        "TLS: the peer keeps requesting key updates without reading the replies");
   if (BIO_write(bio_of(in_), received.data(), static_cast<int>(received.size())) !=
       static_cast<int>(received.size()))
     return absl::ResourceExhaustedError("out of memory");

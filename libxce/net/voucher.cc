@@ -80,8 +80,8 @@ absl::StatusOr<Vouched> ask_vouchers(const std::string& vouchers, const std::str
     }
   }
   return absl::UnavailableError(
-      "no service on this machine can authenticate you: root can start xce-certificates or munge "
-      "here" +
+      "no service on this machine can authenticate you; ask an administrator to start "
+      "xce-certificates or munge" +
       failures);
 }
 

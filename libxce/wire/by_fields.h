@@ -37,7 +37,7 @@ template <typename List>
 unsigned bounded(const List& list, unsigned most, const char* name) {
   if (list.size() > most)
     throw CodecError(std::string(name) + " has " + std::to_string(list.size()) +
-                     " items, at most " + std::to_string(most) + " are allowed");
+                     " items, but at most " + std::to_string(most) + " are allowed");
   return list.size();
 }
 

@@ -53,7 +53,7 @@ xce::Dispatches read_dispatches(Dispatches::Reader from) {
   size_t hosts = 0;
   for (auto item : from.getItems()) {
     hosts += item.getAllocs().size();
-    if (hosts > kMaxDispatchedHosts) throw CodecError("too many hosts in one set of dispatches");
+    if (hosts > kMaxDispatchedHosts) throw CodecError("too many hosts in one scheduling decision");
   }
   return read<xce::Dispatches>(from);
 }
@@ -88,7 +88,7 @@ bool NewerPeer::expected() { return newer_peers > 0; }
 
 std::string text(capnp::Text::Reader from) {
   if (std::memchr(from.begin(), '\0', from.size()) != nullptr)
-    throw CodecError("a text holds a zero byte");
+    throw CodecError("a text field contains a zero byte");
   return std::string(from.begin(), from.size());
 }
 
@@ -282,7 +282,7 @@ void read_message(std::string_view bytes,
                   const std::function<void(capnp::MessageReader& message)>& take) {
   constexpr size_t kWord = sizeof(capnp::word);
   if (bytes.empty() || bytes.size() % kWord != 0)
-    throw CodecError(std::to_string(bytes.size()) + " bytes are no message");
+    throw CodecError(std::to_string(bytes.size()) + " bytes is not a valid message size");
   const auto* words = reinterpret_cast<const capnp::word*>(bytes.data());
   kj::Array<capnp::word> aligned;
   if (reinterpret_cast<uintptr_t>(words) % kWord != 0) {

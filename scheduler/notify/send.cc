@@ -74,7 +74,7 @@ SendResult call_webhook(const WebhookTarget& target, const Message& message,
                         const std::atomic<bool>& cancel) {
   if (target.url.empty())
     return {
-        "this cluster does not allow it: an administrator can add it to the scheduler's "
+        "this cluster does not allow this webhook; an administrator can add it to the scheduler's "
         "--webhooks"};
   const ProgramEnd end = run({"/usr/bin/curl", "--disable", "--silent", "--show-error", "--globoff",
                               "--proto", "=http,https", "--max-time", "10", "--output", "/dev/null",

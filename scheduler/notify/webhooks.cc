@@ -76,13 +76,13 @@ absl::StatusOr<WebhookKeys> parse_webhook_secrets(const std::string& text,
         !absl::Base64Unescape(secret, &key))
       return invalid("expected 'whsec_BASE64' or 'WEBHOOK whsec_BASE64'");
     if (key.size() < kMinKeyBytes || key.size() > kMaxKeyBytes)
-      return invalid("the secret must have ", kMinKeyBytes, " to ", kMaxKeyBytes, " bytes");
+      return invalid("the secret must be ", kMinKeyBytes, " to ", kMaxKeyBytes, " bytes long");
     const std::string label(words.size() == 2 ? words[0] : "");
     const auto has_label = [&label](const std::string& entry) { return label_of(entry) == label; };
     if (!label.empty() && std::none_of(allowed.begin(), allowed.end(), has_label))
-      return invalid("the webhook is not a name or URL in --webhooks");
+      return invalid("the webhook is not listed in --webhooks");
     if (keys[label].size() == kMaxKeysPerWebhook)
-      return invalid("a webhook can have at most ", kMaxKeysPerWebhook, " secrets");
+      return invalid("too many secrets for one webhook: the limit is ", kMaxKeysPerWebhook);
     keys[label].push_back(std::move(key));
   }
   if (keys.empty()) return absl::InvalidArgumentError("the file contains no secret");

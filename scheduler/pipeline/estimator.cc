@@ -61,7 +61,7 @@ void Estimator::estimate(uint64_t epoch) {
   }
   const size_t waiting = outlook.ready.size() + outlook.blocked.size();
   const std::vector<Estimate> starts = estimate_starts(std::move(outlook), options_.limits);
-  log_(XCE_LOG_DEBUG, absl::StrCat("estimated the starts of ", starts.size(), " of ", waiting,
+  log_(XCE_LOG_DEBUG, absl::StrCat("estimated the start times of ", starts.size(), " of ", waiting,
                                    " waiting jobs in ", now_ms_() - now_ms, " ms"));
   tell(epoch, starts, now_ms);
 }

@@ -37,9 +37,9 @@ int JobPages::next(std::vector<Job>* page) {
     }
     if (!is_refused(rc)) return rc;
     if (filter_.limit > 1) {
-      log_(XCE_LOG_WARN,
-           absl::StrCat("a page of ", filter_.limit, " jobs after job ", filter_.after_id,
-                        " was refused; retrying with half the page size: ", link_->last_error()));
+      log_(XCE_LOG_WARN, absl::StrCat("the controller refused to list ", filter_.limit,
+                                      " jobs after job ", filter_.after_id,
+                                      "; retrying with half the page size: ", link_->last_error()));
       filter_.limit /= 2;
       continue;
     }

@@ -180,8 +180,8 @@ std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
     const bool wanted = message->failed || !options.notify_failure_only;
     const bool sends = wanted && charge(delivery->user);
     if (wanted && !sends)
-      delivery->failures = StrCat("no notification: the limit is ", options_.most_an_hour,
-                                  " per user and hour; an array needs only one");
+      delivery->failures = StrCat("no notification was sent: the limit is ", options_.most_an_hour,
+                                  " per user per hour (a job array counts as one)");
     delivery->mail_done = !sends || options.mail.empty();
     delivery->webhook_done = !sends || options.webhook.empty();
   }
@@ -207,8 +207,8 @@ void Notifier::send(const Job& job, const Message& message, Delivery* delivery) 
     return true;
   };
   if (!delivery->mail_done)
-    delivery->mail_done =
-        is_final("its mail was not sent: ", send_mail(options_.sendmail, message, cancelled_));
+    delivery->mail_done = is_final("the notification email was not sent: ",
+                                   send_mail(options_.sendmail, message, cancelled_));
   if (!delivery->webhook_done) {
     const WebhookTarget target = find_webhook(options_.webhooks, job.spec.options->webhook);
     delivery->webhook_done =

@@ -189,7 +189,7 @@ void Pipeline::watch_the_active_one() {
   } else if (job != 0 && now - overdue_since_ms_ >= options_.takeover_ms) {
     log_(XCE_LOG_WARN,
          absl::StrCat("job ", job, " could have started ", now - overdue_since_ms_,
-                      " ms ago: the active scheduler is not making progress, taking over"));
+                      " ms ago; taking over because the active scheduler is not making progress"));
     overdue_job_ = 0;
     session_.rejoin();
   }

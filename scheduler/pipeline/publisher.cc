@@ -163,7 +163,7 @@ void Publisher::publish(const Decision& decision) {
   while (!stopped()) {  // before each attempt, so that queued decisions do not each cost a call on
                         // the way out
     if (!session_->may_publish(decision.epoch))
-      return drop(decision, "decided before another scheduler took over");
+      return drop(decision, "another scheduler has taken over since they were decided");
     Result result;
     const int rc = attempt(decision, &result);
     ++attempts;
@@ -175,9 +175,10 @@ void Publisher::publish(const Decision& decision) {
     if (stopped()) break;
     ++stats_.retries;
     log_(XCE_LOG_WARN,
-         absl::StrCat("extended retry ", attempts, " of a decision of ", decision.dispatches.size(),
-                      " starts, ", decision.evictions.size(), " evictions and ",
-                      decision.reasons.size(), " reasons: ", link_->last_error()));
+         absl::StrCat("retry ", attempts, " of sending a scheduling decision (",
+                      decision.dispatches.size(), " job starts, ", decision.evictions.size(),
+                      " preemptions, ", decision.reasons.size(),
+                      " pending reasons) after this error: ", link_->last_error()));
     pause(doubled(options_.first_delay_ms, attempts - 1, options_.max_delay_ms));
   }
   ++stats_.dropped;
@@ -217,7 +218,8 @@ void Publisher::succeeded(const Decision& decision, const std::vector<int>& item
     log_(XCE_LOG_INFO, absl::StrCat("job ", eviction.job, " ", eviction.reason));
   stale_in_row_ = 0;
   if (attempts > 1) {
-    log_(XCE_LOG_WARN, absl::StrCat("decision published by extended retry, at attempt ", attempts));
+    log_(XCE_LOG_WARN,
+         absl::StrCat("the scheduling decision was sent successfully at attempt ", attempts));
   }
   size_t refusals = 0;
   for (size_t i = 0; i < decision.dispatches.size(); ++i) {
@@ -257,8 +259,8 @@ void Publisher::refused(const Decision& decision, int rc) {
 
 void Publisher::drop(const Decision& decision, const char* why) {
   ++stats_.dropped;
-  log_(XCE_LOG_INFO, absl::StrCat("dropping ", decision.dispatches.size(), " starts and ",
-                                  decision.reasons.size(), " reasons: ", why));
+  log_(XCE_LOG_INFO, absl::StrCat("dropping ", decision.dispatches.size(), " job starts and ",
+                                  decision.reasons.size(), " pending reasons: ", why));
   undo_evictions(decision);
   std::lock_guard<std::mutex> lock(shared_->mutex);
   for (const Dispatch& dispatch : decision.dispatches)

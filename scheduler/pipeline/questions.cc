@@ -79,7 +79,7 @@ void Questions::answer(const std::string& command, OutputChunk* reply) {
       reply->data = try_job(command.substr(sizeof kTry - 1));
     else
       throw BadRequest(
-          "unknown scheduler command; use status, priorities, shares, statistics, try JOB");
+          "unknown scheduler command; use status, priorities, shares, statistics or try JOB");
   } catch (const BadRequest& e) {
     reply->status = E_XCE_INVALID;
     reply->message = e.what();

@@ -48,8 +48,8 @@ void SchedulerSession::scheduler_is(const SchedulerChanged& changed) {
   newest_epoch_ = std::max(newest_epoch_, changed.epoch);
   if (active_ && newest_epoch_ > epoch_) {
     active_ = false;
-    log_(XCE_LOG_INFO, absl::StrCat("scheduler '", changed.name, "' is active now, epoch ",
-                                    changed.epoch, ": standing by"));
+    log_(XCE_LOG_INFO, absl::StrCat("scheduler '", changed.name, "' is now active (epoch ",
+                                    changed.epoch, "); this scheduler is standing by"));
   }
   if (!changed.name.empty()) {
     // Somebody has taken the place that was vacant: joining would take it from them.
@@ -99,7 +99,7 @@ int SchedulerSession::hello(bool* joined) {
   if (rc < 0 || !standing_by()) return rc;
   ClusterStatus cluster;
   if (link_->cluster_status(&cluster) >= 0 && cluster.scheduler.empty()) {
-    log_(XCE_LOG_INFO, "no scheduler is active: joining to take over");
+    log_(XCE_LOG_INFO, "no scheduler is active; this scheduler is taking over");
     rejoin();
   }
   return 0;
@@ -176,7 +176,7 @@ int SchedulerSession::take_state(Index) {
   }
   take_past();
   log_(XCE_LOG_INFO,
-       absl::StrCat("state taken: ", rows, " records of jobs, ", hosts.size(), " hosts, ",
+       absl::StrCat("loaded the cluster state: ", rows, " job records, ", hosts.size(), " hosts, ",
                     queues.size(), " queues in ", now_ms_() - began_ms, " ms"));
   return 0;
 }

@@ -56,25 +56,26 @@ std::string dependency_words(const Dependency& dependency, DependencyVerdict ver
   const bool array = fate.array_id != 0 && fate.array_id == dependency.job &&
                      !dependency.one_task && dependency.kind != DependencyKind::kAfterCorr;
   const std::string what = absl::StrCat(array ? "array " : "job ", dependency.job);
-  if (verdict == DependencyVerdict::kUnasked) return absl::StrCat("waits for ", what);
+  if (verdict == DependencyVerdict::kUnasked) return absl::StrCat("waiting for ", what);
   if (verdict == DependencyVerdict::kNever) {
     if (!fate.known) return absl::StrCat("dependency can never be met: ", what, " is not known");
     const char* how = fate.state == JobState::kCompleted ? "completed"
                       : fate.state == JobState::kFailed  ? "failed"
                       : fate.state == JobState::kKilled  ? "was killed"
-                      : fate.state == JobState::kTimeout ? "ran into its time limit"
+                      : fate.state == JobState::kTimeout ? "reached its time limit"
                                                          : "was lost with its host";
     const char* of = array && fate.state != JobState::kCompleted ? "a task of " : "";
     return absl::StrCat("dependency can never be met: ", of, what, " ", how);
   }
   switch (dependency.kind) {
-    case DependencyKind::kAfter: return absl::StrCat("waits for ", what, " to start");
+    case DependencyKind::kAfter: return absl::StrCat("waiting for ", what, " to start");
     case DependencyKind::kAfterCorr:
-    case DependencyKind::kAfterOk: return absl::StrCat("waits for ", what, " to succeed");
-    case DependencyKind::kAfterNotOk: return absl::StrCat("waits for ", what, " to fail");
-    case DependencyKind::kAfterAny: return absl::StrCat("waits for ", what, " to end");
+    case DependencyKind::kAfterOk: return absl::StrCat("waiting for ", what, " to succeed");
+    case DependencyKind::kAfterNotOk: return absl::StrCat("waiting for ", what, " to fail");
+    case DependencyKind::kAfterAny: return absl::StrCat("waiting for ", what, " to end");
     case DependencyKind::kSingleton:
-      return absl::StrCat("waits for job ", dependency.job, " of the same name and user to end");
+      return absl::StrCat("waiting for job ", dependency.job,
+                          ", which has the same name and user, to end");
   }
   return "";
 }

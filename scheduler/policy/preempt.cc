@@ -221,8 +221,8 @@ class Chooser {
     if (!chosen_.insert(victim).second) return;
     const JobRecord* record = view_.find(victim);
     evictions_.push_back(Eviction{victim, record->attempt,
-                                  absl::StrCat("makes room for job ", job, " of queue '",
-                                               view_.name(key.queue), "' and waits again")});
+                                  absl::StrCat("preempted to make room for job ", job,
+                                               " of queue '", view_.name(key.queue), "'")});
     for (const Alloc& alloc : record->allocs) {
       auto room = rooms_.find(alloc.host);
       if (room != rooms_.end()) room->second.gone(victim);

@@ -137,7 +137,7 @@ std::string kept_words(const HostReservation& kept, int64_t now_ms) {
   }
   return absl::StrCat("free hosts are reserved for others from ", utc_words(kept.start_ms, now_ms),
                       " (reservation '", kept.name,
-                      "'); a shorter time limit would let it start sooner");
+                      "'); a shorter time limit would let this job start sooner");
 }
 
 // Hosts could run the job, but are not free.
@@ -145,13 +145,13 @@ std::string busy_words(const Survey& s, const Demand& asks) {
   const Need& need = asks.need;
   const uint32_t nodes = asks.nodes;
   if (asks.shape() != nullptr && asks.shape()->tasks > 1) {
-    return absl::StrCat("waiting for room for ", asks.shape()->tasks, " tasks with ",
-                        need_words(need), " each: there is room for ", s.free_tasks, " on ",
+    return absl::StrCat("waiting for resources for ", asks.shape()->tasks, " tasks with ",
+                        need_words(need), " each; currently ", s.free_tasks, " would fit, on ",
                         plural(s.free, "host"));
   }
   if (nodes > 1) {
     return absl::StrCat("waiting for ", nodes, " hosts with ", need_words(need),
-                        " free each: ", s.free, s.free == 1 ? " has" : " have");
+                        " free each; currently ", s.free, s.free == 1 ? " qualifies" : " qualify");
   }
   if (need.exclusive) return "waiting for a host that runs no other job";
   if (need.cpus > s.largest_free.cpus) {
@@ -313,7 +313,7 @@ class Pass {
       const JobRecord* job = view_.find(id);
       if (job == nullptr || job->submit_ms + limits_.settle_ms > now_ms_) return;
       const Reason reason{Why::kPriority,
-                          absl::StrCat("behind more than ", limits_.max_jobs / 4,
+                          absl::StrCat("waiting behind more than ", limits_.max_jobs / 4,
                                        " other jobs in queue '", view_.name(job->key.queue), "'")};
       if (!offer(id, reason)) return;
     }
@@ -337,13 +337,14 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
     return {Why::kLicense, license_words(licenses, *key.licenses())};
   const Where where = view.where(key, looks);
   const Survey s = survey(view.hosts(), key, where, now_ms, later(now_ms, view.duration_ms(key)));
-  if (s.joined == 0) return {Why::kNoHost, "no host has joined, or all hosts are gone"};
+  if (s.joined == 0)
+    return {Why::kNoHost, "no host has joined the cluster, or all hosts were lost"};
   if (s.usable == 0)
     return {Why::kNoHost, absl::StrCat("no host is accepting jobs: ", away_words(s))};
   if (s.allowed == 0)
     return {Why::kNoHost,
             s.capable_but_away == 0
-                ? "no host matches its host names, features and queue"
+                ? "no host matches the job's host list, features and queue"
                 : absl::StrCat("the requested hosts are not accepting jobs: ", away_words(s))};
   if (s.capable == 0) return {Why::kNoHost, impossible_words(s, key.need)};
   if (s.capable < key.nodes) {
@@ -353,11 +354,12 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
   }
   const Shape* const shape = key.shape();
   if (shape != nullptr && shape->wanted > shape->max_nodes)
-    return {Why::kNoHost, absl::StrCat("names more hosts than its maximum of ", shape->max_nodes)};
+    return {Why::kNoHost, absl::StrCat("the job lists more required hosts than its maximum of ",
+                                       shape->max_nodes)};
   if (shape != nullptr && looks != nullptr) *looks += view.hosts().hosts().size();
   if (shape != nullptr && view.hosts().if_idle(key, where).empty()) {
     return {Why::kNoHost,
-            absl::StrCat("its ", plural(shape->tasks, "task"), " cannot be placed: the ",
+            absl::StrCat("the job's ", plural(shape->tasks, "task"), " cannot be placed: the ",
                          plural(s.capable, "suitable host"), " can run ", s.capable_tasks,
                          " in total")};
   }
@@ -372,7 +374,7 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
   if (busy) return {Why::kResources, busy_words(s, key)};
   if (first_in_line != 0) {
     return {Why::kPriority, absl::StrCat("free hosts are reserved for job ", first_in_line,
-                                         ", which is ahead of it in the queue")};
+                                         ", which is ahead in the queue")};
   }
   return {};
 }
@@ -409,7 +411,7 @@ Reason explain_unready(const View& view, const JobRecord& job) {
                                       " or later, as requested")};
   if (job.refusals < 3) return {};  // tried again at once: not worth a word
   return {Why::kResources, absl::StrCat("the controller refused ", job.refusals,
-                                        " attempts to start it; trying again")};
+                                        " attempts to start this job; trying again")};
 }
 
 std::vector<PendReason> collect_reasons(View* view, int64_t now_ms, const ReasonLimits& limits,

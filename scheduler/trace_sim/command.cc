@@ -75,7 +75,7 @@ std::string report_text(const std::string& file, const Trace& trace, uint32_t cp
   }
   if (trace.partial > 0)
     absl::StrAppend(&out, "  ", of(trace.partial, "line"),
-                    " left out: parts of jobs (status 2 to 4)\n");
+                    " left out: partial job records (status 2 to 4)\n");
   if (!results.empty() && results[0].result.impossible > 0) {
     absl::StrAppend(&out, "  ", of(results[0].result.impossible, "job"), " left out: more than ",
                     of(cpus, "processor"), "\n");
@@ -133,8 +133,9 @@ int run_sim(const SimFlags& flags) {
   if (!trace.ok()) return fail(std::string(trace.status().message()));
   SimOptions machine;
   if (!flags.hosts.empty() && !parse_hosts(flags.hosts, &machine)) {
-    return fail(absl::StrCat("--hosts ", flags.hosts,
-                             ": give the number of hosts and the CPUs per host, such as 64x16"));
+    return fail(
+        absl::StrCat("--hosts ", flags.hosts,
+                     ": expected the number of hosts and the CPUs per host, such as 64x16"));
   }
   const uint32_t cpus = !flags.hosts.empty() ? machine.hosts * machine.cpus
                         : flags.cpus > 0     ? flags.cpus
@@ -142,7 +143,7 @@ int run_sim(const SimFlags& flags) {
   if (cpus == 0) {
     return fail(absl::StrCat(
         flags.trace,
-        ": has no MaxProcs and no MaxNodes header; give the number of CPUs with --cpus N"));
+        ": the trace has no MaxProcs or MaxNodes header; set the number of CPUs with --cpus N"));
   }
   std::vector<PolicyResult> results;
   for (const std::string& name : flags.policy) {
@@ -171,8 +172,8 @@ SimCommand::SimCommand(CLI::App* app) {
   flags_.policy = {"fcfs", "easy", "conservative"};
   CLI::Option* sim =
       app->add_option("--sim", flags_.trace,
-                      "run this trace (Standard Workload Format) through the policy, print waits, "
-                      "slowdowns and utilization, and exit")
+                      "simulate the jobs in this trace file (Standard Workload Format), print wait "
+                      "times, slowdowns and utilization, and exit")
           ->group(group);
   app->add_option("--policy", flags_.policy, "policies to compare: fcfs, easy, conservative")
       ->delimiter(',')
@@ -183,8 +184,9 @@ SimCommand::SimCommand(CLI::App* app) {
   app->add_option("--cpus", flags_.cpus, "number of CPUs; default: from the trace's header")
       ->check(CLI::Range(1u, 1'000'000'000u))
       ->group(group);
-  app->add_option("--hosts", flags_.hosts,
-                  "number of hosts and CPUs per host, such as 64x16, instead of one pool")
+  app->add_option(
+         "--hosts", flags_.hosts,
+         "number of hosts and CPUs per host to simulate, such as 64x16; default: one pool of CPUs")
       ->needs(sim)
       ->group(group);
   app->add_flag("--json", flags_.json, "print JSON")->needs(sim)->group(group);

@@ -44,7 +44,7 @@ absl::StatusOr<SwfLine> parse_line(std::string_view text, const std::string& whe
   if (words.size() != kFields) {
     return absl::InvalidArgumentError(
         absl::StrCat(where, ": ", words.size(), words.size() == 1 ? " field" : " fields",
-                     " where a job has 18 (Standard Workload Format)"));
+                     " found, but a job line needs 18 (Standard Workload Format)"));
   }
   SwfLine line;
   for (size_t i = 0; i < kFields; ++i) {
@@ -104,7 +104,7 @@ absl::StatusOr<Trace> parse_swf(std::string_view text, const std::string& file) 
     const SwfLine& line = *parsed;
     if (line[kSubmit] < 0)
       return absl::InvalidArgumentError(
-          absl::StrCat(where, ": a job needs a submit time, 0 or later"));
+          absl::StrCat(where, ": the job's submit time is missing or negative"));
     if (line[kStatus] >= 2 && line[kStatus] <= 4) {
       ++trace.partial;
       continue;

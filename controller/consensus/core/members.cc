@@ -52,8 +52,8 @@ std::string name(uint64_t id) { return absl::StrCat("controller ", id); }
 // The request may have been carried out, and undone since: the caller must look.
 MemberPlan undone() {
   return refuse(absl::UnknownError(
-      "the cluster's membership has changed since this command began, so it may have been applied "
-      "and then undone: check 'xce cluster status' before you repeat it"));
+      "the cluster's membership has changed since this command began, so the command may have been "
+      "applied and then undone; check 'xce cluster status' before you repeat it"));
 }
 
 MemberPlan busy(const MemberView& view) {
@@ -64,14 +64,15 @@ MemberPlan busy(const MemberView& view) {
                          " is still joining: wait until 'xce cluster status' shows it as a "
                          "standby, or remove it with 'xce cluster remove ",
                          joining->id, "'")
-          : std::string("another change of the controllers is under way: try again in a moment")));
+          : std::string(
+                "another controller is being added, removed or replaced; try again in a moment")));
 }
 
 MemberPlan no_majority(const std::string& what) {
-  return refuse(absl::FailedPreconditionError(
-      absl::StrCat(what,
-                   " would leave no reachable majority of voters, and the cluster would stop: "
-                   "bring the others back first ('xce cluster status' shows them)")));
+  return refuse(absl::FailedPreconditionError(absl::StrCat(
+      what,
+      " would stop the cluster, because no majority of the controllers would be reachable; bring "
+      "the unreachable controllers back first (see 'xce cluster status')")));
 }
 
 MemberPlan plan_add(const MemberView& view, const MemberChange& request) {
@@ -79,21 +80,21 @@ MemberPlan plan_add(const MemberView& view, const MemberChange& request) {
   if (there != nullptr) {
     if (there->host != request.host || there->port != request.port)
       return refuse(absl::FailedPreconditionError(
-          absl::StrCat("there is a controller ", request.node_id, " already, at ",
+          absl::StrCat("controller ", request.node_id, " already exists at ",
                        address_text(there->host, there->port),
-                       ": give the new one another id, or use 'xce cluster replace'")));
+                       "; use another ID for the new controller, or use 'xce cluster replace'")));
     return then(there->voter && view.committed ? MemberPlan::kDone : MemberPlan::kWait);
   }
   if (const Member* const other = view.members.at(request.host, request.port); other != nullptr)
     return refuse(absl::FailedPreconditionError(
-        absl::StrCat(address_text(request.host, request.port), " is the address of ",
-                     name(other->id), ": each controller needs its own address")));
+        absl::StrCat(address_text(request.host, request.port), " is already the address of ",
+                     name(other->id), "; each controller needs its own address")));
   if (request.resent && view.index > request.session_start_index) return undone();
   if (!view.committed || view.members.joining() != nullptr) return busy(view);
   if (view.members.all.size() >= kMaxMembers)
     return refuse(absl::FailedPreconditionError(
-        absl::StrCat("there are ", view.members.all.size(),
-                     " controllers, which is the maximum: remove one first")));
+        absl::StrCat("the cluster already has ", view.members.all.size(),
+                     " controllers, which is the maximum; remove one first")));
   return then(MemberPlan::kAdd, {request.node_id, request.host, request.port, 0, false});
 }
 
@@ -102,13 +103,14 @@ MemberPlan plan_remove(const MemberView& view, const MemberChange& request) {
   if (there == nullptr) {
     if (request.resent) return then(view.committed ? MemberPlan::kDone : MemberPlan::kWait);
     return refuse(absl::NotFoundError(absl::StrCat("there is no controller ", request.node_id,
-                                                   ": 'xce cluster status' lists them")));
+                                                   "; see 'xce cluster status' for a list")));
   }
   if (!view.committed) return busy(view);
   if (there->voter && view.members.voters() == 1)
-    return refuse(absl::FailedPreconditionError(absl::StrCat(
-        name(request.node_id),
-        " is the last one and cannot be removed. Stop it instead, or add another one first")));
+    return refuse(absl::FailedPreconditionError(
+        absl::StrCat(name(request.node_id),
+                     " is the last controller and cannot be removed; stop it instead, or add "
+                     "another controller first")));
   const Member* const joining = view.members.joining();
   if (joining != nullptr && joining->id != request.node_id) return busy(view);
   if (there->voter && !keeps_majority(view, request.node_id))
@@ -125,9 +127,10 @@ MemberPlan plan_replace(const MemberView& view, const MemberChange& request) {
       rest.resent = false;
       return plan_add(view, rest);
     }
-    return refuse(absl::NotFoundError(absl::StrCat(
-        "there is no controller ", request.node_id,
-        " to replace: 'xce cluster status' lists them; 'xce cluster add' adds a new one")));
+    return refuse(
+        absl::NotFoundError(absl::StrCat("there is no controller ", request.node_id,
+                                         " to replace; see 'xce cluster status' for a list, or use "
+                                         "'xce cluster add' for a new controller")));
   }
   Member to = {request.node_id, request.host.empty() ? there->host : request.host,
                request.host.empty() ? there->port : request.port, 0, false};
@@ -137,12 +140,12 @@ MemberPlan plan_replace(const MemberView& view, const MemberChange& request) {
   if (request.node_id == view.self || view.connected.count(request.node_id) != 0)
     return refuse(absl::FailedPreconditionError(
         absl::StrCat(name(request.node_id),
-                     " is running and healthy: there is nothing to replace. To move it to another "
-                     "machine, add a new one and remove this one")));
+                     " is running and healthy, so there is nothing to replace. To move it to "
+                     "another machine, add a new controller and then remove the old one")));
   const Member* const other = view.members.at(to.host, to.port);
   if (other != nullptr && other->id != request.node_id)
-    return refuse(absl::FailedPreconditionError(
-        absl::StrCat(address_text(to.host, to.port), " is the address of ", name(other->id))));
+    return refuse(absl::FailedPreconditionError(absl::StrCat(
+        address_text(to.host, to.port), " is already the address of ", name(other->id))));
   const Member* const joining = view.members.joining();
   if (!view.committed || (joining != nullptr && joining->id != request.node_id)) return busy(view);
   if (there->voter && view.members.voters() == 1)
@@ -237,8 +240,9 @@ MemberPlan plan_change(const MemberView& view, const MemberChange& request) {
   const bool has_address = !request.host.empty() && request.port != 0;
   if ((needs_address && !has_address) || request.host.empty() != (request.port == 0) ||
       request.host.size() > 255 || request.host.find('/') != std::string::npos)
-    return refuse(absl::InvalidArgumentError(absl::StrCat(
-        "give the address of ", name(request.node_id), " as ", request.node_id, "=host:port")));
+    return refuse(absl::InvalidArgumentError(absl::StrCat("missing or invalid address; specify ",
+                                                          name(request.node_id), " as ",
+                                                          request.node_id, "=host:port")));
   switch (request.action) {
     case MemberChange::kAdd: return plan_add(view, request);
     case MemberChange::kRemove: return plan_remove(view, request);

@@ -75,7 +75,7 @@ class StateMachine {
   virtual absl::StatusOr<std::unique_ptr<Restored>> load(
       const std::function<size_t(char* to, size_t n)>& read) {
     (void)read;
-    return absl::UnimplementedError("this state machine has no snapshots");
+    return absl::UnimplementedError("this state machine does not support snapshots");
   }
   // Takes a loaded state into use: everything up to `index` is applied by it. What is left in
   // *state is destroyed on another thread.
@@ -110,7 +110,7 @@ class StateMachine {
   // Takes what another node's pack() made. Any thread; blocks. The file is used up.
   virtual absl::Status unpack(const std::string& path) {
     (void)path;
-    return absl::UnimplementedError("this state machine keeps nothing beside its snapshots");
+    return absl::UnimplementedError("this state machine stores no data outside its snapshots");
   }
 };
 

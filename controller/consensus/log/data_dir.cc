@@ -83,9 +83,9 @@ absl::Status DataDir::found_after(FileSystem* fs, const std::string& path, uint6
   for (const std::string& name : names)
     if (name != "lost+found")
       return absl::FailedPreconditionError(
-          absl::StrCat(path, " is not empty: it holds ", name,
-                       ". Restoring a backup requires an empty directory; give another --data-dir, "
-                       "or move this one aside."));
+          absl::StrCat(path, " is not empty: it contains ", name,
+                       ". Restoring a backup requires an empty directory; use another --data-dir, "
+                       "or move this directory aside."));
   DataDir dir(fs, path, random_u64);
   absl::Status status = dir.lock();
   if (status.ok()) status = state(path + "/snapshots");
@@ -125,10 +125,10 @@ absl::Status DataDir::lock() {
   if (lock_fd_ < 0) return file_error(lock_fd_, "open", path);
   const int rv = fs_->lock(lock_fd_);
   if (rv == -EWOULDBLOCK)
-    return absl::FailedPreconditionError(absl::StrCat(
-        path_,
-        " is in use by another controller that runs on this machine. Stop that one, or give this "
-        "one a data directory of its own."));
+    return absl::FailedPreconditionError(
+        absl::StrCat(path_,
+                     " is in use by another controller on this machine. Stop that controller, or "
+                     "use a different --data-dir."));
   if (rv < 0) return file_error(rv, "lock", path);
   return absl::OkStatus();
 }
@@ -158,9 +158,10 @@ absl::Status DataDir::found(uint64_t node, const std::string& first_entry, size_
       if (name == "lock" || name == "log" || name == "snapshots" || name == "lost+found" ||
           name == kApplyMarkName || name.compare(0, std::strlen(kIdentityName), kIdentityName) == 0)
         continue;  // an earlier start may have got that far
-      return absl::FailedPreconditionError(absl::StrCat(
-          path_, " holds ", name,
-          " and no controller data. Give the controller its own directory with --data-dir."));
+      return absl::FailedPreconditionError(
+          absl::StrCat(path_, " contains ", name,
+                       " and is not a controller's data directory. Set --data-dir to a directory "
+                       "that only this controller uses."));
     }
   }
   absl::Status status = LogStore::remove(fs_, log_path);
@@ -212,9 +213,9 @@ absl::Status DataDir::load(const std::string& identity, uint64_t node, size_t se
                                             "this node back with `xce cluster replace ",
                                             node, "`."));
   if (owner != node)
-    return absl::FailedPreconditionError(
-        absl::StrCat(path_, " belongs to node ", owner, ", but this controller is node ", node,
-                     ". Give it the right directory, or the right node id."));
+    return absl::FailedPreconditionError(absl::StrCat(path_, " belongs to node ", owner,
+                                                      ", but this controller is node ", node,
+                                                      ". Correct --data-dir or --id."));
   node_ = owner;
   joins_ = format == 2;
   auto log = LogStore::open(fs_, path_ + "/log", instance_.lo, segment_bytes);
@@ -223,14 +224,14 @@ absl::Status DataDir::load(const std::string& identity, uint64_t node, size_t se
   if (contents.term == 0 || (contents.entries.empty() && contents.first_index == 1 && !joins_))
     return absl::DataLossError(
         absl::StrCat(path_,
-                     "/log has been lost. Starting without it could undo what this node "
-                     "acknowledged. Restore it, or move "
-                     "the directory aside and bring this node back with `xce cluster replace ",
+                     "/log is missing or empty. Starting without it could undo writes that this "
+                     "node acknowledged. Restore the log, or move the directory aside and bring "
+                     "this node back with `xce cluster replace ",
                      node, "`."));
   if (contents.first_index == 1 && !contents.entries.empty() &&
       cluster_id_of(contents.entries.front().data) != cluster_)
-    return absl::DataLossError(absl::StrCat(path_, "/log is not the log of the cluster that ",
-                                            path_, "/identity names. Restore the correct log."));
+    return absl::DataLossError(absl::StrCat(path_, "/log belongs to a different cluster than ",
+                                            path_, "/identity. Restore the correct log."));
   log_ = std::move(*log);
   return absl::OkStatus();
 }

@@ -106,7 +106,7 @@ absl::Status file_error(int negative_errno, std::string_view what, const std::st
     case ENOSPC:
     case EDQUOT:
       return absl::ResourceExhaustedError(
-          absl::StrCat(message, ". Free space on that file system."));
+          absl::StrCat(message, ". Free up space on that file system."));
     case EIO:
       return absl::DataLossError(
           absl::StrCat(message,
@@ -115,12 +115,12 @@ absl::Status file_error(int negative_errno, std::string_view what, const std::st
     case EROFS:
       return absl::UnavailableError(
           absl::StrCat(message,
-                       ". Linux makes a file system read-only after an error: check the kernel "
-                       "log, then repair and remount it."));
+                       ". The file system may have become read-only after an error; check the "
+                       "kernel log, then repair and remount the file system."));
     case EACCES:
     case EPERM:
-      return absl::PermissionDeniedError(
-          absl::StrCat(message, ". Give the user that runs the controller access to it."));
+      return absl::PermissionDeniedError(absl::StrCat(
+          message, ". Make sure that the user who runs the controller can access this path."));
     case ENOENT: return absl::NotFoundError(message);
     default: return absl::InternalError(message);
   }

@@ -268,14 +268,15 @@ absl::Status LogReplay::add(uint64_t number, std::string_view file, std::string_
       if (header)
         return damage("the segment belongs to another log or has the wrong sequence number");
       if (later_record_in(bytes, kSector))
-        return damage("the segment's header cannot be read, but later records can");
+        return damage("the segment's header is unreadable, although later records are intact");
       ended_ = torn_ = true;
       torn_segment_ = number;
       return absl::OkStatus();
     }
-    return damage("it cannot be read, but a later segment has been written");
+    return damage("the data is unreadable, although a later log segment was written after it");
   }
-  if (ended_ && torn_) return damage("it cannot be read, but a later segment has been written");
+  if (ended_ && torn_)
+    return damage("the data is unreadable, although a later log segment was written after it");
   if (tail_.segment != 0 && (header->first_seq != tail_.next_seq || header->chain != tail_.chain))
     return damage(absl::StrCat("records are missing: the next segment starts with record ",
                                header->first_seq));
@@ -308,8 +309,8 @@ absl::Status LogReplay::read_records(std::string_view file, std::string_view byt
       // written later.
       if (later_record_in(bytes, tail_.offset))
         return damage(
-            "it cannot be read, but later records can: the cause is not a write interrupted by a "
-            "crash");
+            "the record is unreadable but later records are intact, so the cause is not a write "
+            "interrupted by a crash");
       ended_ = true;
       torn_ = !all_zero(bytes.substr(tail_.offset));
       torn_segment_ = tail_.segment;
@@ -377,7 +378,7 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
         const auto first = in.take<uint64_t>();
         if (contents_.first_index == 0) contents_.first_index = first;
         if (first == 0 || first != contents_.first_index + contents_.entries.size())
-          problem = "entries are not contiguous with the log";
+          problem = "the entries in this record do not follow on from the previous ones";
         highest_index_[tail_.segment] = std::max(highest_index_[tail_.segment], first + count - 1);
         for (uint32_t i = 0; i < count && problem == nullptr && !in.failed(); i++) {
           LogEntry entry;
@@ -391,9 +392,9 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
         }
         break;
       }
-      default: problem = "an item has an unknown type";
+      default: problem = "the record contains an item of unknown type";
     }
-    if (in.failed()) problem = "an item is cut short";
+    if (in.failed()) problem = "the record contains a truncated item";
   }
   if (problem == nullptr) return absl::OkStatus();
   // The checksum holds, so these bytes are what was written: a bug or a forged file, no bad disk.

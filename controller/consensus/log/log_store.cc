@@ -118,20 +118,19 @@ absl::Status LogStore::remove(FileSystem* fs, const std::string& directory) {
 absl::Status LogStore::load() {
   const auto numbers = list_segments(fs_, directory_);
   if (!numbers.ok()) return numbers.status();
-  LogReplay replay(
-      salt_,
-      absl::StrCat("Do not delete it: it may hold writes that this node acknowledged. Move ",
-                   directory_,
-                   " and its parent's other files aside, then let the other controllers rebuild "
-                   "this node with `xce cluster replace`, or restore a backup."));
+  LogReplay replay(salt_, absl::StrCat("Do not delete this file: it may hold writes that this node "
+                                       "acknowledged. Move the data directory that contains ",
+                                       directory_,
+                                       " aside, then let the other controllers rebuild this node "
+                                       "with `xce cluster replace`, or restore a backup."));
   uint64_t expected = numbers->empty() ? 0 : numbers->front();
   for (const uint64_t number : *numbers) {
     const std::string path = segment_path(number);
     if (number != expected)
       return absl::DataLossError(absl::StrCat(
           segment_path(expected),
-          " is missing, but later segments are there. Put it back, or move the "
-          "data directory aside and bring this node back with `xce cluster replace`."));
+          " is missing, but later log segments exist. Restore the file, or move the data directory "
+          "aside and bring this node back with `xce cluster replace`."));
     expected++;
     const auto bytes = read_file(fs_, path);
     if (!bytes.ok()) return bytes.status();

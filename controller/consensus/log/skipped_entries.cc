@@ -55,9 +55,10 @@ absl::Status skip_entry(FileSystem* fs, const std::string& data_dir, uint64_t in
   const uint64_t ended = (*mark)->ended();
   if (index == 0 || ended != index)
     return absl::FailedPreconditionError(absl::StrCat(
-        "entry ", index, " has not crashed the controller of ", data_dir, ": ",
-        ended == 0 ? "no entry has. Start the controller normally"
-                   : absl::StrCat("entry ", ended, " did, and only that entry can be skipped")));
+        "cannot skip log entry ", index, " in ", data_dir, ": ",
+        ended == 0 ? "no entry has crashed this controller; start it without --skip-entry"
+                   : absl::StrCat("only entry ", ended,
+                                  ", which crashed this controller, can be skipped")));
   skipped->insert(index);
   const absl::Status status = write_skipped(fs, data_dir, *skipped);
   if (!status.ok()) return status;

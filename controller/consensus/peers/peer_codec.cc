@@ -43,7 +43,8 @@ absl::Status read_hello(wire::PeerHello::Reader in, Hello* out) {
   out->conf_index = in.getConfIndex();
   out->history = in.getHistoryIndex();
   out->release = in.getRelease().cStr();
-  if (in.getSkipped().size() > kMaxSkippedEntries) return invalid("too many skipped entries");
+  if (in.getSkipped().size() > kMaxSkippedEntries)
+    return invalid("the peer lists too many skipped log entries");
   out->skips.applied = in.getApplied();
   for (const uint64_t index : in.getSkipped()) out->skips.skipped.insert(index);
   if (out->node == 0) return invalid("node id 0");

@@ -174,7 +174,8 @@ void PeerLinks::on_dialled_hello(LinkId id, const Hello& hello) {
   std::string refusal;
   bool soon = false;
   if (hello.node != peer_id) {
-    refusal = "node " + std::to_string(hello.node) + " answers at its address";
+    refusal =
+        "a different controller, node " + std::to_string(hello.node) + ", answers at that address";
   } else {
     refusal = events_->check_hello(hello, true).refused;
     if (refusal.empty()) {

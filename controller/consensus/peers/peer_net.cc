@@ -118,8 +118,8 @@ void PeerNet::dial(LinkId link, uint64_t id) {
     const bool told = std::exchange(peer.nameless, known.empty());
     if (known.empty()) {
       if (!told)
-        complain("the name of node " + std::to_string(id) + ", " + peer.host +
-                 ", cannot be looked up: check the name server or /etc/hosts");
+        complain("cannot resolve the host name of node " + std::to_string(id) + " (" + peer.host +
+                 "); check DNS or /etc/hosts");
       links_.ended(link, End::kLost);
     } else {
       connect(link, std::move(known), End::kRefused);
@@ -282,7 +282,7 @@ std::string PeerNet::not_node(LinkId link, uint64_t node) {
     }
     return "";
   }
-  return "its certificate does not name node " + std::to_string(node);
+  return "the peer's certificate was not issued to node " + std::to_string(node);
 }
 
 void PeerNet::close(LinkId link) {
@@ -311,7 +311,7 @@ void PeerNet::stop_pause(uint64_t id) {
 
 void PeerNet::refused(uint64_t id, const std::string& why) {
   const Peer& peer = *peers_.at(id);
-  spdlog::error("consensus: no connection to node {} ({}:{}): {}", id, peer.host, peer.port, why);
+  spdlog::error("consensus: cannot connect to node {} ({}:{}): {}", id, peer.host, peer.port, why);
 }
 
 void PeerNet::turned_away(const Hello& hello, const std::string& why) {

@@ -94,7 +94,7 @@ absl::StatusOr<std::unique_ptr<BackupReader>> BackupReader::open(FileSystem* fs,
   if (!header.ok()) return named(header.status(), path);
   const uint64_t bytes = kBackupHeaderSize + header->snapshot_bytes + header->history_bytes;
   if (size < 0 || static_cast<uint64_t>(size) < bytes)
-    return absl::DataLossError(absl::StrCat(path, " is cut short: it has ", size, " of ", bytes,
+    return absl::DataLossError(absl::StrCat(path, " is truncated: it has ", size, " of ", bytes,
                                             " bytes. Use another backup"));
   auto snapshot = SnapshotReader::open(fs, path, kBackupHeaderSize);
   if (!snapshot.ok()) return snapshot.status();
@@ -139,7 +139,7 @@ absl::Status found_with_state(
         writer.chunk(ChunkKind::kHeader, encode_snapshot_meta(meta));
         const bool saved = save([&](std::string_view bytes) { return writer.data(bytes); });
         absl::Status status = writer.finish();
-        if (status.ok() && !saved) status = absl::AbortedError("the state could not be written");
+        if (status.ok() && !saved) status = absl::AbortedError("cannot write the cluster state");
         fs->close(fd);
         if (!status.ok()) (void)fs->unlink(temporary);
         if (!status.ok()) return status;

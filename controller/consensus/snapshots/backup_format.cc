@@ -49,10 +49,10 @@ absl::StatusOr<BackupHeader> decode_backup_header(std::string_view bytes) {
     return absl::InvalidArgumentError("the file is not an XCE backup");
   std::memcpy(&raw, bytes.data(), sizeof raw);
   if (crc_of(raw) != raw.crc)
-    return absl::DataLossError("its header is damaged. Use another backup");
+    return absl::DataLossError("the backup's header is damaged. Use another backup");
   if (raw.version > kBackupVersion)
     return absl::FailedPreconditionError(absl::StrCat(
-        "it was written by a newer version of XCE (backup format ", raw.version,
+        "the backup was written by a newer version of XCE (backup format ", raw.version,
         "; this version supports ", kBackupVersion, "). Restore it with that version"));
   return BackupHeader{raw.cluster, raw.index, raw.time_ms, raw.snapshot_bytes, raw.history_bytes};
 }

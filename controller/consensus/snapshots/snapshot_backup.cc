@@ -61,9 +61,9 @@ absl::StatusOr<std::string> SnapshotBackup::read(uint64_t offset, size_t n) {
   checked_ += out->size();
   if (!check_.feed(*out) || (checked_ == snapshot_bytes_ && !check_.ended()))
     return absl::DataLossError(
-        "this controller's newest snapshot is damaged on its disk, and no backup can be made of "
-        "it. Hand the primary role over ('xce cluster transfer') and take the backup there; then "
-        "check this controller's disk");
+        "cannot take a backup because this controller's newest snapshot is damaged. Make another "
+        "controller the primary with 'xce cluster transfer' and take the backup again, then check "
+        "this controller's disk");
   return out;
 }
 

@@ -92,7 +92,7 @@ absl::Status SnapshotReader::next(ChunkKind* kind) {
     while (n > 0) {
       const int64_t got = fs_->pread(fd_, to, n, offset);
       if (got < 0) return file_error(static_cast<int>(got), "read", path_);
-      if (got == 0) return damaged("it is cut short");
+      if (got == 0) return damaged("the file is truncated");
       to += got;
       n -= static_cast<size_t>(got);
       offset += static_cast<uint64_t>(got);

@@ -118,9 +118,9 @@ absl::StatusOr<SnapshotMeta> decode_snapshot_meta(std::string_view bytes) {
     return absl::InvalidArgumentError("the snapshot header is too short");
   std::memcpy(&raw, bytes.data(), sizeof raw);
   if (raw.version > kSnapshotVersion)
-    return absl::FailedPreconditionError(
-        absl::StrCat("it was written by a newer version of XCE (snapshot format ", raw.version,
-                     "; this version supports ", kSnapshotVersion, "). Start the newer version"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the snapshot was written by a newer version of XCE (snapshot format ", raw.version,
+        "; this version supports ", kSnapshotVersion, "). Start the newer version"));
   if (raw.conf_length > kMaxConf || bytes.size() < sizeof raw + raw.conf_length ||
       (bytes.size() - sizeof raw - raw.conf_length) % sizeof(uint64_t) != 0 || raw.index == 0 ||
       raw.term == 0)

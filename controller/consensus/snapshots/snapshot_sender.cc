@@ -76,8 +76,8 @@ void SnapshotSender::on_packed(NodeId to, uint64_t id, const absl::StatusOr<std:
   transfer.total = transfer.file_bytes + static_cast<uint64_t>(size);
   transfer.heard_ms = env_.now_ms();
   spdlog::info(
-      "consensus: node {} is too far behind for the log: sending it the snapshot up to entry {}, "
-      "{} bytes, and {} bytes of history",
+      "consensus: node {} is too far behind to catch up from the log; sending it the snapshot up "
+      "to entry {} ({} bytes) and {} bytes of job history",
       to, transfer.index, transfer.file_bytes, size);
   send_pieces(to, &transfer);
 }
@@ -152,7 +152,8 @@ void SnapshotSender::check(uint64_t term, const std::function<uint64_t(NodeId)>&
     if (!arrived && !lost) continue;
     ended.push_back(to);
     if (arrived)
-      spdlog::info("consensus: node {} has the snapshot up to entry {}", to, transfer.index);
+      spdlog::info("consensus: node {} has received the snapshot up to entry {}", to,
+                   transfer.index);
     else
       spdlog::warn(
           "consensus: the snapshot transfer to node {} failed: {} of {} bytes were acknowledged",

@@ -186,7 +186,7 @@ std::optional<absl::Status> ForkingSnapshotTaker::poll() {
   remove_leftover();
   if (ended > 0 && words_[0] != 0)
     return absl::DataLossError(
-        absl::StrCat("the written snapshot does not match the state: ", words_,
+        absl::StrCat("the written snapshot does not match the state in memory: ", words_,
                      ". The previous snapshot and the log are kept. Please report this"));
   if (ended > 0 && WIFEXITED(status))
     return file_error(-WEXITSTATUS(status), "write", snapshot_path(directory_, meta_.index));
