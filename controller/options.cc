@@ -167,7 +167,7 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
   if (!ip.ok()) return ip.status();
   if (!is_loopback_address(*ip) && out->tls == nullptr)
     return InvalidArgumentError(StrCat(flag, ": ", address.host,
-                                       " is reachable from other machines, which requires TLS; use "
+                                       " is not a loopback address, so TLS is required; use "
                                        "127.0.0.1, or set --tls-ca, --tls-cert and --tls-key"));
   out->listen_host = *ip;
   // Debian's and Ubuntu's installers map the machine's own name to 127.0.1.1. Other machines

@@ -75,7 +75,7 @@ void drop_host(ApplyContext& context, Job& job, Host& host) {
   const Desired desired = std::exchange(job.desired, Desired::kKill);  // none starts meanwhile
   for (const JobId id : waiting)
     end_job(context, jobs.at(id), JobState::kKilled, context.now_ms,
-            absl::StrCat("its job ", job.id, " lost host ", host.attrs.name));
+            absl::StrCat("the step's job ", job.id, " lost host ", host.attrs.name));
   job.desired = desired;
   jobs.set_allocs(job, std::move(allocs));
   edit_attempts(job, [&host](AttemptLog& log) {

@@ -86,7 +86,7 @@ Result check(const PolicyTable& policies, const Policy& policy) {
   if (Result r = check_budgets(budgets_of(policy)); r.status) return r;
   if (std::max({policy.association.description.size(), policy.association.organization.size(),
                 policy.qos.description.size()}) > kMaxDescriptionBytes)
-    return refuse(E_XCE_INVALID, "a description or organization is limited to ",
+    return refuse(E_XCE_INVALID, "the description or organization is too long: the limit is ",
                   kMaxDescriptionBytes, " bytes");
   switch (policy.kind) {
     case PolicyKind::kAssociation: return check_account(policies, policy.association);

@@ -42,7 +42,7 @@ Result check(const Queue& queue) {
                   " s is longer than the maximum time of ", queue.max_time_s,
                   " s; change one of the two");
   if (queue.grace_s > kMaxGraceS)
-    return refuse(E_XCE_INVALID, "the grace period can be at most ", kMaxGraceS, " s");
+    return refuse(E_XCE_INVALID, "the grace period is too long: the limit is ", kMaxGraceS, " s");
   if (queue.hosts.size() > kMaxTextBytes)
     return refuse(E_XCE_INVALID, "the list of hosts is longer than ", kMaxTextBytes,
                   " bytes: shorten it, as in n[1-100]");

@@ -191,8 +191,8 @@ Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t
     if (tasks.empty()) break;
     const Alloc& has = job.allocs[place];
     if (tasks[place] == 0 || tasks[place] > kMaxTasksThere)
-      return refuse(E_XCE_INVALID, Why::kBadNodes, "a step runs 1 to ", kMaxTasksThere,
-                    " tasks per host, not ", tasks[place]);
+      return refuse(E_XCE_INVALID, Why::kBadNodes, "invalid task count on a host (1 to ",
+                    kMaxTasksThere, "): ", tasks[place]);
     const uint64_t cpus = uint64_t{tasks[place]} * spec.cpus;
     if (step.share == StepShare::kExact && cpus > has.cpus)
       return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for ", cpus, " CPUs on host ",
@@ -380,7 +380,7 @@ void kill_steps(ApplyContext& context, const Job& job) {
     }
     step.desired = Desired::kKill;
     step.kill_signal = kSignalKill;
-    step.reason = absl::StrCat("being killed because its job ", job.id, " is no longer running");
+    step.reason = absl::StrCat("being killed: its job ", job.id, " does not run any more");
     if (job.attempts->stop != StopCause::kNone && step.attempts->stop == StopCause::kNone)
       edit_attempts(step, [&job](AttemptLog& log) { log.stop = job.attempts->stop; });
     context.touch(step);

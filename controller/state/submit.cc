@@ -102,8 +102,8 @@ Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
 Result check_options(const Tables& tables, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   if (options.tasks > kMaxTasks)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "up to ", kMaxTasks, " tasks per job, not ",
-                  options.tasks);
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "too many tasks (limit: ", kMaxTasks,
+                  "): ", options.tasks);
   if (options.max_nodes > kMaxNodes || (options.max_nodes != 0 && options.max_nodes < spec.nodes))
     return refuse(E_XCE_INVALID, Why::kBadNodes, "invalid host count range: ", spec.nodes, " to ",
                   options.max_nodes, "; the maximum is ", kMaxNodes, " hosts");
@@ -144,8 +144,8 @@ Result check_resources(const Tables& tables, const JobSpec& spec) {
   if (spec.cpus == 0)
     return refuse(E_XCE_INVALID, "the job requests no CPUs; it needs at least one");
   if (spec.nodes > kMaxNodes)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "up to ", kMaxNodes, " hosts per job, not ",
-                  spec.nodes);
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "too many hosts (limit: ", kMaxNodes,
+                  "): ", spec.nodes);
   if (!spec.options.empty()) {
     if (Result r = check_options(tables, spec); r.status) return r;
     if (Result r = check_container_job(tables, spec.options); r.status) return r;

@@ -234,7 +234,7 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
   const int64_t took_ms = now_ms_ - call.what.started_ms;
   if (call.what.category != Category::kFireAndForget) {
     ++stats_.exhaustions;
-    log(XCE_LOG_WARN, absl::StrCat("no primary controller is available; gave up after ", failed,
+    log(XCE_LOG_WARN, absl::StrCat("no controller is available as primary; gave up after ", failed,
                                    " attempts in ", took_ms, " ms (", result->trail, ")"));
   }
   result->message = absl::StrCat(

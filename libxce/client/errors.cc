@@ -18,7 +18,7 @@ constexpr Entry kEntries[] = {
     {E_XCE_NOMASTER, "E_XCE_NOMASTER", "no primary controller is known", true},
     {E_XCE_STANDBY, "E_XCE_STANDBY", "this controller is a standby", true},
     {E_XCE_NOT_READY, "E_XCE_NOT_READY",
-     "the cluster is not ready: no primary controller is available", true},
+     "the cluster is not ready: no controller is available as primary", true},
     {E_XCE_OUTCOME_UNKNOWN, "E_XCE_OUTCOME_UNKNOWN",
      "the request may or may not have been applied: check before you repeat it", false},
     {E_XCE_DUP_JOB, "E_XCE_DUP_JOB", "a job with this submit key exists already", false},

@@ -174,8 +174,7 @@ void PeerLinks::on_dialled_hello(LinkId id, const Hello& hello) {
   std::string refusal;
   bool soon = false;
   if (hello.node != peer_id) {
-    refusal =
-        "a different controller, node " + std::to_string(hello.node) + ", answers at that address";
+    refusal = "node " + std::to_string(hello.node) + " answers at that address instead";
   } else {
     refusal = events_->check_hello(hello, true).refused;
     if (refusal.empty()) {
