@@ -337,8 +337,8 @@ class Scale {
         return run_->failed("a controller did not come back");
       restarts.add(since_us(begin));
       until("its state is loaded", [&] {
-        return times_logged(cluster_, "state is being loaded") ==
-               times_logged(cluster_, "state is loaded");
+        return times_logged(cluster_, "loading the cluster state from") ==
+               times_logged(cluster_, "finished loading the cluster state");
       });
       loads.add(since_us(begin));
       settle();

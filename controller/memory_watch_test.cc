@@ -34,7 +34,7 @@ TEST(MemoryWatch, WordsComeBeforeItIsUsedUp) {
   EXPECT_EQ(memory_shortage({}), "");
   EXPECT_EQ(memory_shortage({8 * kGb, 10 * kGb, "the machine"}), "");
   EXPECT_EQ(memory_shortage({9 * kGb, 10 * kGb, "the machine"}),
-            "the controller uses 9216 of the 10240 MB of memory that the machine allows");
+            "the controller is using 9216 of the 10240 MB of memory that the machine allows");
 }
 
 TEST(MemoryWatch, ThisProcessHasSome) {

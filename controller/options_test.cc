@@ -79,9 +79,9 @@ TEST(Options, ThisNodeMustBeAmongThem) {
 TEST(Options, OneThatJoinsSaysWhereItIs) {
   Flags flags = three(4);
   flags.join = true;
-  EXPECT_TRUE(mentions(why(flags), "--listen is missing"));
+  EXPECT_TRUE(mentions(why(flags), "--join requires --listen"));
   flags.listen = "127.0.0.1:0";
-  EXPECT_TRUE(mentions(why(flags), "must know the port"));
+  EXPECT_TRUE(mentions(why(flags), "needs a fixed port"));
   flags.listen = "127.0.0.1:7004";
   auto options = make_options(flags);
   ASSERT_TRUE(options.ok()) << options.status();
@@ -95,7 +95,7 @@ TEST(Options, OneThatJoinsSaysWhereItIs) {
   flags.listen = flags.advertise = "";
   EXPECT_EQ(make_options(flags)->listen_port, 7004);
   flags.peers = "4=127.0.0.1:7004";
-  EXPECT_TRUE(mentions(why(flags), "must name controllers of the cluster"));
+  EXPECT_TRUE(mentions(why(flags), "must list controllers of the cluster"));
   flags.peers = "";
   flags.single = true;
   EXPECT_TRUE(mentions(why(flags), "cannot be combined"));

@@ -130,7 +130,7 @@ TEST_F(RestoreTest, ADamagedHistoryIsRefused) {
 TEST_F(RestoreTest, MakesADirectoryOnceAndLeavesAFullOneAlone) {
   const auto out = run();
   ASSERT_TRUE(out.ok()) << out.status();
-  EXPECT_NE(out->find("1 jobs wait (all held"), std::string::npos) << *out;
+  EXPECT_NE(out->find("1 jobs are waiting (all are held"), std::string::npos) << *out;
   EXPECT_TRUE(fs::exists(dir_ + "/data/identity"));
   const auto again = run();
   EXPECT_NE(again.status().ToString().find("is not empty"), std::string::npos) << again.status();
@@ -141,7 +141,7 @@ TEST_F(RestoreTest, WhatIsDamagedForeignOrNewerIsRefusedAndNothingIsMade) {
   write("#!/bin/sh\n");
   expect_refused("not an XCE backup");
   write(good.substr(0, good.size() - 9));
-  expect_refused("cut short");
+  expect_refused("truncated");
   std::string bad = good;
   bad[20] = static_cast<char>(bad[20] ^ 1);
   write(bad);
@@ -173,7 +173,8 @@ TEST_F(RestoreTest, ADamagedPlaceCostsWhatIsThereWhenThatIsAccepted) {
   const auto out = run(true);
   ASSERT_TRUE(out.ok()) << out.status();
   int waiting = 0;
-  ASSERT_EQ(std::sscanf(out->c_str() + out->find(": "), ": %d jobs wait", &waiting), 1) << *out;
+  ASSERT_EQ(std::sscanf(out->c_str() + out->find(": "), ": %d jobs are waiting", &waiting), 1)
+      << *out;
   EXPECT_LT(waiting, 21);
   EXPECT_GE(waiting, 12) << *out;
 }
@@ -183,7 +184,7 @@ TEST_F(RestoreTest, ASnapshotOfAControllerWillDo) {
   write(good.substr(consensus::kBackupHeaderSize));
   const auto out = run();
   ASSERT_TRUE(out.ok()) << out.status();
-  EXPECT_NE(out->find("1 jobs wait"), std::string::npos) << *out;
+  EXPECT_NE(out->find("1 jobs are waiting"), std::string::npos) << *out;
 }
 
 }  // namespace

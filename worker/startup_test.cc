@@ -37,8 +37,8 @@ TEST(Startup, WaitsForAClusterAndTellsEachCandidate) {
   Program worker({"--jobs-as-root", "--peers", "a=" + one.address() + ",b=" + two.address(),
                   "--name", "n1", "--data-dir", fresh_dir(), "--call-deadline-ms", "300",
                   "--hello-interval-ms", "50"});
-  ASSERT_TRUE(worker.says("no controller serves yet")) << worker.said();
-  ASSERT_TRUE(worker.says("no controller serves yet (attempt 2)")) << worker.said();
+  ASSERT_TRUE(worker.says("no controller is available yet")) << worker.said();
+  ASSERT_TRUE(worker.says("no controller is available yet (attempt 2)")) << worker.said();
   EXPECT_THAT(worker.said(), HasSubstr("waiting for a cluster"));
   EXPECT_THAT(worker.said(), HasSubstr("controller candidate 1 of 2: " + one.address()));
   EXPECT_THAT(worker.said(), HasSubstr(one.address() + " ECONNREFUSED"));
@@ -51,7 +51,7 @@ TEST(Startup, OneControllerIsTheListOfOne) {
   DeadPort one;
   Program worker({"--jobs-as-root", "--peers", one.address(), "--name", "n1", "--data-dir",
                   fresh_dir(), "--call-deadline-ms", "300"});
-  ASSERT_TRUE(worker.says("no controller serves yet")) << worker.said();
+  ASSERT_TRUE(worker.says("no controller is available yet")) << worker.said();
   EXPECT_THAT(worker.said(), HasSubstr("controller candidate 1 of 1: " + one.address()));
   EXPECT_THAT(worker.said(), HasSubstr(one.address() + " ECONNREFUSED"));
 }

@@ -63,7 +63,7 @@ func TestMailWebhookAndCalendarOnceEachWhilePrimariesDie(t *testing.T) {
 		return len(called) >= len(wanted)
 	})
 	c.eventually(time.Minute, "the refusal is recorded", func() bool {
-		return strings.Contains(c.xce("job", forbidden), "this cluster does not allow it")
+		return strings.Contains(c.xce("job", forbidden), "this cluster does not allow this webhook")
 	})
 	mu.Lock()
 	defer mu.Unlock()

@@ -49,7 +49,7 @@ TEST_F(BudgetsTest, OfFewPlacesNobodyTakesAll) {
 
 TEST_F(BudgetsTest, RequestsAreCountedByTheSecond) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(budgets_.too_many_requests(bob_, 5000), "");
-  EXPECT_NE(budgets_.too_many_requests(bob_, 5999).find("3 requests within a second"),
+  EXPECT_NE(budgets_.too_many_requests(bob_, 5999).find("limit of 3 requests per second"),
             std::string::npos);
   EXPECT_EQ(budgets_.too_many_requests(ann_, 5999), "");
   EXPECT_EQ(budgets_.too_many_requests(bob_, 6000), "");

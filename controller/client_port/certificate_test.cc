@@ -42,10 +42,10 @@ TEST(Certificate, AnotherUserHostOrRoleIsRefused) {
   EXPECT_NE(apply_certificate(certificate(Role::kUser, "ann"), &bob), "");
   Identity host2 = claim(Role::kWorker, "host2", "root", 0);
   EXPECT_EQ(apply_certificate(certificate(Role::kWorker, "host1"), &host2),
-            "a certificate of worker host1 cannot be used as that of worker 'host2'");
+            "the certificate of worker host1 cannot be used to connect as worker 'host2'");
   Identity scheduler = claim(Role::kScheduler, "host1", "root", 0);
   EXPECT_EQ(apply_certificate(certificate(Role::kWorker, "host1"), &scheduler),
-            "a certificate of worker host1 cannot be used as scheduler");
+            "the certificate of worker host1 cannot be used to connect as scheduler");
 }
 
 TEST(Certificate, DaemonsAreNoUsersButAnApiserverSpeaksForThem) {

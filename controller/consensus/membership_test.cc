@@ -366,7 +366,7 @@ TEST_F(MembershipTest, ANodeThatWillNotDoChangesNothing) {
   cluster_->add_node().kill();
   absl::Status status = cluster_->change(cluster_->add(4));
   EXPECT_TRUE(absl::IsFailedPrecondition(status));
-  EXPECT_NE(status.ToString().find("start it there first"), std::string::npos) << status;
+  EXPECT_NE(status.ToString().find("start the controller there"), std::string::npos) << status;
   // Somebody else.
   TestNode& five = cluster_->add_node();
   ASSERT_TRUE(cluster_->start(5).ok());

@@ -36,7 +36,7 @@ TEST_F(PeerRegistryTest, AFounderIsWhoAnswersAtItsAddress) {
 
 TEST_F(PeerRegistryTest, OneThatHasLostItsDataDirectoryIsRefused) {
   registry_.check(hello(2, 7), true);
-  EXPECT_NE(registry_.check(hello(2, 8), true).refused.find("another data directory"),
+  EXPECT_NE(registry_.check(hello(2, 8), true).refused.find("a different data directory"),
             std::string::npos);
 }
 

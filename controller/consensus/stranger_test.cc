@@ -152,11 +152,11 @@ TEST_F(StrangerTest, WhoComesFirstIsNotBelieved) {
   impostor.instance = {6, 6};
   FakePeer peer(&cluster_, &node_);
   peer.hello(impostor);
-  EXPECT_NE(peer.answer().find("has not been reached"), std::string::npos);
+  EXPECT_NE(peer.answer().find("has not yet been able to connect"), std::string::npos);
   reach();
   FakePeer again(&cluster_, &node_);
   again.hello(impostor);
-  EXPECT_NE(again.answer().find("another data directory"), std::string::npos);
+  EXPECT_NE(again.answer().find("a different data directory"), std::string::npos);
   FakePeer two(&cluster_, &node_);
   two.hello(hello(2));
   EXPECT_EQ(two.answer(), "");
@@ -165,7 +165,7 @@ TEST_F(StrangerTest, WhoComesFirstIsNotBelieved) {
   ASSERT_TRUE(cluster_.start(1).ok());
   FakePeer later(&cluster_, &node_);
   later.hello(impostor);
-  EXPECT_NE(later.answer().find("another data directory"), std::string::npos);
+  EXPECT_NE(later.answer().find("a different data directory"), std::string::npos);
 }
 
 TEST_F(StrangerTest, RefusesAControllerOfRelease01) {
@@ -199,7 +199,7 @@ TEST_F(StrangerTest, OnlyMembersOfTheClusterAreLetIn) {
   bad.instance.hi++;
   FakePeer emptied(&cluster_, &node_);
   emptied.hello(bad);
-  EXPECT_NE(emptied.answer().find("another data directory"), std::string::npos);
+  EXPECT_NE(emptied.answer().find("a different data directory"), std::string::npos);
 }
 
 TEST_F(StrangerTest, NothingIsHeardBeforeHello) {

@@ -157,7 +157,7 @@ TEST(StateCodec, AReleaseOlderThanTheClustersVersionRefusesIt) {
   EXPECT_EQ(apply(own_version()), next) << "it never falls";
   const auto refused = loaded(saved(state));
   EXPECT_TRUE(absl::IsFailedPrecondition(refused.status())) << refused.status();
-  EXPECT_NE(refused.status().message().find("start release " + version_text(next)),
+  EXPECT_NE(refused.status().message().find("upgrade it to release " + version_text(next)),
             std::string::npos)
       << refused.status();
 }

@@ -42,7 +42,7 @@ class Reads : public ::testing::Test {
     const std::string encoded = encode_answer(answer);
     EXPECT_LE(encoded.size(), net::kMaxFrame);
     // An answer that is too large is encoded as an error, which fits.
-    EXPECT_EQ(encoded.find("more than a frame holds"), std::string::npos);
+    EXPECT_EQ(encoded.find("the reply is too large"), std::string::npos);
     EXPECT_EQ(status, 0) << answer.message;
     return answer;
   }

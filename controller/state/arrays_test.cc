@@ -212,7 +212,7 @@ TEST(Administrators, WhatTheyHoldOrSuspendTheOwnerCannotLetGo) {
   EXPECT_EQ(c.control(root(), JobAction::kSuspend, {runs}), "ok: job 1 RUNNING to-suspend @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kResume, {runs}), "PERM: ");
   EXPECT_EQ(c.message(),
-            "job 1 was suspended by an administrator: only an administrator can reverse that");
+            "job 1 was suspended by an administrator, so only an administrator can undo that");
   EXPECT_EQ(c.control(root(), JobAction::kResume, {runs}), "ok: job 1 RUNNING @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kSuspend, {runs}), "ok: job 1 RUNNING to-suspend @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kResume, {runs}), "ok: job 1 RUNNING @n1");
@@ -223,7 +223,7 @@ TEST(Administrators, OnlyTheyRaiseAPriorityAboveZero) {
   JobSpec first = a_job();
   first.priority = 1;
   EXPECT_EQ(c.says(alice(), first), "PERM: ");
-  EXPECT_EQ(c.message(), "a priority of 1 is for administrators: leave it out, or give 0 or less");
+  EXPECT_EQ(c.message(), "only an administrator can set priority 1; use a priority of 0 or lower");
   first.priority = -5;
   EXPECT_EQ(c.says(alice(), first), "ok: job 1 PENDING");
   JobControl modify;
@@ -232,7 +232,7 @@ TEST(Administrators, OnlyTheyRaiseAPriorityAboveZero) {
   modify.modify_mask = 1;
   modify.modify.priority = 3;
   EXPECT_EQ(c.says(alice(), modify), "PERM: ");
-  EXPECT_EQ(c.message(), "a priority of 3 is for administrators: give job 1 0 or less");
+  EXPECT_EQ(c.message(), "a priority of 3 is for admins only; set job 1 to 0 or lower");
   EXPECT_EQ(c.says(root(), modify), "ok: job 1 PENDING");
   modify.modify.priority = 2;  // less than it has
   EXPECT_EQ(c.says(alice(), modify), "ok: job 1 PENDING");

@@ -332,7 +332,7 @@ TEST_F(Attempts, AJobCannotMoveToAQueueWithAShorterGracePeriod) {
   move.modify.queue = "brief";
   move.modify_mask = bit_of(JobChange::queue);
   EXPECT_EQ(c.run(alice(), move).message,
-            "queue 'brief' allows a grace period of at most 10 s, not 11 s");
+            "queue 'brief' allows a grace period of at most 10 s, but the job asks for 11 s");
 }
 
 TEST_F(Attempts, RefusesOptionsOutOfBounds) {
@@ -413,7 +413,7 @@ TEST_F(Attempts, AHungJobRestartsUntilTenStartsBringNoCheckpoint) {
   EXPECT_EQ(c.shows(id), "TIMEOUT");
   EXPECT_EQ(c.job(id).why, Why::kHung);
   EXPECT_EQ(c.job(id).reason,
-            "no progress for 60 s; not requeued: it was started 10 times already");
+            "no progress for 60 s; not requeued: it has already been started 10 times");
   EXPECT_EQ(attempts_of(c.job(id)).size(), kMaxEarlierAttempts + 1);
 }
 
@@ -433,7 +433,7 @@ TEST_F(Attempts, DrainsAHostAfterThreeOutagesButNotTheWholeCluster) {
   EXPECT_EQ(c.host("n1").state, HostState::kDrained);
   EXPECT_EQ(
       c.host("n1").drain_reason,
-      "lost 3 times in 24 hours, which ended job 2 attempt 1, job 4 attempt 1, job 6 attempt 1");
+      "lost 3 times in 24 hours, interrupting job 2 attempt 1, job 4 attempt 1, job 6 attempt 1");
   EXPECT_FALSE(c.host("n2").drained);
   c.run(root(), HostControl{HostAction::kResume, "n1", ""});
   EXPECT_TRUE(c.host("n1").losses.empty());

@@ -356,7 +356,7 @@ TEST(Queues, AdministratorsChangeThem) {
   spec.time_limit_s = 101;
   EXPECT_EQ(c.says(alice(), spec), "INVALID: ");
   EXPECT_EQ(c.message(),
-            "queue 'night' allows 100 s, and the job asks for 101 s: ask for less time, or use "
+            "queue 'night' allows 100 s, but the job asks for 101 s; ask for less time, or use "
             "another queue");
   EXPECT_EQ(c.says(root(), QueueControl{QueueAction::kRemove, night}), "BUSY: ");
   EXPECT_EQ(c.says(root(), QueueControl{QueueAction::kClose, night}), "ok: queue night closed");
@@ -464,8 +464,8 @@ TEST(Queues, AUsersWaitingJobsAreLimited) {
   EXPECT_EQ(c.run(alice(), array).status, 0);
   EXPECT_EQ(c.says(alice(), a_job()), "BUSY: ");
   EXPECT_EQ(c.message(),
-            "user alice has 3 waiting jobs in queue 'default', which takes at most 3 of a user: "
-            "wait until some have started, or use another queue");
+            "user alice has 3 waiting jobs in queue 'default', where the limit is 3 per user; wait "
+            "for some of them to start, or use another queue");
   EXPECT_EQ(c.run(bob(), a_job()).status, 0);
   c.control(alice(), JobAction::kKill, {2});
   EXPECT_EQ(c.run(alice(), a_job()).status, 0);

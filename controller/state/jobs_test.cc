@@ -83,28 +83,28 @@ TEST(Submit, RefusalsSayWhatToDo) {
   Cluster c;
   JobSpec none = a_job({});
   EXPECT_EQ(c.says(alice(), none), "INVALID: ");
-  EXPECT_EQ(c.message(), "there is nothing to run: give a script or a command");
+  EXPECT_EQ(c.message(), "there is nothing to run; pass a script or a command");
   JobSpec no_body;
   EXPECT_EQ(c.says(alice(), no_body), "INVALID: ");
   JobSpec no_cpu = a_job();
   no_cpu.cpus = 0;
   EXPECT_EQ(c.says(alice(), no_cpu), "INVALID: ");
-  EXPECT_EQ(c.message(), "a job needs at least one CPU: ask for cpus >= 1");
+  EXPECT_EQ(c.message(), "the job requests no CPUs; it needs at least one");
   JobSpec queue = a_job();
   queue.queue = "night";
   EXPECT_EQ(c.says(alice(), queue), "NOENT: ");
-  EXPECT_EQ(c.message(), "there is no queue 'night': list the queues and name one of them");
+  EXPECT_EQ(c.message(), "there is no queue 'night'; run 'xce queues' for the queue names");
   JobSpec twice = a_job();
   twice.array = {3, 1, 3};
   EXPECT_EQ(c.says(alice(), twice), "INVALID: ");
-  EXPECT_EQ(c.message(), "array index 3 appears twice: give each index once");
+  EXPECT_EQ(c.message(), "array index 3 appears twice; list each index once");
   JobSpec huge = a_job();
   for (uint32_t i = 0; i <= 100000; ++i) huge.array.push_back(i);
   EXPECT_EQ(c.says(alice(), huge), "INVALID: ");
   JobSpec after = a_job();
   after.dependencies = {{DependencyKind::kAfterOk, 1}};
   EXPECT_EQ(c.says(alice(), after), "INVALID: ");
-  EXPECT_EQ(c.message(), "the dependency afterok:1 names a job that never existed: check the id");
+  EXPECT_EQ(c.message(), "the dependency afterok:1 refers to a job number that was never issued");
   JobSpec text = a_job();
   text.comment = std::string(5000, 'x');
   EXPECT_EQ(c.says(alice(), text), "INVALID: ");
@@ -140,14 +140,14 @@ TEST(Submit, KeyMakesItOneSubmission) {
   EXPECT_EQ(again.job, 1u);
   EXPECT_EQ(again.count, 1u);
   EXPECT_TRUE(again.existing);
-  EXPECT_EQ(again.message, "this submission was made before, with the same key: it is job 1");
+  EXPECT_EQ(again.message, "this job was already submitted with the same key; that job is 1");
   spec.body_hash = 8;
   Result other = c.run(alice(), spec);
   EXPECT_EQ(words(other.status), "DUP");
   EXPECT_FALSE(other.existing);
   EXPECT_EQ(other.message,
-            "the submit key 'nightly' belongs to job 1, which is another submission: choose "
-            "another key, or none");
+            "the submit key 'nightly' belongs to job 1, which is a different submission; use "
+            "another key or none");
   EXPECT_EQ(c.says(bob(), spec), "ok: job 2 PENDING");  // keys are each user's own
   // A replay is recognised also when it would be refused today.
   c.run(root(), QueueControl{QueueAction::kClose, c.state.queues().at("default")});
@@ -233,7 +233,7 @@ TEST(Departure, ControlOfOneThatLeft) {
   EXPECT_EQ(c.message(), "job 1 ended long ago");
   EXPECT_EQ(c.control(alice(), JobAction::kRequeue, {1}), "NOENT: ");
   EXPECT_EQ(c.message(),
-            "job 1 ended long ago and is in history: 'xce history 1' shows it; resubmit it");
+            "job 1 ended long ago and has been archived (see 'xce history 1'); resubmit it");
 }
 
 TEST(Submit, KeyOfAnArrayLivesUntilItsLastTaskIsGone) {
@@ -265,7 +265,7 @@ TEST(Control, OnlyOnesOwnJobsUnlessAdministrator) {
   EXPECT_EQ(c.job(1).reason, "held by root");
   EXPECT_EQ(c.control(alice(), JobAction::kRelease, {1}), "PERM: ");
   EXPECT_EQ(c.message(),
-            "job 1 was held by an administrator: only an administrator can reverse that");
+            "job 1 was held by an administrator, so only an administrator can undo that");
   EXPECT_EQ(c.control(root(), JobAction::kRelease, {1}), "ok: job 1 PENDING");
   EXPECT_EQ(c.control(alice(), JobAction::kKill, {1}), "ok: job 1 KILLED");
   EXPECT_EQ(c.job(1).reason, "killed by alice before it started");
@@ -340,7 +340,7 @@ TEST(Control, ModifyIsAllOrNothing) {
   modify.modify.queue = "night";
   EXPECT_EQ(c.says(alice(), modify), "INVALID: ");
   EXPECT_EQ(c.message(),
-            "queue 'night' allows 100 s and job 1 would ask for 200 s: ask for less time");
+            "queue 'night' allows 100 s at most, but job 1 asks for 200 s; use less time");
   EXPECT_EQ(c.job(1).spec.priority, 0);
   modify.modify.time_limit_s = 50;
   EXPECT_EQ(c.says(alice(), modify), "ok: job 1 PENDING");

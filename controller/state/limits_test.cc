@@ -57,7 +57,7 @@ TEST(LimitsTest, ARefusalSaysWhichLimitAndWhoCanRaiseIt) {
   EXPECT_EQ(c.run(alice(), a_job()).status, 0);
   EXPECT_EQ(c.says(alice(), a_job()), "BUSY: ");
   EXPECT_EQ(c.message(),
-            "user alice has 2 jobs that wait or run, and 1 more would be over the limit of 2: wait "
+            "user alice has 2 queued or running jobs, so 1 more would be over the limit of 2: wait "
             "until some have ended, use one array instead of many jobs, or ask an administrator to "
             "raise it with 'xce limits set --user alice jobs=4'");
   EXPECT_EQ(c.run(bob(), a_job()).status, 0) << "his own share";
@@ -71,7 +71,8 @@ TEST(LimitsTest, AnAdministratorIsBoundByWhatHoldsForAllAlone) {
   c.run(root(), limit("*", kJobs, 3));
   for (int i = 0; i < 3; ++i) EXPECT_EQ(c.run(root(), a_job()).status, 0);
   EXPECT_EQ(c.says(root(), a_job()), "BUSY: ");
-  EXPECT_TRUE(absl::StartsWith(c.message(), "all users together have 3 jobs")) << c.message();
+  EXPECT_TRUE(absl::StartsWith(c.message(), "all users together have 3 queued or running jobs"))
+      << c.message();
   EXPECT_TRUE(absl::StrContains(c.message(), "'xce limits set --all jobs=6'")) << c.message();
 }
 

@@ -65,23 +65,23 @@ TEST_F(Reservations, RefuseWhatMakesNoSenseAndSayWhy) {
     return words(result.status) + ": " + result.message;
   };
   EXPECT_THAT(refused(make("a b", {"n1"}, 0, 2'000'000, {"bob"})),
-              testing::HasSubstr("INVALID: a reservation's name has"));
+              testing::HasSubstr("INVALID: invalid reservation name"));
   EXPECT_THAT(refused(make("r", {"n1"}, 0, 999'999, {"bob"})), testing::HasSubstr("in the future"));
   EXPECT_THAT(refused(make("r", {"n1"}, 3'000'000, 2'000'000, {"bob"})),
               testing::HasSubstr("must end in the future"));
   EXPECT_THAT(refused(make("r", {"n1"}, 0, 2'000'000, {})),
-              testing::HasSubstr("must name the users or queues"));
-  EXPECT_THAT(refused(make("r", {}, 0, 2'000'000, {"bob"})), testing::HasSubstr("keeps 1 to"));
+              testing::HasSubstr("must list the users or queues"));
+  EXPECT_THAT(refused(make("r", {}, 0, 2'000'000, {"bob"})), testing::HasSubstr("needs 1 to"));
   EXPECT_THAT(refused(make("r", {"n9"}, 0, 2'000'000, {"bob"})),
               testing::HasSubstr("NOENT: there is no host 'n9'"));
   EXPECT_THAT(refused(make("r", {"n1"}, 0, 2'000'000, {"bob"}, 5)),
-              testing::HasSubstr("has 4 cpus, not 5"));
+              testing::HasSubstr("has 4 CPUs; you cannot reserve 5"));
   ReservationControl queue = make("r", {"n1"}, 0, 2'000'000, {});
   queue.reservation.queues = {"lab"};
   EXPECT_THAT(refused(queue), testing::HasSubstr("there is no queue 'lab'"));
   c.run(root(), make("r", {"n1"}, 1'500'000, 2'000'000, {"bob"}));
   EXPECT_THAT(refused(make("s", {"n1", "n2"}, 0, 1'500'001, {"bob"})),
-              testing::HasSubstr("BUSY: reservation 'r' keeps some of these hosts"));
+              testing::HasSubstr("BUSY: reservation 'r' holds some of these hosts"));
   EXPECT_EQ(c.run(root(), make("s", {"n1", "n2"}, 0, 1'500'000, {"bob"})).status, 0);
 }
 

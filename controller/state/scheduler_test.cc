@@ -14,7 +14,7 @@ TEST(Scheduler, TheNewestTakesOverAndTheOldIsStale) {
   EXPECT_EQ(c.join_scheduler("s2", 2), "ok epoch 2: scheduler s2 2");
   EXPECT_EQ(c.dispatch_at(1, c.plan(1, {"n1"})), "STALE: ");
   EXPECT_EQ(c.message(),
-            "epoch 1 is over: the active scheduler is 's2' of epoch 2; join to take over");
+            "epoch 1 is stale; the active scheduler is 's2' (epoch 2); join to take over");
   EXPECT_EQ(c.dispatch_at(2, c.plan(1, {"n1"})), "ok: host n1 UP 1/4, job 1 STARTING @n1");
   EXPECT_EQ(c.says(alice(), Dispatches{2, {}}), "PERM: ");
 }

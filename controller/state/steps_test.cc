@@ -71,7 +71,8 @@ TEST(Steps, ContainersAreRefusedWhileAHostWouldIgnoreThem) {
   old.host.version = "0.3.0";
   ASSERT_EQ(c.run(a_daemon(Role::kWorker, "n2"), old).status, 0);
   const JobSpec spec = c.with([](JobOptions& options) { options.container_image = "/a.sif"; });
-  EXPECT_EQ(c.run(alice(), spec).message, "containers need release 0.4 on every host, and n2 has 0.3.0");
+  EXPECT_EQ(c.run(alice(), spec).message,
+            "containers need release 0.4 on every host, but n2 runs 0.3.0");
 }
 
 TEST(Steps, AWorkerMaySubmitOnlyAnSshStepOnItsOwnHost) {
@@ -172,16 +173,16 @@ TEST(Steps, AreRefusedWithAReason) {
   EXPECT_EQ(c.message(),
             "job 1 belongs to alice: only its owner or an administrator may run a command in it");
   EXPECT_EQ(c.says(alice(), a_step(9)), "NOENT: ");
-  EXPECT_EQ(c.message(), "there is no job 9: a command runs in a job that runs");
+  EXPECT_EQ(c.message(), "there is no job 9; commands run only in running jobs");
   EXPECT_EQ(c.says(alice(), a_step(1, {"n3"})), "INVALID: ");
-  EXPECT_EQ(c.message(), "job 1 does not run on host 'n3': it has n1, n2");
+  EXPECT_EQ(c.message(), "job 1 does not run on host 'n3', but on n1, n2");
   EXPECT_EQ(c.says(alice(), a_step(1, {}, {})), "INVALID: ");
   c.run(alice(), a_job());
   EXPECT_EQ(c.says(alice(), a_step(2)), "INVALID: ");
   EXPECT_EQ(c.message(), "job 2 is PENDING: a command can run in it only while it is RUNNING");
   c.run(alice(), a_step(1));
   EXPECT_EQ(c.says(alice(), a_step(3)), "INVALID: ");
-  EXPECT_EQ(c.message(), "job 3 is itself a command inside job 1: name that one");
+  EXPECT_EQ(c.message(), "job 3 is itself a step of job 1; use that job instead");
   EXPECT_EQ(c.control(alice(), JobAction::kRequeue, {3}), "INVALID: ");
   c.run(controller(), HostLost{"n2"});
   EXPECT_EQ(c.says(alice(), a_step(1, {"*"})), "BUSY: ");

@@ -145,7 +145,7 @@ class Release01Test(unittest.TestCase):
         for node in MEMBERS:
             self.start(node, "--snapshot-trailing", "0")
         self.cluster.make_primary(1)
-        wait_until(lambda: "another data directory" in self.cluster.log("c1"), "the refusal")
+        wait_until(lambda: "a different data directory" in self.cluster.log("c1"), "the refusal")
         self.cluster.xce("cluster", "replace", "2")
         self.cluster.kill("c1")  # so the new controller must accept the one that 0.1 added
         self.cluster.make_primary(2)

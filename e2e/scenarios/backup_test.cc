@@ -207,7 +207,7 @@ TEST_F(Backup, ADamagedOneIsRefused) {
     EXPECT_EQ(finished.code, 1);
     EXPECT_TRUE(absl::StrContains(finished.err, words)) << finished.err;
   };
-  refused(good.substr(0, good.size() / 2), "cut short");
+  refused(good.substr(0, good.size() / 2), "truncated");
   std::string bad = good;
   bad[good.size() / 2] = static_cast<char>(bad[good.size() / 2] ^ 4);
   refused(bad, "damaged");

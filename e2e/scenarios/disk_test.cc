@@ -136,7 +136,7 @@ TEST_F(Disk, TwoOfThreeAreFullAndTheClusterGoesOnOnceTheyHaveRoom) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Errors, DiskError,
-                         ::testing::Values(WriteError{ENOSPC, "Free space"},
+                         ::testing::Values(WriteError{ENOSPC, "Free up space"},
                                            WriteError{EIO, "replace the disk"},
                                            WriteError{EROFS, "remount"}),
                          [](const auto& info) { return absl::StrCat("errno", info.param.error); });
@@ -312,7 +312,8 @@ TEST_F(Disk, ThatBelongsToSomebodyElseIsRefusedInWords) {
     const std::string words = said(node, &from);
     EXPECT_EQ(code, 1) << words;
     EXPECT_NE(words.find(path), std::string::npos) << words;
-    EXPECT_NE(words.find("Give the user that runs the controller access"), std::string::npos)
+    EXPECT_NE(words.find("the user who runs the controller can access this path"),
+              std::string::npos)
         << words;
     ASSERT_EQ(chmod(path.c_str(), 0600), 0);
     if (root) {
@@ -360,7 +361,7 @@ TEST_F(Disk, ThatIsSmallFillsUp) {
       milliseconds(10000)))
       << words;
   EXPECT_NE(words.find("/log/"), std::string::npos) << words;
-  EXPECT_NE(words.find("Free space"), std::string::npos) << words;
+  EXPECT_NE(words.find("Free up space"), std::string::npos) << words;
   submit(5);
   expect_acknowledged();
 }

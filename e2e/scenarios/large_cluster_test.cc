@@ -144,7 +144,7 @@ TEST_F(LargeCluster, AWorkerDoesNotFollowARevokedControllerOverASpareConnection)
   const int successor = (primary_ + 1) % 3, other = (primary_ + 2) % 3;
   const auto rejects = [this](int node) {
     return worker_logs(absl::StrCat("no connection to ", cluster_->address(node),
-                                    ": its certificate is not accepted: it was revoked"));
+                                    ": the peer's certificate is not accepted: it was revoked"));
   };
   for (const int node : {successor, other})
     ASSERT_TRUE(net::pki_revoke(worker_pki(), {Role::kController, absl::StrCat(node + 1)}).ok());

@@ -169,14 +169,14 @@ TEST_F(Membership, ADiskDiesAndTheControllerIsReplacedUnderLoad) {
   cluster_->lose_disk(lost);
   const Finished early = xce({"cluster", "replace", id});
   EXPECT_EQ(early.code, 1);
-  EXPECT_TRUE(absl::StrContains(early.err, "start it there first")) << early.err;
+  EXPECT_TRUE(absl::StrContains(early.err, "start the controller there")) << early.err;
   ASSERT_TRUE(cluster_->start_controller(lost).ok());
   // Without being asked nobody takes it back.
   EXPECT_TRUE(wait_until(
       [&] {
         return absl::StrContains(
             read_file(absl::StrCat(cluster_->dir(), "/logs/controller", primary + 1, ".log")),
-            "has come back with another data directory");
+            "has restarted with a different data directory");
       },
       kLimit));
   const Finished replaced = with_primary_killed({"cluster", "replace", id}, milliseconds(25));
@@ -203,9 +203,10 @@ TEST_F(Membership, WhatCannotBeIsRefusedWithWords) {
   const std::string other = absl::StrCat("127.0.0.1:", free_port());
   refused({"cluster", "add", "4"}, 2, "ID=HOST:PORT");
   refused({"cluster", "add", "x=" + other}, 2, "ID=HOST:PORT");
-  refused({"cluster", "add", "2=" + other}, 1, "give the new one another id");
-  refused({"cluster", "add", "4=" + cluster_->address(1)}, 1, "is the address of controller 2");
-  refused({"cluster", "add", "4=" + other}, 1, "start it there first");
+  refused({"cluster", "add", "2=" + other}, 1, "use another ID for the new controller");
+  refused({"cluster", "add", "4=" + cluster_->address(1)}, 1,
+          "is already the address of controller 2");
+  refused({"cluster", "add", "4=" + other}, 1, "start the controller there");
   refused({"cluster", "remove", "7"}, 3, "no controller 7");
   refused({"cluster", "replace", "7=" + other}, 3, "no controller 7");
   // One of another cluster. (It ends with the test: it would take ours with it.)
@@ -217,7 +218,8 @@ TEST_F(Membership, WhatCannotBeIsRefusedWithWords) {
   ASSERT_TRUE(foreign.ok()) << foreign.status();
   // It is controller 1 there; asked for as such nothing fits.
   refused({"cluster", "add", "4=" + (*foreign)->address(0)}, 1, "node 1 answers");
-  refused({"cluster", "remove", "1", "--masters", (*foreign)->masters()}, 1, "is the last one");
+  refused({"cluster", "remove", "1", "--masters", (*foreign)->masters()}, 1,
+          "is the last controller");
   // Two of three must stay within reach.
   const int primary = cluster_->wait_primary(-1, kLimit);
   ASSERT_GE(primary, 0);

@@ -68,7 +68,7 @@ TEST_P(RollingRestart, OfEveryDaemonUnderLoad) {
     const size_t from = cluster_->log(name).size();
     ASSERT_NO_FATAL_FAILURE(restart(
         &cluster_->scheduler(i), [&] { return cluster_->start_scheduler(i); }, name));
-    EXPECT_TRUE(says(name, from, "state taken"));
+    EXPECT_TRUE(says(name, from, "loaded the cluster state"));
     EXPECT_TRUE(progress(8));
   }
   for (int i = 0; i < 2; ++i) {

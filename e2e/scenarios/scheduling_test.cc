@@ -110,8 +110,11 @@ TEST_F(Scheduling, AnotherOneTakesOverWhenTheActiveOneDiesOrStops) {
   start_whole(2);
   ASSERT_TRUE(wait_until([&] { return cluster_->active_scheduler() >= 0; }, milliseconds(10000)));
   // Both have joined, so that one stands by.
-  ASSERT_TRUE(wait_until([&] { return log_has(0, "state taken") && log_has(1, "state taken"); },
-                         milliseconds(10000)));
+  ASSERT_TRUE(wait_until(
+      [&] {
+        return log_has(0, "loaded the cluster state") && log_has(1, "loaded the cluster state");
+      },
+      milliseconds(10000)));
   const int64_t usual_ms = until_a_job_runs(client_.get(), work_);
   const int first = cluster_->active_scheduler();
   ASSERT_GE(first, 0);

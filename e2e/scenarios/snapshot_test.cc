@@ -81,8 +81,8 @@ TEST_F(Snapshot, ALargeOneIsLoadedWhileTheControllersVote) {
   }
   ASSERT_TRUE(wait_until(
       [&] {
-        return said(0).find("is on disk") != std::string::npos &&
-               said(1).find("is on disk") != std::string::npos;
+        return said(0).find("wrote the snapshot") != std::string::npos &&
+               said(1).find("wrote the snapshot") != std::string::npos;
       },
       milliseconds(60000)));
   for (int node = 0; node < 3; ++node) cluster_->controller(node).kill9();
@@ -90,9 +90,10 @@ TEST_F(Snapshot, ALargeOneIsLoadedWhileTheControllersVote) {
   EXPECT_GE(client.jobs().size(), 550u);
   submit_jobs(&client, 5);
   for (int node = 0; node < 2; ++node) {
-    ASSERT_TRUE(wait_until([&] { return said(node).find("state is loaded") != std::string::npos; },
-                           milliseconds(20000)));
-    EXPECT_LT(said(node).rfind("ready on"), said(node).find("state is loaded"));
+    ASSERT_TRUE(wait_until(
+        [&] { return said(node).find("finished loading the cluster state") != std::string::npos; },
+        milliseconds(20000)));
+    EXPECT_LT(said(node).rfind("ready on"), said(node).find("finished loading the cluster state"));
   }
   ASSERT_TRUE(cluster_->start_controller(2).ok());
   const std::string io = absl::StrCat("/proc/", cluster_->controller(2).pid(), "/io");

@@ -47,14 +47,14 @@ std::string refused(const client::DeadPort& port) {
 TEST_P(StartupLines, TellEachCandidateAndEachAttempt) {
   client::DeadPort one, two;
   client::Program daemon(GetParam().path, args("a=" + one.address() + ",b=" + two.address()));
-  ASSERT_TRUE(daemon.says("no controller serves yet (attempt 2)")) << daemon.said();
+  ASSERT_TRUE(daemon.says("no controller is available yet (attempt 2)")) << daemon.said();
   const std::string said = daemon.said();
   EXPECT_THAT(said, HasSubstr("controller candidate 1 of 2: " + one.address()));
   EXPECT_THAT(said, HasSubstr("controller candidate 2 of 2: " + two.address()));
   // (A later attempt may end before the pause after the last one is over: then none was tried.)
-  EXPECT_THAT(said, ContainsRegex("no controller serves yet \\(attempt 1\\): (" + refused(one) +
-                                  "; " + refused(two) + "|" + refused(two) + "; " + refused(one) +
-                                  "); waiting for a cluster"));
+  EXPECT_THAT(said, ContainsRegex("no controller is available yet \\(attempt 1\\): (" +
+                                  refused(one) + "; " + refused(two) + "|" + refused(two) + "; " +
+                                  refused(one) + "); waiting for a cluster"));
   daemon.signal(SIGTERM);
   EXPECT_EQ(daemon.wait(), 0);
 }
@@ -62,7 +62,7 @@ TEST_P(StartupLines, TellEachCandidateAndEachAttempt) {
 TEST_P(StartupLines, OneControllerIsTheListOfOne) {
   client::DeadPort one;
   client::Program daemon(GetParam().path, args(one.address()));
-  ASSERT_TRUE(daemon.says("no controller serves yet (attempt 1)")) << daemon.said();
+  ASSERT_TRUE(daemon.says("no controller is available yet (attempt 1)")) << daemon.said();
   EXPECT_THAT(daemon.said(), HasSubstr("controller candidate 1 of 1: " + one.address()));
   EXPECT_THAT(daemon.said(),
               ContainsRegex("\\(attempt 1\\): " + refused(one) + "; waiting for a cluster"));

@@ -77,11 +77,11 @@ TEST_F(Tls, AClientOfAForeignAuthorityOrWithoutTlsIsRefused) {
   eve.ca = cluster_->dir() + "/pki/ca.crt";
   done = xce(flags(eve), {"jobs"});
   EXPECT_EQ(done.code, 4) << done.err;  // they do not accept it
-  EXPECT_TRUE(logged("its certificate is not accepted"));
+  EXPECT_TRUE(logged("the peer's certificate is not accepted"));
   const auto begin = Clock::now();
   done = xce({"--masters", cluster_->masters()}, {"jobs"});
   EXPECT_EQ(done.code, 4) << done.err;
-  EXPECT_NE(done.err.find("asks for a certificate"), std::string::npos) << done.err;
+  EXPECT_NE(done.err.find("requires a certificate"), std::string::npos) << done.err;
   EXPECT_LT(Clock::now() - begin, milliseconds(5000)) << "at once, not after all attempts";
   EXPECT_TRUE(logged("does not use TLS, which"));
 }
@@ -116,7 +116,8 @@ TEST_F(Tls, AWorkerCannotBeAnotherHost) {
                           files.ca, "--tls-cert", files.cert, "--tls-key", files.key},
                          cluster_->dir() + "/logs/impostor.log")
                   .ok());
-  EXPECT_TRUE(logged("a certificate of worker host1 cannot be used as that of worker 'host2'"));
+  EXPECT_TRUE(
+      logged("the certificate of worker host1 cannot be used to connect as worker 'host2'"));
   EXPECT_FALSE(cluster_->wait_hosts(1, milliseconds(500)));
   impostor.terminate();
 }
@@ -161,10 +162,10 @@ TEST_F(Tls, ARevokedCertificateIsRefusedAndItsConnectionsEnd) {
   const Finished revoked =
       run("cli/xce", {"pki", "revoke", pki, "--role", "user", "--name", "eve"});
   ASSERT_EQ(revoked.code, 0) << revoked.err;
-  EXPECT_TRUE(logged("closed: its certificate was revoked"));
+  EXPECT_TRUE(logged("closed: the connection's certificate was revoked"));
   const Finished refused = xce(flags(eve), {"jobs"});
   EXPECT_EQ(refused.code, 4) << refused.err;
-  EXPECT_TRUE(logged("its certificate is not accepted: it was revoked"));
+  EXPECT_TRUE(logged("the peer's certificate is not accepted: it was revoked"));
   const Finished other = xce(flags(cluster_->user_certificate()), {"jobs"});
   EXPECT_EQ(other.code, 0) << other.err;
 }

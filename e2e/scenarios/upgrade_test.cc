@@ -138,8 +138,8 @@ TEST_F(Upgrade, NewRulesActOnceAllControllersKnowThem) {
   cluster_->set_program(old, kNow);
   cluster_->controller(old).terminate(milliseconds(15000));
   ASSERT_TRUE(cluster_->start_controller(old).ok());
-  EXPECT_TRUE(
-      wait_until([&] { return absl::StrContains(trouble(old), "start release " + next_); }, kLimit))
+  EXPECT_TRUE(wait_until(
+      [&] { return absl::StrContains(trouble(old), "upgrade it to release " + next_); }, kLimit))
       << trouble(old);
   EXPECT_EQ(refusal(), "");
   ASSERT_NO_FATAL_FAILURE(become(old, kNext));

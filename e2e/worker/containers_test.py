@@ -177,7 +177,7 @@ class ContainersTest(ClusterTest):
             ("--container-name=unknown", "there is no container named unknown"),
             (f"--container-image={SIF} --container-mounts=/no", "cannot mount /no: No such file"),
             (f"--container-image={SIF} --container-workdir=/no", "change to the directory /no"),
-            ("--container-mounts=/tmp", "need a container image or name"),
+            ("--container-mounts=/tmp", "require a container image or a container name"),
         ]:
             for command in ("srun", "xce run"):
                 with self.subTest(f"{command} {options}"):

@@ -36,7 +36,7 @@ TEST_F(DataDirTest, MakesWhatIsMissing) {
 TEST_F(DataDirTest, RefusesWhatOthersCanChangeOrReplace) {
   mkdir((dir_ + "/open").c_str(), 0700);
   chmod((dir_ + "/open").c_str(), 0777);
-  EXPECT_THAT(make_data_dir(dir_ + "/open/mine", 0700), HasSubstr("/open can be changed by every"));
+  EXPECT_THAT(make_data_dir(dir_ + "/open/mine", 0700), HasSubstr("/open is writable by every"));
   chmod((dir_ + "/open").c_str(), 01777);  // as /tmp: what is ours there stays ours
   EXPECT_EQ(make_data_dir(dir_ + "/open/mine", 0700), "");
 }

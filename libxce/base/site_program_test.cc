@@ -49,14 +49,14 @@ TEST_F(SiteProgram, ReportsTheExitCode) {
 TEST_F(SiteProgram, AFailureHasTheLastLine) {
   EXPECT_EQ(run("echo first; echo no disk; echo; exit 3").failure,
             path_ + " ended with 3: no disk");
-  EXPECT_EQ(run("kill -9 $$").failure, path_ + " was ended by signal 9");
+  EXPECT_EQ(run("kill -9 $$").failure, path_ + " was killed by signal 9");
   EXPECT_EQ(run_site_program("/nowhere", {}, milliseconds(60000)).failure,
             "/nowhere ended with 127: No such file or directory");
 }
 
 TEST_F(SiteProgram, OneThatHangsIsKilledWithWhatItStarted) {
   const ProgramEnd end = run("echo begins; sleep 1000 & sleep 1000", milliseconds(300));
-  EXPECT_EQ(end.failure, path_ + " had not ended after 0 s: begins");
+  EXPECT_EQ(end.failure, path_ + " timed out after 0 s: begins");
 }
 
 TEST_F(SiteProgram, ItIsOverWhenItsFirstProcessHasEnded) {

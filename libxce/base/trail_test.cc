@@ -17,10 +17,11 @@ TEST(Lines, OfTheSearchForTheControllers) {
   EXPECT_EQ(candidate_line(1, 3, "c2", 9990), "controller candidate 2 of 3: c2:9990");
   EXPECT_EQ(candidate_line(0, 1, "::1", 9990), "controller candidate 1 of 1: [::1]:9990");
   EXPECT_EQ(unreached_line(4, "a:1 ECONNREFUSED at 0 ms; a:1 ECONNREFUSED at 9 ms", true),
-            "no controller serves yet (attempt 4): a:1 ECONNREFUSED (2 times); waiting for a "
+            "no controller is available yet (attempt 4): a:1 ECONNREFUSED (2 times); waiting for a "
             "cluster");
-  EXPECT_EQ(unreached_line(1, "", false),
-            "no controller serves yet (attempt 1): none was tried in time");
+  EXPECT_EQ(
+      unreached_line(1, "", false),
+      "no controller is available yet (attempt 1): timed out before any controller was tried");
 }
 
 }  // namespace

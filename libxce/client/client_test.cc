@@ -395,7 +395,7 @@ TEST(Client, PrimaryOfAnOldTermIsNotBelieved) {
   ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(client.list(), -E_XCE_NOT_READY);
   EXPECT_EQ(stale.count(Which::JOB_LIST), 0u);
-  EXPECT_NE(std::strstr(error().trail, "old term"), nullptr) << error().trail;
+  EXPECT_NE(std::strstr(error().trail, "outdated primary"), nullptr) << error().trail;
 }
 
 struct HookProbe {

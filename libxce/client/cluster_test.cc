@@ -21,8 +21,8 @@ TEST(ParsePeers, RefusesWithTheEntryNamed) {
       {"a:1,,b:2", {"candidate 2", "empty"}},
       {"a:1,", {"candidate 2", "empty"}},
       {"a:1,b", {"candidate 2", "'b'", "port"}},
-      {"a:0", {"candidate 1", "'a:0'", "1..65535"}},
-      {"a:65536", {"'a:65536'", "1..65535"}},
+      {"a:0", {"candidate 1", "'a:0'", "1 to 65535"}},
+      {"a:65536", {"'a:65536'", "1 to 65535"}},
       {"a:-1", {"'a:-1'"}},
       {"a:9x", {"'a:9x'"}},
       {"a:", {"'a:'"}},
@@ -35,7 +35,7 @@ TEST(ParsePeers, RefusesWithTheEntryNamed) {
       {"a b:1", {"blank"}},
       {"a:1,b:2,a:1", {"candidate 3", "candidate 1", "repeats"}},
       {"x=a:1,x=b:2", {"candidate 2", "name"}},
-      {"a:1,b:2,c:3,d:4,e:5", {"candidate 5", "too many"}},
+      {"a:1,b:2,c:3,d:4,e:5", {"candidate 5", "exceeds the limit"}},
   };
   for (const Refusal& c : cases) {
     xce_cluster_config_t config;
@@ -107,7 +107,7 @@ TEST(ToClientConfig, RefusesNoneAndCutsTooMany) {
   EXPECT_EQ(xce_cluster_config_to_client_config(&list, &config), 0);
   xce_set_log_callback(nullptr, nullptr);
   EXPECT_EQ(config.nmasters, N_MAX_MASTERS);
-  EXPECT_EQ(warned, "only the first 4 of 5 candidates are used");
+  EXPECT_EQ(warned, "only the first 4 of 5 controller candidates are used");
 }
 
 TEST(ToClientConfig, CopiesInOrderAndLeavesTheRest) {

@@ -106,7 +106,7 @@ TEST(JsonCalls, RequestsAreCheckedWithoutACluster) {
   EXPECT_EQ(error().status, -EINVAL);
   EXPECT_NE(std::string(error().message).find("there is no 'comand'"), std::string::npos);
   EXPECT_TRUE(ask(nullptr, "joblst").is_null());
-  EXPECT_NE(std::string(error().message).find("no operation 'joblst'"), std::string::npos);
+  EXPECT_NE(std::string(error().message).find("unknown operation 'joblst'"), std::string::npos);
 }
 
 struct Told {

@@ -192,8 +192,8 @@ TEST(Reflect, WithoutControllersItSaysSoAndGoesOnOrGivesUp) {
   program.start();
   EXPECT_TRUE(eventually([&] { return program.failures_ == 2; }));
   EXPECT_EQ(program.last_failure_, -E_XCE_NOT_READY);
-  EXPECT_TRUE(log.has(XCE_LOG_WARN,
-                      "no controller serves yet (attempt 1): " + dead.address() + " ECONNREFUSED"));
+  EXPECT_TRUE(log.has(XCE_LOG_WARN, "no controller is available yet (attempt 1): " +
+                                        dead.address() + " ECONNREFUSED"));
   program.patient_ = false;
   EXPECT_EQ(program.wait(), -E_XCE_NOT_READY);
   EXPECT_EQ(program.in_step_, 0);
@@ -208,7 +208,8 @@ TEST(Reflect, ARefusalIsLoggedOnceAndTriedAgain) {
   Program program({master.port()});
   program.start();
   ASSERT_TRUE(eventually([&] { return program.failures_ == 3; }));
-  EXPECT_TRUE(log.has(XCE_LOG_ERROR, "the controllers refuse the join: says the mock"));
+  EXPECT_TRUE(log.has(XCE_LOG_ERROR,
+                      "the controllers refused the request to join the cluster: says the mock"));
   refuse = false;
   EXPECT_TRUE(eventually([&] { return program.in_step_ == 1; }));
 }

@@ -325,7 +325,7 @@ TEST(Request, RefusalsSayWhatToDo) {
   const std::pair<const char*, const char*> cases[] = {
       {"{", "not valid JSON"},
       {"[]", "must be a JSON object"},
-      {R"({"command": [[[[[[[[[[["x"]]]]]]]]]]]})", "more than 8 deep"},
+      {R"({"command": [[[[[[[[[[["x"]]]]]]]]]]]})", "more than 8 levels deep"},
       {"null", "must be a JSON object"},
       {"", "nothing to run"},
       {R"({"comand": ["x"], "command": ["y"]})",
@@ -334,11 +334,11 @@ TEST(Request, RefusalsSayWhatToDo) {
       {R"({"command": "x"})", "command must be a list"},
       {R"({"command": [""]})", "empty"},
       {R"({"command": ["x"], "script": "#!/bin/sh"})", "not both"},
-      {R"({"command": ["x"], "args": ["y"]})", "args is only for a script"},
+      {R"({"command": ["x"], "args": ["y"]})", "'args' can be used only with 'script'"},
       {R"({"script": "echo"})", "#!"},
       {R"({"command": ["x"], "array": "9-1"})", "neither an index nor a range"},
       {R"({"command": ["x"], "array": "0-200000"})", "more than 100000"},
-      {R"({"command": ["x"], "array": []})", "no indices"},
+      {R"({"command": ["x"], "array": []})", "at least one index"},
       {R"({"command": ["x"], "array": [-1]})", "array must be a whole number from 0 to 4294967295"},
       {R"({"command": ["x"], "cpus": 0})", "cpus must be a whole number from 1 to 4294967295"},
       {R"({"command": ["x"], "cpus": 1.5})", "cpus"},
@@ -359,11 +359,11 @@ TEST(Request, RefusalsSayWhatToDo) {
   for (const auto& [text, says] : cases)
     EXPECT_NE(refusal(text).find(says), std::string::npos) << text << ": " << refusal(text);
   EXPECT_NE(
-      refusal(R"({"script": "#!)" + std::string(1 << 20, 'x') + "\"}").find("at most 1048576"),
+      refusal(R"({"script": "#!)" + std::string(1 << 20, 'x') + "\"}").find("the limit is 1048576"),
       std::string::npos);
-  EXPECT_NE(refusal(std::string(1 << 20, '[')).find("more than 8 deep"), std::string::npos);
-  EXPECT_NE(refusal(std::string(17 << 20, ' ')).find("at most 16777216"), std::string::npos);
-  EXPECT_NE(refusal(R"({"name": ")" + std::string(2000, 'x') + "\"}").find("at most 1024"),
+  EXPECT_NE(refusal(std::string(1 << 20, '[')).find("more than 8 levels deep"), std::string::npos);
+  EXPECT_NE(refusal(std::string(17 << 20, ' ')).find("the limit is 16777216"), std::string::npos);
+  EXPECT_NE(refusal(R"({"name": ")" + std::string(2000, 'x') + "\"}").find("the limit is 1024"),
             std::string::npos);
 }
 

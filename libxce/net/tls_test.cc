@@ -246,7 +246,7 @@ TEST_F(TlsTest, FilesAreChecked) {
   files = good;
   files.cert = ca() + "/ca.crt";
   files.key = ca() + "/ca.key";
-  EXPECT_TRUE(mentions(TlsContext::load(files).status(), "names no role"));
+  EXPECT_TRUE(mentions(TlsContext::load(files).status(), "contains no role"));
   struct stat st;
   ASSERT_EQ(stat(good.key.c_str(), &st), 0);
   EXPECT_EQ(st.st_mode & 0777, 0600u);
@@ -343,7 +343,7 @@ TEST_F(TlsTest, ARevokedCertificateIsRefusedAndItsOpenConnectionIsOutdated) {
   };
   EXPECT_EQ(outdated(), nullptr);
   (*credentials)->set_time_s(time(nullptr) + int64_t{kCertDays + 1} * 86400);
-  EXPECT_STREQ(outdated(), "its certificate has expired");
+  EXPECT_STREQ(outdated(), "the connection's certificate has expired");
   (*credentials)->set_time_s(time(nullptr));
 
   issue(Role::kUser, "ann");  // renewed: both are revoked
@@ -352,7 +352,7 @@ TEST_F(TlsTest, ARevokedCertificateIsRefusedAndItsOpenConnectionIsOutdated) {
   EXPECT_EQ(*revoked, 2);
   const auto now = (*credentials)->current(&complaint);
   EXPECT_EQ(complaint, "");
-  EXPECT_STREQ(before.server.outdated(*now), "its certificate was revoked");
+  EXPECT_STREQ(before.server.outdated(*now), "the connection's certificate was revoked");
   Pair after(client, now);
   after.run();
   EXPECT_FALSE(after.server.established());
@@ -375,7 +375,7 @@ TEST_F(TlsTest, ARevocationListThatIsGoneForeignOrDamagedIsNotBelieved) {
   std::string complaint;
   std::filesystem::rename(ca() + "/ca.crl", ca() + "/away");
   EXPECT_TRUE((*credentials)->current(&complaint)->has_crl());
-  EXPECT_NE(complaint.find("is gone"), std::string::npos) << complaint;
+  EXPECT_NE(complaint.find("no longer exists"), std::string::npos) << complaint;
   ASSERT_TRUE(pki_init(dir_ + "/foreign").ok());
   ASSERT_TRUE(pki_issue(dir_ + "/foreign", who(Role::kUser, "ann")).ok());
   ASSERT_TRUE(pki_revoke(dir_ + "/foreign", who(Role::kUser, "ann")).ok());

@@ -56,10 +56,11 @@ TEST(Webhook, BadSecretFilesAreRefusedWithoutQuotingThem) {
       {"# nothing\n", "the file contains no secret"},
       {good + "hunter2", "line 2: expected 'whsec_BASE64' or 'WEBHOOK whsec_BASE64'"},
       {"whsec_!!!!", "line 1: expected 'whsec_BASE64' or 'WEBHOOK whsec_BASE64'"},
-      {secret('a', 23), "line 1: the secret must have 24 to 64 bytes"},
-      {secret('a', 65), "line 1: the secret must have 24 to 64 bytes"},
-      {"caht " + good, "line 1: the webhook is not a name or URL in --webhooks"},
-      {absl::StrCat(good, good, good, good, good), "line 5: a webhook can have at most 4 secrets"},
+      {secret('a', 23), "line 1: the secret must be 24 to 64 bytes long"},
+      {secret('a', 65), "line 1: the secret must be 24 to 64 bytes long"},
+      {"caht " + good, "line 1: the webhook is not listed in --webhooks"},
+      {absl::StrCat(good, good, good, good, good),
+       "line 5: too many secrets for one webhook: the limit is 4"},
   };
   for (const auto& [text, error] : cases)
     EXPECT_EQ(parse_webhook_secrets(text, {"chat=https://a.test"}).status().message(), error);

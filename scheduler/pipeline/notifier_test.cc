@@ -84,14 +84,15 @@ class NotifierTest : public ::testing::Test, public client::Link {
 
 TEST_F(NotifierTest, RetriesATemporaryFailureAndThenRecordsIt) {
   EXPECT_EQ(run(75), Ids(3, "<xce-7-1@xce>"));
-  EXPECT_EQ(job_.reason,
-            "its mail was not sent: " + options_.sendmail + " ended with 75 (3 attempts)");
+  EXPECT_EQ(job_.reason, "the notification email was not sent: " + options_.sendmail +
+                             " ended with 75 (3 attempts)");
 }
 
 TEST_F(NotifierTest, RecordsAPermanentFailureOnceWhenTheAnswerIsLost) {
   on_write_ = [this] { return writes_ == 0 ? -E_XCE_NOT_READY : 0; };
   EXPECT_EQ(run(67, /*writes=*/2), Ids{"<xce-7-1@xce>"});
-  EXPECT_EQ(job_.reason, "its mail was not sent: " + options_.sendmail + " ended with 67");
+  EXPECT_EQ(job_.reason,
+            "the notification email was not sent: " + options_.sendmail + " ended with 67");
 }
 
 TEST_F(NotifierTest, DeliversForAJobThatWasArchivedMeanwhile) {
@@ -116,7 +117,7 @@ TEST_F(NotifierTest, DeliversASecondEndThatItsAcknowledgementRemoved) {
 TEST_F(NotifierTest, RecordsThatTheUserIsOverTheHourlyLimit) {
   options_.most_an_hour = 0;
   EXPECT_EQ(run(0), Ids{});
-  EXPECT_EQ(job_.reason.rfind("no notification: the limit is 0", 0), 0U) << job_.reason;
+  EXPECT_EQ(job_.reason.rfind("no notification was sent: the limit is 0", 0), 0U) << job_.reason;
 }
 
 }  // namespace

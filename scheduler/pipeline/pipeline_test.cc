@@ -142,8 +142,8 @@ TEST_F(PipelineTest, NotReadyIsRetriedWithTheSameDecisionAndOrderIsKept) {
   const auto calls = port.calls();
   ASSERT_GE(calls.size(), 5u);
   for (int i = 0; i < 5; ++i) EXPECT_THAT(calls[i].jobs, ElementsAre(1));
-  EXPECT_TRUE(warned("extended retry 1"));
-  EXPECT_TRUE(warned("published by extended retry, at attempt 5"));
+  EXPECT_TRUE(warned("retry 1 of sending"));
+  EXPECT_TRUE(warned("sent successfully at attempt 5"));
 }
 
 TEST_F(PipelineTest, AFirstAttemptThatSucceedsWarnsOfNothing) {
@@ -365,7 +365,7 @@ TEST_F(PipelineTest, TakesOverFromOneThatStartsNothing) {
   EXPECT_EQ(settled([&] { return port.joins(); }), 1u);  // nothing waits: nothing is wrong
   port.submit(1);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 1; }));
-  EXPECT_TRUE(warned("making progress, taking over"));
+  EXPECT_TRUE(warned("taking over because the active scheduler is not making progress"));
 }
 
 TEST_F(PipelineTest, AsksForTheFateOfDependencies) {
@@ -406,8 +406,8 @@ TEST_F(PipelineTest, ADependencyOnAnArrayAsksForAllItsTasks) {
   port.submit(40, 1, {{DependencyKind::kAfterOk, 20}});
   ASSERT_TRUE(
       until([&] { return port.reasons().count(30) == 1 && port.reasons().count(40) == 1; }));
-  EXPECT_EQ(port.reasons()[30], "waits for array 10 to succeed");
-  EXPECT_EQ(port.reasons()[40], "waits for array 20 to succeed");
+  EXPECT_EQ(port.reasons()[30], "waiting for array 10 to succeed");
+  EXPECT_EQ(port.reasons()[40], "waiting for array 20 to succeed");
   port.end(12);
   port.end(22);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 1; }));

@@ -27,7 +27,7 @@ TEST(AfterCorr, EachTaskWaitsForTheOneAtItsPlace) {
   EXPECT_THAT(s.round(), IsEmpty());
   EXPECT_EQ(s.reason(4), "dependency can never be met: job 1 failed");
   EXPECT_EQ(s.why(4), Why::kNeverDependency);
-  EXPECT_EQ(s.reason(6), "waits for job 3 to succeed");
+  EXPECT_EQ(s.reason(6), "waiting for job 3 to succeed");
   s.end(3);
   EXPECT_THAT(s.round(), ElementsAre(6));
 }
@@ -96,7 +96,7 @@ TEST(AnyDependency, OneIsEnoughAndAllMustBeHopeless) {
   s.round();
   s.end(1, JobState::kFailed);
   EXPECT_THAT(s.round(), ElementsAre(4));
-  EXPECT_EQ(s.reason(3), "waits for job 2 to succeed");
+  EXPECT_EQ(s.reason(3), "waiting for job 2 to succeed");
   s.end(2, JobState::kFailed);
   EXPECT_EQ(s.why(3), Why::kNeverDependency);
 }

@@ -61,7 +61,7 @@ TEST_F(Preempt, TheNewestOfTheLowestGivesWayOnce) {
   add(4, "high");
   s.tell(4);
   EXPECT_THAT(evicted(), ElementsAre(2));
-  EXPECT_EQ(words, "makes room for job 4 of queue 'high' and waits again");
+  EXPECT_EQ(words, "preempted to make room for job 4 of queue 'high'");
   EXPECT_THAT(evicted(), IsEmpty());  // it is on its way
   requeued(2);
   EXPECT_THAT(s.round(), ElementsAre(4));

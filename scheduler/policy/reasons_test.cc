@@ -16,7 +16,7 @@ TEST(Reasons, NoHost) {
   Story s;
   s.job(1);
   s.tell();
-  EXPECT_EQ(s.reason(1), "no host has joined, or all hosts are gone");
+  EXPECT_EQ(s.reason(1), "no host has joined the cluster, or all hosts were lost");
   s.host_state("h1", 4, HostState::kDrained);
   EXPECT_EQ(s.reason(1), "no host is accepting jobs: 1 host drained");
 }
@@ -58,8 +58,7 @@ TEST(Reasons, BusyAndInLine) {
   s.tell();
   s.round();
   EXPECT_EQ(s.reason(2), "waiting for 4 free cpus: the largest free host has 2");
-  EXPECT_EQ(s.reason(3),
-            "free hosts are reserved for job 2, which is ahead of it in the queue");
+  EXPECT_EQ(s.reason(3), "free hosts are reserved for job 2, which is ahead in the queue");
 }
 
 TEST(Reasons, TheFirstInLineIsToldWhenItStartsAtTheLatest) {

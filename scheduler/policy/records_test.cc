@@ -70,8 +70,8 @@ TEST(Records, OthersWaitForTheArrayOrForOneOfItsTasks) {
   EXPECT_THAT(s.view.take_unasked(), ElementsAre(1));
   s.view.set_array_told(1);
   EXPECT_THAT(s.round(), ElementsAre(1, 2));
-  EXPECT_EQ(s.reason(4), "waits for array 1 to succeed");
-  EXPECT_EQ(s.reason(5), "waits for job 2 to succeed");
+  EXPECT_EQ(s.reason(4), "waiting for array 1 to succeed");
+  EXPECT_EQ(s.reason(5), "waiting for job 2 to succeed");
   s.end(1);
   s.end(2);
   EXPECT_THAT(s.round(), ElementsAre(3, 5));
@@ -113,7 +113,7 @@ TEST(Records, SingletonsOfOneArrayRunOneAfterTheOther) {
   s.array(1, 3).spec.dependencies = {{DependencyKind::kSingleton, 0}};
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1));
-  EXPECT_EQ(s.reason(2), "waits for job 1 of the same name and user to end");
+  EXPECT_EQ(s.reason(2), "waiting for job 1, which has the same name and user, to end");
   s.end(1);
   EXPECT_THAT(s.round(), ElementsAre(2));
   s.end(2);

@@ -108,7 +108,7 @@ TEST(Shapes, WhatCanNeverFitSaysSoAndHoldsUpNobody) {
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(3));
   EXPECT_EQ(s.why(1), Why::kNoHost);
-  EXPECT_THAT(s.reason(1), HasSubstr("its 17 tasks cannot be placed"));
+  EXPECT_THAT(s.reason(1), HasSubstr("the job's 17 tasks cannot be placed"));
   EXPECT_EQ(s.why(2), Why::kNoHost);
   EXPECT_EQ(s.why(4), Why::kResources);
 }
@@ -126,7 +126,7 @@ TEST(Shapes, ALargeJobIsPromisedItsStart) {
     s.job(4, 1).spec.time_limit_s = 50;
     s.tell();
     EXPECT_THAT(s.round(limits), ElementsAre(1, 4));
-    EXPECT_THAT(s.reason(2), HasSubstr("waiting for room for 16 tasks"));
+    EXPECT_THAT(s.reason(2), HasSubstr("waiting for resources for 16 tasks"));
     const auto starts = estimate_starts(gather_outlook(s.view, s.now_ms, {}), {});
     EXPECT_EQ(starts[0].job, 2u);
     s.end(1);
@@ -186,7 +186,7 @@ TEST(Where, FeaturesNamesAndTheQueuesHosts) {
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1, 2, 3, 4));
   EXPECT_EQ(s.host_of(1) + s.host_of(2) + s.host_of(3) + s.host_of(4), "n1n3n2n3");
-  EXPECT_EQ(s.reason(5), "no host matches its host names, features and queue");
+  EXPECT_EQ(s.reason(5), "no host matches the job's host list, features and queue");
   s.host("n3", 8, 1000, {}, {"arm"});
   EXPECT_THAT(s.round(), ElementsAre(5));  // judged anew
 }

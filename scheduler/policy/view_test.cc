@@ -141,15 +141,15 @@ struct DependencyCase {
 TEST(Dependencies, EveryKindAndFate) {
   const DependencyCase cases[] = {
       {DependencyKind::kAfter, JobState::kRunning, true, ""},
-      {DependencyKind::kAfter, JobState::kPending, false, "waits for job 1 to start"},
+      {DependencyKind::kAfter, JobState::kPending, false, "waiting for job 1 to start"},
       {DependencyKind::kAfterOk, JobState::kCompleted, true, ""},
-      {DependencyKind::kAfterOk, JobState::kRunning, false, "waits for job 1 to succeed"},
+      {DependencyKind::kAfterOk, JobState::kRunning, false, "waiting for job 1 to succeed"},
       {DependencyKind::kAfterOk, JobState::kFailed, false,
        "dependency can never be met: job 1 failed"},
       {DependencyKind::kAfterNotOk, JobState::kTimeout, true, ""},
       {DependencyKind::kAfterNotOk, JobState::kCompleted, false,
        "dependency can never be met: job 1 completed"},
-      {DependencyKind::kAfterAny, JobState::kRunning, false, "waits for job 1 to end"},
+      {DependencyKind::kAfterAny, JobState::kRunning, false, "waiting for job 1 to end"},
       {DependencyKind::kAfterAny, JobState::kLost, true, ""},
   };
   for (const DependencyCase& c : cases) {
@@ -198,10 +198,10 @@ TEST(Dependencies, SingletonsRunOneAfterTheOther) {
   s.job(4).spec.name = "other";
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1, 4));
-  EXPECT_EQ(s.reason(3), "waits for job 1 of the same name and user to end");
+  EXPECT_EQ(s.reason(3), "waiting for job 1, which has the same name and user, to end");
   s.end(1);
   EXPECT_THAT(s.round(), ElementsAre(2));
-  EXPECT_EQ(s.reason(3), "waits for job 2 of the same name and user to end");
+  EXPECT_EQ(s.reason(3), "waiting for job 2, which has the same name and user, to end");
 }
 
 // Jobs 1 to 3 are an array; 4 waits for all of it, 5 for its second task only.
@@ -223,8 +223,8 @@ Story story_of_an_array(DependencyKind kind) {
 
 TEST(Dependencies, TheFirstIdOfAnArrayMeansAllOfIt) {
   Story s = story_of_an_array(DependencyKind::kAfterOk);
-  EXPECT_EQ(s.reason(4), "waits for array 1 to succeed");
-  EXPECT_EQ(s.reason(5), "waits for job 2 to succeed");
+  EXPECT_EQ(s.reason(4), "waiting for array 1 to succeed");
+  EXPECT_EQ(s.reason(5), "waiting for job 2 to succeed");
   s.end(1);
   EXPECT_THAT(s.round(), IsEmpty());
   s.end(2);
@@ -237,7 +237,7 @@ TEST(Dependencies, OneFailedTaskIsTheArraysFailure) {
   Story s = story_of_an_array(DependencyKind::kAfterOk);
   s.end(2, JobState::kFailed);
   s.end(1);
-  EXPECT_EQ(s.reason(4), "waits for array 1 to succeed");
+  EXPECT_EQ(s.reason(4), "waiting for array 1 to succeed");
   s.end(3);
   EXPECT_EQ(s.reason(4), "dependency can never be met: a task of array 1 failed");
 }
@@ -249,7 +249,7 @@ TEST(Dependencies, AnArrayHasStartedWhenAllItsTasksHave) {
     s.tell(id);
   }
   EXPECT_THAT(s.round(), ElementsAre(5));
-  EXPECT_EQ(s.reason(4), "waits for array 1 to start");
+  EXPECT_EQ(s.reason(4), "waiting for array 1 to start");
   s.end(3, JobState::kKilled);  // it never will
   EXPECT_THAT(s.round(), ElementsAre(4));
 }

@@ -52,14 +52,15 @@ TEST(Swf, ErrorsNameFileLineAndField) {
   const std::pair<const char*, const char*> cases[] = {
       {"", "t.swf: the trace contains no job"},
       {"; only a comment\n;\n;;;", "t.swf: the trace contains no job"},
-      {"; x\n1 2 3\n", "t.swf line 2: 3 fields where a job has 18"},
-      {"hello", "t.swf line 1: 1 field where"},
+      {"; x\n1 2 3\n", "t.swf line 2: 3 fields found, but a job line needs 18"},
+      {"hello", "t.swf line 1: 1 field found"},
       {"1 0 -1 abc 4 -1 -1 -1 -1 -1 1 -1 -1 -1 -1 -1 -1 -1",
        "t.swf line 1: field 4 (run time) is not a number: 'abc'"},
       {"1 0 -1 nan 4 -1 -1 -1 -1 -1 1 -1 -1 -1 -1 -1 -1 -1", "field 4 (run time) is not a number"},
       {"1 0 -1 1e300 4 -1 -1 -1 -1 -1 1 -1 -1 -1 -1 -1 -1 -1",
        "field 4 (run time) is out of range"},
-      {"1 -1 -1 10 4 -1 -1 -1 -1 -1 1 -1 -1 -1 -1 -1 -1 -1", "line 1: a job needs a submit time"},
+      {"1 -1 -1 10 4 -1 -1 -1 -1 -1 1 -1 -1 -1 -1 -1 -1 -1",
+       "line 1: the job's submit time is missing or negative"},
       {"1 0 -1 10 9999999999 -1 -1 -1 -1 -1 1 -1 -1 -1 -1 -1 -1 -1", "9999999999 processors"},
   };
   for (const auto& [text, words] : cases) {

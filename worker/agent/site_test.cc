@@ -62,7 +62,7 @@ TEST_F(SiteTest, APrologThatHangsIsEnded) {
   start_with("sleep 1000", "");
   daemon_->link.dispatch(17, 1, {"true"}, data_);
   ASSERT_TRUE(reaches(17, JobState::kPending));
-  EXPECT_NE(message(17).find("had not ended"), std::string::npos) << message(17);
+  EXPECT_NE(message(17).find("timed out"), std::string::npos) << message(17);
 }
 
 TEST_F(SiteTest, AJobThatIsKilledDuringItsPrologDoesNotStart) {

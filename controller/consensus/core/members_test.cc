@@ -94,7 +94,7 @@ TEST(Members, WhatWasDoneAndUndoneIsNotDoneTwice) {
 TEST(Members, IdsAndAddressesAreUnique) {
   const MemberView view = three();
   expect_refused(plan_change(view, request(MemberChange::kAdd, 3, "host9", 9990)),
-                 absl::StatusCode::kFailedPrecondition, "another id");
+                 absl::StatusCode::kFailedPrecondition, "another ID");
   expect_refused(plan_change(view, request(MemberChange::kAdd, 4, "host3", 9990)),
                  absl::StatusCode::kFailedPrecondition, "address of controller 3");
   expect_refused(plan_change(view, request(MemberChange::kAdd, 0, "host4", 9990)),
@@ -131,7 +131,7 @@ TEST(Members, RemovalsKeepAMajorityWithinReach) {
                  absl::StatusCode::kFailedPrecondition, "majority");
   view.members.all.resize(1);
   expect_refused(plan_change(view, request(MemberChange::kRemove, 1)),
-                 absl::StatusCode::kFailedPrecondition, "last one");
+                 absl::StatusCode::kFailedPrecondition, "last controller");
   EXPECT_EQ(plan_change(three(), again(request(MemberChange::kRemove, 8))).next, MemberPlan::kDone);
 }
 

@@ -101,7 +101,7 @@ TEST_F(LogStoreTest, AFullDiskIsSaidSoWithTheFileAndTheWayOut) {
   }
   EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
   EXPECT_NE(status.ToString().find(path_ + "/log/segment-"), std::string::npos) << status;
-  EXPECT_NE(status.ToString().find("Free space"), std::string::npos) << status;
+  EXPECT_NE(status.ToString().find("Free up space"), std::string::npos) << status;
   store->reset();
   fs_.limit_space(-1);
   store = open();
@@ -257,7 +257,7 @@ TEST_F(DataDirTest, RefusesInWords) {
     EXPECT_EQ((*dir)->cluster(), cluster_id_of("12345678"));
   }
   std::filesystem::rename(path_ + "/data/log", path_ + "/log-away");
-  expect_refused(open_dir().status(), "/log has been lost");
+  expect_refused(open_dir().status(), "/log is missing or empty");
   std::filesystem::remove_all(path_ + "/data/log");
   std::filesystem::rename(path_ + "/log-away", path_ + "/data/log");
   ASSERT_TRUE(open_dir().ok());
