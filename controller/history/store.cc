@@ -25,7 +25,8 @@ namespace xce::history {
 namespace {
 
 constexpr size_t kMaxSteps = 100000;   // of the jobs of one query
-constexpr size_t kMaxLookUps = 10000;  // per page: keeps a page within tens of milliseconds
+constexpr size_t kMaxJobsWithSteps = 10000;  // in one query
+constexpr size_t kMaxLookUps = 5000;  // per page: keeps a page within tens of milliseconds
 constexpr size_t kMaxBatchBytes = size_t{4} << 20;
 constexpr size_t kMaxKnownBodies = 4096;
 constexpr uint64_t kMaxDropBytes = uint64_t{64} << 20;  // with one write: as many as wait for it
@@ -438,7 +439,7 @@ absl::StatusOr<std::vector<JobId>> Store::steps_of(const Query& query) const {
   std::vector<JobId> ids;
   size_t look_ups = 0;
   for (const JobId job : query.filter.steps_of) {
-    if (look_ups++ == kMaxLookUps) break;
+    if (look_ups++ == kMaxJobsWithSteps) break;
     std::string user;
     if (const auto known = query.owners.find(job); known != query.owners.end()) {
       user = known->second;

@@ -264,13 +264,13 @@ TEST_F(StoreTest, APageOfOneUserJumpsOverOtherUsersJobs) {
   EXPECT_EQ(find(filter), "12287 1029 next 0");
 }
 
-TEST_F(StoreTest, APageEndsAfterTenThousandRowsWithoutAMatch) {
-  put(1, 10'050);
+TEST_F(StoreTest, APageEndsAfterFiveThousandRowsWithoutAMatch) {
+  put(1, 5'050);
   JobFilter filter;
-  filter.name = "job-10040";
-  EXPECT_EQ(find(filter), "next 10000");
-  filter.after_id = 10'000;
-  EXPECT_EQ(find(filter), "10040 next 0");
+  filter.name = "job-5040";
+  EXPECT_EQ(find(filter), "next 5000");
+  filter.after_id = 5'000;
+  EXPECT_EQ(find(filter), "5040 next 0");
 }
 
 TEST_F(StoreTest, ByIds) {

@@ -140,7 +140,7 @@ TEST(Scale, HistoryOpensAndAnswersAtOnceHoweverLongItIs) {
       open_ms, query.max_jobs, page_ms, since_ms(begin), static_cast<unsigned long long>(calls));
   EXPECT_LT(open_ms, 5000);
   EXPECT_LT(page_ms, 1000);
-  EXPECT_EQ(calls, (jobs - 1) / 10000 + 1);
+  EXPECT_EQ(calls, (jobs - 1) / 5000 + 1);
 }
 
 }  // namespace
