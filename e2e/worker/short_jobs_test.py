@@ -15,7 +15,7 @@ from machine import HOME, ClusterTest, wait_until
 TASKS = 200
 # Per job. The first two are for the cheapest job, because a busy machine makes others look long.
 SHEPHERD_CALLS = 80
-CALLS_BEFORE_EXEC = 110
+CALLS_BEFORE_EXEC = 45
 WORKER_CALLS = 120  # the daemon and its launcher
 WORKER_SYNCS = 3  # launch, start and end, if no two jobs share one
 SHEPHERD_SYNCS = 2
@@ -127,6 +127,8 @@ class ShortJobsTest(ClusterTest):
         tracer, output = self.trace()
         jobs = self.run_arrays("-- /bin/true")
         self.assertEqual([job["state"] for job in jobs.values()], ["COMPLETED"] * TASKS)
+        # Under strace, a shepherd often sees a job's end before its start.
+        self.assertLess(max(job["usage"]["wall_ms"] for job in jobs.values()), 3_600_000)
         daemon = threads(self.worker.pid) | {self.launcher}
         self.wait_until_idle()
         tracer.terminate()

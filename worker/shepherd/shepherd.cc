@@ -286,8 +286,7 @@ bool Shepherd::run() {
   if (pid_ == 0) return fail(start_->error(), start_->exit_code());
   while (!done() && !course_.stuck) {
     // A negative descriptor is passed over.
-    pollfd fds[3] = {
-        {signal_fd_.get(), POLLIN, 0}, {control_fd_, POLLIN, 0}, {start_->fd(), POLLIN, 0}};
+    pollfd fds[3] = {{signal_fd_.get(), POLLIN, 0}, {control_fd_, POLLIN, 0}, start_->events()};
     const int64_t deadline = next_deadline();
     const int64_t wait =
         deadline == kNever ? -1 : std::clamp<int64_t>(deadline - now_ms(), 0, 1000 * 1000);
@@ -319,10 +318,11 @@ void Shepherd::read_signals() {
 
 void Shepherd::look_at_start() {
   if (start_->fd() < 0) return;
-  switch (start_->look()) {
+  const JobStart::Step step = start_->look();
+  course_.opened = start_->opened();
+  switch (step) {
     case JobStart::Step::kOpening: return;
     case JobStart::Step::kAsks:
-      course_.opened = true;
       if (!spec_.pam_service.empty())
         if (const auto job = descendants(pid_); !job.empty()) under_session_ = job.front();
       if (!terminating_) keep_leases();  // if this pauses the process, it starts when it resumes
@@ -336,7 +336,8 @@ void Shepherd::look_at_start() {
 // The time that the job took to start shows how busy the host is, and so how long a brief job may
 // have to wait for a CPU.
 void Shepherd::record_start() {
-  const int64_t took_ms = now_ms() - start_ms_;
+  // A brief job can have ended before its start is seen.
+  const int64_t took_ms = (main_ended_ ? end_ms_ : now_ms()) - start_ms_;
   start_ms_ += took_ms;
   set_limit(spec_.job.spec.time_limit_s);
   publish_at_ = start_ms_ + std::min(kBriefMs + 4 * took_ms, kBriefUnderLoadMs);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <sstream>
 
 #include "worker/shepherd/shepherd_testutil.h"
 
@@ -38,6 +39,19 @@ TEST_F(ShepherdTest, RunsACommandFoundOnThePath) {
   EXPECT_EQ(exit.outcome, "FAILED");
   EXPECT_EQ(exit.exit_code, 7);
   EXPECT_EQ(exit.exit_signal, 0u);
+}
+
+TEST_F(ShepherdTest, AJobInheritsNoIgnoredOrBlockedSignals) {
+  spec_.args = {"grep", "-E", "^Sig(Ign|Blk)", "/proc/self/status"};
+  const auto before = signal(SIGUSR1, SIG_IGN);
+  run();
+  signal(SIGUSR1, before);
+  constexpr uint64_t kOfTheCLibrary = uint64_t{3} << 31;  // signals 32 and 33 cannot be set
+  uint64_t blocked = 1, ignored = 1;
+  std::string label;
+  std::istringstream(output("xce-17.out")) >> std::hex >> label >> blocked >> label >> ignored;
+  EXPECT_EQ(blocked, 0u);
+  EXPECT_EQ(ignored & ~kOfTheCLibrary, 0u);
 }
 
 TEST_F(ShepherdTest, XceStepStartsTheTasksOfAStep) {

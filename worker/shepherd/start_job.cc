@@ -33,6 +33,7 @@ namespace xce::worker {
 namespace {
 
 constexpr char kDefaultPath[] = "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin";
+constexpr char kOomScore[] = "/proc/self/oom_score_adj";
 constexpr char kSessionProgram[] = "xce_pam_session";  // beside this program
 enum Stage : int {
   kStageCgroup = -2,  // the numbers are shared with the xce_pam_session of other releases
@@ -125,11 +126,12 @@ bool is_ours(const std::string& entry) {
   _exit(127);
 }
 
-// Waits until the shepherd lets the process go on. A shepherd that will not, ends it.
-void ask_for_leave(int socket) {
+// With `waits`, returns when the shepherd lets the process continue. Otherwise the shepherd ends it.
+void report_ready(int socket, bool waits) {
   const ChildSays ready{kStageReady, 0, ""};
   char leave = 0;
-  if (write(socket, &ready, sizeof ready) < 0 || read(socket, &leave, 1) != 1) _exit(127);
+  if (write(socket, &ready, sizeof ready) < 0) _exit(127);
+  if (waits && read(socket, &leave, 1) != 1) _exit(127);
 }
 
 // To these processors ("0-3,8"), with all that the process starts. Where that may not be, it runs
@@ -153,10 +155,8 @@ void bind_to(const std::string& processors) {
 
 // The worker and the shepherds may be protected from the OOM killer. Jobs must not inherit that.
 void drop_oom_protection() {
-  const UniqueFd score(open("/proc/self/oom_score_adj", O_RDWR | O_CLOEXEC));
-  char sign = 0;
-  if (!score || read(score.get(), &sign, 1) != 1 || sign != '-') return;
-  if (pwrite(score.get(), "0", 1, 0) < 0) errno = 0;  // raising the score needs no privilege
+  const UniqueFd score(open(kOomScore, O_WRONLY | O_CLOEXEC));
+  if (write(score.get(), "0", 1) < 0) errno = 0;  // raising the score needs no privilege
 }
 
 void open_files(const JobPaths& paths, int socket) {
@@ -214,10 +214,10 @@ std::vector<std::string> words_of(const ShepherdSpec& spec, const std::string& j
 }
 
 // It ends with its parent, and is ended like any process.
-void follow(pid_t parent) {
+void follow(const FirstProcess& p) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(127);
-  for (int sig = 1; sig < NSIG; ++sig) signal(sig, SIG_DFL);
+  if (getppid() != p.parent) _exit(127);
+  for (const int sig : p.signals_to_reset) signal(sig, SIG_DFL);
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -226,7 +226,7 @@ void follow(pid_t parent) {
 // Goes on as xce_pam_session, still as root and outside the job's control groups. None of the
 // job's environment: it could make root load the user's libraries.
 [[noreturn]] void enter_session(const FirstProcess& p) {
-  follow(p.parent);
+  follow(p);
   std::vector<std::string> args = {own_program(kSessionProgram), p.job_dir,
                                    std::to_string(p.socket), p.gpus_ruled ? "1" : "0"};
   args.insert(args.end(), p.cgroup_procs.begin(), p.cgroup_procs.end());
@@ -274,6 +274,18 @@ std::string stage_error(const ShepherdSpec& spec, const JobPaths& paths, const s
 
 }  // namespace
 
+std::vector<int> changed_signals() {
+  std::vector<int> changed;
+  for (int sig = 1; sig < NSIG; ++sig) {
+    struct sigaction action = {};
+    if (sigaction(sig, nullptr, &action) == 0 && action.sa_handler != SIG_DFL)
+      changed.push_back(sig);
+  }
+  return changed;
+}
+
+bool has_oom_protection() { return read_small_file(kOomScore).rfind('-', 0) == 0; }
+
 bool become_user(const ShepherdSpec& spec) {
   if (!spec.run_as) return true;
   const std::vector<gid_t> groups(spec.groups.begin(), spec.groups.end());
@@ -315,13 +327,13 @@ void become_job(FirstProcess&& p) {
   if (spec.job.spec.options->slurm) env.push_back("SLURM_TASK_PID=" + std::to_string(getpid()));
   if (!enter_cgroups(p.cgroup_procs)) child_fails(p.socket, kStageCgroup);
   bind_to(spec.processors);
-  drop_oom_protection();
+  if (p.oom_protected) drop_oom_protection();
   if (!spec.private_tmp.empty() && !enter_private_tmp(spec.private_tmp))
     child_fails(p.socket, kStageMounts);
   umask(spec.job.spec.umask & kUmaskGiven ? spec.job.spec.umask & 0777 : 022);
   if (!become_user(spec)) child_fails(p.socket, kStageUser);
   if (spec.no_new_privs) prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  follow(p.parent);  // from here on it may be waited for long
+  follow(p);  // from here on it may be waited for long
   if (chdir(spec.job.spec.work_dir.c_str()) != 0) child_fails(p.socket, kStageWorkDir);
   const JobOptions& options = spec.job.spec.options;
   std::vector<std::string> warnings = prepare_environment(options, &env);
@@ -334,7 +346,7 @@ void become_job(FirstProcess&& p) {
     if (!wrapped.ok()) child_fails(p.socket, kStageContainer, std::string(wrapped.message()));
     program = args.front();
   }
-  ask_for_leave(p.socket);
+  report_ready(p.socket, p.asks);
   // A first attempt starts its output anew; a later one keeps what the earlier ones wrote. Not
   // before it may start: by now a later attempt might write there.
   const bool anew = spec.job.attempt <= 1 && !spec.job.spec.options->append;
@@ -408,7 +420,7 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
 }
 
 JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const JobCgroup& cgroup)
-    : spec_(spec), paths_(paths_of(spec.job)) {
+    : spec_(spec), asks_(spec.leased() || !spec.pam_service.empty() || runs_in_container(spec)) {
   if (!spec.has_script && (spec.args.empty() || spec.args.front().empty())) {
     fail("the job has neither a script nor a command", 1);
     return;
@@ -420,9 +432,14 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
   }
   const bool limit_processes =
       spec.run_as && spec.uid != 0 && spec.max_processes != 0 && !cgroup.limits_processes();
-  FirstProcess first{spec,     job_dir,   cgroup.rules_devices(), cgroup.procs_files(),
-                     getpid(), sockets[1]};
+  // A shepherd changes neither of these between two jobs.
+  static const std::vector<int> signals = changed_signals();
+  static const bool oom_protected = has_oom_protection();
+  FirstProcess first{
+      spec,  job_dir, cgroup.rules_devices(), cgroup.procs_files(), getpid(), sockets[1],
+      asks_, signals, oom_protected};
   program_ = first.command.program;
+  paths_ = first.command.paths;
   bool entered = false;
   const pid_t pid = spec.pam_service.empty() ? cgroup.fork_into(&entered) : fork();
   if (pid == 0) {
@@ -469,7 +486,12 @@ JobStart::Step JobStart::look() {
   ChildSays said{};
   const ssize_t n = recv(fd_, &said, sizeof said, MSG_DONTWAIT);
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) return Step::kOpening;
-  if (n > 0 && said.stage == kStageReady) return Step::kAsks;
+  if (n > 0 && said.stage == kStageReady) {
+    opened_ = true;
+    if (asks_) return Step::kAsks;
+    allowed_ = true;
+    return look();
+  }
   close(fd_);
   fd_ = -1;
   const bool runs = n <= 0 && allowed_;  // the exec closed its side

@@ -3,6 +3,7 @@
 #ifndef XCE_WORKER_SHEPHERD_START_JOB_H_
 #define XCE_WORKER_SHEPHERD_START_JOB_H_
 
+#include <poll.h>
 #include <sys/types.h>
 
 #include <string>
@@ -35,6 +36,10 @@ struct JobCommand {
 };
 JobCommand command_of(const ShepherdSpec& spec, const std::string& job_dir, bool gpus_ruled);
 
+// Settings of the calling process that a job must not inherit.
+std::vector<int> changed_signals();  // those that are ignored or caught
+bool has_oom_protection();
+
 // What the job's first process needs from its fork to its exec.
 struct FirstProcess {
   const ShepherdSpec& spec;
@@ -43,6 +48,9 @@ struct FirstProcess {
   std::vector<std::string> cgroup_procs;        // JobCgroup::procs_files, unless it is in them
   const pid_t parent;                           // it ends with that one
   const int socket;                             // to the shepherd
+  const bool asks = true;                       // it waits for JobStart::allow() before its exec
+  const std::vector<int> signals_to_reset = changed_signals();
+  const bool oom_protected = has_oom_protection();
   // Prepared before the fork, because every page that a new process touches costs a fault.
   JobCommand command = command_of(spec, job_dir, gpus_ruled);
 };
@@ -57,12 +65,14 @@ struct FirstProcess {
 // configured (pam_session.cc, which then stays between the shepherd and the job), enters the
 // control groups, becomes the job's user and opens the job's files, which may take for ever: a FIFO
 // without a reader, a file server that is away. So the caller waits for it beside all else that may
-// happen, and the process asks for leave before the exec: much may have changed meanwhile.
+// happen. If the job has a lease, which may have expired meanwhile, the process asks for permission
+// before the exec. So do jobs with a PAM session or a container, because the shepherd cannot stop
+// those with a plain signal while they start. Other jobs save that round trip.
 class JobStart {
  public:
   enum class Step {
     kOpening,  // it is busy with the above
-    kAsks,     // everything is open; allow() lets it go on
+    kAsks,     // everything is open; allow() lets it go on. Only if it has to ask
     kRuns,     // it is the job's program now
     kFailed,   // it ends; error() says why
   };
@@ -74,10 +84,13 @@ class JobStart {
   JobStart& operator=(const JobStart&) = delete;
 
   pid_t pid() const { return pid_; }  // leads a session of its own
-  // Readable when look() has news; -1 when there will be none.
+  // -1 when look() will have no more news.
   int fd() const { return fd_; }
+  // What to poll for such news. The hang-up at the exec is reported without being requested.
+  pollfd events() const { return {fd_, static_cast<int16_t>(asks_ ? POLLIN : 0), 0}; }
   Step look();
   void allow();
+  bool opened() const { return opened_; }  // its files, as far as look() has seen
 
   // Of a process that runs, or that failed after having opened them.
   const std::string& stdout_file() const { return stdout_file_; }
@@ -91,11 +104,12 @@ class JobStart {
   void blame_missing_mount(const std::string& path);
 
   const ShepherdSpec& spec_;
-  const JobPaths paths_;
+  const bool asks_;
+  JobPaths paths_;
   std::string program_;
   pid_t pid_ = 0;
   int fd_ = -1;
-  bool allowed_ = false, host_at_fault_ = false;
+  bool opened_ = false, allowed_ = false, host_at_fault_ = false;
   std::string stdout_file_, stderr_file_, error_;
   int exit_code_ = 0;
 };
