@@ -222,6 +222,30 @@ class Subscriber {
   Client client_;
 };
 
+// A caller reads the refusal itself, because the context is idle.
+TEST(Watch, TheDisconnectHandlerNeverRunsOnACallersThread) {
+  std::atomic<int> lists{0};
+  MockMaster master([&](const Seen& seen) {
+    const bool refuses = seen.which == Which::JOB_LIST && ++lists % 2 == 1;
+    return refuses ? status(E_XCE_STANDBY) : Answer();
+  });
+  struct Calls {
+    const std::thread::id caller = std::this_thread::get_id();
+    std::atomic<int> all{0}, on_caller{0};
+  } calls;
+  Client client({master.port()});
+  const auto count = [](xcecli_ctx_t, void* arg) {
+    auto* const counts = static_cast<Calls*>(arg);
+    ++counts->all;
+    counts->on_caller += std::this_thread::get_id() == counts->caller;
+  };
+  xcecli_set_disconnect_handler(client, count, &calls);
+  ASSERT_EQ(xcecli_start(client), 0) << error().message;
+  for (int i = 0; i < 20; ++i) ASSERT_EQ(client.list(), 0) << error().message;
+  EXPECT_EQ(calls.all, 20);
+  EXPECT_EQ(calls.on_caller, 0);
+}
+
 TEST(Watch, AnIdleSubscriberLearnsThatItsPrimaryIsSilent) {
   MockMaster alone(serve);
   Subscriber subscriber({alone.port()});

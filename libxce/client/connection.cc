@@ -2,6 +2,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <signal.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -23,6 +24,20 @@ struct Write {
 };
 
 void free_handle(uv_handle_t* handle) { delete reinterpret_cast<uv_tcp_t*>(handle); }
+
+// uv_write raises SIGPIPE if the peer has closed, and a thread of the program may not block that.
+template <typename Function>
+int without_sigpipe(Function function) {
+  sigset_t pipe, before;
+  sigemptyset(&pipe);
+  sigaddset(&pipe, SIGPIPE);
+  pthread_sigmask(SIG_BLOCK, &pipe, &before);
+  const int result = function();
+  const timespec at_once = {};
+  if (sigismember(&before, SIGPIPE) == 0) sigtimedwait(&pipe, nullptr, &at_once);
+  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  return result;
+}
 
 }  // namespace
 
@@ -195,6 +210,20 @@ void Connection::on_read(uv_stream_t* stream, ssize_t n, const uv_buf_t* buffer)
   c->received({buffer->base, static_cast<size_t>(n)});
 }
 
+int Connection::descriptor() const {
+  uv_os_fd_t fd = -1;
+  if (tcp_ != nullptr) uv_fileno(reinterpret_cast<const uv_handle_t*>(tcp_), &fd);
+  return fd;
+}
+
+void Connection::read_now() {
+  char bytes[8 * 1024];
+  const ssize_t n = recv(descriptor(), bytes, sizeof bytes, MSG_DONTWAIT);
+  if (n <= 0) return;
+  last_heard_ms = uv_now(loop_);
+  received({bytes, static_cast<size_t>(n)});
+}
+
 void Connection::received(std::string_view bytes) {
   std::string plain;
   if (tls_ != nullptr) {
@@ -253,11 +282,19 @@ void Connection::write(std::string bytes) {
 
 void Connection::write_raw(std::string bytes) {
   if (tcp_ == nullptr || bytes.empty()) return;
+  auto* const stream = reinterpret_cast<uv_stream_t*>(tcp_);
+  if (uv_stream_get_write_queue_size(stream) == 0) {
+    const ssize_t sent =
+        send(descriptor(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (sent < 0 && errno != EAGAIN && errno != EINTR) return fail_later(errno);
+    if (sent > 0) bytes.erase(0, static_cast<size_t>(sent));
+    if (bytes.empty()) return;
+  }
   auto* w = new Write{{}, std::move(bytes)};
   w->request.data = w;
   uv_buf_t buffer = uv_buf_init(w->bytes.data(), static_cast<unsigned>(w->bytes.size()));
   const int rc =
-      uv_write(&w->request, reinterpret_cast<uv_stream_t*>(tcp_), &buffer, 1, on_written);
+      without_sigpipe([&] { return uv_write(&w->request, stream, &buffer, 1, on_written); });
   if (rc == 0) return;
   delete w;
   fail_later(-rc);

@@ -53,6 +53,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void open();
   // Sends bytes, in order. Only between on_connected and the end.
   void write(std::string bytes);
+  // Handles some of the bytes that have arrived, without waiting for libuv to report them. The end
+  // of the stream and errors are left to libuv.
+  void read_now();
   // Ends it without an event.
   void close();
 
@@ -65,6 +68,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static void on_written(uv_write_t* request, int status);
 
   std::shared_ptr<const net::TlsContext> current_context();
+  int descriptor() const;  // -1 without a socket
   void connect_next();
   bool look_up_again();
   void drop_socket();

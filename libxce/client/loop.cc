@@ -87,7 +87,9 @@ int Loop::start(std::string hello, std::string ping) {
   open_standard_files();  // libuv aborts when it is to close one of them
   if (const int rc = uv_loop_init(&uv_); rc != 0) return rc;
   timer_.data = this;
-  if (const int rc = waker_.open(&uv_, [this] { run_posted(); }); rc != 0) {
+  int rc = lender_.open(&uv_, &waker_);
+  if (rc == 0) rc = waker_.open(&uv_, [this] { run_posted(); });
+  if (rc != 0) {
     uv_loop_close(&uv_);
     return rc;
   }
@@ -101,7 +103,7 @@ int Loop::start(std::string hello, std::string ping) {
   thread_ = std::thread([this] {
     thread_id_ = std::this_thread::get_id();
     pthread_setname_np(pthread_self(), "xce-client");
-    uv_run(&uv_, UV_RUN_DEFAULT);
+    lender_.run();
     uv_loop_close(&uv_);
   });
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
@@ -127,7 +129,8 @@ int Loop::post(std::function<void()> fn) {
 }
 
 int Loop::run(const std::shared_ptr<Call>& call) {
-  if (const int rc = post([this, call] { begin(call); }); rc < 0) return rc;
+  if (!begin_on_this_thread(call))
+    if (const int rc = post([this, call] { begin(call); }); rc < 0) return rc;
   while (call->wait() == Call::News::kHook) {
     hook_thread_ = std::this_thread::get_id();
     const bool ok = callbacks_.hook() >= 0;
@@ -135,6 +138,24 @@ int Loop::run(const std::shared_ptr<Call>& call) {
     post([this, ok] { feed([&](Engine& engine, int64_t now) { engine.hook_done(ok, now); }); });
   }
   return 0;
+}
+
+// Returns false if the call was not begun. If the next event is not the whole reply, the loop's
+// thread finishes the call.
+bool Loop::begin_on_this_thread(const std::shared_ptr<Call>& call) {
+  const auto idle_connection = [this](const Engine& engine) -> ConnectionId {
+    const bool idle = !stopped_ && !expects_pushes_ && posted_.empty() && engine.calls() == 0;
+    return idle ? engine.primary_connection() : 0;
+  };
+  if (look(idle_connection) == 0) return false;
+  net::LendableLoop::Loan loan(&lender_);
+  if (!loan) return false;
+  const auto found = connections_.find(look(idle_connection));
+  if (found == connections_.end()) return false;
+  const std::shared_ptr<Connection> connection = found->second;
+  begin(call);
+  if (!calls_.empty() && loan.wait_for_event()) connection->read_now();
+  return true;
 }
 
 bool Loop::send_at_once(const std::shared_ptr<Call>& call) {
@@ -146,13 +167,14 @@ bool Loop::send_at_once(const std::shared_ptr<Call>& call) {
 
 bool Loop::is_callback() const {
   const std::thread::id self = std::this_thread::get_id();
-  return self == thread_id_ || self == hook_thread_;
+  return self == thread_id_ || self == hook_thread_ || lender_.is_borrowed_by_this_thread();
 }
 
 void Loop::watch_idle() {
   {
     std::lock_guard<std::mutex> lock(mu_);
     engine_.watch_idle();
+    expects_pushes_ = true;
   }
   post([this] { feed([](Engine&, int64_t) {}); });  // for the timer
 }
@@ -236,7 +258,10 @@ void Loop::on_frame(Connection* connection, Words words) {
         wire::reader_options(words.size() * 8));
     const auto root = message.getRoot<wire::ServerMessage>();
     if (root.isPush()) {
-      if (look([](const Engine& engine) { return engine.primary_connection(); }) == id)
+      if (look([](const Engine& engine) { return engine.primary_connection(); }) != id) return;
+      if (lender_.is_borrowed_by_this_thread())
+        post([this, words] { callbacks_.push(words); });
+      else
         callbacks_.push(words);
       return;
     }
@@ -300,6 +325,13 @@ void Loop::carry_out(EndCall& end) {
   call->result = std::move(end.result);
   if (call->result.answered) call->reply = std::move(*frame_);
   call->tell(Call::News::kOver);
+}
+
+void Loop::carry_out(TellLoss&) {
+  if (lender_.is_borrowed_by_this_thread())
+    post(callbacks_.lost);
+  else
+    callbacks_.lost();
 }
 
 void Loop::carry_out(LogLine& line) { log_line(line.level, line.text); }

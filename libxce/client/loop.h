@@ -1,5 +1,7 @@
 // The thread of a context: a libuv loop that owns the connections and runs the failover engine.
-// Callers block on their own call until the engine ends it.
+// Callers block on their own call until the engine ends it. A caller that finds the context idle
+// borrows the loop to send its request and read the reply, which saves two thread wake-ups. So
+// "the loop's thread" below includes a borrower, except for the program's callbacks.
 #ifndef XCE_LIBXCE_CLIENT_LOOP_H_
 #define XCE_LIBXCE_CLIENT_LOOP_H_
 
@@ -19,6 +21,7 @@
 
 #include "libxce/client/connection.h"
 #include "libxce/client/engine.h"
+#include "libxce/net/lendable_loop.h"
 #include "libxce/net/loop_waker.h"
 #include "libxce/schema/client.capnp.h"
 
@@ -91,6 +94,7 @@ class Loop final : public Connection::Events {
   void on_failed(Connection* connection, int error) override;
 
   int post(std::function<void()> fn);
+  bool begin_on_this_thread(const std::shared_ptr<Call>& call);
   void run_posted();
   void close_all();
   void begin(const std::shared_ptr<Call>& call);
@@ -105,7 +109,7 @@ class Loop final : public Connection::Events {
   void carry_out(Ping& ping);
   void carry_out(RunHook& hook);
   void carry_out(EndCall& end);
-  void carry_out(TellLoss&) { callbacks_.lost(); }
+  void carry_out(TellLoss& loss);
   void carry_out(LogLine& line);
 
   const std::vector<Address> candidates_;
@@ -113,10 +117,10 @@ class Loop final : public Connection::Events {
   const Callbacks callbacks_;
   std::string hello_, ping_;
 
-  std::mutex mu_;  // guards the four below; only the loop's thread hands the engine events
+  std::mutex mu_;  // guards the five below; only the loop's thread hands the engine events
   Engine engine_;
   std::vector<std::function<void()>> posted_;
-  bool started_ = false, stopped_ = false;
+  bool started_ = false, stopped_ = false, expects_pushes_ = false;
 
   std::thread thread_;
   std::atomic<std::thread::id> thread_id_{}, hook_thread_{};
@@ -124,6 +128,7 @@ class Loop final : public Connection::Events {
   // The loop's thread only.
   uv_loop_t uv_;
   net::LoopWaker waker_;
+  net::LendableLoop lender_;
   uv_timer_t timer_;
   int64_t timer_at_ms_ = INT64_MAX;
   std::unique_ptr<net::Names> names_;
