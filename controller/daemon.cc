@@ -129,9 +129,9 @@ absl::Status Daemon::start() {
       kWatchMs);
   gateway_.start();
   started_ = true;
-  spdlog::info("xce_controller ready on {}:{} (node {} of {}, {} TLS)", options_.listen_host,
-               gateway_.port(), options_.consensus.self, replica_.members().all.size(),
-               options_.tls ? "with" : "without");
+  spdlog::info("xce_controller ready on {}:{} (node {}, cluster size {}, {} TLS)",
+               options_.listen_host, gateway_.port(), options_.consensus.self,
+               replica_.members().all.size(), options_.tls ? "with" : "without");
   return absl::OkStatus();
 }
 
@@ -229,9 +229,10 @@ absl::StatusOr<std::unique_ptr<consensus::StateMachine::Restored>> Daemon::load(
   if (loaded->loader.loaded() == nullptr)
     for (char rest[16384]; read(rest, sizeof rest) > 0;) continue;
   if (const Index applied = loaded->loader.applied(); applied > history_.stored_index())
-    return absl::OutOfRangeError(absl::StrCat(
-        "the history of ended jobs in ", options_.consensus.data_dir, "/history ends at entry ",
-        history_.stored_index(), ", but the snapshot needs it up to entry ", applied));
+    return absl::OutOfRangeError(
+        absl::StrCat("the history of ended jobs in ", options_.consensus.data_dir,
+                     "/history is incomplete: it ends at log entry ", history_.stored_index(),
+                     ", but the snapshot is at entry ", applied));
   return loaded;
 }
 
@@ -239,16 +240,16 @@ void Daemon::restore(uint64_t index, Restored* state) {
   auto* const from = static_cast<LoadedState*>(state);
   if (from->loader.applied() > index) {
     spdlog::critical(
-        "internal error: the snapshot up to entry {} contains the later entry {}; please report "
-        "this",
+        "internal error: the snapshot should end at log entry {}, but ends at entry {}; please "
+        "report this",
         index, from->loader.applied());
     std::abort();  // entries would be applied twice
   }
   from->overtaken = std::move(loading_);
   if (from->loader.loaded() != nullptr) return use_state(from->loader.loaded());
   spdlog::info(
-      "loading the cluster state from the snapshot; this node can already vote and store log "
-      "entries");
+      "loading the cluster state from the snapshot; meanwhile, this node takes part in elections "
+      "and replication");
   const consensus::Options& node = options_.consensus;
   loading_.reset(new Loading{consensus::SnapshotReader::open(
       node.fs != nullptr ? node.fs : consensus::posix_file_system(),

@@ -39,8 +39,8 @@ int skip_entry(const std::string& data_dir, uint64_t index) {
     return 1;
   }
   std::printf(
-      "This controller will skip log entry %llu. Do the same on each controller that this entry "
-      "has crashed, then start the controllers without --skip-entry.\n",
+      "This controller will skip log entry %llu. Repeat this command on every controller that "
+      "crashed on this entry, then start the controllers without --skip-entry.\n",
       static_cast<unsigned long long>(index));
   return 0;
 }
@@ -69,12 +69,12 @@ int main(int argc, char** argv) {
   xce::Flags flags;
   std::string log_level = "info", log_format = "auto";
   CLI::App app(
-      "The XCE controller stores the cluster's jobs. Run one, or three to tolerate the failure of "
-      "one.\n"
-      "  one:    xce_controller --single --data-dir DIR\n"
-      "  three:  xce_controller --id 1 --peers 1=hostA:9990,2=hostB:9990,3=hostC:9990 --data-dir "
+      "The XCE controller stores the cluster's jobs. Run a single controller, or three for high "
+      "availability.\n"
+      "  single:  xce_controller --single --data-dir DIR\n"
+      "  three:   xce_controller --id 1 --peers 1=hostA:9990,2=hostB:9990,3=hostC:9990 --data-dir "
       "DIR\n"
-      "  add:    xce_controller --id 4 --join --peers 1=hostA:9990,2=hostB:9990 --listen "
+      "  joining: xce_controller --id 4 --join --peers 1=hostA:9990,2=hostB:9990 --listen "
       "hostD:9990 --data-dir DIR",
       "xce_controller");
   app.set_version_flag("--version", std::string("xce_controller ") + xce::kRelease);
@@ -96,13 +96,13 @@ int main(int argc, char** argv) {
                  "Directory for the controller's data; must be on a local disk")
       ->capture_default_str();
   app.add_option("--dial", flags.dial,
-                 "For tests: connect to a node at another address than the one in --peers, written "
-                 "as id=host:port; repeatable");
+                 "For tests: override a node's address from --peers when connecting to that node. "
+                 "Format: id=host:port; repeatable");
   app.add_option("--heartbeat-ms", flags.heartbeat_ms, "Interval between the primary's heartbeats")
       ->capture_default_str();
   app.add_option("--election-timeout-ms", flags.election_timeout_ms,
-                 "Raft's election timeout. The primary is replaced once it has not responded for "
-                 "three quarters of this time and for at least seven heartbeats")
+                 "Raft election timeout. An unresponsive primary is replaced after 75% of this "
+                 "time or 7 heartbeat intervals, whichever is longer")
       ->capture_default_str();
   app.add_option("--host-grace-ms", flags.host_grace_ms,
                  "Mark a host as unreachable after this long without a heartbeat from its worker")
@@ -115,12 +115,12 @@ int main(int argc, char** argv) {
          "Number of old log entries to keep after a snapshot, so that slow standbys can catch up")
       ->capture_default_str();
   app.add_option("--history-max-jobs", flags.history_max_jobs,
-                 "Keep finished jobs in the history only for this many of the most recent job IDs; "
-                 "0: keep all")
+                 "Delete a finished job from the history once this many newer job IDs have been "
+                 "assigned; 0: keep all")
       ->capture_default_str();
   app.add_option("--history-max-mb", flags.history_max_mb,
-                 "Approximate disk limit for the job history, in MiB. Above it, the oldest jobs of "
-                 "the user with the most data are deleted; 0: no limit")
+                 "Approximate disk limit for the job history, in MiB. When the history is full, "
+                 "the user who takes up the most space loses their oldest job records; 0: no limit")
       ->capture_default_str();
   app.add_option("--metrics-listen", flags.metrics_listen,
                  "host:port for /metrics (Prometheus), /livez, /readyz and /leader over HTTP; port "
@@ -140,47 +140,48 @@ int main(int argc, char** argv) {
                  "Path of the audit log, which is written as JSON lines; 'none' disables it "
                  "(default: audit.jsonl in --data-dir)");
   xce::Restore restore;
-  app.add_option(
-      "--restore", restore.file,
-      "Restore this backup into the empty --data-dir and exit; then start without this option");
+  app.add_option("--restore", restore.file,
+                 "Restore this backup file into --data-dir, which must be empty, and exit. "
+                 "Afterwards, start the controller without --restore");
   app.add_flag("--restore-pending", restore.keep_pending,
-               "With --restore: let pending jobs start instead of holding them. Use this only if "
-               "none of them can have run since the backup");
+               "With --restore: do not hold the restored pending jobs. Any job that has run since "
+               "the backup was taken will run again");
   app.add_flag("--accept-loss", restore.accept_loss,
                "With --restore: recover the readable parts of a damaged backup or snapshot, and "
                "list what is lost");
   uint64_t skipped_entry = 0;
   app.add_option("--skip-entry", skipped_entry,
-                 "Mark a log entry that keeps crashing this controller as skipped, and exit; then "
-                 "start without this option");
+                 "Index of a log entry to skip because it keeps crashing this controller. Saves "
+                 "the setting and exits; afterwards, start the controller without --skip-entry");
   app.add_option("--lease-ms", flags.lease_ms,
-                 "Stop and restart --requeue jobs after their host has had no contact with the "
-                 "primary for this long; 0: wait for the host")
+                 "If a host cannot reach the primary for this long, its --requeue jobs are stopped "
+                 "and requeued; 0: wait for the host to return")
       ->capture_default_str();
   app.add_option("--expedite-lease-ms", flags.expedite_lease_ms,
-                 "Pause expedited jobs after their host has had no contact with the primary for "
-                 "this long, and restart them soon afterwards; 0: use --lease-ms")
+                 "If a host cannot reach the primary for this long, its expedited jobs are paused "
+                 "and soon requeued; 0: use --lease-ms")
       ->capture_default_str();
   app.add_option("--host-timeout-s", flags.host_timeout_s,
-                 "After a host has not responded for this long, mark its jobs as LOST, except for "
-                 "--requeue jobs; 0: never")
+                 "If a host does not respond for this long, mark its jobs as LOST (does not apply "
+                 "to --requeue jobs); 0: never")
       ->capture_default_str();
   app.add_option(
          "--mass-silence-hosts", flags.mass_silence_hosts,
-         "If this many hosts, or most of the cluster, stop responding at the same time, keep their "
-         "jobs for 24 hours and do not fence any host; 0: disable this safeguard")
+         "Assume a network outage if this many hosts (or most hosts) stop responding at once. "
+         "Their jobs are then kept for 24 hours, and no host is fenced; 0: disable this safeguard")
       ->capture_default_str();
   app.add_option(
       "--fence-program", flags.fence_program,
       "Program that the primary runs to power off an unreachable host that has jobs. The host's "
       "name is in XCE_HOST. The program must exit with 0 only if the host is off");
   app.add_option("--drain-after-losses", flags.drain_after_losses,
-                 "Drain a host after it has had this many outages that interrupted jobs within 24 "
-                 "hours; 0: never")
+                 "Drain a host after this many outages in 24 hours. Only outages that interrupt "
+                 "jobs are counted; 0: never")
       ->capture_default_str();
-  app.add_option("--login-hosts", flags.login_hosts,
-                 "Hosts from which any user except root may submit and control jobs, such as "
-                 "login[1-2]. On other hosts, users may do so only while they have a job there");
+  app.add_option(
+      "--login-hosts", flags.login_hosts,
+      "Login hosts, such as login[1-2]. Any user except root can submit and control jobs from "
+      "these hosts. Other hosts allow this only while the user has a job running there");
   app.add_option("--submit-filter", flags.submit_filter,
                  "Program that may reject or change each job before it is accepted");
   app.add_option("--submit-filter-timeout-s", flags.submit_filter_timeout_s,
@@ -239,8 +240,8 @@ int main(int argc, char** argv) {
 
   if (!xce::start_reaper())
     spdlog::warn(
-        "cannot start the helper process that closes connections after a crash; a failover may be "
-        "delayed while the kernel frees this controller's memory");
+        "cannot start the helper process that closes connections after a crash; if this controller "
+        "crashes, failover may take longer");
   for (bool again = true; again;) {
     end_at_once_on_signals();
     xce::service::Daemon daemon(*options);

@@ -71,8 +71,9 @@ absl::Status take_peers(const Flags& flags, consensus::Options* out) {
                                      address_text(entry.host, entry.port), "'");
     uint64_t id = 0;
     if (!absl::SimpleAtoi(entry.name, &id) || id == 0)
-      return InvalidArgumentError(
-          StrCat("--peers: entry ", shown, " must begin with its node id, as in 1=host:port"));
+      return InvalidArgumentError(StrCat(
+          "--peers: entry ", shown,
+          " does not begin with a valid node ID; expected ID=host:port, such as 1=ctl1:9990"));
     for (const consensus::Peer& other : out->peers)
       if (other.id == id)
         return InvalidArgumentError(
@@ -127,7 +128,8 @@ absl::Status take_members(const Flags& flags, consensus::Options* out) {
     return InvalidArgumentError(
         "with --join, --peers must list controllers of the cluster to join");
   if (own_entry(*out) == nullptr && !flags.join)
-    return InvalidArgumentError(StrCat("--peers has no entry for this node, --id ", flags.id));
+    return InvalidArgumentError(
+        StrCat("--peers must include this controller, but has no entry with ID ", flags.id));
   return absl::OkStatus();
 }
 
@@ -182,10 +184,9 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
       out->consensus.advertise_host = advertised->host;
       out->consensus.advertise_port = advertised->port;
     } else if (!flags.single && (advertised->host != own->host || advertised->port != own->port))
-      return InvalidArgumentError(StrCat("--advertise ", flags.advertise,
-                                         " differs from this node's entry in --peers, ",
-                                         address_text(own->host, own->port),
-                                         ", which is the address that the other controllers use"));
+      return InvalidArgumentError(
+          StrCat("--advertise ", flags.advertise, " differs from this node's entry in --peers (",
+                 address_text(own->host, own->port), "); use the same address in both"));
   }
   if (flags.join && own == nullptr && out->consensus.advertise_port == 0)
     return InvalidArgumentError(

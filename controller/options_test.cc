@@ -58,7 +58,7 @@ TEST(Options, WrongPeersAreNamed) {
   flags.peers = "1=127.0.0.1:7001,2=127.0.0.1";
   EXPECT_TRUE(mentions(why(flags), "2=127.0.0.1"));
   flags.peers = "127.0.0.1:7001";
-  EXPECT_TRUE(mentions(why(flags), "must begin with its node id"));
+  EXPECT_TRUE(mentions(why(flags), "does not begin with a valid node ID"));
   flags.peers = "1=127.0.0.1:7001,1=127.0.0.1:7002";
   EXPECT_TRUE(mentions(why(flags), "--peers"));
   flags.peers = "1=127.0.0.1:7001,01=127.0.0.1:7002";

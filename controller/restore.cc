@@ -145,13 +145,14 @@ absl::StatusOr<std::string> restore(const Restore& what, const consensus::Option
   if (!made.ok()) return made;
   const auto stats = (*restored)->stats();
   return absl::StrCat(
-      "Restored the backup of ", when, " into ", options.data_dir, ": ", stats.pending,
-      " jobs are waiting",
-      what.keep_pending ? "" : " (all are held; release those that have not run since the backup)",
-      ", ", stats.running,
-      " were running. Start this controller without --restore; it will be the only controller of a "
-      "new cluster. Start the other controllers with --join and an empty directory, and add them "
-      "with 'xce cluster add'.");
+      "Restored the backup taken at ", when, " into ", options.data_dir, ": ", stats.pending,
+      " jobs are waiting", what.keep_pending ? "" : " (all are held)", " and ", stats.running,
+      " were running.\n",
+      what.keep_pending ? ""
+                        : "Release the held jobs that have not run since the backup was taken.\n",
+      "Start this controller without --restore; it will be the only controller of a new cluster.\n"
+      "Start the other controllers with --join and an empty directory, and add them with 'xce "
+      "cluster add'.");
 }
 
 }  // namespace xce

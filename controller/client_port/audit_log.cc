@@ -202,7 +202,8 @@ bool AuditLog::append(const std::string& lines) {
   }
   if (missing_ == 0)
     spdlog::error(
-        "cannot write the audit log {}: {}; the other controllers keep their own audit logs",
+        "cannot write the audit log {}: {}; this does not affect the audit logs of other "
+        "controllers",
         options_.path, n < 0 ? std::strerror(errno) : "no space");
   if (n > 0 && ftruncate(fd_, static_cast<off_t>(size_)) != 0) size_ += static_cast<uint64_t>(n);
   return false;

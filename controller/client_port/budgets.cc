@@ -26,8 +26,8 @@ std::string Budgets::too_many_connections(const Identity& who, size_t most) cons
   if (most < limit)
     return absl::StrCat(
         "user ", who.user, " has ", found->second.connections,
-        " open connections, which is half of this controller's limit for all users; close some, or "
-        "ask an administrator to raise the controller's file descriptor limit (LimitNOFILE)");
+        " open connections, the most that this controller allows for one user; close some, or ask "
+        "an administrator to raise the controller's file descriptor limit (LimitNOFILE)");
   return absl::StrCat("user ", who.user, " has ", found->second.connections,
                       " connections, and the limit is ", limit,
                       "; close some, or ask an administrator to raise the limit with 'xce limits'");

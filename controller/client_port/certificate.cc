@@ -35,7 +35,8 @@ bool apply_person(const Identity& connection, const Person& person, Identity* wh
                   std::string* why) {
   if (connection.role != Role::kApiserver) {
     *why = absl::StrCat(
-        "only an API server may send requests on behalf of other users; this connection's role is ",
+        "only an API server may send requests on behalf of other users, but this client is "
+        "connected as ",
         name_of(connection.role));
     return false;
   }

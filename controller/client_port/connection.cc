@@ -172,7 +172,7 @@ void Connection::received_preamble(std::string_view bytes) {
         hand_over_to_peers();
       else
         owner_->on_bad_input(this,
-                             "the peer connected as a controller, but has the certificate of " +
+                             "the peer claims to be a controller, but its certificate belongs to " +
                                  net::to_string(tls_->peer()));
       return;
     case net::Preamble::kClient: break;

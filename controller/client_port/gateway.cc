@@ -190,7 +190,7 @@ bool Gateway::drop_oldest(std::set<ConnId>* greeting) {
   Connection* const oldest = connections_.at(*greeting->begin()).get();
   on_complaint(absl::StrCat(
       "connection ", oldest->id(), " from ", oldest->address(),
-      " closed: the connection limit is reached, and this client has not identified itself yet"));
+      " closed: too many connections are open, and this client had not yet identified itself"));
   ++refused_connections_;
   by_address_[oldest->address()].greeting.erase(oldest->id());
   greeting_.erase(oldest->id());
@@ -204,19 +204,22 @@ std::string Gateway::no_room_for(const Connection& connection, const Identity& w
   const auto places = [](size_t all, size_t kept) { return all > kept ? all - kept : 1; };
   const size_t in_all = places(limits_.connections, limits_.reserved_for_peers);
   if (clients_ >= in_all + limits_.more_daemons)
-    return absl::StrCat(
-        clients_, " clients are connected; the remaining connections are reserved for controllers");
+    return absl::StrCat(clients_,
+                        " clients are connected, which is the limit; the remaining connections are "
+                        "reserved for controllers");
   if (!user) return "";
   const size_t for_users = places(in_all, limits_.reserved_for_daemons);
   if (users_ >= for_users)
-    return absl::StrCat(
-        users_, " user clients are connected; the remaining connections are reserved for daemons");
+    return absl::StrCat(users_,
+                        " user connections are open, which is the limit; the remaining connections "
+                        "are reserved for daemons");
   const auto address = by_address_.find(connection.address());
   const size_t from_there = address == by_address_.end() ? 0 : address->second.users;
   if (counts(connection) &&
       from_there >= places(limits_.connections_an_address, limits_.reserved_an_address))
-    return absl::StrCat(from_there, " user clients from ", connection.address(),
-                        " are connected; the remaining connections are reserved for daemons");
+    return absl::StrCat(from_there, " user connections from ", connection.address(),
+                        " are open, which is the limit per address; the remaining connections are "
+                        "reserved for daemons");
   return budgets_.too_many_connections(who, limits_.descriptors == 0 ? SIZE_MAX : for_users / 2);
 }
 
@@ -350,10 +353,9 @@ void Gateway::hand_back_with_groups() {
       late.ask = request.ask;
       late.status = E_XCE_BUSY;
       late.outcome = kNotApplied;
-      late.message = absl::StrCat(
-          "the queue is restricted to certain groups, and the controllers cannot look up the "
-          "groups of user ",
-          each.what.user, "; try again later");
+      late.message =
+          absl::StrCat("cannot check access to the queue: failed to look up the groups of user ",
+                       each.what.user, "; try again later");
       take_answer(late);
     }
   }

@@ -22,8 +22,8 @@ void Gateway::sweep() {
     if (connection->closing()) continue;
     const char* why = connection->check_deadlines(now);
     if (why != nullptr)
-      on_complaint(absl::StrCat("connection ", id, " from ", connection->address(), " closed: it ",
-                                why, " in time"));
+      on_complaint(absl::StrCat("connection ", id, " from ", connection->address(),
+                                " closed: the client ", why, " in time"));
   }
   if (tls_ != nullptr && now - certificates_checked_ms_ >= kCertificatesMs) {
     certificates_checked_ms_ = now;
@@ -44,7 +44,7 @@ void Gateway::check_certificates() {
   for (auto& [id, connection] : connections_) {
     const char* why = connection->reading() ? connection->outdated(*context) : nullptr;
     if (why == nullptr) continue;
-    spdlog::warn("connection {} of {} from {} closed: {}", id,
+    spdlog::warn("connection {} ({}) from {} closed: {}", id,
                  net::to_string(*connection->certificate()), connection->address(), why);
     refuse(connection.get(), 0, E_XCE_AUTH, why);
     connection->close_after_flush();
@@ -72,8 +72,8 @@ void Gateway::close_greedy() {
   for (const auto& [bytes, connection] : held) {
     int64_t& own = of_user[connection->who()->user];
     if (own <= limits_.user_bytes && in_all <= limits_.all_bytes) continue;
-    on_complaint(absl::StrCat("connection ", connection->id(), " of ", connection->who()->user,
-                              " from ", connection->address(), " closed: ", own,
+    on_complaint(absl::StrCat("connection ", connection->id(), " of user ", connection->who()->user,
+                              " from ", connection->address(), " closed to free memory: ", own,
                               " bytes are buffered for this user's connections"));
     own -= bytes;
     in_all -= bytes;

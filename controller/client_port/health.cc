@@ -104,14 +104,14 @@ void put_raft(const Telemetry& t, Page* page) {
       page->value(StrCat("peer=\"", node.id, "\""),
                   node.last_contact_ms < 0 ? -1.0 : node.last_contact_ms / 1e3);
   page->family("xce_raft_peer_match_index", "gauge",
-               "Last log index stored by the peer controller, as reported by the leader");
+               "Last log index that the peer controller has stored; reported by the primary only");
   for (const NodeStatus& node : c.nodes)
     if (node.id != c.node_id && c.leader_id == c.node_id)
       page->value(StrCat("peer=\"", node.id, "\""), node.match_index);
   page->counter("xce_raft_elections_total",
                 "Number of leader changes that this controller has seen", t.elections);
   page->gauge("xce_raft_last_failover_seconds",
-              "Time without a known leader before the last leader change",
+              "How long this controller had no primary during the last failover",
               c.last_election_took_ms / 1e3);
   page->gauge("xce_raft_last_failover_timestamp_seconds",
               "Time of the last leader change, or 0 if there was none", c.last_election_ms / 1e3);
@@ -158,18 +158,18 @@ std::string metrics(const Telemetry& t, const GatewayCounts& gateway, uint64_t n
   page.gauge("xce_ready", "Whether /readyz reports this controller as ready",
              unready_reason(t, now_us).empty() ? 1 : 0);
   page.gauge("xce_uptime_seconds", "Time since this controller started", t.cluster.uptime_ms / 1e3);
-  page.gauge("xce_telemetry_age_seconds", "Age of the metrics that the consensus thread reports",
+  page.gauge("xce_telemetry_age_seconds", "Time since the controller last refreshed these metrics",
              age_ms(t, now_us) / 1e3);
   put_raft(t, &page);
   put_work(t, &page);
   page.gauge("xce_connections",
-             "Open client connections, including peers that are still connecting",
+             "Open connections from clients, and from other controllers that are still connecting",
              gateway.connections);
   page.counter("xce_connections_refused_total", "Connections refused because of a limit",
                gateway.refused_connections);
   page.counter("xce_requests_refused_total",
-               "Requests refused because they were malformed, came before the client identified "
-               "itself, or exceeded the limit on concurrent requests",
+               "Requests refused because of malformed input, an unidentified client or too many "
+               "concurrent requests",
                gateway.refused_requests);
   page.family("xce_queue_depth", "gauge", "Items waiting in each internal queue");
   page.value("queue=\"inbox\"", t.inbox);

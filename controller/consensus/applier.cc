@@ -35,7 +35,7 @@ absl::Status Applier::open(const SnapshotMeta& snapshot) {
   if (ended <= snapshot.index) {
     mark_->set_ended(0, 0);
   } else if (!stops_at(ended)) {
-    spdlog::error("consensus: {} crashed this controller while it was being applied; trying again",
+    spdlog::error("consensus: this controller crashed while applying {}; trying again",
                   describe(ended));
   }
   return status;
@@ -88,7 +88,7 @@ void Applier::apply_command(uint64_t index, const LogEntry& entry) {
   const std::string_view command = strip_padding(entry.data);
   const bool skipped = skipped_.count(index) != 0;
   if (skipped)
-    spdlog::warn("consensus: {} is skipped because an operator marked it with --skip-entry",
+    spdlog::warn("consensus: skipping {}, which an administrator marked with --skip-entry",
                  describe(index));
   mark_->begin(index);
   if (skipped)
@@ -121,10 +121,10 @@ void Applier::stop_at(uint64_t index) {
   mark_->set_ended(index, kMostEnds - 1);
   raft_->fail(absl::AbortedError(absl::StrCat(
       what, " has crashed this controller ", kMostEnds,
-      " times while it was being applied, and will not be retried. If the other controllers keep "
-      "running, the cause is on this machine (for example, too little memory); fix the cause and "
-      "restart the controller. If all controllers crash on this entry, skip the entry: stop each "
-      "controller, run `xce_controller --skip-entry ",
+      " times and will not be retried. If the other controllers keep running, the cause is on this "
+      "machine (for example, too little memory); fix the cause and restart the controller. If all "
+      "controllers crash on this entry, skip the entry: stop each controller, run `xce_controller "
+      "--skip-entry ",
       index, " --data-dir ", raft_->options().data_dir,
       "` as its user, and start it again. The requests in that entry must then be sent again")));
 }
@@ -140,11 +140,11 @@ std::string Applier::compare_skips(NodeId peer, const SkipView& skips) {
   const Options& options = raft_->options();
   const SkipComparison found = compare_skipped(this->skips(), skips);
   const auto differ = [](uint64_t index, NodeId applied, NodeId skips) {
-    return absl::StrCat(
-        "controller ", applied, " has applied log entry ", index, " but controller ", skips,
-        " skips it, so their states differ. Keep the controllers that agree with the majority. For "
-        "each of the others, stop it, move its data directory aside, start it with an empty one, "
-        "and run `xce cluster replace` with its id");
+    return absl::StrCat("controller ", applied, " has applied log entry ", index,
+                        " but controller ", skips,
+                        " skips it, so their states differ. Rebuild each controller that disagrees "
+                        "with the majority: stop the controller, move its data directory aside, "
+                        "start it with an empty directory, and run `xce cluster replace ID`");
   };
   if (found.applied_here != 0) return differ(found.applied_here, options.self, peer);
   if (found.applied_there != 0) return differ(found.applied_there, peer, options.self);
@@ -156,8 +156,8 @@ std::string Applier::compare_skips(NodeId peer, const SkipView& skips) {
     return std::string(status.message());
   }
   spdlog::warn(
-      "consensus: an operator told controller {} to skip log entry {}; this controller will skip "
-      "it too",
+      "consensus: controller {} skips log entry {} because of --skip-entry; this controller will "
+      "do the same",
       peer, absl::StrJoin(found.take_over, ", "));
   skips_changed_ = true;
   return "";

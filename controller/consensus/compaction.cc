@@ -65,8 +65,10 @@ void Compaction::step() {
     on_failed(status);
     return;
   }
-  spdlog::info("consensus: taking a snapshot of everything up to entry {}; the fork took {} ms",
-               meta.index, (raft->now_ns() - begin) / 1000000);
+  spdlog::info(
+      "consensus: taking a snapshot of everything up to entry {}; starting the snapshot process "
+      "took {} ms",
+      meta.index, (raft->now_ns() - begin) / 1000000);
   env_.state_machine->flush_to(meta.index);
   begun_ms_ = raft->now_ms();
   bytes_at_begin_ = env_.applier->applied_bytes();
@@ -111,9 +113,9 @@ void Compaction::on_installed() {
 void Compaction::on_failed(const absl::Status& status) {
   const Options& options = env_.raft->options();
   not_before_ms_ = env_.raft->now_ms() + options.snapshot_retry_ms;
-  trouble_ =
-      absl::StrCat("no snapshot has succeeded since log entry ",
-                   env_.raft->log().memory().snapshot_index(), ": ", std::string(status.message()));
+  trouble_ = absl::StrCat("snapshots are failing (the last good one ends at log entry ",
+                          env_.raft->log().memory().snapshot_index(),
+                          "): ", std::string(status.message()));
   env_.backups->refuse(status);
   spdlog::error(
       "consensus: snapshot failed: {}. No data is lost, but the log grows until a snapshot "

@@ -97,8 +97,8 @@ void HandOver::leave_to_a_faster_disk() {
   if (!another) return;
   not_before_ms_ = now + kLeaveAgainMs;
   spdlog::error(
-      "consensus: the disk under {} has not finished a write for {} ms; handing the primary role "
-      "over. Check the disk. No data is lost, but this node is falling behind",
+      "consensus: a write to {} has been stalled for {} ms; handing the primary role over to "
+      "another controller. No data is lost. Check the disk",
       raft_->options().data_dir, stalled_ms);
   begin(0, log_failure);
 }

@@ -78,7 +78,7 @@ void MemberChanges::hand_over_to_leave(int tries, const Done& done) {
       done(absl::UnavailableError("the primary role was handed over to another controller"));
     } else {
       done(absl::AbortedError(
-          absl::StrCat("the primary must transfer its role before it is removed, but ",
+          absl::StrCat("cannot remove the primary because the handover to a standby failed: ",
                        std::string(status.message()))));
     }
   });

@@ -521,8 +521,8 @@ void Node::update_role() {
     reads_.refuse_barrier();
   }
   if (before.role != now.role || before.leader != now.leader)
-    spdlog::info("consensus: node {} is {} in term {}, leader {}", options_.self, word(now.role),
-                 now.term, now.leader);
+    spdlog::info("consensus: node {} is a {} in term {} (leader ID: {})", options_.self,
+                 word(now.role), now.term, now.leader);
   if (raft_->running()) listener_->on_role(now);
   advancing_ = kOnceMore;
 }

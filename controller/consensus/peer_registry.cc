@@ -116,11 +116,11 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
       return {};
     // Replaced while this node was away. One that has forgotten its vote knows of nothing newer.
     if (hello.conf_index > configurations.newest_index()) return make_contact(hello, dialled);
-    return {absl::StrCat(
-        "node ", hello.node,
-        " has restarted with a different data directory, so it could vote twice and lose "
-        "acknowledged writes. Restore its old directory, or run `xce cluster replace ",
-        hello.node, "`")};
+    return {absl::StrCat("node ", hello.node,
+                         " has restarted with a different data directory and cannot rejoin safely, "
+                         "because acknowledged writes could be lost. Restore its old directory, or "
+                         "run `xce cluster replace ",
+                         hello.node, "`")};
   }
   // A founder, seen for the first time. A peer that dials us may be an impostor, or have been
   // started with a wrong id; who answers at the member's address is the member.
@@ -149,7 +149,8 @@ Greeting PeerRegistry::check_newcomer(const Hello& hello, bool dialled) {
   }
   Greeting greeting;
   if (dir_->cluster() == 0) {
-    greeting.refused = "this node has not reached any of the controllers that it was told to join";
+    greeting.refused =
+        "this node is still joining and has not yet reached any controller in its --peers";
     greeting.retry = true;
   } else if (hello.cluster != dir_->cluster()) {
     greeting.refused = absl::StrCat("this node is already joining another cluster, ",
@@ -168,7 +169,7 @@ Greeting PeerRegistry::make_contact(const Hello& hello, bool dialled) {
   if (!parse_host_port(hello.advertise, &contact.host, &contact.port) || contact.port == 0)
     return {"the peer did not report its address"};
   if (contacts_.size() >= kMaxContacts)
-    return {"too many nodes that are not cluster members have connected to this controller"};
+    return {"this controller has too many connections from nodes outside the cluster"};
   contacts_[hello.node] = std::move(contact);
   connect();
   return {};

@@ -92,8 +92,8 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
     if (status.ok()) {
       if (!problem.ok())
         spdlog::error(
-            "consensus: {}. Continuing from the snapshot up to entry {} and the log; remove the "
-            "damaged file",
+            "consensus: {}. Using an older snapshot (up to entry {}) instead. Remove the damaged "
+            "file",
             std::string(problem.message()), index);
       state_machine->restore(index, state.get());
       spdlog::info("consensus: read the snapshot up to entry {} in {} ms", index,

@@ -20,7 +20,7 @@ bool Takeover::suspect(const char* why) {
   failover_.set_suspecting(true);
   if (!failover_.suspecting()) return false;
   applied_at_suspicion_ = raft_->applied();
-  spdlog::warn("consensus: the process of primary {} is {}; asking the other nodes to confirm",
+  spdlog::warn("consensus: the primary (node {}) is {}; asking the other nodes to confirm",
                failover_.primary(), why);
   tell_suspicion();
   return true;

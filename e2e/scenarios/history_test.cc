@@ -167,7 +167,8 @@ TEST_F(History, IsWholeWithFiltersAndOutlivesRestarts) {
   std::filesystem::remove_all(absl::StrCat(cluster_->dir(), "/c1/history"));
   ASSERT_TRUE(cluster_->start_controller(0).ok());
   EXPECT_EQ(cluster_->controller(0).wait(milliseconds(20000)), 1);
-  EXPECT_TRUE(absl::StrContains(said(0), "c1/history ends at entry 0, but the snapshot needs it"))
+  EXPECT_TRUE(absl::StrContains(
+      said(0), "c1/history is incomplete: it ends at log entry 0, but the snapshot is at entry"))
       << said(0);
   EXPECT_TRUE(absl::StrContains(said(0), "xce cluster replace")) << said(0);
 }

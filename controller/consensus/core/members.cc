@@ -52,8 +52,8 @@ std::string name(uint64_t id) { return absl::StrCat("controller ", id); }
 // The request may have been carried out, and undone since: the caller must look.
 MemberPlan undone() {
   return refuse(absl::UnknownError(
-      "the cluster's membership has changed since this command began, so the command may have been "
-      "applied and then undone; check 'xce cluster status' before you repeat it"));
+      "the result is unknown because the cluster's membership has changed since this command "
+      "began; check 'xce cluster status' before you repeat the command"));
 }
 
 MemberPlan busy(const MemberView& view) {

@@ -87,7 +87,7 @@ TEST(Members, WhatWasDoneAndUndoneIsNotDoneTwice) {
   MemberView view = three();
   view.index = 12;
   const MemberChange add = request(MemberChange::kAdd, 4, "host4", 9990);
-  expect_refused(plan_change(view, again(add)), absl::StatusCode::kUnknown, "undone");
+  expect_refused(plan_change(view, again(add)), absl::StatusCode::kUnknown, "result is unknown");
   EXPECT_EQ(plan_change(view, add).next, MemberPlan::kAdd) << "asked for the first time";
 }
 

@@ -273,10 +273,10 @@ absl::Status LogReplay::add(uint64_t number, std::string_view file, std::string_
       torn_segment_ = number;
       return absl::OkStatus();
     }
-    return damage("the data is unreadable, although a later log segment was written after it");
+    return damage("this segment contains unreadable data and is not the last segment of the log");
   }
   if (ended_ && torn_)
-    return damage("the data is unreadable, although a later log segment was written after it");
+    return damage("this segment contains unreadable data and is not the last segment of the log");
   if (tail_.segment != 0 && (header->first_seq != tail_.next_seq || header->chain != tail_.chain))
     return damage(absl::StrCat("records are missing: the next segment starts with record ",
                                header->first_seq));
@@ -309,8 +309,8 @@ absl::Status LogReplay::read_records(std::string_view file, std::string_view byt
       // written later.
       if (later_record_in(bytes, tail_.offset))
         return damage(
-            "the record is unreadable but later records are intact, so the cause is not a write "
-            "interrupted by a crash");
+            "the record is unreadable but later records are intact, which rules out an interrupted "
+            "write");
       ended_ = true;
       torn_ = !all_zero(bytes.substr(tail_.offset));
       torn_segment_ = tail_.segment;
@@ -350,7 +350,7 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
         const auto from = in.take<uint64_t>();
         if (contents_.first_index == 0) break;  // of entries that a removed segment held
         if (from == 0 || from > contents_.first_index + contents_.entries.size()) {
-          problem = "a truncation point is beyond the end of the log";
+          problem = "the record truncates the log at an entry that does not exist";
         } else if (from < contents_.first_index) {
           contents_.entries.clear();
           contents_.first_index = 0;
@@ -378,7 +378,7 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
         const auto first = in.take<uint64_t>();
         if (contents_.first_index == 0) contents_.first_index = first;
         if (first == 0 || first != contents_.first_index + contents_.entries.size())
-          problem = "the entries in this record do not follow on from the previous ones";
+          problem = "the record's first entry does not have the next log index";
         highest_index_[tail_.segment] = std::max(highest_index_[tail_.segment], first + count - 1);
         for (uint32_t i = 0; i < count && problem == nullptr && !in.failed(); i++) {
           LogEntry entry;
@@ -387,7 +387,7 @@ absl::Status LogReplay::apply_items(std::string_view file, size_t offset, std::s
           const auto length = in.take<uint32_t>();
           entry.data = std::string(in.take_bytes(length));
           if (entry.term == 0 || entry.data.size() % 8 != 0)
-            problem = "an entry has no term or an invalid length";
+            problem = "a log entry has an invalid Raft term or length";
           contents_.entries.push_back(std::move(entry));
         }
         break;

@@ -124,7 +124,7 @@ absl::Status SnapshotInstaller::take_piece() {
   // A piece is of one of the two.
   const bool history = at_ >= source_.file_bytes;
   if (!history && piece.size() > source_.file_bytes - at_)
-    return absl::DataLossError("a snapshot chunk extends beyond the end of its file");
+    return absl::DataLossError("received more snapshot data than the sender announced");
   const absl::Status status =
       history ? write_fully(environment_.fs, history_fd_, piece, at_ - source_.file_bytes, history_)
               : write_fully(environment_.fs, fd_, piece, at_, temporary_);
