@@ -129,7 +129,7 @@ absl::Status take_members(const Flags& flags, consensus::Options* out) {
         "with --join, --peers must list controllers of the cluster to join");
   if (own_entry(*out) == nullptr && !flags.join)
     return InvalidArgumentError(
-        StrCat("--peers must include this controller, but has no entry with ID ", flags.id));
+        StrCat("--peers must include this controller, but has no entry for --id ", flags.id));
   return absl::OkStatus();
 }
 
