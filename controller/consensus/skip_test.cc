@@ -125,7 +125,8 @@ TEST_F(SkipTest, OnlyTheEntryThatEndedItCanBeSkipped) {
   EXPECT_TRUE(absl::IsFailedPrecondition(skip_entry(nullptr, data_dir(1), bad)));
   die_at(data_dir(1), bad);
   const absl::Status other = skip_entry(nullptr, data_dir(1), bad + 1);
-  EXPECT_NE(other.ToString().find("entry " + std::to_string(bad) + " did"), std::string::npos)
+  EXPECT_NE(other.ToString().find("only entry " + std::to_string(bad) + ", which crashed"),
+            std::string::npos)
       << other;
   EXPECT_FALSE(skip_entry(nullptr, cluster_->path() + "/nowhere", bad).ok());
   ASSERT_TRUE(cluster_->start(1).ok());
