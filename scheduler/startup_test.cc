@@ -51,7 +51,7 @@ TEST(Startup, OneCandidateIsTheSamePath) {
 TEST(Startup, AMalformedCandidateIsNamed) {
   Program scheduler({"--peers", "a=127.0.0.1:9990,b=127.0.0.1:ninety"});
   EXPECT_EQ(scheduler.wait(), 2);
-  EXPECT_THAT(scheduler.said(), AllOf(HasSubstr("candidate 2"), HasSubstr("127.0.0.1:ninety")));
+  EXPECT_THAT(scheduler.said(), AllOf(HasSubstr("entry 2"), HasSubstr("127.0.0.1:ninety")));
 }
 
 TEST(Startup, GivesUpWhenAskedTo) {

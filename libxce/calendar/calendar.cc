@@ -88,7 +88,7 @@ absl::StatusOr<Calendar> Calendar::parse(std::string_view text, bool as_in_0_3) 
   out.weekdays_ |= (out.weekdays_ & 1) << 7;  // Sunday is 0 or 7
   out.either_day_ = words[2][0] != '*' && words[4][0] != '*';
   if (!out.find(absl::CivilMinute(2000, 1, 1)))
-    return absl::InvalidArgumentError("this cron schedule never runs: its months have no such day");
+    return absl::InvalidArgumentError("invalid cron schedule: no selected month has the given day");
   return out;
 }
 

@@ -42,7 +42,7 @@ std::string parse_entry(std::string_view entry, xce_candidate_t* out) {
   if (const size_t eq = entry.find('='); eq != std::string_view::npos) {
     const std::string_view name = entry.substr(0, eq);
     if (name.empty()) return "has an empty name before '='";
-    if (name.size() >= sizeof out->name) return "has a name that is too long";
+    if (name.size() >= sizeof out->name) return "has a name before '=' that is too long";
     copy_text(name, out->name);
     entry = entry.substr(eq + 1);
   }
@@ -72,11 +72,13 @@ extern "C" int xce_parse_peers(const char* text, xce_cluster_config_t* out, char
     const std::string_view entry = trim(rest.substr(0, comma));
     xce_candidate_t candidate;
     if (const std::string wrong = parse_entry(entry, &candidate); !wrong.empty())
-      return refuse(err, err_len, absl::StrCat("candidate ", n, " '", av(entry), "' ", wrong));
+      return refuse(
+          err, err_len,
+          absl::StrCat("entry ", n, " of the controller list ('", av(entry), "') ", wrong));
     if (out->candidates_count == MAX_HA_CANDIDATES)
       return refuse(err, err_len,
-                    absl::StrCat("controller candidate ", n, " '", av(entry),
-                                 "' exceeds the limit of ", MAX_HA_CANDIDATES, " candidates"));
+                    absl::StrCat("entry ", n, " of the controller list ('", av(entry),
+                                 "') exceeds the limit of ", MAX_HA_CANDIDATES, " controllers"));
     out->candidates[out->candidates_count++] = candidate;
     if (comma == std::string_view::npos) break;
     rest = rest.substr(comma + 1);
@@ -86,35 +88,35 @@ extern "C" int xce_parse_peers(const char* text, xce_cluster_config_t* out, char
 
 extern "C" int xce_cluster_config_validate(const xce_cluster_config_t* cfg, char* err,
                                            size_t err_len) {
-  if (cfg == nullptr) return refuse(err, err_len, "no candidate list");
+  if (cfg == nullptr) return refuse(err, err_len, "the controller list is null");
   if (cfg->candidates_count < 1 || cfg->candidates_count > MAX_HA_CANDIDATES)
-    return refuse(
-        err, err_len,
-        absl::StrCat(cfg->candidates_count,
-                     " controller candidates were listed, but the number must be from 1 to ",
-                     MAX_HA_CANDIDATES));
+    return refuse(err, err_len,
+                  absl::StrCat(cfg->candidates_count,
+                               " controllers are listed, but the number must be from 1 to ",
+                               MAX_HA_CANDIDATES));
   for (int i = 0; i < cfg->candidates_count; ++i) {
     const xce_candidate_t& c = cfg->candidates[i];
     if (!terminated(c.host, sizeof c.host) || !terminated(c.name, sizeof c.name))
       return refuse(err, err_len,
-                    absl::StrCat("candidate ", i + 1, " is not a NUL-terminated string"));
+                    absl::StrCat("entry ", i + 1, " of the controller list is not NUL-terminated"));
     if (c.host[0] == '\0')
-      return refuse(err, err_len, absl::StrCat("candidate ", i + 1, " lacks a host"));
+      return refuse(err, err_len,
+                    absl::StrCat("entry ", i + 1, " of the controller list has no host"));
     if (c.port == 0)
       return refuse(err, err_len,
-                    absl::StrCat("candidate ", i + 1, " '", c.host,
-                                 "' has port 0; the port must be from 1 to 65535"));
+                    absl::StrCat("entry ", i + 1, " of the controller list ('", c.host,
+                                 "') has port 0; the port must be from 1 to 65535"));
     for (int j = 0; j < i; ++j) {
       const xce_candidate_t& d = cfg->candidates[j];
       if (c.port == d.port && std::strcmp(c.host, d.host) == 0)
         return refuse(err, err_len,
-                      absl::StrCat("candidate ", i + 1, " '", xce::address_text(c.host, c.port),
-                                   "' repeats candidate ", j + 1));
+                      absl::StrCat("entry ", i + 1, " of the controller list ('",
+                                   xce::address_text(c.host, c.port), "') repeats entry ", j + 1));
       if (c.name[0] != '\0' && std::strcmp(c.name, d.name) == 0)
-        return refuse(
-            err, err_len,
-            absl::StrCat("candidate ", i + 1, " '", c.name, "=", xce::address_text(c.host, c.port),
-                         "' has the same name as candidate ", j + 1));
+        return refuse(err, err_len,
+                      absl::StrCat("entry ", i + 1, " of the controller list ('", c.name, "=",
+                                   xce::address_text(c.host, c.port),
+                                   "') has the same name as entry ", j + 1));
     }
   }
   return 0;
@@ -128,7 +130,7 @@ extern "C" int xce_cluster_config_to_client_config(const xce_cluster_config_t* c
   if (n > N_MAX_MASTERS || cfg->candidates_count > n) {
     xce::client::log_line(XCE_LOG_WARN,
                           absl::StrCat("only the first ", int{N_MAX_MASTERS}, " of ",
-                                       cfg->candidates_count, " controller candidates are used"));
+                                       cfg->candidates_count, " listed controllers are used"));
     if (n > N_MAX_MASTERS) n = N_MAX_MASTERS;
   }
   std::memset(out->masters, 0, sizeof out->masters);

@@ -18,10 +18,10 @@ TEST(ParsePeers, RefusesWithTheEntryNamed) {
   const Refusal cases[] = {
       {"", {"empty"}},
       {"   ", {"empty"}},
-      {"a:1,,b:2", {"candidate 2", "empty"}},
-      {"a:1,", {"candidate 2", "empty"}},
-      {"a:1,b", {"candidate 2", "'b'", "port"}},
-      {"a:0", {"candidate 1", "'a:0'", "1 to 65535"}},
+      {"a:1,,b:2", {"entry 2", "empty"}},
+      {"a:1,", {"entry 2", "empty"}},
+      {"a:1,b", {"entry 2", "'b'", "port"}},
+      {"a:0", {"entry 1", "'a:0'", "1 to 65535"}},
       {"a:65536", {"'a:65536'", "1 to 65535"}},
       {"a:-1", {"'a:-1'"}},
       {"a:9x", {"'a:9x'"}},
@@ -33,9 +33,9 @@ TEST(ParsePeers, RefusesWithTheEntryNamed) {
       {"[::1]", {"port"}},
       {"[::1]9990", {"port"}},
       {"a b:1", {"blank"}},
-      {"a:1,b:2,a:1", {"candidate 3", "candidate 1", "repeats"}},
-      {"x=a:1,x=b:2", {"candidate 2", "name"}},
-      {"a:1,b:2,c:3,d:4,e:5", {"candidate 5", "exceeds the limit"}},
+      {"a:1,b:2,a:1", {"entry 3", "entry 1", "repeats"}},
+      {"x=a:1,x=b:2", {"entry 2", "name"}},
+      {"a:1,b:2,c:3,d:4,e:5", {"entry 5", "exceeds the limit"}},
   };
   for (const Refusal& c : cases) {
     xce_cluster_config_t config;
@@ -107,7 +107,7 @@ TEST(ToClientConfig, RefusesNoneAndCutsTooMany) {
   EXPECT_EQ(xce_cluster_config_to_client_config(&list, &config), 0);
   xce_set_log_callback(nullptr, nullptr);
   EXPECT_EQ(config.nmasters, N_MAX_MASTERS);
-  EXPECT_EQ(warned, "only the first 4 of 5 controller candidates are used");
+  EXPECT_EQ(warned, "only the first 4 of 5 listed controllers are used");
 }
 
 TEST(ToClientConfig, CopiesInOrderAndLeavesTheRest) {

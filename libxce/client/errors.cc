@@ -27,8 +27,9 @@ constexpr Entry kEntries[] = {
     {E_XCE_INVALID, "E_XCE_INVALID", "the request is not valid", false},
     {E_XCE_NOENT, "E_XCE_NOENT", "no such job, host or queue", false},
     {E_XCE_STALE, "E_XCE_STALE",
-     "the request is outdated: a newer job attempt, scheduler epoch or revision exists", false},
-    {E_XCE_BUSY, "E_XCE_BUSY", "a limit was reached: try again later", true},
+     "the request is outdated: the job, scheduler or cluster state has changed since it was made",
+     false},
+    {E_XCE_BUSY, "E_XCE_BUSY", "a capacity limit was reached; try again later", true},
     {E_XCE_FORKED, "E_XCE_FORKED",
      "this context belongs to the parent process: create a new one after fork", false},
 };

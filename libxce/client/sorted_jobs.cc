@@ -73,7 +73,7 @@ Place place_of(const Sorting& sorting, bool descending) {
       !absl::SimpleAtob(parts[2], &place.last) || !absl::SimpleAtoi(parts[3], &place.number) ||
       !absl::SimpleAtoi(parts[4], &place.id))
     throw BadRequest(
-        "page_token does not belong to this listing; use next_page_token from the previous page");
+        "page_token is not valid for this sort order; use next_page_token from the previous page");
   place.text = parts[5];
   return place;
 }

@@ -41,7 +41,9 @@ absl::Status check_image(const std::string& text) {
 
 absl::Status check_name(const std::string& text) {
   if (is_word(text, "_.-") && text.front() != '.') return absl::OkStatus();
-  return invalid("name", text, "use up to 128 letters, digits and _.- and do not start with a dot");
+  return invalid(
+      "name", text,
+      "use at most 128 letters, digits, '_', '.' or '-'; the first character cannot be '.'");
 }
 
 absl::Status check_workdir(const std::string& text) {
@@ -51,8 +53,9 @@ absl::Status check_workdir(const std::string& text) {
 
 absl::Status check_variable(const std::string& text) {
   if (is_word(text, "_") && !absl::ascii_isdigit(text.front())) return absl::OkStatus();
-  return invalid("variable", text,
-                 "specify only the variable's name, and set its value in the environment");
+  return invalid(
+      "variable", text,
+      "expected a variable name without a value; the value is taken from the job's environment");
 }
 
 absl::Status check_mount(const std::string& text) { return parse_container_mount(text).status(); }

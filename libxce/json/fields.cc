@@ -30,7 +30,7 @@ constexpr Rule kRules[] = {
     {"Job.desired", "requested state: run, suspend or kill"},
     {"Job.admin_hold",
      "whether an administrator has held the job, so that its owner cannot release it"},
-    {"Job.kill_signal", "signal that is being used to kill the job; 0: SIGTERM, then SIGKILL"},
+    {"Job.kill_signal", "signal used to kill the job; 0 means SIGTERM followed by SIGKILL"},
     {"Job.allocs", "resources allocated on each host", 0, "allocations"},
     {"Job.reason", "explanation of the job's state"},
     {"Job.exit_code",
@@ -42,7 +42,8 @@ constexpr Rule kRules[] = {
     {"Job.modify_index", "index of the log entry that last changed the job"},
     {"Job.why", "machine-readable form of reason"},
     {"Job.ended_by",
-     "1 plus the UID of the user who killed the job; null if the job was not killed", kNone},
+     "UID of the user who killed the job, plus 1 (so root is 1); null if the job was not killed",
+     kNone},
     {"Job.signals", "number of signals sent to the job since it started"},
     {"Job.signal", "last signal sent to the job"},
     {"Job.steps", "number of steps started so far"},
@@ -77,8 +78,8 @@ constexpr Rule kRules[] = {
     {"JobOptions.tasks", "total number of parallel tasks; 0: one per host", 0, "ntasks", 1'000'000},
     {"JobOptions.tasks_per_host", "maximum number of tasks per host; 0: no limit"},
     {"JobOptions.max_nodes",
-     "maximum number of hosts; 0 means no limit if ntasks is set, and the value of nodes "
-     "otherwise"},
+     "maximum number of hosts. If 0, a job that sets ntasks has no maximum, and any other job gets "
+     "exactly the number of hosts in the nodes field"},
     {"JobOptions.memory_per_cpu_mb", "memory per CPU in MiB, instead of memory_mb"},
     {"JobOptions.all_memory", "request all memory of each host, instead of memory_mb"},
     {"JobOptions.task_gres", "generic resources per task"},
@@ -110,10 +111,11 @@ constexpr Rule kRules[] = {
     {"JobOptions.container_mounts", "bind mounts, each SOURCE[:TARGET[:ro]]"},
     {"JobOptions.container_workdir", "working directory inside the container", 0, "", kPath},
     {"JobOptions.container_env",
-     "environment variables whose value in the job overrides the value in the container image"},
+     "names of environment variables to take from the job even if the container image also sets "
+     "them"},
     {"JobOptions.container_mount_home", "mount the user's home directory in the container"},
     {"JobOptions.container_readonly", "make the container's file system read-only"},
-    {"JobOptions.container_remap_root", "appear as root inside the container"},
+    {"JobOptions.container_remap_root", "make the user appear as root inside the container"},
     {"JobOptions.mail", "email addresses to notify when the job ends, separated by commas", 0, "",
      1024},
     {"JobOptions.webhook", "URL or name of a webhook to call when the job ends", 0, "", 1024},
@@ -158,7 +160,9 @@ constexpr Rule kRules[] = {
     {"AttemptLog.script_usage", "", kHidden},
     {"Attempt.hosts",
      "hosts of the attempt, such as \"n[1-3,7]\"; ends with ... if the list was truncated"},
-    {"Attempt.cpus", "total number of CPUs on all hosts; gpus and memory_mb are also totals"},
+    {"Attempt.cpus",
+     "total number of CPUs on all of the attempt's hosts; the gpus and memory_mb fields are also "
+     "totals"},
     {"Attempt.usage", "resource usage of the script and all steps"},
     {"JobBody.script", "a script that begins with #!", kText, "", XCE_MAX_SCRIPT_BYTES},
     {"JobBody.args", "arguments of the script"},
@@ -166,8 +170,8 @@ constexpr Rule kRules[] = {
     {"Step.job", "run as a step of this running job, sharing its resources; null: not a step",
      kNone, "step_of"},
     {"Step.hosts",
-     "which of the parent job's hosts the step runs on, or \"*\" for all; default: the first host. "
-     "Requires step_of",
+     "hosts on which the step runs, chosen from the hosts of the job in step_of; \"*\" means all "
+     "of them. Default: the first host",
      0, "step_hosts"},
     {"Step.attempt", "", kHidden},
     {"Step.array_id", "", kHidden},
@@ -175,14 +179,18 @@ constexpr Rule kRules[] = {
     {"Step.number", "number of the step within its job", 0, "step_number"},
     {"Step.tasks", "number of tasks on each of step_hosts; default: one each", 0, "step_tasks"},
     {"Step.share",
-     "how the step uses the job's CPUs: \"none\" shares them with other steps, \"exact\" waits "
-     "until the CPUs that it needs are free, and \"whole\" waits until all are free",
+     "which of the job's CPUs the step reserves. With \"none\", the step shares CPUs with other "
+     "steps. With \"exact\", it waits for and reserves the CPUs that it needs. With \"whole\", it "
+     "waits for and reserves all of the job's CPUs",
      0, "step_share"},
     {"Step.cyclic", "assign ranks to hosts round-robin", 0, "step_cyclic"},
     {"JobOptions.deadline_ms",
-     "the job is cancelled once it can no longer finish by this time; null: none", kNone},
+     "deadline for the job to finish; the job is cancelled as soon as it cannot meet the deadline. "
+     "Null means no deadline",
+     kNone},
     {"JobOptions.min_time_s",
-     "the time limit may be lowered to this value to meet the deadline or the queue's maximum"},
+     "shortest acceptable time limit, in seconds; the job's time limit may be lowered this far to "
+     "meet its deadline or the queue's maximum"},
     {"JobOptions.min_cpus", "minimum number of CPUs per host"},
     {"JobOptions.tasks_per_socket", "maximum number of tasks per socket; 0: no limit"},
     {"JobOptions.min_tmp_mb", "minimum size of /tmp on each host, in MiB"},
@@ -190,15 +198,15 @@ constexpr Rule kRules[] = {
     {"JobOptions.min_cores", "minimum number of cores per socket"},
     {"JobOptions.min_threads", "minimum number of threads per core"},
     {"JobOptions.preferred_features",
-     "preferred host features; they replace the features field if hosts that have them are "
-     "available",
+     "preferred host features. If hosts with these features are available, the job uses those "
+     "hosts and the features field is ignored",
      0, "", 4096},
     {"JobOptions.contiguous", "use only hosts whose names are numbered consecutively"},
     {"JobOptions.fill_hosts",
      "fill the first hosts with tasks instead of spreading the tasks evenly"},
     {"JobOptions.whole_hosts",
-     "with exclusive: also allocate all generic resources of each host, and memory for all of its "
-     "CPUs"},
+     "if exclusive is set, also allocate all of each host's generic resources; memory_per_cpu_mb "
+     "then applies to every CPU of the host"},
     {"JobOptions.resource_limits",
      "soft resource limits of the job's processes, such as STACK=8388608,CORE=unlimited", 0, "",
      4096},
@@ -211,27 +219,30 @@ constexpr Rule kRules[] = {
      0, "step_gpus"},
     {"Step.gpu_type", "type of the step's GPUs, such as h100; empty: any", 0, "step_gpu_type"},
     {"Step.memory_mb",
-     "memory that the step reserves on each host, in MiB, in the same order as step_tasks; empty: "
-     "none",
+     "memory in MiB that the step reserves on each host, listed in the same order as step_tasks; "
+     "if empty, no memory is reserved",
      0, "step_memory_mb"},
     {"JobOptions.admin_comment", "comment set by an administrator or the site's submit filter", 0,
      "", 4096},
-    {"Dependency.one_task", "if job_id is the ID of an array: wait only for its first task"},
+    {"Dependency.one_task",
+     "if job_id refers to a job array, wait only for the array's first task"},
     {"Step.movable",
      "allow a waiting step to move to other hosts of the job that have free resources", 0,
      "step_movable"},
-    {"Step.own_environment", "env replaces the environment of the job instead of adding to it", 0,
-     "step_own_environment"},
+    {"Step.own_environment",
+     "if true, the step gets only the variables in env; otherwise they are added to the job's "
+     "environment",
+     0, "step_own_environment"},
     {"Dependency.kind", "condition under which the dependency is met"},
     {"Dependency.job", "job to wait for; null for singleton", kNone, "job_id"},
 
     {"Host.drained", "whether an administrator has stopped new jobs from starting on this host"},
     {"Host.lease_ms",
-     "how long jobs with requeue keep running on this host without contact with the primary; 0: no "
-     "limit"},
+     "time in milliseconds that requeueable jobs keep running after this host loses contact with "
+     "the primary controller; 0: no limit"},
     {"Host.short_lease_ms",
-     "how long expedited jobs keep running on this host without contact with the primary; 0: not "
-     "supported"},
+     "time in milliseconds that jobs with the expedite option keep running after this host loses "
+     "contact with the primary controller; 0 if the host does not support that option"},
     {"Host.drain_after", "the host is drained after this many outages within 24 hours; 0: never"},
     {"Host.losses", "recent outages of this host that interrupted a job"},
     {"HostLoss.job", "", 0, "job_id"},
@@ -276,7 +287,7 @@ constexpr Rule kRules[] = {
      "CPUs are billed"},
     {"Queue.limits_qos", "QOS whose limits and budgets apply to all jobs in the queue"},
     {"Queue.requeue",
-     "turn on requeue for the queue's batch jobs, except those that set never_again"},
+     "make the queue's batch jobs requeueable, unless a job forbids requeueing with never_again"},
     {"Queue.grace_s",
      "default time between SIGTERM and SIGKILL for the queue's jobs, in seconds; null or 0 means 5",
      kNone},
@@ -292,7 +303,8 @@ constexpr Rule kRules[] = {
     {"Association.shares", "fair-share weight relative to the other accounts under its parent"},
     {"Association.is_default", "whether this is the user's default account", 0, "default"},
     {"Association.qos",
-     "QOS names that jobs of this account or user may use; the first is the default; empty: all"},
+     "QOS names that jobs of this account or user may use, with the default listed first; if "
+     "empty, any QOS is allowed"},
     {"Quota.max_running", "maximum number of running jobs; null or 0: no limit", kNone},
     {"Quota.max_pending", "maximum number of pending jobs; null or 0: no limit", kNone},
     {"Quota.max_cpus", "maximum number of CPUs for all running jobs together; null or 0: no limit",
@@ -311,14 +323,17 @@ constexpr Rule kRules[] = {
     {"Quota.max_job_gpus", "maximum number of GPUs per job; null or 0: no limit", kNone},
     {"Quota.max_job_memory_mb", "maximum memory per job, in MiB; null or 0: no limit", kNone},
     {"Quota.zero_limits",
-     "bit mask of the limits that are really 0 instead of unlimited; bit 0 stands for max_running, "
-     "and the other bits follow the order of the fields"},
+     "bit mask that marks the limits for which 0 means \"none allowed\" instead of \"no limit\". "
+     "Bit 0 is max_running, and the other bits follow the order of the fields"},
     {"Association.default_qos",
-     "default QOS, which overrides the first entry of qos; sub-accounts and users inherit it"},
+     "default QOS; if unset, the first entry of the qos list is used. Sub-accounts and users "
+     "inherit this setting"},
     {"Association.user_defaults", "for an account: default limits for each of its users"},
     {"Association.queues", "for a user: queues in which the user may use this account; empty: all"},
-    {"Association.used", "resource time used by job attempts that have ended; read-only"},
-    {"Qos.used", "resource time used by job attempts that have ended; read-only"},
+    {"Association.used",
+     "resource usage, such as CPU time, accumulated by finished job attempts; read-only"},
+    {"Qos.used",
+     "resource usage, such as CPU time, accumulated by finished job attempts; read-only"},
     {"TimeBudget.resource",
      "resource that the budget limits: cpu, mem, node, billing, gres/gpu or wall"},
     {"License.elsewhere", "number of these licenses in use outside this cluster"},

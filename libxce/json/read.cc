@@ -166,7 +166,8 @@ JobSpec read_submission(const JsonRequest& from) {
   for (const Dependency& dependency : spec.dependencies)
     if ((dependency.job == 0) != (dependency.kind == DependencyKind::kSingleton))
       throw BadRequest(
-          "job_id is required for every dependency except singleton, which must not have one");
+          "invalid dependency: omit job_id for a singleton dependency, and set it for any other "
+          "kind");
   return spec;
 }
 

@@ -51,14 +51,16 @@ Json job_schema() {
   properties["attempts"]["description"] =
       "the job's current attempt and up to 20 earlier ones. In lists and events, this is empty if "
       "the job was never restarted";
-  properties["lost_time_ms"] = type("integer",
-                                    "time lost to restarts, in milliseconds: waiting to restart, "
-                                    "and work that no checkpoint had saved");
-  properties["useful_share"] = type(
-      "number",
-      "fraction (0 to 1) of the time since the job's first start that was not lost to restarts, "
-      "measured up to its end or last progress report; null if the job never started",
-      true);
+  properties["lost_time_ms"] =
+      type("integer",
+           "time lost to restarts, in milliseconds. This includes time spent waiting to restart "
+           "and run time that no checkpoint had saved");
+  properties["useful_share"] =
+      type("number",
+           "fraction (0 to 1) of the job's elapsed time that was not lost to restarts. Elapsed "
+           "time runs from the job's first start to its end or last progress report. Null if the "
+           "job never started",
+           true);
   describe_fields<JobSpec>(&properties);
   out = all_required(std::move(out));
   describe_fields<JobBody>(&out["properties"]);  // only of one job
@@ -84,10 +86,11 @@ Json submission_schema() {
 Json limit_use_schema() {
   Json limits = Json::object();
   describe_fields<Limits>(&limits);
-  Json properties = {{"user", type("string", "user name, or * for all users together")}};
+  Json properties = {{"user", type("string", "user name, or \"*\" for the total over all users")}};
   for (const auto& [name, limit] : limits.items()) {
     properties[name] = all_required(object_schema(
-        {{"used", type("integer")}, {"limit", type("integer", "null: no limit", true)}}));
+        {{"used", type("integer")},
+         {"limit", type("integer", "value of the limit; null if there is no limit", true)}}));
     if (limit.contains("description")) properties[name]["description"] = limit["description"];
   }
   return all_required(object_schema(std::move(properties)));
@@ -112,11 +115,11 @@ Json array_schema() {
        {"name", type("string")},
        {"user", type("string")},
        {"queue", type("string")},
-       {"state",
-        type("string",
-             "overall state of the array. While tasks remain, it is the first state in this order "
-             "that any task has: RUNNING, STARTING, SUSPENDED, PENDING, HELD. Afterwards it is "
-             "COMPLETED if all tasks succeeded, otherwise the worst outcome")},
+       {"state", type("string",
+                      "overall state of the array. An unfinished array takes the most active state "
+                      "among its tasks, in the order RUNNING, STARTING, SUSPENDED, PENDING, HELD. "
+                      "A finished array is COMPLETED if all tasks succeeded; otherwise it takes "
+                      "the worst outcome among its tasks")},
        {"tasks", type("integer", "number of tasks that the cluster still has records of")},
        {"limit", type("integer", "maximum number of array tasks running at once; 0: no limit")},
        {"states", states},

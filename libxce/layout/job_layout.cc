@@ -101,7 +101,7 @@ class JobSettler {
       const std::string excess =
           absl::StrCat("--nodelist has ", count, " hosts, but --nodes allows only ", r_.max_nodes);
       if (!r_.of_srun) return InvalidArgumentError(excess);
-      out_.warnings.push_back(excess + "; using the first ones");
+      out_.warnings.push_back(excess + "; ignoring the extra hosts at the end of the list");
       named_.resize(count = r_.max_nodes);
     }
     r_.min_nodes = std::max(r_.min_nodes, count);
@@ -137,7 +137,8 @@ class JobSettler {
 
   absl::Status settle_hosts_by_gpus() {
     if (per_task() > per_node() && per_node() != 0) {
-      return InvalidArgumentError("--gpus-per-task exceeds the GPUs per node");
+      return InvalidArgumentError(
+          "--gpus-per-task is larger than the number of GPUs requested per node");
     }
     if (total() == 0) return absl::OkStatus();
     if (total() < r_.min_nodes) return InvalidArgumentError("--gpus is less than --nodes");
@@ -145,7 +146,9 @@ class JobSettler {
     const uint32_t hosts = total() / per_node();
     if (total() % per_node() != 0 || hosts < r_.min_nodes ||
         (r_.max_nodes != 0 && hosts > r_.max_nodes) || (r_.tasks != 0 && hosts > r_.tasks)) {
-      return InvalidArgumentError("--gpus must equal the GPUs per node times the number of nodes");
+      return InvalidArgumentError(
+          "--gpus conflicts with the number of GPUs requested per node; --gpus must be that number "
+          "multiplied by the number of nodes");
     }
     r_.min_nodes = r_.max_nodes = hosts;
     return absl::OkStatus();
@@ -161,7 +164,8 @@ class JobSettler {
     }
     if (per_task() != 0 && total() != 0) {
       if (total() % per_task() != 0 || (r_.tasks != 0 && r_.tasks != total() / per_task())) {
-        return InvalidArgumentError("--gpus must equal --gpus-per-task times the number of tasks");
+        return InvalidArgumentError(
+            "--gpus must equal the number of tasks multiplied by --gpus-per-task");
       }
       r_.tasks = total() / per_task();
       r_.gpus.reset();
@@ -174,10 +178,13 @@ class JobSettler {
       const uint32_t fit = per_node() / per_task();
       if (r_.tasks_per_node != 0 && r_.tasks_per_node != fit) {
         return InvalidArgumentError(
-            "the GPUs per node must equal --ntasks-per-node times --gpus-per-task");
+            "the number of GPUs requested per node must equal --ntasks-per-node multiplied by "
+            "--gpus-per-task");
       }
       if (r_.tasks < fit) {
-        return InvalidArgumentError("the GPUs per node exceed --ntasks times --gpus-per-task");
+        return InvalidArgumentError(
+            "more GPUs are requested per node than the tasks can use; request fewer GPUs per node, "
+            "or increase --ntasks or --gpus-per-task");
       }
       r_.tasks_per_node = out_.tasks_per_node = fit;
       r_.gpus_per_task.reset();
@@ -233,8 +240,9 @@ class JobSettler {
     r_.min_nodes = r_.max_nodes = hosts;
     if (r_.tasks_per_gpu != 0) r_.tasks_per_node = product(per_node(), r_.tasks_per_gpu);
     if (!divides(hosts)) {
-      out_.warnings.push_back(absl::StrCat("--gpus=", total(), " is rounded up to ", per_node(),
-                                           " on each of ", hosts, " nodes"));
+      out_.warnings.push_back(absl::StrCat("--gpus=", total(),
+                                           " cannot be divided evenly among the nodes; allocating ",
+                                           per_node(), " GPUs on each of ", hosts, " nodes"));
     }
     return absl::OkStatus();
   }

@@ -107,7 +107,8 @@ class StepSettler {
     for (const std::string& host : r_.nodelist) {
       if (limited && named_.size() == typed_.max_nodes && named_.count(host) == 0) {
         out_.warnings.emplace_back(
-            "--nodelist has more hosts than --nodes allows; using the first ones");
+            "--nodelist has more hosts than --nodes allows; ignoring the extra hosts at the end of "
+            "the list");
         break;
       }
       named_.insert(host);
@@ -226,7 +227,9 @@ class StepSettler {
       return absl::OkStatus();
     }
     if (std::exchange(r_.tasks_per_node, 0) != 0 && place().ok()) {
-      out_.warnings.emplace_back("can't honor --ntasks-per-node with the job's CPUs on each node");
+      out_.warnings.emplace_back(
+          "can't honor --ntasks-per-node with the resources allocated to the job; ignoring the "
+          "option");
       return absl::OkStatus();
     }
     return absl::InvalidArgumentError(count_of(r_.gpus_per_task) == 0

@@ -40,9 +40,9 @@ std::string read_range(std::string_view text, std::vector<uint32_t>* to) {
 
 absl::StatusOr<ArraySpec> parse_array_spec(std::string_view text) {
   const auto bad = [&](const std::string& why) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("array '", std::string(text.substr(0, 100)), "': ", why,
-                     "; valid examples are 0-9, 1,3,5, 0-9:2 and 0-9%4 (at most 4 tasks at once)"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "array '", std::string(text.substr(0, 100)), "': ", why,
+        "; use a form such as '0-9', '1,3,5', '0-9:2' or '0-9%4' (4 tasks at a time)"));
   };
   ArraySpec spec;
   const size_t percent = text.find('%');

@@ -26,12 +26,12 @@ class FeatureRule::Parser {
   absl::StatusOr<FeatureRule> run() {
     FeatureRule rule;
     Node root = any(0);
-    if (wrong_.empty() && !text_.empty()) fail("unexpected character");
-    if (wrong_.empty() && ways_ > kMostWays) fail("too many alternatives between brackets");
+    if (wrong_.empty() && !text_.empty()) fail("invalid character");
+    if (wrong_.empty() && ways_ > kMostWays) fail("too many [a|b] feature combinations");
     if (!wrong_.empty()) {
       return absl::InvalidArgumentError(
           absl::StrCat(wrong_, " at '", std::string(text_.substr(0, 20)), "' in '",
-                       std::string(all_.substr(0, 100)), "'; for example intel&(ib|opa)"));
+                       std::string(all_.substr(0, 100)), "'; valid example: intel&(ib|opa)"));
     }
     rule.root_ = std::make_shared<const Node>(std::move(root));
     rule.ways_ = ways_;
@@ -68,15 +68,15 @@ class FeatureRule::Parser {
     return one_of(Node::kAll, std::move(parts));
   }
   Node one(int depth) {
-    if (depth > kMostDepth) fail("brackets are nested too far");
+    if (depth > kMostDepth) fail("too many nested brackets");
     if (take('(')) {
       Node node = any(depth + 1);
-      if (!take(')')) fail("a ) is missing");
+      if (!take(')')) fail("missing ')'");
       return node;
     }
     if (take('[')) {
       Node node = any(depth + 1);
-      if (!take(']')) fail("a ] is missing");
+      if (!take(']')) fail("missing ']'");
       if (node.kind != Node::kAny) return node;
       node.kind = Node::kSame;
       node.stride = ways_;
@@ -85,8 +85,8 @@ class FeatureRule::Parser {
     }
     Node node;
     const size_t end = std::min(text_.find_first_of(kSigns), text_.size());
-    if (end == 0) fail("the name of a feature is missing");
-    if (end < text_.size() && text_[end] == '*') fail("counts such as *2 are unsupported");
+    if (end == 0) fail("the feature's name is missing");
+    if (end < text_.size() && text_[end] == '*') fail("counts like *2 are unsupported");
     node.name = std::string(text_.substr(0, end));
     if (wrong_.empty()) text_.remove_prefix(end);
     return node;

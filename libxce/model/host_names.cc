@@ -20,9 +20,9 @@ std::string number_text(uint64_t number, size_t digits) {
 }
 
 absl::Status wrong(std::string_view text, const char* what) {
-  return absl::InvalidArgumentError(absl::StrCat("'", std::string(text.substr(0, 100)),
-                                                 "' is not a host list: ", what,
-                                                 "; for example, n1,n[3-7]"));
+  return absl::InvalidArgumentError(absl::StrCat("invalid host list '",
+                                                 std::string(text.substr(0, 100)), "': ", what,
+                                                 "; valid syntax: n1,n[3-7]"));
 }
 
 // The place of the next comma outside brackets, or the end.
@@ -56,7 +56,7 @@ absl::StatusOr<HostNames::Pattern> HostNames::parse_name(std::string_view text) 
     text.remove_prefix(open);
     if (!text.empty()) {
       const size_t close = text.find(']');
-      if (close == std::string_view::npos) return wrong(all, "a ] is missing");
+      if (close == std::string_view::npos) return wrong(all, "no closing ']'");
       std::string_view ranges = text.substr(1, close - 1);
       text.remove_prefix(close + 1);
       while (true) {

@@ -105,8 +105,8 @@ absl::Status check_identity(const CertIdentity& identity) {
   if (identity.role == Role::kController &&
       (!absl::SimpleAtoi(identity.name, &id) || id == 0 || StrCat(id) != identity.name))
     return absl::InvalidArgumentError(
-        StrCat("a controller's certificate must be named after its node id, as in ",
-               "--role controller --name 1, not '", identity.name, "'"));
+        StrCat("invalid name '", identity.name, "' for a controller certificate; ",
+               "use the controller's node id, as in --role controller --name 1"));
   return absl::OkStatus();
 }
 

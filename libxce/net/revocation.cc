@@ -114,10 +114,10 @@ absl::Status update_list(const std::string& dir, const std::vector<std::string>&
     if (ledger.revoked.emplace(serial, now_s).second) added.emplace(serial, now_s);
   const Revocations wanted = unexpired(ledger, now_s);
   if (wanted.size() > std::max(kMaxRevocations, size_before))
-    return absl::ResourceExhaustedError(
-        StrCat("nothing was revoked: ", dir, "/ca.crl would list ", wanted.size(),
-               " certificates, and the limit is ", kMaxRevocations, ". An entry is removed ",
-               kRevocationGraceDays, " days after its certificate expires"));
+    return absl::ResourceExhaustedError(StrCat(
+        "nothing was revoked because the revocation list is full: ", dir, "/ca.crl would list ",
+        wanted.size(), " certificates, and the limit is ", kMaxRevocations,
+        ". An entry is removed ", kRevocationGraceDays, " days after its certificate expires"));
   if (wanted == listed && serials.empty()) return record_revocations(dir, added);
   ASSIGN_OR_RETURN(const std::string pem, sign_list(dir, wanted));
   RETURN_IF_ERROR(record_revocations(dir, added));

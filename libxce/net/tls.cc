@@ -200,21 +200,22 @@ absl::StatusOr<CertIdentity> parse_cert_uris(const std::vector<std::string>& uri
   for (const std::string& uri : uris) {
     if (starts_with(uri, kRolePrefix)) {
       if (out.role != Role::kNone)
-        return InvalidArgumentError("the certificate contains more than one xce:role");
+        return InvalidArgumentError("the certificate contains more than one role (xce:role URI)");
       const std::vector<std::string> parts =
           absl::StrSplit(uri.substr(std::strlen(kRolePrefix)), '/');
       for (const Role role : kRoles)
         if (parts.size() == 2 && parts[0] == name_of(role)) out.role = role;
       if (out.role == Role::kNone || !valid_cert_name(parts[1]))
         return InvalidArgumentError(
-            "the certificate's xce:role is not of the form xce:role/ROLE/NAME");
+            "the certificate has an invalid role URI; expected xce:role/ROLE/NAME");
       out.name = parts[1];
     } else if (starts_with(uri, kIdsPrefix)) {
       const std::vector<std::string> parts =
           absl::StrSplit(uri.substr(std::strlen(kIdsPrefix)), '/');
       if (out.has_ids || parts.size() != 2 || !absl::SimpleAtoi(parts[0], &out.uid) ||
           !absl::SimpleAtoi(parts[1], &out.gid))
-        return InvalidArgumentError("the certificate's xce:ids is not of the form xce:ids/UID/GID");
+        return InvalidArgumentError(
+            "the certificate has an invalid user ID URI; expected xce:ids/UID/GID");
       out.has_ids = true;
     } else if (starts_with(uri, "xce:")) {
       return InvalidArgumentError(
@@ -394,9 +395,10 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsCredentials::Shared::load_a
   auto fresh = TlsContext::load(files);
   if (!fresh.ok()) return fresh;
   if (to_string((*fresh)->own()) != to_string(own))
-    return InvalidArgumentError(StrCat("certificate file ", files.cert,
-                                       " now belongs to a different identity, ",
-                                       to_string((*fresh)->own())));
+    return InvalidArgumentError(
+        StrCat("certificate file ", files.cert,
+               " was replaced by a certificate with a different role or name: ",
+               to_string((*fresh)->own())));
   if (had_crl && !(*fresh)->has_crl())
     return InvalidArgumentError(
         StrCat("revocation list ", crl_path(files), " no longer exists; restore the file"));
@@ -417,7 +419,7 @@ void TlsCredentials::Shared::look() {
       context = *std::move(fresh);
       loaded_s = std::time(nullptr);
     } else {
-      complaint = StrCat("the TLS files have changed and cannot be used; keeping the old ones: ",
+      complaint = StrCat("still using the previous TLS files because the new ones cannot be used: ",
                          fresh.status().message());
     }
   }

@@ -107,7 +107,7 @@ absl::StatusOr<Applicant> read_applicant(int fd, const std::string& line) {
     // On the network the kernel answers, too: with the uid -1.
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 ||
         peer.uid == static_cast<uid_t>(-1))
-      return absl::UnauthenticatedError("only munge can authenticate users over the network");
+      return absl::UnauthenticatedError("authenticating a user over the network requires munge");
     out.uid = peer.uid;
     out.gid = peer.gid;
   }

@@ -77,7 +77,8 @@ TEST_F(Submit, GpusOfTheWholeJobAreSharedOut) {
   const Submission uneven = ask({{"gpus", "3"}, {"nodes", "2"}});
   EXPECT_EQ(uneven.spec.gres[0], (Gres{"gpu", 2}));
   EXPECT_EQ(uneven.warnings,
-            std::vector<std::string>{"--gpus=3 is rounded up to 2 on each of 2 nodes"});
+            std::vector<std::string>{"--gpus=3 cannot be divided evenly among the nodes; "
+                                     "allocating 2 GPUs on each of 2 nodes"});
 }
 
 TEST_F(Submit, ProcessorsAndMemoryMayGoByTheGpus) {
