@@ -189,7 +189,7 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--backfill", flags.backfill,
                  "backfill policy: none, easy (never delay the first pending job) or conservative "
-                 "(never delay any job ahead)")
+                 "(never delay any higher-priority job)")
       ->check(CLI::IsMember({"none", "easy", "conservative"}))
       ->capture_default_str();
   app.add_option("--fair-share-half-life-s", flags.fair_share_half_life_s,
@@ -203,18 +203,19 @@ int main(int argc, char** argv) {
       ->check(CLI::IsMember({"end", "wait"}))
       ->capture_default_str();
   app.add_option("--license-program", flags.license_program,
-                 "program that the active scheduler runs every minute; it prints NAME TOTAL "
-                 "USED_ELSEWHERE for each license")
+                 "program that the active scheduler runs every minute; it must print one line per "
+                 "license, in the format NAME TOTAL USED_ELSEWHERE")
       ->check(CLI::ExistingFile);
   app.add_option("--sendmail", flags.notifier.sendmail,
                  "program for sending email about finished jobs")
       ->capture_default_str();
   app.add_option("--webhooks", flags.notifier.webhooks.allowed,
-                 "webhooks that jobs may use, each a URL prefix or NAME=URL; default: none")
+                 "webhooks that jobs may use; each entry is a URL prefix or NAME=URL; default: "
+                 "none")
       ->delimiter(',');
   app.add_option("--webhook-secret-file", flags.webhook_secret_file,
-                 "sign webhook calls with the secrets in this file, one per line: "
-                 "[NAME or URL] whsec_BASE64; default: calls are not signed");
+                 "file of secrets for signing webhook calls; each line is whsec_BASE64, optionally "
+                 "preceded by a webhook's name or URL; default: calls are not signed");
   xce::sched::SimCommand sim(&app);
   app.add_option("--log-level", flags.log_level,
                  "log level: trace, debug, info, warn, error or off")

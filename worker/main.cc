@@ -170,10 +170,10 @@ bool choose_users(const Options& options, JobSettings* settings) {
     spdlog::info("running as root with TLS: each job runs as the user who submitted it");
   } else if (root) {
     spdlog::error(
-        "a root worker without TLS would give root access to everybody who can reach a controller. "
-        "Start it as another user, run all jobs as one user with --jobs-as USER, or enable TLS "
-        "(--tls-ca, --tls-cert, --tls-key) to run each job as its submitter. On a machine that "
-        "nobody else uses, --jobs-as-root overrides this check");
+        "refusing to run as root without TLS, because anyone who can reach a controller would get "
+        "root access. Start the worker as another user, run all jobs as one user with --jobs-as "
+        "USER, or enable TLS (--tls-ca, --tls-cert, --tls-key) to run each job as its submitter. "
+        "On a machine that nobody else uses, --jobs-as-root overrides this check");
     return false;
   }
   return true;

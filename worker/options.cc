@@ -150,7 +150,7 @@ ParsedOptions parse_options(int argc, char** argv) {
                  "directory for job files and for job results not yet sent to the controllers")
       ->capture_default_str();
   app.add_option("--cpus", o.cpus,
-                 "number of CPUs to offer; default: all that this process may use");
+                 "number of CPUs to offer; default: all CPUs available to the worker");
   CLI::Option* const memory =
       app.add_option("--memory-mb", o.memory_mb,
                      "memory to offer, in MiB; default: total memory minus --reserved-memory-mb");
@@ -162,8 +162,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->excludes(memory);
   app.add_option(
       "--gres", gres,
-      "generic resources to offer, for example gpu:2,disk:10, or gpu:h100:2 with a type; GPUs and "
-      "their types are detected automatically unless you list them; gpu:0 offers no GPUs");
+      "generic resources to offer, for example gpu:2,disk:10 or gpu:h100:2. GPUs are detected "
+      "automatically unless you list them here; use gpu:0 to offer none");
   app.add_option("--features", features,
                  "features that jobs can request, for example infiniband,rack7");
   app.add_option("--container-runtime", o.container_runtime,
@@ -174,13 +174,14 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->capture_default_str();
   app.add_option(
       "--prolog", o.prolog,
-      "program that runs, as the worker's user, before a job's first process on this host");
-  app.add_option("--epilog", o.epilog, "program that runs after a job's last process on this host");
+      "program to run before each job starts on this host; runs as the worker's user");
+  app.add_option("--epilog", o.epilog, "program to run after each job ends on this host");
   app.add_option("--health-check", o.health_check,
                  "program that checks this host's health once a minute; a failure drains the host");
   app.add_option("--site-timeout-s", o.site_timeout_s,
-                 "timeout for the prolog, epilog and health check, in seconds. A failure or "
-                 "timeout drains the host, and requeues a job that has not started")
+                 "timeout for the prolog, epilog and health check, in seconds. If one of them "
+                 "fails or times out, the host is drained; after a failed prolog, the job is also "
+                 "requeued")
       ->check(CLI::Range(1, 24 * 3600))
       ->capture_default_str();
   app.add_option("--hello-interval-ms", o.hello_interval_ms,
@@ -188,7 +189,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->check(CLI::Range(10, 3600 * 1000))
       ->capture_default_str();
   app.add_option("--call-deadline-ms", o.call_deadline_ms,
-                 "timeout after which a call to the controllers is logged as failed and retried")
+                 "timeout for a request to the controllers; a request that times out is logged and "
+                 "retried")
       ->check(CLI::Range(100, 3600 * 1000))
       ->capture_default_str();
   app.add_flag("--exit-if-unreachable", o.exit_if_unreachable,
@@ -196,8 +198,8 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--shepherd", o.shepherd,
                  "path of xce_shepherd; default: in the same directory as xcecd");
   app.add_option("--cgroup", o.cgroup,
-                 "parent cgroup directory for jobs, or 'none' to enforce limits by polling, which "
-                 "starts very short jobs faster; default: detected automatically");
+                 "parent cgroup directory for jobs; default: detected automatically. With 'none', "
+                 "limits are enforced by polling instead, and very short jobs start faster");
   app.add_option("--jobs-unit", o.jobs_unit,
                  "runtime directory of xce-jobs.service, the systemd unit in which jobs run; "
                  "normally set by xce-worker.service")
@@ -206,8 +208,8 @@ ParsedOptions parse_options(int argc, char** argv) {
                  "give each job its own /tmp and /dev/shm, stored below this directory and removed "
                  "when the job ends; requires root");
   app.add_option("--max-launch-failures", o.max_launch_failures,
-                 "drain the host for five minutes after this many consecutive jobs (from at least "
-                 "two users) fail to start; 0 disables this")
+                 "drain the host for five minutes if this many jobs in a row fail to start, unless "
+                 "they all belong to one user; 0 disables the check")
       ->capture_default_str();
   app.add_flag(
       "--limit-cpus,!--no-limit-cpus", o.limit_cpus,
@@ -231,7 +233,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->capture_default_str();
   app.add_flag(
       "--allow-root-jobs", o.allow_root_jobs,
-      "allow root's jobs; anyone who can submit for other users then has root access to this host");
+      "accept jobs submitted as root; this gives root access on this host to anyone who may submit "
+      "jobs as another user");
   app.add_flag("--no-new-privs", o.no_new_privs,
                "prevent jobs from gaining privileges, so that sudo and su fail");
   app.add_option("--pam", o.pam,

@@ -83,7 +83,8 @@ SendResult call_webhook(const WebhookTarget& target, const Message& message,
   // The output is curl's error message, if any, and then a line with the status, 000 for none.
   int status = 0;
   if (!absl::SimpleAtoi(end.output.substr(end.output.rfind('\n') + 1), &status))
-    return failed(end.failure.empty() ? "curl reported no status" : end.failure, !cannot_run(end));
+    return failed(end.failure.empty() ? "curl did not report an HTTP status" : end.failure,
+                  !cannot_run(end));
   if (status >= 200 && status < 300) return {};
   if (status < 200) return failed(end.output.substr(0, end.output.find('\n')), true);
   return failed(StrCat("HTTP status ", status, status < 400 ? " (redirects are not followed)" : ""),

@@ -70,10 +70,11 @@ int JobPages::leave_one_out() {
     }
   }
   if (rc < 0) return rc;
-  log_(XCE_LOG_ERROR, absl::StrCat("job ", answered,
-                                   " cannot be read from the controllers, so it will not start. An "
-                                   "administrator can inspect it (xce job ",
-                                   answered, ") and kill it (xce kill ", answered, "): ", why));
+  log_(XCE_LOG_ERROR,
+       absl::StrCat("job ", answered,
+                    " will not start because it cannot be read from the controllers (", why,
+                    "). An administrator can inspect the job with 'xce job ", answered,
+                    "' and kill it with 'xce kill ", answered, "'"));
   filter_.after_id = answered;
   return 0;
 }

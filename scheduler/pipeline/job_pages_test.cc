@@ -47,7 +47,9 @@ TEST_F(JobPagesTest, OneJobThatCannotBeHadIsLeftOut) {
     EXPECT_EQ(ids.size(), 4u);
     EXPECT_THAT(ids, testing::Not(testing::Contains(unreadable)));
     ASSERT_EQ(errors_.size(), 1u);
-    EXPECT_EQ(errors_[0].find("job " + std::to_string(unreadable) + " cannot be read"), 0u)
+    EXPECT_EQ(errors_[0].find("job " + std::to_string(unreadable) +
+                              " will not start because it cannot be read"),
+              0u)
         << errors_[0];
   }
 }

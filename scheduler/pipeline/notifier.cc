@@ -181,7 +181,7 @@ std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
     const bool sends = wanted && charge(delivery->user);
     if (wanted && !sends)
       delivery->failures = StrCat("no notification was sent: the limit is ", options_.most_an_hour,
-                                  " per user per hour (a job array counts as one)");
+                                  " notifications per user per hour (a job array counts as one)");
     delivery->mail_done = !sends || options.mail.empty();
     delivery->webhook_done = !sends || options.webhook.empty();
   }

@@ -99,11 +99,12 @@ void Pipeline::stop() {
 
 std::string Pipeline::stats() const {
   const PublisherStats& s = publisher_.stats();
-  return absl::StrCat(rounds_picked_.load(), " rounds, ", s.published.load(),
-                      " decisions published (", s.dispatched.load(), " starts, ", s.reasons.load(),
-                      " reasons), ", s.refused.load(), " starts refused, ", s.evicted.load(),
-                      " evictions, ", s.retries.load(), " extended retries, ", session_.joins(),
-                      " joins; the longest round took ", longest_round_ms_.load(), " ms");
+  return absl::StrCat(rounds_picked_.load(), " scheduling rounds, ", s.published.load(),
+                      " decisions published (", s.dispatched.load(), " job starts, ",
+                      s.reasons.load(), " pending reasons), ", s.refused.load(),
+                      " job starts refused, ", s.evicted.load(), " preemptions, ", s.retries.load(),
+                      " retries after errors, ", session_.joins(),
+                      " cluster joins; the longest round took ", longest_round_ms_.load(), " ms");
 }
 
 // ---- what is pushed
@@ -188,8 +189,8 @@ void Pipeline::watch_the_active_one() {
     overdue_since_ms_ = now;
   } else if (job != 0 && now - overdue_since_ms_ >= options_.takeover_ms) {
     log_(XCE_LOG_WARN,
-         absl::StrCat("job ", job, " could have started ", now - overdue_since_ms_,
-                      " ms ago; taking over because the active scheduler is not making progress"));
+         absl::StrCat("job ", job, " has been ready to start for ", now - overdue_since_ms_,
+                      " ms; taking over because the active scheduler is not making progress"));
     overdue_job_ = 0;
     session_.rejoin();
   }

@@ -163,7 +163,7 @@ void Publisher::publish(const Decision& decision) {
   while (!stopped()) {  // before each attempt, so that queued decisions do not each cost a call on
                         // the way out
     if (!session_->may_publish(decision.epoch))
-      return drop(decision, "another scheduler has taken over since they were decided");
+      return drop(decision, "another scheduler has taken over");
     Result result;
     const int rc = attempt(decision, &result);
     ++attempts;
@@ -175,10 +175,10 @@ void Publisher::publish(const Decision& decision) {
     if (stopped()) break;
     ++stats_.retries;
     log_(XCE_LOG_WARN,
-         absl::StrCat("retry ", attempts, " of sending a scheduling decision (",
+         absl::StrCat("attempt ", attempts, " to send a scheduling decision (",
                       decision.dispatches.size(), " job starts, ", decision.evictions.size(),
                       " preemptions, ", decision.reasons.size(),
-                      " pending reasons) after this error: ", link_->last_error()));
+                      " pending reasons) failed and will be retried: ", link_->last_error()));
     pause(doubled(options_.first_delay_ms, attempts - 1, options_.max_delay_ms));
   }
   ++stats_.dropped;
@@ -219,7 +219,8 @@ void Publisher::succeeded(const Decision& decision, const std::vector<int>& item
   stale_in_row_ = 0;
   if (attempts > 1) {
     log_(XCE_LOG_WARN,
-         absl::StrCat("the scheduling decision was sent successfully at attempt ", attempts));
+         absl::StrCat("the scheduling decision was sent successfully after ", attempts,
+                      " attempts"));
   }
   size_t refusals = 0;
   for (size_t i = 0; i < decision.dispatches.size(); ++i) {
@@ -228,9 +229,9 @@ void Publisher::succeeded(const Decision& decision, const std::vector<int>& item
     roll_back(decision.dispatches[i]);
     log_(XCE_LOG_INFO,
          absl::StrCat(
-             "start of job ", decision.dispatches[i].job, " on ",
+             "the controller refused to start job ", decision.dispatches[i].job, " on ",
              decision.dispatches[i].allocs.empty() ? "" : decision.dispatches[i].allocs[0].host,
-             " was refused with status ", item_status[i], "; planning again"));
+             " (error code ", item_status[i], "); scheduling again"));
   }
   stats_.dispatched += decision.dispatches.size() - refusals;
   stats_.refused += refusals;

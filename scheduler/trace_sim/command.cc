@@ -77,8 +77,8 @@ std::string report_text(const std::string& file, const Trace& trace, uint32_t cp
     absl::StrAppend(&out, "  ", of(trace.partial, "line"),
                     " left out: partial job records (status 2 to 4)\n");
   if (!results.empty() && results[0].result.impossible > 0) {
-    absl::StrAppend(&out, "  ", of(results[0].result.impossible, "job"), " left out: more than ",
-                    of(cpus, "processor"), "\n");
+    absl::StrAppend(&out, "  ", of(results[0].result.impossible, "job"),
+                    " left out: too large for a cluster of ", of(cpus, "processor"), "\n");
   }
   absl::StrAppend(&out, "\n",
                   "policy           jobs  wait mean   median      p95  slowdown mean  median"
@@ -153,7 +153,9 @@ int run_sim(const SimFlags& flags) {
     options.fair_share_half_life_s = flags.fair_share_half_life_s;
     results.push_back(PolicyResult{name, simulate(*trace, options)});
     if (results.back().result.jobs == 0) {
-      return fail(absl::StrCat(flags.trace, ": every job needs more than ", of(cpus, "processor")));
+      return fail(absl::StrCat(flags.trace,
+                               ": no job in the trace fits in the simulated cluster of ",
+                               of(cpus, "processor")));
     }
   }
   const bool written = put(flags.json ? report_json(flags.trace, *trace, cpus, results)
@@ -186,7 +188,8 @@ SimCommand::SimCommand(CLI::App* app) {
       ->group(group);
   app->add_option(
          "--hosts", flags_.hosts,
-         "number of hosts and CPUs per host to simulate, such as 64x16; default: one pool of CPUs")
+         "hosts to simulate, such as 64x16 for 64 hosts with 16 CPUs each; default: one pool of "
+         "CPUs")
       ->needs(sim)
       ->group(group);
   app->add_flag("--json", flags_.json, "print JSON")->needs(sim)->group(group);

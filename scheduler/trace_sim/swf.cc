@@ -130,7 +130,7 @@ absl::StatusOr<Trace> parse_swf(std::string_view text, const std::string& file) 
   }
   if (trace.jobs.empty())
     return absl::InvalidArgumentError(
-        absl::StrCat(file, ": the trace contains no job with a run time and a CPU count"));
+        absl::StrCat(file, ": the trace contains no job that has both a run time and a CPU count"));
   trace.cpus = max_procs > 0 ? max_procs : max_nodes;
   std::stable_sort(trace.jobs.begin(), trace.jobs.end(),
                    [](const TraceJob& a, const TraceJob& b) { return a.submit_s < b.submit_s; });

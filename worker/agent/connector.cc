@@ -100,7 +100,7 @@ int Connector::check_cluster(const xce_hello_t& hello) {
           "this worker's data directory belongs to cluster {}, but the controllers belong to "
           "cluster {}. Use a different --data-dir, or remove the old directory once its jobs have "
           "ended. If the cluster was restored from a backup made before this worker joined, remove "
-          "{}; jobs that are not in the backup are then killed",
+          "only the file {} (the worker will then kill any job that is not in the backup)",
           known, hello.cluster_id, file);
       if (on_fatal_) on_fatal_();
       return -ECANCELED;

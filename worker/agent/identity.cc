@@ -20,8 +20,9 @@ absl::StatusOr<uint64_t> worker_id(const std::string& data_dir, const std::strin
   if (absl::SimpleHexAtoi(text, &id) && id != 0) return id;
   if (!text.empty())
     return absl::FailedPreconditionError(absl::StrCat(
-        path, " does not contain a worker ID; restore the file, or remove it and then free this ",
-        "host's name with 'xce host remove'"));
+        path,
+        " does not contain a worker ID; restore the file, or delete it and run 'xce host remove' "
+        "for this host so that the worker can join with a new ID"));
   std::random_device random;
   do id = (uint64_t{random()} << 32) | random();
   while (id == 0);

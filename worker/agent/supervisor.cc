@@ -281,8 +281,8 @@ void Supervisor::confirm_now(uint64_t seq) {
 void Supervisor::joined_now(const JoinedAt& joined) {
   if (joined.revision < revision_ || joined.applied < outbox_->confirmed()) {
     spdlog::warn(
-        "the controllers reverted to an earlier state (revision {}, was {}); job IDs and report "
-        "sequence numbers may be reused",
+        "the controllers reverted to an earlier state (now at revision {}, previously {}); job IDs "
+        "may be reused",
         joined.revision, revision_);
     step(ControllersReset{});
   }

@@ -15,11 +15,11 @@ namespace xce::worker {
 namespace {
 
 constexpr char kNotOpened[] =
-    "the job never started because opening its input or output blocked (check for a FIFO with no "
-    "reader or an unreachable file server)";
+    "the job never started because it got stuck opening its input or output file (check for a FIFO "
+    "with no reader or an unreachable file server)";
 constexpr char kNoSessionYet[] =
-    "the job never started because opening its PAM session, input or output blocked (check for a "
-    "hung PAM module, a FIFO with no reader or an unreachable file server)";
+    "the job never started because it got stuck opening its PAM session, input file or output file "
+    "(check for a hung PAM module, a FIFO with no reader or an unreachable file server)";
 
 // "" or, when the file system of that output file is full, "cannot write FILE: No space left on
 // device". `root`: for a writer who may use what is reserved for root.
@@ -72,7 +72,7 @@ void decide(const ShepherdSpec& spec, const Course& course, const JobCgroup& cgr
         !course.over_memory && cgroup.host_ran_out_of_memory()
             ? "killed because host " + spec.host + " ran out of memory"
             : "used more than its " + std::to_string(spec.job.spec.memory_mb) +
-                  " MiB of memory; submit with more (--memory)",
+                  " MiB of memory; request more with --memory",
         exit);
   } else if (course.over_processes) {
     exit->outcome = "FAILED";

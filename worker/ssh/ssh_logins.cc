@@ -189,11 +189,11 @@ absl::StatusOr<Key> SshLogins::wait_until_running(JobId step) {
     const Job& found = page.jobs.front();
     if (found.state == JobState::kRunning) return Key{found.id, found.attempt};
     if (found.state == JobState::kStarting) continue;
-    return absl::UnavailableError(absl::StrCat("the job step that holds SSH logins is ",
-                                               name_of(found.state), ": ", found.reason));
+    return absl::UnavailableError(
+        absl::StrCat("the job step for SSH logins is not running (its state is ",
+                     name_of(found.state), "): ", found.reason));
   }
-  return absl::DeadlineExceededError(
-      "the job step that holds SSH logins has not started yet; try again");
+  return absl::DeadlineExceededError("the job step for SSH logins has not started yet; try again");
 }
 
 absl::StatusOr<SshLogins::Packets> SshLogins::move_into(Key step, pid_t sender) {

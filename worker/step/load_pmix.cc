@@ -16,7 +16,7 @@ std::unique_ptr<PmixServer> load_pmix(const Plan& plan, std::string* error) {
   if (open == nullptr) {
     *error =
         std::string("PMIx cannot be used: ") + dlerror() +
-        "; install libpmix2 and xce_pmix.so, or start the program with its MPI library's mpirun";
+        "; install libpmix2 and xce_pmix.so, or start the program with mpirun instead";
     return nullptr;
   }
   return std::unique_ptr<PmixServer>(reinterpret_cast<OpenPmix*>(open)(plan, error));

@@ -134,7 +134,8 @@ absl::StatusOr<Plan> read_plan(const std::vector<std::string>& arguments,
   const std::string link = text_of(variable, plan.hold ? stream::kHoldLink : stream::kStepLink);
   if (!link.empty() && !(plan.meeting = stream::parse_meeting(link)))
     return InvalidArgumentError(
-        "the environment has an invalid address for the command that started this step");
+        StrCat("invalid address in the environment variable ",
+               plan.hold ? stream::kHoldLink : stream::kStepLink));
   if (!plan.meeting && (plan.hold || plan.pty))
     return InvalidArgumentError(
         "--hold and --pty work only when xce_step is started by a command such as srun or salloc");

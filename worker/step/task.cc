@@ -129,8 +129,8 @@ void Task::run(const Plan& plan, size_t task, pid_t parent, const std::array<int
   }
   if (!bind_to(cores_of(plan, task)) && plan.cpu_binding.is_list())
     write_all(2,
-              "xce_step: warning: the task runs unbound because the CPUs in --cpu-bind are not "
-              "available to it\n");
+              "xce_step: warning: ignoring --cpu-bind because the listed CPUs are not available to "
+              "this task\n");
   std::vector<char*> arguments;
   for (const std::string& word : plan.command) arguments.push_back(const_cast<char*>(word.c_str()));
   arguments.push_back(nullptr);
