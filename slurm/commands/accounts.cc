@@ -205,7 +205,7 @@ absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const Accou
             !is_listed_in(cli::split_commas(condition.value), queue))
           return absl::InvalidArgumentError(
               absl::StrCat(key,
-                           " has a single record for all its partitions; to change the partitions, "
+                           " cannot be changed for only some partitions; to change its partitions, "
                            "use 'set Partition=LIST'"));
     out.push_back(policy);
   }

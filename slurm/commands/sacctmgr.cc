@@ -89,7 +89,7 @@ absl::StatusOr<int> answer(const Given& given) {
   if (is("help")) return cli::print(help_text(sacctmgr())), 0;
   if (is("load"))
     return absl::InvalidArgumentError(
-        "load is not supported; use xce import --accounts FILE --apply");
+        "load is not supported; use 'xce import --accounts FILE --apply' instead");
   if (verb == nullptr && !is("show") && !is("list") && !is("dump"))
     return absl::InvalidArgumentError(
         absl::StrCat("invalid keyword: ", what, "; use show, add, modify, delete or dump"));
@@ -133,7 +133,7 @@ Command sacctmgr() {
       {
           {"associations", 's', kNo, kHonoured, "", "show users with their accounts"},
           {"immediate", 'i', kNo, kHonoured, "", "apply changes without asking"},
-          {"json", 0, kNo, Effect::kRefused, "", "use xce account show --json"},
+          {"json", 0, kNo, Effect::kRefused, "", "use 'xce account show --json' instead"},
           {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
           {"oneliner", 'o', kNo, kHarmless, "", "records are always printed on one line"},
           {"parsable", 'p', kNo, kHonoured, "",
@@ -142,7 +142,7 @@ Command sacctmgr() {
           {"quiet", 'Q', kNo, kHonoured, "", "print only errors"},
           {"readonly", 'r', kNo, kHonoured, "", "do not allow changes"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
-          {"yaml", 0, kNo, Effect::kRefused, "", "use xce account show --json"},
+          {"yaml", 0, kNo, Effect::kRefused, "", "use 'xce account show --json' instead"},
       },
       run};
   command.words = "show|add|modify|delete user|account|association|qos|cluster|tres [...]";

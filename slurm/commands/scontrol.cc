@@ -27,7 +27,7 @@ Valid <COMMAND> values are:
   help                            print this help
   hold JOBS, uhold JOBS           keep pending jobs from starting
   listpids [JOB[.STEP]] [HOST]    list the job processes on this host
-  pidinfo PID                     print a process's job ID and the job's remaining time
+  pidinfo PID                     print the ID and remaining time of a process's job
   ping                            print the primary controller
   quit, exit                      stop reading commands
   reconfigure                     has no effect; accepted for compatibility with Slurm
@@ -39,7 +39,7 @@ Valid <COMMAND> values are:
   show hostnames LIST             print one host name per line
   show hostlist[sorted] NAMES     combine host names into ranges
   suspend JOBS, resume JOBS       pause and continue running jobs
-  top JOBS                        move jobs ahead of their owner's other jobs
+  top JOBS                        move jobs ahead of the same user's other jobs
   update KEY=VALUE...             change a job, step, node or partition, e.g. JobId=17 Nice=5
   version                         print the Slurm version that this command emulates
   write batch_script JOB [FILE]   save the script of a job

@@ -457,7 +457,7 @@ absl::Status take_reservation(const Setting& setting, int64_t now_ms, Reservatio
           !cli::same_word(flag, "SPEC_NODES"))
         return absl::UnimplementedError("unsupported reservation flag " + flag);
   } else {
-    return absl::UnimplementedError("select the hosts with Nodes=, e.g. Nodes=n[1-4] or Nodes=ALL");
+    return absl::UnimplementedError("list the hosts to reserve, e.g. Nodes=n[1-4] or Nodes=ALL");
   }
   return absl::OkStatus();
 }
@@ -570,7 +570,7 @@ constexpr Verb kVerbs[] = {
     {"cancel_reboot", nullptr, "XCE never reboots hosts"},
     {"notify", nullptr, "contact the job's owner directly"},
     {"reboot", nullptr, "drain the host, then reboot it by hand"},
-    {"setdebug", nullptr, "start the daemon with --log-level"},
+    {"setdebug", nullptr, "to change a daemon's log level, restart it with --log-level"},
     {"shutdown", nullptr, "stop the daemons with systemctl"},
     {"takeover", nullptr, "use 'xce cluster transfer' to change the primary controller"},
     {"token", nullptr, "use 'xce_apiserver token' to create a token"},

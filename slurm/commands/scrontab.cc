@@ -156,7 +156,7 @@ absl::Status serve_crontab(const Given& given) {
   if (given.words.size() + given.has("list") + given.has("remove") + given.has("edit") > 1)
     return absl::InvalidArgumentError("specify only one of -e, -l, -r or FILE");
   if (user != me && (::getuid() != 0 || !(given.has("list") || given.has("remove"))))
-    return absl::PermissionDeniedError("only root may use -u, and only with -l or -r");
+    return absl::PermissionDeniedError("-u requires root and must be combined with -l or -r");
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
   ASSIGN_OR_RETURN(const InstalledCrontab installed, read_crontab(*session, user));
   if (given.has("remove")) return end_series(*session, installed.jobs);

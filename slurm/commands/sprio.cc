@@ -123,12 +123,12 @@ Command sprio() {
           {"partition", 'p', kNeeded, kHonoured, "", "only jobs in these queues"},
           {"sibling", 0, kNo, kHarmless, "SIBLING", "XCE has only one cluster"},
           {"sort", 'S', kNeeded, kHonoured, "",
-           "sort by these --format letters (- for descending), e.g. r,-Y"},
+           "columns to sort by, as --format letters, e.g. r,-Y ('-' reverses the order)"},
           {"user", 'u', kNeeded, kHonoured, "", "only jobs of these users"},
           {"users", 0, kNeeded, kHonoured, "", "same as --user"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
           {"weights", 'w', kNo, Effect::kRefused, "",
-           "XCE has no priority weights: jobs are ordered by queue priority, then QOS, job "
+           "XCE has no priority weights; it orders jobs by queue priority, then by QOS, job "
            "priority and fair share"},
       },
       run};

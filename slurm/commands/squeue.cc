@@ -234,7 +234,7 @@ Command squeue() {
           {"reservation", 'R', kNeeded, kHonoured, "", "only jobs in this reservation"},
           {"sibling", 0, kNo, kHarmless, "SIBLING", "XCE has only one cluster"},
           {"sort", 'S', kNeeded, kHonoured, "SORT",
-           "sort by these --format letters (- for descending), e.g. P,-p"},
+           "columns to sort by, as --format letters, e.g. P,-p ('-' reverses the order)"},
           {"start", 0, kNo, kHonoured, "", "print the expected start times of pending jobs"},
           {"states", 't', kNeeded, kHonoured, "STATES",
            "only jobs in these states; 'all' selects every state"},

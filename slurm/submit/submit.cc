@@ -353,7 +353,7 @@ absl::Status check_deadline(const Draft& draft, Why* refused) {
   *refused = Why::kDeadline;
   return absl::InvalidArgumentError(
       absl::StrCat("Invalid ", options.min_time_s != 0 ? "time-min" : "time",
-                   " specification: the limit exceeds the time left until the deadline"));
+                   " specification: the limit is longer than the time left until the deadline"));
 }
 
 // Variables that say what was asked for. Others follow from the hosts: a job has them from there.
@@ -479,7 +479,7 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   }
   if (request.exclusive == layout::Request::kOwnHosts)
     sizes->warnings.emplace_back(
-        "XCE treats this as plain --exclusive: even your own other jobs cannot share the hosts");
+        "the value of --exclusive is ignored; no other job can share the hosts, not even yours");
 
   if (spec.name.empty()) spec.name = program.name;
   const bool batch = !program.script.empty();

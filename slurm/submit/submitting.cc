@@ -51,7 +51,7 @@ absl::Status check_same_indices(cli::Session& session, JobId array,
     if (tasks[i].id != array + i ||
         tasks[i].text != cli::format_job_id(tasks[i].id, array, indices[i]))
       return absl::InvalidArgumentError(absl::StrCat(
-          "aftercorr:", array, " requires both job arrays to start with the same indices"));
+          "aftercorr:", array, " requires that array and this job to begin with the same indices"));
   return absl::OkStatus();
 }
 
