@@ -52,10 +52,9 @@ constexpr int64_t kUnsyncedMs = 500;      // that the result of a brief job may 
 constexpr int64_t kLookMs = 500;          // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;     // between two looks at a short lease that has expired
 constexpr char kLeaseRanOut[] =
-    "stopped because the job has --requeue and no controller renewed the host's lease";
+    "stopped because the host's lease expired: it had no contact with the controllers for too long";
 constexpr char kGuardKilled[] =
-    "stopped because the job has --requeue and the guard process that enforces its lease was "
-    "killed";
+    "stopped because the guard process, which enforces the host's lease, was killed";
 constexpr char kHostStopped[] =
     "stopped because its host was shutting down, or its shepherd process was terminated";
 
@@ -275,7 +274,7 @@ bool Shepherd::run() {
   cgroup_ = carryover_->cgroup_for(spec_, name, limits);
   if (!cgroup_->error().empty()) return give_back(cgroup_->error());
   if (spec_.must_isolate_gpus && !limits.closed_devices.empty() && !cgroup_->rules_devices())
-    return give_back("cannot block the job's access to other jobs' GPUs");
+    return give_back("cannot restrict the job to its own GPUs");
   started_.earlier_cpu_ms = own_cpu_ms();
   start_ms_ = now_ms();
   set_limit(spec_.job.spec.time_limit_s);

@@ -257,7 +257,7 @@ std::string stage_error(const ShepherdSpec& spec, const JobPaths& paths, const s
         return "work directory " + spec.job.spec.work_dir + " is not a directory" + here;
       return with_errno("work directory " + spec.job.spec.work_dir + " cannot be used" + here,
                         error.error) +
-             "; create it on that host or submit with another work directory";
+             "; create the directory on that host, or choose another work directory";
     case kStageInput:
       return with_errno("cannot read the input file " + paths.in + here, error.error);
     case kStageOutput:
