@@ -152,7 +152,7 @@ void AttemptMonitor::scan_short_lease(const Host& host, const ShortLease& lease,
   } else if (host.short_lease_ms != 0 &&
              silent_ms >= lease.length_ms + lease.length_ms / 10 + kPauseMarginMs) {
     propose(HostAction::kExpire, host, outage,
-            "has not responded for so long that the leases of its expedited jobs have expired");
+            "is still not responding; the leases of its expedited jobs have expired");
   }
 }
 

@@ -206,8 +206,8 @@ std::string gap_line(Index from, Index to, int64_t time_ms) {
   line.add("what", "gap");
   line.add("first", from);
   line.add("why",
-           "this audit log has no records for the log entries from `first` to `index`; see the "
-           "audit logs of the other controllers");
+           "audit records are missing here for a range of log entries (fields `first` to `index`); "
+           "see the audit logs of the other controllers");
   return line.finish();
 }
 

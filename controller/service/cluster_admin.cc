@@ -32,9 +32,9 @@ void ClusterAdmin::change_members(const Request& request) {
   if (change.action == MemberControl::kAdd && members.size() == 1 && node_->port() != 0 &&
       members.front().host == XCE_DEFAULT_HOST && members.front().port != node_->port()) {
     replies_->fail(request, E_XCE_INVALID,
-                   "this controller was created with --single, and other controllers would try to "
-                   "reach it at " XCE_DEFAULT_HOST
-                   "; restart it with --advertise HOST:PORT before you add controllers");
+                   "cannot add a controller: this controller was created with --single, so its "
+                   "advertised address is " XCE_DEFAULT_HOST
+                   "; restart it with --advertise HOST:PORT first");
     return;
   }
   const uint64_t key = next_key_++;

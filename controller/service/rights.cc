@@ -73,8 +73,8 @@ std::string doubt_voucher(const Identity& who, const HostNames& login_hosts,
       state.runs_on(who.name, who.user, who.uid))
     return "";
   return absl::StrCat("on host ", who.name, ", user ", who.user,
-                      " has read-only access because the user has no job there; use a login host, "
-                      "or ask an administrator to add ",
+                      " has no job, so access from that host is read-only; use a login host, or "
+                      "ask an administrator to add ",
                       who.name, " to login_hosts in /etc/xce/xce.toml on the controllers");
 }
 

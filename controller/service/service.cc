@@ -379,7 +379,7 @@ bool Service::turn() {
   for (ConnId conn : out.finished) replies_.post(CloseConn{conn, true, ""});
   for (ConnId conn : out.too_slow)
     replies_.post(CloseConn{
-        conn, false, "the client reads events more slowly than they arrive, and must resync"});
+        conn, false, "the client is reading events too slowly; it must reconnect and resync"});
   if (std::vector<Outgoing> outgoing = replies_.take(); !outgoing.empty())
     outlet_(std::move(outgoing));
   return !nothing_to_serve();

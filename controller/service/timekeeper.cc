@@ -31,7 +31,8 @@ void Timekeeper::compare_clocks() {
   if (warning_.empty())
     spdlog::info("the controllers' clocks agree again");
   else
-    spdlog::warn("{}. Until then, cluster time follows the other controllers", warning_);
+    spdlog::warn("{}. Until the clocks agree, the cluster uses the time of the other controllers",
+                 warning_);
 }
 
 }  // namespace xce::service

@@ -108,9 +108,10 @@ void WriteHandler::add(Request request) {
   // A small message can expand to a large command: Cap'n Proto pointers may share their target.
   const size_t bytes = encoded_bytes(command);
   if (bytes > kMaxWriteBytes) {
-    replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat(name_of(request.ask), " of ", bytes, " bytes is over the limit of ",
-                                kMaxWriteBytes, " bytes; split the request"));
+    replies_->fail(
+        request, E_XCE_INVALID,
+        absl::StrCat(name_of(request.ask), " of ", bytes, " bytes exceeds the size limit of ",
+                     kMaxWriteBytes, " bytes; split the request"));
     return;
   }
   const uint64_t us = work_us(*state_, command.op, bytes);
@@ -126,9 +127,10 @@ bool WriteHandler::check_request(const Request& request) {
   }
   if (const auto* control = std::get_if<JobControl>(&op);
       control != nullptr && control->ids.size() > kMaxControlIds) {
-    replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat(control->ids.size(), " jobs in one request are over the limit of ",
-                                kMaxControlIds, "; specify fewer jobs at a time"));
+    replies_->fail(
+        request, E_XCE_INVALID,
+        absl::StrCat(control->ids.size(), " jobs were specified, but the limit per request is ",
+                     kMaxControlIds, "; specify fewer jobs at a time"));
     return false;
   }
   if (std::max(request.who->user.size(), request.who->name.size()) > state::kMaxUserNameBytes) {
@@ -196,7 +198,8 @@ std::string WriteHandler::user_with_unknown_groups(const Request& request) const
 
 bool WriteHandler::prepare_join(const Request& request, Join* join) {
   if (request.op_hash != 0) {
-    replies_->fail(request, E_XCE_INVALID, "a join request must not set its own operation id");
+    replies_->fail(request, E_XCE_INVALID,
+                   "invalid join request: a client-supplied operation id is not allowed");
     return false;
   }
   if (join->role != request.who->role) {

@@ -61,8 +61,8 @@ Result check_after_end(const JobSpec& spec, bool rules_of_04) {
   const JobOptions& options = spec.options;
   if (!is_made_of(options.mail, "@.-_+=,") ||
       std::count(options.mail.begin(), options.mail.end(), ',') >= kMaxAddresses)
-    return refuse(E_XCE_INVALID, "invalid mail address list: specify at most ", kMaxAddresses,
-                  ", such as ann@example.org,bob");
+    return refuse(E_XCE_INVALID, "invalid mail recipients: list up to ", kMaxAddresses,
+                  " addresses, like ann@example.org,bob");
   if (!is_made_of(options.webhook, "-._~:/?[]@!$&()*+,;=%"))
     return refuse(E_XCE_INVALID, "invalid webhook: use a name or a URL of at most ",
                   kMaxTargetBytes, " bytes; write special characters as %XX");

@@ -232,7 +232,7 @@ TEST(Administrators, OnlyTheyRaiseAPriorityAboveZero) {
   modify.modify_mask = 1;
   modify.modify.priority = 3;
   EXPECT_EQ(c.says(alice(), modify), "PERM: ");
-  EXPECT_EQ(c.message(), "a priority of 3 is for admins only; set job 1 to 0 or lower");
+  EXPECT_EQ(c.message(), "a priority of 3 needs admin rights; set job 1 to 0 or lower");
   EXPECT_EQ(c.says(root(), modify), "ok: job 1 PENDING");
   modify.modify.priority = 2;  // less than it has
   EXPECT_EQ(c.says(alice(), modify), "ok: job 1 PENDING");

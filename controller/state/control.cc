@@ -203,7 +203,7 @@ Verdict check_admin_hold(const Request& request, const Tasks& of) {
 
 Verdict resume(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state))
-    return refused(of, ", not suspended; release the job if it is held");
+    return refused(of, ", so it cannot be resumed; if held, release it");
   if (is_ended(of.job.state)) return refused(of, ": it has ended; requeue it to run it again");
   if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
@@ -227,14 +227,14 @@ Verdict hold(const Request& request, const Tasks& of) {
     if (!is_new(request) || of.job.spec.step)
       return refused(of, ": it has started; suspend it instead");
     if (!of.job.spec.options->calendar.empty())
-      return refused(of, " and recurring; wait for this run to end, then hold the next");
+      return refused(of, " and is a recurring job; hold it after this run has finished");
     if (of.job.why == why) return unchanged();
     Job& job = own(request, of);
     job.why = why;
     request.context.touch(job);
     return {true, 0,
-            absl::StrCat(label(of), " is running: it will be held if requeued; to stop it now, ",
-                         "suspend it")};
+            absl::StrCat(label(of), " keeps running and will be held only if requeued; suspend ",
+                         "it instead")};
   }
   if (of.job.spec.step) return refused(of, ", but a job step cannot be held, only killed");
   Job& job = own(request, of);
@@ -284,7 +284,7 @@ Verdict requeue(const Request& request, const Tasks& of) {
     return refused(of, " but was submitted with an option that prohibits requeueing; resubmit it");
   if (is_ended(of.job.state)) {
     if (!of.job.spec.options->calendar.empty())
-      return refused(of, " and is recurring, so a requeue would run it twice: resubmit it");
+      return refused(of, " and is a recurring job, which cannot be requeued; submit again");
     if (!request.context.tables.queues.count(of.job.spec.queue))
       return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
                                       "' no longer exists; resubmit the job"));
@@ -361,7 +361,7 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   if ((mask & (kTimeLimit | kQueue)) && max_s && (time_s == 0 || time_s > max_s) &&
       !is_privileged(request.command.who)) {
     return {false, E_XCE_INVALID,
-            absl::StrCat("queue '", name, "' allows ", max_s, " s at most, but ", label(of),
+            absl::StrCat("queue '", name, "' limits jobs to ", max_s, " s, but ", label(of),
                          " asks for ", time_s ? absl::StrCat(time_s, " s") : "no limit",
                          "; use less time")};
   }
@@ -373,7 +373,7 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   if ((mask & kPriority) && to.priority > std::max(0, job.spec.priority) &&
       !is_privileged(request.command.who) && !request.context.tables.is_0_1())
     return {false, E_XCE_PERM,
-            absl::StrCat("a priority of ", to.priority, " is for admins only; set ", label(of),
+            absl::StrCat("a priority of ", to.priority, " needs admin rights; set ", label(of),
                          " to 0 or lower")};
   return {};
 }
@@ -596,7 +596,7 @@ Result control_jobs(ApplyContext& context, const Command& command, const JobCont
         E_XCE_INVALID,
         known == kFirstChanges
             ? "only a job's priority, time limit, name and queue can be changed; choose one of them"
-            : "the request modifies no job field that this version supports; specify one, or "
+            : "the request has no change that this version supports; specify a job field, or "
               "upgrade the controllers");
   }
   const bool is_0_1 = context.tables.is_0_1();

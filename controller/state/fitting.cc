@@ -32,9 +32,9 @@ const Queue& queue_of(const Tables& tables, const JobSpec& spec) {
 Result check_wanted(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
   const std::vector<std::string> wanted = choice.wanted().expand(kMaxNodes + 1);
   if (wanted.size() > most_hosts(spec))
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job requires ", wanted.size(),
-                  " hosts but may use at most ", most_hosts(spec),
-                  "; raise the host count or list fewer");
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job lists ", wanted.size(),
+                  " required hosts but asks for at most ", most_hosts(spec),
+                  "; ask for more, or list fewer");
   for (const std::string& name : wanted) {
     const Host* const host = tables.hosts.find(name);
     if (host == nullptr || !choice.allows(host->attrs))

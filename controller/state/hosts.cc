@@ -93,7 +93,7 @@ Result check_gres(const std::vector<Gres>& gres) {
                     item.name, "'");
     if (!item.indices.empty() && item.indices.size() != item.count)
       return refuse(E_XCE_INVALID, "the host has ", item.count, " ", item.name, " but ",
-                    item.indices.size(), " device indices; list one per device, or none");
+                    item.indices.size(), " device indices; the two counts must be equal");
   }
   return {};
 }
@@ -260,7 +260,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   Host* host = hosts.find(name);
   if (!host && hosts.all().size() >= kMaxHosts && !context.tables.is_0_1())
     return refuse(E_XCE_BUSY, "there are ", kMaxHosts,
-                  " hosts, the maximum; run 'xce host remove' for one");
+                  " hosts already (the maximum); remove an unused one");
   if (host && host->attrs.worker_id != 0 && host->attrs.worker_id != join.host.worker_id) {
     return refuse(E_XCE_PERM, "the name '", name,
                   "' belongs to a worker with a different data directory: give this one another "
@@ -327,8 +327,9 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       return {};
     case HostAction::kRemoveLost:
       if (!lost_sight_of(*host))
-        return refuse(E_XCE_BUSY, "host '", control.name, "' is not lost but ",
-                      name_of(host->state), "; drain it, then remove it after its jobs have ended");
+        return refuse(E_XCE_BUSY, "host '", control.name, "' is ",
+                      name_of(host->state),
+                      ", not lost; drain the host and remove it once its jobs have ended");
       if (tracks_attempts(context.tables))
         give_up_host(context, *host, control.action);
       else

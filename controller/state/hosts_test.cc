@@ -356,8 +356,8 @@ TEST(Queues, AdministratorsChangeThem) {
   spec.time_limit_s = 101;
   EXPECT_EQ(c.says(alice(), spec), "INVALID: ");
   EXPECT_EQ(c.message(),
-            "queue 'night' allows 100 s, but the job asks for 101 s; ask for less time, or use "
-            "another queue");
+            "queue 'night' has a time limit of 100 s, but the job asks for 101 s; reduce it or "
+            "change queues");
   EXPECT_EQ(c.says(root(), QueueControl{QueueAction::kRemove, night}), "BUSY: ");
   EXPECT_EQ(c.says(root(), QueueControl{QueueAction::kClose, night}), "ok: queue night closed");
   spec.time_limit_s = 0;

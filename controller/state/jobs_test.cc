@@ -340,7 +340,7 @@ TEST(Control, ModifyIsAllOrNothing) {
   modify.modify.queue = "night";
   EXPECT_EQ(c.says(alice(), modify), "INVALID: ");
   EXPECT_EQ(c.message(),
-            "queue 'night' allows 100 s at most, but job 1 asks for 200 s; use less time");
+            "queue 'night' limits jobs to 100 s, but job 1 asks for 200 s; use less time");
   EXPECT_EQ(c.job(1).spec.priority, 0);
   modify.modify.time_limit_s = 50;
   EXPECT_EQ(c.says(alice(), modify), "ok: job 1 PENDING");

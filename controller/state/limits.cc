@@ -43,9 +43,9 @@ Result check(const LimitField& field, const std::string& user, uint64_t used, ui
   const uint64_t enough = std::max(2 * limit, used + more);
   std::string has, setting;
   if (field.value == &Limits::bytes) {
-    has = absl::StrCat("unfinished jobs of ", whose, " already occupy ", size_words(used), ", and ",
-                       size_words(more), " more would be over the limit of ", size_words(limit),
-                       ": wait until some have ended");
+    has = absl::StrCat("unfinished jobs of ", whose, " already take up ", size_words(used),
+                       ", and ", size_words(more), " more would exceed the limit of ",
+                       size_words(limit), ": wait until some have ended");
     setting = absl::StrCat((enough + (1 << 20) - 1) >> 20, "M");
   } else {
     has = absl::StrCat(whose, all ? " have " : " has ", used, " queued or running jobs, so ", more,

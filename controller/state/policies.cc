@@ -46,9 +46,9 @@ Result check_account(const PolicyTable& policies, const Association& of) {
   if (!of.user.empty() && policies.account(of.account) == nullptr)
     return refuse(E_XCE_NOENT, "there is no account '", of.account, "': add it first");
   if (!of.user.empty() && !of.parent.empty())
-    return refuse(E_XCE_INVALID, "only an account can have a parent; users have none");
+    return refuse(E_XCE_INVALID, "a parent can be set only on accounts, not on users");
   if (of.qos.size() > kMaxQosOfOne)
-    return refuse(E_XCE_INVALID, "an account is limited to ", kMaxQosOfOne, " QOS");
+    return refuse(E_XCE_INVALID, "too many QOS; the maximum is ", kMaxQosOfOne);
   for (const std::string& qos : of.qos)
     if (policies.qos(qos) == nullptr)
       return refuse(E_XCE_NOENT, "there is no QOS '", qos, "': add it first");
@@ -56,7 +56,7 @@ Result check_account(const PolicyTable& policies, const Association& of) {
     return refuse(E_XCE_NOENT, "there is no QOS '", of.default_qos, "': add it first");
   if (of.user.empty() ? !of.queues.empty() : has_limits(of.user_defaults))
     return refuse(E_XCE_INVALID,
-                  "a queue list can be set only on a user, and user defaults only on an account");
+                  "cannot set a list of allowed queues on an account or user defaults on a user");
   if (of.queues.size() > kMaxQueues ||
       !std::all_of(of.queues.begin(), of.queues.end(), is_good_name))
     return refuse(E_XCE_INVALID, "invalid list of queues");
@@ -66,8 +66,9 @@ Result check_account(const PolicyTable& policies, const Association& of) {
     if (parent == nullptr)
       return refuse(E_XCE_NOENT, "there is no account '", above, "': add it first");
     if (above == of.account || depth == kMaxAccountDepth)
-      return refuse(E_XCE_INVALID, "account '", of.account, "' would be its own ancestor, or over ",
-                    kMaxAccountDepth, " levels deep; pick another parent");
+      return refuse(E_XCE_INVALID, "account '", of.account,
+                    "' cannot have this parent, as that would form a loop or exceed ",
+                    kMaxAccountDepth, " levels");
     above = parent->parent;
   }
   return {};
@@ -285,7 +286,7 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   if (Result r = check(policies, wanted); r.status) return r;
   if (there == nullptr && policies.all().size() >= kMaxPolicies)
     return refuse(E_XCE_BUSY, "there are ", kMaxPolicies,
-                  " accounts, users, QOS and licenses; this is the limit");
+                  " accounts, users, QOS and licenses; remove some first");
   Association& of = wanted.association;
   if (!of.user.empty()) {  // each user has one default account
     const std::string old = policies.default_account(of.user);

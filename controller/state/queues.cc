@@ -26,8 +26,8 @@ uint32_t known_changes(const Tables& tables) {
 
 Result check_names(const std::vector<std::string>& names) {
   if (names.size() > kMaxAllowedNames)
-    return refuse(E_XCE_INVALID, "the user and group lists of a queue are limited to ",
-                  kMaxAllowedNames, " entries each; use a group");
+    return refuse(E_XCE_INVALID, "too many users or groups: a queue can list up to ",
+                  kMaxAllowedNames, " of each; use a larger group");
   for (const std::string& name : names) {
     if (name.empty() || name.size() > 256)
       return refuse(E_XCE_INVALID, "a queue's user and group names must have 1 to 256 bytes");
@@ -106,7 +106,7 @@ Result create(ApplyContext& context, const Queue& given) {
     return refuse(E_XCE_INVALID, "queue '", given.name,
                   "' already exists; update it, or choose another name");
   if (context.tables.queues.size() >= kMaxQueues)
-    return refuse(E_XCE_BUSY, "there are ", kMaxQueues, " queues, the maximum; remove some");
+    return refuse(E_XCE_BUSY, "there are ", kMaxQueues, " queues already; remove one first");
   Queue queue;
   queue.name = given.name;
   const uint32_t all = known_changes(context.tables);
@@ -122,7 +122,7 @@ Result remove(ApplyContext& context, const Queue& queue) {
   if (queue.pending || queue.running)
     return refuse(E_XCE_BUSY, "queue '", queue.name, "' has ", queue.pending, " pending and ",
                   queue.running,
-                  " running jobs; close it, and move, kill or wait for the jobs before removal");
+                  " running jobs; close the queue, and remove it after all its jobs have ended");
   for (const JobId id : context.tables.jobs.of_queue(queue.name))
     if (!is_ended(context.tables.jobs.at(id).state))
       return refuse(E_XCE_BUSY, "queue '", queue.name, "' still has step ", id,

@@ -65,11 +65,11 @@ Result check(const ApplyContext& context, const Reservation& wanted) {
                   "' already exists; delete it, or choose another name");
   if (tables.reservations.size() >= kMaxReservations)
     return refuse(E_XCE_BUSY, "there are ", kMaxReservations,
-                  " reservations, the maximum; delete some");
+                  " reservations already; delete one first");
   if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || wanted.end_ms <= context.now_ms)
     return refuse(E_XCE_INVALID, "a reservation must end in the future, after its start");
   if (wanted.users.empty() && wanted.queues.empty() && wanted.accounts.empty())
-    return refuse(E_XCE_INVALID, "a reservation must list the users or queues allowed in it");
+    return refuse(E_XCE_INVALID, "specify which users or queues can run in this reservation");
   if (wanted.users.size() > kMaxAllowedNames || wanted.queues.size() > kMaxQueues ||
       wanted.accounts.size() > kMaxAllowedNames)
     return refuse(E_XCE_INVALID, "a reservation can list at most ", kMaxAllowedNames,

@@ -70,7 +70,7 @@ TEST_F(Reservations, RefuseWhatMakesNoSenseAndSayWhy) {
   EXPECT_THAT(refused(make("r", {"n1"}, 3'000'000, 2'000'000, {"bob"})),
               testing::HasSubstr("must end in the future"));
   EXPECT_THAT(refused(make("r", {"n1"}, 0, 2'000'000, {})),
-              testing::HasSubstr("must list the users or queues"));
+              testing::HasSubstr("specify which users or queues"));
   EXPECT_THAT(refused(make("r", {}, 0, 2'000'000, {"bob"})), testing::HasSubstr("needs 1 to"));
   EXPECT_THAT(refused(make("r", {"n9"}, 0, 2'000'000, {"bob"})),
               testing::HasSubstr("NOENT: there is no host 'n9'"));

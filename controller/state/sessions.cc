@@ -34,8 +34,8 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
     if (command.session_start_index <
         std::max(floor_, owner == owners_.end() ? Index{0} : owner->second.floor)) {
       return unknown(
-          "this client's session has expired, so its earlier writes are forgotten; this write may "
-          "have been applied: check before sending it again");
+          "this client's session has expired, so the controller cannot tell whether the request "
+          "was already applied; check before sending it again");
     }
     while (is_0_1_ && sessions_.size() >= kMaxSessions01) evict_oldest(owner->second, &floor_);
     Session session;
@@ -59,8 +59,8 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
   }
   if (command.op_seq < session.lowest)
     return unknown(
-        "this repeated write was ignored; its first result is no longer kept; check if it took "
-        "effect");
+        "this request was sent before, and its result is no longer stored; check whether it "
+        "succeeded");
   return std::nullopt;
 }
 

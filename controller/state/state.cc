@@ -215,9 +215,9 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
     }
     applied.results.push_back(
         skip ? refuse(E_XCE_INVALID,
-                      "not done: this request, or another one in the same log entry, crashed the "
-                      "controllers, and an operator had the entry skipped. Ask the operator before "
-                      "sending it again")
+                      "this request was not applied: an operator skipped the log entry that "
+                      "contains it, because that entry crashed the controllers. Ask the operator "
+                      "before sending it again")
              : std::visit(Operate{context, command}, command.op));
     settle_attempts(context);
     add_filter_message(command, &applied.results.back());

@@ -191,8 +191,8 @@ Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t
     if (tasks.empty()) break;
     const Alloc& has = job.allocs[place];
     if (tasks[place] == 0 || tasks[place] > kMaxTasksThere)
-      return refuse(E_XCE_INVALID, Why::kBadNodes, "invalid task count on a host (1 to ",
-                    kMaxTasksThere, "): ", tasks[place]);
+      return refuse(E_XCE_INVALID, Why::kBadNodes, "tasks per host must be 1 to ",
+                    kMaxTasksThere, ", but got ", tasks[place]);
     const uint64_t cpus = uint64_t{tasks[place]} * spec.cpus;
     if (step.share == StepShare::kExact && cpus > has.cpus)
       return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for ", cpus, " CPUs on host ",
@@ -281,7 +281,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
                   !leaving                         ? name_of(job->state)
                   : job->desired == Desired::kKill ? "being killed"
                                                    : "being suspended",
-                  ": a command can run in it only while it is RUNNING");
+                  ": commands can be started only within RUNNING jobs");
   }
   std::string foreign;
   const std::vector<size_t> places = places_of(*spec.step, *job, &foreign);
@@ -302,7 +302,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   const size_t more = tables.is_0_1() ? std::max<size_t>(1, named.size()) : places.size();
   if (tables.jobs.steps_of(id).size() + more > most)
     return refuse(E_XCE_BUSY, "job ", id, " runs ", most,
-                  " steps, which is the maximum: wait until one finishes");
+                  " steps and cannot start more; wait until one finishes");
   return {};
 }
 

@@ -179,7 +179,7 @@ TEST(Steps, AreRefusedWithAReason) {
   EXPECT_EQ(c.says(alice(), a_step(1, {}, {})), "INVALID: ");
   c.run(alice(), a_job());
   EXPECT_EQ(c.says(alice(), a_step(2)), "INVALID: ");
-  EXPECT_EQ(c.message(), "job 2 is PENDING: a command can run in it only while it is RUNNING");
+  EXPECT_EQ(c.message(), "job 2 is PENDING: commands can be started only within RUNNING jobs");
   c.run(alice(), a_step(1));
   EXPECT_EQ(c.says(alice(), a_step(3)), "INVALID: ");
   EXPECT_EQ(c.message(), "job 3 is itself a step of job 1; use that job instead");
@@ -189,7 +189,7 @@ TEST(Steps, AreRefusedWithAReason) {
   EXPECT_EQ(c.message(), "host n2 of job 1 does not answer now: try again later");
   c.control(alice(), JobAction::kKill, {1});
   EXPECT_EQ(c.says(alice(), a_step(1)), "INVALID: ");
-  EXPECT_EQ(c.message(), "job 1 is being killed: a command can run in it only while it is RUNNING");
+  EXPECT_EQ(c.message(), "job 1 is being killed: commands can be started only within RUNNING jobs");
 }
 
 TEST(Steps, ASubmissionMadeTwiceIsOneAlsoWhenTheJobHasEnded) {

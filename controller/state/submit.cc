@@ -40,7 +40,7 @@ Result set_owner(const Identity& who, JobSpec& spec) {
   if (spec.user.empty())
     return refuse(
         E_XCE_INVALID,
-        "the job has no owner; set a user name either in the job, or in the hello request");
+        "the job has no owner; specify a user name in the job or when the client connects");
   return {};
 }
 
@@ -85,8 +85,8 @@ Result check_priority(const Identity& who, const JobSpec& spec) {
 
 Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
   if (bounded && wanted.size() > kMaxResources)
-    return refuse(E_XCE_INVALID, Why::kBadResources, "a job can use ", kMaxResources,
-                  " kinds of resources; this job has ", wanted.size());
+    return refuse(E_XCE_INVALID, Why::kBadResources, "too many resource types (limit: ",
+                  kMaxResources, "); this job has ", wanted.size());
   std::set<std::string> names;
   for (const Gres& gres : wanted) {
     if (gres.name.empty() || (bounded && gres.name.size() > kMaxHostName) || gres.count == 0)
@@ -111,7 +111,7 @@ Result check_options(const Tables& tables, const JobSpec& spec) {
                              (options.tasks_per_host != 0 &&
                               options.tasks > uint64_t{options.tasks_per_host} * most_hosts(spec))))
     return refuse(E_XCE_INVALID, Why::kBadNodes, options.tasks, " tasks cannot use ", spec.nodes,
-                  " to ", most_hosts(spec), " hosts: each needs at least one",
+                  " to ", most_hosts(spec), " hosts with at least 1 per host",
                   options.tasks_per_host == 0
                       ? ""
                       : absl::StrCat(", and ", options.tasks_per_host, " at most"));
@@ -226,13 +226,13 @@ Result settle_queue(const Tables& tables, const Identity& who, JobSpec& spec) {
   if (spec.time_limit_s == 0)
     spec.time_limit_s = queue.default_time_s ? queue.default_time_s : queue.max_time_s;
   if (queue.max_time_s && spec.time_limit_s > queue.max_time_s)
-    return refuse(E_XCE_INVALID, Why::kBadTime, "queue '", spec.queue, "' allows ",
+    return refuse(E_XCE_INVALID, Why::kBadTime, "queue '", spec.queue, "' has a time limit of ",
                   queue.max_time_s, " s, but the job asks for ", spec.time_limit_s,
-                  " s; ask for less time, or use another queue");
+                  " s; reduce it or change queues");
   if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
-    return refuse(E_XCE_INVALID, Why::kBadTime, "a warning signal time of ", spec.warn_before_s,
-                  " s must be less than the job's time limit of ", spec.time_limit_s,
-                  " s; reduce it");
+    return refuse(E_XCE_INVALID, Why::kBadTime, "cannot send a warning signal ", spec.warn_before_s,
+                  " s before the time limit, because the limit is only ", spec.time_limit_s,
+                  " s");
   if (Result r = settle_recovery(queue, spec); r.status) return r;
   return settle_size(queue, spec);
 }
@@ -338,8 +338,8 @@ Result check_size(const Job& job) {
   const JobSpec& spec = job.spec;
   if (spec.body->args.size() > kMaxTexts || spec.body->env.size() > kMaxTexts)
     return refuse(E_XCE_INVALID,
-                  "too many arguments or environment variables: a job is limited to ", kMaxTexts,
-                  " each; pass them in a file");
+                  "too many arguments or environment variables (the maximum is ", kMaxTexts,
+                  " of each); pass these in a file");
   size_t host = kAllocBytes + kMaxHostName;  // what each host that it gets adds
   for (const Gres& gres : spec.gres)
     host += 64 + gres.name.size() + 4 * std::min(gres.count, kMaxIndexed);
