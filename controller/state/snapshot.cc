@@ -37,8 +37,9 @@ void State::save(StateSink& sink) const {
     sink.session({client, std::string(session.owner->name), session.owner->floor,
                   session.session_start_index, session.used_ms, session.lowest, &session.results});
   for (const auto& [user, keys] : tables.keys.all())
-    for (const auto& [key, made] : keys)
+    keys.for_each([&, &user = user](const Hash128& key, const SubmitKeys::Made& made) {
       sink.key({user, key, made.job, made.count, made.kept, made.body_hash});
+    });
   for (const auto& [user, orphans] : tables.keys.orphans())
     for (const auto& orphan : orphans) sink.orphan(orphan);
 }

@@ -7,11 +7,16 @@
 namespace xce::state {
 namespace {
 
-// Finds a key, whichever release stored it.
-template <typename Keys>
-auto look_up(Keys& keys, const std::string& key, bool may_have_0_1) {
-  const auto it = keys.find(hash128(key));
-  return it != keys.end() || !may_have_0_1 ? it : keys.find(key_hash_0_1(key));
+// Finds a key, whichever release stored it. Returns its hash, and null if it is absent.
+std::pair<Hash128, const SubmitKeys::Made*> look_up(const SubmitKeys::Keys& keys,
+                                                    const std::string& key, bool may_have_0_1) {
+  Hash128 hash = hash128(key);
+  const SubmitKeys::Made* made = keys.find(hash);
+  if (made == nullptr && may_have_0_1) {
+    hash = key_hash_0_1(key);
+    made = keys.find(hash);
+  }
+  return {hash, made};
 }
 
 }  // namespace
@@ -19,14 +24,13 @@ auto look_up(Keys& keys, const std::string& key, bool may_have_0_1) {
 const SubmitKeys::Made* SubmitKeys::find(const std::string& user, const std::string& key) const {
   const auto keys = made_.find(user);
   if (keys == made_.end()) return nullptr;
-  const auto it = look_up(keys->second, key, may_have_0_1_);
-  return it == keys->second.end() ? nullptr : &it->second;
+  return look_up(keys->second, key, may_have_0_1_).second;
 }
 
 void SubmitKeys::add(const JobSpec& spec, JobId job, uint32_t count) {
   if (spec.submit_key.empty()) return;
   const Hash128 key = is_0_1_ ? key_hash_0_1(spec.submit_key) : hash128(spec.submit_key);
-  made_[spec.user][key] = Made{job, count, count, spec.body_hash};
+  made_[spec.user].set(key, Made{job, count, count, spec.body_hash});
 }
 
 void SubmitKeys::restore_orphan(Orphan orphan) {
@@ -38,10 +42,12 @@ void SubmitKeys::job_removed(const JobSpec& spec, uint32_t tasks, int64_t now_ms
   if (spec.submit_key.empty()) return;
   const auto keys = made_.find(spec.user);
   if (keys == made_.end()) return;
-  const auto it = look_up(keys->second, spec.submit_key, may_have_0_1_);
-  if (it == keys->second.end()) return;
-  it->second.kept -= std::min(tasks, it->second.kept);
-  if (it->second.kept == 0) restore_orphan({now_ms, spec.user, it->first});
+  const auto [hash, found] = look_up(keys->second, spec.submit_key, may_have_0_1_);
+  if (found == nullptr) return;
+  Made made = *found;
+  made.kept -= std::min(tasks, made.kept);
+  keys->second.set(hash, made);
+  if (made.kept == 0) restore_orphan({now_ms, spec.user, hash});
 }
 
 void SubmitKeys::expire(int64_t now_ms) {

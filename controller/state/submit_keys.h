@@ -12,10 +12,9 @@
 #include <deque>
 #include <map>
 #include <string>
-#include <type_traits>
 #include <utility>
 
-#include "absl/container/btree_map.h"
+#include "controller/state/hash_ordered_map.h"
 #include "libxce/base/hash.h"
 #include "libxce/model/job.h"
 
@@ -42,22 +41,14 @@ class SubmitKeys {
   void job_removed(const JobSpec& spec, uint32_t tasks, int64_t now_ms);
   void expire(int64_t now_ms);
 
-  // The order of Hash128, in the form that is fastest to search. Every submission looks up a key.
-  struct Order {
-    using absl_btree_prefer_linear_node_search = std::true_type;
-    [[gnu::always_inline]] bool operator()(const Hash128& x, const Hash128& y) const {
-      return x.a != y.a ? x.a < y.a : x.b < y.b;
-    }
-  };
-  using Keys = absl::btree_map<Hash128, Made, Order>;
+  using Keys = HashOrderedMap<Made>;
   const std::map<std::string, Keys>& all() const { return made_; }                       // by user
   const std::map<std::string, std::deque<Orphan>>& orphans() const { return orphans_; }  // by user
 
   // From a snapshot, in the order of all() and of orphans().
   void restore(const std::string& user, const Hash128& key, const Made& made) {
     may_have_0_1_ = true;
-    Keys& keys = made_[user];
-    keys.insert(keys.end(), {key, made});
+    made_[user].set(key, made);
   }
   void restore_orphan(Orphan orphan);
   // New keys get the hash of release 0.1, and the orphans of all users share one queue, as there.

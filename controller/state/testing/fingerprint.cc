@@ -91,8 +91,9 @@ std::string State::fingerprint() const {
   for (const auto& [user, own] : tables.limits.own()) digest.all(user, own.mask, own.limits);
   for (const auto& [user, keys] : tables.keys.all()) {
     digest.all(user, keys.size());
-    for (const auto& [key, made] : keys)
+    keys.for_each([&](const Hash128& key, const SubmitKeys::Made& made) {
       digest.all(key, made.job, made.count, made.kept, made.body_hash);
+    });
   }
   for (const auto& [user, orphans] : tables.keys.orphans())
     for (const auto& orphan : orphans) digest.all(orphan.removed_ms, orphan.user, orphan.key);
