@@ -4,6 +4,7 @@
 import datetime
 import unittest
 
+from cluster import free_addresses
 from fixture import TIMEOUT_S, ClusterTest, wait_until, xce
 from xce import _settings
 
@@ -55,6 +56,53 @@ class ClientTest(ClusterTest):
             [(j.id, j.state) for j in jobs], [(first + 2, "KILLED"), (first, "KILLED")]
         )
         self.assertEqual(list(self.client.follow(first)), [])
+
+    def test_an_array_id_stands_for_all_tasks(self):
+        script = (
+            "echo $XCE_ARRAY_INDEX; [ $XCE_ARRAY_INDEX = 1 ] || exit 0; "
+            "until [ -e gate ]; do sleep 0.01; done; exit 3"
+        )
+        first = self.client.submit(["sh", "-c", script], array="0-2", work_dir=self.scratch)
+        self.addCleanup(self.cluster.end_jobs)
+        lines = self.client.follow(first)
+        self.assertEqual([next(lines), next(lines)], ["0\n", "1\n"])
+        self.assertEqual(self.client.wait(first + 2, TIMEOUT_S).state, "COMPLETED")
+        self.assertRaisesRegex(TimeoutError, f"array {first} ", self.client.wait, first, 0.01)
+        self.assertFalse(self.client.job(first).ended)
+        self.assertFalse(self.client.job(first + 2, whole_array=True).ended)
+        self.assertEqual(self.client.wait(first, TIMEOUT_S, whole_array=False).state, "COMPLETED")
+        (self.scratch / "gate").touch()
+        job = self.client.wait(first, TIMEOUT_S)
+        self.assertEqual((job.state, job.exit_code, job.array_index), ("FAILED", 3, 1))
+        self.assertEqual(self.client.wait(first, timeout=0), job)
+        self.assertEqual(self.client.job(first), job)
+        self.assertEqual(list(lines), ["2\n"])
+        self.assertEqual(self.client.output(first), "0\n1\n2\n")
+        self.assertEqual(self.client.output(first, whole_array=False), "0\n")
+
+    def test_an_array_has_completed_when_all_its_tasks_have(self):
+        first = self.client.submit(["true"], array="0-9")
+        job = self.client.wait(first, TIMEOUT_S)
+        self.assertEqual((job.id, job.state), (first, "COMPLETED"))
+        self.assertEqual(self.client.jobs("active", array_id=first), [])
+
+    def test_cancelling_an_array_id_kills_all_tasks(self):
+        first = self.client.submit(["true"], array="0-3", hold=True)
+        self.client.cancel(first, whole_array=False)
+        self.client.cancel(first + 1)
+        self.assertEqual(sum(job.tasks for job in self.client.jobs("HELD", array_id=first)), 2)
+        self.client.cancel(first)
+        self.assertEqual(self.client.jobs("active", array_id=first), [])
+
+    def test_executor_warns_that_a_future_covers_one_task(self):
+        with self.assertLogs("xce", "WARNING") as logs:
+            job = self.executor().run(["true"], array="0-1", work_dir=self.scratch)
+        self.assertIn(f"xce.Client().wait({job.id})", logs.output[0])
+
+    def test_without_a_cluster_the_error_ends_with_advice(self):
+        [address] = free_addresses(1)
+        done = self.cluster.python("import xce; xce.Client()", XCE_MASTERS=address)
+        self.assertRegex(done.stderr, r"no XCE cluster answers .*config\.toml\.\n$")
 
     def test_follows_output_while_the_job_runs(self):
         script = r"printf 'one\n\303'; until [ -e gate ]; do sleep 0.01; done; printf '\251\nend'"

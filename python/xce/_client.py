@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import dataclasses
 import itertools
 import math
 import queue
@@ -13,21 +14,26 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Literal
 
 from xce import _settings
-from xce._connection import Connection, connect
+from xce._connection import Connection, connect, is_transient
 from xce._errors import Error
-from xce._job_info import RUNNING, JobInfo, State, job_info
+from xce._job_info import ENDED, RUNNING, JobInfo, State, job_info
 from xce._watcher import Watcher
 
 _OUTPUT_WAIT_MS = 2000
 _MAX_LINE_CHARS = 1 << 20
+_MIN_PATIENCE_S = 1.0
+_UNSUCCESSFUL = [state for state in ENDED if state != "COMPLETED"]
 
 
 class Client:
     """Submits, lists, inspects, waits for and cancels jobs, and reads their output. Thread-safe.
 
     A request that the cluster has not answered in `timeout` seconds raises Error. `wait`,
-    `wait_all` and `follow` keep waiting through outages instead. An ID names one job or one array
-    task.
+    `wait_all` and `follow` keep waiting through outages instead.
+
+    An array has the ID of its first task. As in the `xce` command, that ID means the whole array.
+    With `whole_array=False` it means only the first task, and with `whole_array=True` the ID of
+    any task means its whole array.
     """
 
     def __init__(self, timeout: float = 30) -> None:
@@ -48,7 +54,7 @@ class Client:
         self._finalizer()
 
     def submit(self, command: _settings.Command, **settings: Any) -> int:
-        """Submits a command with the settings of an Executor. Returns its (first) job ID."""
+        """Submits a command with the settings of an Executor. Returns its job or array ID."""
         words = _settings.command_words(command)
         request = _settings.submission(_settings.merge({"command": words}, settings))
         request.setdefault("submit_key", uuid.uuid4().hex)
@@ -76,41 +82,115 @@ class Client:
         )
         return [job_info(row) for row in itertools.islice(rows, limit)]
 
-    def job(self, job_id: int) -> JobInfo:
-        """Returns a job, including its script and environment. Raises Error if there is none."""
-        return job_info(self._connection.call("jobinfo", self._timeout_s, id=job_id))
+    def job(self, job_id: int, *, whole_array: bool | None = None) -> JobInfo:
+        """Returns a job, including its script and environment. Raises Error if there is none.
 
-    def wait(self, job_id: int, timeout: float | None = None) -> JobInfo:
-        """Waits until a job has ended. Raises TimeoutError after `timeout` seconds."""
-        return self.wait_all([job_id], timeout)[0]
+        For an array, returns an unfinished task, or else an unsuccessful one, or else the first.
+        """
+        job = self._job(job_id, self._timeout_s)
+        if array_id := _array_meant(job, whole_array):
+            return self._job(self._deciding_task(array_id, self._timeout_s).id, self._timeout_s)
+        return job
 
-    def wait_all(self, job_ids: Iterable[int], timeout: float | None = None) -> list[JobInfo]:
-        """Waits until all of these jobs have ended, and returns them in the same order."""
-        return self._wait_until(list(job_ids), lambda job: job.ended, timeout)
+    def wait(
+        self, job_id: int, timeout: float | None = None, *, whole_array: bool | None = None
+    ) -> JobInfo:
+        """Waits until a job or array has ended. Raises TimeoutError after `timeout` seconds.
 
-    def cancel(self, *job_ids: int, whole_array: bool = False) -> None:
-        """Kills jobs, or the arrays that start with these IDs. Does not wait for them to end."""
-        self._connection.kill(job_ids, self._timeout_s, whole_array=whole_array)
+        For an array, returns an unsuccessful task, or the first task if all have completed.
+        """
+        return self.wait_all([job_id], timeout, whole_array=whole_array)[0]
 
-    def output(self, job_id: int, stream: Literal["stdout", "stderr"] = "stdout") -> str:
-        """Returns what a job has printed so far. Invalid UTF-8 is replaced."""
-        if not _has_output(self.job(job_id)):
-            return ""
-        data = b"".join(self._connection.output(job_id, stream, self._timeout_s))
+    def wait_all(
+        self,
+        job_ids: Iterable[int],
+        timeout: float | None = None,
+        *,
+        whole_array: bool | None = None,
+    ) -> list[JobInfo]:
+        """Waits until all of these jobs or arrays have ended, and returns them in that order."""
+        end = math.inf if timeout is None else time.monotonic() + timeout
+        jobs = self._wait_until(list(job_ids), _has_ended, timeout)
+        for i, job in enumerate(jobs):
+            if array_id := _array_meant(job, whole_array):
+                try:
+                    jobs[i] = self._wait_for_array(array_id, end)
+                except (TimeoutError, Error) as error:
+                    if isinstance(error, Error) and not is_transient(error):
+                        raise
+                    raise TimeoutError(
+                        f"array {array_id} has not ended after {timeout} s"
+                    ) from None
+        return jobs
+
+    def cancel(self, *job_ids: int, whole_array: bool | None = None) -> None:
+        """Kills jobs or arrays. Does not wait for them to end."""
+        arrays = set(job_ids if whole_array else ())
+        if whole_array is None:
+            rows = self._connection.rows_of(job_ids, self._timeout_s)
+            arrays = {row["id"] for row in rows if row["id"] == row["array_id"]}
+        self._connection.kill(sorted(arrays), self._timeout_s, whole_array=True)
+        self._connection.kill([each for each in job_ids if each not in arrays], self._timeout_s)
+
+    def output(
+        self,
+        job_id: int,
+        stream: Literal["stdout", "stderr"] = "stdout",
+        *,
+        whole_array: bool | None = None,
+    ) -> str:
+        """Returns what a job, or each task in turn, has printed. Invalid UTF-8 is replaced."""
+        data = b"".join(
+            piece
+            for job in self._jobs_meant(job_id, whole_array, self._timeout_s)
+            if _has_output(job)
+            for piece in self._connection.output(job.id, stream, self._timeout_s)
+        )
         return data.decode(errors="replace")
 
-    def follow(self, job_id: int, stream: Literal["stdout", "stderr"] = "stdout") -> Iterator[str]:
-        """Yields a job's output line by line, with the line ends, until the job has ended."""
-        decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
-        partial = ""
-        for data in self._follow(job_id, stream):
-            *lines, partial = (partial + decoder.decode(data)).split("\n")
-            yield from (line + "\n" for line in lines)
-            if len(partial) >= _MAX_LINE_CHARS:
-                yield partial
-                partial = ""
-        if partial := partial + decoder.decode(b"", final=True):
-            yield partial
+    def follow(
+        self,
+        job_id: int,
+        stream: Literal["stdout", "stderr"] = "stdout",
+        *,
+        whole_array: bool | None = None,
+    ) -> Iterator[str]:
+        """Yields a job's output line by line, with the line endings, until the job has ended.
+
+        The tasks of an array are followed one after the other.
+        """
+        for job in self._jobs_meant(job_id, whole_array, math.inf):
+            for task_id in range(job.id, job.id + job.tasks):
+                yield from _lines(self._follow(task_id, stream))
+
+    def _job(self, job_id: int, patience_s: float) -> JobInfo:
+        return job_info(self._connection.call("jobinfo", patience_s, id=job_id))
+
+    def _jobs_meant(
+        self, job_id: int, whole_array: bool | None, patience_s: float
+    ) -> list[JobInfo]:
+        job = self._job(job_id, patience_s)
+        if array_id := _array_meant(job, whole_array):
+            rows = self._connection.rows("joblist", patience_s, array_id=array_id)
+            return [job_info(row) for row in rows]
+        return [dataclasses.replace(job, tasks=1)]
+
+    def _deciding_task(self, array_id: int, patience_s: float) -> JobInfo:
+        """Returns the last unfinished task, or else the first unsuccessful one, or the first."""
+        for query in ({"states": ["active"], "descending": True}, {"states": _UNSUCCESSFUL}):
+            rows = self._connection.rows("joblist", patience_s, array_id=array_id, limit=1, **query)
+            if row := next(rows, None):
+                return job_info(row)
+        return self._job(array_id, patience_s)
+
+    def _wait_for_array(self, array_id: int, end: float) -> JobInfo:
+        """Watches one task at a time: the last unfinished one, which is likely to end last."""
+        while True:
+            task = self._deciding_task(array_id, max(_MIN_PATIENCE_S, end - time.monotonic()))
+            if task.ended:
+                return task
+            left_s = None if end == math.inf else max(0, end - time.monotonic())
+            self._wait_until([task.id + task.tasks - 1], _has_ended, left_s)
 
     def _follow(self, job_id: int, stream: str) -> Iterator[bytes]:
         def started(job: JobInfo) -> bool:
@@ -130,7 +210,9 @@ class Client:
                     offset += len(data)
                     yield data
             except Error as error:
-                if job.ended or (not error.retriable and self.job(job_id).state in RUNNING):
+                if job.ended or (
+                    not error.retriable and self._job(job_id, self._timeout_s).state in RUNNING
+                ):
                     raise
                 continue
             if job.ended:
@@ -169,6 +251,29 @@ class Client:
             for job_id in wanted:
                 self._watcher.unwatch(job_id, updates.put)
         return [found[job_id] for job_id in ids]
+
+
+def _array_meant(job: JobInfo, whole_array: bool | None) -> int | None:
+    """Returns the ID of the array that the job's ID stands for, if any."""
+    whole = job.id == job.array_id if whole_array is None else whole_array
+    return job.array_id if whole else None
+
+
+def _lines(pieces: Iterable[bytes]) -> Iterator[str]:
+    decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
+    partial = ""
+    for data in pieces:
+        *lines, partial = (partial + decoder.decode(data)).split("\n")
+        yield from (line + "\n" for line in lines)
+        if len(partial) >= _MAX_LINE_CHARS:
+            yield partial
+            partial = ""
+    if partial := partial + decoder.decode(b"", final=True):
+        yield partial
+
+
+def _has_ended(job: JobInfo) -> bool:
+    return job.ended
 
 
 def _has_output(job: JobInfo) -> bool:

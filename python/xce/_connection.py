@@ -45,7 +45,9 @@ def connect() -> Connection:
         context.close()
         if not error.retriable:
             raise
-        raise Error(f"{problem} Details: {error}", error.name, retriable=True) from None
+        if not str(error).endswith(" ms (E_XCE_NOT_READY)"):  # more than a count of attempts
+            problem += f" Details: {error}"
+        raise Error(problem, error.name, retriable=True) from None
     return connection
 
 

@@ -13,6 +13,7 @@ from types import TracebackType
 from typing import Any, TypeVar
 
 from xce import _settings, _workspace
+from xce._errors import log
 from xce._progress import Bar, Progress, Report
 from xce._session import Session
 from xce._tasks import CallTask, ChunkTask
@@ -97,7 +98,16 @@ class Executor(concurrent.futures.Executor):
     def run(self, command: _settings.Command, **settings: Any) -> Job[int]:
         """Runs a command as a job. The result is its exit code, and its output is in xce-ID.out."""
         fields = {**self._fields, "command": _settings.command_words(command)}
-        return self._session.start_command(_settings.submission(_settings.merge(fields, settings)))
+        request = _settings.submission(_settings.merge(fields, settings))
+        job = self._session.start_command(request)
+        if request.get("array"):
+            log.warning(
+                "xce: the future of array %d covers only its first task; "
+                "use xce.Client().wait(%d) to wait for all tasks",
+                job.id,
+                job.id,
+            )
+        return job
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Refuses new jobs. `cancel_futures` cancels those that have not started."""
