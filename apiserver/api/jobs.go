@@ -144,7 +144,10 @@ func (s *Server) registerJobs(api huma.API) {
 	past.Description = "Includes archived jobs, which /api/v1/jobs no longer lists."
 	huma.Register(api, shows(past, rows), func(ctx context.Context, in *listJobsInput) (*answer, error) { return s.list(ctx, in, "jobhist") })
 	s.registerSubmit(api, op("submit-job", http.MethodPost, "/api/v1/jobs", "Submit a job or an array", changing, http.StatusCreated))
-	huma.Register(api, shows(readable(op("get-job", http.MethodGet, "/api/v1/jobs/{id}", "Get a job", looks, http.StatusOK)), schemaOf("Job")),
+	get := readable(op("get-job", http.MethodGet, "/api/v1/jobs/{id}", "Get a job", looks, http.StatusOK))
+	get.Description = "An array has the ID of its first task. With that ID, this operation returns " +
+		"and waits for only the first task. For the whole array, use /api/v1/arrays/{id}."
+	huma.Register(api, shows(get, schemaOf("Job")),
 		func(ctx context.Context, in *jobInput) (*answer, error) {
 			about := func(event *model.Event) bool { return event.Concerns(in.ID) }
 			if err := s.checkFields(in.Fields); err != nil {
@@ -154,7 +157,7 @@ func (s *Server) registerJobs(api huma.API) {
 		})
 	kill := op("kill-job", http.MethodDelete, "/api/v1/jobs/{id}", "Kill a job", changing, http.StatusAccepted)
 	kill.Description = "Returns without waiting. The job's state changes once its processes " +
-		"have stopped."
+		"have stopped. With an array's ID, only the first task is killed unless array=true."
 	changes(s, api, kill, func(in *killInput) write { return control(in.ID, "kill", in.Array).signal(in.Signal, in.To) })
 	changes(s, api, op("modify-job", http.MethodPatch, "/api/v1/jobs/{id}", "Change a job that has not ended", changing, http.StatusAccepted),
 		func(in *changeInput) write { return modify(in, false) })

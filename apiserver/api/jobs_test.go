@@ -143,11 +143,32 @@ func TestSubmitConvertsAScriptFromWindows(t *testing.T) {
 	w := s.do("POST", "/api/v1/jobs", `{"script": "\ufeff#!/bin/sh\r\necho\r\n"}`)
 	require.Equal(t, 201, w.Code, w.Body.String())
 	require.Equal(t, "#!/bin/sh\necho\n", s.fake.specs[0]["script"])
-	require.Contains(t, w.Body.String(), `"notices":["the script has a byte order mark and Windows line ends`)
+	require.Contains(t, w.Body.String(), `"notices":["the script has a byte order mark and Windows line endings`)
 
 	w = s.do("POST", "/api/v1/jobs", `{"script": "#!/bin/sh\ncat <<E\nGET /\r\nE\n"}`)
 	require.Equal(t, "#!/bin/sh\ncat <<E\nGET /\r\nE\n", s.fake.specs[1]["script"])
 	require.NotContains(t, w.Body.String(), "notices")
+}
+
+func TestSubmitReportsIgnoredDirectives(t *testing.T) {
+	s := newServer(t)
+	for script, notice := range map[string]string{
+		`#!/bin/sh\n#SBATCH -c 4\ntrue`: "#SBATCH lines are ignored.*fields.*with sbatch",
+		`\ufeff#XCE\t-c 4\r\ntrue\r\n`:  "line endings.*#XCE lines are ignored.*with xce submit",
+	} {
+		body := `{"script": "` + script + `"}`
+		require.Regexp(t, notice, s.do("POST", "/api/v1/jobs", body).Body.String())
+		w := s.do("POST", "/api/v1/jobs?directives=applied", body)
+		require.Equal(t, 201, w.Code, w.Body.String())
+		require.NotContains(t, w.Body.String(), "ignored")
+	}
+	w := s.do("POST", "/api/v1/jobs", `{"script": "##SBATCH -c 4\n#XCEL x\necho '#XCE -c 4'"}`)
+	require.Equal(t, 201, w.Code, w.Body.String())
+	require.NotContains(t, w.Body.String(), "notices")
+}
+
+func TestTheDescriptionOfAJobPointsToArrays(t *testing.T) {
+	require.Contains(t, newServer(t).document.Paths["/api/v1/jobs/{id}"].Get.Description, "/api/v1/arrays/{id}")
 }
 
 func TestSubmitACommandInsideAJob(t *testing.T) {

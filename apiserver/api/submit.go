@@ -24,6 +24,7 @@ type Submission struct {
 
 type submitInput struct {
 	IdempotencyKey string `header:"Idempotency-Key" maxLength:"255" doc:"a unique key per job; repeating the request with the same key creates no second job"`
+	Directives     string `query:"directives" enum:"applied" doc:"confirms that the request's fields already express the script's #XCE or #SBATCH lines, which suppresses the notice about them"`
 	Body           passed[Submission]
 }
 
@@ -48,7 +49,8 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 	s.schemas["Submission"].PrecomputeMessages()
 	op.MaxBodyBytes = s.options.BodyBytes
 	op.Description = "With an Idempotency-Key, the request can be repeated without creating a " +
-		"second job, even across restarts and failovers."
+		"second job, even across restarts and failovers. A script's #XCE and #SBATCH lines are " +
+		"ignored, and the response has a notice about them: set those options as fields."
 	op.Responses["200"] = &huma.Response{Description: "an earlier request with this " +
 		"Idempotency-Key already created the job", Content: map[string]*huma.MediaType{
 		"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(submitted{}), true, "Submitted")}}}
@@ -90,6 +92,9 @@ func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput,
 	}
 	if notice != "" {
 		out.Body.Notices = append(out.Body.Notices, notice)
+	}
+	if ignored := directivesNotice(script); ignored != "" && in.Directives == "" {
+		out.Body.Notices = append(out.Body.Notices, ignored)
 	}
 	out.Location = "/api/v1/jobs/" + strconv.FormatUint(out.Body.ID, 10)
 	if out.Body.Existing {

@@ -11,7 +11,7 @@ import (
 
 // Awaited is the query parameter that makes a read wait for a job or an array to finish.
 type Awaited struct {
-	Until string `query:"until" enum:"ended" doc:"use with wait to block until the job or array has finished; the wait can expire first, so check the returned state"`
+	Until string `query:"until" enum:"ended" doc:"use with wait to block until the job has finished (under /jobs, a single task; under /arrays, all tasks); the wait can expire first, so check the returned state"`
 }
 
 var activeStates = []string{"PENDING", "HELD", "STARTING", "RUNNING", "SUSPENDED"}

@@ -101,7 +101,7 @@ export function submit(queues) {
     field("Working directory", "folder", { placeholder: "/home/..." }),
   );
   propose("Submit a job", [what, make("output", { id: "submit-summary" })], "Submit", (data) => [
-    { name: "the job", path: "jobs", body: submissionOf(data).job },
+    { name: "the job", path: "jobs?directives=applied", body: submissionOf(data).job },
   ]);
   explain();
 }
