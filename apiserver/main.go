@@ -128,7 +128,8 @@ func run(settings *config.Config, log *zap.Logger) int {
 
 	collecting, stopCollecting := context.WithCancel(context.Background())
 	collected := make(chan struct{})
-	go func() { defer close(collected); options.Samples.Collect(collecting, client.Ask, log) }()
+	primary := func() string { return client.Connection().Master }
+	go func() { defer close(collected); options.Samples.Collect(collecting, client.Ask, primary, log) }()
 	defer func() { stopCollecting(); <-collected }()
 
 	started := make(chan error, 1)

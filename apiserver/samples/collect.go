@@ -10,25 +10,33 @@ import (
 	"go.uber.org/zap"
 )
 
-const retryAfter = 5 * time.Second
+const (
+	retryAfter        = 5 * time.Second
+	checkPrimaryEvery = 250 * time.Millisecond
+)
 
 // Ask asks the controllers; xcecli_json has the operations.
 type Ask func(ctx context.Context, operation string, request any) (json.RawMessage, error)
 
 // Collect adds a sample each minute until ctx ends. Minutes in which the controllers do not answer have none.
-func (s *Store) Collect(ctx context.Context, ask Ask, log *zap.Logger) {
-	for {
-		pause := retryAfter
-		one, err := s.look(ctx, ask, time.Now())
-		if err == nil {
-			pause = fineStep
-			s.lookAtEstimates(ctx, ask, one.Time)
-			if err = errors.Join(s.Add(one), s.hosts.save()); err != nil {
-				log.Warn("cannot save cluster statistics to --data-dir; keeping them in memory only", zap.Error(err))
+// primary returns the address of the connected controller without sending a request.
+func (s *Store) Collect(ctx context.Context, ask Ask, primary func() string, log *zap.Logger) {
+	for due := time.Now(); ; {
+		s.lookAtElection(ctx, ask, primary())
+		if !time.Now().Before(due) {
+			pause := retryAfter
+			one, err := s.look(ctx, ask, time.Now())
+			if err == nil {
+				pause = fineStep
+				s.lookAtEstimates(ctx, ask, one.Time)
+				if err = errors.Join(s.Add(one), s.hosts.save()); err != nil {
+					log.Warn("cannot save cluster statistics to --data-dir; keeping them in memory only", zap.Error(err))
+				}
 			}
+			due = time.Now().Add(pause)
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(checkPrimaryEvery):
 		case <-ctx.Done():
 			return
 		}
@@ -37,18 +45,11 @@ func (s *Store) Collect(ctx context.Context, ask Ask, log *zap.Logger) {
 
 // look takes a sample.
 func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error) {
-	before, election := s.last()
-	first := before.IsZero() // whatever election a new record finds, such as a cluster's first, was no failover within it
+	before, _ := s.last()
 	if before.Before(now.Add(-2 * fineStep)) {
 		before = now.Add(-fineStep) // what failed while nobody looked is not of this minute
 	}
-	var cluster struct {
-		Running  int        `json:"jobs_running"`
-		Waiting  int        `json:"jobs_pending"`
-		Leader   int        `json:"leader_id"`
-		Election *time.Time `json:"last_election_time"`
-		TookMs   int        `json:"last_election_took_ms"`
-	}
+	var cluster clusterStatus
 	var workers struct {
 		Hosts []struct {
 			hostStatus
@@ -75,9 +76,7 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 		}
 	}
 	one := Sample{Time: now.UTC(), Seconds: int(now.Sub(before).Seconds() + 0.5), Running: float64(cluster.Running), Waiting: float64(cluster.Waiting), Failed: failed.Total, Elections: []Election{}}
-	if !first && cluster.Election != nil && cluster.Election.After(election) {
-		one.Elections = append(one.Elections, Election{*cluster.Election, cluster.TookMs, cluster.Leader})
-	}
+	s.noteElection(cluster)
 	statuses := make([]hostStatus, 0, len(workers.Hosts))
 	for _, host := range workers.Hosts {
 		statuses = append(statuses, host.hostStatus)
@@ -97,6 +96,8 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 			return Sample{}, err
 		}
 	}
+	one.Elections = append(one.Elections, s.elections.unsampled...)
+	s.elections.unsampled = nil
 	return one, nil
 }
 

@@ -56,6 +56,7 @@ type Store struct {
 
 	estimates map[uint64][]Estimate // by job
 	hosts     hostLog
+	elections electionLog
 }
 
 // Open reads what a folder has; "" keeps the samples in memory alone.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"testing"
 	"time"
@@ -94,6 +95,43 @@ func TestALookAtTheClusterHasEachElectionOnce(t *testing.T) {
 	answers["clusterstatus"] = ""
 	_, err = s.look(context.Background(), ask, noon.Add(130*time.Second))
 	require.Error(t, err)
+}
+
+func TestEveryFailoverBetweenSamplesCountsOnce(t *testing.T) {
+	s, status := &Store{}, ""
+	ask := func(_ context.Context, operation string, _ any) (json.RawMessage, error) {
+		if operation == "clusterstatus" {
+			return json.RawMessage(status), nil
+		}
+		return json.RawMessage("{}"), nil
+	}
+	connect := func(address string, leader, term, second int) {
+		status = fmt.Sprintf(`{"leader_id": %d, "term": %d, "last_election_time": "2026-01-05T12:00:%02dZ"}`, leader, term, second)
+		s.lookAtElection(context.Background(), ask, address)
+	}
+	sample := func(minutes time.Duration) []Election {
+		one, err := s.look(context.Background(), ask, noon.Add(minutes*time.Minute))
+		require.NoError(t, err)
+		require.NoError(t, s.Add(one))
+		return one.Elections
+	}
+	connect("a", 1, 2, 0) // the cluster's first election
+	connect("b", 0, 3, 0) // no primary yet
+	connect("b", 2, 3, 3)
+	connect("c", 2, 3, 4) // the same election, as another controller saw it
+	connect("a", 1, 5, 28)
+	require.Equal(t, []Election{{noon.Add(3 * time.Second), 0, 2}, {noon.Add(28 * time.Second), 0, 1}}, sample(1))
+	require.Empty(t, sample(2))
+
+	s.elections = electionLog{} // the API server restarts
+	connect("a", 1, 5, 28)
+	require.Empty(t, sample(3))
+
+	for term := 6; term <= 7; term++ { // the same controller wins again
+		connect("", 0, term, 0)
+		connect("a", 1, term, 30+term)
+	}
+	require.Len(t, sample(4), 2)
 }
 
 func TestEstimatesAreKeptWhenTheyMoveAndWhileTheJobWaits(t *testing.T) {
