@@ -62,14 +62,17 @@ function requeueFailed(id, cells) {
   return make("button", { type: "button", onclick: ask }, "Requeue failed tasks");
 }
 
+export const taskStates = (array) =>
+  Object.entries(array.states)
+    .map(([state, n]) => `${n.toLocaleString("en")} ${state.toLowerCase()}`)
+    .join(", ");
+
 export async function refreshArray(id) {
   const [array, cells] = await Promise.all([get(`arrays/${id}`), cellsOf(id)]);
   const first = cells.length > 0 ? await get(`jobs/${cells[0].id}`) : null,
     failed = cells.filter((cell) => kindOf(cell.state) === "failed");
   if (new URLSearchParams(location.search).get("array") !== String(id)) return;
-  const states = Object.entries(array.states)
-    .map(([state, n]) => `${n.toLocaleString("en")} ${state.toLowerCase()}`)
-    .join(", ");
+  const states = taskStates(array);
   const current =
     byId("job").querySelector(".cells a[tabindex='0']")?.dataset.key || String(cells[0]?.id);
   document.title = `${array.state.toLowerCase()}: ${array.name || "array"} ${id} – XCE`;

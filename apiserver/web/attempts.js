@@ -15,6 +15,14 @@ const startedAttempts = (job) =>
     (/** @type {Resource} */ one) => one.start_time,
   );
 
+/** Why an attempt ended; empty if it completed or still runs. @param {Resource} one @returns {string} */
+function causeOf(one) {
+  if (!one.end_time) return "";
+  if (one.reason) return one.reason;
+  if (one.exit_signal) return `killed by signal ${one.exit_signal}`;
+  return one.exit_code ? `exit code ${one.exit_code}` : "";
+}
+
 /** @param {Resource} job @param {number} now @returns {Period[]} */
 function periodsOf(job, now) {
   const attempts = startedAttempts(job),
@@ -36,11 +44,11 @@ function periodsOf(job, now) {
   for (const one of attempts) {
     waitUntil("waiting", "pending", at(one.start_time));
     const outcome = one.end_time ? one.state.toLowerCase() : "running",
-      cause = one.end_time && one !== attempts.at(-1) && one.reason ? `: ${one.reason}` : "";
+      cause = (one !== attempts.at(-1) || !ended) && causeOf(one) ? `: ${causeOf(one)}` : "";
     time = at(one.end_time) || now;
     periods.push({
       kind: one.end_time ? kindOf(one.state).replace("waiting", "failed") : "running",
-      words: attempts.length > 1 ? `attempt ${one.number} ${outcome}${cause}` : outcome,
+      words: attempts.length > 1 ? `attempt ${one.number} ${outcome}${cause}` : outcome + cause,
       from: at(one.start_time),
       to: time,
     });
@@ -84,13 +92,13 @@ export function attemptTable(job) {
   const rows = startedAttempts(job).map((one) => [
     one.number,
     badge(one.state),
+    causeOf(one),
     String(one.hosts),
     dateTime(one.start_time),
     span((at(one.end_time) || Date.now()) - at(one.start_time)),
-    one.reason,
   ]);
   return [
-    table("Attempts", ["Attempt", "Outcome", "Hosts", "Started", "Duration", "Cause"], rows),
+    table("Attempts", ["Attempt", "Outcome", "Cause", "Hosts", "Started", "Duration"], rows),
     job.lost_time_ms > 0 &&
       make(
         "p",

@@ -65,11 +65,12 @@ export function showFigures(cluster, hosts) {
   );
 }
 
+export const outageOf = (host) => ({ UNREACHABLE: "not responding", GONE: "down" })[host.state];
+
 // What is wrong with a host; "": nothing.
 export function wrongWith(host) {
-  const down = { UNREACHABLE: "not responding", GONE: "down" }[host.state];
   return [
-    down,
+    outageOf(host),
     host.drained && `drained${host.drain_reason ? `: ${host.drain_reason}` : ""}`,
     host.fault,
   ]

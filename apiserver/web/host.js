@@ -1,6 +1,6 @@
 // The page of a host: its resources, GPUs, jobs, failures and status history.
 import { get } from "./api.js";
-import { hostActions, wrongWith } from "./cluster.js";
+import { hostActions, outageOf, wrongWith } from "./cluster.js";
 import { make } from "./dom.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
 import { ago, asks, gpusOf, LIVE, memory, story, when } from "./words.js";
@@ -40,9 +40,10 @@ function gpuRows(host, jobs, complete = true) {
     for (const [name, indices] of Object.entries(held?.gres_indices || {}))
       if (name.startsWith("gpu")) for (const index of indices) holders.set(index, job);
   }
+  const unused = outageOf(host) ? "unavailable" : complete ? "free" : "unknown";
   return Array.from({ length: Math.min(256, gpusOf(host.gres)) }, (_, index) => {
     const job = holders.get(index);
-    return [index, job ? jobLink(job) : complete ? "free" : "unknown", job?.user];
+    return [index, job ? jobLink(job) : unused, job?.user];
   });
 }
 
@@ -59,6 +60,7 @@ export async function refreshHost(name) {
   /** @type {Resource[]} */
   const jobs = running.jobs.filter((/** @type {Resource} */ job) => !job.step_of);
   const enforced = Object.entries(one.enforces || {}).filter(([, how]) => how);
+  const outage = outageOf(one);
   document.title = `${name} – XCE`;
   showIn(
     "job",
@@ -70,10 +72,10 @@ export async function refreshHost(name) {
       make(
         "span",
         { class: `state ${wrongWith(one) ? "failed" : "done"}` },
-        one.state.toLowerCase(),
+        outage || one.state.toLowerCase(),
       ),
     ),
-    make("p", { class: "story" }, wrongWith(one)),
+    make("p", { class: "story" }, wrongWith({ ...one, state: "UP" })),
     hostActions(one),
     resources(one),
     table("GPUs", ["GPU", "Job", "User"], gpuRows(one, jobs, !running.next_page_token)),
@@ -117,7 +119,8 @@ export async function refreshHost(name) {
       ["Features", one.features?.join(", ")],
       ["Limits enforced by", enforced.map(([limit, how]) => `${limit}: ${how}`).join(", ")],
       ["Worker version", one.version],
-      ["Connected since", one.joined_time && dateTime(one.joined_time)],
+      ["Connected since", !outage && one.joined_time && dateTime(one.joined_time)],
+      ["No contact since", outage && one.unreachable_time && dateTime(one.unreachable_time)],
       ["All jobs", make("a", { href: `?host=${host}` }, "List them")],
     ]),
   );

@@ -1,13 +1,14 @@
 // The page of a job.
 import { ask, get } from "./api.js";
 import { actions } from "./actions.js";
+import { taskStates } from "./array.js";
 import { attemptTable, timeline } from "./attempts.js";
 import { byId, make, show } from "./dom.js";
 import { stepTable, usageByHost, usageSummary } from "./job_usage.js";
 import { refreshOutput } from "./output.js";
-import { commandLine, facts, hostLinks, scriptOf } from "./parts.js";
+import { badge, commandLine, facts, hostLinks, scriptOf } from "./parts.js";
 import { figure, round } from "./plot.js";
-import { ago, asks, kindOf, memory, span, story } from "./words.js";
+import { ago, asks, count, kindOf, memory, span, story } from "./words.js";
 
 const STEPS = 1000;
 
@@ -56,6 +57,7 @@ async function overTime(job) {
       title: job.hosts.length > 1 ? `${title} on ${held.host}` : title,
       times,
       words,
+      binary: title === "Memory",
       lines: [
         { name: "used", kind, values },
         { name: "requested", kind: "quiet", dashed: true, values: times.map(() => asked || null) },
@@ -129,6 +131,20 @@ async function dependencies(job) {
   );
 }
 
+// An array has the ID of its first task, so a user who opens that ID may mean the whole array.
+async function wholeArray(job) {
+  if (job.array_id !== job.id) return null;
+  const array = await get(`arrays/${job.id}`);
+  return make(
+    "p",
+    { id: "whole-array" },
+    make("a", { href: `?array=${job.id}` }, `Array ${job.id}`),
+    " ",
+    badge(array.state),
+    ` ${count(array.tasks, "task")}: ${taskStates(array)}. This page shows only its first task.`,
+  );
+}
+
 const details = (job) =>
   facts([
     ["User", job.user],
@@ -150,16 +166,18 @@ const details = (job) =>
 
 export async function refreshJob(id) {
   const job = await get(`jobs/${id}`);
-  const [before, moved, charts, page] = await Promise.all([
+  const [array, before, moved, charts, page] = await Promise.all([
+    wholeArray(job),
     dependencies(job),
     estimate(job),
     overTime(job),
     job.steps ? get(`jobs?step_of=${id}&order=desc&limit=${STEPS}`) : { jobs: [] },
   ]);
   if (Number(new URLSearchParams(location.search).get("job")) !== id) return;
-  document.title = `${job.state.toLowerCase()}: ${job.name || "job"} ${id} – XCE`;
+  document.title = `${job.state.toLowerCase()}: ${job.name || "job"} ${job.array_id ? `${job.array_id}[${job.array_index}]` : id} – XCE`;
   show(
     byId("job"),
+    array,
     make(
       "h2",
       {},

@@ -46,13 +46,15 @@ const meter = (name, fraction, text) =>
 function adviceFor(job) {
   const { wall, cpus, usedCpus, memoryMb, peakMb, hosts } = totalsOf(job);
   if (job.state !== "COMPLETED" || wall < ADVICE_AFTER_MS) return [];
-  const enoughCpus = Math.max(hosts, Math.ceil(usedCpus * 1.5)),
+  const perHost = Math.ceil((usedCpus * 1.5) / hosts),
+    enoughCpus = perHost * hosts,
+    scope = hosts > 1 ? ` in total (${perHost} per host)` : job.ntasks > 1 ? " in total" : "",
     enoughMb = Math.max(256, Math.ceil((peakMb * 1.5) / 256) * 256);
   return [
     usedCpus > 0 &&
       usedCpus < cpus * WASTEFUL &&
       enoughCpus < cpus &&
-      `The job used ${usedCpus.toFixed(1)} of ${cpus} CPUs on average. Try requesting ${count(enoughCpus, "CPU")}.`,
+      `The job used ${usedCpus.toFixed(1)} of ${cpus} CPUs on average. Try requesting ${count(enoughCpus, "CPU")}${scope}.`,
     peakMb > 0 &&
       peakMb < (memoryMb / hosts) * WASTEFUL &&
       enoughMb < memoryMb / hosts &&

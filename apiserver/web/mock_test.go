@@ -68,6 +68,7 @@ type mock struct {
 	faults []fault        // the answers to the next changes, which are not carried out
 	output string
 	body   map[string]any // of the last change
+	query  string         // of the last change
 	more   map[string]any // further responses, by path
 	token  string         // that requests must carry; "": none
 }
@@ -344,6 +345,7 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		body := map[string]any{}
 		_ = json.NewDecoder(r.Body).Decode(&body) // most have none
+		m.query = r.URL.RawQuery
 		answer = m.change(path, body)
 		m.keys[key] = answer
 		if m.lose > 0 {

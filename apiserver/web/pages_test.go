@@ -66,12 +66,58 @@ func TestAJobShowsAttemptsStepsUsagePerHostAndAdvice(t *testing.T) {
 	p.shows("#lost-time", "Restarts cost 10 min. 80% of the time was spent on useful work.")
 	p.shows("#steps-table", "525.0")
 	require.Regexp(t, `(?s)node02\s+1\.0 of 16.*node06\s+3\.0 of 16\s+2 GiB of 64 GiB`, p.text("#usage-per-host-table"))
-	require.Equal(t, "The job used 4.0 of 32 CPUs on average. Try requesting 6 CPUs. | The job used at most 4 GiB of memory. Try requesting 6 GiB per host. | The job ran for 20 min of its 1 d limit. Try requesting 40 min.",
+	require.Equal(t, "The job used 4.0 of 32 CPUs on average. Try requesting 6 CPUs in total (3 per host). | The job used at most 4 GiB of memory. Try requesting 6 GiB per host. | The job ran for 20 min of its 1 d limit. Try requesting 40 min.",
 		p.text(".advice li"))
 	p.click("#script summary")
 	p.shows("#script", "srun train '<img src=x>'")
 	p.shows("#output", "100%")
 	p.inEveryLook("training")
+}
+
+func TestEveryRestartHasACauseThatAPhoneShows(t *testing.T) {
+	cluster, job := withTraining("COMPLETED")
+	failed := func(number, code, signal int) object {
+		return object{"number": number, "hosts": "node02", "start_time": job.Submit, "end_time": job.Start, "state": "FAILED", "reason": "",
+			"exit_code": code, "exit_signal": signal}
+	}
+	job.Attempts = []any{failed(1, 75, 0), failed(2, 139, 11)}
+	job.State, job.Start, job.End = "PENDING", nil, nil
+	p := browse(t, cluster, "?job=525", 390, 900)
+	p.shows(".life", "attempt 1 failed: exit code 75")
+	p.shows(".life", "attempt 2 failed: killed by signal 11")
+	const causes = "#attempts-table td:nth-child(3)"
+	require.Equal(t, "exit code 75 | killed by signal 11", p.text(causes))
+	require.Equal(t, "true", p.script("document.querySelector('"+causes+"').getBoundingClientRect().right <= "+
+		"document.querySelector('#attempts-table').getBoundingClientRect().right"))
+}
+
+func TestTheMemoryAxisHasRoundValues(t *testing.T) {
+	cluster, _ := withTraining("RUNNING")
+	cluster.output = "1000 0 1024 -1\n2000 500 2048 -1\n3000 900 4096 -1\n" // also served as the samples
+	p := browse(t, cluster, "?job=525", 1280, 900)
+	p.shows("#job-details .charts", "64 GiB")
+	require.Equal(t, "0 MiB,32 GiB,64 GiB", p.script("document.querySelector('[aria-label^=Memory]').plot.axes[1]._values"))
+}
+
+func TestAnArrayIDShowsTheStateOfTheWholeArray(t *testing.T) {
+	p := browse(t, newMock(6, 0), "?job=23", 1280, 900)
+	p.shows("#job h2", "completed")
+	require.Regexp(t, `^Array 23\s+running\s+500 tasks: 7 completed, 1 failed, 488 pending, 4 running\.`, p.text("#whole-array"))
+	p.inEveryLook("first-task")
+	p.click("#whole-array a")
+	p.shows("#job", "Requeue failed tasks")
+}
+
+func TestADeadHostHasOneStatus(t *testing.T) {
+	cluster := newMock(6, 0)
+	host := cluster.hosts[5]
+	host["state"], host["joined_time"], host["unreachable_time"] = "GONE", cluster.now.Add(-time.Hour), cluster.now
+	cluster.more = object{"hosts/node06": host, "hosts/node06/changes": object{"changes": []any{}}}
+	p := browse(t, cluster, "?view=host&host=node06", 1280, 900)
+	p.shows("#job", "No contact since")
+	require.Equal(t, "down", p.text("#job h2 .state"))
+	require.Equal(t, 1, strings.Count(p.text("#job"), "down"))
+	require.NotRegexp(t, "gone|Connected since|free", p.text("#job"))
 }
 
 func TestOutputIsRenderedSearchedAndDownloaded(t *testing.T) {
@@ -124,7 +170,8 @@ func TestTheUsagePage(t *testing.T) {
 	cluster.more = object{
 		"users": object{"users": []any{object{"name": "<i>ann</i>", "running": 5, "pending": 489}, object{"name": "bob", "running": 1, "pending": 0}}},
 		"accounts": object{"accounts": []any{object{"account": "vision", "user": "", "shares": 40,
-			"budgets": []any{object{"resource": "gres/gpu", "minutes": 60000}}, "used": []any{object{"resource": "gres/gpu", "seconds": 900000}}}}},
+			"budgets": []any{object{"resource": "gres/gpu", "minutes": 60000}}, "used": []any{object{"resource": "gres/gpu", "seconds": 900000}}},
+			object{"account": "vision", "user": "bob", "shares": 0}}},
 		"licenses": object{"licenses": []any{object{"name": "matlab", "total": 10, "used": 3, "elsewhere": 1}}},
 		"reservations": object{"reservations": []any{object{"name": "exam", "hosts": []string{"node01"}, "start_time": cluster.now, "end_time": cluster.now.Add(time.Hour),
 			"users": []string{"eve"}, "accounts": []string{}, "queues": []string{}}}},
@@ -134,6 +181,7 @@ func TestTheUsagePage(t *testing.T) {
 	require.Equal(t, "CPUs by user | GPUs by user | CPUs by account | GPUs by account", p.text("#job figcaption"))
 	require.Regexp(t, `bob\s+1\s+0\s+13,850\s+–`, p.text("#users-table"), "600 CPUs in 277 samples of five minutes")
 	p.shows("#accounts-table", "250 of 1,000 gres/gpu hours")
+	require.Equal(t, "40 | 1", p.text("#accounts-table td:nth-child(3)"))
 	p.shows("#licenses-table", "3 of 10")
 	p.shows("#reservations-table", "exam")
 	p.inEveryLook("usage")
@@ -173,6 +221,7 @@ func TestTheFormHonorsOrRefusesEveryDirective(t *testing.T) {
 	p.click("#proposal-do")
 	p.shows("#job h2", "new")
 	cluster.with(func() {
+		require.Equal(t, "directives=applied", cluster.query)
 		delete(cluster.body, "script")
 		require.Equal(t, object{"name": "new", "cpus": 16.0, "memory_mb": 65536.0, "time_limit_s": 600.0, "gres": object{"gpu:h100": 2.0}, "queue": "gpu",
 			"slurm_variables": true, "must_fit": true, "create_output_dirs": true, "stdout_path": "slurm-%j.out"}, cluster.body)

@@ -1,19 +1,22 @@
 // Values over time, drawn by uPlot. The charts of a page share one cursor.
 import { make } from "./dom.js";
+import { count } from "./words.js";
 
 const HEIGHT = 130;
+const POWERS_OF_TWO = Array.from({ length: 40 }, (_, i) => 2 ** i);
 export const round = (value) =>
   value < 10 && value % 1 ? value.toFixed(1) : Math.round(value).toLocaleString("en");
 
 // A figure of a chart: { title, times, lines, from, to, most, marks, words }. Times are milliseconds since the epoch. A line is
 // { name, kind, values, bars, dashed }: kind names its colour, a null value is a gap. marks: times that get a dashed line; words(value): its text.
+// With `binary`, the axis has steps that are powers of two, which suits memory sizes.
 export function figure(given) {
   const chart = { words: round, marks: [], ...given };
   chart.lines = chart.lines.filter((line) => line.values.some((value) => value !== null));
   const told = chart.lines.map(
     ({ name, values }) => `${name} peaks at ${chart.words(Math.max(...values))}`,
   );
-  if (chart.marks.length) told.push(`${chart.marks.length} failovers`);
+  if (chart.marks.length) told.push(count(chart.marks.length, "failover"));
   return make(
     "figure",
     { key: `${chart.title} ${chart.lines.map((line) => line.name)}` },
@@ -117,7 +120,13 @@ class TimeChart extends HTMLElement {
       },
       axes: [
         { ...axis, size: 22, space: 85, values: (_, times) => times.map((time) => clock(time)) },
-        { ...axis, size: 60, space: 24, values: (_, values) => values.map(words) },
+        {
+          ...axis,
+          size: 60,
+          space: 24,
+          values: (_, values) => values.map(words),
+          ...(this.chart.binary && { incrs: POWERS_OF_TWO }),
+        },
       ],
       series: [
         { label: "Time", value: (_, time) => (time ? clock(time) : "latest") },

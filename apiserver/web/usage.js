@@ -133,7 +133,7 @@ export async function refreshUsage(range) {
       rows(accounts, (one) => [
         [one.account, one.parent && make("small", {}, `in ${one.parent}`)],
         one.user,
-        one.shares,
+        one.shares || 1, // 0 means the default
         budgetsOf(one),
         ...(one.user ? ["", ""] : accountHours(one.account)),
       ]),
