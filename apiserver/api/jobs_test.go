@@ -153,8 +153,8 @@ func TestSubmitConvertsAScriptFromWindows(t *testing.T) {
 func TestSubmitReportsIgnoredDirectives(t *testing.T) {
 	s := newServer(t)
 	for script, notice := range map[string]string{
-		`#!/bin/sh\n#SBATCH -c 4\ntrue`: "#SBATCH lines are ignored.*fields.*with sbatch",
-		`\ufeff#XCE\t-c 4\r\ntrue\r\n`:  "line endings.*#XCE lines are ignored.*with xce submit",
+		`#!/bin/sh\n#SBATCH -c 4\ntrue`:             "#SBATCH lines are ignored.*fields.*with sbatch",
+		`\ufeff#!/bin/sh\r\n#XCE\t-c 4\r\ntrue\r\n`: "line endings.*#XCE lines are ignored.*with xce submit",
 	} {
 		body := `{"script": "` + script + `"}`
 		require.Regexp(t, notice, s.do("POST", "/api/v1/jobs", body).Body.String())
@@ -162,7 +162,7 @@ func TestSubmitReportsIgnoredDirectives(t *testing.T) {
 		require.Equal(t, 201, w.Code, w.Body.String())
 		require.NotContains(t, w.Body.String(), "ignored")
 	}
-	w := s.do("POST", "/api/v1/jobs", `{"script": "##SBATCH -c 4\n#XCEL x\necho '#XCE -c 4'"}`)
+	w := s.do("POST", "/api/v1/jobs", `{"script": "#!/bin/sh\n##SBATCH -c 4\n#XCEL x\necho '#XCE -c 4'"}`)
 	require.Equal(t, 201, w.Code, w.Body.String())
 	require.NotContains(t, w.Body.String(), "notices")
 }
