@@ -140,7 +140,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 		case err := <-started:
 			started = nil
 			if err != nil && settings.ExitIfUnreachable {
-				log.Error("exiting because --exit-if-unreachable is set", zap.Error(err))
+				log.Error("cannot connect to the cluster; exiting because --exit-if-unreachable is set", zap.Error(err))
 				code, waiting = exitFailure, false
 			} // else it goes on trying, and has said so
 		case err := <-served:

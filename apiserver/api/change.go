@@ -10,7 +10,7 @@ import (
 
 // Once is the header of writes that a caller may repeat.
 type Once struct {
-	IdempotencyKey string `header:"Idempotency-Key" maxLength:"255" doc:"a unique key per request; for an hour, repeating the request with the same key returns the first response and changes nothing"`
+	IdempotencyKey string `header:"Idempotency-Key" maxLength:"255" doc:"unique key that makes retries safe. If the request is repeated with this key within an hour, the server returns the original response and changes nothing."`
 }
 
 func (o *Once) key() *Once { return o }

@@ -27,7 +27,7 @@ type plain struct {
 }
 
 type limitsInput struct {
-	User string `query:"user" maxLength:"63" doc:"user whose limits are returned (default: the caller); only administrators may specify another user, or * for all users"`
+	User string `query:"user" maxLength:"63" doc:"user to get the limits for (default: the caller). Administrators can specify another user, or * to list all users."`
 }
 
 // LimitsChange has the name of its schema.
@@ -35,18 +35,18 @@ type LimitsChange struct{}
 
 type changeLimitsInput struct {
 	Once
-	User string `query:"user" maxLength:"63" doc:"user whose limits to change; use * for the combined limits of all users, or omit to change the per-user defaults"`
+	User string `query:"user" maxLength:"63" doc:"user to change the limits for. Use * to change the cluster-wide limits. If omitted, the default per-user limits are changed."`
 	Body passed[LimitsChange]
 }
 
 type resetLimitsInput struct {
 	Once
-	User string `query:"user" maxLength:"63" doc:"user whose limits to reset; use * for the combined limits of all users, or omit to reset the per-user defaults"`
+	User string `query:"user" maxLength:"63" doc:"user to reset the limits for. Use * to reset the cluster-wide limits. If omitted, the default per-user limits are reset."`
 }
 
 type samplesInput struct {
 	Since string `query:"since" maxLength:"40" default:"24h" doc:"start of the period, as an RFC 3339 time or an age such as 24h; samples are kept for 31 days" example:"24h"`
-	Most  int    `query:"limit" minimum:"1" maximum:"5000" default:"300" doc:"approximate maximum number of samples; neighboring samples are averaged to fit"`
+	Most  int    `query:"limit" minimum:"1" maximum:"5000" default:"300" doc:"approximate maximum number of samples to return. If the period has more, neighboring samples are averaged."`
 }
 
 type samplesOutput struct {
@@ -171,7 +171,7 @@ func (s *Server) registerLimits(api huma.API) {
 	op := func(id, method, summary string, need access) huma.Operation {
 		return operation(id, method, "/api/v1/limits", summary, "limits", need, http.StatusOK)
 	}
-	huma.Register(api, shows(op("list-limits", http.MethodGet, "Get the limits and current usage of a user, and of all users together", looks),
+	huma.Register(api, shows(op("list-limits", http.MethodGet, "Get per-user and cluster-wide limits, with current usage", looks),
 		listOf("limits", "LimitUse")), func(ctx context.Context, in *limitsInput) (*plain, error) {
 		return s.pass(ctx, "limitlist", object{"user": in.User})
 	})
@@ -194,7 +194,7 @@ func (s *Server) transfer(ctx context.Context, in *transferInput) (*transferOutp
 }
 
 const memberWords = " The response is sent when the change is complete. Status 429 means " +
-	"that this or another change is still in progress; it is safe to send the request again."
+	"that a membership change (possibly this one) is still in progress. You can safely retry."
 
 // registerMembers has changes of the controllers: see docs/admin/controllers.md for what to do before and after.
 func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary string, need access) huma.Operation) {

@@ -25,7 +25,7 @@ type eventFilter struct {
 
 func eventFilterParameters() (all []*huma.Param) {
 	for _, one := range [][2]string{
-		{"kind", "comma-separated event kinds to send: " + strings.Join(eventKinds, ", ") + "; gap and shutdown events are always sent"},
+		{"kind", "comma-separated event kinds to send: " + strings.Join(eventKinds, ", ") + ". Events of the kinds 'gap' and 'shutdown' are never filtered out."},
 		{"id", "send only events for these job or array IDs, such as 7,8 (at most 500)"},
 		{"user", "send only events for this user's jobs"},
 		{"queue", "send only events for jobs in this queue"},

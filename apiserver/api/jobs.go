@@ -31,7 +31,7 @@ type listJobsInput struct {
 	Steps     string   `query:"steps" enum:"all,none,only" doc:"'all' (the default) lists jobs and their steps, 'none' omits the steps, and 'only' lists just the steps"`
 	Since     string   `query:"ended_since" maxLength:"40" doc:"only jobs that ended at or after this time, given as an RFC 3339 time or an age such as 24h" example:"24h"`
 	Until     string   `query:"ended_until" maxLength:"40" doc:"only jobs that ended before this time"`
-	Sort      string   `query:"sort" enum:"id,submit_time,start_time,end_time,name,user,queue,state,priority,cpus" default:"id" doc:"field to sort by; any field other than id is slower, and jobs that lack the chosen time come last"`
+	Sort      string   `query:"sort" enum:"id,submit_time,start_time,end_time,name,user,queue,state,priority,cpus" default:"id" doc:"field to sort by. Sorting by id is fastest. When sorting by start_time or end_time, jobs that have no such time yet come last."`
 	Order     string   `query:"order" enum:"asc,desc" default:"asc"`
 	Limit     uint32   `query:"limit" minimum:"1" maximum:"1000" default:"100"`
 	PageToken string   `query:"page_token" maxLength:"4096" doc:"next_page_token of the previous page, with the same filter, sort and order; tokens do not expire"`
@@ -61,7 +61,7 @@ type jobQuery struct {
 
 type jobList struct {
 	Jobs          []passed[model.Job] `json:"jobs"`
-	Total         uint64              `json:"total" doc:"number of matching jobs on all pages; may be too low if filters are combined, because only 5000 jobs are then examined"`
+	Total         uint64              `json:"total" doc:"total number of matching jobs. If you combine filters, the server examines only 5000 jobs, so the total may be too low."`
 	NextPageToken *string             `json:"next_page_token" doc:"page_token for the next page; null on the last page"`
 	Revision      uint64              `json:"revision" doc:"revision of the cluster state that this page shows"`
 }
@@ -83,7 +83,7 @@ type killInput struct {
 	Once
 	ID     uint64 `path:"id" minimum:"1"`
 	Signal uint32 `query:"signal" maximum:"64" doc:"number of the signal to send; 0 sends SIGTERM, then SIGKILL"`
-	To     string `query:"to" enum:"all,script,steps" default:"all" doc:"send the signal to all processes, only the script, or only the steps"`
+	To     string `query:"to" enum:"all,script,steps" default:"all" doc:"which of the job's processes get the signal: all of them, only the batch script, or only the job steps"`
 	Array  bool   `query:"array" doc:"treat id as an array ID, and apply the action to all tasks of the array"`
 }
 
@@ -98,7 +98,7 @@ type killArrayInput struct {
 	Once
 	ID     uint64 `path:"id" minimum:"1"`
 	Signal uint32 `query:"signal" maximum:"64" doc:"number of the signal to send; 0 sends SIGTERM, then SIGKILL"`
-	To     string `query:"to" enum:"all,script,steps" default:"all" doc:"send the signal to all processes, only the script, or only the steps"`
+	To     string `query:"to" enum:"all,script,steps" default:"all" doc:"which of the job's processes get the signal: all of them, only the batch script, or only the job steps"`
 }
 
 type arrayActionInput struct {
@@ -118,7 +118,7 @@ type changeInput struct {
 
 type outputInput struct {
 	ID     uint64 `path:"id" minimum:"1"`
-	Stream string `query:"stream" enum:"stdout,stderr,samples" default:"stdout" doc:"stream to read; 'samples' is the job's resource usage on its first host, in the columns time_ms, cpu_ms, memory_kb and gpu_percent (-1 if unknown)"`
+	Stream string `query:"stream" enum:"stdout,stderr,samples" default:"stdout" doc:"stream to read. The 'samples' stream records the job's resource usage on its first host. Its columns are time_ms, cpu_ms, memory_kb and gpu_percent (-1 if unknown)."`
 	Offset uint64 `query:"offset"`
 	Limit  uint32 `query:"limit" minimum:"1" maximum:"1048576" default:"65536" doc:"maximum number of bytes to return"`
 }
@@ -145,8 +145,8 @@ func (s *Server) registerJobs(api huma.API) {
 	huma.Register(api, shows(past, rows), func(ctx context.Context, in *listJobsInput) (*answer, error) { return s.list(ctx, in, "jobhist") })
 	s.registerSubmit(api, op("submit-job", http.MethodPost, "/api/v1/jobs", "Submit a job or an array", changing, http.StatusCreated))
 	get := readable(op("get-job", http.MethodGet, "/api/v1/jobs/{id}", "Get a job", looks, http.StatusOK))
-	get.Description = "An array has the ID of its first task. With that ID, this operation returns " +
-		"and waits for only the first task. For the whole array, use /api/v1/arrays/{id}."
+	get.Description = "An array shares its ID with its first task. If you pass that ID, this " +
+		"operation applies only to the first task. For the whole array, use /api/v1/arrays/{id}."
 	huma.Register(api, shows(get, schemaOf("Job")),
 		func(ctx context.Context, in *jobInput) (*answer, error) {
 			about := func(event *model.Event) bool { return event.Concerns(in.ID) }
@@ -157,7 +157,7 @@ func (s *Server) registerJobs(api huma.API) {
 		})
 	kill := op("kill-job", http.MethodDelete, "/api/v1/jobs/{id}", "Kill a job", changing, http.StatusAccepted)
 	kill.Description = "Returns without waiting. The job's state changes once its processes " +
-		"have stopped. With an array's ID, only the first task is killed unless array=true."
+		"have stopped. To kill a whole array, set array=true; otherwise only its first task is killed."
 	changes(s, api, kill, func(in *killInput) write { return control(in.ID, "kill", in.Array).signal(in.Signal, in.To) })
 	changes(s, api, op("modify-job", http.MethodPatch, "/api/v1/jobs/{id}", "Change a job that has not ended", changing, http.StatusAccepted),
 		func(in *changeInput) write { return modify(in, false) })
@@ -167,7 +167,7 @@ func (s *Server) registerJobs(api huma.API) {
 	output.Responses["200"] = &huma.Response{Description: "the raw bytes, starting at offset", Content: map[string]*huma.MediaType{
 		"text/plain": {Schema: &huma.Schema{Type: huma.TypeString}}}}
 	huma.Register(api, output, s.jobOutput)
-	huma.Register(api, op("list-estimates", http.MethodGet, "/api/v1/jobs/{id}/estimates", "List the history of a pending job's estimated start time", looks, http.StatusOK),
+	huma.Register(api, op("list-estimates", http.MethodGet, "/api/v1/jobs/{id}/estimates", "List the start time estimates made so far for a pending job", looks, http.StatusOK),
 		func(_ context.Context, in *estimatesInput) (*estimatesOutput, error) {
 			out := &estimatesOutput{CacheControl: noStore}
 			out.Body.Estimates = s.options.Samples.Estimates(in.ID)

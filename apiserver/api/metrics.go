@@ -27,7 +27,7 @@ func newMetrics(s *Server) *metrics {
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10}}, []string{"route"}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{Name: "xce_apiserver_requests_in_flight", Help: "Requests in progress, including streams."}),
 		refused: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "xce_apiserver_requests_refused_total",
-			Help: "Requests refused because a limit was reached, by limit."}, []string{"limit"}),
+			Help: "Requests refused because of a server limit. The 'limit' label identifies the limit."}, []string{"limit"}),
 	}
 	m.registry.MustRegister(m.requests, m.seconds, m.inFlight, m.refused, &state{server: s}, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))

@@ -77,7 +77,7 @@ func registerPolicy[T any](s *Server, api huma.API, k policyKind) {
 		func(ctx context.Context, in *listInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, about, func() (reading, error) { return s.policies(ctx, k) })
 		})
-	put := op("put-"+k.list, http.MethodPut, path+"/{name}", "Create "+k.one+", or replace it", administers)
+	put := op("put-"+k.list, http.MethodPut, path+"/{name}", "Create or replace "+k.one, administers)
 	put.Description = "Omitted fields get their defaults. To avoid overwriting a concurrent " +
 		"change, send the modify_index that you last read; the request fails if the record has " +
 		"changed since."

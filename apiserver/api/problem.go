@@ -176,7 +176,7 @@ var whatToDo = map[int]string{
 	http.StatusUnsupportedMediaType: "the request body must be JSON; send it with " +
 		"Content-Type: application/json",
 	http.StatusRequestEntityTooLarge: "the request body is too large; scripts are limited to 1 " +
-		"MiB, so keep large data in files",
+		"MiB, so move any embedded data to separate files",
 	http.StatusRequestTimeout: "timed out reading the request body; send the request again",
 }
 

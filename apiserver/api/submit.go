@@ -23,8 +23,8 @@ type Submission struct {
 }
 
 type submitInput struct {
-	IdempotencyKey string `header:"Idempotency-Key" maxLength:"255" doc:"a unique key per job; repeating the request with the same key creates no second job"`
-	Directives     string `query:"directives" enum:"applied" doc:"confirms that the request's fields already express the script's #XCE or #SBATCH lines, which suppresses the notice about them"`
+	IdempotencyKey string `header:"Idempotency-Key" maxLength:"255" doc:"unique key that makes retries safe: repeating the request with this key does not create a duplicate job"`
+	Directives     string `query:"directives" enum:"applied" doc:"set to 'applied' if you have already copied the script's #XCE or #SBATCH options into the request's fields. This suppresses the notice that those lines are ignored."`
 	Body           passed[Submission]
 }
 
@@ -33,7 +33,7 @@ type submitted struct {
 	ArrayID  *uint64  `json:"array_id"`
 	Count    uint32   `json:"count" doc:"number of jobs created"`
 	Existing bool     `json:"existing" doc:"true if an earlier request with this Idempotency-Key already created the job"`
-	Notices  []string `json:"notices,omitempty" doc:"messages for the user, such as those of the site's submit filter"`
+	Notices  []string `json:"notices,omitempty" doc:"messages to show to the user, for example from the site's submit filter"`
 }
 
 type submitOutput struct {
@@ -49,8 +49,8 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 	s.schemas["Submission"].PrecomputeMessages()
 	op.MaxBodyBytes = s.options.BodyBytes
 	op.Description = "With an Idempotency-Key, the request can be repeated without creating a " +
-		"second job, even across restarts and failovers. A script's #XCE and #SBATCH lines are " +
-		"ignored, and the response has a notice about them: set those options as fields."
+		"second job, even across restarts and failovers. #XCE and #SBATCH lines in the script " +
+		"are ignored, with a notice in the response. Set those options in the request body instead."
 	op.Responses["200"] = &huma.Response{Description: "an earlier request with this " +
 		"Idempotency-Key already created the job", Content: map[string]*huma.MediaType{
 		"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(submitted{}), true, "Submitted")}}}

@@ -11,7 +11,7 @@ import (
 
 // Awaited is the query parameter that makes a read wait for a job or an array to finish.
 type Awaited struct {
-	Until string `query:"until" enum:"ended" doc:"use with wait to block until the job has finished (under /jobs, a single task; under /arrays, all tasks); the wait can expire first, so check the returned state"`
+	Until string `query:"until" enum:"ended" doc:"set to 'ended' to block until the job finishes or the time in the 'wait' parameter runs out. Check the returned state to see which happened. For an array, /arrays waits for all tasks and /jobs waits for only one."`
 }
 
 var activeStates = []string{"PENDING", "HELD", "STARTING", "RUNNING", "SUSPENDED"}
@@ -34,7 +34,7 @@ func pollUntil(ctx context.Context, s *Server, in *Conditional, until Awaited, f
 	wait, err := in.duration()
 	if err == nil && (wait == 0 || in.Index != 0) {
 		err = model.Invalid("until=ended requires the wait parameter, such as wait=5m, and " +
-			"cannot be combined with index")
+			"cannot be used with the index parameter")
 	}
 	if err != nil {
 		return nil, problemOf(ctx, err, true)

@@ -101,8 +101,8 @@ func TestTokensThatAreRefused(t *testing.T) {
 		"sub claim must be":      func(c *Claims) { c.Subject = "" },
 		"without spaces":         func(c *Claims) { c.Subject = "a b" },
 		"xce_gid, or neither":    func(c *Claims) { c.UID = &one },
-		"for root, UID 0 or":     func(c *Claims) { c.UID, c.GID = &zero, &one },
-		"or GID 0 must have":     func(c *Claims) { c.UID, c.GID = &one, &zero },
+		"is for root (or UID":    func(c *Claims) { c.UID, c.GID = &zero, &one },
+		"or GID 0), so it must":  func(c *Claims) { c.UID, c.GID = &one, &zero },
 		"xce_role set to admin":  func(c *Claims) { c.Subject = "root" },
 	} {
 		bad := good

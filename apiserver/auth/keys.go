@@ -49,7 +49,7 @@ func readKeyFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	if info.Size() > maxKeyFile {
-		return nil, fmt.Errorf("%s has %d bytes, which is not a valid size for a key", path, info.Size())
+		return nil, fmt.Errorf("%s is too large to be a key file (%d bytes; the limit is 1 MiB)", path, info.Size())
 	}
 	data := make([]byte, info.Size())
 	n, err := file.Read(data)

@@ -53,7 +53,7 @@ func NewSignOn(settings OIDC, tokens Options) (http.Handler, error) {
 		s.UserClaim = "preferred_username"
 	}
 	if _, err := s.token("anybody"); err != nil {
-		return nil, fmt.Errorf("auth.oidc needs a secret in auth.key_file for signing tokens: %w", err)
+		return nil, fmt.Errorf("cannot sign tokens for auth.oidc; auth.key_file must contain a shared secret: %w", err)
 	}
 	if s.SecretFile != "" {
 		secret, err := readKeyFile(s.SecretFile)
@@ -150,8 +150,8 @@ func (s *signOn) userOf(ctx context.Context, granted *oauth2.Token, nonce string
 	}
 	user, _ := claims[s.UserClaim].(string)
 	if !goodName(user) || user == "root" {
-		return "", fmt.Errorf("the provider's %s claim is %q, which is not an allowed user "+
-			"name; check auth.oidc.user_claim", s.UserClaim, user)
+		return "", fmt.Errorf("%q is not an allowed user name; it came from the sign-on "+
+			"provider's %s claim (see auth.oidc.user_claim)", user, s.UserClaim)
 	}
 	return user, nil
 }

@@ -139,7 +139,7 @@ func (v *Verifier) person(claims *Claims) (*model.Person, error) {
 		person.IDsLate = errors.Is(err, outside.ErrNoAnswer)
 	}
 	if person.Role < model.Admin && (person.IDsKnown && (person.UID == 0 || person.GID == 0) || person.User == "root") {
-		return nil, errors.New("a token for root, UID 0 or GID 0 must have xce_role set to admin")
+		return nil, errors.New("the token is for root (or UID or GID 0), so it must have xce_role set to admin")
 	}
 	return person, nil
 }

@@ -89,7 +89,8 @@ Usage: xce_apiserver [flags]
   --peers LIST           addresses of the controllers, as [name=]host:port[,...]
                          (default: $XCE_MASTERS, or localhost:9990)
   --data-dir FOLDER      directory in which to store the last month's cluster statistics
-                         (default: systemd's state directory if set, or keep them in memory)
+                         (default: systemd's state directory). Without a directory, the
+                         statistics are kept in memory only.
   --config FILE          read settings from this YAML file, which can have these keys:
                          listen, log_level, exit_if_unreachable, data_dir, https: {cert, key}, auth: {key_file, issuer, audience,
                          oidc: {issuer, client_id, client_secret_file, public_url, user_claim, admins}},

@@ -25,7 +25,7 @@ const (
 // Sample is the cluster at a time, or the mean of several.
 type Sample struct {
 	Time      time.Time  `json:"time"`
-	Seconds   int        `json:"seconds" doc:"length of the sampled period in seconds; a gap between periods means that this server or the controllers were down"`
+	Seconds   int        `json:"seconds" doc:"length of the sampled period, in seconds. No samples are taken while this server or the controllers are down."`
 	Running   float64    `json:"running" doc:"number of running jobs"`
 	Waiting   float64    `json:"waiting" doc:"number of pending jobs"`
 	Failed    int        `json:"failed" doc:"number of jobs that failed, timed out or were lost in this period"`
@@ -36,7 +36,7 @@ type Sample struct {
 	UsedGPUs  float64    `json:"used_gpus"`
 	Elections []Election `json:"elections" doc:"failovers in this period (at most 8 are listed)"`
 
-	Users    []Share `json:"users,omitempty" doc:"resources allocated to each of the top 8 users; the unnamed entry is the total for all other users"`
+	Users    []Share `json:"users,omitempty" doc:"resources allocated to each of the top 8 users. All other users are summed in one entry that has no name."`
 	Accounts []Share `json:"accounts,omitempty" doc:"resources allocated to each of the top 8 accounts; excludes jobs without an account"`
 }
 

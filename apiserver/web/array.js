@@ -95,7 +95,7 @@ export async function refreshArray(id) {
       id,
       {
         title: `array ${id}`,
-        touches: `All ${count(array.tasks, "task")} of ${array.name || "no name"}, owned by ${array.user}: ${states}.`,
+        touches: `All ${count(array.tasks, "task")} of ${array.user}'s array ${array.name || id} (${states}).`,
       },
       "arrays",
     ),

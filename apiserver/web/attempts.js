@@ -103,7 +103,7 @@ export function attemptTable(job) {
       make(
         "p",
         { id: "lost-time" },
-        `Restarts cost ${span(job.lost_time_ms)}. ${Math.round(100 * job.useful_share)}% of the time was spent on useful work.`,
+        `Time lost to restarts: ${span(job.lost_time_ms)}. Overall, ${Math.round(100 * job.useful_share)}% of the time was spent on useful work.`,
       ),
   ];
 }

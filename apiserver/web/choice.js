@@ -70,7 +70,7 @@ function ask(action) {
     make(
       "p",
       {},
-      `States when selected: ${Object.entries(states)
+      `Job states at the time you selected them: ${Object.entries(states)
         .map(([state, n]) => `${n.toLocaleString("en")} ${state.toLowerCase()}`)
         .join(", ")}.`,
     ),

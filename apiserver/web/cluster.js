@@ -228,7 +228,7 @@ export async function showQueues(queues) {
   const limits = (queue) =>
     [
       !queue.open && "closed to submissions",
-      !queue.active && "stopped: starts no jobs",
+      !queue.active && "stopped (no new jobs start)",
       queue.max_time_s && `time limit ${span(queue.max_time_s * 1000)}`,
       queue.max_running && `at most ${queue.max_running} running`,
       queue.preemptible && "preemptible",

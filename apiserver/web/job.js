@@ -141,7 +141,7 @@ async function wholeArray(job) {
     make("a", { href: `?array=${job.id}` }, `Array ${job.id}`),
     " ",
     badge(array.state),
-    ` ${count(array.tasks, "task")}: ${taskStates(array)}. This page shows only its first task.`,
+    ` ${count(array.tasks, "task")}: ${taskStates(array)}. This page shows only the array's first task.`,
   );
 }
 

@@ -63,7 +63,7 @@ func TestAJobShowsAttemptsStepsUsagePerHostAndAdvice(t *testing.T) {
 	p := browse(t, cluster, "?job=525", 1280, 900)
 	p.shows(".life", "attempt 1 lost: host node04 was lost")
 	p.shows("#attempts-table", "node[02,04]")
-	p.shows("#lost-time", "Restarts cost 10 min. 80% of the time was spent on useful work.")
+	p.shows("#lost-time", "Time lost to restarts: 10 min. Overall, 80% of the time was spent on useful work.")
 	p.shows("#steps-table", "525.0")
 	require.Regexp(t, `(?s)node02\s+1\.0 of 16.*node06\s+3\.0 of 16\s+2 GiB of 64 GiB`, p.text("#usage-per-host-table"))
 	require.Equal(t, "The job used 4.0 of 32 CPUs on average. Try requesting 6 CPUs in total (3 per host). | The job used at most 4 GiB of memory. Try requesting 6 GiB per host. | The job ran for 20 min of its 1 d limit. Try requesting 40 min.",

@@ -38,7 +38,7 @@ function submissionOf(form) {
 function summaryOf(job, queues) {
   const queue = job.queue || queues.find((one) => one.default)?.name;
   return [
-    job.array ? `Submits the array ${job.array}, each task` : "Submits one job",
+    job.array ? `Submits array tasks ${job.array}, each` : "Submits one job",
     `with ${asks({ nodes: 1, cpus: 1, ...job })}`,
     job.time_limit_s && `for up to ${span(job.time_limit_s * 1000)}`,
     queue && `to the queue ${queue}`,

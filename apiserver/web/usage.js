@@ -108,7 +108,7 @@ export async function refreshUsage(range) {
     make(
       "p",
       { class: "quiet" },
-      "Charts and hours are estimated from one sample per minute. Budget figures are exact.",
+      "The charts, CPU hours and GPU hours are estimates, sampled once per minute. Budget figures are exact.",
     ),
     table(
       "Users",

@@ -102,7 +102,7 @@ class Executor(concurrent.futures.Executor):
         job = self._session.start_command(request)
         if request.get("array"):
             log.warning(
-                "xce: the future of array %d covers only its first task; "
+                "xce: the returned Future tracks only the first task of array %d; "
                 "use xce.Client().wait(%d) to wait for all tasks",
                 job.id,
                 job.id,
@@ -144,16 +144,16 @@ class Executor(concurrent.futures.Executor):
 
     def _require_key(self, method: str) -> None:
         if not self._session.workspace.keyed:
-            raise RuntimeError(f"{method}() needs an executor with a key")
+            raise RuntimeError(f"{method}() requires an executor created with Executor(key=...)")
 
     def _request(self, fn: Callable[..., Any]) -> dict[str, Any]:
         if not callable(fn):
             raise TypeError(f"{type(fn).__name__!r} object is not callable; use run() for commands")
         for name in _NOT_FOR_FUNCTIONS:
             if name in self._fields:
-                raise ValueError(f"the setting '{name}' does not apply to functions")
+                raise ValueError(f"the setting '{name}' is only for commands, not Python functions")
         if "submit_key" in self._fields and not self._session.workspace.keyed:
-            raise ValueError("submit_key does not apply to functions; use Executor(key=...)")
+            raise ValueError("for Python functions, use Executor(key=...) instead of submit_key")
         name = str(getattr(getattr(fn, "func", fn), "__name__", "function"))[:_MAX_NAME_CHARS]
         return _settings.submission({"name": name, **self._fields})
 

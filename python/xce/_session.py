@@ -63,7 +63,9 @@ class Session:
             if batch is None:
                 size = chunksize or _chunks.automatic_size(self._connection, len(calls), request)
                 if len(calls) > size * _chunks.MAX_JOBS:
-                    raise ValueError(f"map() would exceed {_chunks.MAX_JOBS} jobs; raise chunksize")
+                    raise ValueError(
+                        f"map() would submit more than {_chunks.MAX_JOBS} jobs; increase chunksize"
+                    )
                 chunks = [calls[start : start + size] for start in range(0, len(calls), size)]
                 batch = Batch.create(self.workspace, name, function, chunks)
             if chunksize is None and request.get("time_limit_s"):

@@ -69,15 +69,16 @@ class ChunkTask(Task):
         job_id = self.submit_inline(without=("hold", "dependencies"))
         if job_id is None:
             raise JobFailed(
-                f"job {job.id} cannot read {self._batch.directory} on host {job.hosts[0]}, and its "
-                f"arguments are too large to be sent with it (750 KiB): {_FOLDER_ADVICE}",
+                f"job {job.id} cannot read {self._batch.directory} on host {job.hosts[0]}, and the "
+                "function's arguments are too large to send through the controllers instead "
+                f"(the limit is 750 KiB); {_FOLDER_ADVICE}",
                 job,
             )
         if not self._submission.inline.needed:
             self._submission.inline.needed = True
             log.warning(
-                "xce: host %s cannot use %s, so arguments and results go through the controllers. "
-                "To avoid that, %s.",
+                "xce: host %s cannot access %s, so function arguments and results are sent through "
+                "the controllers instead. To avoid this, %s.",
                 job.hosts[0],
                 self._batch.directory.parents[2],
                 _FOLDER_ADVICE,
