@@ -70,9 +70,32 @@ TEST(Quotas, OfAQosCountCpusAndGpus) {
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(2, 4, 1));  // by the priority of the QOS
   EXPECT_EQ(s.reason(3),
-            "QOS 'high' cannot get as many cpus as this job needs: the limit is 10, with 7 in use");
+            "QOS 'high' cannot get as many cpus as this job needs: 6 requested, 7 in use, and the "
+            "limit is 10");
   EXPECT_EQ(s.reason(5), "user ann holds as many gpus as one user may in QOS 'high' (2)");
   EXPECT_EQ(s.why(5), Why::kQosLimit);
+}
+
+TEST(Quotas, ReasonsStateTheRequest) {
+  Story s;
+  s.host("h1", 100, 1000, {{"gpu", 8}});
+  Policy policy;
+  policy.kind = PolicyKind::kQos;
+  policy.qos.name = "high";
+  policy.qos.all.max_memory_mb = 500;
+  policy.qos.each_user.max_gpus = 6;
+  s.put(policy);
+  const auto high = [](JobOptions& o) { o.qos = "high"; };
+  s.options(1, 1, high).spec.gres = {{"gpu", 3}};
+  s.options(2, 1, high).spec.gres = {{"gpu", 4}};
+  s.options(3, 1, high).spec.memory_mb = 600;
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
+  EXPECT_EQ(s.reason(2),
+            "user ann cannot get enough gpus as one user of QOS 'high': 4 requested, 3 in use, and "
+            "the limit is 6");
+  EXPECT_EQ(s.reason(3),
+            "running jobs would exceed the limit of mem=500M for QOS 'high' (600M requested)");
 }
 
 TEST(Licenses, AreTakenOnceAndGivenBack) {

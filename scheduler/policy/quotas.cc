@@ -44,7 +44,8 @@ Limit beyond_quota(const Quota& quota, const View& view, const Holder& holder, c
   for (const auto& check : checks)
     if (job[check.resource] != 0 &&
         exceeds(quota, check.field, saturating_add(check.held, job[check.resource])))
-      return {why_of(holder), check.of, quota.*check.field, holder, check.resource};
+      return {why_of(holder), check.of,       quota.*check.field,
+              holder,         check.resource, job[check.resource]};
   return {};
 }
 
@@ -149,12 +150,13 @@ Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
 std::string resource_limit_words(const Limit& limit, const std::string& whose) {
   const char* const name = Resources::kNames[limit.resource];
   const char* const unit = limit.resource == Resources::kMemory ? "M" : "";
+  const std::string request = absl::StrCat(" (", limit.requested, unit, " requested)");
   if (limit.of == Limit::kJobSize)
     return absl::StrCat("the job would exceed the limit of ", name, "=", limit.most, unit,
-                        " per job for ", whose);
+                        " per job for ", whose, request);
   if (limit.of != Limit::kBudget)
     return absl::StrCat("running jobs would exceed the limit of ", name, "=", limit.most, unit,
-                        " for ", whose);
+                        " for ", whose, request);
   const std::string budget = absl::StrCat("the ", name, " budget of ", whose);
   if (limit.needed_s == 0) return absl::StrCat(budget, " requires a time limit");
   const auto minutes = [](uint64_t seconds) { return seconds / 60 + (seconds % 60 != 0 ? 1 : 0); };

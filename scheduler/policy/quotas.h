@@ -31,6 +31,7 @@ struct Limit {
   uint64_t most = 0;  // of a budget: minutes
   Holder holder;      // whose limit it is
   Resources::Kind resource = Resources::kCpu;
+  uint64_t requested = 0;                             // of `resource`, by this job
   uint64_t used_s = 0, reserved_s = 0, needed_s = 0;  // of a budget; needed 0: no time limit
 
   explicit operator bool() const { return why != Why::kNone; }

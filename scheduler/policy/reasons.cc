@@ -24,10 +24,11 @@ std::string available_memory_text(uint64_t mb) {
   return absl::StrCat(mb / scale, tenths == 0 ? "" : absl::StrCat(".", tenths), tera ? "T" : "G");
 }
 
-// A request or a limit, never rounded: "900G", "1.5T", "5000M".
+// A request or a limit, as text that `xce` parses to the same amount: "900G", "1.2G", "5000M".
 std::string exact_memory_text(uint64_t mb) {
-  const uint64_t half_unit = mb >= 1024 * 1024 ? 512 * 1024 : 512;
-  if (mb % half_unit == 0) return available_memory_text(mb);
+  const uint64_t scale = mb >= 1024 * 1024 ? 1024 * 1024 : 1024;
+  const uint64_t tenths = mb % scale * 10 / scale;
+  if ((tenths * scale + 9) / 10 == mb % scale) return available_memory_text(mb);
   return mb % 1024 == 0 ? absl::StrCat(mb / 1024, "G") : absl::StrCat(mb, "M");
 }
 
@@ -203,8 +204,8 @@ std::string limit_words(const View& view, const ClassKey& key, const Limit& limi
   const uint64_t held = limit.of == Limit::kCpus ? use.cpus : use.gpus;
   if (limit.of != Limit::kJobs && held < limit.most) {
     const char* const what = limit.of == Limit::kCpus ? "cpus" : "gpus";
-    const std::string numbers =
-        absl::StrCat(": the limit is ", limit.most, ", with ", held, " in use");
+    const std::string numbers = absl::StrCat(": ", limit.requested, " requested, ", held,
+                                             " in use, and the limit is ", limit.most);
     if (limit.holder.user == 0)
       return absl::StrCat(whose, " cannot get as many ", what, " as this job needs", numbers);
     return absl::StrCat("user ", view.name(limit.holder.user), " cannot get enough ", what,

@@ -28,11 +28,13 @@ TEST(Reasons, MemoryReadsAsItWasRequested) {
   s.job(2).spec.memory_mb = 1536 * 1024;
   s.job(3).spec.memory_mb = 1100 * 1024;
   s.job(4).spec.memory_mb = 22898;
+  s.job(5).spec.memory_mb = 30925;  // --memory 30.2G
   s.tell();
   EXPECT_EQ(s.reason(1), "no host has 900G of memory (the largest has 22.3G)");
   EXPECT_THAT(s.reason(2), HasSubstr("has 1.5T of"));
   EXPECT_THAT(s.reason(3), HasSubstr("has 1100G of"));
   EXPECT_THAT(s.reason(4), HasSubstr("has 22898M of"));
+  EXPECT_THAT(s.reason(5), HasSubstr("has 30.2G of"));
 }
 
 TEST(Reasons, Impossible) {
@@ -134,7 +136,7 @@ TEST(Reasons, AMillionJobsCostNoMoreThanTheFirstThousand) {
     EXPECT_LE(items.size(), 256u);
     told += items.size();
     for (const PendReason& item : items)
-      far |= item.reason == "behind more than 250 other jobs in queue 'default'";
+      far |= item.reason == "waiting behind more than 250 other jobs in queue 'default'";
   }
   EXPECT_EQ(told, 4999u);  // everybody is told something, once
   EXPECT_TRUE(far);
