@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "controller/state/submit.h"
 #include "controller/state/tables.h"
 #include "controller/state/state.h"
@@ -87,6 +88,38 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
   return refuse(E_XCE_INVALID, Why::kBadResources,
                 "no hosts in this cluster have the CPUs, memory and other resources the job asks "
                 "for; reduce the request (see 'xce hosts')");
+}
+
+// What the hosts lack for a job that does not fit: "no host has enough memory".
+std::string shortage_words(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  std::vector<const HostAttrs*> eligible;
+  for (const auto& [name, host] : tables.hosts.all())
+    if (choice.allows(host.attrs)) eligible.push_back(&host.attrs);
+  if (eligible.empty()) return "no host matches the requested features, hosts and queue";
+  const auto none = [&](const auto& has) {
+    return std::none_of(eligible.begin(), eligible.end(), has);
+  };
+  const std::string no_host =
+      eligible.size() == tables.hosts.all().size() ? "no host has " : "no eligible host has ";
+  const uint64_t cpus = std::max({1U, spec.cpus, options.min_cpus});
+  if (none([&](const HostAttrs* host) { return host->cpus >= cpus; }))
+    return absl::StrCat(no_host, cpus, " CPUs");
+  const uint64_t memory_mb = std::max<uint64_t>(spec.memory_mb, cpus * options.memory_per_cpu_mb);
+  if (!options.all_memory &&
+      none([&](const HostAttrs* host) { return host->memory_mb >= memory_mb; }))
+    return no_host + "enough memory";
+  for (const std::vector<Gres>* list : {&spec.gres.get(), &options.task_gres})
+    for (const Gres& gres : *list)
+      if (none([&](const HostAttrs* host) {
+            return count_of_kind(host->gres, gres.name) >= gres.count;
+          }))
+        return absl::StrCat(no_host, "the resource ", gres.name, ":", gres.count);
+  if (none([&](const HostAttrs* host) { return room_for_tasks(*host, spec) != 0; }))
+    return no_host + "all of the requested resources";
+  if (options.tasks > spec.nodes)
+    return absl::StrCat("too few hosts are suitable for ", options.tasks, " tasks");
+  return absl::StrCat("fewer than ", spec.nodes, " hosts are suitable");
 }
 
 }  // namespace
@@ -172,8 +205,11 @@ std::string fit_warning(const Tables& tables, const JobSpec& spec) {
   if (spec.options->must_fit || !may_not_fit(spec) || tables.hosts.all().empty()) return "";
   const absl::StatusOr<HostChoice> choice = HostChoice::of(spec, queue_of(tables, spec));
   if (!choice.ok() || check_fit(tables, *choice, spec).status == 0) return "";
-  return "warning: no hosts of this cluster can satisfy this request, so the job will wait until "
-         "suitable hosts join; see 'xce hosts'";
+  const Result wanted = check_wanted(tables, *choice, spec);
+  const std::string cause = wanted.status != 0 ? wanted.message.substr(0, wanted.message.rfind(';'))
+                                               : shortage_words(tables, *choice, spec);
+  return absl::StrCat("warning: ", cause,
+                      ", so the job will wait until suitable hosts join; see 'xce hosts'");
 }
 
 Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit) {
