@@ -157,6 +157,13 @@ TEST(Client, ExhaustionIsNotReady) {
   EXPECT_TRUE(log.has(XCE_LOG_WARN, "4 attempts"));
 }
 
+TEST(Client, OneAttemptIsSingular) {
+  MockMaster master([&](const Seen&) { return status(E_XCE_NOMASTER); });
+  Client client({master.port()}, 5000, 0);
+  EXPECT_EQ(xcecli_start(client), -E_XCE_NOT_READY);
+  EXPECT_NE(std::strstr(error().message, "(1 attempt in "), nullptr) << error().message;
+}
+
 // The answer to a call that was given up comes while the next one waits on the same connection.
 TEST(Client, ALateAnswerIsNobodyElses) {
   MockMaster master([](const Seen& s) {

@@ -232,14 +232,16 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
     return;
   }
   const int64_t took_ms = now_ms_ - call.what.started_ms;
+  const std::string tried =
+      absl::StrCat(failed, failed == 1 ? " attempt" : " attempts", " in ", took_ms, " ms");
   if (call.what.category != Category::kFireAndForget) {
     ++stats_.exhaustions;
-    log(XCE_LOG_WARN, absl::StrCat("no controller is available as primary; gave up after ", failed,
-                                   " attempts in ", took_ms, " ms (", result->trail, ")"));
+    log(XCE_LOG_WARN, absl::StrCat("no controller is available as primary; gave up after ", tried,
+                                   " (", result->trail, ")"));
   }
   result->message = absl::StrCat(
-      "the cluster is not ready: no primary controller was found in ", failed, " attempts over ",
-      took_ms, " ms", call.message.empty() ? "" : ": ", call.message,
+      "the cluster is not ready: no primary controller was found (", tried, ")",
+      call.message.empty() ? "" : ": ", call.message,
       result->outcome == XCE_OUTCOME_MAYBE ? "; the request may have been applied" : "");
 }
 
