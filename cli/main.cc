@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/arguments.h"
 #include "cli/commands.h"
+#include "cli/suggestions.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/parse.h"
@@ -166,7 +167,8 @@ int run_command(const Command& command, const GlobalOptions& global, const Split
   const auto context = context_of(global, split);
   if (!context.ok()) return fail(context.status(), command.own_codes());
   const absl::StatusOr<int> code = command.run(*context);
-  return code.ok() ? *code : fail(code.status(), command.own_codes());
+  if (code.ok()) return *code;
+  return fail(with_suggestion(code.status(), context->connection), command.own_codes());
 }
 
 // Returns nullopt, and runs nothing, unless `args` is a valid command of this group. Help and usage

@@ -10,6 +10,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/str_split.h"
 #include "e2e/cluster/fixture.h"
 #include "e2e/cluster/run.h"
@@ -32,6 +34,18 @@ class Backup : public ClusterTest {
                 cluster_->data_dir(node)});
   }
 };
+
+TEST_F(Backup, ThePrintedCommandRestoresIt) {
+  start(ClusterOptions());
+  const std::string out = xce({"cluster", "backup", file()}).out;
+  const std::string program = "  xce_controller ";
+  ASSERT_TRUE(absl::StrContains(out, program)) << out;
+  const std::string args = absl::StrReplaceAll(
+      out.substr(out.find(program) + program.size()),
+      {{"HOST:PORT", cluster_->address(0)}, {"EMPTY_DIR", cluster_->dir() + "/new"}, {"\n", ""}});
+  const Finished restored = run("controller/xce_controller", absl::StrSplit(args, ' '));
+  EXPECT_EQ(restored.code, 0) << restored.err;
+}
 
 TEST_F(Backup, UnderLoadAndRestored) {
   ClusterOptions options;

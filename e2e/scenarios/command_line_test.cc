@@ -6,6 +6,7 @@
 
 #include <fstream>
 #include <thread>
+#include <tuple>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -28,6 +29,23 @@ class CommandLine : public ClusterTest {
   }
   Finished xce(std::vector<std::string> args, const std::string& input = "") {
     return run("cli/xce", args, {"XCE_MASTERS=" + cluster_->masters(), "NO_COLOR=1"}, input);
+  }
+  Finished on_terminal(const std::string& command, const std::string& keys = "") {
+    return run(
+        "/usr/bin/script",
+        {"-qec", absl::StrCat("stty cols 80 rows 24; ", find_program("cli/xce"), " ", command),
+         "/dev/null"},
+        {"XCE_MASTERS=" + cluster_->masters(), "NO_COLOR=1"}, keys);
+  }
+  // Until the worker has joined and the cluster has the version of this release.
+  bool becomes_ready() {
+    return wait_until(
+        [&] {
+          return absl::StrContains(xce({"hosts"}).out, "host1") &&
+                 absl::StrContains(xce({"cluster", "status"}).out,
+                                   "Version    " + version_text(own_version()));
+        },
+        milliseconds(20000));
   }
   std::string write_script(const std::string& name, const std::string& text) {
     const std::string path = cluster_->dir() + "/work/" + name;
@@ -56,12 +74,7 @@ TEST_F(CommandLine, SubmitWaitLogs) {
 }
 
 TEST_F(CommandLine, InputReachesRun) {
-  ASSERT_TRUE(wait_until(
-      [&] {
-        return absl::StrContains(xce({"cluster", "status"}).out,
-                                 "Version    " + version_text(own_version()));
-      },
-      milliseconds(20000)));
+  ASSERT_TRUE(becomes_ready());
   const Finished sorted =
       xce({"run", "--workdir", work(), "--", "sh", "-c", "sort; exit 3"}, "b\na\n");
   EXPECT_EQ(sorted.out, "a\nb\n") << sorted.err;
@@ -77,13 +90,6 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
   ASSERT_TRUE(
       wait_until([&] { return absl::StrContains(xce({"jobs"}).out, "2 running, 498 pending"); },
                  milliseconds(20000)));
-  const auto on_terminal = [&](const std::string& command, const std::string& keys = "") {
-    return run(
-        "/usr/bin/script",
-        {"-qec", absl::StrCat("stty cols 80 rows 24; ", find_program("cli/xce"), " ", command),
-         "/dev/null"},
-        {"XCE_MASTERS=" + cluster_->masters(), "NO_COLOR=1"}, keys);
-  };
   EXPECT_THAT(
       on_terminal("jobs").out,
       testing::MatchesRegex(
@@ -113,6 +119,72 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
   EXPECT_TRUE(
       wait_until([&] { return absl::StrContains(xce({"jobs"}).out, "host1 (unreachable)"); },
                  milliseconds(30000)));
+}
+
+TEST_F(CommandLine, ListsShowWholeReasonsOnANarrowTerminal) {
+  ASSERT_TRUE(becomes_ready());
+  EXPECT_EQ(xce({"run", "--workdir", work(), "-m", "20M", "--", "python3", "-c",
+                 "import time; x = b'x' * 200_000_000; time.sleep(60)"})
+                .code,
+            137);
+  EXPECT_THAT(on_terminal("history").out, testing::HasSubstr("host1 (out of memory)"));
+  xce({"submit", "-m", "900T", "--", "true"});
+  ASSERT_TRUE(wait_until([&] { return absl::StrContains(xce({"jobs"}).out, "the largest has"); },
+                         milliseconds(20000)));
+  // The reason ends with the host's memory, as `xce hosts` shows it.
+  const std::string hosts = xce({"hosts"}).out;
+  const size_t at = hosts.find("M/") + 2;
+  EXPECT_THAT(on_terminal("jobs").out,
+              testing::HasSubstr(" " + hosts.substr(at, hosts.find(' ', at) - at) + "))\r\n"));
+}
+
+TEST_F(CommandLine, AnImpossibleRequestIsNamedAndShownAsTyped) {
+  ASSERT_TRUE(becomes_ready());
+  const std::pair<std::vector<std::string>, const char*> cases[] = {
+      {{"-N", "2", "-c", "4", "-m", "1500M", "--gres", "gpu:1"}, "warning: no host has "},
+      {{"-m", "900T"}, "warning: no host has enough memory, "},
+      {{"--memory-per-cpu", "900T"}, "warning: no host has enough memory, "},
+      {{"-c", "64"}, "warning: no host has 64 CPUs, "},
+      {{"--gres", "fpga:1"}, "warning: no host has the resource fpga:1, "},
+      {{"-N", "3"}, "warning: fewer than 3 hosts are suitable, "},
+      {{"--tasks", "99"}, "warning: too few hosts are suitable for 99 tasks, "},
+      {{"--features", "ib"}, "warning: no host matches the requested features"},
+      {{"--hosts", "n7"}, "warning: there is no host 'n7', "}};
+  for (auto [args, warning] : cases) {
+    args.insert(args.begin(), "submit");
+    args.insert(args.end(), {"--", "true"});
+    EXPECT_THAT(xce(args).err, testing::HasSubstr(warning));
+  }
+  EXPECT_THAT(xce({"job", "1"}).out,
+              testing::HasSubstr("4 cpus, 1500M memory and gpu:1 per host, on 2 hosts\n"));
+}
+
+TEST_F(CommandLine, MisspelledNamesGetASuggestion) {
+  ASSERT_TRUE(becomes_ready());
+  const std::tuple<std::vector<std::string>, int, const char*> cases[] = {
+      {{"submit", "--queue", "defualt", "--", "true"}, 3, "'defualt' (did you mean 'default'?)"},
+      {{"queue", "show", "defualt"}, 3, "(did you mean 'default'?)"},
+      {{"jobs", "--queue", "defualt"}, 0, "(did you mean 'default'?)"},
+      {{"kill", "--queue", "defualt"}, 0, "(did you mean 'default'?)"},
+      {{"history", "--host", "hots1"}, 0, "(did you mean 'host1'?)"},
+      {{"host", "hots1"}, 3, "(did you mean 'host1'?)"},
+      {{"host", "elsewhere"}, 3, "there is no host 'elsewhere'; see"}};
+  for (const auto& [args, code, text] : cases) {
+    const Finished done = xce(args);
+    EXPECT_EQ(done.code, code) << done.err;
+    EXPECT_THAT(done.err, testing::HasSubstr(text));
+  }
+  EXPECT_EQ(xce({"jobs", "--queue", "default", "--host", "host1"}).err.find("there is no"),
+            std::string::npos);
+}
+
+TEST_F(CommandLine, BareNumbersGetAWarningOnATerminal) {
+  EXPECT_THAT(on_terminal("submit --hold -n 4 --time 10 -- true").out,
+              testing::AllOf(testing::HasSubstr("--time 10 means seconds"),
+                             testing::HasSubstr("for 4 tasks, write --tasks 4")));
+  EXPECT_THAT(on_terminal("modify 1 --time 20").out, testing::HasSubstr("--time 20 means seconds"));
+  EXPECT_THAT(xce({"modify", "1", "--time", "30"}).err,
+              testing::Not(testing::HasSubstr("means seconds")));
 }
 
 TEST_F(CommandLine, ExitCodesOfJobsAndOfFailures) {

@@ -99,7 +99,14 @@ TEST_F(Up, DownStopsItAndCommandsThenSuggestUp) {
   EXPECT_THAT(xce({"down"}).out, HasSubstr("Stopped"));
   EXPECT_EQ(up_.wait(kSoon), 0);
   EXPECT_THAT(living_descendants(), ::testing::IsEmpty());
-  EXPECT_THAT(xce({"jobs"}).err, HasSubstr("start it with 'xce up'"));
+  EXPECT_THAT(xce({"jobs"}).err, HasSubstr("start one with 'xce up'"));
+}
+
+TEST_F(Up, CommandsSuggestItBeforeItHasEverRun) {
+  const std::vector<std::string> commands[] = {
+      {"logs", "1"}, {"wait", "1"}, {"top"}, {"cluster", "status"}, {"cluster", "remove", "2"}};
+  for (const auto& command : commands)
+    EXPECT_THAT(xce(command).err, HasSubstr("start one with 'xce up'")) << command[0];
 }
 
 TEST_F(Up, ADaemonThatDiesIsStartedAgain) {

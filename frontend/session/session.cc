@@ -11,6 +11,7 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "frontend/session/exit_code.h"
@@ -26,11 +27,19 @@ namespace xce::cli {
 namespace {
 
 constexpr int kNoticeAfterMs = 1000;
+constexpr int kUnconfiguredMs = 800;  // ends before the notice
 constexpr size_t kIdsPerPage = 500;
 constexpr std::chrono::milliseconds kNamesMs(300);
 
 bool worth_waiting(int rc) {
   return xce_is_retriable(rc) || code_of(rc) == absl::StatusCode::kUnavailable;
+}
+
+// Whether this thread's last call failed because nothing listens at the controllers' address.
+bool was_refused() {
+  xce_error_t last{};
+  xcecli_last_error(&last);
+  return absl::StrContains(last.trail, "ECONNREFUSED") && !absl::StrContains(last.trail, "E_XCE_");
 }
 
 const char* next_step(absl::StatusCode code) {
@@ -93,25 +102,27 @@ void try_first(const std::string& address, xce_client_config_t* config) {
 
 }  // namespace
 
+absl::Status no_cluster_error() {
+  return absl::UnavailableError(
+      "no cluster is configured or running on this machine; start one with 'xce up', or select one "
+      "with --masters");
+}
+
 absl::StatusOr<std::unique_ptr<Session>> Session::open(const Connection& connection) {
-  // No cluster is configured, but this user has run `xce up` before: do not wait long for one.
-  if (connection.masters.origin == "the default" && !connection.deadline_given &&
-      access(up_file().c_str(), F_OK) == 0) {
-    Connection quick = connection;
-    quick.deadline_ms = kNoticeAfterMs;
-    quick.deadline_given = true;
-    quick.notice = quick.patient = quick.any_controller = false;
-    if (absl::IsUnavailable(open(quick).status()))
-      return absl::UnavailableError(
-          "your cluster is not running; start it with 'xce up', or select another cluster with "
-          "--masters");
-  }
   std::unique_ptr<Session> session(new Session(connection));
+  if (connection.masters.origin == "the default" && !connection.any_controller) {
+    // No cluster is configured: wait for a primary only if a controller listens on this machine.
+    const absl::Status status = session->start(connection.deadline_given ? 0 : kUnconfiguredMs);
+    if (status.ok()) return session;
+    if (absl::IsUnavailable(status) && was_refused()) return no_cluster_error();
+    if (!absl::IsUnavailable(status) || connection.deadline_given) return status;
+    session.reset(new Session(connection));
+  }
   RETURN_IF_ERROR(session->start());
   return session;
 }
 
-absl::Status Session::start() {
+absl::Status Session::start(int deadline_ms) {
   const Tls& tls = connection_.tls;
   auto config = client::config_of({connection_.masters.text, Role::kUser, "", tls.ca, tls.cert,
                                    tls.key, connection_.deadline_ms});
@@ -128,7 +139,9 @@ absl::Status Session::start() {
   const int made = xcecli_ctx_init(&ctx_, &*config);
   if (made < 0) return error("cannot set up the connection", made);
   watcher_ = std::thread([this] { watch(); });
+  xcecli_set_deadline(ctx_, deadline_ms);
   const int rc = watched([](xcecli_ctx_t ctx) { return xcecli_start(ctx); });
+  xcecli_set_deadline(ctx_, 0);
   if (rc >= 0 && config->nmasters > 1) note_primary(ctx_);
   if (rc < 0 && !connection_.any_controller) {
     return error(absl::StrCat(code_of(rc) == absl::StatusCode::kUnavailable ? "no primary at "

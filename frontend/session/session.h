@@ -34,6 +34,9 @@ struct Connection {
   bool any_controller = false;          // go on without a primary: for what each tells of itself
 };
 
+// What Session::open returns when no cluster is configured and none runs on this machine.
+absl::Status no_cluster_error();
+
 class Session {
  public:
   // Connects, trying each master within the deadline. Unavailable: none answered; InvalidArgument:
@@ -97,7 +100,7 @@ class Session {
   absl::Status pages(ReadPage read, JobFilter filter, const std::function<bool(const Job&)>& each,
                      std::optional<long long> until_steady_ms = std::nullopt);
   explicit Session(const Connection& connection) : connection_(connection) {}
-  absl::Status start();
+  absl::Status start(int deadline_ms = 0);  // 0: the connection's deadline
   int watched(const std::function<int(xcecli_ctx_t)>& op);
   void watch();
 

@@ -133,6 +133,29 @@ TEST(Session, NobodyThereIsNoLeader) {
   EXPECT_NE(text.find("--masters"), std::string::npos) << text;
 }
 
+TEST(Session, WithoutAClusterOrSettingsSuggestsUpAtOnce) {
+  DeadPort nobody;
+  Connection connection = to(at(nobody.port()), 120000);
+  connection.masters.origin = "the default";
+  const long long began_ms = steady_ms();
+  EXPECT_EQ(Session::open(connection).status(), no_cluster_error());
+  EXPECT_LT(steady_ms() - began_ms, 10000);
+  connection.deadline_ms = 200;
+  connection.deadline_given = true;
+  EXPECT_EQ(Session::open(connection).status(), no_cluster_error());
+}
+
+TEST(Session, WithoutSettingsWaitsForALocalControllerThatIsNotReady) {
+  const long long ready_ms = steady_ms() + 1500;
+  MockMaster master([&](const Seen&) {
+    return steady_ms() < ready_ms ? client::status(E_XCE_NOT_READY) : Answer();
+  });
+  Connection connection = to(at(master.port()), 20000);
+  connection.masters.origin = "the default";
+  const auto session = Session::open(connection);
+  EXPECT_TRUE(session.ok()) << session.status();
+}
+
 TEST(Session, BadMastersAreNamed) {
   const auto session = Session::open(to("localhost:notaport"));
   ASSERT_FALSE(session.ok());

@@ -1,5 +1,6 @@
 #include "frontend/text/labels.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "frontend/text/parse.h"
@@ -18,11 +19,13 @@ absl::StatusOr<uint32_t> parse_states(std::string_view text) {
     } else if (parse_job_state(word, &state)) {
       bits |= 1u << static_cast<int>(state);
     } else {
-      std::string all;
+      std::vector<std::string> all;
       for (int i = 0; i < kJobStates; ++i)
-        absl::StrAppend(&all, name_of(static_cast<JobState>(i)), ", ");
-      return absl::InvalidArgumentError(
-          absl::StrCat("'", word, "' is not a job state; the states are ", all, "alive, ended"));
+        all.push_back(absl::AsciiStrToLower(name_of(static_cast<JobState>(i))));
+      all.insert(all.end(), {"alive", "ended"});
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", word, "' is not a job state", suggestion(absl::AsciiStrToLower(word), all),
+          "; the states are ", absl::StrJoin(all, ", ")));
     }
   }
   if (bits == 0)

@@ -19,6 +19,9 @@ TEST(Labels, States) {
   EXPECT_EQ(kAliveStates | kEndedStates, (1u << kJobStates) - 1);
   EXPECT_FALSE(parse_states("asleep").ok());
   EXPECT_FALSE(parse_states("").ok());
+  for (const char* typo : {"runing", "held,RUNING"})
+    EXPECT_NE(parse_states(typo).status().message().find("(did you mean 'running'?)"),
+              std::string::npos);
 }
 
 TEST(Labels, RunTime) {

@@ -24,6 +24,20 @@ const char* escape_of(Colour colour) {
 
 bool continues(char c) { return (static_cast<unsigned char>(c) & 0xc0) == 0x80; }
 
+// Removes from `text` the words that fit into `width` columns, at least one, and returns them.
+std::string_view take_line(std::string_view* text, size_t width) {
+  size_t end = text->size();
+  if (text_width(*text) > width) {
+    end = std::min(text->find(' '), end);
+    for (size_t next = end; next != text->npos && text_width(text->substr(0, next)) <= width;
+         next = text->find(' ', next + 1))
+      end = next;
+  }
+  const std::string_view line = text->substr(0, end);
+  text->remove_prefix(std::min(end + 1, text->size()));
+  return line;
+}
+
 }  // namespace
 
 std::string paint(std::string_view text, Colour colour, bool on) {
@@ -92,7 +106,7 @@ std::vector<size_t> Table::widths(size_t terminal_width) const {
   return widths;
 }
 
-std::string Table::render(size_t terminal_width, bool colour) const {
+std::string Table::render(size_t terminal_width, bool colour, Overflow overflow) const {
   const std::vector<size_t> widths = this->widths(terminal_width);
   std::string out, line;
   const auto add_line = [&](const auto& cell_at) {
@@ -115,7 +129,19 @@ std::string Table::render(size_t terminal_width, bool colour) const {
   std::vector<Cell> titles;
   for (const Column& column : columns_) titles.emplace_back(column.title, Colour::kBold);
   add_line([&](size_t i) -> const Cell& { return titles[i]; });
-  for (const auto& row : rows_) add_line([&](size_t i) -> const Cell& { return row[i]; });
+  const bool wraps = overflow == Overflow::kWrap && widths.back() != 0;
+  for (const auto& row : rows_) {
+    if (!wraps || text_width(row.back().text) <= widths.back()) {
+      add_line([&](size_t i) -> const Cell& { return row[i]; });
+      continue;
+    }
+    std::vector<Cell> cells = row;
+    for (std::string_view rest = row.back().text; !rest.empty();) {
+      cells.back().text = take_line(&rest, widths.back());
+      add_line([&](size_t i) -> const Cell& { return cells[i]; });
+      for (Cell& cell : cells) cell.text.clear();
+    }
+  }
   return out;
 }
 

@@ -12,6 +12,8 @@ namespace xce::cli {
 
 enum class Colour { kNone, kGreen, kYellow, kRed, kMagenta, kCyan, kDim, kBold };
 enum class Align { kLeft, kRight };
+// What happens to text that does not fit a table's last column.
+enum class Overflow { kWrap, kClip };
 
 // `text` within the escape sequences of `colour`, when `on`.
 std::string paint(std::string_view text, Colour colour, bool on);
@@ -60,7 +62,8 @@ class Table {
   void add_row(std::vector<Cell> cells);
   size_t rows() const { return rows_.size(); }
   // The table, one line a row under a line of titles. terminal_width 0: as wide as it wants to be.
-  std::string render(size_t terminal_width, bool colour) const;
+  // With kWrap, a row's last cell continues on further lines.
+  std::string render(size_t terminal_width, bool colour, Overflow overflow = Overflow::kWrap) const;
 
  private:
   std::vector<size_t> widths(size_t terminal_width) const;  // 0: left out

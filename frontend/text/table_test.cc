@@ -20,9 +20,22 @@ TEST(Table, AlignsColumnsAndLeavesNoSpaceAtLineEnds) {
 TEST(Table, LastColumnIsCutToTheTerminal) {
   Table table({{"ID"}, {"WHY"}});
   table.add_row({"1", "waiting for a very long reason"});
-  EXPECT_EQ(table.render(16, false),
+  EXPECT_EQ(table.render(16, false, Overflow::kClip),
             "ID  WHY\n"
             "1   waiting for\u2026\n");
+}
+
+TEST(Table, LastColumnWrapsAtSpaces) {
+  Table table({{"ID"}, {"WHY"}});
+  table.add_row({"1", "waiting for a very long reason"});
+  table.add_row({"2", "n1,n2,n3,n4,n5,n6 (exit 3)"});
+  EXPECT_EQ(table.render(16, false),
+            "ID  WHY\n"
+            "1   waiting for\n"
+            "    a very long\n"
+            "    reason\n"
+            "2   n1,n2,n3,n4\u2026\n"
+            "    (exit 3)\n");
 }
 
 TEST(Table, FitsAnyTerminalAndDropsFirstWhatTellsLeast) {

@@ -81,9 +81,15 @@ std::string memory_words(uint64_t mb) {
     unit = "G";
     scale = 1024;
   }
-  const uint64_t tenths = (mb * 10 + scale / 2) / scale;
+  const uint64_t tenths = mb * 10 / scale;
   return tenths % 10 == 0 ? absl::StrCat(tenths / 10, unit)
                           : absl::StrCat(tenths / 10, ".", tenths % 10, unit);
+}
+
+std::string exact_memory_words(uint64_t mb) {
+  std::string rounded = memory_words(mb);
+  if (parse_memory_mb(rounded).value_or(0) == mb) return rounded;
+  return mb % 1024 == 0 ? absl::StrCat(mb / 1024, "G") : absl::StrCat(mb, "M");
 }
 
 std::string exit_code_words(int exit_code, uint32_t exit_signal) {
@@ -100,6 +106,12 @@ std::string exit_code_words(int exit_code, uint32_t exit_signal) {
 
 std::string count_words(uint64_t n, std::string_view one, std::string_view many) {
   return absl::StrCat(n, " ", std::string(n == 1 ? one : many));
+}
+
+std::string suggestion(std::string_view word, const std::vector<std::string>& known) {
+  if (std::find(known.begin(), known.end(), word) != known.end()) return "";
+  const std::string meant = nearest(word, known);
+  return meant.empty() ? "" : absl::StrCat(" (did you mean '", printable(meant), "'?)");
 }
 
 std::string printable(std::string_view text) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace xce::cli {
 
@@ -14,13 +15,17 @@ std::string relative_time(int64_t now_ms, int64_t time_ms);
 std::string clock_duration(int64_t ms);
 // "7 ms", "1.2 s", "3 min 5 s", "2 h 3 min", "4 d 2 h".
 std::string long_duration(int64_t ms);
-// "512M", "2G", "1.5G".
+// A capacity or a measurement, rounded down so that a request for it fits: "512M", "22.3G".
 std::string memory_words(uint64_t mb);
+// A request or a limit, as text that parses to the same amount: "900G", "1.2G", "1500M".
+std::string exact_memory_words(uint64_t mb);
 // "0", "3", "137 (killed by SIGKILL)", "127 (command not found)", "126 (command could not be
 // executed)".
 std::string exit_code_words(int exit_code, uint32_t exit_signal);
 // "1 job", "3 jobs".
 std::string count_words(uint64_t n, std::string_view one, std::string_view many);
+// " (did you mean 'default'?)", or "" if `word` is one of `known` or is not close to any.
+std::string suggestion(std::string_view word, const std::vector<std::string>& known);
 // Control characters and broken UTF-8 become '?': nothing that a job is called may steer a
 // terminal.
 std::string printable(std::string_view text);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "frontend/text/parse.h"
+
 namespace xce::cli {
 namespace {
 
@@ -36,6 +38,12 @@ TEST(Words, Amounts) {
   EXPECT_EQ(memory_words(2 * 1024 * 1024), "2T");
   EXPECT_EQ(count_words(1, "job", "jobs"), "1 job");
   EXPECT_EQ(count_words(0, "job", "jobs"), "0 jobs");
+}
+
+TEST(Words, RequestsReadAsTypedAndCapacitiesAreRoundedDown) {
+  for (const char* typed : {"200M", "1500M", "2000M", "1.2G", "1.5G", "900G", "1100G", "1.5T"})
+    EXPECT_EQ(exact_memory_words(*parse_memory_mb(typed)), typed);
+  EXPECT_EQ(memory_words(22897), "22.3G");
 }
 
 TEST(Words, ExitCodes) {

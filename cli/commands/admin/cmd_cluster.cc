@@ -236,7 +236,7 @@ absl::StatusOr<int> run_status(const Context& context) {
       return kOk;
     }
   }
-  if (failure.code() != absl::StatusCode::kUnavailable) return failure;
+  if (!absl::IsUnavailable(failure) || failure == no_cluster_error()) return failure;
   bool found_primary = false;
   const std::string conditions =
       each_controller(connection, split_commas(connection.masters.text), false, &found_primary);

@@ -29,7 +29,7 @@ bool is_bytes(const Field& field) { return field.value == &Limits::bytes; }
 
 std::string amount(const Field& field, uint64_t n) {
   if (!is_bytes(field)) return absl::StrCat(n);
-  return n < 1u << 20 ? absl::StrCat((n + 1023) >> 10, "K") : memory_words(n >> 20);
+  return n < 1u << 20 ? absl::StrCat((n + 1023) >> 10, "K") : exact_memory_words(n >> 20);
 }
 
 // "12 of 10000".

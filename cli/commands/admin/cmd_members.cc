@@ -143,7 +143,9 @@ absl::StatusOr<int> run_backup(const Context& context, const BackupOptions& opti
     print_json(Json{{"file", path}, {"index", done->index}, {"bytes", done->total}});
   } else {
     print(absl::StrCat("Wrote ", path, ": ", done->total, " bytes, up to log entry ", done->index,
-                       ". To restore it, run 'xce_controller --restore ", path, "'\n"));
+                       "\nTo restore it, read \"Backup and restore\" in the manual, then run:\n"
+                       "  xce_controller --restore ",
+                       path, " --id 1 --peers 1=HOST:PORT --data-dir EMPTY_DIR\n"));
   }
   return kOk;
 }

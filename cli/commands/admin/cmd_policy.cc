@@ -237,7 +237,7 @@ constexpr Kind kKinds[] = {
      "  xce account add lab --parent physics\n"
      "  xce account add lab --user ann,bob --max-running 50\n"
      "  xce account show\n"
-     "Once an account exists, users must belong to an account to submit jobs.",
+     "Once an account exists, users other than root must belong to an account to submit jobs.",
      []() -> std::vector<Column> {
        return {{"ACCOUNT", Align::kLeft, 30}, {"USER", Align::kLeft, 20},
                {"PARENT", Align::kLeft, 30},  {"SHARES", Align::kRight},

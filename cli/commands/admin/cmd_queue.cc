@@ -131,7 +131,8 @@ std::string sheet_of(const Queue& queue) {
   sheet.line("Hosts", queue.hosts.empty() ? "all" : printable(queue.hosts));
   sheet.line("Hosts per job", count_or(queue.max_nodes, "any number"));
   if (queue.default_memory_per_cpu_mb != 0)
-    sheet.line("Memory per CPU", memory_words(queue.default_memory_per_cpu_mb) + " by default");
+    sheet.line("Memory per CPU",
+               exact_memory_words(queue.default_memory_per_cpu_mb) + " by default");
   sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");
   if (queue.grace_s != 0) sheet.line("Grace period", time_words(queue.grace_s));

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/submitting.h"
+#include "cli/suggestions.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 
@@ -103,6 +104,7 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   control->modify_mask = changes_of(options);
   Submission changed;
   RETURN_IF_ERROR(changed.set_options(options));
+  warn_of_bare_numbers(options);
   RETURN_IF_ERROR(find_awaited(session, &changed));
   ASSIGN_OR_RETURN(control->modify, changed.spec());
   control->modify.body = nullptr;
@@ -155,6 +157,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   }
   std::vector<std::string> missing;
   ASSIGN_OR_RETURN(const auto found, select(*session, context.connection, options, &missing));
+  if (found.empty()) warn_of_unknown_names(*session, options.filter);
   Targets singles, arrays, ended;
   for (const Resolved& target : found) {
     const bool as_wanted = verb.action == JobAction::kKill && is_ended(target.state);

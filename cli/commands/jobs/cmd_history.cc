@@ -1,6 +1,7 @@
 // xce history: jobs that have ended, however long ago.
 #include "absl/strings/str_cat.h"
 #include "cli/commands/jobs/job_list.h"
+#include "cli/suggestions.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/when.h"
 #include "frontend/text/words.h"
@@ -31,7 +32,7 @@ std::vector<Cell> row_of(const Job& job) {
           absl::StrCat(job.spec.cpus * job.spec.nodes),
           ran < 0 ? std::string("-") : clock_duration(ran),
           job.end_ms == 0 ? std::string("-") : local_time(job.end_ms, "%Y-%m-%d %H:%M"),
-          hosts_of(job)};
+          place_of(job)};
 }
 
 absl::StatusOr<JobFilter> ended_filter_of(const HistoryOptions& options, int64_t now_ms) {
@@ -63,15 +64,16 @@ absl::StatusOr<int> run_history(const Context& context, const HistoryOptions& op
                 {"USER", Align::kLeft, 12, 2},
                 {"QUEUE", Align::kLeft, 12, 4},
                 {"STATE"},
-                {"EXIT", Align::kRight},
+                {"EXIT", Align::kRight, 0, 1},
                 {"CPUS", Align::kRight, 0, 3},
                 {"TIME", Align::kRight},
                 {"ENDED"},
-                {"HOSTS"}},
+                {"WHERE OR WHY"}},
                row_of);
   RETURN_IF_ERROR(list.add(*session,
                            for_caller(*ended_filter_of(options, now_ms), context.connection),
                            options.refs, true));
+  if (list.empty() && !context.json) warn_of_unknown_names(*session, options.filter);
   return list.finish();
 }
 

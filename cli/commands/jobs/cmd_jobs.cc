@@ -1,4 +1,5 @@
 // xce jobs and xce job: what there is, and everything about one.
+#include <algorithm>
 #include <map>
 
 #include "absl/strings/str_cat.h"
@@ -6,6 +7,7 @@
 #include "cli/commands/jobs/job_attempts.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
+#include "cli/suggestions.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
@@ -30,7 +32,9 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
     ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(*session, filter, usual, rows));
     print(jobs.table.render(terminal_width(), use_colour()));
     if (jobs.more)
-      complain(absl::StrCat("only ", rows, " jobs are shown; use --limit 0 to show all"));
+      complain(absl::StrCat("only ", count_words(rows, "job is", "jobs are"),
+                            " shown; use --limit 0 to show all"));
+    if (jobs.table.rows() == 0) warn_of_unknown_names(*session, filter);
     return kOk;
   }
   ASSIGN_OR_RETURN(const int64_t now, session->now_ms());
@@ -82,25 +86,41 @@ std::string command_of(const JobSpec& spec) {
   return printable(absl::StrJoin(words, " "));
 }
 
+// "1 cpu, 200M memory on 1 host", "4 cpus, 8G memory and gpu:1 per host, on 2 hosts".
+std::string request_words(const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  std::vector<std::string> parts, per_host;
+  const std::string cpus = count_words(spec.cpus, "cpu", "cpus");
+  if (options.tasks == 0)
+    per_host.push_back(cpus);
+  else
+    parts.push_back(absl::StrCat(count_words(options.tasks, "task", "tasks"), " with ", cpus,
+                                 options.task_gres.empty() ? "" : ", ",
+                                 gres_words(options.task_gres), " each"));
+  if (options.tasks == 0 && !options.task_gres.empty())
+    per_host.push_back(gres_words(options.task_gres));
+  if (spec.memory_mb != 0) per_host.push_back(exact_memory_words(spec.memory_mb) + " memory");
+  if (options.all_memory) per_host.emplace_back("all memory");
+  if (!spec.gres.empty()) per_host.push_back(gres_words(spec.gres));
+  const bool several = std::max({spec.nodes, options.max_nodes, options.tasks}) > 1;
+  if (several && per_host.size() > 1) {
+    per_host[per_host.size() - 2] += " and " + per_host.back();
+    per_host.pop_back();
+  }
+  if (!per_host.empty())
+    parts.push_back(absl::StrJoin(per_host, ", ") + (several ? " per host" : ""));
+  if (options.memory_per_cpu_mb != 0)
+    parts.push_back(exact_memory_words(options.memory_per_cpu_mb) + " memory per CPU");
+  return absl::StrCat(absl::StrJoin(parts, ", "), several ? ", on " : " on ",
+                      options.max_nodes > spec.nodes
+                          ? absl::StrCat(spec.nodes, " to ", options.max_nodes, " hosts")
+                          : count_words(spec.nodes, "host", "hosts"),
+                      spec.exclusive ? ", exclusively" : "");
+}
+
 void add_request(const JobSpec& spec, Sheet* sheet) {
   const JobOptions& options = spec.options;
-  std::string request;
-  if (options.tasks != 0)
-    absl::StrAppend(&request, count_words(options.tasks, "task", "tasks"), " with ");
-  absl::StrAppend(&request, count_words(spec.cpus, "cpu", "cpus"));
-  if (!options.task_gres.empty()) absl::StrAppend(&request, ", ", gres_words(options.task_gres));
-  if (options.tasks != 0) absl::StrAppend(&request, " each");
-  if (spec.memory_mb != 0) absl::StrAppend(&request, ", ", memory_words(spec.memory_mb), " memory");
-  if (options.memory_per_cpu_mb != 0)
-    absl::StrAppend(&request, ", ", memory_words(options.memory_per_cpu_mb), " memory per CPU");
-  if (options.all_memory) absl::StrAppend(&request, ", all memory");
-  if (!spec.gres.empty()) absl::StrAppend(&request, ", ", gres_words(spec.gres));
-  absl::StrAppend(&request, " on ",
-                  options.max_nodes > spec.nodes
-                      ? absl::StrCat(spec.nodes, " to ", options.max_nodes, " hosts")
-                      : count_words(spec.nodes, "host", "hosts"),
-                  spec.exclusive ? ", exclusively" : "");
-  sheet->line("Asks for", printable(request));
+  sheet->line("Asks for", printable(request_words(spec)));
   sheet->line("Features", printable(options.features));
   sheet->line("On", printable(options.wanted_hosts));
   sheet->line("Not on", printable(options.refused_hosts));

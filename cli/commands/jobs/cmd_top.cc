@@ -116,7 +116,8 @@ absl::StatusOr<std::string> picture(Session& session, const JobFilter& filter, s
            faults.empty() ? Colour::kNone : Colour::kRed),
       line(absl::StrCat("Jobs    ", status.jobs_running, " running, ", status.jobs_pending,
                         " waiting, ", status.jobs_finished, " ended")),
-      host_lines(hosts), "\n", jobs.table.render(terminal_width(), use_colour()));
+      host_lines(hosts), "\n",
+      jobs.table.render(terminal_width(), use_colour(), Overflow::kClip));
 }
 
 // Changes which jobs are shown. Pressing the same key again restores the filter of the command line.

@@ -98,8 +98,9 @@ absl::StatusOr<int> JobList::finish() {
   } else {
     print(table_.render(terminal_width(), use_colour()));
     if (more_)
-      complain(
-          absl::StrCat("only the newest ", limit_, " jobs are shown; use --limit 0 to show all"));
+      complain(absl::StrCat("only the newest ",
+                            limit_ == 1 ? "job is" : absl::StrCat(limit_, " jobs are"),
+                            " shown; use --limit 0 to show all"));
   }
   if (!missing_.empty()) return no_such_job(missing_[0]);
   return kOk;

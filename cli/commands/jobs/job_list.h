@@ -43,6 +43,7 @@ class JobList {
   // jobs that have ended; else of those that the controllers hold in memory.
   absl::Status add(Session& session, const JobFilter& filter, const std::vector<JobRef>& refs,
                    bool history);
+  bool empty() const { return rows_ == 0; }
   // Prints the rest. NotFound: some of the ids are of no job.
   absl::StatusOr<int> finish();
 

@@ -23,6 +23,12 @@ std::string refusal(const std::string& script) {
   return options.ok() ? "" : std::string(options.status().message());
 }
 
+TEST(SubmitOptions, ABadScheduleNamesTheFieldAndItsRange) {
+  EXPECT_NE(refusal("#!/bin/sh\n#XCE --calendar '0 25 * * *'\n")
+                .find("'25' is not a valid hour field; use *, or numbers from 0 to 23"),
+            std::string::npos);
+}
+
 TEST(SubmitOptions, EveryOptionReachesTheSpec) {
   Submission holder;
   ASSERT_TRUE(holder
@@ -185,7 +191,7 @@ TEST(SubmitOptions, ABadDirectiveNamesItsLine) {
             std::string::npos)
       << refusal("#!/bin/sh\n\n#XCE --cpu 2\n");
   EXPECT_NE(refusal("#!/bin/sh\n#XCE --time\n"), "");
-  EXPECT_NE(refusal("#!/bin/sh\n#XCE --name my job\n").find("does not know job"),
+  EXPECT_NE(refusal("#!/bin/sh\n#XCE --name my job\n").find("unknown #XCE option job"),
             std::string::npos);
 }
 

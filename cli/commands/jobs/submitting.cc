@@ -55,6 +55,17 @@ absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
 
 }  // namespace
 
+void warn_of_bare_numbers(const SubmitOptions& options) {
+  for (const std::string& time : options.texts("--time"))
+    if (isatty(2) == 1 && time.find_first_not_of("0123456789") == time.npos)
+      complain(absl::StrCat("--time ", time, " means seconds; write ", time, "m for minutes, or ",
+                            time, "s to silence this warning"));
+  for (const std::string& name : options.texts("--name"))
+    if (isatty(2) == 1 && !name.empty() && name.find_first_not_of("0123456789") == name.npos)
+      complain(absl::StrCat("the job will be named ", name, "; for ", name,
+                            " tasks, write --tasks ", name));
+}
+
 absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,
                      bool inside_a_job) {
   const Tail& tail = context.tail;
@@ -86,14 +97,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
   }
   RETURN_IF_ERROR(job->set_options(options));
-  for (const std::string& time : options.texts("--time"))
-    if (isatty(2) == 1 && time.find_first_not_of("0123456789") == time.npos)
-      complain(absl::StrCat("--time ", time, " means seconds; write ", time, "m for minutes, or ",
-                            time, "s to silence this warning"));
-  for (const std::string& name : options.texts("--name"))
-    if (isatty(2) == 1 && !name.empty() && name.find_first_not_of("0123456789") == name.npos)
-      complain(absl::StrCat("the job will be named ", name, "; for ", name,
-                            " tasks, write --tasks ", name));
+  warn_of_bare_numbers(options);
   job->set_default_name(tail.words[0] == "-" ? "stdin" : tail.words[0]);
   RETURN_IF_ERROR(job->set_environment(options, inside_a_job ? nullptr : environ));
   const mode_t mask = umask(022);  // there is no other way to ask

@@ -29,6 +29,10 @@ struct SubmitCommand {
   }
 };
 
+// Warns of `--time 10` and `-n 4`, which mean something else in Slurm. Both are valid, and scripts
+// use them on purpose, so the warning appears only on a terminal.
+void warn_of_bare_numbers(const SubmitOptions& options);
+
 // Fills in the job from the command line, the script and this process's surroundings; these are
 // left out of what runs inside a job.
 absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,
