@@ -105,8 +105,10 @@ TEST_F(Up, DownStopsItAndCommandsThenSuggestUp) {
 TEST_F(Up, CommandsSuggestItBeforeItHasEverRun) {
   const std::vector<std::string> commands[] = {
       {"logs", "1"}, {"wait", "1"}, {"top"}, {"cluster", "status"}, {"cluster", "remove", "2"}};
-  for (const auto& command : commands)
+  for (std::vector<std::string> command : commands) {
+    command.insert(command.end(), {"--deadline", "300ms"});
     EXPECT_THAT(xce(command).err, HasSubstr("start one with 'xce up'")) << command[0];
+  }
 }
 
 TEST_F(Up, ADaemonThatDiesIsStartedAgain) {

@@ -111,11 +111,14 @@ absl::Status no_cluster_error() {
 absl::StatusOr<std::unique_ptr<Session>> Session::open(const Connection& connection) {
   std::unique_ptr<Session> session(new Session(connection));
   if (connection.masters.origin == "the default" && !connection.any_controller) {
-    // No cluster is configured: wait for a primary only if a controller listens on this machine.
-    const absl::Status status = session->start(connection.deadline_given ? 0 : kUnconfiguredMs);
+    // No cluster is configured. A user at a terminal, or one who has used `xce up`, waits only if a
+    // controller listens on this machine. A script may have just started one, and always waits.
+    const bool quick = !connection.deadline_given &&
+                       (connection.interactive || access(up_file().c_str(), F_OK) == 0);
+    const absl::Status status = session->start(quick ? kUnconfiguredMs : 0);
     if (status.ok()) return session;
     if (absl::IsUnavailable(status) && was_refused()) return no_cluster_error();
-    if (!absl::IsUnavailable(status) || connection.deadline_given) return status;
+    if (!absl::IsUnavailable(status) || !quick) return status;
     session.reset(new Session(connection));
   }
   RETURN_IF_ERROR(session->start());

@@ -3,6 +3,8 @@
 #ifndef XCE_FRONTEND_SESSION_SESSION_H_
 #define XCE_FRONTEND_SESSION_SESSION_H_
 
+#include <unistd.h>
+
 #include <xce/client.h>
 
 #include <condition_variable>
@@ -32,6 +34,7 @@ struct Connection {
   bool notice = true;                   // say when no primary answers
   bool patient = false;                 // calls end by their deadline, after any number of attempts
   bool any_controller = false;          // go on without a primary: for what each tells of itself
+  bool interactive = isatty(STDERR_FILENO) != 0;
 };
 
 // What Session::open returns when no cluster is configured and none runs on this machine.

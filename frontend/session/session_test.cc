@@ -137,6 +137,7 @@ TEST(Session, WithoutAClusterOrSettingsSuggestsUpAtOnce) {
   DeadPort nobody;
   Connection connection = to(at(nobody.port()), 120000);
   connection.masters.origin = "the default";
+  connection.interactive = true;
   const long long began_ms = steady_ms();
   EXPECT_EQ(Session::open(connection).status(), no_cluster_error());
   EXPECT_LT(steady_ms() - began_ms, 10000);
@@ -152,8 +153,19 @@ TEST(Session, WithoutSettingsWaitsForALocalControllerThatIsNotReady) {
   });
   Connection connection = to(at(master.port()), 20000);
   connection.masters.origin = "the default";
+  connection.interactive = true;
   const auto session = Session::open(connection);
   EXPECT_TRUE(session.ok()) << session.status();
+}
+
+TEST(Session, WithoutSettingsAScriptWaitsForAControllerUntilItsDeadline) {
+  DeadPort nobody;
+  Connection connection = to(at(nobody.port()), 3000);
+  connection.masters.origin = "the default";
+  connection.interactive = false;
+  const long long began_ms = steady_ms();
+  EXPECT_EQ(Session::open(connection).status(), no_cluster_error());
+  EXPECT_GT(steady_ms() - began_ms, 1000);
 }
 
 TEST(Session, BadMastersAreNamed) {
