@@ -43,7 +43,7 @@ class HashOrderedMap {
   }
 
  private:
-  static constexpr int kBits = 12;
+  static constexpr int kBits = 10;
   static constexpr size_t kTrees = size_t{1} << kBits;
 
   // The order of Hash128, in the form that is fastest to search.
