@@ -48,8 +48,8 @@ TEST(ClusterClock, AnOnlyControllersClockIsTheTimeAndMayBeSetRight) {
 TEST(ClusterClock, WrongOnesAreNamed) {
   EXPECT_EQ(wrong_clocks({{1, kNoon}, {2, kNoon + 9'000}}, kNoon), "");
   EXPECT_EQ(wrong_clocks({{1, kNoon}, {2, kNoon + 30 * kDay - 5}, {3, kNoon - 90'000}}, kNoon),
-            "controller 2's clock is 30 days ahead, controller 3's clock is 2 minutes behind: "
-            "correct it, and keep it synchronized with NTP");
+            "controller 2's clock is 30 days ahead, controller 3's clock is 2 minutes behind; "
+            "correct the time and keep it synchronized with NTP");
 }
 
 }  // namespace
