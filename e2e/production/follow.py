@@ -149,7 +149,7 @@ def try_people(site):
 
 def try_login_limit(site):
     """The certificate service reads max_login_hours from the settings file."""
-    site.until("from 1 to 12;", "ann", "ctl1", "xce login --hours 13")
+    site.until("between 1 and 12;", "ann", "ctl1", "xce login --hours 13")
     for name in ("ctl1", "ctl2", "ctl3"):
         site.do("root", name, """sed -i '1i max_login_hours = "48"' /etc/xce/xce.toml""")
         site.do("root", name, "systemctl restart xce-certificates")

@@ -181,7 +181,7 @@ TEST_F(CommandLine, MisspelledNamesGetASuggestion) {
 TEST_F(CommandLine, BareNumbersGetAWarningOnATerminal) {
   EXPECT_THAT(on_terminal("submit --hold -n 4 --time 10 -- true").out,
               testing::AllOf(testing::HasSubstr("--time 10 means seconds"),
-                             testing::HasSubstr("for 4 tasks, write --tasks 4")));
+                             testing::HasSubstr("if you meant 4 tasks, use --tasks 4")));
   EXPECT_THAT(on_terminal("modify 1 --time 20").out, testing::HasSubstr("--time 20 means seconds"));
   EXPECT_THAT(xce({"modify", "1", "--time", "30"}).err,
               testing::Not(testing::HasSubstr("means seconds")));

@@ -38,8 +38,8 @@ absl::StatusOr<TaskPlaces> place_tasks(const std::vector<Alloc>& allocs, const T
                                        " host(s), but only ", out.hosts.size(),
                                        " of the job's hosts can be used"));
   if (tasks < hosts)
-    return InvalidArgumentError(
-        StrCat("more hosts (", hosts, ") than tasks (", tasks, ") were requested"));
+    return InvalidArgumentError(StrCat("the number of hosts (", hosts,
+                                       ") cannot exceed the number of tasks (", tasks, ")"));
   out.hosts.resize(hosts);
   room.resize(hosts);
   const uint64_t fit = std::accumulate(room.begin(), room.end(), uint64_t{0});

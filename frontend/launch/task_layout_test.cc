@@ -69,7 +69,7 @@ TEST(TaskLayout, WhatDoesNotFitIsRefusedUnlessItMayOverlap) {
             "the step needs 3 host(s), but only 2 of the job's hosts can be used");
   need.hosts = 2;
   need.tasks = 1;
-  EXPECT_EQ(placed(two, need), "more hosts (2) than tasks (1) were requested");
+  EXPECT_EQ(placed(two, need), "the number of hosts (2) cannot exceed the number of tasks (1)");
 }
 
 }  // namespace

@@ -64,8 +64,10 @@ absl::Status check_script(std::string_view name, std::string_view bytes, size_t 
   }
   const std::string_view first = bytes.substr(0, bytes.find('\n'));
   if (first.find('\r') != std::string_view::npos) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        who, " has a carriage return in its #! line; save it with Unix or Windows line endings"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(who,
+                     " has a stray carriage return in its #! line; save the file with Unix or "
+                     "Windows line endings"));
   }
   if (first.find_first_not_of(" \t", 2) == std::string_view::npos) {
     return absl::InvalidArgumentError(

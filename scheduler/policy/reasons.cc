@@ -147,8 +147,8 @@ std::string busy_words(const Survey& s, const Demand& asks) {
   const uint32_t nodes = asks.nodes;
   if (asks.shape() != nullptr && asks.shape()->tasks > 1) {
     return absl::StrCat("waiting for resources for ", asks.shape()->tasks, " tasks with ",
-                        need_words(need), " each; currently ", s.free_tasks, " would fit, on ",
-                        plural(s.free, "host"));
+                        need_words(need), " each; there is room for ", s.free_tasks, " now (on ",
+                        plural(s.free, "host"), ")");
   }
   if (nodes > 1) {
     return absl::StrCat("waiting for ", nodes, " hosts with ", need_words(need),
@@ -198,7 +198,8 @@ std::string limit_words(const View& view, const ClassKey& key, const Limit& limi
   if (limit.of == Limit::kHosts)
     return absl::StrCat("a job may have at most ", plural(limit.most, "host"), " in ", whose);
   if (limit.of == Limit::kTime)
-    return absl::StrCat("a job needs a time limit of ", limit.most, " s or less in ", whose);
+    return absl::StrCat("the job needs a time limit of ", limit.most, " s or less to run in ",
+                        whose);
   // squeue derives Slurm's reason codes from parts of these texts (slurm/display/words.cc).
   const Use use = view.running().of(limit.holder);
   const uint64_t held = limit.of == Limit::kCpus ? use.cpus : use.gpus;
@@ -355,14 +356,16 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
   }
   const Shape* const shape = key.shape();
   if (shape != nullptr && shape->wanted > shape->max_nodes)
-    return {Why::kNoHost, absl::StrCat("the job lists more required hosts than its maximum of ",
-                                       shape->max_nodes)};
+    return {
+        Why::kNoHost,
+        absl::StrCat("the job's list of required hosts is longer than its maximum host count of ",
+                     shape->max_nodes)};
   if (shape != nullptr && looks != nullptr) *looks += view.hosts().hosts().size();
   if (shape != nullptr && view.hosts().if_idle(key, where).empty()) {
     return {Why::kNoHost,
             absl::StrCat("the job's ", plural(shape->tasks, "task"), " cannot be placed: the ",
-                         plural(s.capable, "suitable host"), " can run ", s.capable_tasks,
-                         " in total")};
+                         plural(s.capable, "suitable host"), " can run only ", s.capable_tasks,
+                         " of them")};
   }
   const auto anywhere = [](const HostSlot&, const Need&) { return true; };
   const bool busy =

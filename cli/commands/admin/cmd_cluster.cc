@@ -243,7 +243,7 @@ absl::StatusOr<int> run_status(const Context& context) {
   if (!context.json) print(conditions);
   if (found_primary)
     return absl::UnavailableError(
-        "the primary did not answer in time but is responding now; run this command again");
+        "the request timed out, but the primary is responding now; run this command again");
   return absl::UnavailableError(
       "there is no primary now; a majority of the controllers must be running and connected");
 }

@@ -374,7 +374,8 @@ void register_policies(Registry* registry) {
       command.app->add_option("NAME", options.name, "name of the entry")->required();
       if (kind.kind == PolicyKind::kAssociation)
         add_parsed(command.app, "--user", &options.users, parse_names,
-                   "apply to these users of the account, instead of the account itself", "LIST");
+                   "apply the command to these users in the account, not to the account itself",
+                   "LIST");
       if (verb != kRemove) kind.add_options(command.app, &options);
       command.app->add_flag("--quiet", options.quiet, "print nothing");
     }

@@ -232,8 +232,8 @@ void add_fields(CLI::App* app, QueueOptions* options) {
       "requeue batch jobs by default when one of their hosts is lost")
       ->check(CLI::IsMember({"yes", "no"}));
   add("--grace", bit_of(QueueChange::grace_s), &queue.grace_s, time, "TIME",
-      "default and maximum time between SIGTERM and SIGKILL when a job is stopped; with 'none', "
-      "the default is 5 s");
+      "time between SIGTERM and SIGKILL when a job is stopped; a job may request less, but not "
+      "more ('none': use the default of 5 s)");
   app->add_flag_callback(
       "--default",
       [options] {

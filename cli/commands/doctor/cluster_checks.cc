@@ -110,8 +110,8 @@ void check_isolation(const ClusterFacts& cluster, Check check) {
     });
     if (names.empty()) return;
     check.warning(StrCat(message, ": ", names),
-                  "run the worker as root from xce-worker.service, without the cpus, cgroup or "
-                  "limit_* settings; run 'xce doctor' on those hosts to check the kernel");
+                  "on those hosts, run the worker as root from xce-worker.service, remove any "
+                  "cpus, cgroup and limit_* settings, and check the kernel with 'xce doctor'");
   };
   warn("the kernel does not limit the memory of jobs",
        [](const Host&, const Enforcement& by) { return by.memory != "cgroup"; });

@@ -67,8 +67,7 @@ void check_settings(const MachineFacts& machine, Check check) {
   if (machine.has_authority_key && controller_removed) {
     check.warning(
         "the controller is not installed, but the cluster's CA key is still on this machine",
-        "move /etc/xce/authority to a safe place, unless this machine issues the "
-        "certificates");
+        "if this machine no longer issues certificates, move /etc/xce/authority to a safe place");
   }
   check.otherwise_ok(machine.tables.empty()
                          ? "/etc/xce/xce.toml configures no daemon on this machine"
@@ -188,7 +187,7 @@ void check_boot_order(const MachineFacts& machine, Check check) {
   };
   for (const char* target : {"remote-fs.target", "nss-user-lookup.target"}) {
     if (lists(of_both_units("After"), target)) continue;
-    check.problem(StrCat("after a boot, jobs can start before ", target, " is reached"),
+    check.problem(StrCat("after a boot, jobs can start before systemd reaches ", target),
                   override_fix("xce-worker", "Unit", StrCat("After=", target)));
   }
   for (const std::vector<std::string>& entry : lines_of(machine.fstab)) {
@@ -280,7 +279,8 @@ void check_pam(const MachineFacts& machine, Check check) {
                   "remove pam_systemd, or the line that includes it, from that service");
     break;
   }
-  check.otherwise_ok(StrCat("the PAM service '", service, "' leaves jobs in their cgroup"));
+  check.otherwise_ok(
+      StrCat("the PAM service '", service, "' does not move jobs out of their cgroup"));
 }
 
 }  // namespace

@@ -190,7 +190,8 @@ void AccountImport::merge(const Association& other, Association* to) {
     to->qos = common;
   else if (report_->refused(
                {"QOS", ""},
-               absl::FailedPreconditionError("the per-partition records have no QOS in common"),
+               absl::FailedPreconditionError(
+                   "no QOS is allowed in all of this user's per-partition associations"),
                key))
     set_quota_limit(&to->quota, &Quota::max_submitted, 0);
   if (other.queues.empty()) to->queues.clear();

@@ -154,7 +154,7 @@ void SlurmImport::take_conf_line(Settings settings) {
   if (same_word(first.key, "NodeName")) return take_nodes(std::move(settings));
   if (same_word(first.key, "NodeSet")) {
     report_.add(kMade, text_of(settings),
-                "expanded to a host list in each queue that uses the node set");
+                "queues that use this node set get the list of its hosts");
     node_sets_[first.value] = std::move(settings);
   } else if (!same_word(first.key, "PartitionName")) {
     for (const Setting& setting : settings) take_global(setting);
@@ -211,7 +211,8 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   if (!queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
   if (queue.queue.allow_sub_accounts)
     report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(queue.queue.allowed_accounts, ","),
-                "includes sub-accounts, unlike Slurm 22.05; to exclude them: xce queue modify " +
+                "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
+                "modify " +
                     name + " --allow-sub-accounts no");
   queue.queue.requeue = requeue_;
   if (requeue_) queue.mask |= bit_of(QueueChange::requeue);

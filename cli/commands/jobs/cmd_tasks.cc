@@ -89,8 +89,8 @@ absl::StatusOr<int> run_alloc(const Context& context, const SubmitCommand& comma
   ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
   const Job& held = allocation->job();
   if (!command.quiet)
-    complain(absl::StrCat("job ", held.id, " has allocated ", hosts_of(held), " until '",
-                          own.tail.words[0], "' exits"));
+    complain(absl::StrCat("job ", held.id, " has allocated ", hosts_of(held),
+                          "; the allocation ends when '", own.tail.words[0], "' exits"));
   bool revoked = false;
   ASSIGN_OR_RETURN(const int code, allocation->run(own.tail.words, &revoked));
   if (revoked)

@@ -166,8 +166,8 @@ absl::StatusOr<int> run_top(const Context& context, const JobFilter& asked) {
     }
     screen.show(last +
                 (now.ok() ? line(kKeys, Colour::kDim)
-                          : line(absl::StrCat("This view is ", long_duration(steady_ms() - last_ms),
-                                              " old: ", now.status().message()),
+                          : line(absl::StrCat("Last updated ", long_duration(steady_ms() - last_ms),
+                                              " ago: ", now.status().message()),
                                  Colour::kRed)));
   }
   return kOk;

@@ -62,8 +62,8 @@ void warn_of_bare_numbers(const SubmitOptions& options) {
                             time, "s to silence this warning"));
   for (const std::string& name : options.texts("--name"))
     if (isatty(2) == 1 && !name.empty() && name.find_first_not_of("0123456789") == name.npos)
-      complain(absl::StrCat("the job will be named ", name, "; for ", name,
-                            " tasks, write --tasks ", name));
+      complain(absl::StrCat("the job's name will be '", name, "'; if you meant ", name,
+                            " tasks, use --tasks ", name));
 }
 
 absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,

@@ -203,7 +203,8 @@ class Authority {
   Json token_for(const Json& request, const net::CertIdentity& who) const {
     const bool root = who.uid == 0 || who.name == "root";
     if (who.role != Role::kUser || !who.has_ids)
-      return error_of("tokens are issued only to users whose certificate has a uid");
+      return error_of(
+          "cannot issue a token: your certificate is not a user certificate with a UID");
     if (root && who.voucher != Role::kNone)
       return error_of("root cannot authenticate from this host; run this on a controller");
     if (who.voucher == Role::kWorker && !people_.login_hosts.contains(who.voucher_name))
@@ -212,8 +213,7 @@ class Authority {
     uint32_t hours = std::min(kLoginHours, people_.max_login_hours);
     if (request.contains("hours") && (!absl::SimpleAtoi(text_of(request, "hours"), &hours) ||
                                       hours == 0 || hours > people_.max_login_hours))
-      return error_of(absl::StrCat("this cluster allows --hours from 1 to ",
-                                   people_.max_login_hours,
+      return error_of(absl::StrCat("--hours must be between 1 and ", people_.max_login_hours,
                                    "; an administrator can raise max_login_hours"));
     const std::string secret = read_setup_file(people_.token_key).value_or("");
     if (secret.empty())

@@ -174,7 +174,8 @@ void register_join(Registry* registry, CLI::App* pki) {
       "  xce login --hours 720    for a pipeline, if the cluster allows it",
       run_login);
   add_parsed(login.app, "--hours", &hours, number<uint32_t>(1, kMaxLoginHours),
-             "lifetime of the token in hours (default: 12, or until an 'xce up' cluster restarts)",
+             "lifetime of the token in hours (default: 12; with 'xce up', the token is valid until "
+             "the cluster restarts)",
              "N");
 
   auto [renew, renewal] = registry->add_with<RenewOptions>(

@@ -131,8 +131,9 @@ absl::StatusOr<int> Daemons::run() {
         const bool short_life = steady_ms() - daemon.started_ms < kShortLifeMs;
         daemon.short_lives = short_life ? daemon.short_lives + 1 : 0;
         if (daemon.short_lives > kMostShortLives)
-          return absl::FailedPreconditionError(absl::StrCat(
-              "the ", daemon.name, " keeps exiting, this time ", how, "; see the messages above"));
+          return absl::FailedPreconditionError(absl::StrCat("the ", daemon.name,
+                                                            " keeps exiting (most recently ", how,
+                                                            "); see the messages above"));
         complain(absl::StrCat("the ", daemon.name, " exited ", how, "; restarting it"));
       }
       if (daemon.short_lives > 1 && steady_ms() - daemon.started_ms < kPauseMs) continue;
