@@ -153,7 +153,7 @@ def try_login_limit(site):
     for name in ("ctl1", "ctl2", "ctl3"):
         site.do("root", name, """sed -i '1i max_login_hours = "48"' /etc/xce/xce.toml""")
         site.do("root", name, "systemctl restart xce-certificates")
-        site.until("from 1 to 48;", "ann", name, "xce login --hours 49")
+        site.until("between 1 and 48;", "ann", name, "xce login --hours 49")
     site.until("granted", "ann", "ctl1", "xce login --hours 48 >token && echo granted")
 
 

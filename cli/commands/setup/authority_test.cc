@@ -151,7 +151,7 @@ TEST_F(AuthorityTest, ATokenLastsAsRequestedUpToTheLimit) {
   EXPECT_EQ(lifetime_s(1), 3600);
   EXPECT_EQ(lifetime_s(48), 48 * 3600);
   const absl::Status refused = log_in(address_, vouched(controller, ann_), 49).status();
-  EXPECT_TRUE(absl::StrContains(refused.message(), "from 1 to 48")) << refused;
+  EXPECT_TRUE(absl::StrContains(refused.message(), "between 1 and 48")) << refused;
 }
 
 TEST_F(AuthorityTest, AStolenLoginHostGetsNeitherRootNorALastingCertificate) {
