@@ -4,7 +4,6 @@
 #define XCE_FRONTEND_SESSION_SESSION_H_
 
 #include <unistd.h>
-
 #include <xce/client.h>
 
 #include <condition_variable>
