@@ -1,9 +1,11 @@
 """Checks of the limits that the kernel enforces on a job."""
 
 from host import JOBS_CGROUP, SHARED, STEP, Host, expect, expect_in
+from machine import wait_for
 
 HOG = "dd if=/dev/zero of=/dev/null bs=200M count=1000"
 SECOND_CPU = "/sys/devices/system/cpu/cpu1/online"
+TRACING = "/sys/kernel/tracing"
 # The fake GPUs have no driver, so opening a permitted one fails with another error.
 OPEN_GPUS = """for n in 0 1; do
   if cat /dev/nvidia$n 2>&1 | grep -q 'not permitted'; then echo closed; else echo open; fi
@@ -24,6 +26,33 @@ def memory_limit(host: Host) -> None:
     row = host.sh("xce hosts --limits").splitlines()[-1]
     expect(row.split(), ["ctl1", "cgroup", "cgroup", "quota", "cgroup", "shared"])
     _expect_memory_limit(host)
+
+
+def short_jobs(host: Host) -> None:
+    """Each task of an array starts inside a new cgroup, without a move, and leaves none behind."""
+    tasks = 12
+    report = (
+        "IFS=: read -r _ _ path < /proc/self/cgroup; read -r limit < /sys/fs/cgroup$path/memory.max;"
+        f" echo $XCE_JOB_ID ${{path##*/}} $limit >> {SHARED}/short_jobs"
+    )
+    host.configure()
+    host.sh(f"rm -f {SHARED}/short_jobs; : > {TRACING}/trace")
+    host.sh(f"echo cgroup_mkdir cgroup_attach_task > {TRACING}/set_event")
+    try:
+        first = host.submit(report, f"--array 1-{tasks} -o /dev/null")
+        jobs = range(first, first + tasks)
+        expect([host.ended(job)["state"] for job in jobs], ["COMPLETED"] * tasks)
+    finally:
+        host.sh(f": > {TRACING}/set_event")
+    rows = sorted(line.split() for line in host.sh(f"cat {SHARED}/short_jobs").splitlines())
+    expect(
+        [(job, cgroup.rsplit(".", 1)[0], int(limit)) for job, cgroup, limit in rows],
+        sorted((str(job), f"job.{job}.1", 64 << 20) for job in jobs),
+    )
+    events = host.sh(f"grep -F /job. {TRACING}/trace")
+    expect((events.count("cgroup_mkdir"), events.count("cgroup_attach_task")), (tasks, 0))
+    leftovers = f"find {JOBS_CGROUP} -name 'job.*' 2> /dev/null || true"
+    wait_for("the cgroups to be removed", lambda: not host.sh(leftovers).strip())
 
 
 def device_isolation(host: Host) -> None:

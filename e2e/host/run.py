@@ -33,6 +33,7 @@ SHORT: list[Check] = [
 ]
 ALL: list[Check] = [
     *SHORT,
+    isolation_checks.short_jobs,
     isolation_checks.cpuset,
     isolation_checks.process_limits,
     isolation_checks.reserved_memory,
