@@ -156,7 +156,7 @@ void add_budget_options(CLI::App* app, PolicyOptions* options) {
          "budgets in hours, such as cpu=10000,gpu=500; cpu=none removes the CPU budget")
       ->type_name("LIST");
   app->add_flag("--reset-usage", options->reset_usage,
-                "reset the hours charged to the budgets to 0");
+                "reset the used hours of each budget to zero");
 }
 
 // Appends budgets and further limits to the words for a quota.

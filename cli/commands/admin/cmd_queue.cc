@@ -202,7 +202,7 @@ void add_fields(CLI::App* app, QueueOptions* options) {
   add("--allow-qos", XCE_QUEUE_ALLOWED_QOS, &queue.allowed_qos, names, "LIST",
       "QOS names allowed in the queue, or 'all'");
   add("--allow-sub-accounts", bit_of(QueueChange::allow_sub_accounts), &queue.allow_sub_accounts,
-      yes, "yes|no", "whether to also allow sub-accounts of the accounts in --allow-accounts")
+      yes, "yes|no", "whether --allow-accounts includes sub-accounts")
       ->check(CLI::IsMember({"yes", "no"}));
   const auto denied = [](const std::string& text) {
     return parse_names(text == "none" ? "" : text);

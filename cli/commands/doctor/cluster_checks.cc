@@ -109,9 +109,10 @@ void check_isolation(const ClusterFacts& cluster, Check check) {
       return !host.attrs.enforces.empty() && weak(host, host.attrs.enforces.get());
     });
     if (names.empty()) return;
-    check.warning(StrCat(message, ": ", names),
-                  "on those hosts, run the worker as root from xce-worker.service, remove any "
-                  "cpus, cgroup and limit_* settings, and check the kernel with 'xce doctor'");
+    check.warning(
+        StrCat(message, ": ", names),
+        "on those hosts, run the worker as root from xce-worker.service and remove the worker "
+        "settings 'cpus', 'cgroup' and 'limit_*'; then run 'xce doctor' there to check the kernel");
   };
   warn("the kernel does not limit the memory of jobs",
        [](const Host&, const Enforcement& by) { return by.memory != "cgroup"; });

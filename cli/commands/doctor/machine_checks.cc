@@ -88,7 +88,8 @@ void check_units(const MachineFacts& machine, Check check) {
     }
     if (value_of(unit, "Type") == "simple") {
       check.warning(
-          StrCat(name, " has Type=simple, so systemd reports success even if it fails to start"),
+          StrCat(name,
+                 " has Type=simple, so systemd reports success even if the daemon fails to start"),
           StrCat("replace ", value_of(unit, "FragmentPath"),
                  " with this release's unit, and remove any Type= override"));
     }
@@ -276,7 +277,8 @@ void check_pam(const MachineFacts& machine, Check check) {
     if (!absl::StrContains(absl::StrJoin(line, " "), "pam_systemd.so")) continue;
     check.problem(StrCat("the PAM service '", service,
                          "' uses pam_systemd, which moves jobs out of their cgroup"),
-                  "remove pam_systemd, or the line that includes it, from that service");
+                  "in that service's PAM file, remove the line that loads pam_systemd, directly or "
+                  "through an include");
     break;
   }
   check.otherwise_ok(

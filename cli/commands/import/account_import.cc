@@ -188,11 +188,10 @@ void AccountImport::merge(const Association& other, Association* to) {
   const std::string key = association_key(to->account, to->user);
   if (!common.empty())
     to->qos = common;
-  else if (report_->refused(
-               {"QOS", ""},
-               absl::FailedPreconditionError(
-                   "no QOS is allowed in all of this user's per-partition associations"),
-               key))
+  else if (report_->refused({"QOS", ""},
+                            absl::FailedPreconditionError(
+                                "this user's per-partition associations have no QOS in common"),
+                            key))
     set_quota_limit(&to->quota, &Quota::max_submitted, 0);
   if (other.queues.empty()) to->queues.clear();
   if (!to->queues.empty())

@@ -102,7 +102,7 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
   if (import.report().any_closed)
     complain(
         "some queues, accounts or QOS will refuse all jobs, because XCE cannot enforce their "
-        "restrictions; --accept-wider imports them without the restrictions");
+        "restrictions; to drop those restrictions instead, use --accept-wider");
   if (options.apply) return apply(context, import);
   if (!context.json)
     print(

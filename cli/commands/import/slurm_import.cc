@@ -34,7 +34,7 @@ constexpr Global kByHandGlobals[] = {
     {"UsePAM", "xcecd --pam"},
 };
 constexpr Global kMissingGlobals[] = {
-    {"BurstBufferType", "copy the files in the job script"},
+    {"BurstBufferType", "XCE has no burst buffers; make the job script copy its files"},
     {"DefMemPerNode", "use DefMemPerCPU"},
     {"EpilogSlurmctld", "watch the event stream at /api/v1/events instead"},
     {"MailProg", "XCE uses sendmail; set its path with xce_scheduler --sendmail"},
@@ -46,7 +46,7 @@ constexpr Global kMissingGlobals[] = {
     {"SuspendProgram", "XCE does not power hosts on or off"},
     {"TaskEpilog", "use srun --task-epilog"},
     {"TaskProlog", "use srun --task-prolog"},
-    {"TopologyPlugin", "give the hosts of each switch a common feature"},
+    {"TopologyPlugin", "define one host feature per switch, and select it with --features"},
 };
 // How settings begin that are about Slurm's own daemons, or that XCE does by itself.
 constexpr char kOwnGlobals[] =
@@ -154,7 +154,7 @@ void SlurmImport::take_conf_line(Settings settings) {
   if (same_word(first.key, "NodeName")) return take_nodes(std::move(settings));
   if (same_word(first.key, "NodeSet")) {
     report_.add(kMade, text_of(settings),
-                "queues that use this node set get the list of its hosts");
+                "expanded to a host list in each queue that uses this node set");
     node_sets_[first.value] = std::move(settings);
   } else if (!same_word(first.key, "PartitionName")) {
     for (const Setting& setting : settings) take_global(setting);

@@ -29,7 +29,7 @@ absl::StatusOr<int> report_progress(const Context& context, const char* path) {
 void register_checkpoint(Registry* registry) {
   auto [checkpoint, path] = registry->add_with<std::string>(
       "checkpoint",
-      "record the current job's checkpoint; after a restart, its path is in XCE_CHECKPOINT",
+      "record a checkpoint's path; if the job restarts, it gets the path in XCE_CHECKPOINT",
       "  xce checkpoint model-200.pt", [](const Context& context, const std::string& given) {
         return report_progress(context, given.c_str());
       });

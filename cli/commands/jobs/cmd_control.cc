@@ -110,7 +110,7 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   control->modify.body = nullptr;
   if (control->modify.options->all_memory)
     return absl::InvalidArgumentError(
-        "--memory all works only at submission; specify a size instead");
+        "'--memory all' works only at submission; specify a size instead");
   return absl::OkStatus();
 }
 
@@ -222,9 +222,9 @@ void register_control(Registry* registry) {
     options.control.action = verb.action;
     if (verb.action == JobAction::kModify) add_submit_options(app, &options.changes, true);
     app->add_flag("--quiet", options.quiet, "print nothing");
-    app->add_option(
-           "--op-key", options.op_key,
-           "idempotency key: repeating the command with the same key within an hour has no effect")
+    app->add_option("--op-key", options.op_key,
+                    "unique key that makes retries safe: for one hour, a repeated command with "
+                    "this key is ignored")
         ->type_name("KEY");
     JobControl& control = options.control;
     if (verb.action == JobAction::kRequeue)

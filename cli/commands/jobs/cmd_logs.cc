@@ -75,7 +75,7 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
     return absl::FailedPreconditionError(
         absl::StrCat("job ", job.text, " is ", name_of(job.state),
                      " and has no output yet; wait for output with 'xce logs -f ", job.text,
-                     "', or see why with 'xce job ", job.text, "'"));
+                     "', or see why the job is waiting with 'xce job ", job.text, "'"));
   }
   RETURN_IF_ERROR(reader.pump(*session, false));
   return kOk;

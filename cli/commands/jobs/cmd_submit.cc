@@ -69,7 +69,8 @@ absl::StatusOr<uint32_t> runs_the_same(Session& session, JobId id, const JobSpec
   ASSIGN_OR_RETURN(
       const auto page,
       session.read<client::JobPage>(
-          absl::StrCat("cannot read job ", id, ", which has this submit key"),
+          absl::StrCat("cannot read job ", id,
+                       ", which was submitted earlier with the same --submit-key"),
           [id](xcecli_ctx_t ctx, client::JobPage* out) { return client::job(ctx, id, out); }));
   if (page.jobs.empty() || page.jobs[0].spec.body == nullptr) return 0;
   const Job& job = page.jobs[0];
@@ -290,13 +291,14 @@ void register_submit(Registry* registry) {
   add_parsed(run.app, "-J,--job", &followed.job, parse_job_ref,
              "run as a step of this running job, such as 17 or 20[3]", "ID");
   run.app
-      ->add_option("-w,--host", followed.hosts,
-                   "with --job: run on this host (default: the job's first host); can be repeated")
+      ->add_option(
+          "-w,--host", followed.hosts,
+          "run on this host instead of the job's first host (requires --job; can be repeated)")
       ->type_name("HOST")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   run.app->add_flag("--all-hosts", followed.all_hosts,
-                    "with --job: run once on each of the job's hosts");
+                    "run once on each of the job's hosts (requires --job)");
   run.app->add_flag("--label", followed.label, "prefix each output line with the task's rank");
   run.app->add_flag("--pty", followed.pty, "connect the first task to this terminal");
   run.takes_tail = true;

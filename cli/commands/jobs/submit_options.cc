@@ -264,8 +264,8 @@ const std::vector<Option>& options() {
       {"--license", "NAME:N", kMany | kOwn, read_licenses,
        "licenses that the job needs, such as matlab:1", bit_of(JobChange::licenses)},
       {"--features", "EXPR", kOwn, value(&JobOptions::features, check_features),
-       "required host features, such as intel&(ib|opa); [rack1|rack2] means all hosts in rack1 or "
-       "all in rack2",
+       "required host features, such as intel&(ib|opa); with [rack1|rack2], the job's hosts must "
+       "all have rack1 or all have rack2",
        bit_of(JobChange::features)},
       {"--hosts", "LIST", kTasks, value(&JobOptions::wanted_hosts, check_hosts),
        "hosts that the job must use, such as n[1-3,7]", bit_of(JobChange::wanted_hosts)},
@@ -277,8 +277,8 @@ const std::vector<Option>& options() {
        "time limit, such as 90 (seconds), 10m, 2h, 10:00 (MM:SS), 1:00:00 or 1-00:00:00",
        bit_of(JobChange::time_limit_s)},
       {"--warn", "SIG@TIME", 0, read_warning,
-       "send a signal before the time limit, such as USR1@30 for 30 s before; script:USR1@30 "
-       "signals only the script, and steps:USR1@30 only the steps"},
+       "signal the job before its time limit: USR1@30 sends SIGUSR1 30 seconds before the limit. "
+       "Add the prefix 'script:' or 'steps:' to signal only the script or only the steps"},
       {"--begin", "WHEN", kOwn, value(&JobOptions::begin_ms, parse_begin),
        "earliest start time, such as 2h (from now), 18:00, 2026-11-30 or '2026-11-30 14:30'",
        bit_of(JobChange::begin_ms)},
@@ -304,14 +304,14 @@ const std::vector<Option>& options() {
       {"--container-image", "IMAGE", 0, container("container-image"),
        "run in this image: a .sif or .sqsh file, a directory, or [REGISTRY#]IMAGE[:TAG]"},
       {"--container-name", "NAME", 0, container("container-name"),
-       "keep the container on the host under this name; an existing container with this name is "
-       "reused"},
+       "name the container and keep it on the host; if a container with this name exists, reuse "
+       "it"},
       {"--container-mounts", "SRC:DST[:ro],...", kMany | kSum, container("container-mounts"),
        "bind mounts in the container"},
       {"--container-workdir", "DIR", 0, container("container-workdir"),
        "working directory in the container"},
       {"--container-env", "NAME,...", kMany | kSum, container("container-env"),
-       "environment variables for which the job's value overrides the image's value"},
+       "take these environment variables from the job, even if the image sets them"},
       {"--container-mount-home,--no-container-mount-home", "", kFlag,
        flag(&JobOptions::container_mount_home), "mount your home directory in the container"},
       {"--container-readonly,--container-writable", "", kFlag,

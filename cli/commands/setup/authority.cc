@@ -236,11 +236,12 @@ class Authority {
     std::lock_guard<std::mutex> lock(mutex_);  // two hosts may say the same name
     const bool repeats_join = joins && !key.empty() && net::pki_has_issued(dir_, identity, key);
     if (!repeats_join && joins == net::pki_has_issued(dir_, identity))
-      return error_of(joins ? absl::StrCat("a certificate for ", name,
-                                           " already exists. If this host was reinstalled, revoke "
-                                           "it on the first controller with: xce pki revoke ",
-                                           dir_, " --role worker --name ", identity.name)
-                            : absl::StrCat("the certificates of ", name, " were revoked"));
+      return error_of(
+          joins ? absl::StrCat("a certificate for ", name,
+                               " already exists. If this host was reinstalled, revoke the old "
+                               "certificate on the first controller with: xce pki revoke ",
+                               dir_, " --role worker --name ", identity.name)
+                : absl::StrCat("the certificates of ", name, " were revoked"));
     Json out = Json::object();
     if (!joins) {
       const std::string known_digest = text_of(request, "revoked_digest");

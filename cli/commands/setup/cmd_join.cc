@@ -174,13 +174,13 @@ void register_join(Registry* registry, CLI::App* pki) {
       "  xce login --hours 720    for a pipeline, if the cluster allows it",
       run_login);
   add_parsed(login.app, "--hours", &hours, number<uint32_t>(1, kMaxLoginHours),
-             "lifetime of the token in hours (default: 12; with 'xce up', the token is valid until "
-             "the cluster restarts)",
+             "lifetime of the token in hours (the default is 12; on an 'xce up' cluster, the "
+             "default is until the cluster restarts)",
              "N");
 
   auto [renew, renewal] = registry->add_with<RenewOptions>(
       "renew",
-      "renew this machine's certificates that have less than a third of their lifetime left",
+      "renew this machine's certificates once they are in the last third of their lifetime",
       "  xce pki renew --all    replace all keys and certificates now", run_renew, pki);
   renew.app->add_flag("--all", renewal.all, "renew all certificates, even those that are not due");
 

@@ -128,7 +128,7 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   else
     print(absl::StrCat(revoked, revoked == 1 ? " certificate" : " certificates", " of ",
                        net::to_string(identity), " revoked: copy ", list,
-                       " to the directory of ca.crt on each controller; no restart is needed\n"));
+                       " to each controller, next to ca.crt; no restart is needed\n"));
   return kOk;
 }
 
@@ -138,9 +138,9 @@ void register_pki(Registry* registry) {
   Command& pki = registry->add(
       "pki", "manage the cluster's TLS certificates",
       "  xce pki init /etc/xce/pki\n"
-      "  xce pki issue /etc/xce/pki --role controller --name 1    the name is the node id\n"
-      "  xce pki issue /etc/xce/pki --role worker --name host1    the name is the host\n"
-      "  xce pki issue /etc/xce/pki --role user --name ann        the name is the user\n"
+      "  xce pki issue /etc/xce/pki --role controller --name 1    for the controller with ID 1\n"
+      "  xce pki issue /etc/xce/pki --role worker --name host1    for the worker on host1\n"
+      "  xce pki issue /etc/xce/pki --role user --name ann        for the user ann\n"
       "  xce pki revoke /etc/xce/pki --role user --name ann       for example, after a key is "
       "lost\n"
       "'issue' prints the flags for using the certificate. To renew a certificate, issue it "
@@ -184,8 +184,14 @@ void register_pki(Registry* registry) {
       "revoke", "revoke all certificates of a user, host or daemon (adds them to DIR/ca.crl)",
       "  xce pki revoke /etc/xce/pki --role user --name ann", run_revoke, parent);
   revoke.app->add_option("DIR", revoked.dir, "directory of the certificate authority")->required();
-  revoke.app->add_option("--role", revoked.role, "role in the certificates to revoke")->required();
-  revoke.app->add_option("--name", revoked.name, "name in the certificates to revoke")->required();
+  revoke.app
+      ->add_option("--role", revoked.role,
+                   "role of the certificates' owner, such as user or worker")
+      ->required();
+  revoke.app
+      ->add_option("--name", revoked.name,
+                   "name of the user, host or daemon, or the controller's ID")
+      ->required();
 
   register_token(registry, parent);
   register_join(registry, parent);

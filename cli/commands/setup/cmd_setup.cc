@@ -63,10 +63,12 @@ class Setup {
     std::error_code error;
     if (!fs::create_directories(dir_, error))
       return absl::FailedPreconditionError(
-          error ? absl::StrCat("cannot create ", dir_, ": ", error.message())
-                : absl::StrCat(dir_,
-                               " already exists. To create a new cluster, remove it first. To add "
-                               "workers, run 'xce pki token' on the first controller"));
+          error
+              ? absl::StrCat("cannot create ", dir_, ": ", error.message())
+              : absl::StrCat(
+                    dir_,
+                    " already exists. To create a new cluster, remove that directory first. To add "
+                    "workers, run 'xce pki token' on the first controller"));
     fs::permissions(dir_, fs::perms::owner_all, error);
     RETURN_IF_ERROR(net::pki_init(authority_));
     // The first one comes last: it gets the authority, which then knows all certificates.
