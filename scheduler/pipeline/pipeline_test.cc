@@ -115,7 +115,7 @@ TEST_F(PipelineTest, StartsWhatWaitsAndWhatComes) {
   port.submit(3);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 2; }));
   ASSERT_TRUE(until([&] { return port.reasons().count(3) == 1; }));
-  EXPECT_EQ(port.reasons()[3], "waiting for 1 free cpu: the largest free host has 0");
+  EXPECT_EQ(port.reasons()[3], "waiting for 1 free cpu; the most available on one host is 0");
   port.end(1);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 3; }));
   EXPECT_THAT(port.dispatched(), ElementsAre(1, 2, 3));

@@ -175,10 +175,10 @@ void Publisher::publish(const Decision& decision) {
     if (stopped()) break;
     ++stats_.retries;
     log_(XCE_LOG_WARN,
-         absl::StrCat("attempt ", attempts, " to send a scheduling decision (",
+         absl::StrCat("could not send a scheduling decision on attempt ", attempts, " (",
                       decision.dispatches.size(), " job starts, ", decision.evictions.size(),
                       " preemptions, ", decision.reasons.size(),
-                      " pending reasons) failed and will be retried: ", link_->last_error()));
+                      " pending reasons); retrying: ", link_->last_error()));
     pause(doubled(options_.first_delay_ms, attempts - 1, options_.max_delay_ms));
   }
   ++stats_.dropped;
@@ -260,8 +260,9 @@ void Publisher::refused(const Decision& decision, int rc) {
 
 void Publisher::drop(const Decision& decision, const char* why) {
   ++stats_.dropped;
-  log_(XCE_LOG_INFO, absl::StrCat("dropping ", decision.dispatches.size(), " job starts and ",
-                                  decision.reasons.size(), " pending reasons: ", why));
+  log_(XCE_LOG_INFO,
+       absl::StrCat("discarding a scheduling decision (", decision.dispatches.size(),
+                    " job starts, ", decision.reasons.size(), " pending reasons): ", why));
   undo_evictions(decision);
   std::lock_guard<std::mutex> lock(shared_->mutex);
   for (const Dispatch& dispatch : decision.dispatches)

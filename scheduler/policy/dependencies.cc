@@ -75,7 +75,7 @@ std::string dependency_words(const Dependency& dependency, DependencyVerdict ver
     case DependencyKind::kAfterAny: return absl::StrCat("waiting for ", what, " to end");
     case DependencyKind::kSingleton:
       return absl::StrCat("waiting for job ", dependency.job,
-                          ", which has the same name and user, to end");
+                          " to end (it has the same name and user)");
   }
   return "";
 }

@@ -28,8 +28,9 @@ TEST(Quotas, OfAnAccountItsPartsAndItsUsers) {
   charge(&s, 7, "other");
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1, 3, 4, 7));
-  EXPECT_EQ(s.reason(2), "user ann runs as many jobs as one user may in account 'physics' (1)");
-  EXPECT_EQ(s.reason(5), "account 'science' runs as many jobs as it may (3)");
+  EXPECT_EQ(s.reason(2),
+            "user ann already runs as many jobs as one user is allowed in account 'physics' (1)");
+  EXPECT_EQ(s.reason(5), "account 'science' already runs as many jobs as its limit allows (3)");
   EXPECT_EQ(s.why(5), Why::kAccountLimit);
   s.end(3);
   EXPECT_THAT(s.round(), ElementsAre(5));
@@ -72,7 +73,8 @@ TEST(Quotas, OfAQosCountCpusAndGpus) {
   EXPECT_EQ(s.reason(3),
             "QOS 'high' cannot get as many cpus as this job needs: 6 requested, 7 in use, and the "
             "limit is 10");
-  EXPECT_EQ(s.reason(5), "user ann holds as many gpus as one user may in QOS 'high' (2)");
+  EXPECT_EQ(s.reason(5),
+            "user ann already uses as many gpus as one user is allowed in QOS 'high' (2)");
   EXPECT_EQ(s.why(5), Why::kQosLimit);
 }
 
@@ -92,10 +94,11 @@ TEST(Quotas, ReasonsStateTheRequest) {
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1));
   EXPECT_EQ(s.reason(2),
-            "user ann cannot get enough gpus as one user of QOS 'high': 4 requested, 3 in use, and "
-            "the limit is 6");
+            "user ann can use only as many gpus as one user is allowed in QOS 'high': 4 requested, "
+            "3 in use, and the limit is 6");
   EXPECT_EQ(s.reason(3),
-            "running jobs would exceed the limit of mem=500M for QOS 'high' (600M requested)");
+            "with this job added, running jobs would exceed the limit of mem=500M for QOS 'high' "
+            "(600M requested)");
 }
 
 TEST(Licenses, AreTakenOnceAndGivenBack) {

@@ -155,8 +155,8 @@ std::string resource_limit_words(const Limit& limit, const std::string& whose) {
     return absl::StrCat("the job would exceed the limit of ", name, "=", limit.most, unit,
                         " per job for ", whose, request);
   if (limit.of != Limit::kBudget)
-    return absl::StrCat("running jobs would exceed the limit of ", name, "=", limit.most, unit,
-                        " for ", whose, request);
+    return absl::StrCat("with this job added, running jobs would exceed the limit of ", name, "=",
+                        limit.most, unit, " for ", whose, request);
   const std::string budget = absl::StrCat("the ", name, " budget of ", whose);
   if (limit.needed_s == 0) return absl::StrCat(budget, " requires a time limit");
   const auto minutes = [](uint64_t seconds) { return seconds / 60 + (seconds % 60 != 0 ? 1 : 0); };

@@ -126,7 +126,7 @@ std::string impossible_words(const Survey& s, const Need& need) {
     if (words.empty()) words = absl::StrCat("no single host has ", need_words(need));
   }
   if (s.capable_but_away > 0)
-    absl::StrAppend(&words, "; the suitable hosts are drained or unreachable");
+    absl::StrAppend(&words, "; the hosts that are large enough are drained or unreachable");
   return words;
 }
 
@@ -147,27 +147,28 @@ std::string busy_words(const Survey& s, const Demand& asks) {
   const uint32_t nodes = asks.nodes;
   if (asks.shape() != nullptr && asks.shape()->tasks > 1) {
     return absl::StrCat("waiting for resources for ", asks.shape()->tasks, " tasks with ",
-                        need_words(need), " each; there is room for ", s.free_tasks, " now (on ",
+                        need_words(need), " each; ", s.free_tasks, " would fit now (on ",
                         plural(s.free, "host"), ")");
   }
   if (nodes > 1) {
-    return absl::StrCat("waiting for ", nodes, " hosts with ", need_words(need),
-                        " free each; currently ", s.free, s.free == 1 ? " qualifies" : " qualify");
+    return absl::StrCat("waiting for ", nodes, " hosts that each have ", need_words(need),
+                        " free; ", s.free, s.free == 1 ? " such host is" : " such hosts are",
+                        " available now");
   }
   if (need.exclusive) return "waiting for a host that runs no other job";
   if (need.cpus > s.largest_free.cpus) {
     return absl::StrCat("waiting for ", plural(need.cpus, "free cpu"),
-                        ": the largest free host has ", s.largest_free.cpus);
+                        "; the most available on one host is ", s.largest_free.cpus);
   }
   if (need.memory_mb > s.largest_free.memory_mb) {
     return absl::StrCat("waiting for ", exact_memory_text(need.memory_mb),
-                        " of free memory: the largest free host has ",
+                        " of free memory; the most available on one host is ",
                         available_memory_text(s.largest_free.memory_mb));
   }
   for (size_t i = 0; i < need.gres.size(); ++i) {
     if (need.gres[i].count <= s.largest_free.gres[i].count) continue;
     return absl::StrCat("waiting for ", need.gres[i].count, " free ", need.gres[i].name,
-                        ": the largest free host has ", s.largest_free.gres[i].count);
+                        "; the most available on one host is ", s.largest_free.gres[i].count);
   }
   return absl::StrCat("waiting for a host with ", need_words(need), " free");
 }
@@ -209,16 +210,16 @@ std::string limit_words(const View& view, const ClassKey& key, const Limit& limi
                                              " in use, and the limit is ", limit.most);
     if (limit.holder.user == 0)
       return absl::StrCat(whose, " cannot get as many ", what, " as this job needs", numbers);
-    return absl::StrCat("user ", view.name(limit.holder.user), " cannot get enough ", what,
-                        " as one user of ", whose, numbers);
+    return absl::StrCat("user ", view.name(limit.holder.user), " can use only as many ", what,
+                        " as one user is allowed in ", whose, numbers);
   }
-  const char* const does = limit.of == Limit::kJobs   ? "runs as many jobs"
-                           : limit.of == Limit::kCpus ? "holds as many cpus"
-                                                      : "holds as many gpus";
+  const char* const does = limit.of == Limit::kJobs   ? "already runs as many jobs"
+                           : limit.of == Limit::kCpus ? "already uses as many cpus"
+                                                      : "already uses as many gpus";
   if (limit.holder.user == 0)
-    return absl::StrCat(whose, " ", does, " as it may (", limit.most, ")");
-  return absl::StrCat("user ", view.name(limit.holder.user), " ", does, " as one user may in ",
-                      whose, " (", limit.most, ")");
+    return absl::StrCat(whose, " ", does, " as its limit allows (", limit.most, ")");
+  return absl::StrCat("user ", view.name(limit.holder.user), " ", does,
+                      " as one user is allowed in ", whose, " (", limit.most, ")");
 }
 
 // Some licences are not free.
@@ -356,10 +357,8 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
   }
   const Shape* const shape = key.shape();
   if (shape != nullptr && shape->wanted > shape->max_nodes)
-    return {
-        Why::kNoHost,
-        absl::StrCat("the job's list of required hosts is longer than its maximum host count of ",
-                     shape->max_nodes)};
+    return {Why::kNoHost, absl::StrCat("the job lists more required hosts than the ",
+                                       shape->max_nodes, " that it may use")};
   if (shape != nullptr && looks != nullptr) *looks += view.hosts().hosts().size();
   if (shape != nullptr && view.hosts().if_idle(key, where).empty()) {
     return {Why::kNoHost,

@@ -59,7 +59,7 @@ TEST(Reasons, BusyAndInLine) {
   s.job(3, 1);
   s.tell();
   s.round();
-  EXPECT_EQ(s.reason(2), "waiting for 4 free cpus: the largest free host has 2");
+  EXPECT_EQ(s.reason(2), "waiting for 4 free cpus; the most available on one host is 2");
   EXPECT_EQ(s.reason(3), "free hosts are reserved for job 2, which is ahead in the queue");
 }
 
@@ -73,9 +73,9 @@ TEST(Reasons, TheFirstInLineIsToldWhenItStartsAtTheLatest) {
   s.tell();
   s.round();
   EXPECT_EQ(s.reason(2),
-            "waiting for 4 free cpus: the largest free host has 2; next in line, starts by 10:51 "
-            "UTC at the latest");
-  EXPECT_EQ(s.reason(3), "waiting for 4 free cpus: the largest free host has 2");
+            "waiting for 4 free cpus; the most available on one host is 2; next in line, "
+            "starts by 10:51 UTC at the latest");
+  EXPECT_EQ(s.reason(3), "waiting for 4 free cpus; the most available on one host is 2");
 }
 
 TEST(Reasons, TimesInWords) {
@@ -101,7 +101,7 @@ TEST(Reasons, HeldStoppedAndLimits) {
   EXPECT_EQ(explain_unready(s.view, *s.view.find(1)).words, "held by its owner");
   EXPECT_EQ(s.reason(1), "");  // the controller says it itself, and who did it
   EXPECT_EQ(s.reason(2), "queue 'x' is stopped");
-  EXPECT_EQ(s.reason(4), "queue 'default' runs as many jobs as it may (1)");
+  EXPECT_EQ(s.reason(4), "queue 'default' already runs as many jobs as its limit allows (1)");
 }
 
 TEST(Reasons, ToldOnceAndRarelyRepeated) {

@@ -113,7 +113,7 @@ TEST(Records, SingletonsOfOneArrayRunOneAfterTheOther) {
   s.array(1, 3).spec.dependencies = {{DependencyKind::kSingleton, 0}};
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1));
-  EXPECT_EQ(s.reason(2), "waiting for job 1, which has the same name and user, to end");
+  EXPECT_EQ(s.reason(2), "waiting for job 1 to end (it has the same name and user)");
   s.end(1);
   EXPECT_THAT(s.round(), ElementsAre(2));
   s.end(2);

@@ -198,10 +198,10 @@ TEST(Dependencies, SingletonsRunOneAfterTheOther) {
   s.job(4).spec.name = "other";
   s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1, 4));
-  EXPECT_EQ(s.reason(3), "waiting for job 1, which has the same name and user, to end");
+  EXPECT_EQ(s.reason(3), "waiting for job 1 to end (it has the same name and user)");
   s.end(1);
   EXPECT_THAT(s.round(), ElementsAre(2));
-  EXPECT_EQ(s.reason(3), "waiting for job 2, which has the same name and user, to end");
+  EXPECT_EQ(s.reason(3), "waiting for job 2 to end (it has the same name and user)");
 }
 
 // Jobs 1 to 3 are an array; 4 waits for all of it, 5 for its second task only.

@@ -63,11 +63,11 @@ std::string report_text(const std::string& file, const Trace& trace, uint32_t cp
       absl::StrCat(file, ": ", of(trace.jobs.size(), "job"), " on ", of(cpus, "processor"), "\n");
   if (trace.no_estimate > 0) {
     absl::StrAppend(&out, "  ", of(trace.no_estimate, "job"),
-                    " without a requested time: using the actual run time\n");
+                    " without a requested time: the actual run time is used as the time limit\n");
   }
   if (trace.raised > 0) {
     absl::StrAppend(&out, "  ", of(trace.raised, "job"),
-                    " ran longer than requested: using the actual run time\n");
+                    " ran longer than requested: the actual run time is used as the time limit\n");
   }
   if (trace.no_run_time > 0) {
     absl::StrAppend(&out, "  ", of(trace.no_run_time, "job"),

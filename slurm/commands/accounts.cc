@@ -205,8 +205,8 @@ absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const Accou
             !is_listed_in(cli::split_commas(condition.value), queue))
           return absl::InvalidArgumentError(
               absl::StrCat(key,
-                           " cannot be changed for only some partitions; to change its partitions, "
-                           "use 'set Partition=LIST'"));
+                           " also covers other partitions and can only be changed as a whole; to "
+                           "change its partition list, use 'set Partition=LIST'"));
     out.push_back(policy);
   }
   return out;

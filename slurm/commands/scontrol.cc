@@ -27,7 +27,7 @@ Valid <COMMAND> values are:
   help                            print this help
   hold JOBS, uhold JOBS           keep pending jobs from starting
   listpids [JOB[.STEP]] [HOST]    list the job processes on this host
-  pidinfo PID                     print the ID and remaining time of a process's job
+  pidinfo PID                     print which job a process belongs to, and the job's time left
   ping                            print the primary controller
   quit, exit                      stop reading commands
   reconfigure                     has no effect; accepted for compatibility with Slurm
@@ -38,7 +38,7 @@ Valid <COMMAND> values are:
   show config|licenses|assoc_mgr  show the settings, licenses or budgets
   show hostnames LIST             print one host name per line
   show hostlist[sorted] NAMES     combine host names into ranges
-  suspend JOBS, resume JOBS       pause and continue running jobs
+  suspend JOBS, resume JOBS       pause running jobs, or resume paused jobs
   top JOBS                        move jobs ahead of the same user's other jobs
   update KEY=VALUE...             change a job, step, node or partition, e.g. JobId=17 Nice=5
   version                         print the Slurm version that this command emulates

@@ -51,7 +51,9 @@ absl::Status check_same_indices(cli::Session& session, JobId array,
     if (tasks[i].id != array + i ||
         tasks[i].text != cli::format_job_id(tasks[i].id, array, indices[i]))
       return absl::InvalidArgumentError(absl::StrCat(
-          "aftercorr:", array, " requires that array and this job to begin with the same indices"));
+          "aftercorr:", array,
+          " cannot be used: this job's array indices must match the first indices of array ",
+          array));
   return absl::OkStatus();
 }
 
