@@ -142,7 +142,7 @@ TEST_F(PipelineTest, NotReadyIsRetriedWithTheSameDecisionAndOrderIsKept) {
   const auto calls = port.calls();
   ASSERT_GE(calls.size(), 5u);
   for (int i = 0; i < 5; ++i) EXPECT_THAT(calls[i].jobs, ElementsAre(1));
-  EXPECT_TRUE(warned("attempt 1 to send"));
+  EXPECT_TRUE(warned("could not send a scheduling decision on attempt 1 ("));
   EXPECT_TRUE(warned("sent successfully after 5 attempts"));
 }
 
