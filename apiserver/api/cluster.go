@@ -193,8 +193,10 @@ func (s *Server) transfer(ctx context.Context, in *transferInput) (*transferOutp
 	})
 }
 
-const memberWords = " The response is sent when the change is complete. Status 429 means " +
-	"that a membership change (possibly this one) is still in progress. You can safely retry."
+const memberWords = " A success response means that the change is complete. If the change " +
+	"takes too long, the server returns status 429 and the change continues in the background. " +
+	"The server also returns 429 if another membership change is in progress. " +
+	"In both cases, you can safely retry."
 
 // registerMembers has changes of the controllers: see docs/admin/controllers.md for what to do before and after.
 func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary string, need access) huma.Operation) {

@@ -22,7 +22,7 @@ const (
 // Conditional are the parameters of reads that can wait for a change.
 type Conditional struct {
 	IfNoneMatch string `header:"If-None-Match" doc:"ETag of an earlier response; if the content is unchanged, the status is 304"`
-	Index       uint64 `query:"index" doc:"X-XCE-Index of an earlier response; use with wait to block until the data changes"`
+	Index       uint64 `query:"index" doc:"value of the X-XCE-Index header from an earlier response. If the 'wait' parameter is also set, the request blocks until the data changes."`
 	Wait        string `query:"wait" maxLength:"16" doc:"how long to wait for a change, such as 30s; at most 5m" example:"30s"`
 }
 

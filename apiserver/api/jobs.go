@@ -145,8 +145,8 @@ func (s *Server) registerJobs(api huma.API) {
 	huma.Register(api, shows(past, rows), func(ctx context.Context, in *listJobsInput) (*answer, error) { return s.list(ctx, in, "jobhist") })
 	s.registerSubmit(api, op("submit-job", http.MethodPost, "/api/v1/jobs", "Submit a job or an array", changing, http.StatusCreated))
 	get := readable(op("get-job", http.MethodGet, "/api/v1/jobs/{id}", "Get a job", looks, http.StatusOK))
-	get.Description = "An array shares its ID with its first task. If you pass that ID, this " +
-		"operation applies only to the first task. For the whole array, use /api/v1/arrays/{id}."
+	get.Description = "If id is an array ID, this operation applies only to the array's first " +
+		"task, which has the same ID. For the whole array, use /api/v1/arrays/{id}."
 	huma.Register(api, shows(get, schemaOf("Job")),
 		func(ctx context.Context, in *jobInput) (*answer, error) {
 			about := func(event *model.Event) bool { return event.Concerns(in.ID) }

@@ -50,7 +50,7 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 	op.MaxBodyBytes = s.options.BodyBytes
 	op.Description = "With an Idempotency-Key, the request can be repeated without creating a " +
 		"second job, even across restarts and failovers. #XCE and #SBATCH lines in the script " +
-		"are ignored, with a notice in the response. Set those options in the request body instead."
+		"are ignored, and the response warns about them. Set those options in the request body."
 	op.Responses["200"] = &huma.Response{Description: "an earlier request with this " +
 		"Idempotency-Key already created the job", Content: map[string]*huma.MediaType{
 		"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(submitted{}), true, "Submitted")}}}

@@ -11,7 +11,7 @@ import (
 
 // Awaited is the query parameter that makes a read wait for a job or an array to finish.
 type Awaited struct {
-	Until string `query:"until" enum:"ended" doc:"set to 'ended' to block until the job finishes or the time in the 'wait' parameter runs out. Check the returned state to see which happened. For an array, /arrays waits for all tasks and /jobs waits for only one."`
+	Until string `query:"until" enum:"ended" doc:"set to 'ended' to block until the job finishes or the time in the 'wait' parameter runs out. Check the returned state to see which happened. To wait for all tasks of an array, use /api/v1/arrays/{id}; /api/v1/jobs/{id} waits for a single task."`
 }
 
 var activeStates = []string{"PENDING", "HELD", "STARTING", "RUNNING", "SUSPENDED"}

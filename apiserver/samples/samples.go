@@ -36,8 +36,8 @@ type Sample struct {
 	UsedGPUs  float64    `json:"used_gpus"`
 	Elections []Election `json:"elections" doc:"failovers in this period (at most 8 are listed)"`
 
-	Users    []Share `json:"users,omitempty" doc:"resources allocated to each of the top 8 users. All other users are summed in one entry that has no name."`
-	Accounts []Share `json:"accounts,omitempty" doc:"resources allocated to each of the top 8 accounts; excludes jobs without an account"`
+	Users    []Share `json:"users,omitempty" doc:"resources allocated per user, for the 8 users with the largest allocations. All other users are summed in one entry that has no name."`
+	Accounts []Share `json:"accounts,omitempty" doc:"resources allocated per account, for the 8 accounts with the largest allocations; excludes jobs without an account"`
 }
 
 // Election of a primary.

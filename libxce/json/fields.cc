@@ -39,7 +39,7 @@ constexpr Rule kRules[] = {
      kMayBeNull},
     {"Job.exit_signal", "", kMayBeNull},
     {"Job.estimated_start_ms", "estimated start time of a pending job; null if unknown"},
-    {"Job.modify_index", "index of the log entry that last changed the job"},
+    {"Job.modify_index", "number that increases when the job changes (a Raft log index)"},
     {"Job.why", "machine-readable form of reason"},
     {"Job.ended_by",
      "UID of the user who killed the job, plus 1 (so root is 1); null if the job was not killed",
@@ -78,8 +78,8 @@ constexpr Rule kRules[] = {
     {"JobOptions.tasks", "total number of parallel tasks; 0: one per host", 0, "ntasks", 1'000'000},
     {"JobOptions.tasks_per_host", "maximum number of tasks per host; 0: no limit"},
     {"JobOptions.max_nodes",
-     "maximum number of hosts. If 0, a job that sets ntasks has no maximum, and any other job gets "
-     "exactly the number of hosts in the nodes field"},
+     "maximum number of hosts. 0 means no maximum if ntasks is set. If ntasks is not set, 0 means "
+     "the same value as the nodes field"},
     {"JobOptions.memory_per_cpu_mb", "memory per CPU in MiB, instead of memory_mb"},
     {"JobOptions.all_memory", "request all memory of each host, instead of memory_mb"},
     {"JobOptions.task_gres", "generic resources per task"},
@@ -96,7 +96,8 @@ constexpr Rule kRules[] = {
     {"JobOptions.warn_to", "which processes receive warn_signal"},
     {"JobOptions.append", "append to the output files instead of truncating them", 0,
      "append_output"},
-    {"JobOptions.any_dependency", "start when any one dependency is met"},
+    {"JobOptions.any_dependency",
+     "start the job when any dependency is met, instead of waiting for all of them"},
     {"JobOptions.dead_dependency", "what to do when a dependency can never be met"},
     {"JobOptions.never_again", "forbid requeueing"},
     {"JobOptions.must_fit",
@@ -124,9 +125,10 @@ constexpr Rule kRules[] = {
      "", 256},
     {"Recovery.expedite",
      "restart the job within seconds if one of its hosts is lost; implies requeue"},
-    {"Recovery.no_kill", "keep running when a host other than the first is lost"},
+    {"Recovery.no_kill",
+     "keep the job running if one of its hosts is lost, unless that is the job's first host"},
     {"Recovery.retries", "maximum number of times to restart the job after it fails"},
-    {"Recovery.retry_on", "exit codes that cause a retry; if empty, every failure does"},
+    {"Recovery.retry_on", "exit codes that cause a retry; if empty, any failure causes a retry"},
     {"Recovery.retry_delay_s", "delay before the first retry, in seconds; doubles with each retry"},
     {"Recovery.retry_memory_percent",
      "percentage of memory to add when the job is retried after running out of memory"},
@@ -170,8 +172,8 @@ constexpr Rule kRules[] = {
     {"Step.job", "run as a step of this running job, sharing its resources; null: not a step",
      kNone, "step_of"},
     {"Step.hosts",
-     "hosts on which the step runs, chosen from the hosts of the job in step_of; \"*\" means all "
-     "of them. Default: the first host",
+     "hosts to run the step on. They must be allocated to the parent job (step_of). Use \"*\" for "
+     "all of that job's hosts. By default, the step runs on that job's first host",
      0, "step_hosts"},
     {"Step.attempt", "", kHidden},
     {"Step.array_id", "", kHidden},
@@ -203,7 +205,7 @@ constexpr Rule kRules[] = {
      0, "", 4096},
     {"JobOptions.contiguous", "use only hosts whose names are numbered consecutively"},
     {"JobOptions.fill_hosts",
-     "fill the first hosts with tasks instead of spreading the tasks evenly"},
+     "fill each host with tasks before using the next, instead of spreading tasks evenly"},
     {"JobOptions.whole_hosts",
      "if exclusive is set, also allocate all of each host's generic resources; memory_per_cpu_mb "
      "then applies to every CPU of the host"},
@@ -238,11 +240,11 @@ constexpr Rule kRules[] = {
 
     {"Host.drained", "whether an administrator has stopped new jobs from starting on this host"},
     {"Host.lease_ms",
-     "time in milliseconds that requeueable jobs keep running after this host loses contact with "
-     "the primary controller; 0: no limit"},
+     "if this host loses contact with the primary controller, requeueable jobs keep running for "
+     "this many milliseconds; 0: no limit"},
     {"Host.short_lease_ms",
-     "time in milliseconds that jobs with the expedite option keep running after this host loses "
-     "contact with the primary controller; 0 if the host does not support that option"},
+     "if this host loses contact with the primary controller, jobs with the expedite option keep "
+     "running for this many milliseconds; 0: the host does not support expedite"},
     {"Host.drain_after", "the host is drained after this many outages within 24 hours; 0: never"},
     {"Host.losses", "recent outages of this host that interrupted a job"},
     {"HostLoss.job", "", 0, "job_id"},
@@ -251,7 +253,8 @@ constexpr Rule kRules[] = {
     {"HostAttrs.fault",
      "problem that prevents the host from starting jobs; empty if there is none"},
     {"HostAttrs.enforces",
-     "how each limit on jobs is enforced; a value is empty if the worker did not report it"},
+     "methods that this host uses to enforce job limits; an empty value means that the worker did "
+     "not report the method"},
     {"Enforcement.memory", "how memory limits are enforced: cgroup, polling or off"},
     {"Enforcement.processes", "how process limits are enforced: cgroup, polling or off"},
     {"Enforcement.cpus",
@@ -281,7 +284,8 @@ constexpr Rule kRules[] = {
     {"Queue.allowed_accounts", "accounts that may submit to the queue; empty: all"},
     {"Queue.allowed_qos", "QOS names that the queue's jobs may use; empty: all"},
     {"Queue.denied_accounts", "these accounts and their sub-accounts may not submit to the queue"},
-    {"Queue.allow_sub_accounts", "whether sub-accounts of allowed_accounts may also submit"},
+    {"Queue.allow_sub_accounts",
+     "whether allowed_accounts also includes the sub-accounts of the listed accounts"},
     {"Queue.billing_weights",
      "weight of each resource for billing, such as \"cpu=1,mem=0.25G,gres/gpu=8\"; if empty, only "
      "CPUs are billed"},
@@ -300,7 +304,7 @@ constexpr Rule kRules[] = {
 
     {"Association.user", "user name; empty if this entry describes the account itself"},
     {"Association.parent", "parent account"},
-    {"Association.shares", "fair-share weight relative to the other accounts under its parent"},
+    {"Association.shares", "fair-share weight relative to other accounts with the same parent"},
     {"Association.is_default", "whether this is the user's default account", 0, "default"},
     {"Association.qos",
      "QOS names that jobs of this account or user may use, with the default listed first; if "
@@ -323,13 +327,16 @@ constexpr Rule kRules[] = {
     {"Quota.max_job_gpus", "maximum number of GPUs per job; null or 0: no limit", kNone},
     {"Quota.max_job_memory_mb", "maximum memory per job, in MiB; null or 0: no limit", kNone},
     {"Quota.zero_limits",
-     "bit mask that marks the limits for which 0 means \"none allowed\" instead of \"no limit\". "
-     "Bit 0 is max_running, and the other bits follow the order of the fields"},
+     "bit mask with one bit per limit. If a limit's bit is set, a value of 0 means \"none "
+     "allowed\" instead of \"no limit\". The bits are in field order, starting with max_running as "
+     "bit 0"},
     {"Association.default_qos",
      "default QOS; if unset, the first entry of the qos list is used. Sub-accounts and users "
      "inherit this setting"},
     {"Association.user_defaults", "for an account: default limits for each of its users"},
-    {"Association.queues", "for a user: queues in which the user may use this account; empty: all"},
+    {"Association.queues",
+     "queues in which this user may use the account; empty: all queues. Applies only to user "
+     "entries"},
     {"Association.used",
      "resource usage, such as CPU time, accumulated by finished job attempts; read-only"},
     {"Qos.used",
@@ -341,18 +348,21 @@ constexpr Rule kRules[] = {
     {"Limits.jobs",
      "number of pending and running jobs; all pending tasks of an array count as one job"},
     {"Limits.bytes",
-     "total size of the pending and running jobs, including scripts and environments"},
+     "total size in bytes of the pending and running job records, including scripts and "
+     "environments"},
     {"Limits.sessions",
-     "number of client sessions and idempotency keys for which replies are stored"},
+     "number of client sessions and idempotency keys that the controllers remember in order to "
+     "answer retried requests"},
     {"Limits.watches", "number of watched jobs"},
 
     {"ClusterStatus.node_id", "", 0, "answered_by"},
-    {"ClusterStatus.leader_id", "node ID of the primary; null if there is none", kNone},
+    {"ClusterStatus.leader_id", "ID of the primary controller; null if there is no primary", kNone},
     {"ClusterStatus.cluster_id", "ID of the cluster: a 64-bit number, written as a decimal string",
      kDigits},
     {"ClusterStatus.uptime_ms", "", kDuration},
     {"ClusterStatus.last_election_took_ms", "", kDuration},
-    {"ClusterStatus.version", "oldest release that a controller of this cluster can run"},
+    {"ClusterStatus.version",
+     "cluster version; every controller must run this release or a newer one"},
     {"NodeStatus.release", "release that this controller runs"},
     {"NodeStatus.role",
      "Raft role of the controller: leader, follower, candidate, joining or unknown"},

@@ -40,8 +40,8 @@ Json job_schema() {
   Json& properties = out["properties"];
   properties["tasks"] =
       type("integer",
-           "number of array tasks that this row represents; their job IDs are consecutive, "
-           "starting at id. Only tasks that have not started share a row");
+           "number of array tasks that this row represents. Tasks that have not started can be "
+           "combined into one row; their job IDs are consecutive, starting at id");
   properties["indices"] = type("string",
                                "array indices of the tasks in this row, such as 2-499; a long list "
                                "is truncated and ends with \"...\"; null for a single job",
@@ -49,18 +49,18 @@ Json job_schema() {
   properties["hosts"] = list_of(type("string"));
   properties["attempts"] = list_of(written<Attempt>());
   properties["attempts"]["description"] =
-      "the job's current attempt and up to 20 earlier ones. In lists and events, this is empty if "
-      "the job was never restarted";
+      "the job's current attempt and up to 20 earlier ones. Job listings and events leave this "
+      "field empty unless the job has been restarted";
   properties["lost_time_ms"] =
       type("integer",
            "time lost to restarts, in milliseconds. This includes time spent waiting to restart "
            "and run time that no checkpoint had saved");
-  properties["useful_share"] =
-      type("number",
-           "fraction (0 to 1) of the job's elapsed time that was not lost to restarts. Elapsed "
-           "time runs from the job's first start to its end or last progress report. Null if the "
-           "job never started",
-           true);
+  properties["useful_share"] = type("number",
+                                    "fraction (0 to 1) of the job's elapsed time that was not lost "
+                                    "to restarts. Elapsed time is measured from when the job first "
+                                    "started until it ended or last reported progress. Null if the "
+                                    "job never started",
+                                    true);
   describe_fields<JobSpec>(&properties);
   out = all_required(std::move(out));
   describe_fields<JobBody>(&out["properties"]);  // only of one job
