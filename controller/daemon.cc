@@ -248,8 +248,8 @@ void Daemon::restore(uint64_t index, Restored* state) {
   from->overtaken = std::move(loading_);
   if (from->loader.loaded() != nullptr) return use_state(from->loader.loaded());
   spdlog::info(
-      "loading the cluster state from the snapshot; meanwhile, this node takes part in elections "
-      "and replication");
+      "loading the cluster state from the snapshot; meanwhile, this controller takes part in "
+      "elections and replication");
   const consensus::Options& node = options_.consensus;
   loading_.reset(new Loading{consensus::SnapshotReader::open(
       node.fs != nullptr ? node.fs : consensus::posix_file_system(),
@@ -271,7 +271,7 @@ void Daemon::load_more() {
       return replica_.fail(absl::DataLossError(absl::StrCat(
           "the newest snapshot in ", options_.consensus.data_dir,
           " cannot be loaded: ", status.message(),
-          ". Move the directory aside and rebuild this node with `xce cluster replace ",
+          ". Move the directory aside and rebuild this controller with `xce cluster replace ",
           options_.consensus.self, "`")));
     }
     if (loading_->loader.loaded() == nullptr) return;

@@ -86,18 +86,18 @@ int main(int argc, char** argv) {
                  "This controller's node ID, as listed in --peers (default with --single: 1)");
   app.add_option("--peers", flags.peers, "All controllers, this one included: id=host:port,...");
   app.add_option("--listen", flags.listen,
-                 "host:port to listen on; port 0 picks a free port (default: this node's entry in "
-                 "--peers, otherwise 127.0.0.1:9990). With TLS, if the host name resolves to a "
-                 "loopback address, the controller listens on all addresses");
+                 "host:port to listen on; port 0 picks a free port (default: this controller's "
+                 "entry in --peers, otherwise 127.0.0.1:9990). With TLS, if the host name resolves "
+                 "to a loopback address, the controller listens on all addresses");
   app.add_option("--advertise", flags.advertise,
-                 "host:port at which others can reach this controller (default: this node's entry "
-                 "in --peers)");
+                 "host:port at which others can reach this controller (default: this controller's "
+                 "entry in --peers)");
   app.add_option("--data-dir", flags.data_dir,
                  "Directory for the controller's data; must be on a local disk")
       ->capture_default_str();
   app.add_option("--dial", flags.dial,
-                 "For tests: override a node's address from --peers when connecting to that node. "
-                 "Format: id=host:port; repeatable");
+                 "For tests: connect to a controller at this address instead of its address in "
+                 "--peers. Format: id=host:port; repeatable");
   app.add_option("--heartbeat-ms", flags.heartbeat_ms, "Interval between the primary's heartbeats")
       ->capture_default_str();
   app.add_option("--election-timeout-ms", flags.election_timeout_ms,
@@ -115,8 +115,8 @@ int main(int argc, char** argv) {
          "Number of old log entries to keep after a snapshot, so that slow standbys can catch up")
       ->capture_default_str();
   app.add_option("--history-max-jobs", flags.history_max_jobs,
-                 "Delete a finished job from the history once this many newer job IDs have been "
-                 "assigned; 0: keep all")
+                 "Keep finished jobs in the history only for this many of the most recent job IDs; "
+                 "0: keep all")
       ->capture_default_str();
   app.add_option("--history-max-mb", flags.history_max_mb,
                  "Approximate disk limit for the job history, in MiB. When the history is full, "
@@ -150,16 +150,17 @@ int main(int argc, char** argv) {
                "With --restore: recover the readable parts of a damaged backup or snapshot, and "
                "list what is lost");
   uint64_t skipped_entry = 0;
-  app.add_option("--skip-entry", skipped_entry,
-                 "Index of a log entry to skip because it keeps crashing this controller. Saves "
-                 "the setting and exits; afterwards, start the controller without --skip-entry");
+  app.add_option(
+      "--skip-entry", skipped_entry,
+      "Mark the log entry with this index to be skipped, and exit. Use this when an entry keeps "
+      "crashing the controller. Afterwards, start the controller without --skip-entry");
   app.add_option("--lease-ms", flags.lease_ms,
                  "If a host cannot reach the primary for this long, its --requeue jobs are stopped "
                  "and requeued; 0: wait for the host to return")
       ->capture_default_str();
   app.add_option("--expedite-lease-ms", flags.expedite_lease_ms,
-                 "If a host cannot reach the primary for this long, its expedited jobs are paused "
-                 "and soon requeued; 0: use --lease-ms")
+                 "If a host cannot reach the primary for this long, its expedited jobs are paused, "
+                 "and are requeued shortly afterwards; 0: use --lease-ms")
       ->capture_default_str();
   app.add_option("--host-timeout-s", flags.host_timeout_s,
                  "If a host does not respond for this long, mark its jobs as LOST (does not apply "
@@ -178,10 +179,10 @@ int main(int argc, char** argv) {
                  "Drain a host after this many outages in 24 hours. Only outages that interrupt "
                  "jobs are counted; 0: never")
       ->capture_default_str();
-  app.add_option(
-      "--login-hosts", flags.login_hosts,
-      "Login hosts, such as login[1-2]. Any user except root can submit and control jobs from "
-      "these hosts. Other hosts allow this only while the user has a job running there");
+  app.add_option("--login-hosts", flags.login_hosts,
+                 "Login hosts, such as login[1-2]. Any user except root can submit and control "
+                 "jobs from these hosts. On any other host, users can do so only while they have a "
+                 "job running on that host");
   app.add_option("--submit-filter", flags.submit_filter,
                  "Program that may reject or change each job before it is accepted");
   app.add_option("--submit-filter-timeout-s", flags.submit_filter_timeout_s,

@@ -121,7 +121,7 @@ absl::Status take_members(const Flags& flags, consensus::Options* out) {
   if (flags.id == 0)
     return InvalidArgumentError(flags.join
                                     ? "--id is missing: choose an unused ID for the new controller"
-                                    : "--id is missing: specify this node's ID from --peers");
+                                    : "--id is missing: specify this controller's ID from --peers");
   absl::Status peers = take_peers(flags, out);
   if (!peers.ok()) return peers;
   if (flags.join && out->peers.size() == (own_entry(*out) != nullptr ? 1u : 0u))
@@ -159,7 +159,8 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
     address = {own->host, own->port};
     flag = "--peers";
   } else if (flags.join) {
-    return InvalidArgumentError("--join requires --listen, or an entry for this node in --peers");
+    return InvalidArgumentError(
+        "--join requires --listen, or an entry for this controller in --peers");
   }
   if (flags.join && own == nullptr) {
     out->consensus.advertise_host = address.host;
@@ -184,9 +185,9 @@ absl::Status take_listen(const Flags& flags, service::DaemonOptions* out) {
       out->consensus.advertise_host = advertised->host;
       out->consensus.advertise_port = advertised->port;
     } else if (!flags.single && (advertised->host != own->host || advertised->port != own->port))
-      return InvalidArgumentError(
-          StrCat("--advertise ", flags.advertise, " differs from this node's entry in --peers (",
-                 address_text(own->host, own->port), "); use the same address in both"));
+      return InvalidArgumentError(StrCat(
+          "--advertise ", flags.advertise, " differs from this controller's entry in --peers (",
+          address_text(own->host, own->port), "); use the same address in both"));
   }
   if (flags.join && own == nullptr && out->consensus.advertise_port == 0)
     return InvalidArgumentError(

@@ -148,8 +148,9 @@ absl::StatusOr<std::string> restore(const Restore& what, const consensus::Option
       "Restored the backup taken at ", when, " into ", options.data_dir, ": ", stats.pending,
       " jobs are waiting", what.keep_pending ? "" : " (all are held)", " and ", stats.running,
       " were running.\n",
-      what.keep_pending ? ""
-                        : "Release the held jobs that have not run since the backup was taken.\n",
+      what.keep_pending
+          ? ""
+          : "Some held jobs may have run after the backup was taken; release only the others.\n",
       "Start this controller without --restore; it will be the only controller of a new cluster.\n"
       "Start the other controllers with --join and an empty directory, and add them with 'xce "
       "cluster add'.");

@@ -157,7 +157,7 @@ std::string Applier::compare_skips(NodeId peer, const SkipView& skips) {
   }
   spdlog::warn(
       "consensus: controller {} skips log entry {} because of --skip-entry; this controller will "
-      "do the same",
+      "skip that entry too",
       peer, absl::StrJoin(found.take_over, ", "));
   skips_changed_ = true;
   return "";

@@ -25,7 +25,7 @@ void log_failure(const absl::Status& status) {
 
 void HandOver::begin(NodeId to, Done done) {
   if (!raft_->running() || !raft_->leads()) {
-    done(absl::FailedPreconditionError("this node is not the primary"));
+    done(absl::FailedPreconditionError("this controller is not the primary"));
     return;
   }
   if (transfer_) {
@@ -46,7 +46,7 @@ void HandOver::begin(NodeId to, Done done) {
   if (to == 0 || !raft_->reaches_voter(to)) {
     done(absl::FailedPreconditionError(
         to == 0 ? "no standby is connected"
-                : absl::StrCat("node ", to, " is not a connected standby")));
+                : absl::StrCat("controller ", to, " is not a connected standby")));
     return;
   }
   xce_core_update update;
@@ -66,13 +66,14 @@ void HandOver::check() {
   if (role.role == NodeRole::kLeader) {
     if (xce_core_transferee(raft_->core()) == 0)
       end(absl::DeadlineExceededError(
-          absl::StrCat("node ", transfer_->to, " did not become the primary in time")));
+          absl::StrCat("controller ", transfer_->to, " did not become the primary in time")));
   } else if (role.leader == transfer_->to) {
     end(absl::OkStatus());
   } else if (role.leader != 0) {
-    end(absl::UnavailableError(absl::StrCat("node ", role.leader, " became the primary instead")));
+    end(absl::UnavailableError(
+        absl::StrCat("controller ", role.leader, " became the primary instead")));
   } else if (raft_->now_ms() >= transfer_->deadline_ms) {
-    end(absl::UnavailableError("no node has become the primary yet"));
+    end(absl::UnavailableError("no controller has become the primary yet"));
   }
 }
 
@@ -131,8 +132,8 @@ bool HandOver::leave_to_who_has_applied(const PeerReports& reports) {
   if (best == 0) return false;
   left_in_term_ = role.term;
   spdlog::info(
-      "consensus: node {} still has {} log entries to apply; handing the primary role over to node "
-      "{}, which is up to date",
+      "consensus: controller {} still has {} log entries to apply; handing the primary role over "
+      "to controller {}, which is up to date",
       raft_->options().self, raft_->commit() - raft_->applied(), best);
   begin(best, log_failure);
   return true;

@@ -33,7 +33,7 @@ MemberView MemberChanges::view() const {
 
 void MemberChanges::request(const MemberChange& request, Done done) {
   if (!raft_->running() || !raft_->role().ready) {
-    done(absl::UnavailableError("this node is not the primary"));
+    done(absl::UnavailableError("this controller is not the primary"));
     return;
   }
   if (change_ &&
@@ -60,7 +60,7 @@ void MemberChanges::request(const MemberChange& request, Done done) {
     default: break;
   }
   if (plan.next == MemberPlan::kRemove && request.node_id == raft_->options().self) {
-    spdlog::info("consensus: transferring the primary role before this node is removed");
+    spdlog::info("consensus: transferring the primary role before this controller is removed");
     hand_over_to_leave(kHandOvers, done);
     return;
   }
@@ -134,8 +134,8 @@ bool MemberChanges::step() {
     round_ = Round();
     if (change_)
       give_up(change_->index != 0
-                  ? absl::CancelledError("this node lost the primary role during the change")
-                  : absl::UnavailableError("this node is no longer the primary"));
+                  ? absl::CancelledError("this controller lost the primary role during the change")
+                  : absl::UnavailableError("this controller is no longer the primary"));
     return false;
   }
   bool more = change_ && step_change();
@@ -230,7 +230,7 @@ bool MemberChanges::promote() {
   for (Member& member : next.all)
     if (member.id == id) member.voter = true;
   if (!submit(next)) return false;
-  spdlog::info("consensus: node {} has caught up and is becoming a voting member", id);
+  spdlog::info("consensus: controller {} has caught up and is becoming a voting member", id);
   return true;
 }
 

@@ -371,7 +371,7 @@ TEST_F(MembershipTest, ANodeThatWillNotDoChangesNothing) {
   TestNode& five = cluster_->add_node();
   ASSERT_TRUE(cluster_->start(5).ok());
   status = cluster_->change(cluster_->add(4, five.port()));
-  EXPECT_NE(status.ToString().find("node 5 answers"), std::string::npos) << status;
+  EXPECT_NE(status.ToString().find("controller 5 answers"), std::string::npos) << status;
   // One of another cluster.
   TestNode& six = cluster_->add_node();
   Options other = cluster_->options(6);

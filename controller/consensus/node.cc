@@ -151,7 +151,7 @@ void Node::stop() {
 void Node::fail(absl::Status status) {
   if (life_ != kAlive) return;
   life_ = kFailed;
-  spdlog::critical("consensus: this node is going out of service: {}", status.ToString());
+  spdlog::critical("consensus: this controller is going out of service: {}", status.ToString());
   raft_->halt();
   if (raft_->outbox().net() != nullptr) raft_->outbox().net()->hang_up();
   if (timer_ != nullptr) timer_->stop();
@@ -166,7 +166,7 @@ void Node::fail(absl::Status status) {
 
 void Node::refuse_all() {
   const absl::Status stopped =
-      absl::UnavailableError("this node is no longer participating in the cluster");
+      absl::UnavailableError("this controller is no longer participating in the cluster");
   proposals_.refuse_new();
   proposals_.give_up();
   reads_.refuse_all();
@@ -256,7 +256,7 @@ void Node::change_members(const MemberChange& request,
 
 void Node::backup(BackupReady ready) {
   if (!raft_->running() || raft_->configurations().applied().empty()) {
-    ready(absl::UnavailableError("this node has nothing to back up yet"));
+    ready(absl::UnavailableError("this controller has nothing to back up yet"));
     return;
   }
   backups_.add(raft_->applied(), std::move(ready));
@@ -377,8 +377,9 @@ void Node::on_message(uint64_t from, PeerMessage& message) {
           takeover_.on_primary_heard(from, message.raft.term);
         registry_.on_entries(message.raft.leader_commit);
       } else if (raft_->receive(message.raft, "a message") == XCE_CORE_BAD_MESSAGE) {
-        spdlog::warn("consensus: node {} sent a message of type {} that violates the Raft protocol",
-                     from, message.raft.type);
+        spdlog::warn(
+            "consensus: controller {} sent a message of type {} that violates the Raft protocol",
+            from, message.raft.type);
       } else if (message.raft.type == XCE_MSG_TIMEOUT_NOW) {
         takeover_.on_handed_over(message.raft);
       }

@@ -89,7 +89,7 @@ const Member* PeerRegistry::known(NodeId id) const {
 Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   const Configurations& configurations = raft_->configurations();
   if (hello.node == raft_->options().self)
-    return {absl::StrCat("node id ", hello.node, " is already used by this node")};
+    return {absl::StrCat("node id ", hello.node, " is already used by this controller")};
   if (configurations.members().all.empty()) return check_newcomer(hello, dialled);
   // One that has still to join is of no cluster.
   if (hello.cluster != dir_->cluster() && hello.cluster != 0)
@@ -102,7 +102,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
     return make_contact(hello, dialled);
   if (member == nullptr) {
     Greeting greeting;
-    greeting.refused = absl::StrCat("node ", hello.node, " is not a member of this cluster");
+    greeting.refused = absl::StrCat("controller ", hello.node, " is not a member of this cluster");
     greeting.removed = configurations.applied_members().find(hello.node) == nullptr;
     return greeting;
   }
@@ -116,7 +116,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
       return {};
     // Replaced while this node was away. One that has forgotten its vote knows of nothing newer.
     if (hello.conf_index > configurations.newest_index()) return make_contact(hello, dialled);
-    return {absl::StrCat("node ", hello.node,
+    return {absl::StrCat("controller ", hello.node,
                          " has restarted with a different data directory and cannot rejoin safely, "
                          "because acknowledged writes could be lost. Restore its old directory, or "
                          "run `xce cluster replace ",
@@ -129,7 +129,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
     return {};
   }
   Greeting greeting;
-  greeting.refused = absl::StrCat("this controller has not yet been able to connect to node ",
+  greeting.refused = absl::StrCat("this controller has not yet been able to connect to controller ",
                                   hello.node, " at ", address_text(member->host, member->port));
   greeting.retry = true;
   return greeting;
@@ -144,17 +144,18 @@ Greeting PeerRegistry::check_newcomer(const Hello& hello, bool dialled) {
       raft_->fail(status);
       return {std::string(status.message())};
     }
-    spdlog::info("consensus: this node will join cluster {}",
+    spdlog::info("consensus: this controller will join cluster {}",
                  absl::StrCat(absl::Hex(hello.cluster, absl::kZeroPad16)));
   }
   Greeting greeting;
   if (dir_->cluster() == 0) {
     greeting.refused =
-        "this node is still joining and has not yet reached any controller in its --peers";
+        "this controller is still joining and has not yet reached any controller in its --peers";
     greeting.retry = true;
   } else if (hello.cluster != dir_->cluster()) {
-    greeting.refused = absl::StrCat("this node is already joining another cluster, ",
-                                    absl::Hex(dir_->cluster(), absl::kZeroPad16));
+    greeting.refused =
+        absl::StrCat("this controller is already joining a different cluster, with ID ",
+                     absl::Hex(dir_->cluster(), absl::kZeroPad16));
   } else {
     return make_contact(hello, dialled);
   }
@@ -169,7 +170,8 @@ Greeting PeerRegistry::make_contact(const Hello& hello, bool dialled) {
   if (!parse_host_port(hello.advertise, &contact.host, &contact.port) || contact.port == 0)
     return {"the peer did not report its address"};
   if (contacts_.size() >= kMaxContacts)
-    return {"this controller has too many connections from nodes outside the cluster"};
+    return {
+        "this controller has too many connections from controllers that are not cluster members"};
   contacts_[hello.node] = std::move(contact);
   connect();
   return {};
@@ -197,18 +199,19 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
     if (hello.cluster != dir_->cluster() || waits_to_join_) return;
     waits_to_join_ = true;
     spdlog::info(
-        "consensus: this node is waiting to be added: run `xce cluster add {}={}` (or `xce cluster "
-        "replace` if controller {} already exists)",
+        "consensus: this controller is waiting to be added: run `xce cluster add {}={}` (or `xce "
+        "cluster replace` if controller {} already exists)",
         options.self, own_address(), options.self);
     return;
   }
   if (hello.removed && (caught_up_once_ || !options.join) && hello.cluster == dir_->cluster() &&
       hello.conf_index > raft_->configurations().applied_index())
     raft_->fail(absl::FailedPreconditionError(
-        absl::StrCat("node ", options.self, " was removed from the cluster, according to node ",
-                     peer, ". Stop this controller; its data directory ", options.data_dir,
-                     " is no longer usable. To add the controller again, start it with an empty "
-                     "directory and --join, and run `xce cluster add ",
+        absl::StrCat("controller ", options.self,
+                     " (this controller) was removed from the cluster, as reported by controller ",
+                     peer, ". Stop this process. The data directory ", options.data_dir,
+                     " is no longer usable. To rejoin, start this controller with --join and an "
+                     "empty data directory, then run `xce cluster add ",
                      options.self, "`")));
 }
 

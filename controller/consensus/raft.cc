@@ -92,7 +92,7 @@ void Raft::carry_out(int result, const xce_core_update& update, const char* even
         absl::StrCat("Raft cannot continue after ", event, ": ", xce_core_strerror(result),
                      ". The log in ", options_->data_dir,
                      "/log conflicts with the cluster's log; move the directory aside and bring "
-                     "this node back with `xce cluster replace ",
+                     "this controller back with `xce cluster replace ",
                      options_->self, "`.")));
     return;
   }
@@ -236,8 +236,8 @@ bool Raft::receive_entries(xce_core_message message) {
     xce_core_update update;
     const int rv = xce_core_receive(core(), now_ms(), &message, &update);
     if (rv == XCE_CORE_BAD_MESSAGE || rv == XCE_CORE_IGNORED) {
-      spdlog::warn("consensus: rejected log entries from node {} in term {}: {}", message.peer,
-                   message.term, xce_core_strerror(rv));
+      spdlog::warn("consensus: rejected log entries from controller {} in term {}: {}",
+                   message.peer, message.term, xce_core_strerror(rv));
       break;
     }
     carry_out(rv, update, "entries from the primary");

@@ -43,7 +43,7 @@ absl::Status with_way_out(const absl::Status& status, NodeId self) {
       absl::StrCat(std::string(status.message()),
                    ". The entries that this snapshot covers are no longer in the log. Restore the "
                    "file from a copy of the directory, or move the data directory aside and let "
-                   "the other controllers rebuild this node with `xce cluster replace ",
+                   "the other controllers rebuild this one with `xce cluster replace ",
                    self, "`."));
 }
 
@@ -129,8 +129,7 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
       absl::StrCat(directory, " has no snapshot, but the log in ", options.data_dir,
                    "/log begins at entry ", log->first_index,
                    ". Restore the snapshot from a copy of the directory, or move the data "
-                   "directory aside and bring this node back with "
-                   "`xce cluster replace ",
+                   "directory aside and bring this controller back with `xce cluster replace ",
                    options.self, "`."));
 }
 
@@ -148,7 +147,7 @@ absl::Status reconcile(const Options& options, Recovered* out) {
           absl::StrCat(options.data_dir, "/log begins at entry ", log->first_index,
                        ", but the snapshot ends at ", meta.index,
                        ". Restore the missing files from a copy of the data directory, or move the "
-                       "directory aside and bring this node back with `xce cluster replace ",
+                       "directory aside and bring this controller back with `xce cluster replace ",
                        options.self, "`."));
     fits = last >= meta.index && (log->first_index > meta.index ||
                                   log->entries[meta.index - log->first_index].term == meta.term);
@@ -185,10 +184,10 @@ absl::Status check_options(Options* options) {
     if (!addresses.insert(address).second)
       return absl::InvalidArgumentError(absl::StrCat("two peers have the same address, ", address));
   }
-  if (options->self == 0) return absl::InvalidArgumentError("this node's ID is not set");
+  if (options->self == 0) return absl::InvalidArgumentError("this controller's ID is not set");
   if (ids.count(options->self) == 0 && !options->join)
     return absl::InvalidArgumentError(
-        absl::StrCat("this node's id, ", options->self, ", is not among the peers"));
+        absl::StrCat("this controller's ID (", options->self, ") is not among the peers"));
   if (options->peers.size() > 9) return absl::InvalidArgumentError("more than 9 peers");
   if (options->heartbeat_ms < 1 || options->election_timeout_ms < 2 * options->heartbeat_ms)
     return absl::InvalidArgumentError(

@@ -186,7 +186,7 @@ TEST_F(StrangerTest, OnlyMembersOfTheClusterAreLetIn) {
   EXPECT_TRUE(outsider.closed());
   FakePeer twin(&cluster_, &node_);
   twin.hello(hello(1));
-  EXPECT_NE(twin.answer().find("already used by this node"), std::string::npos);
+  EXPECT_NE(twin.answer().find("already used by this controller"), std::string::npos);
   bad = hello(2);
   bad.cluster++;
   FakePeer other(&cluster_, &node_);

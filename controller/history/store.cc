@@ -207,8 +207,8 @@ absl::Status Store::failed(const char* what, const std::string& why) const {
   return absl::DataLossError(
       absl::StrCat("cannot ", what, " the history of ended jobs in ", directory_, ": ", why,
                    ". Free up space or repair the disk, and restart the controller. If the files "
-                   "are damaged, move the data directory aside and bring this node back with `xce "
-                   "cluster replace`; the other controllers have copies of the history."));
+                   "are damaged, move the data directory aside and bring this controller back with "
+                   "`xce cluster replace`; the other controllers have copies of the history."));
 }
 
 absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory, uint64_t max_jobs,

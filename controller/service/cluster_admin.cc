@@ -88,7 +88,7 @@ void ClusterAdmin::expire(uint64_t now_ms) {
 void ClusterAdmin::transfer(const Request& request) {
   const uint64_t to = std::get<MemberControl>(request.what).node_id;
   if (to != 0 && replica_->members().find(to) == nullptr) {
-    replies_->fail(request, E_XCE_NOENT, absl::StrCat("no node ", to));
+    replies_->fail(request, E_XCE_NOENT, absl::StrCat("there is no controller ", to));
     return;
   }
   if (to == node_->id()) {  // possibly a resend after the transfer closed the connection

@@ -46,7 +46,7 @@ void HostMonitor::on_events(const std::vector<Event>& events, uint64_t now_ms) {
     const std::string& name = removed != nullptr ? removed->name : host->attrs.name;
     const ConnId conn = hub_->worker_of(name);
     spdlog::warn("host {} is considered lost{}", name,
-                 conn != 0 ? "; its worker must join again" : "");
+                 conn != 0 ? "; disconnecting its worker, which must register again" : "");
     if (conn != 0) hub_->end(conn);
   }
 }

@@ -222,7 +222,8 @@ TEST_F(Leading, AStandbyTellsThePrimaryOfHostsThatCannotReachIt) {
   EXPECT_EQ(replica_.told_cut_off.back(), 2u);
   is(NodeRole::kLeader, 1);
   const std::string why = service_.telemetry().trouble;
-  EXPECT_EQ(why.find("node 2 handed the primary role over to this node because 2 hosts"), 0u)
+  EXPECT_EQ(
+      why.find("controller 2 handed the primary role over to this controller because 2 hosts"), 0u)
       << why;
 }
 

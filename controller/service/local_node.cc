@@ -41,7 +41,8 @@ void LocalNode::set_shortage(std::string why) {
       spdlog::info("enough memory is available again; accepting new jobs");
     else
       spdlog::error(
-          "{}. New jobs are refused until some have ended. Give the controller more memory", why);
+          "{}. New jobs are refused until some existing jobs end. Give the controller more memory",
+          why);
   }
   shortage_ = std::move(why);
 }

@@ -15,8 +15,8 @@ void ReachMonitor::on_became_primary(uint64_t now_ms) {
   stays_until_ms_ = now_ms + kStaysMs;
   if (last_report_.at_ms == 0 || now_ms - last_report_.at_ms >= kRecentReportMs) return;
   warning_ = absl::StrCat(
-      "node ", last_report_.primary, " handed the primary role over to this node because ",
-      last_report_.hosts,
+      "controller ", last_report_.primary,
+      " handed the primary role over to this controller because ", last_report_.hosts,
       " hosts could not reach the old primary; check the old primary's network connection");
   spdlog::warn("{}", warning_);
 }
@@ -40,8 +40,9 @@ void ReachMonitor::check(uint64_t now_ms) {
   if (!Reach::better_there(here, best.cut_off)) return;
   stays_until_ms_ = now_ms + kStaysMs;
   spdlog::warn(
-      "making node {} the primary, because {} hosts can reach it but cannot reach this node. This "
-      "node receives heartbeats from only {} of {} hosts; check this node's network",
+      "handing the primary role over to controller {}, because {} hosts can reach that controller "
+      "but not this one. Only {} of {} hosts send heartbeats to this controller; check this "
+      "controller's network connection",
       best.id, best.cut_off, here.heard, here.hosts);
   replica_->transfer(best.id, [](const absl::Status& status) {
     if (!status.ok()) spdlog::warn("hand-over: {}", std::string(status.message()));

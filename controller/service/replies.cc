@@ -37,19 +37,19 @@ void Replies::fill_refusal(Answer* answer) const {
   answer->outcome = kNotApplied;
   answer->status = E_XCE_NOT_READY;
   if (!node_->disk_ok()) {
-    answer->message = absl::StrCat("node ", self, " is out of service: ", node_->disk());
+    answer->message = absl::StrCat("controller ", self, " is out of service: ", node_->disk());
     return;
   }
   switch (role.role) {
     case consensus::NodeRole::kLeader:
       answer->message =
-          absl::StrCat("node ", self, " was just elected and is catching up; try again");
+          absl::StrCat("controller ", self, " was just elected and is catching up; try again");
       return;
     case consensus::NodeRole::kCandidate:
-      answer->message = absl::StrCat("node ", self, " is electing a primary; try again");
+      answer->message = absl::StrCat("controller ", self, " is electing a primary; try again");
       return;
     case consensus::NodeRole::kUnavailable:
-      answer->message = absl::StrCat("node ", self, " is starting; try again");
+      answer->message = absl::StrCat("controller ", self, " is starting; try again");
       return;
     case consensus::NodeRole::kFollower: break;
   }
@@ -59,13 +59,13 @@ void Replies::fill_refusal(Answer* answer) const {
     answer->redirect_port = primary->port;
     answer->status = E_XCE_REDIRECT;
     answer->message =
-        absl::StrCat("node ", self, " is a standby; the primary is node ", role.leader, " at ",
-                     address_text(answer->redirect_host, answer->redirect_port));
+        absl::StrCat("controller ", self, " is a standby; the primary is controller ", role.leader,
+                     " at ", address_text(answer->redirect_host, answer->redirect_port));
     return;
   }
   answer->status = E_XCE_NOMASTER;
   answer->message =
-      absl::StrCat("node ", self, " is a standby and does not know of a primary; try again");
+      absl::StrCat("controller ", self, " is a standby and does not know of a primary; try again");
 }
 
 void Replies::fail(const Request& request, int32_t status, std::string message) {

@@ -341,7 +341,7 @@ void Service::role_changed(const RoleInfo& role) {
     connections_.plan_announcements(now_ms, reconnect_spread_ms(options_, state_->hosts().size()));
   }
   if (was_serving && !serving()) {
-    spdlog::warn("this node is no longer the primary");
+    spdlog::warn("this controller is no longer the primary");
     reader_.clear_estimates();
     reach_.on_stepped_down();
     refuse_queued();

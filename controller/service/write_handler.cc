@@ -135,7 +135,7 @@ bool WriteHandler::check_request(const Request& request) {
   }
   if (std::max(request.who->user.size(), request.who->name.size()) > state::kMaxUserNameBytes) {
     replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat("names of users, hosts and daemons are limited to ",
+                   absl::StrCat("the user, host or daemon name is too long: the limit is ",
                                 state::kMaxUserNameBytes, " bytes"));
     return false;
   }
@@ -331,8 +331,8 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
     case Writes::Fate::kUnknown:
       reply.status = E_XCE_OUTCOME_UNKNOWN;
       reply.message =
-          "this node lost the primary role while committing the write, so the write may or may not "
-          "be applied";
+          "this controller lost the primary role while committing the write, so the write may or "
+          "may not be applied";
       reply.outcome = kUnknown;
       break;
   }

@@ -217,7 +217,7 @@ TEST_F(Membership, WhatCannotBeIsRefusedWithWords) {
   }());
   ASSERT_TRUE(foreign.ok()) << foreign.status();
   // It is controller 1 there; asked for as such nothing fits.
-  refused({"cluster", "add", "4=" + (*foreign)->address(0)}, 1, "node 1 answers");
+  refused({"cluster", "add", "4=" + (*foreign)->address(0)}, 1, "controller 1 answers");
   refused({"cluster", "remove", "1", "--masters", (*foreign)->masters()}, 1,
           "is the last controller");
   // Two of three must stay within reach.

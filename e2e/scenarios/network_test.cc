@@ -123,8 +123,8 @@ TEST_F(Routes, APrimaryThatOnlyItsPeersReachHandsOver) {
   printf("a job ran %.1f s after the primary was cut off from all daemons\n", pause_s);
   const Finished status =
       run("cli/xce", {"cluster", "status"}, {"XCE_MASTERS=" + cluster_->masters(), "NO_COLOR=1"});
-  EXPECT_TRUE(absl::StrContains(status.out,
-                                absl::StrCat("node ", lost + 1, " handed the primary role over")))
+  EXPECT_TRUE(absl::StrContains(
+      status.out, absl::StrCat("controller ", lost + 1, " handed the primary role over")))
       << status.out << status.err;
   // Not a state to wait for: the leases of before would have run out by then.
   wait_until([&] { return Clock::now() - since > milliseconds(kLeaseMs + 2000); }, kLimit);

@@ -128,7 +128,7 @@ TEST_F(Transfer, TheCommandNamesTheNewPrimaryAndItsFailures) {
   cluster_->controller(before).kill9();
   const Finished dead = xce({"cluster", "transfer", "--to", absl::StrCat(before + 1)});
   EXPECT_EQ(dead.code, 1);
-  EXPECT_TRUE(absl::StrContains(dead.err, absl::StrCat("node ", before + 1))) << dead.err;
+  EXPECT_TRUE(absl::StrContains(dead.err, absl::StrCat("controller ", before + 1))) << dead.err;
   // What the status tells of the hand-over, and of the timers.
   Client client(cluster_->masters());
   xce_cluster_status_t* status = nullptr;

@@ -71,8 +71,8 @@ MemberPlan busy(const MemberView& view) {
 MemberPlan no_majority(const std::string& what) {
   return refuse(absl::FailedPreconditionError(absl::StrCat(
       what,
-      " would stop the cluster, because no majority of the controllers would be reachable; bring "
-      "the unreachable controllers back first (see 'xce cluster status')")));
+      " would stop the cluster, because too few controllers would be reachable to form a majority; "
+      "bring the unreachable controllers back first (see 'xce cluster status')")));
 }
 
 MemberPlan plan_add(const MemberView& view, const MemberChange& request) {

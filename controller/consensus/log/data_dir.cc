@@ -144,12 +144,11 @@ absl::Status DataDir::found(uint64_t node, const std::string& first_entry, size_
     if (!old.ok()) return old.status();
     const LogContents& contents = (*old)->contents();
     if (contents.entries.size() > 1 || contents.term > 1 || contents.first_index > 1)
-      return absl::DataLossError(
-          absl::StrCat(path_,
-                       "/identity is missing, but a log exists. Restore the file from a copy of "
-                       "the directory, or move "
-                       "the directory aside and bring this node back with `xce cluster replace ",
-                       node, "`."));
+      return absl::DataLossError(absl::StrCat(
+          path_,
+          "/identity is missing, but a log exists. Restore the file from a copy of the directory, "
+          "or move the directory aside and bring this controller back with `xce cluster replace ",
+          node, "`."));
   }
   if (*old_salt == 0) {
     std::vector<std::string> names;
@@ -160,8 +159,8 @@ absl::Status DataDir::found(uint64_t node, const std::string& first_entry, size_
         continue;  // an earlier start may have got that far
       return absl::FailedPreconditionError(
           absl::StrCat(path_, " contains ", name,
-                       " and is not a controller's data directory. Set --data-dir to a directory "
-                       "that only this controller uses."));
+                       ", so it is not a controller's data directory. Set --data-dir to a "
+                       "directory that only this controller uses."));
     }
   }
   absl::Status status = LogStore::remove(fs_, log_path);
@@ -207,14 +206,14 @@ absl::Status DataDir::load(const std::string& identity, uint64_t node, size_t se
                   " %" SCNx64,
                   &format, &owner, &cluster_, &instance_.hi, &instance_.lo) != 5 ||
       identity != write_identity(owner, cluster_, instance_, format == 2))
-    return absl::DataLossError(absl::StrCat(path_,
-                                            "/identity is damaged or was edited. Restore it from a "
-                                            "copy, or move the directory aside and bring "
-                                            "this node back with `xce cluster replace ",
-                                            node, "`."));
+    return absl::DataLossError(
+        absl::StrCat(path_,
+                     "/identity is damaged or was edited. Restore it from a copy, or move the "
+                     "directory aside and bring this controller back with `xce cluster replace ",
+                     node, "`."));
   if (owner != node)
-    return absl::FailedPreconditionError(absl::StrCat(path_, " belongs to node ", owner,
-                                                      ", but this controller is node ", node,
+    return absl::FailedPreconditionError(absl::StrCat(path_, " belongs to controller ", owner,
+                                                      ", but this is controller ", node,
                                                       ". Correct --data-dir or --id."));
   node_ = owner;
   joins_ = format == 2;
@@ -225,8 +224,8 @@ absl::Status DataDir::load(const std::string& identity, uint64_t node, size_t se
     return absl::DataLossError(
         absl::StrCat(path_,
                      "/log is missing or empty. Starting without it could undo writes that this "
-                     "node acknowledged. Restore the log, or move the directory aside and bring "
-                     "this node back with `xce cluster replace ",
+                     "controller acknowledged. Restore the log, or move the directory aside and "
+                     "bring this controller back with `xce cluster replace ",
                      node, "`."));
   if (contents.first_index == 1 && !contents.entries.empty() &&
       cluster_id_of(contents.entries.front().data) != cluster_)

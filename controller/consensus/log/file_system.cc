@@ -111,7 +111,7 @@ absl::Status file_error(int negative_errno, std::string_view what, const std::st
       return absl::DataLossError(
           absl::StrCat(message,
                        ". The disk is failing to store data: check the kernel log and replace the "
-                       "disk, then bring this node back with `xce cluster replace`."));
+                       "disk, then bring this controller back with `xce cluster replace`."));
     case EROFS:
       return absl::UnavailableError(
           absl::StrCat(message,

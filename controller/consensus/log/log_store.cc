@@ -118,11 +118,12 @@ absl::Status LogStore::remove(FileSystem* fs, const std::string& directory) {
 absl::Status LogStore::load() {
   const auto numbers = list_segments(fs_, directory_);
   if (!numbers.ok()) return numbers.status();
-  LogReplay replay(salt_, absl::StrCat("Do not delete this file: it may hold writes that this node "
-                                       "acknowledged. Move the data directory that contains ",
-                                       directory_,
-                                       " aside, then let the other controllers rebuild this node "
-                                       "with `xce cluster replace`, or restore a backup."));
+  LogReplay replay(salt_,
+                   absl::StrCat("Do not delete this file: it may hold writes that this controller "
+                                "acknowledged. Move the data directory that contains ",
+                                directory_,
+                                " aside, then let the other controllers rebuild this one with `xce "
+                                "cluster replace`, or restore a backup."));
   uint64_t expected = numbers->empty() ? 0 : numbers->front();
   for (const uint64_t number : *numbers) {
     const std::string path = segment_path(number);
@@ -130,7 +131,7 @@ absl::Status LogStore::load() {
       return absl::DataLossError(absl::StrCat(
           segment_path(expected),
           " is missing, but later log segments exist. Restore the file, or move the data directory "
-          "aside and bring this node back with `xce cluster replace`."));
+          "aside and bring this controller back with `xce cluster replace`."));
     expected++;
     const auto bytes = read_file(fs_, path);
     if (!bytes.ok()) return bytes.status();

@@ -249,7 +249,7 @@ TEST_F(DataDirTest, RefusesInWords) {
     ASSERT_TRUE(dir.ok());
     expect_refused(open_dir().status(), "in use by another controller");
   }
-  expect_refused(open_dir(2).status(), "belongs to node 1");
+  expect_refused(open_dir(2).status(), "belongs to controller 1");
   // What it was founded with counts, not what is given later: members change.
   {
     const auto dir = open_dir(1, "87654321");

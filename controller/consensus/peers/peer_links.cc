@@ -109,8 +109,8 @@ void PeerLinks::received(LinkId id, std::string_view bytes) {
     if (status.ok() && !link.said_hello && message.kind != PeerMessage::kHello)
       status = absl::InvalidArgumentError("the peer sent a message before its hello message");
     if (!status.ok()) {
-      io_->complain("connection " + std::string(link.dialled != 0 ? "to" : "from") + " node " +
-                    std::to_string(link.dialled != 0 ? link.dialled : link.from) +
+      io_->complain("connection " + std::string(link.dialled != 0 ? "to" : "from") +
+                    " controller " + std::to_string(link.dialled != 0 ? link.dialled : link.from) +
                     " closed: " + status.ToString());
       ended(id, End::kLost);
       return;
@@ -174,7 +174,7 @@ void PeerLinks::on_dialled_hello(LinkId id, const Hello& hello) {
   std::string refusal;
   bool soon = false;
   if (hello.node != peer_id) {
-    refusal = "node " + std::to_string(hello.node) + " answers at that address instead";
+    refusal = "controller " + std::to_string(hello.node) + " answers at that address instead";
   } else {
     refusal = events_->check_hello(hello, true).refused;
     if (refusal.empty()) {

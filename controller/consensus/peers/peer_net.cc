@@ -118,8 +118,8 @@ void PeerNet::dial(LinkId link, uint64_t id) {
     const bool told = std::exchange(peer.nameless, known.empty());
     if (known.empty()) {
       if (!told)
-        complain("cannot resolve the host name of node " + std::to_string(id) + " (" + peer.host +
-                 "); check DNS or /etc/hosts");
+        complain("cannot resolve the host name of controller " + std::to_string(id) + " (" +
+                 peer.host + "); check DNS or /etc/hosts");
       links_.ended(link, End::kLost);
     } else {
       connect(link, std::move(known), End::kRefused);
@@ -214,7 +214,7 @@ void PeerNet::on_tls_trouble(Connection* connection, const absl::Status& status)
     links_.unwelcome(connection->link, std::string(status.message()));
     return;
   }
-  complain("closed a connection from another node: " + std::string(status.message()));
+  complain("closed a connection from another controller: " + std::string(status.message()));
   on_end(connection, UV_EPROTO);
 }
 
@@ -282,7 +282,7 @@ std::string PeerNet::not_node(LinkId link, uint64_t node) {
     }
     return "";
   }
-  return "the peer's certificate was not issued to node " + std::to_string(node);
+  return "the peer's certificate was not issued to controller " + std::to_string(node);
 }
 
 void PeerNet::close(LinkId link) {
@@ -311,12 +311,13 @@ void PeerNet::stop_pause(uint64_t id) {
 
 void PeerNet::refused(uint64_t id, const std::string& why) {
   const Peer& peer = *peers_.at(id);
-  spdlog::error("consensus: cannot connect to node {} ({}:{}): {}", id, peer.host, peer.port, why);
+  spdlog::error("consensus: cannot connect to controller {} ({}:{}): {}", id, peer.host, peer.port,
+                why);
 }
 
 void PeerNet::turned_away(const Hello& hello, const std::string& why) {
-  spdlog::warn("consensus: refused a connection from node {} ({}): {}", hello.node, hello.advertise,
-               why);
+  spdlog::warn("consensus: refused a connection from controller {} ({}): {}", hello.node,
+               hello.advertise, why);
 }
 
 int64_t PeerNet::clock_ms() {

@@ -152,7 +152,7 @@ absl::Status SnapshotInstaller::install(SnapshotMeta* meta,
   *meta = (*reader)->meta();
   if (meta->cluster != environment_.cluster || meta->index != source_.index)
     return absl::DataLossError(
-        absl::StrCat("the snapshot from node ", source_.from,
+        absl::StrCat("the snapshot from controller ", source_.from,
                      " does not have the expected cluster ID and log index"));
   auto loaded = environment_.state_machine->load(
       [&](char* to, size_t n) { return stopping_ ? size_t{0} : (*reader)->read(to, n); });

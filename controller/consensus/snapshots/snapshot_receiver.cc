@@ -28,7 +28,7 @@ void SnapshotReceiver::on_piece(NodeId from, SnapshotPiece& piece) {
     }
     if (piece.offset != 0) return;  // the rest of one that was given up
     give_up();
-    spdlog::info("consensus: receiving a snapshot up to entry {} from node {}, {} bytes",
+    spdlog::info("consensus: receiving a snapshot up to entry {} from controller {}, {} bytes",
                  piece.index, from, piece.total);
     installer_ = env_.installer(
         {from, piece.transfer, piece.term, piece.index, piece.total, piece.file_bytes});
@@ -51,7 +51,7 @@ std::optional<SnapshotReceiver::Loaded> SnapshotReceiver::check() {
     Loaded loaded = {source, std::exchange(installer_, nullptr)->take_result()};
     if (loaded.result.status.ok()) return loaded;
     ack.refused = std::string(loaded.result.status.message());
-    spdlog::error("consensus: the snapshot from node {} was not installed: {}", source.from,
+    spdlog::error("consensus: the snapshot from controller {} was not installed: {}", source.from,
                   ack.refused);
     send(source.from, ack);
     return std::nullopt;
@@ -63,7 +63,7 @@ std::optional<SnapshotReceiver::Loaded> SnapshotReceiver::check() {
     acked_ms_ = now;
     send(source.from, ack);
   } else if (!installer_->complete() && now - piece_ms_ > kTimeoutMs) {
-    spdlog::warn("consensus: the snapshot transfer from node {} stalled", source.from);
+    spdlog::warn("consensus: the snapshot transfer from controller {} stalled", source.from);
     give_up();
   }
   return std::nullopt;

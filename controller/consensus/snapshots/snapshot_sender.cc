@@ -30,7 +30,7 @@ void SnapshotSender::send(NodeId to, uint64_t index, uint64_t term, uint64_t his
   if (size <= 0) {
     if (fd >= 0) env_.fs->close(fd);
     not_before_ms_[to] = now + kRefusedPauseMs;
-    spdlog::error("consensus: node {} needs the snapshot, but {}", to,
+    spdlog::error("consensus: controller {} needs the snapshot, but {}", to,
                   std::string(file_error(static_cast<int>(size), "read", path).message()));
     return;
   }
@@ -65,7 +65,7 @@ void SnapshotSender::on_packed(NodeId to, uint64_t id, const absl::StatusOr<std:
   if (!wanted || !status.ok()) {
     if (fd >= 0) env_.fs->close(fd);
     if (!wanted) return;
-    spdlog::error("consensus: node {} needs the snapshot, but {}", to,
+    spdlog::error("consensus: controller {} needs the snapshot, but {}", to,
                   std::string(status.message()));
     end(to, kRefusedPauseMs);
     return;
@@ -76,8 +76,8 @@ void SnapshotSender::on_packed(NodeId to, uint64_t id, const absl::StatusOr<std:
   transfer.total = transfer.file_bytes + static_cast<uint64_t>(size);
   transfer.heard_ms = env_.now_ms();
   spdlog::info(
-      "consensus: node {} is too far behind to catch up from the log; sending it the snapshot up "
-      "to entry {} ({} bytes) and {} bytes of job history",
+      "consensus: controller {} is too far behind to catch up from the log; sending it the "
+      "snapshot up to entry {} ({} bytes) and {} bytes of job history",
       to, transfer.index, transfer.file_bytes, size);
   send_pieces(to, &transfer);
 }
@@ -133,7 +133,7 @@ void SnapshotSender::on_ack(NodeId from, const SnapshotAck& ack) {
   Transfer& transfer = found->second;
   transfer.heard_ms = env_.now_ms();
   if (!ack.refused.empty()) {
-    spdlog::warn("consensus: node {} refused the snapshot: {}", from, ack.refused);
+    spdlog::warn("consensus: controller {} refused the snapshot: {}", from, ack.refused);
     end(from, kRefusedPauseMs);
     return;
   }
@@ -152,11 +152,12 @@ void SnapshotSender::check(uint64_t term, const std::function<uint64_t(NodeId)>&
     if (!arrived && !lost) continue;
     ended.push_back(to);
     if (arrived)
-      spdlog::info("consensus: node {} has received the snapshot up to entry {}", to,
+      spdlog::info("consensus: controller {} has received the snapshot up to entry {}", to,
                    transfer.index);
     else
       spdlog::warn(
-          "consensus: the snapshot transfer to node {} failed: {} of {} bytes were acknowledged",
+          "consensus: the snapshot transfer to controller {} failed: {} of {} bytes were "
+          "acknowledged",
           to, transfer.acked, transfer.total);
   }
   for (const NodeId to : ended) end(to);
