@@ -45,7 +45,7 @@ def connect() -> Connection:
         context.close()
         if not error.retriable:
             raise
-        if not str(error).endswith(" ms (E_XCE_NOT_READY)"):  # more than a count of attempts
+        if not str(error).endswith(" ms) (E_XCE_NOT_READY)"):  # more than a count of attempts
             problem += f" Details: {error}"
         raise Error(problem, error.name, retriable=True) from None
     return connection
