@@ -33,7 +33,8 @@ struct Connection {
   bool notice = true;                   // say when no primary answers
   bool patient = false;                 // calls end by their deadline, after any number of attempts
   bool any_controller = false;          // go on without a primary: for what each tells of itself
-  bool interactive = isatty(STDERR_FILENO) != 0;
+  // Typed at a prompt. A command in a script has the terminal too, but leads no process group.
+  bool interactive = isatty(STDERR_FILENO) != 0 && getpgrp() == getpid();
 };
 
 // What Session::open returns when no cluster is configured and none runs on this machine.
