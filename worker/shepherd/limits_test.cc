@@ -101,6 +101,18 @@ TEST_F(ShepherdTest, AJobWhoseOutputHangsCanBeKilled) {
   EXPECT_FALSE(exists("ran"));
 }
 
+TEST_F(ShepherdTest, AJobThatWasKilledBeforeItsForkLeavesItsOutputFileAlone) {
+  std::ofstream(work_ + "/out") << "of another job\n";
+  spec_.args = {"touch", "ran"};
+  spec_.job.spec.stdout_path = "out";
+  const int control = open((job_dir_ + "/control").c_str(), O_RDWR | O_CLOEXEC);  // keeps the order
+  order("kill 9");
+  EXPECT_EQ(run().outcome, "KILLED");
+  close(control);
+  EXPECT_FALSE(exists("ran"));
+  EXPECT_EQ(output("out"), "of another job\n");
+}
+
 TEST_F(ShepherdTest, AJobWhoseOutputOpensAfterItsLeaseNeverStarts) {
   mkfifo((work_ + "/pipe").c_str(), 0600);
   std::ofstream(work_ + "/err") << "of the second attempt\n";

@@ -280,7 +280,9 @@ bool Shepherd::run() {
   set_limit(spec_.job.spec.time_limit_s);
   if (measures()) look_at_ = start_ms_ + kLookMs;
   if (spec_.leased()) lease_look_at_ = start_ms_ + kLookMs;
-  start_ = std::make_unique<JobStart>(spec_, job_dir_, *cgroup_);
+  // A kill that has already arrived must prevent the start.
+  pollfd arrived[2] = {{signal_fd_.get(), POLLIN, 0}, {control_fd_, POLLIN, 0}};
+  start_ = std::make_unique<JobStart>(spec_, job_dir_, *cgroup_, poll(arrived, 2, 0) != 0);
   pid_ = start_->pid();
   if (pid_ == 0) return fail(start_->error(), start_->exit_code());
   while (!done() && !course_.stuck) {
@@ -517,6 +519,7 @@ void Shepherd::reap() {
     main_ended_ = true;
     course_.wait_status = status;
     end_ms_ = now_ms();
+    look_at_start();
     if (ended_before_kill(status)) course_.killed = false;
   }
   if (!main_ended_) return;

@@ -419,8 +419,10 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
   return env;
 }
 
-JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const JobCgroup& cgroup)
-    : spec_(spec), asks_(spec.leased() || !spec.pam_service.empty() || runs_in_container(spec)) {
+JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const JobCgroup& cgroup,
+                   bool must_ask)
+    : spec_(spec),
+      asks_(must_ask || spec.leased() || !spec.pam_service.empty() || runs_in_container(spec)) {
   if (!spec.has_script && (spec.args.empty() || spec.args.front().empty())) {
     fail("the job has neither a script nor a command", 1);
     return;

@@ -77,8 +77,9 @@ class JobStart {
     kFailed,   // it ends; error() says why
   };
 
-  // Forks the process. Afterwards pid() is 0 when that failed.
-  JobStart(const ShepherdSpec& spec, const std::string& job_dir, const JobCgroup& cgroup);
+  // Forks the process. Afterwards pid() is 0 when that failed. With `must_ask`, any job asks.
+  JobStart(const ShepherdSpec& spec, const std::string& job_dir, const JobCgroup& cgroup,
+           bool must_ask);
   ~JobStart();
   JobStart(const JobStart&) = delete;
   JobStart& operator=(const JobStart&) = delete;
