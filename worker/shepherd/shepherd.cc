@@ -83,7 +83,7 @@ uint64_t own_cpu_ms() {
 void discard_stop_signals() {
   sigset_t set;
   sigemptyset(&set);
-  for (int sig : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, sig);
+  for (int sig : {SIGTERM, SIGINT, SIGHUP, SIGCHLD}) sigaddset(&set, sig);
   const timespec at_once{};
   while (sigtimedwait(&set, nullptr, &at_once) > 0) continue;
 }
