@@ -189,7 +189,7 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 		"curve P-256":           write(t, odd, 0o644),
 		"no such file":          "/nonexistent/key",
 		"expected PUBLIC KEY":   write(t, "-----BEGIN X-----\nAAAA\n-----END X-----\n", 0o600),
-		"has 2000000 bytes":     write(t, strings.Repeat("x", 2000000), 0o600),
+		"(2000000 bytes; the":   write(t, strings.Repeat("x", 2000000), 0o600),
 		"(0 bytes, minimum 32)": write(t, "", 0o600),
 	} {
 		_, err := NewVerifier(Options{KeyFile: path}, zap.NewNop())
