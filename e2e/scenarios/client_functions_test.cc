@@ -422,7 +422,8 @@ void ClientFunctions::of_hosts(xcecli_ctx_t ctx) {
 void ClientFunctions::of_the_scheduler(xcecli_ctx_t ctx) {
   char words[512] = "";
   DO(xcecli_schedadmin, ctx, "status", words, sizeof words);
-  EXPECT_THAT(words, testing::ContainsRegex("^epoch [0-9]+, [0-9]+ jobs wait; [0-9]+ rounds"));
+  EXPECT_THAT(words,
+              testing::ContainsRegex("^epoch [0-9]+, [0-9]+ jobs wait; [0-9]+ scheduling rounds"));
   EXPECT_EQ(xcecli_schedadmin(ctx, "dance", words, sizeof words), -E_XCE_INVALID);
   EXPECT_THAT(last_error().message, HasSubstr("status"));
 }
