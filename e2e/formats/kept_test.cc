@@ -14,6 +14,7 @@
 #include "e2e/formats/answers.h"
 #include "e2e/formats/conversation.h"
 #include "libxce/base/version.h"
+#include "libxce/client/operations.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::formats {
@@ -136,6 +137,14 @@ TEST_P(Kept, ABackupIsRestored) {
 TEST_P(Kept, ClientsAreAnsweredAsBefore) {
   std::filesystem::remove_all(dir_ + "/c1");
   ASSERT_NO_FATAL_FAILURE(go_on(0));
+  // Until then a new cluster asks for a retry, which libxce makes and this replay cannot.
+  e2e::Client observer(cluster_->masters());
+  const auto has_own_version = [&] {
+    ClusterStatus status;
+    return client::cluster_status(observer.ctx(), &status) >= 0 &&
+           status.version == version_text(own_version());
+  };
+  ASSERT_TRUE(wait_until(has_own_version, kLimit));
   const std::string address = cluster_->address(0);
   const auto port = static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
   std::map<uint64_t, std::unique_ptr<service::testing::TestClient>> clients;
