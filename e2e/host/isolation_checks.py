@@ -32,7 +32,8 @@ def short_jobs(host: Host) -> None:
     """Each task of an array starts inside a new cgroup, without a move, and leaves none behind."""
     tasks = 12
     report = (
-        "IFS=: read -r _ _ path < /proc/self/cgroup; read -r limit < /sys/fs/cgroup$path/memory.max;"
+        "IFS=: read -r _ _ path < /proc/self/cgroup;"
+        " read -r limit < /sys/fs/cgroup$path/memory.max;"
         f" echo $XCE_JOB_ID ${{path##*/}} $limit >> {SHARED}/short_jobs"
     )
     host.configure()
