@@ -22,7 +22,8 @@ for unit in "${@:2}"; do
   said() { sed -n "s/^$1=//p" /usr/lib/systemd/system/$unit.service; }
   user=$(said User)
   state=$(said StateDirectory)
-  [ -z "$state" ] || install -d -o "${user:-root}" -m "$(said StateDirectoryMode)" "/var/lib/$state"
+  mode=$(said StateDirectoryMode)
+  [ -z "$state" ] || install -d -o "${user:-root}" -m "${mode:-0755}" "/var/lib/$state"
   setsid setpriv --reuid "${user:-root}" --regid "${user:-root}" --init-groups $(said ExecStart) < /dev/null > /var/log/$unit.log 2>&1 &
   echo $! > /run/$unit
 done
@@ -40,6 +41,7 @@ class Host:
             os.makedirs(f"{scratch}/{name}/{part}")
         layers = f"lowerdir={scratch}/installed:/,upperdir={scratch}/{name}/changes,workdir={scratch}/{name}/work"
         run(["mount", "-t", "overlay", "overlay", "-o", layers, self.root])
+        shutil.rmtree(f"{self.root}/var/lib/xce", ignore_errors=True)  # hides the machine's own
         for folder in ("proc", "dev", "sys"):
             run(["mount", "--rbind", f"/{folder}", f"{self.root}/{folder}"])
         for folder in ("run", "tmp"):
