@@ -63,11 +63,11 @@ class ShortJobsTest(ClusterTest):
     def wait_until_idle(self):
         wait_until("the shepherds to exit", lambda: not children(self.launcher))
 
-    def trace(self):
+    def trace(self, *options):
         """Traces the worker and all that it starts. Returns the tracer and its output file."""
         output = Path(self.enterContext(tempfile.TemporaryDirectory())) / "trace"
         pids = [f"-p{self.worker.pid}", f"-p{self.launcher}"]
-        tracer = subprocess.Popen(["strace", "-f", "-qq", "-o", output, *pids])
+        tracer = subprocess.Popen(["strace", "-f", "-qq", "-o", output, *options, *pids])
         self.addCleanup(tracer.wait)
         self.addCleanup(tracer.terminate)
 
@@ -123,12 +123,17 @@ class ShortJobsTest(ClusterTest):
         calls = [m[2] for m in CALL.finditer(output.read_text()) if m[1] == shepherd]
         self.assertEqual([c for c in calls if c in ("pwrite64", "fdatasync")][-1], "fdatasync")
 
+    def test_a_job_whose_end_is_seen_before_its_start_has_no_negative_run_time(self):
+        self.trace("--inject=wait4:delay_enter=500ms", "--inject=recvfrom:delay_exit=5ms")
+        job = self.sh("xce submit --quiet -o /dev/null -- /bin/true")
+        self.sh(f"xce wait {job}")
+        usage = json.loads(self.sh(f"xce job {job} --json"))["usage"]
+        self.assertLess(usage["wall_ms"], 3_600_000)
+
     def test_a_true_job_keeps_to_its_budget_of_system_calls_and_syncs(self):
         tracer, output = self.trace()
         jobs = self.run_arrays("-- /bin/true")
         self.assertEqual([job["state"] for job in jobs.values()], ["COMPLETED"] * TASKS)
-        # Under strace, a shepherd often sees a job's end before its start.
-        self.assertLess(max(job["usage"]["wall_ms"] for job in jobs.values()), 3_600_000)
         daemon = threads(self.worker.pid) | {self.launcher}
         self.wait_until_idle()
         tracer.terminate()
