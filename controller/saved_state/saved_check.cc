@@ -74,7 +74,7 @@ class Parts final : public state::StateSink {
       return;
     }
     if (difference_.empty() && (at_ == sums_.size() || sums_[at_] != sum.a))
-      difference_ = absl::StrCat(kind, name, " differs from the in-memory state");
+      difference_ = absl::StrCat("the snapshot and the in-memory state differ in ", kind, name);
     ++at_;
   }
 

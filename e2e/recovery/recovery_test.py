@@ -129,7 +129,7 @@ class LostHostTest(SiteTest):
         self.assertEqual(sacct(second, "nodelist,nnodes", "-DX")[0], "n[1,3]|2")
         shown = run("xce", "job", second)
         self.assertRegex(shown, r"\n1 +LOST .* n\[1,3\] .*n3.*\n2 +RUNNING")
-        self.assertRegex(shown, r"Time lost .*% of the time was spent on useful work")
+        self.assertRegex(shown, r"Time lost .*% of the time since the first start was useful work")
 
     def test_no_job_stays_running(self) -> None:
         plain = self.start_on("n1 n3", "", BEAT)

@@ -41,7 +41,7 @@ Json job_schema() {
   properties["tasks"] =
       type("integer",
            "number of array tasks that this row represents. Tasks that have not started can be "
-           "combined into one row; their job IDs are consecutive, starting at id");
+           "combined into one row; their job IDs are consecutive, starting at this row's 'id'");
   properties["indices"] = type("string",
                                "array indices of the tasks in this row, such as 2-499; a long list "
                                "is truncated and ends with \"...\"; null for a single job",

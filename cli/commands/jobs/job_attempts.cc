@@ -108,7 +108,8 @@ void add_progress(const Job& job, int64_t now_ms, Sheet* sheet) {
   if (log.first_start_ms == 0 || !share) return;
   sheet->line("Time lost",
               absl::StrCat(long_duration(static_cast<int64_t>(time_lost_ms(job, now_ms))), "; ",
-                           std::lround(*share * 100), "% of the time was spent on useful work"));
+                           std::lround(*share * 100),
+                           "% of the time since the first start was useful work"));
 }
 
 std::string attempts_table(const Job& job, int64_t now_ms) {
