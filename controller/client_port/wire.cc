@@ -27,7 +27,7 @@ struct SmallMessage : private FirstSegment, capnp::MallocMessageBuilder {
 
 using OpReader = wire::Op::Reader;
 
-static_assert(static_cast<int>(wire::Op::POLICY_LIST) == static_cast<int>(OpCode::kPolicyList),
+static_assert(static_cast<int>(wire::Op::WORKLOAD) == static_cast<int>(OpCode::kWorkload),
               "OpCode has Op's numbers");
 
 using wire::read;
@@ -51,7 +51,7 @@ Subscription read_subscription(wire::Subscribe::Reader from) {
 
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::POLICY_LIST)
+  if (op.which() > wire::Op::WORKLOAD)
     return absl::InvalidArgumentError(
         "this controller does not support the operation; upgrade it or use another controller");
   request.ask = static_cast<OpCode>(op.which());
@@ -133,6 +133,10 @@ struct BodyWriter {
   }
   void operator()(const std::vector<Policy>& from) {
     wire::write_list(from, to.initPolicies(from.size()));
+  }
+  void operator()(const ConfigPage& from) { wire::write_fields(from, to.initConfig()); }
+  void operator()(const std::vector<WorkloadRow>& from) {
+    wire::write_list(from, to.initWorkload(from.size()));
   }
   void operator()(const std::vector<int32_t>& from) {
     wire::write_list(from, to.initDispatched(from.size()));

@@ -40,7 +40,8 @@ using Body =
     std::variant<std::monostate, HelloReply, JobPageBody, std::vector<Host>, std::vector<Queue>,
                  std::vector<User>, std::vector<Gres>, ClusterConf, ClusterStatus, OutputChunk,
                  Joined, Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
-                 std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>>;
+                 std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>, ConfigPage,
+                 std::vector<WorkloadRow>>;
 
 struct Answer {
   ConnId conn = 0;

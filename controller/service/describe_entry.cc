@@ -39,6 +39,7 @@ struct Words {
     return "a change to an account, a QOS or a license";
   }
   std::string operator()(const LimitControl&) const { return "a change of limits"; }
+  std::string operator()(const ConfigChange&) const { return "a change of the configuration"; }
 };
 
 std::string sender_of(const Identity& who) {

@@ -28,6 +28,7 @@ bool may_ask(Role role, OpCode ask, std::string* why) {
     case OpCode::kQueueCtrl:
     case OpCode::kHostCtrl:
     case OpCode::kLimitCtrl:
+    case OpCode::kConfigChange:
     case OpCode::kReservationCtrl:
     case OpCode::kRunTask:
     case OpCode::kMemberCtrl:
@@ -57,6 +58,7 @@ bool may_change(const Identity& who, const Op& op, std::string* why) {
                      : std::holds_alternative<ReservationControl>(op) ? "reservations"
                      : std::holds_alternative<LimitControl>(op)       ? "limits"
                      : std::holds_alternative<PolicyControl>(op)      ? "accounts, QOS and licenses"
+                     : std::holds_alternative<ConfigChange>(op)       ? "the configuration"
                                                                       : nullptr;
   if (what == nullptr || state::is_privileged(who)) return true;
   *why = absl::StrCat("only an administrator may change ", what);

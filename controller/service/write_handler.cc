@@ -46,6 +46,9 @@ void fill_result(OpCode ask, const Result& result, Answer* answer) {
     case OpCode::kSetPendReason:
       if (ok) answer->body = AffectedBody{result.count};
       break;
+    case OpCode::kConfigChange:
+      if (!ok) answer->body = AffectedBody{result.count};
+      break;
     case OpCode::kJobDispatch:
       if (ok) answer->body = result.item_status;
       break;

@@ -74,6 +74,7 @@ struct Operate {
   }
   Result operator()(const PolicyControl& op) { return control_policy(context, command, op); }
   Result operator()(const LimitControl& op) { return control_limits(context, command, op); }
+  Result operator()(const ConfigChange&) { return refuse(E_XCE_INVALID, "unsupported operation"); }
 };
 
 // What a message repeats of a request may be of any length; the answer is kept and sent.

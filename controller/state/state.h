@@ -44,6 +44,7 @@
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
 #include "libxce/model/event.h"
+#include "libxce/model/reply.h"
 
 namespace xce::state {
 
@@ -131,6 +132,13 @@ class State {
   // The limits of a user and what there is of jobs, bytes and sessions; then those of all users
   // together ("*"). user "*": of each who has jobs or limits of his own.
   std::vector<LimitUse> limit_use(const std::string& user) const;
+
+  // A page of the configuration, with the records whose keys follow `after`. *next_after is the
+  // `after` of the next page, or "" if this is the last one.
+  ConfigPage configuration(const std::string& after, std::string* next_after) const;
+  // Sums over a bounded number of unfinished jobs with IDs above `after`. *next_after is the
+  // `after` of the next page, or 0 if this is the last one.
+  std::vector<WorkloadRow> workload(JobId after, JobId* next_after) const;
 
   struct Stats {            // tasks of arrays count each; steps only in `finished`
     uint64_t pending = 0;   // waiting, held ones included

@@ -245,6 +245,7 @@ int Context::take_answer(Operation* op, const Loop::Call& call) {
   const auto reply = message.getRoot<wire::ServerMessage>().getReply();
   if (reply.getStatus() == 0) return op->accept ? op->accept(reply) : 0;
   op->why = static_cast<xce_why_t>(reply.getWhy());
+  if (reply.getBody().isAffected()) op->refused_item = reply.getBody().getAffected();
   if (reply.getStatus() == E_XCE_DUP_JOB && reply.getBody().isSubmitted()) {
     const auto dup = reply.getBody().getSubmitted();
     op->dup = {dup.getJobId(), dup.getCount(), dup.getExisting()};

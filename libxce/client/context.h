@@ -66,6 +66,7 @@ struct Operation {
   // Results.
   bool maybe_applied = false;    // an earlier attempt of this write may have been applied
   xce_why_t why = XCE_WHY_NONE;  // of a refusal
+  uint32_t refused_item = 0;     // of a refusal: which part of the request, from 1; 0: all of it
   xce_submitted_t dup = {};  // of E_XCE_DUP_JOB: the job of that key; existing: of the same body
 };
 

@@ -41,6 +41,13 @@ int policies(xcecli_ctx_t ctx, std::vector<Policy>* out);
 int users(xcecli_ctx_t ctx, std::vector<User>* out);
 int resources(xcecli_ctx_t ctx, std::vector<Gres>* out);
 int limits(xcecli_ctx_t ctx, const std::string& user, std::vector<LimitUse>* out);
+// The whole configuration as of one moment. For administrators.
+int configuration(xcecli_ctx_t ctx, ConfigPage* out);
+// As write(). After a refusal, *refused_item is the position of the record at fault in change.put,
+// counted from 1, or 0.
+int change_configuration(xcecli_ctx_t ctx, const ConfigChange& change, uint32_t* refused_item);
+// Sums over all unfinished jobs, read in pages. For administrators.
+int workload(xcecli_ctx_t ctx, std::vector<WorkloadRow>* out);
 
 // Any controller answers these for itself, without a primary.
 int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);

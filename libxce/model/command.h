@@ -199,6 +199,37 @@ struct PolicyControl {
 #define XCE_POLICY_CONTROL_FIELDS(F) \
   F(remove, Remove) F(policy, Policy) F(complete, Complete) F(reset_used, ResetUsed)
 
+// What administrators have defined; client.capnp documents this struct and the next two.
+struct Configuration {
+  std::vector<Queue> queues;
+  std::vector<Association> associations;
+  std::vector<Qos> qos;
+  std::vector<License> licenses;
+  std::vector<LimitControl> limits;
+  std::vector<Reservation> reservations;
+};
+#define XCE_CONFIGURATION_FIELDS(F) \
+  F(queues, Queues)                 \
+  F(associations, Associations)     \
+  F(qos, Qos)                       \
+  F(licenses, Licenses)             \
+  F(limits, Limits)                 \
+  F(reservations, Reservations)
+
+struct ConfigPage {
+  Configuration configuration;
+  uint64_t digest = 0;
+};
+#define XCE_CONFIG_PAGE_FIELDS(F) F(configuration, Configuration) F(digest, Digest)
+
+struct ConfigChange {  // changes everything or nothing
+  uint64_t base_digest = 0;
+  Configuration put, remove;
+  bool check_only = false;
+};
+#define XCE_CONFIG_CHANGE_FIELDS(F) \
+  F(base_digest, BaseDigest) F(put, Put) F(remove, Remove) F(check_only, CheckOnly)
+
 struct Dispatch {
   JobId job = 0;
   uint32_t attempt = 0;  // the job's attempt + 1, or the same again
@@ -282,7 +313,7 @@ struct HostLost {
 
 using Op = std::variant<std::monostate, Join, JobSpec, JobControl, QueueControl, HostControl,
                         Dispatches, PendReasons, Notify, UpdateResvals, Tick, HostLost,
-                        ReservationControl, LimitControl, PolicyControl>;
+                        ReservationControl, LimitControl, PolicyControl, ConfigChange>;
 
 struct Command {
   ClientId client;

@@ -53,6 +53,10 @@
   S(ReservationControl, XCE_RESERVATION_CONTROL_FIELDS) \
   S(LimitControl, XCE_LIMIT_CONTROL_FIELDS)             \
   S(PolicyControl, XCE_POLICY_CONTROL_FIELDS)           \
+  S(Configuration, XCE_CONFIGURATION_FIELDS)            \
+  S(ConfigPage, XCE_CONFIG_PAGE_FIELDS)                 \
+  S(ConfigChange, XCE_CONFIG_CHANGE_FIELDS)             \
+  S(WorkloadRow, XCE_WORKLOAD_ROW_FIELDS)               \
   S(Join, XCE_JOIN_FIELDS)                              \
   S(Dispatch, XCE_DISPATCH_FIELDS)                      \
   S(Eviction, XCE_EVICTION_FIELDS)                      \

@@ -134,6 +134,24 @@ struct ClusterConf {
   F(election_timeout_ms, ElectionTimeoutMs) \
   F(cluster_id, ClusterId)
 
+struct WorkloadRow {  // sums over the unfinished jobs that have the same first four fields
+  std::string queue, account;
+  bool waiting = false;
+  Why why = Why::kNone;
+  uint64_t jobs = 0, cpus = 0, gpus = 0, memory_mb = 0;
+  int64_t oldest_ms = 0;
+};
+#define XCE_WORKLOAD_ROW_FIELDS(F) \
+  F(queue, Queue)                  \
+  F(account, Account)              \
+  F(waiting, Waiting)              \
+  F(why, Why)                      \
+  F(jobs, Jobs)                    \
+  F(cpus, Cpus)                    \
+  F(gpus, Gpus)                    \
+  F(memory_mb, MemoryMb)           \
+  F(oldest_ms, OldestMs)
+
 struct BackupPart {
   uint64_t id = 0;
   Index index = 0;

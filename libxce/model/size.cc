@@ -177,6 +177,7 @@ size_t encoded_bytes(const Host& host) { return bytes_of(host); }
 size_t encoded_bytes(const Queue& queue) { return bytes_of(queue); }
 size_t encoded_bytes(const Reservation& from) { return bytes_of(from); }
 size_t encoded_bytes(const Policy& policy) { return bytes_of(policy); }
+size_t encoded_bytes(const Configuration& from) { return bytes_of(from); }
 size_t encoded_bytes(const User& user) { return bytes_of(user); }
 size_t encoded_bytes(const LimitUse& use) { return bytes_of(use); }
 size_t encoded_bytes(const Result& result) { return bytes_of(result); }

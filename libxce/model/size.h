@@ -21,6 +21,7 @@ size_t encoded_bytes(const Host& host);
 size_t encoded_bytes(const Queue& queue);
 size_t encoded_bytes(const Reservation& reservation);
 size_t encoded_bytes(const Policy& policy);
+size_t encoded_bytes(const Configuration& configuration);
 size_t encoded_bytes(const User& user);
 size_t encoded_bytes(const LimitUse& use);
 size_t encoded_bytes(const Event& event, bool full);

@@ -84,6 +84,9 @@ struct Op {
     limitList @38 :Text;                   # a read: of this user; "": of the asking one; "*": of all
     policyCtrl @39 :PolicyCtrl $since("0.3");   # a write
     policyList @40 :Void $since("0.3");         # a read
+    configChange @41 :ConfigChange $since("0.5");   # a write
+    configRead @42 :Void $since("0.5");             # a read, in pages
+    workload @43 :Void $since("0.5");               # a read, in pages
   }
 }
 
@@ -643,6 +646,42 @@ struct PolicyCtrl {
   resetUsed @3 :Bool $since("0.4");   # clears `used`, also in the sub-accounts and users of an account
 }
 
+# What administrators have defined. Counters, usage and modifyIndex are not part of it.
+struct Configuration {
+  queues @0 :List(Queue);
+  associations @1 :List(Association);
+  qos @2 :List(Qos);
+  licenses @3 :List(License);
+  limits @4 :List(LimitCtrl);         # the mask names what differs from the built-in or inherited limits
+  reservations @5 :List(Reservation);
+}
+struct ConfigPage {
+  configuration @0 :Configuration;
+  digest @1 :UInt64;                  # of the whole configuration, not only of this page; never 0
+}
+# Changes everything or nothing. A refusal has `affected` as its body: the position of the record at fault in `put`, counted
+# from 1 through its lists in their order, or 0.
+struct ConfigChange {
+  baseDigest @0 :UInt64;              # refused unless the configuration still has this digest; 0: any
+  put @1 :Configuration;              # records to create or replace
+  remove @2 :Configuration;           # records to remove; only their names count
+  checkOnly @3 :Bool;                 # gives the same result, but changes nothing
+}
+
+# Sums over the unfinished jobs that have the same first four fields. Steps do not count. Several pages may have a row
+# with the same four fields.
+struct WorkloadRow {
+  queue @0 :Text;
+  account @1 :Text;
+  waiting @2 :Bool;                   # pending or held; false: they hold allocations
+  why @3 :Why;                        # of waiting jobs
+  jobs @4 :UInt64;                    # each task of an array counts
+  cpus @5 :UInt64;                    # allocated, as are the next two
+  gpus @6 :UInt64;
+  memoryMb @7 :UInt64;
+  oldestMs @8 :Int64;                 # of waiting jobs: the earliest time at which one of them began to wait
+}
+
 struct RunTask { jobId @0 :UInt64; args @1 :List(Text); }   # as jobSubmit of a step on the job's first host
 
 struct Dispatch { jobId @0 :UInt64; attempt @1 :UInt32; allocs @2 :List(Alloc); }
@@ -730,6 +769,8 @@ struct Body {
     reservations @17 :List(Reservation);
     limits @18 :List(LimitUse);
     policies @19 :List(Policy) $since("0.3");
+    config @20 :ConfigPage $since("0.5");
+    workload @21 :List(WorkloadRow) $since("0.5");
   }
 }
 

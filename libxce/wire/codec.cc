@@ -47,6 +47,7 @@ struct OpWriter {
   }
   void operator()(const xce::LimitControl& control) { write_fields(control, to.initLimitCtrl()); }
   void operator()(const xce::PolicyControl& control) { write_fields(control, to.initPolicyCtrl()); }
+  void operator()(const xce::ConfigChange& change) { write_fields(change, to.initConfigChange()); }
 };
 
 xce::Dispatches read_dispatches(Dispatches::Reader from) {
@@ -214,6 +215,7 @@ xce::Op read_op(Op::Reader from) {
     case Op::RESERVATION_CTRL: return read<xce::ReservationControl>(from.getReservationCtrl());
     case Op::LIMIT_CTRL: return read<xce::LimitControl>(from.getLimitCtrl());
     case Op::POLICY_CTRL: return read<xce::PolicyControl>(from.getPolicyCtrl());
+    case Op::CONFIG_CHANGE: return read<xce::ConfigChange>(from.getConfigChange());
     default: return std::monostate{};
   }
 }
