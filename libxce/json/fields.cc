@@ -263,6 +263,7 @@ constexpr Rule kRules[] = {
     {"Enforcement.tmp", "whether a job's /tmp is private or shared"},
     {"HostAttrs.boot_id", "", kHidden},
     {"HostAttrs.worker_id", "", kHidden},  // proves whose name it is
+    {"HostAttrs.data_dir_id", "", kHidden},
 
     {"Queue.open", "whether the queue accepts submissions"},
     {"Queue.active", "whether the queue starts jobs"},

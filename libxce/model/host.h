@@ -32,6 +32,7 @@ struct HostAttrs {
   uint32_t sockets = 0, cores = 0, threads = 0;  // of the machine, a socket, a core; 0: not known
   Rare<Enforcement> enforces;                    // empty: not reported
   uint32_t tmp_mb = 0;                           // size of /tmp; 0: unknown
+  uint64_t data_dir_id = 0;  // changes when the worker's data directory is lost; 0: unknown
 };
 #define XCE_HOST_ATTRS_FIELDS(F) \
   F(name, Name)                  \
@@ -48,7 +49,8 @@ struct HostAttrs {
   F(sockets, Sockets)            \
   F(cores, Cores)                \
   F(threads, Threads)            \
-  F(tmp_mb, TmpMb)
+  F(tmp_mb, TmpMb)               \
+  F(data_dir_id, DataDirId)
 
 struct HostLoss {  // an outage of a host, and the first attempt that it ended
   int64_t time_ms = 0;

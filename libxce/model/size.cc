@@ -24,6 +24,7 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>   ? 3
                              : std::is_same_v<T, Alloc>      ? 5
                              : std::is_same_v<T, Step>       ? 9
                              : std::is_same_v<T, Host>       ? 13
+                             : std::is_same_v<T, HostAttrs>  ? 15  // as in 0.4
                              : std::is_same_v<T, JobOptions> ? 27
                              : std::is_same_v<T, Job>        ? 28
                              : std::is_same_v<T, JobSpec>    ? 29

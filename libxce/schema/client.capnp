@@ -171,6 +171,7 @@ struct HostAttrs {
   threads @12 :UInt32 $since("0.3");       # of a core
   enforces @13 :Enforcement $since("0.4");
   tmpMb @14 :UInt32 $since("0.4");  # size of /tmp in MiB; 0: unknown
+  dataDirId @15 :UInt64 $since("0.5");  # changes when the worker's data directory is lost; 0: unknown
 }
 
 struct Enforcement {         # how a host enforces each limit on its jobs; "": not reported
