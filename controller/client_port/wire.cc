@@ -135,9 +135,7 @@ struct BodyWriter {
     wire::write_list(from, to.initPolicies(from.size()));
   }
   void operator()(const ConfigPage& from) { wire::write_fields(from, to.initConfig()); }
-  void operator()(const std::vector<WorkloadRow>& from) {
-    wire::write_list(from, to.initWorkload(from.size()));
-  }
+  void operator()(const WorkloadPage& from) { wire::write_fields(from, to.initWorkload()); }
   void operator()(const std::vector<int32_t>& from) {
     wire::write_list(from, to.initDispatched(from.size()));
   }

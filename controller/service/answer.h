@@ -41,7 +41,7 @@ using Body =
                  std::vector<User>, std::vector<Gres>, ClusterConf, ClusterStatus, OutputChunk,
                  Joined, Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
                  std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>, ConfigPage,
-                 std::vector<WorkloadRow>>;
+                 WorkloadPage>;
 
 struct Answer {
   ConnId conn = 0;

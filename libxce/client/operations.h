@@ -47,7 +47,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out);
 // counted from 1, or 0.
 int change_configuration(xcecli_ctx_t ctx, const ConfigChange& change, uint32_t* refused_item);
 // Sums over all unfinished jobs, read in pages. For administrators.
-int workload(xcecli_ctx_t ctx, std::vector<WorkloadRow>* out);
+int workload(xcecli_ctx_t ctx, WorkloadPage* out);
 
 // Any controller answers these for itself, without a primary.
 int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);

@@ -57,6 +57,8 @@
   S(ConfigPage, XCE_CONFIG_PAGE_FIELDS)                 \
   S(ConfigChange, XCE_CONFIG_CHANGE_FIELDS)             \
   S(WorkloadRow, XCE_WORKLOAD_ROW_FIELDS)               \
+  S(StartWaits, XCE_START_WAITS_FIELDS)                 \
+  S(WorkloadPage, XCE_WORKLOAD_PAGE_FIELDS)             \
   S(Join, XCE_JOIN_FIELDS)                              \
   S(Dispatch, XCE_DISPATCH_FIELDS)                      \
   S(Eviction, XCE_EVICTION_FIELDS)                      \

@@ -152,6 +152,23 @@ struct WorkloadRow {  // sums over the unfinished jobs that have the same first 
   F(memory_mb, MemoryMb)           \
   F(oldest_ms, OldestMs)
 
+struct StartWaits {  // a histogram of how long jobs waited until they were dispatched
+  std::string queue, account;
+  std::vector<uint64_t> counts;
+  uint64_t sum_ms = 0;
+};
+#define XCE_START_WAITS_FIELDS(F) \
+  F(queue, Queue) F(account, Account) F(counts, Counts) F(sum_ms, SumMs)
+
+struct WorkloadPage {
+  std::vector<WorkloadRow> rows;
+  std::vector<StartWaits> start_waits;
+  std::vector<uint32_t> wait_bounds_s;
+  uint64_t epoch = 0;
+};
+#define XCE_WORKLOAD_PAGE_FIELDS(F) \
+  F(rows, Rows) F(start_waits, StartWaits) F(wait_bounds_s, WaitBoundsS) F(epoch, Epoch)
+
 struct BackupPart {
   uint64_t id = 0;
   Index index = 0;

@@ -682,6 +682,19 @@ struct WorkloadRow {
   memoryMb @7 :UInt64;
   oldestMs @8 :Int64;                 # of waiting jobs: the earliest time at which one of them began to wait
 }
+# How long jobs waited until they were dispatched: a histogram that only grows while WorkloadPage.epoch stays the same.
+struct StartWaits {
+  queue @0 :Text;
+  account @1 :Text;
+  counts @2 :List(UInt64);            # one per WorkloadPage.waitBoundsS, then one for longer waits; not cumulative
+  sumMs @3 :UInt64;
+}
+struct WorkloadPage {
+  rows @0 :List(WorkloadRow);
+  startWaits @1 :List(StartWaits);    # on the first page only, as are the next two
+  waitBoundsS @2 :List(UInt32);
+  epoch @3 :UInt64;                   # changes with the primary, because startWaits is not replicated
+}
 
 struct RunTask { jobId @0 :UInt64; args @1 :List(Text); }   # as jobSubmit of a step on the job's first host
 
@@ -771,7 +784,7 @@ struct Body {
     limits @18 :List(LimitUse);
     policies @19 :List(Policy) $since("0.3");
     config @20 :ConfigPage $since("0.5");
-    workload @21 :List(WorkloadRow) $since("0.5");
+    workload @21 :WorkloadPage $since("0.5");
   }
 }
 
