@@ -472,7 +472,8 @@ Verdict control_one(const Request& request, const Tasks& of) {
     case JobAction::kCheckpoint:
     case JobAction::kProgress:
     case JobAction::kConfirmHosts:
-    case JobAction::kHung: break;
+    case JobAction::kHung:
+    case JobAction::kTaskFailed: break;
   }
   return {false, E_XCE_INVALID, "unrecognized job action"};
 }

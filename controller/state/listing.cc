@@ -105,6 +105,8 @@ int criteria(const JobFilter& filter) {
   return (filter.states != 0) + filter.to_notify + !filter.user.empty() + !filter.queue.empty() +
          !filter.host.empty() + (filter.array_id != 0) + !filter.steps_of.empty() +
          2 * (!filter.name.empty() || filter.since_ms || filter.until_ms ||
+              !filter.name_contains.empty() || filter.submitted_since_ms ||
+              filter.submitted_until_ms ||
               !filter.account.empty() || filter.steps != Steps::kAll);  // these have no index
 }
 

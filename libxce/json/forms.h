@@ -118,6 +118,11 @@ constexpr bool is_merged =
     std::is_same_v<T, Recovery> || std::is_same_v<T, AttemptLog> ||
     std::is_same_v<T, std::shared_ptr<const Step>>;
 
+// These are null when they are empty.
+template <typename T>
+constexpr bool may_be_absent = std::is_same_v<T, TaskFailure> || std::is_same_v<T, OutputStart> ||
+                               std::is_same_v<T, AvoidedHosts>;
+
 inline void append(Json* to, const std::string& name, Json value) {
   to->get_ref<Json::object_t&>().push_back({name, std::move(value)});  // looks for no twin
 }
@@ -301,7 +306,10 @@ struct JsonForm<std::vector<Gres>> {
 
 template <typename T>
 struct JsonForm<T, std::enable_if_t<is_listed<T>::value>> {
-  static Json write(const JsonField&, const T& value) {
+  static Json write(const JsonField& field, const T& value) {
+    if constexpr (may_be_absent<T>) {
+      if (field.is(kNone) && value.empty()) return nullptr;
+    }
     Json out = Json::object();
     write_fields(value, &out);
     return out;
@@ -311,10 +319,12 @@ struct JsonForm<T, std::enable_if_t<is_listed<T>::value>> {
     in.read_fields(to);
     in.finish();
   }
-  static Json schema(const JsonField&) {
+  static Json schema(const JsonField& field) {
     Json properties = Json::object();
     describe_fields<T>(&properties);
-    return object_schema(std::move(properties));
+    Json out = object_schema(std::move(properties));
+    if (may_be_absent<T> && field.is(kNone)) out["nullable"] = true;
+    return out;
   }
 };
 

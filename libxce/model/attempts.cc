@@ -51,6 +51,8 @@ Attempt current_attempt(const Job& job) {
   attempt.exit_signal = job.exit_signal;
   attempt.steps = job.steps;
   attempt.usage = job.usage;
+  attempt.first_failure = log.first_failure;
+  attempt.output_start = log.output_start;
   if (log.checkpoint_attempt == job.attempt) attempt.checkpoint_ms = log.checkpoint_ms;
   return attempt;
 }

@@ -39,25 +39,30 @@ struct JobFilter {
   std::vector<JobId> steps_of;  // the steps of these jobs alone
   std::string account;
   bool to_notify = false;  // ended jobs whose mail or webhook is still to be sent
+  std::string name_contains;  // in any case
+  int64_t submitted_since_ms = 0, submitted_until_ms = 0;  // within [since, until); 0: no bound
 };
-#define XCE_JOB_FILTER_FIELDS(F) \
-  F(ids, Ids)                    \
-  F(states, States)              \
-  F(user, User)                  \
-  F(queue, Queue)                \
-  F(host, Host)                  \
-  F(name, Name)                  \
-  F(array_id, ArrayId)           \
-  F(after_id, AfterId)           \
-  F(limit, Limit)                \
-  F(descending, Descending)      \
-  F(full, Full)                  \
-  F(since_ms, SinceMs)           \
-  F(until_ms, UntilMs)           \
-  F(steps, Steps)                \
-  F(steps_of, StepsOf)           \
-  F(account, Account)            \
-  F(to_notify, ToNotify)
+#define XCE_JOB_FILTER_FIELDS(F)          \
+  F(ids, Ids)                             \
+  F(states, States)                       \
+  F(user, User)                           \
+  F(queue, Queue)                         \
+  F(host, Host)                           \
+  F(name, Name)                           \
+  F(array_id, ArrayId)                    \
+  F(after_id, AfterId)                    \
+  F(limit, Limit)                         \
+  F(descending, Descending)               \
+  F(full, Full)                           \
+  F(since_ms, SinceMs)                    \
+  F(until_ms, UntilMs)                    \
+  F(steps, Steps)                         \
+  F(steps_of, StepsOf)                    \
+  F(account, Account)                     \
+  F(to_notify, ToNotify)                  \
+  F(name_contains, NameContains)          \
+  F(submitted_since_ms, SubmittedSinceMs) \
+  F(submitted_until_ms, SubmittedUntilMs)
 
 // Whether the job is one of those that the filter's criteria describe; ids, pages and order aside.
 bool matches(const Job& job, const JobFilter& filter);
@@ -132,8 +137,9 @@ struct JobControl {
   JobSpec modify;
   uint32_t modify_mask = 0;  // of JobChange
   SignalTo signal_to = SignalTo::kAll;
-  uint32_t attempt = 0;  // of kCheckpoint, kProgress, kConfirmHosts and kHung
+  uint32_t attempt = 0;  // of kCheckpoint, kProgress, kConfirmHosts, kHung and kTaskFailed
   std::string checkpoint;
+  Rare<TaskFailure> failure;  // of kTaskFailed
 };
 // But `modify`, which is there when the mask is not 0.
 #define XCE_JOB_CONTROL_FIELDS(F) \
@@ -144,7 +150,8 @@ struct JobControl {
   F(modify_mask, ModifyMask)      \
   F(signal_to, SignalTo)          \
   F(attempt, Attempt)             \
-  F(checkpoint, Checkpoint)
+  F(checkpoint, Checkpoint)       \
+  F(failure, Failure)
 
 struct QueueControl {
   QueueAction action = QueueAction::kCreate;
@@ -280,6 +287,7 @@ struct Report {  // of a worker: see client.capnp
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
   Why why = Why::kNone;
+  Rare<OutputStart> output_start;  // of kStart
 };
 #define XCE_REPORT_FIELDS(F) \
   F(outbox_seq, OutboxSeq)   \
@@ -294,7 +302,8 @@ struct Report {  // of a worker: see client.capnp
   F(time_ms, TimeMs)         \
   F(stdout_file, StdoutFile) \
   F(stderr_file, StderrFile) \
-  F(why, Why)
+  F(why, Why)                \
+  F(output_start, OutputStart)
 
 struct Notify {
   std::string host;

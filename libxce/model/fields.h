@@ -26,6 +26,9 @@
   S(JobSpec, XCE_JOB_SPEC_FIELDS)                       \
   S(Alloc, XCE_ALLOC_FIELDS)                            \
   S(Usage, XCE_USAGE_FIELDS)                            \
+  S(TaskFailure, XCE_TASK_FAILURE_FIELDS)               \
+  S(OutputStart, XCE_OUTPUT_START_FIELDS)               \
+  S(AvoidedHosts, XCE_AVOIDED_HOSTS_FIELDS)             \
   S(Attempt, XCE_ATTEMPT_FIELDS)                        \
   S(AttemptLog, XCE_ATTEMPT_LOG_FIELDS)                 \
   S(Job, XCE_JOB_FIELDS)                                \

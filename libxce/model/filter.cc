@@ -1,14 +1,28 @@
 #include <algorithm>
+#include <string_view>
 
 #include "libxce/model/command.h"
 
 namespace xce {
+namespace {
+
+// Ignores the case of ASCII letters.
+bool contains(std::string_view text, std::string_view part) {
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+  return std::search(text.begin(), text.end(), part.begin(), part.end(),
+                     [&lower](char a, char b) { return lower(a) == lower(b); }) != text.end();
+}
+
+}  // namespace
 
 bool matches(const Job& job, const JobFilter& filter) {
   if (filter.states && !(filter.states & (1u << static_cast<unsigned>(job.state)))) return false;
   if (!filter.user.empty() && job.spec.user != filter.user) return false;
   if (!filter.queue.empty() && job.spec.queue != filter.queue) return false;
   if (!filter.name.empty() && job.spec.name != filter.name) return false;
+  if (!filter.name_contains.empty() && !contains(job.spec.name, filter.name_contains)) return false;
+  if (filter.submitted_since_ms && job.submit_ms < filter.submitted_since_ms) return false;
+  if (filter.submitted_until_ms && job.submit_ms >= filter.submitted_until_ms) return false;
   if (filter.array_id && job.array_id != filter.array_id) return false;
   if (filter.since_ms && (job.end_ms == 0 || job.end_ms < filter.since_ms)) return false;
   if (filter.until_ms && (job.end_ms == 0 || job.end_ms >= filter.until_ms)) return false;

@@ -101,6 +101,8 @@ struct JobOptions {
   std::string container_image, container_name, container_workdir;
   std::vector<std::string> container_mounts, container_env;
   bool container_mount_home = false, container_readonly = false, container_remap_root = false;
+  std::vector<std::string> sheet_columns;
+  bool rank_variables = false;
 
   bool empty() const;  // nothing is asked for
   bool notifies() const { return !mail.empty() || !webhook.empty(); }
@@ -156,7 +158,9 @@ struct JobOptions {
   F(container_env, ContainerEnv)              \
   F(container_mount_home, ContainerMountHome) \
   F(container_readonly, ContainerReadonly)    \
-  F(container_remap_root, ContainerRemapRoot)
+  F(container_remap_root, ContainerRemapRoot) \
+  F(sheet_columns, SheetColumns)              \
+  F(rank_variables, RankVariables)
 
 inline bool JobOptions::empty() const {
 #define XCE_IS_DEFAULT(member, Name) &&member == decltype(member)()
@@ -266,6 +270,35 @@ struct Usage {
 };
 #define XCE_USAGE_FIELDS(F) F(cpu_ms, CpuMs) F(peak_memory_kb, PeakMemoryKb) F(wall_ms, WallMs)
 
+// The parallel task that failed first in an attempt.
+struct TaskFailure {
+  std::string host;
+  uint32_t rank = 0;
+  uint32_t step = 0;  // its number within the job
+  int32_t exit_code = 0;
+  uint32_t exit_signal = 0;
+  bool empty() const { return host.empty() && (rank | step | exit_signal) == 0 && exit_code == 0; }
+};
+#define XCE_TASK_FAILURE_FIELDS(F) \
+  F(host, Host) F(rank, Rank) F(step, Step) F(exit_code, ExitCode) F(exit_signal, ExitSignal)
+
+// The sizes of the output files when an attempt started to append to them.
+struct OutputStart {
+  bool known = false;
+  uint64_t stdout_bytes = 0, stderr_bytes = 0;
+  bool empty() const { return !known && stdout_bytes == 0 && stderr_bytes == 0; }
+};
+#define XCE_OUTPUT_START_FIELDS(F) \
+  F(known, Known) F(stdout_bytes, StdoutBytes) F(stderr_bytes, StderrBytes)
+
+// Hosts on which earlier attempts failed. A retry does not start on them before `until_ms`.
+struct AvoidedHosts {
+  std::string hosts;  // "n[1-3,7]"
+  int64_t until_ms = 0;
+  bool empty() const { return hosts.empty() && until_ms == 0; }
+};
+#define XCE_AVOIDED_HOSTS_FIELDS(F) F(hosts, Hosts) F(until_ms, UntilMs)
+
 // One run of a job. client.capnp documents the fields; attempts.h lists the attempts of a job.
 struct Attempt {
   uint32_t number = 0;
@@ -281,26 +314,30 @@ struct Attempt {
   uint32_t exit_signal = 0, steps = 0;
   Usage usage;
   int64_t checkpoint_ms = 0;
+  Rare<TaskFailure> first_failure;
+  Rare<OutputStart> output_start;
 };
-#define XCE_ATTEMPT_FIELDS(F) \
-  F(number, Number)           \
-  F(hosts, Hosts)             \
-  F(host_count, HostCount)    \
-  F(cpus, Cpus)               \
-  F(gpus, Gpus)               \
-  F(memory_mb, MemoryMb)      \
-  F(start_ms, StartMs)        \
-  F(end_ms, EndMs)            \
-  F(state, State)             \
-  F(why, Why)                 \
-  F(stop, Stop)               \
-  F(reason, Reason)           \
-  F(lost_host, LostHost)      \
-  F(exit_code, ExitCode)      \
-  F(exit_signal, ExitSignal)  \
-  F(steps, Steps)             \
-  F(usage, Usage)             \
-  F(checkpoint_ms, CheckpointMs)
+#define XCE_ATTEMPT_FIELDS(F)    \
+  F(number, Number)              \
+  F(hosts, Hosts)                \
+  F(host_count, HostCount)       \
+  F(cpus, Cpus)                  \
+  F(gpus, Gpus)                  \
+  F(memory_mb, MemoryMb)         \
+  F(start_ms, StartMs)           \
+  F(end_ms, EndMs)               \
+  F(state, State)                \
+  F(why, Why)                    \
+  F(stop, Stop)                  \
+  F(reason, Reason)              \
+  F(lost_host, LostHost)         \
+  F(exit_code, ExitCode)         \
+  F(exit_signal, ExitSignal)     \
+  F(steps, Steps)                \
+  F(usage, Usage)                \
+  F(checkpoint_ms, CheckpointMs) \
+  F(first_failure, FirstFailure) \
+  F(output_start, OutputStart)
 
 // A job's earlier attempts, and the details of its current one. client.capnp documents the fields.
 struct AttemptLog {
@@ -325,6 +362,9 @@ struct AttemptLog {
   bool unconfirmed = false;
   bool usage_has_steps = false;
   Usage script_usage;
+  Rare<TaskFailure> first_failure;
+  Rare<OutputStart> output_start;
+  Rare<AvoidedHosts> avoided;  // of a job that waits for a retry
 
   bool empty() const;
 };
@@ -349,7 +389,10 @@ struct AttemptLog {
   F(outcome_ms, OutcomeMs)                 \
   F(unconfirmed, Unconfirmed)              \
   F(usage_has_steps, UsageHasSteps)        \
-  F(script_usage, ScriptUsage)
+  F(script_usage, ScriptUsage)             \
+  F(first_failure, FirstFailure)           \
+  F(output_start, OutputStart)             \
+  F(avoided, Avoided)
 
 inline bool AttemptLog::empty() const {
   const auto is_default = [](const auto& value) -> bool {

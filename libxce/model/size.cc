@@ -30,6 +30,10 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>   ? 3
                              : std::is_same_v<T, JobSpec>    ? 29
                                                              : SIZE_MAX;
 
+// The same for release 0.4, where a struct has gained plain fields since.
+template <typename T>
+constexpr size_t kFields04 = std::is_same_v<T, JobOptions> ? 51 : SIZE_MAX;
+
 template <typename T>
 bool has_value(const T& value) {
   if constexpr (is_listed<T>::value) {
@@ -82,6 +86,15 @@ class Size {
   void add(const Rare<Recovery>& recovery) {
     if (!recovery.empty()) add(recovery.get());
   }
+  void add(const Rare<TaskFailure>& failure) {
+    if (!failure.empty()) add(failure.get());
+  }
+  void add(const Rare<OutputStart>& start) {
+    if (!start.empty()) add(start.get());
+  }
+  void add(const Rare<AvoidedHosts>& avoided) {
+    if (!avoided.empty()) add(avoided.get());
+  }
   void add(const Rare<AttemptLog>& attempts) {
     if (!attempts.empty()) add(attempts.get());
   }
@@ -103,15 +116,21 @@ class Size {
   // knows each field's place: this runs for every job that ends.
   template <typename T>
   [[gnu::flatten]] static size_t of(const T& value) {
-    Size size, newer;
+    Size size, newer, newest;
     size_t place = 0;
-    bool uses_newer = false;
+    bool uses_newer = false, uses_newest = false;
     each_field(value, [&](const char*, const auto& field) {
       if (place++ < kFields03<T>) return size.add(field);
+      if (place > kFields04<T>) {
+        newest.add(field);
+        uses_newest = uses_newest || has_value(field);
+        return;
+      }
       newer.add(field);
       uses_newer = uses_newer || has_value(field);
     });
-    return size.bytes() + (uses_newer ? newer.bytes() : 0);
+    return size.bytes() + (uses_newer || uses_newest ? newer.bytes() : 0) +
+           (uses_newest ? newest.bytes() : 0);
   }
 
  private:

@@ -61,6 +61,7 @@ enum class JobAction : uint8_t {
   kProgress,
   kConfirmHosts,
   kHung,
+  kTaskFailed,
 };
 enum class QueueAction : uint8_t { kCreate, kUpdate, kRemove, kOpen, kClose, kStart, kStop };
 enum class HostAction : uint8_t {

@@ -118,6 +118,9 @@ struct JobFilter {
   stepsOf @14 :List(UInt64) $since("0.3");   # the steps of these jobs alone
   account @15 :Text $since("0.3");
   toNotify @16 :Bool $since("0.3");          # ended jobs whose mail or webhook is still to be sent
+  nameContains @17 :Text $since("0.5");      # part of the name, in any case
+  submittedSinceMs @18 :Int64 $since("0.5"); # submitted at this time or later; 0: any time
+  submittedUntilMs @19 :Int64 $since("0.5"); # submitted before this time; 0: any time
 }
 
 enum Steps { all @0; none @1; only @2; }   # jobs and steps, jobs alone, steps alone
@@ -231,6 +234,23 @@ struct Recovery {
   progressTimeoutS @7 :UInt32;    # restart after this time without a checkpoint or progress report; 0: never
 }
 
+# The parallel task that failed first in an attempt.
+struct TaskFailure {
+  host @0 :Text;
+  rank @1 :UInt32;
+  step @2 :UInt32;            # number of its step within the job
+  exitCode @3 :Int32;         # 128 + signal if a signal killed it
+  exitSignal @4 :UInt32;
+}
+# The sizes of the output files when an attempt started. Absent: the attempt truncated them, or its worker is older than 0.5.
+struct OutputStart {
+  known @0 :Bool;
+  stdoutBytes @1 :UInt64;
+  stderrBytes @2 :UInt64;
+}
+# Hosts on which earlier attempts failed. A retry does not start on them before untilMs.
+struct AvoidedHosts { hosts @0 :Text; untilMs @1 :Int64; }
+
 # One run of a job.
 struct Attempt {
   number @0 :UInt32;
@@ -251,6 +271,8 @@ struct Attempt {
   steps @15 :UInt32;
   usage @16 :Usage;           # of the script and all steps
   checkpointMs @17 :Int64;    # its last checkpoint; 0: none
+  firstFailure @18 :TaskFailure $since("0.5");
+  outputStart @19 :OutputStart $since("0.5");
 }
 enum StopCause { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
 
@@ -278,6 +300,9 @@ struct AttemptLog {
   unconfirmed @18 :Bool;      # the script failed, and not all hosts have sent a heartbeat since
   usageHasSteps @19 :Bool;    # Job.usage includes steps; before 0.4 it had only the script's
   scriptUsage @20 :Usage;     # of the script alone, once it has ended; only with usageHasSteps
+  firstFailure @21 :TaskFailure $since("0.5");
+  outputStart @22 :OutputStart $since("0.5");
+  avoided @23 :AvoidedHosts $since("0.5");   # of a job that waits for a retry
 }
 
 # What few jobs ask for.
@@ -333,6 +358,8 @@ struct JobOptions {
   containerMountHome @48 :Bool $since("0.4");  # mount the user's home directory
   containerReadonly @49 :Bool $since("0.4");  # the container's file system is read-only
   containerRemapRoot @50 :Bool $since("0.4");  # the user appears as root inside the container
+  sheetColumns @51 :List(Text) $since("0.5");  # variables of a sample sheet, whose rows are in env: see libxce/sheet/sheet_rows.h
+  rankVariables @52 :Bool $since("0.5");  # also set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT
 }
 enum Launch {
   program @0;                 # script or args, once, on the first host
@@ -514,6 +541,7 @@ enum JobAction {
   progress @10 $since("0.4");               # the attempt is not hung
   confirmHosts @11 $since("0.4");           # from the primary: all hosts were alive after the script failed
   hung @12 $since("0.4");                   # from the primary: the progress timeout has passed
+  taskFailed @13 $since("0.5");             # store JobCtrl.failure, unless the attempt has one already
 }
 struct JobCtrl {
   ids @0 :List(UInt64);
@@ -525,6 +553,7 @@ struct JobCtrl {
   signalTo @6 :SignalTo $since("0.3");
   attempt @7 :UInt32 $since("0.4");             # of checkpoint, progress, confirmHosts and hung
   checkpoint @8 :Text $since("0.4");            # of checkpoint: the path
+  failure @9 :TaskFailure $since("0.5");        # of taskFailed, which also needs attempt
 }
 
 enum QueueAction { create @0; update @1; remove @2; open @3; close @4; start @5; stop @6; }
@@ -736,6 +765,7 @@ struct Report {
   stdoutFile @10 :Text;
   stderrFile @11 :Text;
   why @12 :Why $since("0.3");
+  outputStart @13 :OutputStart $since("0.5");   # of start
 }
 
 struct BackupRead { id @0 :UInt64; offset @1 :UInt64; }
