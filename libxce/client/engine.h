@@ -13,6 +13,8 @@
 //   pushes are expected.
 // - A primary that is cut off from its standbys still answers pings. So the other controllers are
 //   also asked, less and less often, when a write has waited for 250 ms and no call was answered.
+// - A call fails at its deadline, never earlier because of a long back-off. A worker's back-off is
+//   capped (worker_search.h).
 // - The workers of a large cluster must not all do that at the same moment. The primary tells them a
 //   spread: each waits a random part of it before it dials again, and is more patient with silence.
 // - Those workers also keep a spare connection to each standby (spares.h). A new primary announces
@@ -218,6 +220,13 @@ class Engine {
     std::map<ConnectionId, Target> running;
     int64_t next_launch_ms = 0, give_up_ms = 0;
     bool told = false;  // that nobody has answered yet: to a call whose time was up
+    // A lease holder dials all of these again at redial_ms. Empty for other races.
+    std::vector<Target> redial;
+    int64_t redial_ms = 0;
+  };
+  struct Full {  // a controller that had no room for another connection
+    Target target;
+    std::string message;
   };
   struct Successor {  // a spare that says that it is the primary
     ConnectionId connection = 0;
@@ -236,6 +245,8 @@ class Engine {
   void time_is_up(CallId id);
   void no_primary(CallId id);
   void give_up_hopeless(int delay_ms);
+  void leave_time_for_last_attempt();
+  void end_unserved(CallId id);
   void end(CallId id, int status, const ReplyHeader* reply = nullptr);
   void describe_failure(const Call& call, int status, const ReplyHeader* reply, CallResult* result);
   Decision decide_on(const Outcome& outcome, CallState* call, int max_retries);
@@ -256,6 +267,8 @@ class Engine {
   void probe();
   void start_race(Purpose purpose, std::vector<Target> targets, int64_t give_up_ms);
   void launch(Purpose purpose);
+  void redial();
+  void note_room(const Target& target, const ReplyHeader& hello);
   std::optional<Purpose> race_of(ConnectionId id) const;
   void race_answered(Purpose purpose, ConnectionId id, const ReplyHeader& reply);
   void racer_failed(Purpose purpose, ConnectionId id, int error);
@@ -300,6 +313,7 @@ class Engine {
   std::optional<Successor> successor_;
   ConnectionId last_connection_ = 0;
   FailoverState failover_;
+  std::optional<Full> full_;  // until there is another explanation why no primary serves
   uint64_t passes_ = 0;    // of the whole list without a primary, ever
   uint32_t rejected_ = 0;  // candidates with which certificates were not accepted: bit i
   std::string rejection_ =

@@ -25,6 +25,7 @@ struct FailoverConfig {
   int initial_delay_ms = 10;
   int max_delay_ms = 5000;
   double multiplier = 2.0;
+  bool holds_lease = false;  // the engine limits its pauses as worker_search.h says
 };
 
 // A node: of the list, or one that a redirect named and that the list does not hold.

@@ -70,6 +70,7 @@ class ReflectorState {
   uint64_t joining_ = 0;  // generation at the begin of the join under way; 0: lost since
   int failures_ = 0;
   bool refused_ = false;
+  bool no_primary_ = false;  // the last failure was a hello that found no primary
 };
 
 }  // namespace xce::client

@@ -18,6 +18,7 @@ PURE = [
     "libxce/client/engine*",
     "libxce/client/errors*",
     "libxce/client/failover*",
+    "libxce/client/worker_search*",
     "libxce/stream/l*",
     "libxce/stream/messages*",
     "controller/state/**/*",
