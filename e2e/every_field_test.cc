@@ -217,7 +217,8 @@ TEST(EveryFieldOfAJob, TellsOneSubmissionFromAnother) {
 
 TEST(EveryFieldOfAJob, IsInItsJson) {
   const Json plain = json_of(plain_job(), true);
-  expect_of_each("JSON", {"spec.array", "spec.bodyHash"},  // became tasks; says nothing to people
+  // The array became tasks. The other two mean nothing to users.
+  expect_of_each("JSON", {"spec.array", "spec.bodyHash", "version"},
                  [&](const Job& job) { return json_of(job, true) != plain; });
 }
 

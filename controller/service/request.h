@@ -120,6 +120,13 @@ struct Request {
   bool groups_known = false;        // the user database has said so
   std::shared_ptr<push::Flow> flow;
   std::optional<FilterVerdict> filter = std::nullopt;  // set once the request has passed the filter
+  // Of a write from inside a job: see Request in client.capnp.
+  JobId origin_job = 0;
+  uint32_t origin_attempt = 0;
+  uint64_t origin_cluster_id = 0;
+  // For the submit filter: the jobs that the request would run again or change, as they are now.
+  std::vector<Job> filter_jobs = {};
+  uint64_t largest_memory_mb = 0;  // of any host
 };
 
 struct Closed {  // the connection is gone; nothing can be sent to it any more

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,8 @@ ProgramEnd run_site_command(std::vector<std::string> args, const std::string& in
                             const std::atomic<bool>* stop = nullptr);
 // The same for a program that runs often. It starts without a copy of this process's memory, which
 // would stall the other threads. `output` has only its standard output; it shares this process's
-// standard error.
+// standard error. Of more than kMaxFilterOutputBytes, the first kMaxFilterOutputBytes + 1 are kept.
+inline constexpr size_t kMaxFilterOutputBytes = size_t{4} << 20;
 ProgramEnd run_site_filter(const std::string& path, const std::string& input,
                            std::vector<std::string> env, std::chrono::milliseconds limit,
                            const std::atomic<bool>* stop);

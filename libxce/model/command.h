@@ -241,8 +241,15 @@ struct Dispatch {
   JobId job = 0;
   uint32_t attempt = 0;  // the job's attempt + 1, or the same again
   std::vector<Alloc> allocs;
+  uint32_t job_version = 0;  // Job::version as the scheduler judged it, plus 1; 0: not checked
+  Index rules_index = 0;     // the highest modify_index of the queues and policies that it knew
 };
-#define XCE_DISPATCH_FIELDS(F) F(job, JobId) F(attempt, Attempt) F(allocs, Allocs)
+#define XCE_DISPATCH_FIELDS(F) \
+  F(job, JobId)                \
+  F(attempt, Attempt)          \
+  F(allocs, Allocs)            \
+  F(job_version, JobVersion)   \
+  F(rules_index, RulesIndex)
 
 struct Eviction {
   JobId job = 0;
@@ -264,9 +271,15 @@ struct PendReason {
   bool hopeless = false;  // the job is ended for this reason
   Why why = Why::kNone;
   uint32_t tasks = 0;  // of its record, from `job` on; 0: all
+  uint32_t job_version = 0;  // with `hopeless`: as in Dispatch
 };
 #define XCE_PEND_REASON_FIELDS(F) \
-  F(job, JobId) F(reason, Reason) F(hopeless, Hopeless) F(why, Why) F(tasks, Tasks)
+  F(job, JobId)                   \
+  F(reason, Reason)               \
+  F(hopeless, Hopeless)           \
+  F(why, Why)                     \
+  F(tasks, Tasks)                 \
+  F(job_version, JobVersion)
 
 struct PendReasons {
   uint64_t epoch = 0;
@@ -335,6 +348,8 @@ struct Command {
   Op op;
   std::string filter_message = {};  // from the site's submit filter
   bool filter_rejected = false;
+  JobId origin_job = 0;  // the job from inside which it was sent; 0: none
+  uint32_t origin_attempt = 0;
 };
 #define XCE_COMMAND_FIELDS(F)            \
   F(op_seq, OpSeq)                       \
@@ -343,7 +358,9 @@ struct Command {
   F(op_hash, OpHash)                     \
   F(resent, Resent)                      \
   F(filter_message, FilterMessage)       \
-  F(filter_rejected, FilterRejected)
+  F(filter_rejected, FilterRejected)     \
+  F(origin_job, OriginJob)               \
+  F(origin_attempt, OriginAttempt)
 
 struct Entry {
   uint16_t version = 0;  // see log.capnp

@@ -59,6 +59,16 @@ struct HostLoss {  // an outage of a host, and the first attempt that it ended
 };
 #define XCE_HOST_LOSS_FIELDS(F) F(time_ms, TimeMs) F(job, JobId) F(attempt, Attempt)
 
+// A script or step that was ended without proof that its processes have stopped.
+struct UnfencedRun {
+  JobId job = 0;
+  uint32_t attempt = 0;
+  JobId step = 0;          // 0: the job's script
+  uint64_t name_hash = 0;  // of the job's user and name
+};
+#define XCE_UNFENCED_RUN_FIELDS(F) \
+  F(job, JobId) F(attempt, Attempt) F(step, StepId) F(name_hash, NameHash)
+
 struct Host {
   HostAttrs attrs;
   HostState state = HostState::kUp;
@@ -77,6 +87,7 @@ struct Host {
   uint32_t drain_after = 0;     // number of losses in 24 hours that drains it; 0: never
   int64_t unreachable_ms = 0;   // when it became unreachable; 0: it is reachable
   std::vector<HostLoss> losses;
+  std::vector<UnfencedRun> unfenced;
 };
 #define XCE_HOST_FIELDS(F)         \
   F(attrs, Attrs)                  \
@@ -95,7 +106,8 @@ struct Host {
   F(short_lease_ms, ShortLeaseMs)  \
   F(drain_after, DrainAfter)       \
   F(unreachable_ms, UnreachableMs) \
-  F(losses, Losses)
+  F(losses, Losses)                \
+  F(unfenced, Unfenced)
 
 struct Queue {
   std::string name;

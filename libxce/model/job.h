@@ -174,6 +174,7 @@ struct Recovery {
   uint32_t retries = 0;
   std::vector<uint32_t> retry_on;
   uint32_t retry_delay_s = 0, retry_memory_percent = 0, grace_s = 0, progress_timeout_s = 0;
+  uint64_t retry_memory_limit_mb = 0;
 
   bool empty() const;
 };
@@ -185,7 +186,8 @@ struct Recovery {
   F(retry_delay_s, RetryDelayS)               \
   F(retry_memory_percent, RetryMemoryPercent) \
   F(grace_s, GraceS)                          \
-  F(progress_timeout_s, ProgressTimeoutS)
+  F(progress_timeout_s, ProgressTimeoutS)     \
+  F(retry_memory_limit_mb, RetryMemoryLimitMb)
 
 inline bool Recovery::empty() const {
 #define XCE_IS_DEFAULT(member, Name) &&member == decltype(member)()
@@ -349,6 +351,8 @@ struct AttemptLog {
   uint32_t checkpoint_attempt = 0;
   int64_t checkpoint_ms = 0;
   std::string kept_hosts;
+  uint64_t expedited_ms = 0;
+  JobId predecessor = 0;
   // The current attempt:
   int64_t progress_ms = 0;
   uint32_t lease_ms = 0;
@@ -392,7 +396,9 @@ struct AttemptLog {
   F(script_usage, ScriptUsage)             \
   F(first_failure, FirstFailure)           \
   F(output_start, OutputStart)             \
-  F(avoided, Avoided)
+  F(avoided, Avoided)                      \
+  F(expedited_ms, ExpeditedMs)             \
+  F(predecessor, Predecessor)
 
 inline bool AttemptLog::empty() const {
   const auto is_default = [](const auto& value) -> bool {
@@ -431,6 +437,10 @@ struct Job {
   Desired desired = Desired::kRun;
   Why why = Why::kNone;       // it waits, or ended as it did
   bool admin_hold = false;    // held by an administrator: its owner cannot release it
+  // From cluster version 0.5; controller/state/holds.h has the rules.
+  bool user_hold = false, admin_suspend = false, admin_kill = false, awaits_earlier_run = false;
+  uint32_t version = 0;       // rises with each change that invalidates a scheduler's decision
+  int64_t placed_ms = 0;      // when its newest attempt was given hosts; 0: not known
   std::vector<Alloc> allocs;  // while has_hosts(state); kept afterwards for the record
   std::string reason;
   int64_t submit_ms = 0, eligible_ms = 0, start_ms = 0,
@@ -473,9 +483,15 @@ struct Job {
   F(signal, Signal)                       \
   F(signal_to, SignalTo)                  \
   F(steps, Steps)                         \
-  F(attempts, Attempts)
+  F(attempts, Attempts)                   \
+  F(version, Version)                     \
+  F(user_hold, UserHold)                  \
+  F(admin_suspend, AdminSuspend)          \
+  F(admin_kill, AdminKill)                \
+  F(awaits_earlier_run, AwaitsEarlierRun) \
+  F(placed_ms, PlacedMs)
 
-static_assert(sizeof(Job) <= 528, "a million jobs wait in a cluster");
+static_assert(sizeof(Job) <= 544, "a million jobs wait in a cluster");
 
 // The same record for fewer of its tasks: `count` of them from the id `first` on.
 Job part_of(const Job& record, JobId first, uint32_t count);

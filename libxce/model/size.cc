@@ -25,6 +25,8 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>   ? 3
                              : std::is_same_v<T, Step>       ? 9
                              : std::is_same_v<T, Host>       ? 13
                              : std::is_same_v<T, HostAttrs>  ? 15  // as in 0.4
+                             : std::is_same_v<T, Recovery>   ? 8   // as in 0.4
+                             : std::is_same_v<T, AttemptLog> ? 21  // as in 0.4
                              : std::is_same_v<T, JobOptions> ? 27
                              : std::is_same_v<T, Job>        ? 28
                              : std::is_same_v<T, JobSpec>    ? 29
@@ -32,7 +34,10 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>   ? 3
 
 // The same for release 0.4, where a struct has gained plain fields since.
 template <typename T>
-constexpr size_t kFields04 = std::is_same_v<T, JobOptions> ? 51 : SIZE_MAX;
+constexpr size_t kFields04 = std::is_same_v<T, JobOptions> ? 51
+                             : std::is_same_v<T, Job>      ? 29
+                             : std::is_same_v<T, Host>     ? 17
+                                                           : SIZE_MAX;
 
 template <typename T>
 bool has_value(const T& value) {

@@ -9,6 +9,9 @@ $Cxx.namespace("xce::wire");
 # On every field and value that came after release 0.2: the release that brought it, $since("0.3"). A write that uses one is
 # refused until every controller knows it (docs/internals/storage.md).
 annotation since @0xc2e5b3a1f4d60789 (field, enumerant) :Text;
+# On the fields of a job that every user may read. All other fields of a job and of its parts are private: only the job's
+# owner and administrators get them (controller/push/redaction.h).
+annotation public @0xe41b7c09a35d82f6 (field) :Void;
 
 struct Request {
   seq @0 :UInt64;               # chosen by the client, unique on its connection
@@ -24,6 +27,9 @@ struct Request {
   opHash @10 :UInt64;           # of a write whose op id its caller chose: of what it asks; 0: its client chose it
   onBehalf @11 :OnBehalf;       # only from an apiserver: the person who asks through it
   after @12 :Text;              # of a list of hosts, queues, reservations, users or limits: those behind this name
+  originJob @13 :UInt64 $since("0.5");  # of a write from inside a job: that job; 0: from elsewhere
+  originAttempt @14 :UInt32 $since("0.5");  # the attempt of that job; the write is refused once it has been replaced
+  originClusterId @15 :UInt64 $since("0.5");  # the cluster of that job; 0: not known
 }
 
 # A person whom the apiserver has authenticated. The request is then theirs, with their rights and no more.
@@ -141,9 +147,9 @@ enum Stream {
 struct LogChunk { queryId @0 :UInt64; status @1 :Int32; data @2 :Data; offset @3 :UInt64; eof @4 :Bool; message @5 :Text; }
 
 struct Gres {
-  name @0 :Text;              # "gpu", or with a type "gpu:h100"; who asks for "gpu" gets any type
-  count @1 :UInt32;
-  indices @2 :List(UInt32);   # of what a job holds on a host: which ones, by the host's numbers; empty: not told apart.
+  name @0 :Text $public;      # "gpu", or with a type "gpu:h100"; who asks for "gpu" gets any type
+  count @1 :UInt32 $public;
+  indices @2 :List(UInt32) $public;  # of what a job holds on a host: which ones, by the host's numbers; empty: not told apart.
                               # Of a host: the numbers of its devices; empty: 0 to count - 1
 }
 
@@ -186,180 +192,183 @@ struct Enforcement {         # how a host enforces each limit on its jobs; "": n
 }
 
 struct JobSpec {
-  name @0 :Text;
-  user @1 :Text;
-  uid @2 :UInt32;
-  gid @3 :UInt32;
-  queue @4 :Text;
+  name @0 :Text $public;
+  user @1 :Text $public;
+  uid @2 :UInt32 $public;
+  gid @3 :UInt32 $public;
+  queue @4 :Text $public;
   script @5 :Data;            # a script with a #! line; empty when args alone is the command
   args @6 :List(Text);        # arguments of the script, or the command and its arguments
   env @7 :List(Text);         # KEY=VALUE
-  workDir @8 :Text;
-  stdoutPath @9 :Text;        # patterns: %j job id, %A array id, %a array index, %x name, %u user
-  stderrPath @10 :Text;       # empty: as stdout
-  cpus @11 :UInt32;           # of each task; a job that names no tasks has one a host
-  memoryMb @12 :UInt64;       # a host
-  gres @13 :List(Gres);       # a host
-  nodes @14 :UInt32;          # hosts; 0 counts as 1
-  exclusive @15 :Bool;
-  timeLimitS @16 :UInt32;     # 0: the queue's default
-  warnSignal @17 :UInt32;     # sent warnBeforeS before the limit; 0: none
-  warnBeforeS @18 :UInt32;
-  priority @19 :Int32;
-  hold @20 :Bool;
-  requeue @21 :Bool;          # may be started again when its host is lost
+  workDir @8 :Text $public;
+  stdoutPath @9 :Text $public;  # patterns: %j job id, %A array id, %a array index, %x name, %u user
+  stderrPath @10 :Text $public;  # empty: as stdout
+  cpus @11 :UInt32 $public;   # of each task; a job that names no tasks has one a host
+  memoryMb @12 :UInt64 $public;  # a host
+  gres @13 :List(Gres) $public;  # a host
+  nodes @14 :UInt32 $public;  # hosts; 0 counts as 1
+  exclusive @15 :Bool $public;
+  timeLimitS @16 :UInt32 $public;  # 0: the queue's default
+  warnSignal @17 :UInt32 $public;  # sent warnBeforeS before the limit; 0: none
+  warnBeforeS @18 :UInt32 $public;
+  priority @19 :Int32 $public;
+  hold @20 :Bool $public;
+  requeue @21 :Bool $public;  # may be started again when its host is lost
   submitKey @22 :Text;        # two submissions of one key are one job
   array @23 :List(UInt32);    # indices; empty: no array
-  arrayLimit @24 :UInt32;     # tasks that may run at once; 0: any
-  dependencies @25 :List(Dependency);
-  stdinPath @26 :Text;
-  comment @27 :Text;
+  arrayLimit @24 :UInt32 $public;  # tasks that may run at once; 0: any
+  dependencies @25 :List(Dependency) $public;
+  stdinPath @26 :Text $public;
+  comment @27 :Text $public;
   bodyHash @28 :UInt64;       # of everything but submitKey, to tell a replay from another submission of that key
-  step @29 :Step;             # absent: a job that the scheduler starts
-  umask @30 :UInt16;          # of the job's processes, as umask(2) takes it, plus 01000; 0: 022
-  account @31 :Text;          # that the job is charged to
-  options @32 :JobOptions $since("0.3");
-  recovery @33 :Recovery $since("0.4");
+  step @29 :Step $public;     # absent: a job that the scheduler starts
+  umask @30 :UInt16 $public;  # of the job's processes, as umask(2) takes it, plus 01000; 0: 022
+  account @31 :Text $public;  # that the job is charged to
+  options @32 :JobOptions $since("0.3") $public;
+  recovery @33 :Recovery $since("0.4") $public;
 }
 
 # How a job is stopped and restarted: docs/internals/attempts.md.
 struct Recovery {
-  expedite @0 :Bool;          # restart ahead of the queue, under a short lease; implies requeue
-  noKill @1 :Bool;            # keep running when a host other than the first is lost
-  retries @2 :UInt32;         # restarts after a failure
-  retryOn @3 :List(UInt32);   # exit codes that are retried; empty: all
-  retryDelayS @4 :UInt32;     # before the first retry; doubles with each retry
-  retryMemoryPercent @5 :UInt32;  # memory added for the retry after an out-of-memory kill
-  graceS @6 :UInt32;          # from SIGTERM to SIGKILL; 0: the queue's, or 5
-  progressTimeoutS @7 :UInt32;    # restart after this time without a checkpoint or progress report; 0: never
+  expedite @0 :Bool $public;  # restart ahead of the queue, under a short lease; implies requeue
+  noKill @1 :Bool $public;    # keep running when a host other than the first is lost
+  retries @2 :UInt32 $public;  # restarts after a failure
+  retryOn @3 :List(UInt32) $public;  # exit codes that are retried; empty: all
+  retryDelayS @4 :UInt32 $public;  # before the first retry; doubles with each retry
+  retryMemoryPercent @5 :UInt32 $public;  # memory added for the retry after an out-of-memory kill
+  graceS @6 :UInt32 $public;  # from SIGTERM to SIGKILL; 0: the queue's, or 5
+  progressTimeoutS @7 :UInt32 $public;  # restart after this time without a checkpoint or progress report; 0: never
+  retryMemoryLimitMb @8 :UInt64 $since("0.5") $public;  # set by the primary: the most memory per host that the submit filter accepted; 0: any
 }
 
 # The parallel task that failed first in an attempt.
 struct TaskFailure {
-  host @0 :Text;
-  rank @1 :UInt32;
-  step @2 :UInt32;            # number of its step within the job
-  exitCode @3 :Int32;         # 128 + signal if a signal killed it
-  exitSignal @4 :UInt32;
+  host @0 :Text $public;
+  rank @1 :UInt32 $public;
+  step @2 :UInt32 $public;    # number of its step within the job
+  exitCode @3 :Int32 $public;  # 128 + signal if a signal killed it
+  exitSignal @4 :UInt32 $public;
 }
 # The sizes of the output files when an attempt started. Absent: the attempt truncated them, or its worker is older than 0.5.
 struct OutputStart {
-  known @0 :Bool;
-  stdoutBytes @1 :UInt64;
-  stderrBytes @2 :UInt64;
+  known @0 :Bool $public;
+  stdoutBytes @1 :UInt64 $public;
+  stderrBytes @2 :UInt64 $public;
 }
 # Hosts on which earlier attempts failed. A retry does not start on them before untilMs.
-struct AvoidedHosts { hosts @0 :Text; untilMs @1 :Int64; }
+struct AvoidedHosts { hosts @0 :Text $public; untilMs @1 :Int64 $public; }
 
 # One run of a job.
 struct Attempt {
-  number @0 :UInt32;
-  hosts @1 :Text;             # "n[1-3,7]"; ends with "..." if it was cut
-  hostCount @2 :UInt32;
-  cpus @3 :UInt32;            # on all hosts
-  gpus @4 :UInt32;
-  memoryMb @5 :UInt64;
-  startMs @6 :Int64;          # 0: it never started
-  endMs @7 :Int64;
-  state @8 :JobState;
-  why @9 :Why;
-  stop @10 :StopCause;
-  reason @11 :Text;
-  lostHost @12 :Text;
-  exitCode @13 :Int32;
-  exitSignal @14 :UInt32;
-  steps @15 :UInt32;
-  usage @16 :Usage;           # of the script and all steps
-  checkpointMs @17 :Int64;    # its last checkpoint; 0: none
-  firstFailure @18 :TaskFailure $since("0.5");
-  outputStart @19 :OutputStart $since("0.5");
+  number @0 :UInt32 $public;
+  hosts @1 :Text $public;     # "n[1-3,7]"; ends with "..." if it was cut
+  hostCount @2 :UInt32 $public;
+  cpus @3 :UInt32 $public;    # on all hosts
+  gpus @4 :UInt32 $public;
+  memoryMb @5 :UInt64 $public;
+  startMs @6 :Int64 $public;  # 0: it never started
+  endMs @7 :Int64 $public;
+  state @8 :JobState $public;
+  why @9 :Why $public;
+  stop @10 :StopCause $public;
+  reason @11 :Text $public;
+  lostHost @12 :Text $public;
+  exitCode @13 :Int32 $public;
+  exitSignal @14 :UInt32 $public;
+  steps @15 :UInt32 $public;
+  usage @16 :Usage $public;   # of the script and all steps
+  checkpointMs @17 :Int64 $public;  # its last checkpoint; 0: none
+  firstFailure @18 :TaskFailure $since("0.5") $public;
+  outputStart @19 :OutputStart $since("0.5") $public;
 }
 enum StopCause { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
 
 # A job's earlier attempts, and the details of its current one. A step has only checkpoint, leaseMs, stop and lostHost.
 struct AttemptLog {
-  earlier @0 :List(Attempt);  # the most recent ones, oldest first
-  firstStartMs @1 :Int64;     # of all earlier attempts, including those no longer listed
-  usefulMs @2 :UInt64;        # their run time up to their last checkpoints
-  earlierCpuMs @3 :UInt64;    # their CPU time
-  retried @4 :UInt32;         # retries used
+  earlier @0 :List(Attempt) $public;  # the most recent ones, oldest first
+  firstStartMs @1 :Int64 $public;  # of all earlier attempts, including those no longer listed
+  usefulMs @2 :UInt64 $public;  # their run time up to their last checkpoints
+  earlierCpuMs @3 :UInt64 $public;  # their CPU time
+  retried @4 :UInt32 $public;  # retries used
   checkpoint @5 :Text;
-  checkpointAttempt @6 :UInt32;
-  checkpointMs @7 :Int64;
-  keptHosts @8 :Text;         # of a waiting expedited job: the healthy hosts of its last attempt
+  checkpointAttempt @6 :UInt32 $public;
+  checkpointMs @7 :Int64 $public;
+  keptHosts @8 :Text $public;  # of a waiting expedited job: the healthy hosts of its last attempt
   # The current attempt:
-  progressMs @9 :Int64;       # its last checkpoint or progress report
-  leaseMs @10 :UInt32;        # its short lease; 0: none
-  stop @11 :StopCause;        # why the controllers stop it
-  lostHost @12 :Text;         # the first host that it lost
-  unfenced @13 :Bool;         # processes may remain on an unreachable host
-  outcome @14 :JobState;      # of the script, while the job waits for its other hosts; pending: the script has not ended
-  outcomeWhy @15 :Why;
-  outcomeReason @16 :Text;
-  outcomeMs @17 :Int64;
-  unconfirmed @18 :Bool;      # the script failed, and not all hosts have sent a heartbeat since
-  usageHasSteps @19 :Bool;    # Job.usage includes steps; before 0.4 it had only the script's
-  scriptUsage @20 :Usage;     # of the script alone, once it has ended; only with usageHasSteps
-  firstFailure @21 :TaskFailure $since("0.5");
-  outputStart @22 :OutputStart $since("0.5");
-  avoided @23 :AvoidedHosts $since("0.5");   # of a job that waits for a retry
+  progressMs @9 :Int64 $public;  # its last checkpoint or progress report
+  leaseMs @10 :UInt32 $public;  # its short lease; 0: none
+  stop @11 :StopCause $public;  # why the controllers stop it
+  lostHost @12 :Text $public;  # the first host that it lost
+  unfenced @13 :Bool $public;  # processes may remain on an unreachable host
+  outcome @14 :JobState $public;  # of the script, while the job waits for its other hosts; pending: the script has not ended
+  outcomeWhy @15 :Why $public;
+  outcomeReason @16 :Text $public;
+  outcomeMs @17 :Int64 $public;
+  unconfirmed @18 :Bool $public;  # the script failed, and not all hosts have sent a heartbeat since
+  usageHasSteps @19 :Bool $public;  # Job.usage includes steps; before 0.4 it had only the script's
+  scriptUsage @20 :Usage $public;  # of the script alone, once it has ended; only with usageHasSteps
+  firstFailure @21 :TaskFailure $since("0.5") $public;
+  outputStart @22 :OutputStart $since("0.5") $public;
+  avoided @23 :AvoidedHosts $since("0.5") $public;  # of a job that waits for a retry
+  expeditedMs @24 :UInt64 $since("0.5") $public;  # how long it has held hosts since it last waited for its turn in the queue
+  predecessor @25 :UInt64 $since("0.5") $public;  # the job whose unfenced run it waits or waited for; 0: none
 }
 
 # What few jobs ask for.
 struct JobOptions {
-  tasks @0 :UInt32;           # processes that start together, over all hosts; 0: one a host
-  tasksPerHost @1 :UInt32;    # most on one host; 0: any
-  maxNodes @2 :UInt32;        # most hosts; 0: of a job without tasks `nodes`, else any
-  memoryPerCpuMb @3 :UInt32;  # MiB, instead of memoryMb; 0: see there
-  allMemory @4 :Bool;         # of each host, instead of memoryMb
-  taskGres @5 :List(Gres);    # of each task, beside `gres`, which is of each host
-  features @6 :Text;          # of its hosts: "intel&(ib|opa)"; "[rack1|rack2]": of all of them the same one
-  wantedHosts @7 :Text;       # "n[1-3,7]": these must be among its hosts
-  refusedHosts @8 :Text;      # these must not
-  licenses @9 :List(Gres);    # of the whole cluster
-  qos @10 :Text;
-  reservation @11 :Text;      # starts only in what this one keeps
-  beginMs @12 :Int64;         # not before this time, since the epoch; 0: at once
-  spread @13 :Bool;           # over many hosts instead of few
-  launch @14 :Launch;
-  warnTo @15 :SignalTo;       # who gets warnSignal
-  append @16 :Bool;           # to its output files, which are emptied else
-  anyDependency @17 :Bool;    # one of its dependencies is enough
-  deadDependency @18 :DeadDependency;
-  neverAgain @19 :Bool;       # nobody can requeue it
-  mustFit @20 :Bool;          # refuse it if no hosts of the cluster could ever run it
-  slurm @21 :Bool;            # its processes find SLURM_... variables, too
+  tasks @0 :UInt32 $public;   # processes that start together, over all hosts; 0: one a host
+  tasksPerHost @1 :UInt32 $public;  # most on one host; 0: any
+  maxNodes @2 :UInt32 $public;  # most hosts; 0: of a job without tasks `nodes`, else any
+  memoryPerCpuMb @3 :UInt32 $public;  # MiB, instead of memoryMb; 0: see there
+  allMemory @4 :Bool $public;  # of each host, instead of memoryMb
+  taskGres @5 :List(Gres) $public;  # of each task, beside `gres`, which is of each host
+  features @6 :Text $public;  # of its hosts: "intel&(ib|opa)"; "[rack1|rack2]": of all of them the same one
+  wantedHosts @7 :Text $public;  # "n[1-3,7]": these must be among its hosts
+  refusedHosts @8 :Text $public;  # these must not
+  licenses @9 :List(Gres) $public;  # of the whole cluster
+  qos @10 :Text $public;
+  reservation @11 :Text $public;  # starts only in what this one keeps
+  beginMs @12 :Int64 $public;  # not before this time, since the epoch; 0: at once
+  spread @13 :Bool $public;   # over many hosts instead of few
+  launch @14 :Launch $public;
+  warnTo @15 :SignalTo $public;  # who gets warnSignal
+  append @16 :Bool $public;   # to its output files, which are emptied else
+  anyDependency @17 :Bool $public;  # one of its dependencies is enough
+  deadDependency @18 :DeadDependency $public;
+  neverAgain @19 :Bool $public;  # nobody can requeue it
+  mustFit @20 :Bool $public;  # refuse it if no hosts of the cluster could ever run it
+  slurm @21 :Bool $public;    # its processes find SLURM_... variables, too
   command @22 :Text;          # what a person typed, for lists
-  mail @23 :Text;             # addresses, with commas between them, that are told of its end
+  mail @23 :Text $public;     # addresses, with commas between them, that are told of its end
   webhook @24 :Text;          # URL, or the name of one, that is called at its end
-  notifyFailureOnly @25 :Bool;  # neither of them when it has completed
-  calendar @26 :Text;         # as in a crontab, "0 3 * * 1-5": it starts then, and its end makes the job for the next time
-  adminComment @27 :Text $since("0.4");   # only administrators and the site's submit filter can set it
-  deadlineMs @28 :Int64 $since("0.4");  # the job is cancelled once it can no longer finish by this time; 0: none
-  minTimeS @29 :UInt32 $since("0.4");  # the time limit may be lowered to this value to meet the deadline or the queue's maximum
-  minCpus @30 :UInt32 $since("0.4");  # minimum number of CPUs per host
-  tasksPerSocket @31 :UInt32 $since("0.4");  # maximum number of tasks per socket; 0: no limit
-  minTmpMb @32 :UInt32 $since("0.4");  # minimum size of /tmp on each host, in MiB
-  minSockets @33 :UInt32 $since("0.4");  # minimum number of sockets per host
-  minCores @34 :UInt32 $since("0.4");  # minimum number of cores per socket
-  minThreads @35 :UInt32 $since("0.4");  # minimum number of threads per core
-  preferredFeatures @36 :Text $since("0.4");  # used instead of `features` if such hosts are available
-  contiguous @37 :Bool $since("0.4");  # the names of the hosts must be numbered consecutively
-  fillHosts @38 :Bool $since("0.4");  # fill the first hosts with tasks instead of spreading the tasks evenly
-  wholeHosts @39 :Bool $since("0.4");  # an exclusive job also gets all generic resources, and memory for all CPUs
-  resourceLimits @40 :Text $since("0.4");  # soft limits of its processes, such as STACK=8388608,CORE=unlimited
-  loginEnvironment @41 :Bool $since("0.4");  # add the variables that the user's login shell sets on the host
-  createOutputDirs @42 :Bool $since("0.4");  # create missing directories of the output files
+  notifyFailureOnly @25 :Bool $public;  # neither of them when it has completed
+  calendar @26 :Text $public;  # as in a crontab, "0 3 * * 1-5": it starts then, and its end makes the job for the next time
+  adminComment @27 :Text $since("0.4") $public;  # only administrators and the site's submit filter can set it
+  deadlineMs @28 :Int64 $since("0.4") $public;  # the job is cancelled once it can no longer finish by this time; 0: none
+  minTimeS @29 :UInt32 $since("0.4") $public;  # the time limit may be lowered to this value to meet the deadline or the queue's maximum
+  minCpus @30 :UInt32 $since("0.4") $public;  # minimum number of CPUs per host
+  tasksPerSocket @31 :UInt32 $since("0.4") $public;  # maximum number of tasks per socket; 0: no limit
+  minTmpMb @32 :UInt32 $since("0.4") $public;  # minimum size of /tmp on each host, in MiB
+  minSockets @33 :UInt32 $since("0.4") $public;  # minimum number of sockets per host
+  minCores @34 :UInt32 $since("0.4") $public;  # minimum number of cores per socket
+  minThreads @35 :UInt32 $since("0.4") $public;  # minimum number of threads per core
+  preferredFeatures @36 :Text $since("0.4") $public;  # used instead of `features` if such hosts are available
+  contiguous @37 :Bool $since("0.4") $public;  # the names of the hosts must be numbered consecutively
+  fillHosts @38 :Bool $since("0.4") $public;  # fill the first hosts with tasks instead of spreading the tasks evenly
+  wholeHosts @39 :Bool $since("0.4") $public;  # an exclusive job also gets all generic resources, and memory for all CPUs
+  resourceLimits @40 :Text $since("0.4") $public;  # soft limits of its processes, such as STACK=8388608,CORE=unlimited
+  loginEnvironment @41 :Bool $since("0.4") $public;  # add the variables that the user's login shell sets on the host
+  createOutputDirs @42 :Bool $since("0.4") $public;  # create missing directories of the output files
   containerImage @43 :Text $since("0.4");  # run in this image: a path on the host, or [REGISTRY#]IMAGE[:TAG]
   containerName @44 :Text $since("0.4");  # keep the container on the host under this name, or use the one kept there
   containerMounts @45 :List(Text) $since("0.4");  # SOURCE[:TARGET[:FLAGS]]
   containerWorkdir @46 :Text $since("0.4");  # working directory inside the container
   containerEnv @47 :List(Text) $since("0.4");  # variables for which the job's value overrides the image's
-  containerMountHome @48 :Bool $since("0.4");  # mount the user's home directory
-  containerReadonly @49 :Bool $since("0.4");  # the container's file system is read-only
-  containerRemapRoot @50 :Bool $since("0.4");  # the user appears as root inside the container
+  containerMountHome @48 :Bool $since("0.4") $public;  # mount the user's home directory
+  containerReadonly @49 :Bool $since("0.4") $public;  # the container's file system is read-only
+  containerRemapRoot @50 :Bool $since("0.4") $public;  # the user appears as root inside the container
   sheetColumns @51 :List(Text) $since("0.5");  # variables of a sample sheet, whose rows are in env: see libxce/sheet/sheet_rows.h
-  rankVariables @52 :Bool $since("0.5");  # also set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT
+  rankVariables @52 :Bool $since("0.5") $public;  # also set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT
 }
 enum Launch {
   program @0;                 # script or args, once, on the first host
@@ -375,22 +384,22 @@ enum DeadDependency {         # a dependency can never be met
 
 # A command that runs inside the allocation of a running job: a job of its own that is started at once and ends with that job.
 struct Step {
-  jobId @0 :UInt64;           # whose allocation; 0: no step
-  hosts @1 :List(Text);       # of a request: where, one step a host; "*": on each of the job's; empty: on its first.
+  jobId @0 :UInt64 $public;   # whose allocation; 0: no step
+  hosts @1 :List(Text) $public;  # of a request: where, one step a host; "*": on each of the job's; empty: on its first.
                               # Of a job: all hosts of the job that it belongs to
-  attempt @2 :UInt32;         # of that job; this and the next two are the controllers' to fill in
-  arrayId @3 :UInt64;         # that job's array and index
-  arrayIndex @4 :UInt32;
-  number @5 :UInt32 $since("0.3");          # of this step among the job's: the 2 of 17.2. The controllers' to fill in
-  tasks @6 :List(UInt32) $since("0.3");     # on each of `hosts`, in their order; of a job 0 on those that the step leaves out.
+  attempt @2 :UInt32 $public;  # of that job; this and the next two are the controllers' to fill in
+  arrayId @3 :UInt64 $public;  # that job's array and index
+  arrayIndex @4 :UInt32 $public;
+  number @5 :UInt32 $since("0.3") $public;  # of this step among the job's: the 2 of 17.2. The controllers' to fill in
+  tasks @6 :List(UInt32) $since("0.3") $public;  # on each of `hosts`, in their order; of a job 0 on those that the step leaves out.
                                             # Empty: one, on the record's own host
-  share @7 :StepShare $since("0.3");
-  cyclic @8 :Bool $since("0.3");            # ranks are dealt round the hosts, one at a time
-  gpus @9 :List(UInt32) $since("0.4");  # number of GPUs on each host, ordered like `tasks`; empty: all GPUs of the job, shared
-  gpuType @10 :Text $since("0.4");  # type of these GPUs, such as h100; empty: any
-  memoryMb @11 :List(UInt32) $since("0.4");  # memory that it reserves on each host, in MiB, ordered like `tasks`; empty: none
-  movable @12 :Bool $since("0.4");  # while it waits, it may be moved to other hosts of the job that have room
-  ownEnvironment @13 :Bool $since("0.4");  # its environment replaces that of the job instead of adding to it
+  share @7 :StepShare $since("0.3") $public;
+  cyclic @8 :Bool $since("0.3") $public;    # ranks are dealt round the hosts, one at a time
+  gpus @9 :List(UInt32) $since("0.4") $public;  # number of GPUs on each host, ordered like `tasks`; empty: all GPUs of the job, shared
+  gpuType @10 :Text $since("0.4") $public;  # type of these GPUs, such as h100; empty: any
+  memoryMb @11 :List(UInt32) $since("0.4") $public;  # memory that it reserves on each host, in MiB, ordered like `tasks`; empty: none
+  movable @12 :Bool $since("0.4") $public;  # while it waits, it may be moved to other hosts of the job that have room
+  ownEnvironment @13 :Bool $since("0.4") $public;  # its environment replaces that of the job instead of adding to it
 }
 enum StepShare {              # of the job's processors on its host
   none @0;                    # it shares them with all other steps, and starts at once
@@ -399,10 +408,10 @@ enum StepShare {              # of the job's processors on its host
 }
 
 struct Dependency {
-  kind @0 :DependencyKind;
-  jobId @1 :UInt64;
-  delayS @2 :UInt32 $since("0.3");          # seconds later
-  oneTask @3 :Bool $since("0.4");           # if jobId is the first task of an array: that task only, not the whole array
+  kind @0 :DependencyKind $public;
+  jobId @1 :UInt64 $public;
+  delayS @2 :UInt32 $since("0.3") $public;  # seconds later
+  oneTask @3 :Bool $since("0.4") $public;   # if jobId is the first task of an array: that task only, not the whole array
 }
 enum DependencyKind {
   after @0; afterOk @1; afterNotOk @2; afterAny @3; singleton @4;
@@ -416,49 +425,55 @@ enum JobState {
 enum Desired { run @0; suspend @1; kill @2; }
 
 struct Alloc {
-  host @0 :Text;
-  cpus @1 :UInt32;
-  memoryMb @2 :UInt64;
-  gres @3 :List(Gres);
-  tasks @4 :UInt32 $since("0.3");           # 0: one
+  host @0 :Text $public;
+  cpus @1 :UInt32 $public;
+  memoryMb @2 :UInt64 $public;
+  gres @3 :List(Gres) $public;
+  tasks @4 :UInt32 $since("0.3") $public;   # 0: one
 }
 
-struct Usage { cpuMs @0 :UInt64; peakMemoryKb @1 :UInt64; wallMs @2 :UInt64; }
+struct Usage { cpuMs @0 :UInt64 $public; peakMemoryKb @1 :UInt64 $public; wallMs @2 :UInt64 $public; }
 
 struct Job {
-  id @0 :UInt64;
-  arrayId @1 :UInt64;        # id of the array's first task; 0: no array
-  arrayIndex @2 :UInt32;
-  spec @3 :JobSpec;          # script, args and env only where asked for
-  state @4 :JobState;
-  desired @5 :Desired;       # what its owner wants of a running job
-  attempt @6 :UInt32;        # number of its newest dispatch; 0: never dispatched
-  allocs @7 :List(Alloc);
-  reason @8 :Text;           # why it is pending, or how it ended, in words
-  submitMs @9 :Int64;        # wall clock of the primary, milliseconds since the epoch; so are all times
-  startMs @10 :Int64;
-  endMs @11 :Int64;
-  exitCode @12 :Int32;       # of an ended job; 128 + signal when a signal ended it
-  exitSignal @13 :UInt32;
-  usage @14 :Usage;
-  modifyIndex @15 :UInt64;   # log index of its newest change
-  eligibleMs @16 :Int64;
-  starts @17 :UInt32;        # attempts of which a start was reported (more than one only for requeued jobs)
-  killSignal @18 :UInt32;
-  stdoutFile @19 :Text;      # as opened by the worker
-  stderrFile @20 :Text;
-  estimatedStartMs @21 :Int64;  # of a pending job, by the scheduler's newest plan; 0: unknown. Not replicated: the primary adds it
-  tasks @22 :UInt32;         # more than 1: this record stands for so many tasks of an array, with the ids from `id` on, that wait
+  id @0 :UInt64 $public;
+  arrayId @1 :UInt64 $public;  # id of the array's first task; 0: no array
+  arrayIndex @2 :UInt32 $public;
+  spec @3 :JobSpec $public;  # script, args and env only where asked for
+  state @4 :JobState $public;
+  desired @5 :Desired $public;  # what its owner wants of a running job
+  attempt @6 :UInt32 $public;  # number of its newest dispatch; 0: never dispatched
+  allocs @7 :List(Alloc) $public;
+  reason @8 :Text $public;   # why it is pending, or how it ended, in words
+  submitMs @9 :Int64 $public;  # wall clock of the primary, milliseconds since the epoch; so are all times
+  startMs @10 :Int64 $public;
+  endMs @11 :Int64 $public;
+  exitCode @12 :Int32 $public;  # of an ended job; 128 + signal when a signal ended it
+  exitSignal @13 :UInt32 $public;
+  usage @14 :Usage $public;
+  modifyIndex @15 :UInt64 $public;  # log index of its newest change
+  eligibleMs @16 :Int64 $public;
+  starts @17 :UInt32 $public;  # attempts of which a start was reported (more than one only for requeued jobs)
+  killSignal @18 :UInt32 $public;
+  stdoutFile @19 :Text $public;  # as opened by the worker
+  stderrFile @20 :Text $public;
+  estimatedStartMs @21 :Int64 $public;  # of a pending job, by the scheduler's newest plan; 0: unknown. Not replicated: the primary adds it
+  tasks @22 :UInt32 $public;  # more than 1: this record stands for so many tasks of an array, with the ids from `id` on, that wait
                              # or ended without having started. It replaces what was known of these ids
-  indices @23 :List(IndexRange);  # of those tasks, in the order of their ids; pushes and lists carry the first few ranges
-  adminHold @24 :Bool;       # held by an administrator: its owner cannot release it
-  why @25 :Why $since("0.3");               # it waits, or ended as it did. Of a running job held, ...: when it waits again
-  endedBy @26 :UInt32 $since("0.3");        # uid of who killed it, and one more; 0: nobody did
-  signals @27 :UInt32 $since("0.3");        # so many were sent to this attempt; the last one and its receiver:
-  signal @28 :UInt32 $since("0.3");
-  signalTo @29 :SignalTo $since("0.3");
-  steps @30 :UInt32 $since("0.3");          # so many have been made in it: the next one's number
-  attempts @31 :AttemptLog $since("0.4");
+  indices @23 :List(IndexRange) $public;  # of those tasks, in the order of their ids; pushes and lists carry the first few ranges
+  adminHold @24 :Bool $public;  # held by an administrator: its owner cannot release it
+  why @25 :Why $since("0.3") $public;       # it waits, or ended as it did. Of a running job held, ...: when it waits again
+  endedBy @26 :UInt32 $since("0.3") $public;  # uid of who killed it, and one more; 0: nobody did
+  signals @27 :UInt32 $since("0.3") $public;  # so many were sent to this attempt; the last one and its receiver:
+  signal @28 :UInt32 $since("0.3") $public;
+  signalTo @29 :SignalTo $since("0.3") $public;
+  steps @30 :UInt32 $since("0.3") $public;  # so many have been made in it: the next one's number
+  attempts @31 :AttemptLog $since("0.4") $public;
+  version @32 :UInt32 $since("0.5") $public;  # rises with each change that invalidates a scheduler's decision about it
+  userHold @33 :Bool $since("0.5") $public;  # held until its owner releases it; of a running job: once it waits again
+  adminSuspend @34 :Bool $since("0.5") $public;  # suspended by an administrator
+  adminKill @35 :Bool $since("0.5") $public;  # killed by an administrator: its owner cannot requeue it
+  awaitsEarlierRun @36 :Bool $since("0.5") $public;  # HELD until the steps of its last attempt, or an unfenced predecessor, have ended
+  placedMs @37 :Int64 $since("0.5") $public;  # when its newest attempt was given hosts; 0: not known
 }
 
 # Why a job waits, why it ended, or why a request was refused.
@@ -475,9 +490,16 @@ enum Why {
   deadline @36 $since("0.4");  # ended: it could not finish by its deadline
   hung @37 $since("0.4");   # it ended: no progress within its progress timeout
 }
-struct IndexRange { first @0 :UInt32; count @1 :UInt32; step @2 :UInt32; }
+struct IndexRange { first @0 :UInt32 $public; count @1 :UInt32 $public; step @2 :UInt32 $public; }
 
 struct HostLoss { timeMs @0 :Int64; jobId @1 :UInt64; attempt @2 :UInt32; }   # the first attempt that an outage ended
+# A script or step that was ended without proof that its processes have stopped.
+struct UnfencedRun {
+  jobId @0 :UInt64;
+  attempt @1 :UInt32;
+  stepId @2 :UInt64;         # 0: the job's script
+  nameHash @3 :UInt64;       # of the job's user and name, for singleton dependencies
+}
 enum HostState { up @0; drained @1; unreachable @2; gone @3; }
 struct Host {
   attrs @0 :HostAttrs;
@@ -497,6 +519,7 @@ struct Host {
   drainAfter @14 :UInt32 $since("0.4");         # number of losses in 24 hours that drains it; 0: never
   unreachableMs @15 :Int64 $since("0.4");       # when it became unreachable; 0: it is reachable
   losses @16 :List(HostLoss) $since("0.4");     # recent outages that ended an attempt, oldest first
+  unfenced @17 :List(UnfencedRun) $since("0.5");  # what the controllers have given up there, and may still be running
 }
 
 struct Queue {
@@ -727,7 +750,13 @@ struct WorkloadPage {
 
 struct RunTask { jobId @0 :UInt64; args @1 :List(Text); }   # as jobSubmit of a step on the job's first host
 
-struct Dispatch { jobId @0 :UInt64; attempt @1 :UInt32; allocs @2 :List(Alloc); }
+struct Dispatch {
+  jobId @0 :UInt64;
+  attempt @1 :UInt32;
+  allocs @2 :List(Alloc);
+  jobVersion @3 :UInt32 $since("0.5");  # Job.version as the scheduler judged it, plus 1; 0: not checked
+  rulesIndex @4 :UInt64 $since("0.5");  # with jobVersion: the highest modifyIndex of the queues and policies that it knew
+}
 struct Eviction { jobId @0 :UInt64; attempt @1 :UInt32; reason @2 :Text; }   # a running job is stopped and waits again
 struct Dispatches { epoch @0 :UInt64; items @1 :List(Dispatch); evictions @2 :List(Eviction); }
 # hopeless: a dependency can never be met, so the job is ended (KILLED) with that reason.
@@ -737,6 +766,7 @@ struct PendReason {
   hopeless @2 :Bool;
   why @3 :Why $since("0.3");
   tasks @4 :UInt32 $since("0.3");   # so many of the record's, from jobId on; 0: all
+  jobVersion @5 :UInt32 $since("0.5");  # with hopeless: as in Dispatch
 }
 struct PendReasons { epoch @0 :UInt64; items @1 :List(PendReason); }
 struct Estimate { jobId @0 :UInt64; startMs @1 :Int64; }   # 0: no longer known

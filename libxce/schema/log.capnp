@@ -27,4 +27,6 @@ struct Command {
   from @13 :Text;            # the address that the request came from, for the audit log
   filterMessage @14 :Text $Client.since("0.4");   # from the site's submit filter, for the user
   filterRejected @15 :Bool $Client.since("0.4");  # the command is refused, unless it repeats an earlier one
+  originJob @16 :UInt64 $Client.since("0.5");  # see Request; 0 if the job belongs to another cluster
+  originAttempt @17 :UInt32 $Client.since("0.5");
 }
