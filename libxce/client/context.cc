@@ -62,20 +62,30 @@ Context::Context(const xce_client_config_t& config, std::shared_ptr<net::TlsCred
   if (user_.empty() && tls != nullptr && tls->own().role == Role::kUser)
     user_ = tls->own().name;  // whom the controllers will take us for
   if (user_.empty()) user_ = effective_user().value_or(absl::StrCat(geteuid()));
-  loop_ = std::make_unique<Loop>(
-      engine_settings(), std::move(tls),
-      Loop::Callbacks{[this](const Words& words) { on_push(words); },
-                      [this] {
-                        const auto lost = handler(&disconnect_);
-                        if (lost.function != nullptr)
-                          lost.function(static_cast<xcecli_ctx*>(this), lost.arg);
-                      },
-                      [this] {
-                        const auto hook = handler(&reconnect_);
-                        return hook.function == nullptr
-                                   ? 0
-                                   : hook.function(static_cast<xcecli_ctx*>(this), hook.arg);
-                      }});
+  loop_ = std::make_unique<Loop>(engine_settings(), std::move(tls), callbacks());
+}
+
+Context::Context(const xce_client_config_t& config, const MakeDriver& make_driver)
+    : config_(config), uid_(next_uid++), pid_(getpid()), user_(config.user) {
+  loop_ = make_driver(engine_settings(), callbacks());
+}
+
+xcecli_ctx_t new_context(const xce_client_config_t& config, const MakeDriver& make_driver) {
+  return new xcecli_ctx(config, make_driver);
+}
+
+Driver::Callbacks Context::callbacks() {
+  return {[this](const Words& words) { on_push(words); },
+          [this] {
+            const auto lost = handler(&disconnect_);
+            if (lost.function != nullptr) lost.function(static_cast<xcecli_ctx*>(this), lost.arg);
+          },
+          [this] {
+            const auto hook = handler(&reconnect_);
+            return hook.function == nullptr
+                       ? 0
+                       : hook.function(static_cast<xcecli_ctx*>(this), hook.arg);
+          }};
 }
 
 // Settles the client's id, too.

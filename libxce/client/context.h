@@ -16,6 +16,7 @@
 #include <set>
 #include <shared_mutex>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "libxce/client/loop.h"
@@ -74,6 +75,7 @@ class Context {
  public:
   // tls: null for plain connections.
   Context(const xce_client_config_t& config, std::shared_ptr<net::TlsCredentials> tls);
+  Context(const xce_client_config_t& config, const MakeDriver& make_driver);
   ~Context();
   Context(const Context&) = delete;
   Context& operator=(const Context&) = delete;
@@ -113,6 +115,7 @@ class Context {
 
   bool forked() const;
   Engine::Settings engine_settings();
+  Driver::Callbacks callbacks();
   void encode(Operation* op, const CallOptions& options, capnp::MessageBuilder* message);
   int finish(Operation* op, const Loop::Call& call, xce_error_t* error);
   int take_answer(Operation* op, const Loop::Call& call);
@@ -122,7 +125,9 @@ class Context {
   // In a child process the lock may be held for ever.
   template <typename Read>
   auto look(Read read) {
-    return forked() ? decltype(loop_->look(read))() : loop_->look(read);
+    std::invoke_result_t<Read, const Engine&> value{};
+    if (!forked()) loop_->read_engine([&](const Engine& engine) { value = read(engine); });
+    return value;
   }
   // What *member is now: the program's code runs without the lock.
   template <typename T>
@@ -147,7 +152,7 @@ class Context {
   bool stopped_ = false;
   std::set<Context*> called_by_;
 
-  std::unique_ptr<Loop> loop_;
+  std::unique_ptr<Driver> loop_;
 };
 
 // This thread's newest error, which xcecli_last_error copies.

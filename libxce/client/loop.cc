@@ -52,19 +52,6 @@ std::string frame_of(const Envelope& envelope, capnp::MessageBuilder& message) {
 
 int64_t steady_ms() { return static_cast<int64_t>(uv_hrtime() / 1000000); }
 
-void Loop::Call::tell(News news) {
-  std::unique_lock<std::mutex> lock(mu_);
-  news_ = news;
-  lock.unlock();
-  changed_.notify_one();
-}
-
-Loop::Call::News Loop::Call::wait() {
-  std::unique_lock<std::mutex> lock(mu_);
-  changed_.wait(lock, [this] { return news_ != News::kNone; });
-  return std::exchange(news_, News::kNone);
-}
-
 // ---- any thread ---------------------------------------------------------------------------------
 
 Loop::Loop(Engine::Settings settings, std::shared_ptr<net::TlsCredentials> tls, Callbacks callbacks)
@@ -169,6 +156,8 @@ bool Loop::is_callback() const {
   const std::thread::id self = std::this_thread::get_id();
   return self == thread_id_ || self == hook_thread_ || lender_.is_borrowed_by_this_thread();
 }
+
+void Loop::read_engine(absl::FunctionRef<void(const Engine&)> read) { look(read); }
 
 void Loop::watch_idle() {
   {

@@ -9,7 +9,6 @@
 #include <uv.h>
 
 #include <atomic>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -20,6 +19,7 @@
 #include <vector>
 
 #include "libxce/client/connection.h"
+#include "libxce/client/driver.h"
 #include "libxce/client/engine.h"
 #include "libxce/net/lendable_loop.h"
 #include "libxce/net/loop_waker.h"
@@ -27,60 +27,26 @@
 
 namespace xce::client {
 
-using Words = std::vector<uint64_t>;  // one message in its flat form
-
 ReplyHeader read_reply(wire::Reply::Reader from);
 // message: a wire::Request, which gets the envelope.
 std::string frame_of(const Envelope& envelope, capnp::MessageBuilder& message);
 
 int64_t steady_ms();  // the clock of all times here
 
-class Loop final : public Connection::Events {
+class Loop final : public Driver, public Connection::Events {
  public:
-  struct Callbacks {  // on the loop's thread, but for the hook
-    std::function<void(const Words&)> push;
-    std::function<void()> lost;  // the connection to the primary
-    std::function<int()> hook;   // on the thread of a call, which is in run(); < 0: it failed
-  };
-
-  // Of one call: given by its thread, then the loop's until run() returns.
-  class Call {
-   public:
-    NewCall what;
-    capnp::MallocMessageBuilder message;  // a wire::Request, but for its envelope
-    CallResult result;
-    Words reply;  // with result.answered
-
-   private:
-    friend class Loop;
-    enum class News { kNone, kHook, kOver };
-    void tell(News news);
-    News wait();
-
-    std::mutex mu_;
-    std::condition_variable changed_;
-    News news_ = News::kNone;
-  };
-
   Loop(Engine::Settings settings, std::shared_ptr<net::TlsCredentials> tls, Callbacks callbacks);
-  ~Loop();  // stops, and waits for the thread's end
+  ~Loop() override;  // stops, and waits for the thread's end
 
-  // Starts the thread. hello and ping are whole frames whose requests have kHelloSeq and kPingSeq.
-  // 0, -ECANCELED after stop(), -EALREADY, or -errno.
-  int start(std::string hello, std::string ping);
-  // Ends everything in flight with -ECANCELED, soon. Any thread, more than once.
-  void stop();
+  int start(std::string hello, std::string ping) override;  // starts the thread
+  void stop() override;
+  int run(const std::shared_ptr<Call>& call) override;
+  bool send_at_once(const std::shared_ptr<Call>& call) override;
+  bool is_callback() const override;
+  void watch_idle() override;
+  void read_engine(absl::FunctionRef<void(const Engine&)> read) override;
 
-  // Any thread but the loop's own and the one in the hook (see is_callback). 0 when it was begun,
-  // with its result in *call; -EINVAL: not started; -ECANCELED: stopped.
-  int run(const std::shared_ptr<Call>& call);
-  // The same for a call without a reply, while a connection is there: does not wait, so *call is
-  // the loop's from then on. False: there is none.
-  bool send_at_once(const std::shared_ptr<Call>& call);
-  // This is the loop's thread, or the one that runs the hook.
-  bool is_callback() const;
-
-  void watch_idle();
+ private:
   // What `read` says of the engine, which it must not keep.
   template <typename Read>
   auto look(Read read) {
@@ -88,7 +54,6 @@ class Loop final : public Connection::Events {
     return read(const_cast<const Engine&>(engine_));
   }
 
- private:
   void on_connected(Connection* connection) override;
   void on_frame(Connection* connection, Words words) override;
   void on_failed(Connection* connection, int error) override;
