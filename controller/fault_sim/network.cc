@@ -43,7 +43,9 @@ void Network::arrived(const ConnectionPtr& connection, HostId to, Accept accept)
 void Network::send(const ConnectionPtr& connection, int side, std::any data) {
   Connection::Side& from = connection->side[side];
   if (!from.sink) return;
-  from.last_arrival = std::max(from.last_arrival, world_->now() + delay());
+  const auto extra = extra_delays_.find(from.host);
+  const uint64_t extra_delay = extra == extra_delays_.end() ? 0 : extra->second;
+  from.last_arrival = std::max(from.last_arrival, world_->now() + delay() + extra_delay);
   from.sent.push_back({from.last_arrival, std::move(data), false});
   pump_at(connection, side, from.last_arrival);
 }

@@ -94,6 +94,8 @@ class Network {
     low_ = low;
     high_ = high;
   }
+  // Everything that this host sends takes so much longer.
+  void set_extra_delay(HostId from, uint64_t delay) { extra_delays_[from] = delay; }
 
  private:
   uint64_t delay() { return random_.between(low_, high_); }
@@ -110,6 +112,7 @@ class Network {
   std::map<HostId, Accept> listeners_;
   std::set<std::pair<HostId, HostId>> cut_, refused_;
   std::set<HostId> dark_;
+  std::map<HostId, uint64_t> extra_delays_;
   std::vector<std::weak_ptr<Connection>> connections_;
 };
 

@@ -26,6 +26,11 @@ void World::run_until(uint64_t time) {
 void World::tell(std::string_view line) {
   mark(now_);
   for (const char c : line) mark(static_cast<unsigned char>(c));
+  last_line_ = line;
+  print(line);
+}
+
+void World::print(std::string_view line) const {
   if (print_)
     std::printf("%10.3f ms  %.*s\n", static_cast<double>(now_) / 1e6, static_cast<int>(line.size()),
                 line.data());

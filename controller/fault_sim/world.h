@@ -33,6 +33,9 @@ class World {
 
   // A line of the trace, which is also part of the hash.
   void tell(std::string_view line);
+  // A line of the trace only.
+  void print(std::string_view line) const;
+  const std::string& last_line() const { return last_line_; }  // of tell()
   // Part of the hash only: too frequent for a line.
   void mark(uint64_t value) { hash_ = (hash_ ^ value) * 0x100000001b3u; }
   bool prints() const { return print_; }
@@ -60,7 +63,7 @@ class World {
   uint64_t ran_ = 0;
   uint64_t hash_ = 0xcbf29ce484222325u;
   std::vector<Event> events_;  // a heap
-  std::string wrong_;
+  std::string wrong_, last_line_;
 };
 
 }  // namespace xce::sim

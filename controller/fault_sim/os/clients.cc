@@ -1,0 +1,48 @@
+#include "controller/fault_sim/os/clients.h"
+
+#include <cstdio>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "controller/fault_sim/os/client_driver.h"
+
+namespace xce::sim {
+
+client::ContextPtr Clients::connect(Process* process, HostId address, client::Settings settings) {
+  Identity who;
+  who.role = settings.role;
+  who.name = settings.name;
+  return open(process, address, std::move(settings), who, 0);
+}
+
+client::ContextPtr Clients::connect(Process* process, HostId address, const Identity& user,
+                                    int call_deadline_ms, uint64_t client_id) {
+  client::Settings settings;
+  settings.call_deadline_ms = call_deadline_ms;
+  return open(process, address, std::move(settings), user, client_id);
+}
+
+client::ContextPtr Clients::open(Process* process, HostId address, client::Settings settings,
+                                 const Identity& who, uint64_t client_id) {
+  const uint64_t first = random_.below(controllers_);
+  settings.peers.clear();
+  for (int i = 0; i < controllers_; ++i) {
+    const uint64_t id = (first + i) % controllers_ + 1;
+    absl::StrAppend(&settings.peers, i == 0 ? "" : ",", "node-", id, ":", id);
+  }
+  xce_client_config_t config = client::config_of(settings).value();
+  (void)std::snprintf(config.user, sizeof config.user, "%s", who.user.c_str());
+  const uint64_t number = ++last_client_;
+  config.client_id[0] = 7;
+  config.client_id[1] = client_id != 0 ? client_id : number;
+  const ClientDriver::Place place{
+      process, network_, address, std::make_shared<Identity>(who), observer_, &successors_followed_};
+  return client::ContextPtr(client::new_context(
+      config, [&](client::Engine::Settings engine, client::Driver::Callbacks callbacks) {
+        engine.first_op_seq = number * kWritesPerClient;
+        return std::make_unique<ClientDriver>(place, std::move(engine), std::move(callbacks));
+      }));
+}
+
+}  // namespace xce::sim

@@ -1,0 +1,58 @@
+// Real libxce contexts for simulated processes. Their calls, encoding, failover and pushes are
+// libxce's own code. Only the sockets and the timer are simulated (client_driver.h).
+#ifndef XCE_CONTROLLER_FAULT_SIM_OS_CLIENTS_H_
+#define XCE_CONTROLLER_FAULT_SIM_OS_CLIENTS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "controller/fault_sim/network.h"
+#include "controller/fault_sim/os/process.h"
+#include "libxce/client/context_link.h"
+
+namespace xce::sim {
+
+class ClientObserver;
+
+class Clients {
+ public:
+  // The controllers have the network addresses 1 to `controllers`. `observer` may be null.
+  Clients(World* world, Network* network, int controllers, ClientObserver* observer)
+      : network_(network),
+        controllers_(controllers),
+        observer_(observer),
+        random_(world->random().fork()) {}
+
+  // A daemon's context, for a ContextLink. `settings.peers` is filled in here.
+  //
+  // Call these, and free the context, inside `process`. When the process ends, its connections
+  // close and every call returns -ECANCELED. For a power cut, call Network::power_lost() first.
+  client::ContextPtr connect(Process* process, HostId address, client::Settings settings);
+  // A user's context. A `client_id` other than 0 is the number of a client to impersonate.
+  client::ContextPtr connect(Process* process, HostId address, const Identity& user,
+                             int call_deadline_ms, uint64_t client_id = 0);
+
+  // Contexts are numbered from 1, and the sequence number of a write shows whose it is.
+  uint64_t newest_client() const { return last_client_; }
+  static uint64_t client_of_write(uint64_t op_seq) { return op_seq / kWritesPerClient; }
+
+  Network* network() const { return network_; }
+  // The number of new primaries that clients have followed over a spare connection.
+  uint64_t successors_followed() const { return successors_followed_; }
+
+ private:
+  static constexpr uint64_t kWritesPerClient = 1'000'000;
+
+  client::ContextPtr open(Process* process, HostId address, client::Settings settings,
+                          const Identity& who, uint64_t client_id);
+
+  Network* const network_;
+  const int controllers_;
+  ClientObserver* const observer_;
+  Random random_;
+  uint64_t last_client_ = 0, successors_followed_ = 0;
+};
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_OS_CLIENTS_H_
