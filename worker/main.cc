@@ -339,7 +339,8 @@ int run(Options options) {
   for_connector.hello_interval_ms = options.hello_interval_ms;
   for_connector.exit_if_unreachable = options.exit_if_unreachable;
   for_connector.cluster_id_file = options.data_dir + "/cluster_id";
-  Connector connector(for_connector, &link, &supervisor, &logs);
+  Connector connector(for_connector, &link, &supervisor,
+                      [&logs](const OutputQuery& query) { logs.ask(query); });
   Reporter reporter({options.name, instance}, &link, outbox->get(), &connector);
   supervisor.set_reports_handler([&] { reporter.wake(); });
   supervisor.set_fault_handler([&] { connector.rejoin(); });

@@ -45,7 +45,7 @@ class Daemon {
                    outbox.get()),
         logs(&link, &supervisor, jobs),
         connector({host(), nullptr, 1, 20, false, data_dir + "/cluster_id"}, &link, &supervisor,
-                  &logs),
+                  [this](const OutputQuery& query) { logs.ask(query); }),
         reporter({"n1", 1, 200}, &link, outbox.get(), &connector) {
     supervisor.set_reports_handler([this] { reporter.wake(); });
     supervisor.set_fault_handler([this] { connector.rejoin(); });

@@ -12,8 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/new_file.h"
-#include "worker/agent/clock.h"
-#include "worker/shepherd/lease.h"
+#include "worker/shepherd/system_clocks.h"
 
 namespace xce::worker {
 namespace {
@@ -26,12 +25,12 @@ constexpr uint32_t kOnHosts =
 
 }  // namespace
 
-Connector::Connector(Options options, client::Link* link, Supervisor* supervisor,
-                     OutputReader* logs)
+Connector::Connector(Options options, client::Link* link, SupervisorLoop* supervisor,
+                     AskOutput ask_output)
     : options_(std::move(options)),
       link_(link),
       supervisor_(supervisor),
-      outputs_(logs),
+      ask_output_(std::move(ask_output)),
       reflector_(link, this, options_.hello_interval_ms) {
   link_->attach(&reflector_);
   supervisor_->set_fast_hellos_handler(
@@ -48,20 +47,21 @@ void Connector::stop() {
 }
 
 void Connector::event(Index, Push push) {
-  if (const auto* query = std::get_if<OutputQuery>(&push)) outputs_->ask(*query);
+  if (const auto* query = std::get_if<OutputQuery>(&push)) ask_output_(*query);
   auto* event = std::get_if<xce::Event>(&push);
   if (event == nullptr) return;
   if (auto* job = std::get_if<Job>(event))
-    supervisor_->observe(std::move(*job));
+    supervisor_->post(Observed{std::move(*job)});
   else if (const auto* removed = std::get_if<JobRemoved>(event))
-    supervisor_->disown_all(removed->id, "the controller has deleted the job's record");
+    supervisor_->post(JobDeleted{removed->id, "the controller has deleted the job's record"});
   else if (const auto* applied = std::get_if<OutboxApplied>(event); applied && reflector_.in_step())
-    supervisor_->confirm(applied->seq);  // else it may overtake a join's answer; hello confirms it
+    // Otherwise it may overtake a join's answer. A hello confirms it then.
+    supervisor_->post(ReportsApplied{applied->seq});
 }
 
 int Connector::hello(bool* joined) {
   xce_hello_t hello = {};
-  const int64_t sent_ms = boot_ms();
+  const int64_t sent_ms = SystemClocks().boot_ms();
   int status = link_->hello(&hello, 0);
   if (status < 0) return status;
   reached_ = true;
@@ -69,12 +69,12 @@ int Connector::hello(bool* joined) {
   if (status < 0) return status;
   *joined = hello.joined;
   if (!hello.joined || !reflector_.joined()) return 0;
-  supervisor_->confirm(hello.outbox_applied);
+  supervisor_->post(ReportsApplied{hello.outbox_applied});
   // The primary answers a hello only while it surely leads, and gives this host's jobs away no
   // sooner than their lease after it: so the lease counts from before the hello left.
   constexpr int64_t kWithoutEnd = int64_t{1} << 62;
-  supervisor_->renew_lease(hello.lease_ms == 0 ? kWithoutEnd : sent_ms + hello.lease_ms,
-                           reflector_.in_step() ? sent_ms : 0);
+  supervisor_->post(LeaseGranted{hello.lease_ms == 0 ? kWithoutEnd : sent_ms + hello.lease_ms,
+                                 reflector_.in_step() ? sent_ms : 0});
   return 0;
 }
 
@@ -150,7 +150,7 @@ int Connector::join(Index* revision) {
   if (status < 0) return status;
   spdlog::info("xcecd ready on {}", host.name);
   *revision = answer.revision;
-  supervisor_->joined(answer.outbox_applied, answer.revision, host.fault);
+  supervisor_->post(JoinAnswered{answer.outbox_applied, answer.revision, host.fault});
   return 0;
 }
 
@@ -169,7 +169,7 @@ int Connector::take_state(Index) {
     if (const int status = link_->jobs(filter, &page); status < 0) return status;
     for (Job& job : page.jobs) {
       listed.insert(Key{job.id, job.attempt});
-      supervisor_->observe(std::move(job));
+      supervisor_->post(Observed{std::move(job)});
     }
     filter.after_id = page.next_after_id;
   } while (filter.after_id != 0);
@@ -178,7 +178,7 @@ int Connector::take_state(Index) {
     if (listed.count(key) > 0) continue;
     if (const int status = settle_unlisted(key); status < 0) result = status;
   }
-  if (result == 0) supervisor_->reconciled();
+  if (result == 0) supervisor_->post(Reconciled{});
   return result;
 }
 
@@ -187,21 +187,21 @@ int Connector::settle_unlisted(Key key) {
   const int status = link_->job(key.job, &found);
   if (status < 0 && status != -E_XCE_NOENT) return status;
   if (found.jobs.empty()) {
-    supervisor_->disown(key, "the controller has no record of the job");
+    supervisor_->post(Disowned{key, "the controller has no record of the job"});
     return 0;
   }
   Job& job = found.jobs[0];
   if (!has_hosts(job.state)) {
-    supervisor_->disown(key,
-                        absl::StrCat("the controller reports the job as ", name_of(job.state)));
+    supervisor_->post(
+        Disowned{key, absl::StrCat("the controller reports the job as ", name_of(job.state))});
   } else if (job.attempt != key.attempt) {
-    supervisor_->disown(key, absl::StrCat("the job's current attempt is ", job.attempt));
+    supervisor_->post(Disowned{key, absl::StrCat("the job's current attempt is ", job.attempt)});
   } else if (std::none_of(job.allocs.begin(), job.allocs.end(), [this](const Alloc& alloc) {
                return alloc.host == options_.host.name;
              })) {
-    supervisor_->disown(key, "the controller has assigned the job to another host");
+    supervisor_->post(Disowned{key, "the controller has assigned the job to another host"});
   } else {
-    supervisor_->observe(std::move(job));
+    supervisor_->post(Observed{std::move(job)});
   }
   return 0;
 }

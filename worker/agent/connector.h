@@ -14,8 +14,7 @@
 
 #include "libxce/client/reflector.h"
 #include "libxce/model/host.h"
-#include "worker/agent/output_reader.h"
-#include "worker/agent/supervisor.h"
+#include "worker/agent/supervisor_loop.h"
 
 namespace xce::worker {
 
@@ -31,7 +30,10 @@ class Connector : public client::Reflector::Member {
                                   // that cluster's log went
   };
 
-  Connector(Options options, client::Link* link, Supervisor* supervisor, OutputReader* logs);
+  // Takes a question for a job's output. It is called on libxce's thread, and must not block.
+  using AskOutput = std::function<void(const OutputQuery&)>;
+
+  Connector(Options options, client::Link* link, SupervisorLoop* supervisor, AskOutput ask_output);
   ~Connector() override { stop(); }
 
   // Called on the connector's thread. on_joined: after every successful join. on_fatal: the worker
@@ -63,8 +65,8 @@ class Connector : public client::Reflector::Member {
 
   const Options options_;
   client::Link* const link_;
-  Supervisor* const supervisor_;
-  OutputReader* const outputs_;
+  SupervisorLoop* const supervisor_;
+  const AskOutput ask_output_;
   client::Reflector reflector_;
   std::function<void()> on_joined_, on_fatal_;
   std::thread thread_;

@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "libxce/base/new_file.h"
 #include "libxce/model/host_choice.h"
+#include "worker/lifecycle/orders.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/shepherd.h"
 
@@ -243,21 +244,7 @@ bool JobStore::launched(Key key) const {
 bool JobStore::alive(Key key) const { return shepherd_alive(dir(key)); }
 
 absl::Status JobStore::send(const Order& order) const {
-  std::string line;
-  switch (order.control) {
-    case Control::kKill:
-      // A line of its own, which shepherds of earlier releases ignore.
-      line = absl::StrCat("cause ", static_cast<int>(order.cause), " ", order.abandoned ? 1 : 0,
-                          " ", order.lost_host, "\nkill ", order.signal, "\n");
-      break;
-    case Control::kSignal:
-      line = absl::StrCat("kill ", order.signal, " ", order.number, " ", static_cast<int>(order.to),
-                          "\n");
-      break;
-    case Control::kSuspend: line = "suspend\n"; break;
-    case Control::kResume: line = "resume\n"; break;
-    case Control::kLimit: line = absl::StrCat("limit ", order.time_limit_s, "\n"); break;
-  }
+  const std::string line = encode_order(order);
   const std::string path = dir(order.key) + "/" + kControlFifo;
   const int fd = open(path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
   if (fd < 0) return failed(path, errno);

@@ -14,6 +14,7 @@
 #include "libxce/model/job.h"
 #include "worker/agent/gpu_inventory.h"
 #include "worker/agent/users.h"
+#include "worker/lifecycle/job_host.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/shepherd/job_files.h"
 
@@ -56,10 +57,7 @@ class JobStore {
   absl::Status prepare();
   // What a shepherd is to do for the job. `user`: to run it as; nullopt: as this process. `held`:
   // what the job, or that of the step, has of this host.
-  struct Held {
-    uint32_t cpus = 0;  // 0: not known, as the next
-    uint64_t memory_mb = 0;
-  };
+  using Held = HeldResources;
   ShepherdSpec spec_of(const Job& job, const std::optional<UserOnHost>& user, Held held) const;
   // Makes the directory of an attempt: spec, script, control FIFO. One that exists unlaunched is
   // made anew.

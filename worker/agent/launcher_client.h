@@ -9,18 +9,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "worker/lifecycle/lifecycle.h"
+#include "worker/lifecycle/job_host.h"
 
 namespace xce::worker {
 
 class LauncherClient {
  public:
-  struct Answer {
-    Key key;
-    pid_t pid = 0;  // of the shepherd; 0: none was started
-    bool launched_before = false;
-    std::string error;
-  };
+  using Answer = LaunchAnswer;
 
   // `binary`: path of xce_shepherd. `cgroups`: directories that the launcher is moved into.
   LauncherClient(std::string binary, std::string data_dir, std::vector<std::string> cgroups)

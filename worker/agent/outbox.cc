@@ -1,23 +1,13 @@
 #include "worker/agent/outbox.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/new_file.h"
 #include "libxce/wire/by_fields.h"
-#include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/release_0_1.h"
 
 namespace xce::worker {
 namespace {
-
-constexpr off_t kReserveBytes = 4 << 20;
 
 std::string encode_report(const Report& report) {
   Record r;
@@ -45,10 +35,6 @@ std::string encode_position(const char* type, uint64_t next_seq, uint64_t confir
   return r.encode();
 }
 
-absl::Status failed(const char* to, const std::string& path) {
-  return absl::UnavailableError(absl::StrCat("cannot ", to, " ", path, ": ", std::strerror(errno)));
-}
-
 absl::Status damaged(const std::string& path, const std::string& where) {
   return absl::FailedPreconditionError(
       absl::StrCat(path, " is damaged ", where,
@@ -64,20 +50,21 @@ bool is_final(const Report& report) {
 
 absl::StatusOr<std::unique_ptr<Outbox>> Outbox::open(const std::string& path,
                                                      size_t compact_bytes) {
-  std::unique_ptr<Outbox> outbox(new Outbox(path, compact_bytes));
+  return open(local_outbox_file(path), compact_bytes);
+}
+
+absl::StatusOr<std::unique_ptr<Outbox>> Outbox::open(std::unique_ptr<OutboxFile> file,
+                                                     size_t compact_bytes) {
+  std::unique_ptr<Outbox> outbox(new Outbox(std::move(file), compact_bytes));
   const absl::Status loaded = outbox->load();
   if (!loaded.ok()) return loaded;
   return outbox;
 }
 
-Outbox::~Outbox() {
-  if (fd_ >= 0) close(fd_);
-}
-
 absl::Status Outbox::load() {
-  fd_ = ::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-  if (fd_ < 0) return failed("open", path_);
-  const std::string bytes = read_small_file(path_);
+  const absl::StatusOr<std::string> content = file_->read();
+  if (!content.ok()) return content.status();
+  const std::string& bytes = *content;
   std::vector<Record> records;
   const size_t whole = decode_records(bytes, &records);
   // After a torn write nothing valid follows; a valid record behind garbage is damage that a cut
@@ -86,17 +73,15 @@ absl::Status Outbox::load() {
        at = bytes.find("XCR1", at + 1)) {
     std::vector<Record> later;
     if (decode_records(std::string_view(bytes).substr(at), &later) > 0)
-      return damaged(path_, absl::StrCat("at byte ", whole));
+      return damaged(file_->path(), absl::StrCat("at byte ", whole));
   }
-  if (whole != bytes.size() && ftruncate(fd_, static_cast<off_t>(whole)) != 0)
-    return failed("truncate the incomplete end of", path_);
   file_bytes_ = whole;
   try {
     take(records);
   } catch (const wire::CodecError& error) {
-    return damaged(path_, absl::StrCat("in a report (", error.what(), ")"));
+    return damaged(file_->path(), absl::StrCat("in a report (", error.what(), ")"));
   }
-  return sync_directory_of(path_);
+  return file_->keep(whole);
 }
 
 void Outbox::take(const std::vector<Record>& records) {
@@ -156,29 +141,21 @@ void Outbox::add_report(Report report) {
   reports_.push_back(std::move(report));
 }
 
-void Outbox::keep_reserve() {
-  if (access(reserve().c_str(), F_OK) == 0) return;
-  const int fd = ::open(reserve().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0) return;
-  const bool ok = posix_fallocate(fd, 0, kReserveBytes) == 0;
-  close(fd);
-  if (!ok) unlink(reserve().c_str());
-}
+void Outbox::keep_reserve() { file_->keep_reserve(); }
 
 absl::Status Outbox::commit() {
   absl::Status status = write_buffer();
-  if (!status.ok() && unlink(reserve().c_str()) == 0) status = write_buffer();
+  if (!status.ok() && file_->free_reserve()) status = write_buffer();
   return status;
 }
 
 absl::Status Outbox::write_buffer() {
   if (!broken_ && buffer_.empty()) return absl::OkStatus();
   if (broken_ || file_bytes_ + buffer_.size() > compact_bytes_) return rewrite();
-  const bool written = write_all(fd_, buffer_);
-  if (!written || (needs_sync_ && fdatasync(fd_) != 0)) {
+  if (const absl::Status status = file_->append(buffer_, needs_sync_); !status.ok()) {
     broken_ = true;  // what of it is on disk is unknown, and a second fdatasync would not tell:
                      // write a fresh file
-    return failed(written ? "sync" : "write", path_);
+    return status;
   }
   file_bytes_ += buffer_.size();
   buffer_.clear();
@@ -202,24 +179,8 @@ absl::Status Outbox::rewrite() {
     absl::MutexLock lock(&mutex_);
     bytes = whole_state();
   }
-  const std::string fresh = path_ + ".new";
-  unlink(fresh.c_str());
-  const int fd = ::open(fresh.c_str(), O_RDWR | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
-  if (fd < 0) return failed("write", fresh);
-  const char* const to = !write_all(fd, bytes)                       ? "write"
-                         : fsync(fd) != 0                            ? "sync"
-                         : rename(fresh.c_str(), path_.c_str()) != 0 ? "rename"
-                                                                     : nullptr;
-  if (to != nullptr) {
-    const absl::Status status = failed(to, fresh);
-    close(fd);
-    unlink(fresh.c_str());
-    return status;
-  }
-  close(fd_);
-  fd_ = fd;
+  const absl::Status status = file_->replace(bytes);
   file_bytes_ = bytes.size();
-  const absl::Status status = sync_directory_of(path_);
   broken_ = !status.ok();
   if (broken_) return status;
   buffer_.clear();

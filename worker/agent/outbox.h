@@ -23,6 +23,8 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "libxce/model/command.h"
+#include "worker/agent/outbox_file.h"
+#include "worker/lifecycle/journal.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/shepherd/record.h"
 
@@ -31,61 +33,55 @@ namespace xce::worker {
 // Whether a report is the last one of its attempt.
 bool is_final(const Report& report);
 
-class Outbox {
+class Outbox final : public Journal {
  public:
-  struct LaunchState {
-    std::string boot_id;  // of the boot it was launched in
-    bool start_reported = false, suspend_reported = false;
-  };
-
   // Opens or makes the file `path`, cutting off a torn tail. `compact_bytes`: size from which
   // confirmed records are dropped. FailedPrecondition when the file is damaged before its end, with
   // the way out.
   static absl::StatusOr<std::unique_ptr<Outbox>> open(const std::string& path,
                                                       size_t compact_bytes = 4 << 20);
-  ~Outbox();
+  static absl::StatusOr<std::unique_ptr<Outbox>> open(std::unique_ptr<OutboxFile> file,
+                                                      size_t compact_bytes);
 
-  void add_launch(Key key, const std::string& boot_id);
+  void add_launch(Key key, const std::string& boot_id) override;
   // Gives the report its sequence number.
-  void add_report(Report report);
+  void add_report(Report report) override;
   // Puts everything added on disk; only then do reports become pending and launches final. On
   // failure nothing is lost: the next call writes a fresh file. Cheap when nothing was added.
   // A full disk is met with the room that keep_reserve set aside.
-  absl::Status commit();
+  absl::Status commit() override;
   // Sets room aside for that, once; to be called while the disk has some.
-  void keep_reserve();
+  void keep_reserve() override;
 
   // Drops the reports up to `seq`, which the controller has applied, and gives those that were last
   // ones of their attempts.
-  std::vector<Key> confirm(uint64_t seq);
+  std::vector<Key> confirm(uint64_t seq) override;
   // After a join and confirm(applied): makes the numbers go on from what the controller has
   // applied. It changes something only when one side has lost its data; reports already confirmed
   // then stay dropped.
-  void rebase(uint64_t applied);
+  void rebase(uint64_t applied) override;
 
   // Reports on disk with numbers above `after`, at most `max`, in order.
   std::vector<Report> pending(uint64_t after, size_t max) const;
-  uint64_t confirmed() const;
+  uint64_t confirmed() const override;
   uint64_t last_seq() const;
   // Launched attempts whose last report has not been added yet.
-  std::map<Key, LaunchState> launches() const;
+  std::map<Key, LaunchState> launches() const override;
   // Last reports that wait for confirmation.
-  std::vector<Report> unconfirmed_finals() const;
+  std::vector<Report> unconfirmed_finals() const override;
 
  private:
-  Outbox(std::string path, size_t compact_bytes)
-      : path_(std::move(path)), compact_bytes_(compact_bytes) {}
+  Outbox(std::unique_ptr<OutboxFile> file, size_t compact_bytes)
+      : file_(std::move(file)), compact_bytes_(compact_bytes) {}
   absl::Status load();
   void take(const std::vector<Record>& records);
   void note_report(const Report& report) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::string whole_state() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status write_buffer();
   absl::Status rewrite();
-  std::string reserve() const { return path_ + ".reserve"; }
 
-  const std::string path_;
+  const std::unique_ptr<OutboxFile> file_;
   const size_t compact_bytes_;
-  int fd_ = -1;
   size_t file_bytes_ = 0;
   bool broken_ = false;      // the file's end is unknown: rewrite it
   std::string buffer_;       // encoded, not yet written

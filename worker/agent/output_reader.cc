@@ -211,7 +211,7 @@ OutputReader::Reading OutputReader::read(Question* question) {
     if (link_->job(query.job, &found) >= 0 && !found.jobs.empty()) job = std::move(found.jobs[0]);
   }
   if (!files && job)
-    files = Supervisor::OutputFiles{job->stdout_file, job->stderr_file, is_ended(job->state)};
+    files = Supervisor::OutputFiles{{}, job->stdout_file, job->stderr_file, is_ended(job->state)};
   if (whose_matters && !job) files.reset();  // whose it is must be known
   OutputChunk& chunk = out.chunk;
   chunk.offset = query.offset;

@@ -1,13 +1,13 @@
 #include "worker/agent/reporter.h"
 
 #include <algorithm>
+#include <chrono>
 
-#include "absl/time/time.h"
 #include "worker/agent/clock.h"
 
 namespace xce::worker {
 namespace {
-constexpr int kIdleMs = 100;
+constexpr std::chrono::milliseconds kRetry{100};
 }  // namespace
 
 void Reporter::start() {
@@ -16,35 +16,39 @@ void Reporter::start() {
 
 void Reporter::stop() {
   {
-    absl::MutexLock lock(&mutex_);
+    const std::lock_guard<std::mutex> lock(mutex_);
     stopping_ = true;
+    changed_.notify_one();
   }
   if (thread_.joinable()) thread_.join();
 }
 
 void Reporter::wake() {
-  absl::MutexLock lock(&mutex_);
+  const std::lock_guard<std::mutex> lock(mutex_);
   woken_ = true;
+  if (outbox_->last_seq() > outbox_->confirmed()) changed_.notify_one();
 }
 
 void Reporter::rejoined() {
-  absl::MutexLock lock(&mutex_);
+  const std::lock_guard<std::mutex> lock(mutex_);
   rejoined_ = true;
+  changed_.notify_one();
 }
 
 void Reporter::wait() {
-  absl::MutexLock lock(&mutex_);
-  auto ready = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    return woken_ || rejoined_ || stopping_;
-  };
-  mutex_.AwaitWithTimeout(absl::Condition(&ready), absl::Milliseconds(kIdleMs));
+  std::unique_lock<std::mutex> lock(mutex_);
+  const auto ready = [this] { return woken_ || rejoined_ || stopping_; };
+  if (outbox_->last_seq() > outbox_->confirmed())
+    changed_.wait_for(lock, kRetry, ready);
+  else
+    changed_.wait(lock, ready);
   woken_ = false;
 }
 
 void Reporter::run() {
   for (;;) {
     {
-      absl::MutexLock lock(&mutex_);
+      const std::lock_guard<std::mutex> lock(mutex_);
       if (stopping_) return;
       if (rejoined_) sent_ = 0;
       rejoined_ = false;

@@ -4,13 +4,13 @@
 #ifndef XCE_WORKER_AGENT_REPORTER_H_
 #define XCE_WORKER_AGENT_REPORTER_H_
 
+#include <condition_variable>
 #include <cstdint>
+#include <mutex>
 #include <string>
 #include <thread>
 #include <utility>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/outbox.h"
 
@@ -48,10 +48,9 @@ class Reporter {
   uint64_t seen_confirmed_ = 0;
   int64_t progress_ms_ = 0;  // when something was last sent anew or confirmed
 
-  absl::Mutex mutex_;
-  bool woken_ ABSL_GUARDED_BY(mutex_) = false;
-  bool rejoined_ ABSL_GUARDED_BY(mutex_) = false;
-  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  std::mutex mutex_;  // guards the rest
+  std::condition_variable changed_;
+  bool woken_ = false, rejoined_ = false, stopping_ = false;
 };
 
 }  // namespace xce::worker

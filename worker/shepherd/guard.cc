@@ -10,14 +10,14 @@
 #include <algorithm>
 #include <cstring>
 
+#include "worker/lifecycle/guarding.h"
 #include "worker/shepherd/lease.h"
 #include "worker/shepherd/process_tree.h"
+#include "worker/shepherd/system_clocks.h"
 
 namespace xce::worker {
 namespace {
 
-constexpr int64_t kLookMs = 1000;    // between two looks at the lease
-constexpr int64_t kMarginMs = 1000;  // that a shepherd has beyond its kill wait
 constexpr int kGiveUpRounds = 3000;  // of KILL, 10 ms each: processes stuck in the kernel
 
 // Another name than the launcher's and the shepherds', also as the command line: nobody who kills
@@ -42,55 +42,42 @@ void kill_all_below() {
   }
 }
 
-bool lease_is_over(const std::string& data_dir, const ShepherdSpec& spec) {
-  const auto lease = read_lease(data_dir);
-  return lease && (lease->epoch != spec.lease_epoch || boot_ms() >= lease->until_ms);
-}
+class LocalShepherd final : public GuardedShepherd {
+ public:
+  LocalShepherd(const std::string& data_dir, pid_t pid, const sigset_t& signals)
+      : data_dir_(data_dir), pid_(pid), signals_(signals) {}
 
-// Pauses the job when its short lease expires, in case its shepherd is stopped or waits for a disk.
-// The shepherd then gets SIGHUP, and resumes the job once the lease is confirmed. `paused_for` is
-// the confirmation that expired last. Returns the time until the next call.
-int64_t keep_short_lease(const std::string& data_dir, const ShepherdSpec& spec, pid_t shepherd,
-                         int64_t* paused_for) {
-  constexpr int64_t kShepherdFirstMs = 100;
-  if (spec.short_lease_ms() == 0) return kLookMs;
-  const auto lease = read_lease(data_dir);
-  if (!lease) return kShepherdFirstMs;
-  const int64_t left_ms =
-      lease->confirmed_ms + spec.short_lease_ms() + kShepherdFirstMs - boot_ms();
-  if (left_ms > 0) return std::min(left_ms, kLookMs);
-  if (*paused_for != lease->confirmed_ms) {
-    *paused_for = lease->confirmed_ms;
-    for (const pid_t pid : descendants(shepherd))
-      signal_process(pid, SIGSTOP, [&] { return descends_from(pid, shepherd); });
-    kill(shepherd, SIGHUP);
+  bool wait(int64_t timeout_ms) override {
+    const timespec timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000000};
+    const int signal = sigtimedwait(&signals_, nullptr, &timeout);
+    return signal == SIGTERM || signal == SIGINT;
   }
-  return kShepherdFirstMs;
-}
+  std::optional<Lease> read_lease() override { return worker::read_lease(data_dir_); }
+  void signal_shepherd(Signal signal) override {
+    kill(pid_, signal == Signal::kHangup ? SIGHUP : signal == Signal::kKill ? SIGKILL : SIGTERM);
+  }
+  void signal_job(uint32_t signal) override {
+    for (const pid_t pid : descendants(pid_))
+      signal_process(pid, static_cast<int>(signal), [&] { return descends_from(pid, pid_); });
+  }
+  std::optional<End> reap_shepherd() override {
+    int status = 0;
+    if (waitpid(pid_, &status, WNOHANG) != pid_) return std::nullopt;
+    return End{!WIFEXITED(status), WEXITSTATUS(status)};
+  }
+  void kill_inherited() override { kill_all_below(); }
 
-[[noreturn]] void guard(const std::string& data_dir, const ShepherdSpec& spec, pid_t shepherd,
+ private:
+  const std::string& data_dir_;
+  const pid_t pid_;
+  const sigset_t signals_;
+};
+
+[[noreturn]] void guard(const std::string& data_dir, const ShepherdSpec& spec, pid_t pid,
                         const sigset_t& signals) {
   take_name("xce-guard-" + std::to_string(spec.job.id));
-  int64_t over_since_ms = 0, paused_for = -1;
-  for (;;) {
-    const int64_t pause_ms = keep_short_lease(data_dir, spec, shepherd, &paused_for);
-    const timespec pause{pause_ms / 1000, pause_ms % 1000 * 1000000};
-    const int signal = sigtimedwait(&signals, nullptr, &pause);
-    if (signal == SIGTERM || signal == SIGINT) kill(shepherd, SIGTERM);
-    if (!lease_is_over(data_dir, spec)) {
-      over_since_ms = 0;
-    } else if (over_since_ms == 0) {
-      over_since_ms = boot_ms();
-    } else if (boot_ms() - over_since_ms > spec.kill_wait_ms + kMarginMs) {
-      kill(shepherd, SIGKILL);  // it should have ended the job by now: it is stopped
-    }
-    int status = 0;
-    const pid_t ended = waitpid(shepherd, &status, WNOHANG);
-    if (ended != shepherd) continue;
-    if (WIFEXITED(status)) _exit(WEXITSTATUS(status));
-    kill_all_below();
-    _exit(1);
-  }
+  LocalShepherd shepherd(data_dir, pid, signals);
+  _exit(guard_shepherd(spec, &shepherd, SystemClocks()));
 }
 
 }  // namespace

@@ -1,11 +1,4 @@
-// The lease of jobs that ask to be requeued when their host is lost: such a job may run only while
-// a primary has been heard from lately, so that once its lease has run out it can be started
-// elsewhere without running twice. The worker renews the lease; each job's shepherd enforces it, so
-// that a worker that is dead, stopped or cut off fences too.
-//
-// A lease that ran out is over for good: the next one has another epoch, and a job belongs to the
-// epoch that it was launched in. So a job that nobody ended in time (the machine slept), or a
-// dispatch that lay about meanwhile, does not go on under the new one.
+// Where the worker keeps the host's lease (worker/lifecycle/lease.h) for the shepherds.
 //
 // Times are of CLOCK_BOOTTIME, which goes on while the machine sleeps; the file names its boot, as
 // that clock starts anew with each. I/O; thread safe: functions of their
@@ -17,18 +10,11 @@
 #include <optional>
 #include <string>
 
+#include "worker/lifecycle/lease.h"
+
 namespace xce::worker {
 
 inline constexpr char kLeaseFile[] = "lease";  // in the data directory
-
-struct Lease {
-  int64_t until_ms = 0;  // of boot_ms()
-  uint64_t epoch = 0;    // 0: there never was one
-  // When the worker sent the last heartbeat that was answered while it knew the cluster's state.
-  // The short lease of an expedited attempt counts from here. When it expires, the attempt is
-  // paused, and it resumes if this time advances.
-  int64_t confirmed_ms = 0;
-};
 
 int64_t boot_ms();  // CLOCK_BOOTTIME
 

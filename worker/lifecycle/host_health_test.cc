@@ -1,4 +1,4 @@
-#include "worker/agent/host_health.h"
+#include "worker/lifecycle/host_health.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // Whether this host can start jobs at all. What every job needs (room in the data directory, a new
 // process) and the host does not have is no job's fault: the host says so and drains itself, rather
-// than to fail one job after the other. I/O; not thread safe: the supervisor's.
-#ifndef XCE_WORKER_AGENT_HOST_HEALTH_H_
-#define XCE_WORKER_AGENT_HOST_HEALTH_H_
+// than to fail one job after the other. PURE; not thread safe: the supervisor's.
+#ifndef XCE_WORKER_LIFECYCLE_HOST_HEALTH_H_
+#define XCE_WORKER_LIFECYCLE_HOST_HEALTH_H_
 
 #include <cstdint>
 #include <functional>
@@ -16,7 +16,7 @@ class HostHealth {
   struct Options {
     uint64_t min_free_mb = 32;  // in the data directory; from a quarter more on all is well again
     int64_t retry_ms = 10000;   // after a failure that nothing can be measured of
-    // Free MiB for this process in the file system of a path; for tests.
+    // Free MiB for this process in the file system of a path. Required.
     std::function<uint64_t(const std::string&)> free_mb;
     uint32_t max_launch_failures = 5;  // in a row; 0: any number
     int64_t launch_failure_drain_ms = int64_t{5} * 60 * 1000;
@@ -49,4 +49,4 @@ class HostHealth {
 
 }  // namespace xce::worker
 
-#endif  // XCE_WORKER_AGENT_HOST_HEALTH_H_
+#endif  // XCE_WORKER_LIFECYCLE_HOST_HEALTH_H_

@@ -1,0 +1,148 @@
+// What the worker and a job's shepherd tell each other: the spec of the job, and its status. Their
+// form on disk is in worker/shepherd/job_files.h. PURE.
+#ifndef XCE_WORKER_LIFECYCLE_JOB_RECORDS_H_
+#define XCE_WORKER_LIFECYCLE_JOB_RECORDS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libxce/model/job.h"
+
+namespace xce::worker {
+
+// What to run. The file has the job as the controllers gave it, but for its script, which is a file
+// of its own, and what this host adds.
+struct ShepherdSpec {
+  Job job;  // without its body; its cpus and memory are what it may use on this host
+  std::string host;
+  bool has_script = false;
+  std::vector<std::string> args;  // of the script, or the command and its arguments
+  std::vector<std::string> env;
+  uint32_t kill_wait_ms = 5000;      // from TERM to KILL
+  std::vector<std::string> cgroups;  // writable parents for the job's control groups: job_cgroup.h
+  bool limit_cpus = false;           // to the job's, where a control group can
+  uint32_t max_processes = 0;        // of the whole job at once; 0: any
+  uint32_t job_cpus = 0;             // of the whole job here, where `job` is a step; 0: not known
+  std::string processors;            // that it is bound to, "0,8,1,9"; "": none in particular
+  std::string job_processors;        // likewise of the whole job here
+  uint64_t lease_epoch = 0;          // that it was launched in: lease.h
+  std::vector<uint32_t> gpus;        // that it was given, by their numbers on this host
+  // Set by assign_gpus(): the device files of these GPUs and of all, and their UUIDs if they are
+  // selected that way.
+  std::vector<std::string> gpu_devices, host_gpu_devices, gpu_uuids;
+  bool amd_gpus = false;
+  std::string container_runtime, container_dir;  // the worker's settings
+  bool no_new_privs = false;
+  bool run_as = false;  // switch to uid, gid and groups, which the worker looked up
+  uint32_t uid = 0, gid = 0;
+  std::vector<uint32_t> groups;
+  // A PAM session around the job: its service, or the path of the service's file; "": none. And for
+  // which user.
+  std::string pam_service, pam_user;
+  bool must_isolate_gpus = false;  // this host can close GPUs, so the job must not run otherwise
+  std::string private_tmp;         // the job's private directory (mounts.h); "": none
+
+  // Such a job ends when the host's lease has run out.
+  bool leased() const { return job.spec.requeue; }
+  // The short lease of an expedited attempt (lease.h); 0: none.
+  int64_t short_lease_ms() const { return leased() ? job.attempts->lease_ms : 0; }
+  // From SIGTERM to SIGKILL, when the job is cancelled, preempted or reaches its time limit.
+  int64_t grace_ms() const {
+    const uint32_t grace_s = job.spec.recovery->grace_s;
+    return grace_s != 0 ? int64_t{grace_s} * 1000 : kill_wait_ms;
+  }
+};
+#define XCE_SHEPHERD_SPEC_FIELDS(F) \
+  F(host)                           \
+  F(has_script)                     \
+  F(args)                           \
+  F(env)                            \
+  F(kill_wait_ms)                   \
+  F(cgroups)                        \
+  F(limit_cpus)                     \
+  F(max_processes)                  \
+  F(job_cpus)                       \
+  F(processors)                     \
+  F(job_processors)                 \
+  F(lease_epoch)                    \
+  F(gpus)                           \
+  F(gpu_devices)                    \
+  F(host_gpu_devices)               \
+  F(gpu_uuids)                      \
+  F(amd_gpus)                       \
+  F(container_runtime)              \
+  F(container_dir)                  \
+  F(no_new_privs)                   \
+  F(run_as)                         \
+  F(uid)                            \
+  F(gid)                            \
+  F(groups)                         \
+  F(pam_service)                    \
+  F(pam_user)                       \
+  F(must_isolate_gpus)              \
+  F(private_tmp)
+
+struct StatusStarted {
+  int32_t shepherd_pid = 0;
+  uint64_t shepherd_start_ticks = 0;
+  int32_t pid = 0;  // of the job's first process, which leads its session
+  uint64_t start_ticks = 0;
+  std::string boot_id;
+  int64_t time_ms = 0;
+  std::string stdout_file, stderr_file;
+  uint64_t earlier_cpu_ms = 0;  // that the shepherd and its earlier jobs had used
+};
+#define XCE_STATUS_STARTED_FIELDS(F) \
+  F(shepherd_pid)                    \
+  F(shepherd_start_ticks)            \
+  F(pid)                             \
+  F(start_ticks)                     \
+  F(boot_id)                         \
+  F(time_ms)                         \
+  F(stdout_file)                     \
+  F(stderr_file)                     \
+  F(earlier_cpu_ms)
+
+struct StatusExit {
+  int64_t time_ms = 0;
+  // COMPLETED, FAILED, KILLED, TIMEOUT, LOST (its lease ran out, or the host shut down), or PENDING
+  // (a fault of the host kept it from starting)
+  std::string outcome;
+  int32_t exit_code = 0;
+  uint32_t exit_signal = 0;
+  uint64_t cpu_ms = 0, peak_memory_kb = 0, wall_ms = 0;
+  std::string message;
+  uint32_t why = 0;  // a Why
+};
+#define XCE_STATUS_EXIT_FIELDS(F) \
+  F(time_ms)                      \
+  F(outcome)                      \
+  F(exit_code)                    \
+  F(exit_signal)                  \
+  F(cpu_ms)                       \
+  F(peak_memory_kb)               \
+  F(wall_ms)                      \
+  F(message)                      \
+  F(why)
+
+struct StatusChange {  // suspended or resumed
+  bool suspended = false;
+  int64_t time_ms = 0;
+};
+
+struct Status {
+  std::optional<StatusStarted> started;
+  std::vector<StatusChange> changes;
+  std::optional<StatusExit> exit;
+};
+
+// Whether this is the step in which a job's ssh logins run (worker/ssh/ssh_logins.h).
+inline bool is_ssh_step(const Job& job) {
+  return job.spec.step != nullptr && job.spec.options->launch == xce::Launch::kHold;
+}
+
+}  // namespace xce::worker
+
+#endif  // XCE_WORKER_LIFECYCLE_JOB_RECORDS_H_

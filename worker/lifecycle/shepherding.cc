@@ -1,0 +1,385 @@
+#include "worker/lifecycle/shepherding.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+
+namespace xce::worker {
+namespace {
+
+constexpr int64_t kSweepMs = 20;       // between two rounds of SIGKILL
+constexpr int64_t kGiveUpMs = 30'000;  // of SIGKILL without effect: processes stuck in the kernel
+constexpr int64_t kCloseMs = 500;      // for closing the PAM session of a killed job
+constexpr int64_t kBriefMs = 5;        // a job that ends sooner is reported once, at its end
+constexpr int64_t kBriefUnderLoadMs = 100;
+constexpr int64_t kUnsyncedMs = 500;   // that the result of a brief job may stay without a sync
+constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
+constexpr int64_t kPausedLookMs = 25;  // between two looks at a short lease that has expired
+constexpr int64_t kMaxWaitMs = 1'000'000;
+constexpr char kLeaseRanOut[] =
+    "stopped because the host's lease expired: it had no contact with the controllers for too long";
+constexpr char kGuardKilled[] =
+    "stopped because the guard process, which enforces the host's lease, was killed";
+constexpr char kHostStopped[] =
+    "stopped because its host was shutting down, or its shepherd process was terminated";
+
+// 0 if the word is missing or not a number.
+uint32_t number_at(const std::vector<std::string>& words, size_t index) {
+  uint32_t number = 0;
+  return index < words.size() && absl::SimpleAtoi(words[index], &number) ? number : 0;
+}
+
+}  // namespace
+
+StatusExit exit_of(const ShepherdedJob::StartFailure& failure, int64_t time_ms) {
+  StatusExit exit;
+  exit.time_ms = time_ms;
+  exit.message = failure.message;
+  exit.outcome = failure.host_at_fault ? "PENDING" : "FAILED";
+  if (failure.host_at_fault) return exit;
+  exit.exit_code = failure.exit_code;
+  exit.why = static_cast<uint32_t>(Why::kLaunch);
+  return exit;
+}
+
+Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* clocks)
+    : spec_(std::move(spec)), job_(job), clocks_(clocks), start_ms_(now_ms()) {
+  lease_.epoch = spec_.lease_epoch;
+  set_limit(spec_.job.spec.time_limit_s);
+  if (job_->needs_polling()) measure_at_ = start_ms_ + kLookMs;
+  if (spec_.leased()) lease_look_at_ = start_ms_ + kLookMs;
+}
+
+bool Shepherding::run(bool reusable) {
+  while (!done() && !course_.stuck) {
+    const ShepherdedJob::Wakeup wakeup = job_->wait(timeout_ms());
+    take_signals(wakeup);
+    if (wakeup.orders) read_orders();
+    reap();
+    look_at_start();
+    on_time();
+  }
+  return finish(reusable);
+}
+
+int64_t Shepherding::timeout_ms() const {
+  const int64_t deadline_ms = std::min({publish_at_, warn_at_, limit_at_, kill_at_, sweep_at_,
+                                        give_up_at_, measure_at_, lease_look_at_});
+  return deadline_ms == kNever ? -1 : std::clamp<int64_t>(deadline_ms - now_ms(), 0, kMaxWaitMs);
+}
+
+// Users' kills arrive as orders. SIGTERM means that the host or the guard is going away.
+void Shepherding::take_signals(const ShepherdedJob::Wakeup& wakeup) {
+  if (wakeup.hangup && spec_.short_lease_ms() != 0) set_paused(true);
+  if (!wakeup.terminate) return;
+  if (wakeup.guard_died) course_.lost = kGuardKilled;
+  if (course_.lost == nullptr && !terminating_ && !first_ended_) course_.lost = kHostStopped;
+  cause_ = StopCause::kHostLost;
+  lost_host_ = spec_.host;
+  abandon();
+  kill_job(0);
+}
+
+// ---- start and end ------------------------------------------------------------------------------
+
+void Shepherding::look_at_start() {
+  const ShepherdedJob::Start start = job_->look_at_start();
+  course_.opened = job_->opened_files();
+  if (start == ShepherdedJob::Start::kRuns) record_start();
+  if (start != ShepherdedJob::Start::kAsks) return;
+  if (!terminating_) keep_leases();  // if this pauses the process, it starts when it resumes
+  if (!terminating_) job_->allow_start();
+}
+
+// The time that the job took to start shows how busy the host is, and so how long a brief job may
+// have to wait for a CPU.
+void Shepherding::record_start() {
+  // A brief job can have ended before its start is seen.
+  const int64_t took_ms = (first_ended_ ? end_ms_ : now_ms()) - start_ms_;
+  start_ms_ += took_ms;
+  set_limit(spec_.job.spec.time_limit_s);
+  publish_at_ = start_ms_ + std::min(kBriefMs + 4 * took_ms, kBriefUnderLoadMs);
+  started_wall_ms_ = clocks_->wall_ms();
+}
+
+// The job is not brief. Only now can it become RUNNING, and get steps or orders other than kill.
+void Shepherding::publish_start() {
+  publish_at_ = kNever;
+  if (!started_wall_ms_) return;  // it still opens its files
+  published_ = true;
+  Status records;
+  records.started = job_->describe_start(/*alive=*/true);
+  records.started->time_ms = *started_wall_ms_;
+  publish(records);
+}
+
+void Shepherding::publish(const Status& records) {
+  job_->append_status(records);
+  job_->sync_status();
+  job_->notify_worker();
+}
+
+void Shepherding::reap() {
+  const ShepherdedJob::Reaped reaped = job_->reap();
+  none_left_ = reaped.none_left;
+  if (reaped.first) {
+    first_ended_ = true;
+    course_.end = *reaped.first;
+    end_ms_ = now_ms();
+    look_at_start();
+    if (ended_before_kill()) course_.killed = false;
+  }
+  if (!first_ended_) return;
+  limit_at_ = warn_at_ = kNever;
+  // What the job left running ends with it. After a kill, it may use the rest of the grace period.
+  if (!done() && kill_at_ == kNever && sweep_at_ == kNever) start_sweep();
+}
+
+// Whether a step's tasks had already ended when SIGKILL was sent. This is common, because a script
+// that exits right after its last step ends the job, and that kills the job's steps.
+bool Shepherding::ended_before_kill() const {
+  const JobSpec& spec = spec_.job.spec;
+  return killed_outright_ && spec.step != nullptr && spec.options->launch == xce::Launch::kTasks &&
+         course_.opened && course_.end.code != 128 + kSigKill;
+}
+
+bool Shepherding::finish(bool reusable) {
+  Status records;
+  if (started_wall_ms_ && !published_) {
+    records.started = job_->describe_start(/*alive=*/false);
+    records.started->time_ms = *started_wall_ms_;
+  }
+  if (const auto failure = job_->start_failure(); failure && !terminating_) {
+    records.exit = exit_of(*failure, clocks_->wall_ms());
+    publish(records);
+    return false;
+  }
+  StatusExit& exit = records.exit.emplace();
+  exit.time_ms = clocks_->wall_ms();
+  if (!first_ended_) end_ms_ = now_ms();
+  job_->describe_exit(spec_, course_, &exit);
+  exit.wall_ms = static_cast<uint64_t>(end_ms_ - start_ms_);
+  // A leased job would run again if its result were lost, so that is always synced first.
+  if (!reusable || published_ || terminating_ || spec_.leased() ||
+      now_ms() - end_ms_ >= kBriefUnderLoadMs) {
+    publish(records);
+    return false;
+  }
+  job_->append_status(records);
+  job_->notify_worker();
+  job_->sync_status_within(kUnsyncedMs);
+  return true;
+}
+
+// ---- timers -------------------------------------------------------------------------------------
+
+void Shepherding::on_time() {
+  if (now_ms() >= publish_at_ && !done()) {
+    const int64_t latest_ms = start_ms_ + kBriefUnderLoadMs;
+    if (now_ms() < latest_ms && job_->waits_for_cpu(kBriefMs))
+      publish_at_ = std::min(latest_ms, 2 * now_ms() - start_ms_);
+    else
+      publish_start();
+  }
+  const int64_t now = now_ms();
+  keep_limits(now);
+  if (!done()) keep_leases();
+  if (now_ms() >= kill_at_) start_sweep();
+  if (now >= sweep_at_) {
+    sweep_at_ = now + kSweepMs;
+    signal_all(kSigKill);
+  }
+  if (now >= give_up_at_) course_.stuck = true;
+}
+
+void Shepherding::keep_limits(int64_t now_ms) {
+  if (now_ms >= warn_at_) {
+    warn_at_ = kNever;
+    warned_ = true;
+    signal_part(spec_.job.spec.warn_signal, spec_.job.spec.options->warn_to);
+  }
+  if (now_ms >= limit_at_) {
+    limit_at_ = warn_at_ = kNever;
+    if (!terminating_ && !first_ended_) {
+      course_.timed_out = true;
+      cause_ = StopCause::kTimeLimit;
+      terminate();
+    }
+  }
+  if (terminating_ || first_ended_) measure_at_ = kNever;
+  if (now_ms < measure_at_) return;
+  measure_at_ = now_ms + kLookMs;
+  const ShepherdedJob::Excess excess = job_->measure();
+  course_.over_memory = excess.memory;
+  course_.over_processes = excess.processes;
+  if (excess.memory || excess.processes) start_sweep();
+}
+
+// The limit counts from the job's start, also when it is changed later.
+void Shepherding::set_limit(uint32_t seconds) {
+  spec_.job.spec.time_limit_s = seconds;
+  limit_at_ = warn_at_ = kNever;
+  if (seconds == 0 || terminating_) return;
+  limit_at_ = start_ms_ + int64_t{seconds} * 1000;
+  if (spec_.job.spec.warn_signal == 0 || warned_) return;
+  warn_at_ = std::max(start_ms_, limit_at_ - int64_t{spec_.job.spec.warn_before_s} * 1000);
+}
+
+// ---- leases -------------------------------------------------------------------------------------
+
+bool Shepherding::lease_ran_out() {
+  const Lease lease = job_->read_lease().value_or(lease_);
+  if (lease.epoch != spec_.lease_epoch) return true;  // it ran out, and another one began
+  lease_ = lease;
+  return clocks_->boot_ms() >= lease_.until_ms;
+}
+
+// Stops the job when its lease expires, also during a grace period. Pauses it while its short lease
+// has expired.
+void Shepherding::keep_leases() {
+  if (!spec_.leased() || abandoned_) return;
+  if (lease_ran_out()) {
+    if (!terminating_ && !first_ended_) {
+      course_.lost = kLeaseRanOut;
+      cause_ = StopCause::kHostLost;
+      lost_host_ = spec_.host;
+    }
+    abandon();
+    if (!terminating_) terminate();
+    return;
+  }
+  int64_t wait_ms = std::min(kLookMs, lease_.until_ms - clocks_->boot_ms());
+  if (spec_.short_lease_ms() != 0) {
+    // The worker orders its kills before it confirms the lease.
+    if (paused_) read_orders();
+    if (abandoned_) return;
+    const int64_t left_ms = lease_.confirmed_ms + spec_.short_lease_ms() - clocks_->boot_ms();
+    set_paused(left_ms <= 0);
+    wait_ms = paused_ ? kPausedLookMs : std::min(wait_ms, left_ms);
+  }
+  lease_look_at_ = now_ms() + wait_ms;
+}
+
+void Shepherding::set_paused(bool paused) {
+  if (paused == paused_) return;
+  paused_ = paused;
+  if (paused || !suspended_ || terminating_) signal_all(paused ? kSigStop : kSigCont);
+}
+
+// Cuts the grace period to the margin that the controllers allow before the next attempt. An
+// expedited attempt has no such margin.
+void Shepherding::abandon() {
+  abandoned_ = true;
+  lease_look_at_ = kNever;
+  if (spec_.short_lease_ms() != 0) set_paused(true);
+  if (kill_at_ != kNever)
+    kill_at_ = std::min(kill_at_, now_ms() + (paused_ ? 0 : spec_.kill_wait_ms));
+}
+
+// ---- orders and signals -------------------------------------------------------------------------
+
+void Shepherding::read_orders() {
+  orders_ += job_->read_orders();
+  for (size_t end = orders_.find('\n'); end != std::string::npos; end = orders_.find('\n')) {
+    const std::string order = orders_.substr(0, end);
+    orders_.erase(0, end + 1);
+    obey(order);
+  }
+}
+
+// See orders.h.
+void Shepherding::obey(const std::string& order) {
+  const std::vector<std::string> words = absl::StrSplit(order, ' ');
+  const std::string& verb = words.front();
+  const uint32_t argument = number_at(words, 1);
+  if (verb == "cause") {
+    cause_ = static_cast<StopCause>(argument);
+    if (words.size() > 3 && !words[3].empty()) lost_host_ = words[3];
+    if (number_at(words, 2) != 0) abandon();
+  } else if (first_ended_) {  // other processes of the job may still be in their grace period
+    if (order == "kill 9") start_sweep();
+  } else if (verb == "kill" && words.size() > 3) {
+    const uint32_t number = number_at(words, 2);
+    if (number <= signals_) return;  // a restarted worker repeats the last one
+    signals_ = number;
+    course_.user_signal = argument;
+    signal_part(argument, static_cast<SignalTo>(number_at(words, 3)));
+  } else if (verb == "kill" && words.size() > 1) {
+    kill_job(argument);
+  } else if (verb == "limit" && words.size() > 1) {
+    set_limit(argument);
+  } else if (order == "suspend" || order == "resume") {
+    set_suspended(order == "suspend");
+  }
+}
+
+void Shepherding::kill_job(uint32_t signal) {
+  if (first_ended_) return;
+  if (signal == kSigKill) {
+    course_.killed = course_.killed || !course_.timed_out;
+    if (!terminating_) killed_outright_ = true;
+    if (cause_ != StopCause::kNone) announce();
+    start_sweep();
+  } else if (signal != 0) {
+    course_.user_signal = signal;
+    signal_all(signal);
+  } else if (!terminating_) {
+    course_.killed = !course_.timed_out;
+    terminate();
+  }
+}
+
+// The steps of a job have their own shepherds, which get the order too. A job that consists of tasks
+// without a script counts as a step.
+void Shepherding::signal_part(uint32_t signal, SignalTo to) {
+  const JobSpec& spec = spec_.job.spec;
+  if (is_ssh_step(spec_.job)) return;  // a signal for the application would end the logins
+  if (to == SignalTo::kSteps && spec.step == nullptr && spec.options->launch != xce::Launch::kTasks)
+    return;
+  if (to != SignalTo::kScript) return signal_all(signal);
+  if (!paused_ || signal != kSigCont) job_->signal_script(signal);
+}
+
+void Shepherding::set_suspended(bool suspended) {
+  if (terminating_ || suspended == suspended_) return;
+  if (!published_) publish_start();
+  suspended_ = suspended;
+  signal_all(suspended ? kSigStop : kSigCont);
+  Status records;
+  records.changes = {{suspended, clocks_->wall_ms()}};
+  publish(records);
+}
+
+void Shepherding::announce() {
+  if (std::exchange(announced_, true) || spec_.job.spec.step != nullptr || first_ended_) return;
+  job_->announce_stop(spec_, cause_, lost_host_);
+}
+
+void Shepherding::terminate() {
+  announce();
+  terminating_ = true;
+  const int64_t abandoned_ms = paused_ ? 0 : spec_.kill_wait_ms;
+  kill_at_ = now_ms() + (abandoned_ ? abandoned_ms : spec_.grace_ms());
+  signal_all(kSigTerm);
+  signal_all(kSigCont);  // a stopped process would not notice
+}
+
+void Shepherding::start_sweep() {
+  terminating_ = true;
+  kill_at_ = kNever;
+  job_->kill_cgroup();
+  signal_all(kSigKill);
+  if (sweep_at_ != kNever) return;
+  sweep_at_ = now_ms() + kSweepMs;
+  give_up_at_ = now_ms() + kGiveUpMs;
+}
+
+void Shepherding::signal_all(uint32_t signal) {
+  if (paused_ && signal == kSigCont) return;
+  job_->signal_all(signal, /*spare_session=*/now_ms() < give_up_at_ - kGiveUpMs + kCloseMs);
+}
+
+}  // namespace xce::worker

@@ -1,0 +1,157 @@
+// The decisions of a job's shepherd, from the fork of the job's first process to the record of its
+// end: when the job may start, which signals it gets for orders, limits and leases, and what is
+// written to its status file.
+//
+// PURE: the job's processes and files are behind ShepherdedJob. Not thread safe.
+#ifndef XCE_WORKER_LIFECYCLE_SHEPHERDING_H_
+#define XCE_WORKER_LIFECYCLE_SHEPHERDING_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "worker/lifecycle/clocks.h"
+#include "worker/lifecycle/job_end.h"
+#include "worker/lifecycle/job_records.h"
+#include "worker/lifecycle/lease.h"
+
+namespace xce::worker {
+
+// The processes and files of one attempt. The real one is in worker/shepherd/shepherd.cc; the
+// simulator has another. An implementation makes no decisions.
+class ShepherdedJob {
+ public:
+  struct Wakeup {
+    bool hangup = false;      // the shepherd got SIGHUP: its guard has paused the job
+    bool terminate = false;   // the shepherd got SIGTERM or SIGINT
+    bool guard_died = false;  // with terminate
+    bool orders = false;      // read_orders() has some
+  };
+  struct Reaped {
+    std::optional<ProcessEnd> first;  // the first process has ended since the last call
+    bool none_left = false;
+  };
+  enum class Start : uint8_t {
+    kNoNews,
+    kAsks,  // its files are open, and it waits for allow_start()
+    kRuns,  // it has executed the job's program
+  };
+  struct StartFailure {
+    std::string message;
+    int32_t exit_code = 0;
+    bool host_at_fault = false;
+  };
+  struct Excess {
+    bool memory = false, processes = false;
+  };
+
+  virtual ~ShepherdedJob() = default;
+
+  // Waits for a signal, an order, news of a process, or the timeout. Negative: no timeout.
+  virtual Wakeup wait(int64_t timeout_ms) = 0;
+  // The bytes that have arrived, which may end within a line. Does not wait.
+  virtual std::string read_orders() = 0;
+  virtual std::optional<Lease> read_lease() = 0;
+
+  virtual Start look_at_start() = 0;
+  virtual void allow_start() = 0;
+  virtual bool opened_files() const = 0;
+  virtual std::optional<StartFailure> start_failure() const = 0;
+  // Whether the first process is runnable and has used less than `cpu_ms`.
+  virtual bool waits_for_cpu(int64_t cpu_ms) = 0;
+
+  virtual Reaped reap() = 0;
+  // Signals every process. With `spare_session`, SIGKILL spares those that close the PAM session.
+  virtual void signal_all(uint32_t signal, bool spare_session) = 0;
+  virtual void signal_script(uint32_t signal) = 0;
+  virtual void kill_cgroup() = 0;
+  // Whether some limit must be enforced by calling measure(), for lack of a cgroup.
+  virtual bool needs_polling() const = 0;
+  virtual Excess measure() = 0;
+  // Writes why the job is stopped to its error output.
+  virtual void announce_stop(const ShepherdSpec& spec, StopCause cause,
+                             const std::string& lost_host) = 0;
+
+  // The start record, except for its time. `alive`: the first process has not been reaped.
+  virtual StatusStarted describe_start(bool alive) = 0;
+  // Calls describe_end() with the host's evidence, and adds the CPU time and the peak memory.
+  virtual void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) = 0;
+  // Appends the records to the status file, without a sync.
+  virtual void append_status(const Status& records) = 0;
+  virtual void sync_status() = 0;
+  // Has the status file synced within that time.
+  virtual void sync_status_within(int64_t ms) = 0;
+  virtual void notify_worker() = 0;
+};
+
+// The record of an attempt that could not be started.
+StatusExit exit_of(const ShepherdedJob::StartFailure& failure, int64_t time_ms);
+
+class Shepherding {
+ public:
+  // To be constructed just before the first process is forked.
+  Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* clocks);
+
+  // Supervises the job until its end is recorded. `reusable`: this process can take further jobs.
+  // Returns true if it may.
+  bool run(bool reusable);
+
+ private:
+  static constexpr int64_t kNever = INT64_MAX;
+
+  int64_t now_ms() const { return clocks_->monotonic_ms(); }
+  bool done() const { return first_ended_ && none_left_; }
+  int64_t timeout_ms() const;
+  void take_signals(const ShepherdedJob::Wakeup& wakeup);
+  void reap();
+  bool ended_before_kill() const;
+  void look_at_start();
+  void record_start();
+  void publish_start();
+  void publish(const Status& records);
+  void on_time();
+  void keep_limits(int64_t now_ms);
+  bool finish(bool reusable);
+
+  bool lease_ran_out();
+  void keep_leases();
+  void set_paused(bool paused);
+  void abandon();
+
+  void read_orders();
+  void obey(const std::string& order);
+  void kill_job(uint32_t signal);
+  void signal_part(uint32_t signal, SignalTo to);
+  void set_suspended(bool suspended);
+  void set_limit(uint32_t seconds);
+  void announce();
+  void terminate();    // SIGTERM, and SIGKILL after the grace period
+  void start_sweep();  // SIGKILL, repeatedly until no process is left
+  void signal_all(uint32_t signal);
+
+  ShepherdSpec spec_;
+  ShepherdedJob* const job_;
+  const Clocks* const clocks_;
+  std::string orders_;  // received, not yet whole lines
+  Course course_;
+
+  int64_t start_ms_ = 0, end_ms_ = 0;
+  std::optional<int64_t> started_wall_ms_;
+  int64_t publish_at_ = kNever;  // when the worker learns of the start, unless the job ends first
+  bool published_ = false;
+  int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
+  int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
+  bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
+  bool warned_ = false, announced_ = false;
+  bool killed_outright_ = false;  // SIGKILL was ordered, and no SIGTERM before it
+  uint32_t signals_ = 0;          // the number of the last one
+  Lease lease_;                   // of the job's epoch, as last read
+  bool paused_ = false;           // its short lease has expired: nothing may continue it
+  bool abandoned_ = false;        // another attempt may start soon, so it gets no grace period
+  StopCause cause_ = StopCause::kNone;
+  std::string lost_host_;
+};
+
+}  // namespace xce::worker
+
+#endif  // XCE_WORKER_LIFECYCLE_SHEPHERDING_H_

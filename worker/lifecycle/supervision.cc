@@ -1,0 +1,533 @@
+#include "worker/lifecycle/supervision.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace xce::worker {
+namespace {
+
+constexpr int64_t kRetryMs = 50;
+constexpr int64_t kMaxGatherMs = 20;
+
+Exited exited_event(Key key, const StatusExit& exit) {
+  Exited event;
+  event.key = key;
+  event.time_ms = exit.time_ms;
+  event.outcome = JobState::kFailed;
+  parse_job_state(exit.outcome, &event.outcome);
+  event.exit_code = exit.exit_code;
+  event.exit_signal = exit.exit_signal;
+  event.usage = {exit.cpu_ms, exit.peak_memory_kb, exit.wall_ms};
+  event.message = exit.message;
+  event.why = static_cast<Why>(exit.why);
+  return event;
+}
+
+}  // namespace
+
+Supervision::Supervision(Settings settings, JobHost* host, Journal* journal, const Clocks* clocks,
+                         Daemon* daemon)
+    : settings_(std::move(settings)),
+      host_(host),
+      journal_(journal),
+      clocks_(clocks),
+      daemon_(daemon),
+      lifecycle_(settings_.host),
+      health_(settings_.data_dir, settings_.health),
+      remains_(host, clocks) {}
+
+// ---- turns --------------------------------------------------------------------------------------
+
+// A backlog of jobs that start or end keeps the CPUs or the controllers busy for about 1 ms each. A
+// pause of that length lets many jobs share one sync, one report and one scheduling round.
+int64_t Supervision::gather_ms() const {
+  const int64_t cpus = settings_.cpus;
+  if (static_cast<int64_t>(tracks_.size()) < 4 * cpus) return 0;
+  const int64_t backlog = std::count_if(tracks_.begin(), tracks_.end(), [](const auto& item) {
+    return !item.second.started || item.second.exited;
+  });
+  return backlog >= 4 * cpus ? std::min(backlog / cpus, kMaxGatherMs) : 0;
+}
+
+int64_t Supervision::timeout_ms() const {
+  int64_t most_ms = settings_.look_ms;
+  if (journal_failing_ || !unsent_.empty() || !to_ask_.empty()) most_ms = kRetryMs;
+  if (!remains_.empty()) most_ms = Remains::kRoundMs;
+  return std::clamp<int64_t>(next_look_ms_ - clocks_->monotonic_ms(), 0, most_ms);
+}
+
+void Supervision::handle(const HostEvent& event) {
+  std::visit([this](const auto& each) { on(each); }, event);
+}
+
+void Supervision::handle(const Input& input) {
+  std::visit([this](const auto& each) { on(each); }, input);
+}
+
+void Supervision::finish_turn() {
+  for (const Order& order : std::exchange(unsent_, {})) act(order);
+  for (const Vanished& event : remains_.sweep()) step(event);
+  if (clocks_->monotonic_ms() >= next_look_ms_) look_at_all();
+  if (waits_for_remains_ && !may_have_remains()) {
+    waits_for_remains_ = false;
+    launch_deferred();
+  }
+  if (lifecycle_.needs_fast_hellos() != fast_hellos_) {
+    fast_hellos_ = !fast_hellos_;
+    daemon_->fast_hellos_changed(fast_hellos_);
+  }
+  commit();
+}
+
+// Commits the journal, and then does what had to wait for that.
+void Supervision::commit() {
+  const absl::Status status = journal_->commit();
+  const bool was_failing = std::exchange(journal_failing_, !status.ok());
+  if (journal_failing_ && !was_failing)
+    daemon_->log(Severity::kError,
+                 absl::StrCat(status.message(),
+                              "; no jobs will be started or reported until the file is writable"));
+  if (journal_failing_) return;
+  if (was_failing)
+    daemon_->log(Severity::kInfo, "the file of unsent job reports is writable again");
+  const std::vector<Key> keys = std::exchange(to_ask_, {});
+  for (auto key = keys.begin(); key != keys.end(); ++key) {
+    const absl::Status asked = host_->ask_for_shepherd(*key);
+    if (asked.ok()) continue;
+    to_ask_.assign(key, keys.end());
+    if (absl::IsUnavailable(asked)) on(LauncherExited{});
+    break;
+  }
+  for (const Key key : std::exchange(to_remove_, {})) {
+    host_->unwatch(key);
+    tracks_.erase(key);
+    host_->remove(key);
+  }
+  daemon_->reports_committed();
+}
+
+std::vector<Key> Supervision::alive() const {
+  std::vector<Key> keys;
+  for (const auto& [key, job] : lifecycle_.jobs())
+    if (job.phase != Phase::kEnded) keys.push_back(key);
+  return keys;
+}
+
+bool Supervision::runs(Key key) const {
+  const LocalJob* const job = lifecycle_.find(key);
+  return job != nullptr && job->phase != Phase::kEnded;
+}
+
+bool Supervision::is_launching(Key key) const {
+  const LocalJob* const job = lifecycle_.find(key);
+  return job != nullptr && job->phase == Phase::kLaunching;
+}
+
+// ---- what the controllers say -------------------------------------------------------------------
+
+void Supervision::on(const Observed& input) { step(input); }
+
+void Supervision::on(const Disowned& input) { step(input); }
+
+void Supervision::on(const JobDeleted& input) {
+  for (const Key key : alive())
+    if (key.job == input.job) step(Disowned{key, input.why});
+}
+
+void Supervision::on(const ReportsApplied& input) {
+  for (const Key key : journal_->confirm(input.seq)) step(FinalConfirmed{key});
+}
+
+void Supervision::on(const JoinAnswered& input) {
+  if (input.revision < revision_ || input.applied < journal_->confirmed()) {
+    daemon_->log(Severity::kWarning,
+                 absl::StrCat("the controllers reverted to an earlier state (now at revision ",
+                              input.revision, ", previously ", revision_,
+                              "); job IDs may be reused"));
+    step(ControllersReset{});
+  }
+  for (const Launch& launch : std::exchange(deferred_, {})) {
+    step(NotLaunched{launch.key});
+    host_->release(launch.key);
+  }
+  joined_fault_ = input.fault;
+  revision_ = input.revision;
+  reconciling_ = !alive().empty();
+  on(ReportsApplied{input.applied});
+  journal_->rebase(input.applied);
+}
+
+void Supervision::on(const Reconciled& /*input*/) { reconciling_ = false; }
+
+void Supervision::on(const LeaseGranted& input) {
+  const int64_t now_ms = clocks_->boot_ms();
+  if (input.until_ms <= now_ms) return;  // the answer took too long
+  Lease lease = lease_;
+  lease.until_ms = input.until_ms;
+  if (input.confirmed_ms != 0 && can_confirm_leases()) lease.confirmed_ms = input.confirmed_ms;
+  if (now_ms >= lease_.until_ms) lease.epoch = host_->random_number() | 1;
+  if (const absl::Status written = host_->write_lease(lease); !written.ok()) {
+    daemon_->log(Severity::kError,
+                 absl::StrCat(written.message(), "; jobs with --requeue will be stopped"));
+    return;
+  }
+  lease_ = lease;
+  launch_deferred();
+}
+
+// A paused job resumes when its lease is confirmed, so every order to kill must reach its shepherd
+// first. Only a shepherd that is still starting can have missed one.
+bool Supervision::can_confirm_leases() const {
+  return std::none_of(unsent_.begin(), unsent_.end(), [this](const Order& order) {
+    return order.control == Control::kKill && is_launching(order.key);
+  });
+}
+
+// ---- the lifecycle's actions --------------------------------------------------------------------
+
+void Supervision::step(const Event& event) {
+  std::vector<Action> actions;
+  daemon_->exclusively([&] { actions = lifecycle_.step(event, clocks_->wall_ms()); });
+  for (const Action& action : actions) std::visit([this](const auto& each) { act(each); }, action);
+}
+
+void Supervision::act(const Launch& launch) {
+  daemon_->log(Severity::kDebug, absl::StrCat("launching job ", launch.key.job, " (attempt ",
+                                              launch.key.attempt, ")"));
+  this->launch(launch);
+}
+
+void Supervision::act(const Send& send) {
+  const Report& report = send.report;
+  daemon_->log(Severity::kDebug, absl::StrCat("job ", report.job, " (attempt ", report.attempt,
+                                              "): report ", static_cast<int>(report.kind), " ",
+                                              name_of(report.outcome), " ", report.message));
+  journal_->add_report(report);
+}
+
+void Supervision::act(const Order& order) {
+  if (!runs(order.key)) return;
+  const bool kills = order.control == Control::kKill;
+  if (kills && cancel_deferred(order.key)) return;
+  const bool queued = std::any_of(unsent_.begin(), unsent_.end(),
+                                  [&order](const Order& other) { return other.key == order.key; });
+  if (!queued && host_->send(order)) return;
+  // If the job's directory was removed, the shepherd still receives signals.
+  if (kills && !host_->launched(order.key) && host_->terminate_watched(order.key)) return;
+  unsent_.push_back(order);  // repeated until it is taken or the job has ended
+}
+
+void Supervision::act(const Remove& remove) { to_remove_.push_back(remove.key); }
+
+void Supervision::act(const Release& release) { host_->release(release.key); }
+
+void Supervision::act(const Note& note) {
+  daemon_->log(note.warning ? Severity::kWarning : Severity::kInfo, note.text);
+}
+
+// ---- launches -----------------------------------------------------------------------------------
+
+void Supervision::launch(const Launch& launch) {
+  look_at_health();
+  const JobSpec& spec = launch.job.spec;
+  if (!health_.fault().empty() || (spec.requeue && clocks_->boot_ms() >= lease_.until_ms))
+    return defer_or_give_back(launch);
+  // The resources of an abandoned attempt may have been given to this job.
+  if (spec.step == nullptr && may_have_remains()) {
+    waits_for_remains_ = true;
+    return deferred_.push_back(launch);
+  }
+  const Key job = spec.step != nullptr ? job_of_step(launch.job) : launch.key;
+  const LocalJob* const local = lifecycle_.find(job);
+  const HeldResources held =
+      local == nullptr ? HeldResources() : HeldResources{local->cpus, local->memory_mb};
+  const Preparation prepared = host_->prepare(launch, job, held, lease_.epoch);
+  switch (prepared.result) {
+    case Preparation::Result::kReady:
+      tracks_[launch.key] = Track{};
+      journal_->add_launch(launch.key, settings_.boot_id);
+      return to_ask_.push_back(launch.key);
+    case Preparation::Result::kWait: return deferred_.push_back(launch);
+    case Preparation::Result::kHostFault:
+      host_failed(prepared.message);
+      return defer_or_give_back(launch);
+    case Preparation::Result::kUnknownUser: launch_failed(launch.job); break;
+    case Preparation::Result::kRefused: break;
+  }
+  step(Exited{
+      launch.key, clocks_->wall_ms(), JobState::kFailed, 1, 0, {}, prepared.message, Why::kLaunch});
+}
+
+// A job is given back only once the controllers know the fault. Before that, it would come back.
+void Supervision::defer_or_give_back(const Launch& launch) {
+  if (!health_.fault().empty() && !joined_fault_.empty())
+    give_back(launch.key, clocks_->wall_ms(), health_.fault());
+  else
+    deferred_.push_back(launch);
+}
+
+void Supervision::give_back(Key key, int64_t time_ms, const std::string& fault) {
+  step(GivenBack{key, time_ms,
+                 absl::StrCat("host ", settings_.host, " could not start the job: ", fault)});
+}
+
+void Supervision::launch_deferred() {
+  for (const Launch& each : std::exchange(deferred_, {}))
+    if (is_launching(each.key)) launch(each);
+}
+
+// A deferred job that is killed ends without having started. False: the job is not deferred.
+bool Supervision::cancel_deferred(Key key) {
+  const auto found = std::find_if(deferred_.begin(), deferred_.end(),
+                                  [key](const Launch& launch) { return launch.key == key; });
+  if (found == deferred_.end()) return false;
+  deferred_.erase(found);
+  step(Vanished{key, clocks_->wall_ms(), JobState::kKilled, "killed before it started"});
+  return true;
+}
+
+void Supervision::on(const LaunchesUnblocked& /*event*/) {
+  look_at_health();
+  launch_deferred();
+}
+
+void Supervision::on(const LaunchAnswer& answer) {
+  if (answer.pid > 0) {
+    const auto track = tracks_.find(answer.key);
+    if (track == tracks_.end()) return;
+    track->second.shepherd = answer.pid;
+    if (track->second.started) begin_watching(answer.key);
+  } else if (!answer.launched_before) {
+    host_failed(answer.error);
+    give_back(answer.key, clocks_->wall_ms(), answer.error);
+  }
+}
+
+void Supervision::on(const LauncherExited& /*event*/) {
+  daemon_->log(Severity::kWarning, "the job launcher process exited; restarting it");
+  if (const absl::Status status = host_->restart_launcher(); !status.ok())
+    return daemon_->log(Severity::kError, std::string(status.message()));
+  for (const auto& [key, track] : tracks_) {
+    if (!is_launching(key) || host_->launched(key)) continue;
+    if (std::find(to_ask_.begin(), to_ask_.end(), key) == to_ask_.end()) to_ask_.push_back(key);
+  }
+}
+
+void Supervision::look_at_health() {
+  health_.look(clocks_->monotonic_ms(), host_->site_fault());
+  if (health_.fault() == fault_) return;
+  fault_ = health_.fault();
+  if (fault_.empty())
+    daemon_->log(Severity::kInfo, "this host can start jobs again");
+  else
+    daemon_->log(Severity::kError, "this host cannot start jobs and is draining itself: " + fault_);
+  daemon_->fault_changed(fault_);
+  if (fault_.empty()) launch_deferred();
+}
+
+void Supervision::host_failed(const std::string& why) {
+  health_.failed(why, clocks_->monotonic_ms());
+  look_at_health();
+}
+
+void Supervision::launch_failed(const Job& job) {
+  if (job.spec.step != nullptr) return;  // no queued job is lost
+  health_.launch_failed(job.spec.user, job.id, clocks_->monotonic_ms());
+  look_at_health();
+}
+
+// ---- what the shepherds do ----------------------------------------------------------------------
+
+void Supervision::on(const StatusWritten& event) { look_at(event.key, /*dead=*/false); }
+
+// The watched process of a leased job is its guard. The shepherd may live on and end the job.
+void Supervision::on(const WatchedEnded& event) {
+  host_->unwatch(event.key);
+  look_at(event.key, !host_->alive(event.key));
+}
+
+void Supervision::begin_watching(Key key) {
+  const auto it = tracks_.find(key);
+  if (it == tracks_.end() || it->second.exited || it->second.shepherd == 0) return;
+  watch(key, std::exchange(it->second.shepherd, 0));
+}
+
+// If the lock is free, the shepherd is gone and its PID may be another process's.
+void Supervision::watch(Key key, int32_t shepherd) {
+  const bool exists = host_->watch(key, shepherd);
+  if (!exists || !host_->alive(key)) look_at(key, /*dead=*/true);
+}
+
+// Reads what the shepherd wrote and passes on what is new. `dead`: the shepherd has ended.
+void Supervision::look_at(Key key, bool dead) {
+  const auto it = tracks_.find(key);
+  if (it == tracks_.end() || it->second.exited) return;
+  Track& track = it->second;
+  const Status status = host_->read_status(key);
+  if (status.started && !track.started) {
+    track.started = true;
+    health_.launch_succeeded();
+    step(Started{key, status.started->time_ms, status.started->stdout_file,
+                 status.started->stderr_file});
+  }
+  for (; track.changes < status.changes.size(); ++track.changes) {
+    const StatusChange& change = status.changes[track.changes];
+    if (change.suspended)
+      step(Suspended{key, change.time_ms});
+    else
+      step(Resumed{key, change.time_ms});
+  }
+  track.exited = status.exit || dead;
+  if (status.exit)
+    exited(key, *status.exit, status.started.has_value());
+  else if (dead)
+    vanished(key, status);
+  if (track.exited) host_->unwatch(key);
+  if (track.started) begin_watching(key);
+}
+
+void Supervision::look_at_all() {
+  next_look_ms_ = clocks_->monotonic_ms() + settings_.look_ms;
+  if (host_->kill_silent_launcher())
+    daemon_->log(Severity::kError, "the job launcher process was not responding and was killed");
+  look_at_health();
+  if (health_.fault().empty()) journal_->keep_reserve();
+  launch_deferred();  // a user lookup may have timed out
+  for (const Key key : alive()) {
+    begin_watching(key);
+    if (!host_->launched(key)) continue;
+    // The lock is tested first, so that a shepherd that writes its result and exits between the two
+    // calls is not taken for one that left no result.
+    look_at(key, !host_->alive(key));
+  }
+}
+
+void Supervision::exited(Key key, const StatusExit& exit, bool started) {
+  const Exited event = exited_event(key, exit);
+  if (event.outcome == JobState::kPending) {
+    host_failed(exit.message);
+    return give_back(key, exit.time_ms, exit.message);
+  }
+  if (!started && event.why == Why::kLaunch) {
+    if (const auto spec = host_->read_spec(key); spec.ok()) launch_failed(spec->job);
+  }
+  step(event);
+}
+
+// The job of a killed shepherd is killed too, because nothing supervises it any more.
+void Supervision::vanished(Key key, const Status& status) {
+  if (status.started && status.started->boot_id != settings_.boot_id) return lost_in_reboot(key);
+  if (status.started) host_->kill_session(*status.started);
+  remains_.add(key, host_->launched(key)
+                        ? "the job's supervising process (xce_shepherd) was killed"
+                        : absl::StrCat("the job's directory on host ", settings_.host,
+                                       " was removed while the job was running, so its exit "
+                                       "status is unknown"));
+}
+
+void Supervision::lost_in_reboot(Key key) {
+  step(Vanished{key, clocks_->wall_ms(), JobState::kLost,
+                absl::StrCat("host ", settings_.host, " was restarted while the job was running")});
+}
+
+// ---- recovery -----------------------------------------------------------------------------------
+
+// Of a job whose script runs on another host, the next join shows whether it still runs.
+void Supervision::recover() {
+  lease_ = host_->read_lease().value_or(Lease());
+  const std::vector<PreparedJob> prologs = host_->restore_prologs();
+  adopt_jobs();
+  for (const PreparedJob& each : prologs) {
+    if (runs(each.job)) continue;
+    if (each.script_is_elsewhere)
+      step(Found{each.job, Phase::kElsewhere});
+    else
+      host_->release(each.job);  // its epilog is due
+  }
+  remains_.kill_orphans([this](Key key) { return runs(key); },
+                        [this](const std::string& text) { act(Note{true, text}); });
+  look_at_health();
+  commit();
+  for (const PreparedJob& each : host_->restore_private_tmp()) {
+    if (runs(each.job)) continue;
+    if (each.script_is_elsewhere)
+      step(Found{each.job, Phase::kElsewhere});
+    else
+      host_->remove_private_tmp(each.job);
+  }
+}
+
+// There are three sources: the journal (what was launched and reported), the directories (what the
+// shepherds wrote), and the locks on the status files (which shepherds live). Every launched attempt
+// is watched again, reported with its result, or reported as lost.
+void Supervision::adopt_jobs() {
+  const std::map<Key, Journal::LaunchState> launches = journal_->launches();
+  std::set<Key> handled;
+  for (const Report& report : journal_->unconfirmed_finals()) {
+    const Key key{report.job, report.attempt};
+    handled.insert(key);
+    step(Found{key, Phase::kEnded, false, false, report.stdout_file, report.stderr_file});
+  }
+  for (const Key key : host_->scan()) {
+    const auto launch = launches.find(key);
+    if (handled.insert(key).second)
+      adopt(key, launch == launches.end() ? nullptr : &launch->second);
+  }
+  for (const auto& [key, state] : launches) {
+    if (!handled.insert(key).second) continue;
+    step(Found{key, Phase::kLaunching, state.start_reported, state.suspend_reported, "", ""});
+    step(Vanished{
+        key, clocks_->wall_ms(), JobState::kLost,
+        absl::StrCat("the job's directory on host ", settings_.host, " no longer exists")});
+  }
+}
+
+// Adopts one directory. `launch` is null if the journal does not have the attempt.
+void Supervision::adopt(Key key, const Journal::LaunchState* launch) {
+  Found found{key};
+  const absl::StatusOr<ShepherdSpec> spec = host_->read_spec(key);
+  if (spec.ok())
+    found.part_of = job_of_step(spec->job);
+  else if (launch != nullptr)
+    daemon_->log(Severity::kError,
+                 absl::StrCat(spec.status().message(), "; job ", key.job,
+                              " was recovered from its status file, but its CPU binding is unknown"));
+  if (launch != nullptr) {
+    found.start_reported = launch->start_reported;
+    found.suspend_reported = launch->suspend_reported;
+  }
+  if (!host_->launched(key)) {
+    if (launch == nullptr) return host_->remove(key);  // the controllers will ask for it again
+    step(found);
+    if (launch->boot_id != settings_.boot_id) return lost_in_reboot(key);
+    tracks_[key] = Track{};
+    return to_ask_.push_back(key);
+  }
+  const bool alive = host_->alive(key);  // before the status: see look_at_all()
+  const Status status = host_->read_status(key);
+  if (launch == nullptr && status.exit) return host_->remove(key);  // its end was confirmed
+  if (spec.ok()) host_->restore_binding(key, *spec);
+  Track& track = tracks_[key];
+  if (status.started) {
+    const bool suspended = !status.changes.empty() && status.changes.back().suspended;
+    found.phase = suspended ? Phase::kSuspended : Phase::kRunning;
+    found.stdout_file = status.started->stdout_file;
+    found.stderr_file = status.started->stderr_file;
+    track.started = true;
+    track.changes = status.changes.size();
+  }
+  step(found);
+  if (!alive) return look_at(key, /*dead=*/true);
+  daemon_->log(Severity::kInfo,
+               absl::StrCat("job ", key.job, " (attempt ", key.attempt,
+                            ") is still running; the worker has resumed monitoring it"));
+  // Otherwise look_at_all() watches the lock.
+  if (status.started && status.started->boot_id == settings_.boot_id &&
+      host_->is_same_shepherd(*status.started))
+    watch(key, status.started->shepherd_pid);
+}
+
+}  // namespace xce::worker

@@ -1,0 +1,178 @@
+// The decisions of the worker's supervisor. It takes in what the controllers want (Input) and what
+// the shepherds do (HostEvent), lets the lifecycle decide what follows for each attempt, and carries
+// that out: launches, orders, reports and removals.
+//
+// It works in turns. A turn handles all that has come and then commits the journal once. Shepherds
+// are requested, and reports become visible to the reporter, only after that commit.
+//
+// A launch that cannot be made now is deferred. The next join drops it, and the job is observed
+// again if it still belongs to this host. So nothing starts that was given to another host meanwhile.
+//
+// PURE: clocks, disk and processes are behind interfaces. Not thread safe; see Daemon::exclusively().
+#ifndef XCE_WORKER_LIFECYCLE_SUPERVISION_H_
+#define XCE_WORKER_LIFECYCLE_SUPERVISION_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "worker/lifecycle/clocks.h"
+#include "worker/lifecycle/host_health.h"
+#include "worker/lifecycle/job_host.h"
+#include "worker/lifecycle/journal.h"
+#include "worker/lifecycle/lease.h"
+#include "worker/lifecycle/lifecycle.h"
+#include "worker/lifecycle/remains.h"
+
+namespace xce::worker {
+
+// ---- what the controllers say, besides the lifecycle's Observed and Disowned ----
+
+struct JobDeleted {
+  JobId job = 0;
+  std::string why;
+};
+struct ReportsApplied {
+  uint64_t seq = 0;  // up to this one
+};
+struct JoinAnswered {  // the jobs of this host are observed again after it
+  uint64_t applied = 0, revision = 0;
+  std::string fault;  // as reported in the join
+};
+struct Reconciled {};  // since the join, every job of this host has been observed or disowned
+struct LeaseGranted {
+  int64_t until_ms = 0;
+  int64_t confirmed_ms = 0;  // see Lease; 0: this worker may be behind the cluster's state
+};
+using Input = std::variant<Observed, Disowned, JobDeleted, ReportsApplied, JoinAnswered, Reconciled,
+                           LeaseGranted>;
+
+class Supervision {
+ public:
+  enum class Severity : uint8_t { kDebug, kInfo, kWarning, kError };
+
+  // The rest of the worker daemon.
+  class Daemon {
+   public:
+    virtual ~Daemon() = default;
+    // Runs `change` while no other thread reads lifecycle().
+    virtual void exclusively(absl::FunctionRef<void()> change) = 0;
+    virtual void reports_committed() = 0;
+    // Why this host can start no jobs now; "": it can.
+    virtual void fault_changed(const std::string& fault) = 0;
+    // See Lifecycle::needs_fast_hellos().
+    virtual void fast_hellos_changed(bool fast) = 0;
+    virtual void log(Severity severity, const std::string& text) = 0;
+  };
+
+  struct Settings {
+    std::string host, data_dir, boot_id;
+    HostHealth::Options health;
+    int64_t look_ms = 1000;  // between two looks at every job
+    int64_t cpus = 1;
+  };
+
+  Supervision(Settings settings, JobHost* host, Journal* journal, const Clocks* clocks,
+              Daemon* daemon);
+
+  // Takes up what an earlier worker process left. Before the first turn.
+  void recover();
+
+  // How long to sleep before a turn, so that the events of many jobs share it.
+  int64_t gather_ms() const;
+  // How long to wait for events at most.
+  int64_t timeout_ms() const;
+  // A turn is any number of these two calls, and then finish_turn().
+  void handle(const HostEvent& event);
+  void handle(const Input& input);
+  void finish_turn();
+
+  const Lifecycle& lifecycle() const { return lifecycle_; }
+  // Attempts that have not ended, also of jobs whose script runs on another host.
+  std::vector<Key> alive() const;
+
+ private:
+  struct Track {           // what has been seen of an attempt's shepherd
+    int32_t shepherd = 0;  // until it is watched
+    bool started = false, exited = false;
+    size_t changes = 0;
+  };
+
+  void on(const StatusWritten& event);
+  void on(const WatchedEnded& event);
+  void on(const LaunchAnswer& answer);
+  void on(const LauncherExited& event);
+  void on(const LaunchesUnblocked& event);
+  void on(const Observed& input);
+  void on(const Disowned& input);
+  void on(const JobDeleted& input);
+  void on(const ReportsApplied& input);
+  void on(const JoinAnswered& input);
+  void on(const Reconciled& input);
+  void on(const LeaseGranted& input);
+
+  void step(const Event& event);
+  void act(const Launch& launch);
+  void act(const Send& send);
+  void act(const Order& order);
+  void act(const Remove& remove);
+  void act(const Release& release);
+  void act(const Note& note);
+  bool runs(Key key) const;
+  bool is_launching(Key key) const;
+  void commit();
+
+  void launch(const Launch& launch);
+  void defer_or_give_back(const Launch& launch);
+  void give_back(Key key, int64_t time_ms, const std::string& fault);
+  void launch_deferred();
+  bool cancel_deferred(Key key);
+  bool may_have_remains() const { return reconciling_ || lifecycle_.has_remains(); }
+  bool can_confirm_leases() const;
+  void look_at_health();
+  void host_failed(const std::string& why);
+  void launch_failed(const Job& job);
+
+  void begin_watching(Key key);
+  void watch(Key key, int32_t shepherd);
+  void look_at(Key key, bool dead);
+  void look_at_all();
+  void exited(Key key, const StatusExit& exit, bool started);
+  void vanished(Key key, const Status& status);
+  void lost_in_reboot(Key key);
+
+  void adopt_jobs();
+  void adopt(Key key, const Journal::LaunchState* launch);
+
+  const Settings settings_;
+  JobHost* const host_;
+  Journal* const journal_;
+  const Clocks* const clocks_;
+  Daemon* const daemon_;
+  Lifecycle lifecycle_;
+  HostHealth health_;
+  Remains remains_;
+
+  std::map<Key, Track> tracks_;
+  std::vector<Launch> deferred_;
+  std::vector<Key> to_ask_;     // prepared; their shepherds are requested after the commit
+  std::vector<Key> to_remove_;  // directories
+  std::vector<Order> unsent_;   // orders that no shepherd has taken yet
+  Lease lease_;                 // as written
+  std::string fault_;           // as passed to the daemon
+  std::string joined_fault_;    // as the controllers know it
+  bool journal_failing_ = false;
+  bool reconciling_ = false;        // since a join: some jobs here may have been abandoned
+  bool waits_for_remains_ = false;  // a launch was deferred for that reason
+  bool fast_hellos_ = false;
+  uint64_t revision_ = 0;  // of the last join
+  int64_t next_look_ms_ = 0;
+};
+
+}  // namespace xce::worker
+
+#endif  // XCE_WORKER_LIFECYCLE_SUPERVISION_H_
