@@ -36,7 +36,7 @@ int guard_shepherd(const ShepherdSpec& spec, GuardedShepherd* shepherd, const Cl
   int64_t over_since_ms = 0;
   int64_t paused_for = -1;
   for (;;) {
-    if (shepherd->wait(keep_short_lease(spec, shepherd, clocks, &paused_for)))
+    if (shepherd->wait_for_signal(keep_short_lease(spec, shepherd, clocks, &paused_for)))
       shepherd->signal_shepherd(GuardedShepherd::Signal::kTerminate);
     const std::optional<Lease> lease = shepherd->read_lease();
     if (!lease || (lease->epoch == spec.lease_epoch && clocks.boot_ms() < lease->until_ms)) {

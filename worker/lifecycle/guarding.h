@@ -23,7 +23,7 @@ class GuardedShepherd {
 
   virtual ~GuardedShepherd() = default;
   // Waits for a signal or the timeout. Returns true if the guard got SIGTERM or SIGINT.
-  virtual bool wait(int64_t timeout_ms) = 0;
+  virtual bool wait_for_signal(int64_t timeout_ms) = 0;
   virtual std::optional<Lease> read_lease() = 0;
   virtual void signal_shepherd(Signal signal) = 0;
   // Signals every process of the job.

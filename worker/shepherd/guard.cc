@@ -47,7 +47,7 @@ class LocalShepherd final : public GuardedShepherd {
   LocalShepherd(const std::string& data_dir, pid_t pid, const sigset_t& signals)
       : data_dir_(data_dir), pid_(pid), signals_(signals) {}
 
-  bool wait(int64_t timeout_ms) override {
+  bool wait_for_signal(int64_t timeout_ms) override {
     const timespec timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000000};
     const int signal = sigtimedwait(&signals_, nullptr, &timeout);
     return signal == SIGTERM || signal == SIGINT;

@@ -80,9 +80,9 @@ class ComputeHost {
   void kill_shepherd(uint64_t choice);
   // A frozen host runs no code, and its clocks keep running. The caller also cuts its links.
   void set_frozen(bool frozen);
-  // The true duration of each write or sync from now on, chosen between the two.
+  // The true duration of each sync from now on, chosen between the two.
   void set_disk_delay(uint64_t low, uint64_t high);
-  // While the disk hangs, writes and syncs do not return.
+  // While the disk hangs, syncs do not return. In half of the hangs, writes do not either.
   void set_disk_hung(bool hung);
 
  private:

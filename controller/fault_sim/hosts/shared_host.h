@@ -1,0 +1,39 @@
+// What the simulated processes of one compute host share.
+#ifndef XCE_CONTROLLER_FAULT_SIM_HOSTS_SHARED_HOST_H_
+#define XCE_CONTROLLER_FAULT_SIM_HOSTS_SHARED_HOST_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "controller/fault_sim/hosts/compute_host.h"
+#include "controller/fault_sim/hosts/host_disk.h"
+#include "controller/fault_sim/os/process.h"
+
+namespace xce::sim {
+
+class JobRun;
+
+struct SharedHost {
+  World* const world;
+  Workload* const workload;
+  ComputeHost* const self;
+  const ComputeHost::Options options;
+  Random random = world->random().fork();
+  Clock clock{world, options.clock_rate_percent};
+  HostDisk disk{random.fork()};
+  std::string boot_id = {};
+  // The launcher, the shepherds and the guards are threads of this. Null while the power is off.
+  std::unique_ptr<Process> jobs = nullptr;
+  // By PID. An entry is removed when all of its processes have ended.
+  std::map<int32_t, std::shared_ptr<JobRun>> runs = {};
+  int32_t last_pid = 0;
+  // Passes an event to the worker daemon. Empty while there is none.
+  std::function<void(const worker::HostEvent&)> notify_worker = nullptr;
+};
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_HOSTS_SHARED_HOST_H_

@@ -1,0 +1,103 @@
+#include "controller/fault_sim/hosts/worker_process.h"
+
+#include <thread>
+#include <utility>
+
+#include "controller/fault_sim/hosts/simulated_job_host.h"
+#include "libxce/base/version.h"
+#include "worker/agent/connector.h"
+#include "worker/agent/outbox.h"
+#include "worker/agent/reporter.h"
+#include "worker/agent/supervisor_loop.h"
+
+namespace xce::sim {
+namespace {
+
+constexpr size_t kOutboxCompactBytes = 16 << 10;  // small, so that simulations reach it
+constexpr int kCallDeadlineMs = 10000;  // xcecd's default
+
+worker::Supervision::Settings settings_of(const SharedHost& host) {
+  worker::Supervision::Settings settings;
+  settings.host = host.options.attrs.name;
+  settings.data_dir = "/var/lib/xce";
+  settings.boot_id = host.boot_id;
+  settings.health.free_mb = [](const std::string& /*path*/) { return UINT64_MAX; };
+  settings.cpus = host.options.attrs.cpus;
+  return settings;
+}
+
+}  // namespace
+
+WorkerProcess::WorkerProcess(SharedHost* host, Clients* clients)
+    : host_(host), clients_(clients), process_(host->world, &host->clock) {
+  process_.spawn([this] { main(); });
+}
+
+WorkerProcess::~WorkerProcess() {
+  process_.end([this] {
+    if (supervisor_ != nullptr) supervisor_->stop();
+    Process::wake(&queries_, /*all=*/true);
+    host_->disk.interrupt_waits();
+  });
+}
+
+HostAttrs WorkerProcess::attributes() const {
+  HostAttrs attrs = host_->options.attrs;
+  attrs.version = kRelease;
+  attrs.boot_id = host_->boot_id;
+  attrs.worker_id = host_->options.fixed_worker_id ? host_->options.address : host_->disk.data().id;
+  return attrs;
+}
+
+// Simulated jobs have no output.
+void WorkerProcess::answer_queries(client::Link* link) {
+  while (!process_.ending()) {
+    if (queries_.empty()) Process::wait(&queries_, Process::kNever);
+    for (const OutputQuery& query : std::exchange(queries_, {})) {
+      OutputChunk chunk;
+      chunk.query_id = query.query_id;
+      chunk.eof = true;
+      link->answer_output(chunk);
+    }
+  }
+}
+
+void WorkerProcess::main() {
+  HostDisk& disk = host_->disk;
+  if (!disk.sync()) return;
+  if (disk.data().id == 0) disk.data().id = host_->random.next() | 1;
+  const auto outbox = worker::Outbox::open(disk.open_outbox(), kOutboxCompactBytes);
+  if (process_.ending()) return;
+  if (!outbox.ok()) return host_->world->wrong(std::string(outbox.status().message()));
+  worker::SupervisorLoop supervisor(settings_of(*host_), make_job_host(host_), outbox->get());
+  if (!supervisor.start().ok() || process_.ending()) return;
+
+  const std::string& name = host_->options.attrs.name;
+  client::ContextPtr context = clients_->connect(
+      &process_, host_->options.address, {"", Role::kWorker, name, "", "", "", kCallDeadlineMs});
+  client::ContextLink link(context.get());
+  worker::Connector::Options options;
+  options.host = attributes();
+  options.instance = host_->random.next() | 1;
+  worker::Connector connector(options, &link, &supervisor, [this](const OutputQuery& query) {
+    queries_.push_back(query);
+    Process::wake(&queries_, /*all=*/true);
+  });
+  worker::Reporter reporter({name, options.instance}, &link, outbox->get(), &connector);
+  supervisor.set_reports_handler([&] { reporter.wake(); });
+  supervisor.set_fault_handler([&] { connector.rejoin(); });
+  connector.set_handlers([&] { reporter.rejoined(); }, nullptr);
+  std::thread output_reader([&] { answer_queries(&link); });
+  reporter.start();
+  connector.start();
+  supervisor_ = &supervisor;
+  supervisor.run();
+  supervisor_ = nullptr;
+  link.stop();
+  connector.stop();
+  reporter.stop();
+  output_reader.join();
+  context.reset();  // its pushes go to the connector
+}
+
+}  // namespace xce::sim

@@ -1,0 +1,43 @@
+// A simulated xcecd: the real worker's threads, wired together as in worker/main.cc.
+#ifndef XCE_CONTROLLER_FAULT_SIM_HOSTS_WORKER_PROCESS_H_
+#define XCE_CONTROLLER_FAULT_SIM_HOSTS_WORKER_PROCESS_H_
+
+#include <vector>
+
+#include "controller/fault_sim/hosts/shared_host.h"
+#include "controller/fault_sim/os/clients.h"
+#include "controller/fault_sim/os/process.h"
+#include "libxce/model/push.h"
+
+namespace xce::worker {
+class SupervisorLoop;
+}
+
+namespace xce::sim {
+
+class WorkerProcess {
+ public:
+  // Starts the process.
+  WorkerProcess(SharedHost* host, Clients* clients);
+  WorkerProcess(const WorkerProcess&) = delete;
+  WorkerProcess& operator=(const WorkerProcess&) = delete;
+  // Kills it.
+  ~WorkerProcess();
+
+  void set_frozen(bool frozen) { process_.set_frozen(frozen); }
+
+ private:
+  void main();
+  HostAttrs attributes() const;
+  void answer_queries(client::Link* link);
+
+  SharedHost* const host_;
+  Clients* const clients_;
+  Process process_;
+  worker::SupervisorLoop* supervisor_ = nullptr;  // while main() has one
+  std::vector<OutputQuery> queries_;
+};
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_HOSTS_WORKER_PROCESS_H_
