@@ -30,7 +30,6 @@
 namespace {
 
 constexpr int kUnreachableAfterS = 10;
-constexpr int kCallDeadlineMs = 10'000;  // an answer that never comes delays decisions by this
 
 struct Flags {
   std::string peers = std::string(XCE_DEFAULT_HOST) + ":" + std::to_string(XCE_DEFAULT_PORT);
@@ -131,7 +130,7 @@ int run(const Flags& flags) {
   std::string wrong;
   xce::client::ContextPtr context =
       xce::client::make_context({flags.peers, xce::Role::kScheduler, flags.name, flags.tls_ca,
-                                 flags.tls_cert, flags.tls_key, kCallDeadlineMs},
+                                 flags.tls_cert, flags.tls_key, xce::sched::kCallDeadlineMs},
                                 &wrong);
   if (context == nullptr) {
     spdlog::error("cannot start: {}", wrong);

@@ -8,24 +8,33 @@
 namespace xce::sim {
 
 Faults::Faults(World* world, Network* network, std::vector<std::unique_ptr<Machine>>* machines)
-    : world_(world), network_(network), machines_(machines), random_(world->random().fork()) {
+    : world_(world), network_(network), machines_(machines), random_(world->random().fork()) {}
+
+size_t Faults::plan(uint64_t from, uint64_t until, const RunOptions& options,
+                    std::vector<std::string>* story) {
+  std::vector<Kind> kinds;
   for (int kind = 0; kind < kKinds; ++kind)
-    if (random_.one_in(2)) kinds_.push_back(static_cast<Kind>(kind));
-  if (kinds_.empty()) kinds_.push_back(kKill);
-  pause_ = random_.between(100, 1500) * kMs;
+    if (random_.one_in(2)) kinds.push_back(static_cast<Kind>(kind));
+  if (kinds.empty()) kinds.push_back(kKill);
+  const uint64_t pause = random_.between(100, 1500) * kMs;
+  size_t planned = 0;
+  for (uint64_t time = from; (time += random_.between(pause / 4, 2 * pause)) < until;) {
+    const Kind kind = kinds[random_.below(kinds.size())];
+    const uint64_t seed = random_.next();
+    if (!options.includes(planned++)) continue;
+    world_->at(time, [this, kind, seed, story] {
+      if (const std::string what = cause(kind, seed); !what.empty())
+        story->push_back(world_->stamped(what));
+    });
+  }
+  return planned;
 }
 
-void Faults::start(uint64_t until) {
-  until_ = until;
-  next();
-}
-
-void Faults::next() {
-  world_->after(random_.between(pause_ / 4, 2 * pause_), [this] {
-    if (over_ || world_->now() >= until_) return;
-    cause(kinds_[random_.below(kinds_.size())]);
-    next();
-  });
+std::string Faults::cause(Kind kind, uint64_t seed) {
+  random_ = Random(seed);
+  const uint64_t before = world_->hash();
+  cause(kind);
+  return world_->hash() == before ? "" : world_->last_line();
 }
 
 Machine* Faults::any() { return (*machines_)[random_.below(machines_->size())].get(); }
@@ -45,6 +54,7 @@ void Faults::cause(Kind kind) {
         each->lose_power();
         start_later(each.get());
       }
+      world_->tell("all nodes lose their power");
       return;
     case kDelay:
       network_->set_delay(random_.between(0, 20) * kMs, random_.between(20, 250) * kMs);
@@ -92,6 +102,7 @@ void Faults::hit(Kind kind, Machine* machine) {
     }
     case kBadDisk: return bad_disk(machine);
     case kClock:
+      world_->tell(absl::StrCat("the clock of node ", machine->id(), " is set wrong"));
       machine->jump_wall_clock((random_.one_in(2) ? 1 : -1) *
                                static_cast<int64_t>(random_.between(1, 7200000)));
       return;

@@ -5,23 +5,17 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "controller/fault_sim/machine.h"
 #include "controller/fault_sim/network.h"
+#include "controller/fault_sim/simulation.h"
 
 namespace xce::sim {
 
 class Faults {
  public:
-  Faults(World* world, Network* network, std::vector<std::unique_ptr<Machine>>* machines);
-
-  // One fault after the other until `until`; several may hold at once.
-  void start(uint64_t until);
-  // Ends all of them: links heal, disks work, every node runs.
-  void end_all();
-
- private:
   enum Kind {
     kKill,
     kKillAt,  // in the middle of some operation on its disk
@@ -40,7 +34,20 @@ class Faults {
     kRefuse,
     kKinds
   };
-  void next();
+  static constexpr uint64_t kLongest = 4 * kSecond;  // that a fault lasts
+
+  Faults(World* world, Network* network, std::vector<std::unique_ptr<Machine>>* machines);
+
+  // Plans one fault after the other from `from` to `until`; several may hold at once. Returns their
+  // number. Those that `options` includes take place, and add a line to *story.
+  size_t plan(uint64_t from, uint64_t until, const RunOptions& options,
+              std::vector<std::string>* story);
+  // One fault now, whose details follow from `seed`. Returns what it is, or "" if it does not apply.
+  std::string cause(Kind kind, uint64_t seed);
+  // Ends all of them: links heal, disks work, every node runs.
+  void end_all();
+
+ private:
   void cause(Kind kind);
   void hit(Kind kind, Machine* machine);
   void cut(Kind kind, Machine* machine);
@@ -54,9 +61,6 @@ class Faults {
   Network* const network_;
   std::vector<std::unique_ptr<Machine>>* const machines_;
   Random random_;
-  std::vector<Kind> kinds_;
-  uint64_t until_ = 0;
-  uint64_t pause_ = 0;
   bool over_ = false;
 };
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "controller/client_port/wire.h"
 #include "controller/consensus/runtime.h"
-#include "controller/fault_sim/client_message.h"
+#include "controller/fault_sim/os/client_driver.h"
+#include "controller/fault_sim/sim_transport.h"
 #include "controller/saved_state/saved_check.h"
 #include "controller/saved_state/state_codec.h"
 
@@ -12,7 +14,6 @@ namespace xce::sim {
 namespace {
 
 constexpr uint64_t kServiceTickMs = 200;  // as runner.cc
-constexpr int64_t kWallStartMs = 1700000000000;
 
 struct LoadedState : consensus::StateMachine::Restored {
   std::unique_ptr<state::State> state;
@@ -46,7 +47,7 @@ Machine::~Machine() { end_process(); }
 // ---- life ---------------------------------------------------------------------------------------
 
 int64_t Machine::wall_ms() const {
-  return kWallStartMs + static_cast<int64_t>(world_->now() / kMs) + wall_offset_ms_;
+  return kEpochMs + static_cast<int64_t>(world_->now() / kMs) + wall_offset_ms_;
 }
 
 void Machine::start() {
@@ -69,7 +70,7 @@ void Machine::start() {
   service::ServiceOptions service_options = service_options_;
   service_options.node_id = options_.self;
   service_options.tick_ms = 5000;
-  service_options.host_grace_ms = 3000;
+  if (filter_) service_options.submit_filter = [this](auto request) { filter(std::move(request)); };
   service::Service::Clock clock;
   clock.monotonic_us = [this] { return clock_ns() / 1000; };
   clock.wall_ms = [this] { return wall_ms(); };
@@ -374,12 +375,24 @@ void Machine::from_client(push::ConnId id, NetEvent event) {
     process_->inbound.emplace_back(service::Closed{id});
     return;
   }
-  service::Request request = std::any_cast<ToServer>(&event.data)->request;
+  const client::Words& words = std::any_cast<Message>(&event.data)->words;
+  service::Decoded decoded;
+  if (const absl::Status status = service::decode_request(words, &decoded); !status.ok())
+    return world_->wrong(absl::StrCat("node ", this->id(), " cannot read: ", status.ToString()));
+  service::Request& request = decoded.request;
   request.conn = id;
   request.who = client->second.who;
   request.flow = client->second.flow;
+  request.bytes = words.size() * sizeof words[0];
   if (request.deadline_ms != 0) request.deadline_ms += clock_ns() / kMs;
   process_->inbound.emplace_back(std::move(request));
+}
+
+void Machine::filter(service::Request request) {
+  work_after(random_.between(1, 30) * kMs, [this, request]() mutable {
+    request.filter = filter_(request);
+    post([this, request] { process_->inbound.emplace_back(request); });
+  });
 }
 
 void Machine::to_clients(std::vector<service::Outgoing> outgoing) {
@@ -388,7 +401,19 @@ void Machine::to_clients(std::vector<service::Outgoing> outgoing) {
     if (auto* answer = std::get_if<service::Answer>(&each)) {
       const auto client = process_->clients.find(answer->conn);
       if (client == process_->clients.end()) continue;
-      network_->send(client->second.connection, 1, ToClient{std::move(*answer)});
+      network_->send(client->second.connection, 1, Message::of(service::encode_answer(*answer)));
+    } else if (auto* delivery = std::get_if<push::Delivery>(&each)) {
+      const Message message = Message::of(service::encode_push(*delivery->batch));
+      for (const push::ConnId to : delivery->to) {
+        const auto client = process_->clients.find(to);
+        if (client == process_->clients.end()) continue;
+        client->second.flow->bytes -= delivery->batch->estimated_bytes;
+        network_->send(client->second.connection, 1, message);
+      }
+    } else if (auto* groups = std::get_if<service::LookUpGroups>(&each)) {
+      groups->request.groups = {groups->user};  // each user has a group of the same name
+      groups->request.groups_known = true;
+      post([this, request = groups->request] { process_->inbound.emplace_back(request); });
     } else if (auto* close = std::get_if<service::CloseConn>(&each)) {
       const auto client = process_->clients.find(close->conn);
       if (client == process_->clients.end()) continue;

@@ -8,6 +8,7 @@
 #ifndef XCE_CONTROLLER_FAULT_SIM_MACHINE_H_
 #define XCE_CONTROLLER_FAULT_SIM_MACHINE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -28,9 +29,9 @@
 namespace xce::sim {
 
 // Gives a few hosts the reconnect spread of thousands, and so spare connections to the standbys.
-inline service::ServiceOptions as_large_cluster(service::ServiceOptions options) {
+inline service::ServiceOptions as_large_cluster(service::ServiceOptions options, uint32_t hosts) {
   options.rejoin_at_once = 0;
-  options.rejoin_us = 100'000;
+  options.rejoin_us = 200'000 / hosts;
   return options;
 }
 
@@ -50,6 +51,10 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
     service_options_ = std::move(options);
   }
 
+  // The site's submit filter, for every later start.
+  using Filter = std::function<service::FilterVerdict(const service::Request&)>;
+  void set_filter(Filter filter) { filter_ = std::move(filter); }
+
   // ---- life
   void start();
   bool up() const { return process_ != nullptr; }
@@ -63,6 +68,8 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   void jump_wall_clock(int64_t by_ms) { wall_offset_ms_ += by_ms; }
   // Writes and syncs of the log take so long, in nanoseconds.
   void set_disk_delay(uint64_t low, uint64_t high);
+  // Those that begin before `time` do not end before it.
+  void hang_disk_until(uint64_t time) { disk_hangs_until_ = std::max(disk_hangs_until_, time); }
   // While held, a received snapshot is neither stored nor loaded.
   void hold_installer(bool held) { installer_held_ = held; }
   bool installer_held() const { return installer_held_; }
@@ -86,7 +93,10 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   uint64_t clock_ns() const { return world_->now() + clock_base_; }
   int64_t wall_ms() const;
   Random& random() { return random_; }
-  uint64_t disk_delay() { return random_.between(disk_low_, disk_high_); }
+  uint64_t disk_delay() {
+    return std::max(disk_hangs_until_, world_->now()) - world_->now() +
+           random_.between(disk_low_, disk_high_);
+  }
   // Does something in the next turn of the loop; as a message that has come.
   void post(std::function<void()> run);
   // What a thread does once `delay` is over; forgotten when the process ends.
@@ -145,6 +155,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   void next_service_tick();
   Sink accept(const ConnectionPtr& connection);
   void from_client(push::ConnId id, NetEvent event);
+  void filter(service::Request request);
   void to_clients(std::vector<service::Outgoing> outgoing);
 
  public:
@@ -163,6 +174,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   Network* const network_;
   Oracle* const oracle_;
   service::ServiceOptions service_options_;
+  Filter filter_;
   AckChecker* const acks_;
   consensus::Options options_;
   const bool members_change_;
@@ -170,7 +182,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   Disk disk_;
   const uint64_t clock_base_;
   int64_t wall_offset_ms_ = 0;
-  uint64_t disk_low_ = 50 * kUs, disk_high_ = 2 * kMs;
+  uint64_t disk_low_ = 50 * kUs, disk_high_ = 2 * kMs, disk_hangs_until_ = 0;
   std::unique_ptr<Process> process_;
   uint64_t incarnation_ = 0;
   uint64_t last_id_ = 0;  // of timers and connections

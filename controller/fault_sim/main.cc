@@ -9,97 +9,174 @@
 #include <chrono>
 #include <cinttypes>
 #include <cstdio>
-#include <cstring>
+#include <numeric>
 #include <string>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "controller/fault_sim/shrink.h"
 #include "controller/fault_sim/simulation.h"
 
 namespace {
 
+using xce::sim::RunOptions;
+using xce::sim::RunReport;
+
+constexpr uint64_t kSeedsPerControllerRun = 7;
+constexpr size_t kMostShrinkRuns = 400;
+
+struct Flags {
+  uint64_t seeds = 1, seed = 1;
+  double minutes = 0;
+  bool keep_going = false, no_shrink = false, survey = false;
+  std::string only;
+  RunOptions run;
+};
+
 uint64_t running = 0;  // the seed
 
-// The code under test may abort: then too the seed must be known.
-void on_abort(int) {
+// The code under test may crash: then too the seed must be known.
+void on_crash(int number) {
   char text[64];
   const int n = std::snprintf(text, sizeof text, "seed %" PRIu64 " aborted\n", running);
   (void)!::write(2, text, static_cast<size_t>(n));
-  ::signal(SIGABRT, SIG_DFL);
+  ::signal(number, SIG_DFL);
+}
+
+RunReport simulate(const Flags& flags, const RunOptions& options) {
+  const bool controllers =
+      flags.only.empty() ? running % kSeedsPerControllerRun == 0 : flags.only == "controllers";
+  return controllers ? xce::sim::simulate_controllers(running, options)
+                     : xce::sim::simulate_system(running, options);
+}
+
+std::string command(const Flags& flags, const std::string& rule) {
+  return absl::StrCat("./dev sim --seed ", running, flags.only.empty() ? "" : " --only ",
+                      flags.only, " --rule ", rule, " --trace");
+}
+
+void print_shrunk(const Flags& flags, RunReport report) {
+  RunOptions options;
+  options.stop_at_rule = report.rule;
+  std::vector<size_t> all(report.planned_events);
+  std::iota(all.begin(), all.end(), 0);
+  const auto still_fails = [&](const std::vector<size_t>& events) {
+    options.events = events;
+    RunReport shorter = simulate(flags, options);
+    if (shorter.rule != options.stop_at_rule) return false;
+    report = std::move(shorter);
+    return true;
+  };
+  const std::vector<size_t> needed =
+      xce::sim::shrink(flags.run.events.value_or(all), still_fails, kMostShrinkRuns);
+  std::printf("  %zu of its %zu events are enough:\n", needed.size(), all.size());
+  for (const std::string& line : report.story) std::printf("    %s\n", line.c_str());
+  std::printf("    => %s\n  again: %s --events %s\n", report.wrong.c_str(),
+              command(flags, report.rule).c_str(),
+              needed.empty() ? "none" : absl::StrJoin(needed, ",").c_str());
+}
+
+struct Totals {
+  struct Breaches {
+    uint64_t seeds = 0, first_seed = 0;
+    std::string first;
+  };
+
+  void add(const RunReport& report) {
+    ++seeds;
+    failed += report.broken.empty() ? 0 : 1;
+    sum.simulated_s += report.simulated_s;
+    for (const auto count :
+         {&RunReport::events, &RunReport::writes, &RunReport::attempts, &RunReport::restarts,
+          &RunReport::stale_writes, &RunReport::member_changes})
+      sum.*count += report.*count;
+    for (const auto& [rule, what] : report.broken)
+      ++rules.try_emplace(rule, Breaches{0, running, what}).first->second.seeds;
+  }
+
+  void print(double took_s) const {
+    for (const auto& [rule, breaches] : rules)
+      std::printf("%-22s %5" PRIu64 " seeds; first %" PRIu64 ": %s\n", rule.c_str(), breaches.seeds,
+                  breaches.first_seed, breaches.first.c_str());
+    std::printf("%" PRIu64 " seeds, %" PRIu64 " failed; %.0f s simulated in %.1f s; %" PRIu64
+                " events, %" PRIu64 " writes, %" PRIu64 " changes of members, %" PRIu64
+                " attempts, %" PRIu64 " restarts, %" PRIu64 " stale writes refused\n",
+                seeds, failed, sum.simulated_s, took_s, sum.events, sum.writes, sum.member_changes,
+                sum.attempts, sum.restarts, sum.stale_writes);
+  }
+
+  uint64_t seeds = 0, failed = 0;
+  RunReport sum;
+  std::map<std::string, Breaches> rules;
+};
+
+int run(const Flags& flags) {
+  const auto begin = std::chrono::steady_clock::now();
+  const auto took_s = [begin] {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
+  };
+  Totals totals;
+  for (running = flags.seed; totals.seeds < flags.seeds; ++running) {
+    if (flags.minutes > 0 && totals.seeds > 0 && took_s() >= flags.minutes * 60) break;
+    const RunReport report = simulate(flags, flags.run);
+    totals.add(report);
+    if (flags.run.print)
+      std::printf("hash %016" PRIx64 ", %" PRIu64 " events, %" PRIu64 " terms\n", report.hash,
+                  report.events, report.terms);
+    for (const auto& [rule, what] : report.broken)
+      std::printf("seed %" PRIu64 ": %s: %s\n  again: %s\n", running, rule.c_str(), what.c_str(),
+                  command(flags, rule).c_str());
+    std::fflush(stdout);
+    if (report.wrong.empty() || flags.survey) continue;
+    if (!flags.no_shrink && !flags.run.print) print_shrunk(flags, report);
+    if (!flags.keep_going) break;
+  }
+  if (!flags.survey) totals.rules.clear();
+  totals.print(took_s());
+  return totals.failed == 0 ? 0 : 1;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  CLI::App app{
-      "Simulates a cluster of controllers with faults, from seeds: the same seed is the same run."};
-  uint64_t seeds = 1, seed = 1;
-  bool trace = false, keep_going = false;
-  app.add_option("--seeds", seeds, "how many runs, each with the next seed");
-  app.add_option("--seed", seed, "the first seed");
-  app.add_flag("--trace", trace, "print what happens (for one seed)");
-  app.add_flag("--keep-going", keep_going, "go on after a seed that fails");
-  std::string only;
-  app.add_option("--only", only, "one of the two runs of each seed: faults of controllers or hosts")
-      ->check(CLI::IsMember({"controllers", "hosts"}));
+  CLI::App app{"Simulates a whole cluster with faults, from seeds: the same seed is the same run."};
+  Flags flags;
+  std::vector<std::string> events;
+  const auto* const seeds =
+      app.add_option("--seeds", flags.seeds, "how many runs, each with the next seed");
+  app.add_option("--seed", flags.seed, "the first seed");
+  app.add_option("--minutes", flags.minutes, "start no new seed after this time")
+      ->check(CLI::PositiveNumber);
+  app.add_flag("--trace", flags.run.print, "print what happens (for one seed)");
+  app.add_flag("--keep-going", flags.keep_going, "continue after a seed that fails");
+  app.add_flag("--no-shrink", flags.no_shrink, "do not reduce a failure to the events it needs");
+  auto* const rule =
+      app.add_option("--rule", flags.run.stop_at_rule, "end a run only when it breaks this rule");
+  app.add_flag("--survey", flags.survey, "run each seed to its end, and count every broken rule")
+      ->excludes(rule);
+  app.add_option("--events", events, "run only these of the seed's planned events, or none")
+      ->delimiter(',')
+      ->check(CLI::TypeValidator<size_t>() | CLI::IsMember({"none"}));
+  app.add_option("--only", flags.only, "one kind of run for every seed; \"hosts\" means \"system\"")
+      ->check(CLI::IsMember({"controllers", "system", "hosts"}));
   CLI11_PARSE(app, argc, argv);
+  if (flags.minutes > 0 && seeds->empty()) flags.seeds = UINT64_MAX;
+  if (flags.survey) flags.run.stop_at_rule = xce::sim::kConsensusRule;
+  if (!events.empty()) flags.run.events.emplace();
+  for (const std::string& event : events)
+    if (event != "none") flags.run.events->push_back(std::stoull(event));
 
-  if (trace) {
+  if (flags.run.print) {
     spdlog::set_default_logger(
         std::make_shared<spdlog::logger>("sim", std::make_shared<spdlog::sinks::stdout_sink_st>()));
     spdlog::set_pattern("               %l: %v");
   } else {
     spdlog::set_level(spdlog::level::off);
   }
-  ::signal(SIGABRT, on_abort);
+  ::signal(SIGABRT, on_crash);
+  ::signal(SIGSEGV, on_crash);
   // Each seed reuses the memory of the one before, instead of faulting it in again.
   mallopt(M_TRIM_THRESHOLD, 256 << 20);
   mallopt(M_MMAP_THRESHOLD, 32 << 20);
-  const auto begin = std::chrono::steady_clock::now();
-  uint64_t failed = 0, events = 0, writes = 0, answered = 0, changes = 0, stale = 0, ran = 0;
-  double simulated = 0, slowest = 0;
-  uint64_t slowest_seed = 0, restarts = 0, stale_checkpoints = 0;
-  for (running = seed; running < seed + seeds; ++running) {
-    xce::sim::RunReport report;
-    if (only != "hosts") report = xce::sim::simulate(running, trace);
-    if (only != "controllers" && report.wrong.empty()) {
-      const xce::sim::RunReport hosts = xce::sim::simulate_hosts(running, trace);
-      report.wrong = hosts.wrong;
-      report.hash ^= hosts.hash;
-      report.events += hosts.events;
-      report.writes += hosts.writes;
-      report.simulated_s += hosts.simulated_s;
-      restarts += hosts.restarts;
-      stale_checkpoints += hosts.stale_checkpoints;
-    }
-    ++ran;
-    events += report.events;
-    writes += report.writes;
-    answered += report.reads_and_writes;
-    changes += report.member_changes;
-    stale += report.stale_snapshot_answers;
-    simulated += report.simulated_s;
-    if (report.healed_ms > slowest) {
-      slowest = report.healed_ms;
-      slowest_seed = running;
-    }
-    if (trace)
-      std::printf("hash %016" PRIx64 ", %" PRIu64 " events, %" PRIu64 " terms\n", report.hash,
-                  report.events, report.terms);
-    if (report.wrong.empty()) continue;
-    ++failed;
-    std::printf("seed %" PRIu64 ": %s\n  again: ./dev sim --seeds 1 --seed %" PRIu64 " --trace\n",
-                running, report.wrong.c_str(), running);
-    std::fflush(stdout);
-    if (!keep_going) break;
-  }
-  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-  std::printf("%" PRIu64 " seeds, %" PRIu64
-              " failed; %.0f s simulated in %.1f s (%.1f seeds/s); %" PRIu64 " events, %" PRIu64
-              " writes, %" PRIu64 " calls answered, %" PRIu64 " changes of members, %" PRIu64
-              " snapshots answered after a re-election; slowest healing %.0f ms (seed %" PRIu64
-              ")\n",
-              ran, failed, simulated, took.count(), static_cast<double>(ran) / took.count(), events,
-              writes, answered, changes, stale, slowest, slowest_seed);
-  std::printf("%" PRIu64 " attempts restarted, %" PRIu64 " stale checkpoints refused\n", restarts,
-              stale_checkpoints);
-  return failed == 0 ? 0 : 1;
+  return run(flags);
 }

@@ -1,65 +1,68 @@
 #include "controller/fault_sim/mallory.h"
 
 #include <capnp/message.h>
-
-#include <cstring>
-#include <string>
-#include <utility>
-#include <vector>
+#include <capnp/serialize.h>
 
 #include "controller/client_port/wire.h"
+#include "controller/fault_sim/os/client_driver.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::sim {
 namespace {
 
 constexpr HostId kHost = 300;
-constexpr uint64_t kDeadlineMs = 4000;
+constexpr int kDeadlineMs = 4000;
 constexpr size_t kMostBytes = 30'000;  // of a request: the simulated disks are small
-
-Identity identity() {
-  Identity who;
-  who.role = Role::kUser;
-  who.user = Mallory::kName;
-  who.uid = who.gid = 4001;
-  return who;
-}
 
 }  // namespace
 
-Mallory::Mallory(World* world, Network* network, ClientId victim, int controllers)
-    : world_(world),
+Mallory::Mallory(World* world, Clients* clients, uint64_t victim)
+    : clients_(clients),
+      victim_(victim),
       random_(world->random().fork()),
-      context_(world, network, kHost, victim, identity(), controllers),
+      clock_(world),
+      process_(world, &clock_),
       hostile_(random_.next()) {}
 
-void Mallory::next() {
-  if (!stopped_) world_->after(random_.between(5, 80) * kMs, [this] { act(); });
+Mallory::~Mallory() {
+  stopped_ = true;
+  process_.end();
 }
 
-void Mallory::act() {
-  if (stopped_) return;
+void Mallory::start() {
+  process_.spawn([this] {
+    UserClient client(clients_, &process_, kHost, user_named(kName, 4001), kDeadlineMs, victim_);
+    for (;;) {
+      Process::sleep(random_.between(5, 80) * kMs);
+      if (stopped_) return;
+      calling_ = true;
+      act(client);
+      calling_ = false;
+    }
+  });
+}
+
+void Mallory::act(UserClient& client) {
   capnp::MallocMessageBuilder message;
   auto request = message.initRoot<wire::Request>();
   request.setSeq(1);
   hostile_.fill(request.initOp(), kMostBytes);
-  const std::string bytes = wire::flatten(message);
-  std::vector<uint64_t> words(bytes.size() / 8);
-  std::memcpy(words.data(), bytes.data(), bytes.size());
   service::Decoded decoded;
-  const bool readable = service::decode_request(words, &decoded).ok();
+  const bool readable =
+      service::decode_request(Message::of(wire::flatten(message)).words, &decoded).ok();
   const service::OpCode ask = decoded.request.ask;
-  if (!readable || ask == service::OpCode::kHello) return next();
-  if (service::is_one_way(ask)) {
-    context_.tell(ask, std::move(decoded.request.what));
-    return next();
-  }
-  context_.call(
-      ask, std::move(decoded.request.what), kDeadlineMs, [this](const CallResult& result) {
-        if (const auto* const made = std::get_if<service::SubmittedBody>(&result.answer.body))
-          hostile_.know_job(made->job);
-        next();
-      });
+  if (!readable || ask == service::OpCode::kHello) return;
+  const client::Category category = service::is_one_way(ask) ? client::Category::kFireAndForget
+                                    : service::is_write(ask) ? client::Category::kWrite
+                                                             : client::Category::kRead;
+  const auto call = client.call(category, [&](wire::Request::Builder to) {
+    to.setOp(request.getOp().asReader());
+  });
+  if (!call->result.answered) return;
+  capnp::FlatArrayMessageReader reply(
+      kj::arrayPtr(reinterpret_cast<const capnp::word*>(call->reply.data()), call->reply.size()));
+  const auto body = reply.getRoot<wire::ServerMessage>().getReply().getBody();
+  if (body.isSubmitted()) hostile_.know_job(body.getSubmitted().getJobId());
 }
 
 }  // namespace xce::sim

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "controller/fault_sim/context.h"
+#include "controller/fault_sim/os/user_client.h"
 #include "libxce/wire/testing/hostile.h"
 
 namespace xce::sim {
@@ -14,22 +14,24 @@ class Mallory {
  public:
   static constexpr char kName[] = "mallory";
 
-  // victim: the client id that he uses.
-  Mallory(World* world, Network* network, ClientId victim, int controllers);
+  // victim: the number of the client whose id he uses.
+  Mallory(World* world, Clients* clients, uint64_t victim);
+  ~Mallory();
 
-  void start() { next(); }
+  void start();
   void stop() { stopped_ = true; }
-  bool idle() const { return context_.under_way() == 0; }
+  bool idle() const { return !calling_; }
 
  private:
-  void next();
-  void act();
+  void act(UserClient& client);
 
-  World* const world_;
+  Clients* const clients_;
+  const uint64_t victim_;
   Random random_;
-  Context context_;
+  const Clock clock_;
+  Process process_;
   wire::Hostile hostile_;
-  bool stopped_ = false;
+  bool stopped_ = false, calling_ = false;
 };
 
 }  // namespace xce::sim

@@ -68,17 +68,18 @@ void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
   if (observer_) observer_(entry, applied);
   for (size_t i = 0; i < entry.commands.size(); ++i) {
     const Command& command = entry.commands[i];
-    if (command.op_seq == 0 || command.who.user == Mallory::kName) continue;
+    if (command.op_seq == 0 || command.op_hash != 0 || command.who.user == Mallory::kName) continue;
     const WriteId write{sender_of(command.who), command.op_seq};
     check_result(write, applied.results[i], index);
     const Job* const job = model_.job(applied.results[i].job);
-    if (job != nullptr && job->spec.user != command.who.user)
+    if (job != nullptr && job->spec.user != command.who.user && !state::is_privileged(command.who))
       world_->wrong(absl::StrCat(words(write), " is answered with a job of ", job->spec.user));
   }
   for (const Event& event : applied.events) {
     const auto* const job = std::get_if<Job>(&event);
     if (job == nullptr || job->id <= last_job_) continue;
     if (job->spec.user == Mallory::kName || job->spec.step) continue;
+    if (!job->spec.options->calendar.empty()) continue;  // its runs share a name
     last_job_ = job->id + job->tasks - 1;
     const auto [it, fresh] = names_.emplace(job->spec.name, job->id);
     if (!fresh)
@@ -90,7 +91,7 @@ void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
 }
 
 void Oracle::check_result(const WriteId& write, const Result& result, Index index) {
-  if (never_.count(write) > 0)
+  if (never_.count(write) > 0 || (result.status == 0 && refused_.count(write) > 0))
     world_->wrong(absl::StrCat(words(write), " is applied at entry ", index,
                                ", but its caller was told that it is not"));
   const auto [it, fresh] = results_.emplace(write, std::make_pair(result, index));
@@ -140,6 +141,11 @@ void Oracle::acknowledged(const WriteId& write, const Result& told, Index index)
 
 void Oracle::told_not_applied(const WriteId& write) {
   never_.insert(write);
+  refused(write);
+}
+
+void Oracle::refused(const WriteId& write) {
+  refused_.insert(write);
   const auto known = results_.find(write);
   if (known != results_.end() && known->second.first.status == 0)
     world_->wrong(absl::StrCat(words(write), " was applied at entry ", known->second.second,

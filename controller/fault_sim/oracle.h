@@ -58,6 +58,8 @@ class Oracle {
   void acknowledged(const WriteId& write, const Result& told, Index index);
   // A call is over: its caller was told that it is not applied.
   void told_not_applied(const WriteId& write);
+  // The same of a refusal, which the log may hold.
+  void refused(const WriteId& write);
   // A read that began when known() was `before` was answered.
   void read(Index before, Index index, const std::string& what);
   // A read found no such job.
@@ -84,6 +86,7 @@ class Oracle {
   std::map<Index, std::string> fingerprints_;
   std::map<WriteId, std::pair<Result, Index>> results_;
   std::set<WriteId> never_;  // must not be applied
+  std::set<WriteId> refused_;  // must not succeed
   std::map<std::string, JobId> names_;
   JobId last_job_ = 0;
   Index known_ = 0;

@@ -2,7 +2,6 @@
 
 #include <any>
 
-#include "controller/fault_sim/client_message.h"
 
 namespace xce::sim {
 

@@ -15,6 +15,8 @@
 
 namespace xce::sim {
 
+struct PeerPreamble {};  // the first packet of a connection between controllers
+
 class SimTransport final : public consensus::Transport,
                            private consensus::PeerLinks::Io,
                            private consensus::Transport::Events {

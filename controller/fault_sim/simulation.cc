@@ -7,12 +7,15 @@
 #include "absl/strings/str_cat.h"
 #include "controller/consensus/core/failover.h"
 #include "controller/fault_sim/admin.h"
-#include "controller/fault_sim/daemons.h"
+#include "controller/fault_sim/call_checker.h"
 #include "controller/fault_sim/faults.h"
+#include "controller/fault_sim/hosts/compute_host.h"
 #include "controller/fault_sim/machine.h"
 #include "controller/fault_sim/mallory.h"
 #include "controller/fault_sim/network.h"
 #include "controller/fault_sim/oracle.h"
+#include "controller/fault_sim/scheduler_host.h"
+#include "controller/fault_sim/short_jobs.h"
 #include "controller/fault_sim/stale_snapshot.h"
 #include "controller/fault_sim/user.h"
 #include "controller/fault_sim/world.h"
@@ -22,12 +25,14 @@ namespace {
 
 constexpr uint64_t kHealWithin = 10 * kSecond;
 constexpr uint64_t kServedWithin = 25 * kSecond;
-constexpr HostId kFirstClient = 100, kLastClient = 300;  // user.cc, daemons.cc, mallory.cc
+constexpr HostId kFirstClient = 100, kLastClient = 300;  // users, daemons and Mallory
+constexpr HostId kFirstDaemon = 200;
 
 class Simulation {
  public:
-  Simulation(uint64_t seed, bool print)
-      : world_(seed, print),
+  Simulation(uint64_t seed, const RunOptions& run)
+      : options_(run),
+        world_(seed, run.print),
         network_(&world_),
         oracle_(&world_),
         acks_(&world_, /*old_standbys=*/seed % 2 == 0) {
@@ -36,6 +41,9 @@ class Simulation {
     const int controllers = size == 0 ? 1 : size <= 7 ? 3 : 5;
     const int spares = random.one_in(3) ? 2 : 0;  // members change
     world_.tell(absl::StrCat("seed ", seed, ", ", controllers, " controllers and ", spares));
+    report_.story.push_back(world_.last_line());
+    service::ServiceOptions service;
+    service.host_grace_ms = 3000;
     consensus::Options options;
     for (int id = 1; id <= controllers; ++id)
       options.peers.push_back(
@@ -52,18 +60,24 @@ class Simulation {
       options.join = id > controllers;
       machines_.push_back(
           std::make_unique<Machine>(&world_, &network_, &oracle_, &acks_, options, spares > 0));
-      if (seed % 3 == 0) machines_.back()->set_service_options(as_large_cluster({}));
+      machines_.back()->set_service_options(seed % 3 == 0 ? as_large_cluster(service, 2) : service);
     }
     admin_ = std::make_unique<Admin>(&world_, &machines_, controllers);
-    const int candidates = controllers + spares;
+    clients_ = std::make_unique<Clients>(&world_, &network_, controllers + spares, &calls_);
     const int users = static_cast<int>(random.between(2, 4));
     for (int i = 0; i < users; ++i)
-      users_.push_back(
-          std::make_unique<User>(&world_, &network_, &oracle_, &gossip_, i, candidates));
-    daemons_.push_back(std::make_unique<Scheduler>(&world_, &network_, &oracle_, 0, candidates));
-    for (int i = 1; i <= 2; ++i)
-      daemons_.push_back(std::make_unique<Worker>(&world_, &network_, &oracle_, i, candidates));
-    mallory_ = std::make_unique<Mallory>(&world_, &network_, User::client_of(0), candidates);
+      users_.push_back(std::make_unique<User>(&world_, clients_.get(), &oracle_, &gossip_, i));
+    scheduler_ = std::make_unique<SchedulerHost>(&world_, clients_.get(),
+                                                 SchedulerHost::Options{"s1", kFirstDaemon});
+    for (int i = 1; i <= 2; ++i) {
+      ComputeHost::Options host;
+      host.attrs.name = absl::StrCat("n", i);
+      host.attrs.cpus = 4;
+      host.attrs.memory_mb = 4096;
+      host.address = kFirstDaemon + i;
+      hosts_.push_back(std::make_unique<ComputeHost>(&world_, clients_.get(), &jobs_, host));
+    }
+    mallory_ = std::make_unique<Mallory>(&world_, clients_.get(), users_[0]->client_number());
     faults_ = std::make_unique<Faults>(&world_, &network_, &machines_);
     members_change_ = spares > 0;
   }
@@ -74,11 +88,11 @@ class Simulation {
       world_.after(random.below(300) * kMs, [&machine] { machine->start(); });
     for (const auto& user : users_)
       user->start(static_cast<int>(random.between(1, 4)), random.between(10, 60) * kMs);
-    for (const auto& daemon : daemons_) daemon->start();
+    start_daemons();
     mallory_->start();
     const uint64_t peace = random.between(4, 12) * kSecond;
+    report_.planned_events = faults_->plan(kSecond, peace, options_, &report_.story);
     world_.after(kSecond, [this, peace] {
-      faults_->start(peace);
       if (members_change_) admin_->start(peace);
     });
     world_.run_until(peace);
@@ -115,16 +129,25 @@ class Simulation {
     if (!admin_->idle() || !mallory_->idle()) return false;
     for (const auto& user : users_)
       if (!user->idle()) return false;
-    for (const auto& daemon : daemons_)
-      if (!daemon->idle()) return false;
     return true;
+  }
+  void start_daemons() {
+    scheduler_->start();
+    for (const auto& host : hosts_) {
+      host->boot();
+      host->start_worker();
+    }
+  }
+  void stop_daemons() {
+    scheduler_->kill();
+    for (const auto& host : hosts_) host->kill_worker();
   }
 
   // Everybody is answered, and all nodes come to the same state, in time.
   void heal(uint64_t since) {
     bool answered = false;
     for (const auto& user : users_) user->stop();
-    for (const auto& daemon : daemons_) daemon->stop();
+    stop_daemons();
     mallory_->stop();
     users_.front()->probe(&answered);
     while (!world_.is_wrong()) {
@@ -171,8 +194,7 @@ class Simulation {
     wait_until_all_are_connected();
     const Machine* const lost = primary();
     if (lost == nullptr || world_.is_wrong() || lost->state()->hosts().empty()) return;
-    world_.run_until(world_.now() + kSecond);  // until the daemons have stopped for certain
-    for (const auto& daemon : daemons_) daemon->start();
+    start_daemons();
     world_.run_until(world_.now() + kSecond);
     world_.tell(absl::StrCat("all clients are cut off from node ", lost->id()));
     for (HostId client = kFirstClient; client <= kLastClient; ++client) {
@@ -186,7 +208,7 @@ class Simulation {
     if (!answered)
       world_.wrong(absl::StrCat("node ", lost->id(), ", which no client reaches, keeps its role"));
     network_.heal_all();
-    for (const auto& daemon : daemons_) daemon->stop();
+    stop_daemons();
     for (int i = 0; i < 500 && !all_idle(); ++i) world_.run_until(world_.now() + 20 * kMs);
   }
 
@@ -215,8 +237,10 @@ class Simulation {
   }
 
   RunReport report() {
-    RunReport report;
+    stop_daemons();
+    RunReport report = report_;
     report.wrong = world_.what_is_wrong();
+    if (world_.is_wrong()) report.broken[report.rule = kConsensusRule] = report.wrong;
     report.hash = world_.hash();
     report.events = world_.events();
     report.writes = oracle_.writes();
@@ -224,20 +248,26 @@ class Simulation {
     report.member_changes = admin_->changes();
     report.stale_snapshot_answers = acks_.stale_snapshot_answers();
     for (const auto& user : users_) report.reads_and_writes += user->done();
-    for (const auto& daemon : daemons_) report.successors += daemon->successors_followed();
+    report.successors = clients_->successors_followed();
     report.simulated_s = static_cast<double>(world_.now()) / 1e9;
     report.healed_ms = healed_ms_;
     return report;
   }
 
+  const RunOptions options_;
+  RunReport report_;
   World world_;
   Network network_;
   Oracle oracle_;
   AckChecker acks_;
+  CallChecker calls_{&oracle_, &report_.coverage};
   Gossip gossip_;
+  ShortJobs jobs_{&world_};
   std::vector<std::unique_ptr<Machine>> machines_;
+  std::unique_ptr<Clients> clients_;
   std::vector<std::unique_ptr<User>> users_;
-  std::vector<std::unique_ptr<Daemon>> daemons_;
+  std::unique_ptr<SchedulerHost> scheduler_;
+  std::vector<std::unique_ptr<ComputeHost>> hosts_;
   std::unique_ptr<Mallory> mallory_;
   std::unique_ptr<Faults> faults_;
   std::unique_ptr<Admin> admin_;
@@ -247,6 +277,8 @@ class Simulation {
 
 }  // namespace
 
-RunReport simulate(uint64_t seed, bool print) { return Simulation(seed, print).run(); }
+RunReport simulate_controllers(uint64_t seed, const RunOptions& options) {
+  return Simulation(seed, options).run();
+}
 
 }  // namespace xce::sim

@@ -1,59 +1,100 @@
-// The cluster under a seeded clock, network and disk: a few hundred seeds, the same as everywhere;
-// and those that once found something. More: ./dev sim --seeds 5000.
+// The cluster under a seeded clock, network and disk: a few hundred seeds, the same as everywhere.
+// More: ./dev sim --seeds 5000.
 #include "controller/fault_sim/simulation.h"
 
+#include <capnp/schema.h>
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
+
+#include "controller/fault_sim/system/plan.h"
+#include "libxce/schema/client.capnp.h"
 
 namespace xce::sim {
 namespace {
 
 constexpr uint64_t kSeeds = 200;
-constexpr uint64_t kHostSeeds = 40;
+constexpr uint64_t kSystemSeeds = 400;
 
 class SimulationTest : public testing::Test {
  protected:
   void SetUp() override { spdlog::set_level(spdlog::level::off); }
-  static RunReport run(uint64_t seed) {
-    RunReport report = simulate(seed, false);
-    EXPECT_EQ(report.wrong, "") << "again: ./dev sim --seeds 1 --seed " << seed << " --trace";
-    return report;
-  }
 };
 
-TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
-  const RunReport first = simulate(1, false), second = simulate(1, false),
-                  other = simulate(2, false);
-  EXPECT_EQ(first.hash, second.hash);
-  EXPECT_EQ(first.events, second.events);
-  EXPECT_NE(first.hash, other.hash);
+template <typename Enum>
+void expect_each_value(const std::set<int>& sent) {
+  for (const auto value : capnp::Schema::from<Enum>().getEnumerants())
+    EXPECT_EQ(sent.count(value.getOrdinal()), 1u)
+        << "the simulator never sends the action " << value.getProto().getName().cStr();
+}
+
+void expect_whole_schema(const Coverage& sent) {
+  for (const auto op : capnp::Schema::from<wire::Op>().getUnionFields())
+    EXPECT_EQ(sent.operations.count(op.getProto().getDiscriminantValue()), 1u)
+        << "the simulator never sends " << op.getProto().getName().cStr();
+  expect_each_value<wire::JobAction>(sent.job_actions);
+  expect_each_value<wire::QueueAction>(sent.queue_actions);
+  expect_each_value<wire::HostAction>(sent.host_actions);
+  expect_each_value<wire::ReservationAction>(sent.reservation_actions);
+}
+
+void expect_each_sender(const Coverage& sent) {
+  for (int number = 0; number < static_cast<int>(EventKind::kCount); ++number) {
+    const auto kind = static_cast<EventKind>(number);
+    if (group_of(kind) > EventGroup::kAdminRequest) continue;
+    for (int sender = 0; sender < static_cast<int>(Sender::kCount); ++sender)
+      EXPECT_EQ(sent.requests.count({name_of(kind), static_cast<Sender>(sender)}), 1u)
+          << name_of(kind) << " never comes from sender " << sender;
+  }
 }
 
 TEST_F(SimulationTest, KeepsItsPromisesWithManySeeds) {
   uint64_t stale_snapshot_answers[2] = {};  // even seeds simulate standbys of release 0.3
   uint64_t successors = 0;
-  for (uint64_t seed = 1; seed <= kSeeds && !HasFailure(); ++seed) {
-    const RunReport report = run(seed);
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const RunReport report = simulate_controllers(seed);
+    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only controllers --seed " << seed;
     stale_snapshot_answers[seed % 2] += report.stale_snapshot_answers;
     successors += report.successors;
   }
-  if (HasFailure()) return;
   EXPECT_GE(successors, 20u) << "too few failovers use a spare connection";
   for (const uint64_t count : stale_snapshot_answers)
     EXPECT_GE(count, 5u) << "too few runs answer a snapshot after its sender's re-election";
 }
 
-TEST_F(SimulationTest, AttemptsNeverOverlapAndEveryJobEnds) {
-  uint64_t restarts = 0, stale_checkpoints = 0;
-  for (uint64_t seed = 1; seed <= kHostSeeds; ++seed) {
-    const RunReport report = simulate_hosts(seed, false);
-    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only hosts --seed " << seed << " --trace";
+TEST_F(SimulationTest, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
+  Coverage sent;
+  uint64_t restarts = 0, stale_writes = 0;
+  for (uint64_t seed = 1; seed <= kSystemSeeds; ++seed) {
+    const RunReport report = simulate_system(seed);
+    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only system --seed " << seed;
+    sent.add(report.coverage);
     restarts += report.restarts;
-    stale_checkpoints += report.stale_checkpoints;
+    stale_writes += report.stale_writes;
   }
-  EXPECT_GE(restarts, kHostSeeds);
-  EXPECT_GE(stale_checkpoints, kHostSeeds);
-  EXPECT_EQ(simulate_hosts(1, false).hash, simulate_hosts(1, false).hash);
+  EXPECT_GE(restarts, kSystemSeeds);
+  EXPECT_GE(stale_writes, 40u);
+  expect_whole_schema(sent);
+  expect_each_sender(sent);
+}
+
+TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
+  for (const auto simulate : {simulate_controllers, simulate_system}) {
+    for (uint64_t seed = 1; seed <= 3; ++seed) {
+      const RunReport first = simulate(seed, {}), second = simulate(seed, {});
+      EXPECT_EQ(first.hash, second.hash);
+      EXPECT_EQ(first.events, second.events);
+      EXPECT_NE(first.hash, simulate(seed + 3, {}).hash);
+    }
+  }
+}
+
+TEST_F(SimulationTest, OnlyTheChosenEventsTakePlace) {
+  RunOptions none;
+  none.events.emplace();
+  for (const auto simulate : {simulate_controllers, simulate_system}) {
+    EXPECT_GT(simulate(1, {}).story.size(), 1u);
+    EXPECT_EQ(simulate(1, none).story.size(), 1u);  // the description of the cluster
+  }
 }
 
 }  // namespace

@@ -11,73 +11,49 @@ namespace xce::sim {
 namespace {
 
 constexpr HostId kFirstUserHost = 100;
-constexpr uint64_t kDeadlineMs = 4000;
-
-Identity identity(int number) {
-  Identity who;
-  who.role = Role::kUser;
-  who.user = absl::StrCat("u", number);
-  who.uid = who.gid = 1000 + static_cast<uint32_t>(number);
-  return who;
-}
+constexpr int kDeadlineMs = 4000;
 
 }  // namespace
 
-User::User(World* world, Network* network, Oracle* oracle, Gossip* gossip, int number,
-           int controllers)
-    : world_(world),
-      oracle_(oracle),
+User::User(World* world, Clients* clients, Oracle* oracle, Gossip* gossip, int number)
+    : oracle_(oracle),
       gossip_(gossip),
       number_(number),
       random_(world->random().fork()),
-      context_(world, network, kFirstUserHost + number, client_of(number), identity(number),
-               controllers) {}
+      clock_(world),
+      process_(world, &clock_) {
+  process_.enter([&] {
+    client_.emplace(clients, &process_, kFirstUserHost + number,
+                    user_named(absl::StrCat("u", number), 1000 + number), kDeadlineMs);
+  });
+}
+
+User::~User() {
+  stopped_ = true;
+  process_.end();
+}
 
 void User::start(int width, uint64_t pause) {
-  pause_ = pause;
   stopped_ = false;
-  for (int i = 0; i < width; ++i) next();
-}
-
-void User::next() {
-  if (stopped_) return;
-  world_->after(random_.between(1, 2 * pause_), [this] { act(); });
-}
-
-void User::act() {
-  if (stopped_) return;
-  switch (random_.below(10)) {
-    case 0:
-    case 1:
-    case 2:
-    case 3: return submit();
-    case 4:
-    case 5: return control();
-    case 6: return list();
-    default: return info();
+  for (int i = 0; i < width; ++i) {
+    process_.spawn([this, pause] {
+      for (;;) {
+        Process::sleep(random_.between(1, 2 * pause));
+        if (stopped_) return;
+        ++under_way_;
+        if (act()) ++done_;
+        --under_way_;
+      }
+    });
   }
 }
 
-void User::written(const CallResult& result) {
-  const Oracle::WriteId write{Oracle::sender_of(context_.who()), result.op_seq};
-  if (result.result == 0) {
-    ++done_;
-    Result told;
-    if (const auto* const made = std::get_if<service::SubmittedBody>(&result.answer.body)) {
-      told.job = made->job;
-      gossip_->jobs.push_back(made->job);
-    }
-    oracle_->acknowledged(write, told, result.answer.index);
-  } else {
-    ++failed_;
-    // A refusal of the state machine's is not applied either, but it is in the log.
-    if (result.result == -E_XCE_NOT_READY && !result.maybe_applied)
-      oracle_->told_not_applied(write);
-  }
-  next();
+bool User::act() {
+  const uint64_t choice = random_.below(10);
+  return choice < 4 ? submit() : choice < 6 ? control() : choice == 6 ? list() : info();
 }
 
-void User::submit() {
+bool User::submit() {
   JobSpec spec;
   spec.name = absl::StrCat("u", number_, "-", ++submissions_);
   auto body = std::make_shared<JobBody>();
@@ -93,63 +69,48 @@ void User::submit() {
     spec.name = absl::StrCat("u", number_, "-", spec.submit_key);
     submissions_--;
   }
-  context_.call(service::OpCode::kJobSubmit, Op(std::move(spec)), kDeadlineMs,
-                [this](const CallResult& result) { written(result); });
+  Result result;
+  if (client::write(client_->context(), spec, &result) < 0) return false;
+  gossip_->jobs.push_back(result.job);
+  return true;
 }
 
-void User::control() {
+bool User::control() {
   JobControl control;
-  if (gossip_->jobs.empty()) return next();
+  if (gossip_->jobs.empty()) return false;
   control.ids = {gossip_->jobs[random_.below(gossip_->jobs.size())]};
   constexpr JobAction kActions[] = {JobAction::kKill,    JobAction::kHold,   JobAction::kRelease,
                                     JobAction::kSuspend, JobAction::kResume, JobAction::kRequeue};
   control.action = kActions[random_.below(6)];
   if (control.action == JobAction::kKill && random_.one_in(3)) control.signal = 10;
-  context_.call(service::OpCode::kJobCtrl, Op(std::move(control)), kDeadlineMs,
-                [this](const CallResult& result) { written(result); });
+  return client::write(client_->context(), control) >= 0;
 }
 
-void User::list() {
+bool User::list() {
   JobFilter filter;
   filter.limit = 20;
-  const Index before = oracle_->known();
-  context_.call(service::OpCode::kJobList, std::move(filter), kDeadlineMs,
-                [this, before](const CallResult& result) {
-                  if (result.result == 0) {
-                    ++done_;
-                    oracle_->read(before, result.answer.index, "a list");
-                  } else {
-                    ++failed_;
-                  }
-                  next();
-                });
+  client::JobPage page;
+  return client::jobs(client_->context(), filter, &page) >= 0;
 }
 
-void User::info() {
-  if (gossip_->jobs.empty()) return next();
+bool User::info() {
+  if (gossip_->jobs.empty()) return false;
   const JobId id = gossip_->jobs[random_.below(gossip_->jobs.size())];
-  const Index before = oracle_->known();
-  context_.call(service::OpCode::kJobInfo, id, kDeadlineMs,
-                [this, before, id](const CallResult& result) {
-                  if (result.result == 0 || result.result == -E_XCE_NOENT) {
-                    ++done_;
-                    oracle_->read(before, result.answer.index, absl::StrCat("job ", id));
-                    if (result.result != 0) oracle_->not_found(id, true);
-                  } else {
-                    ++failed_;
-                  }
-                  next();
-                });
+  client::JobPage page;
+  const int status = client::job(client_->context(), id, &page);
+  if (status == -E_XCE_NOENT) oracle_->not_found(id, true);
+  return status >= 0 || status == -E_XCE_NOENT;
 }
 
 void User::probe(bool* answered) {
-  context_.call(service::OpCode::kQueueList, std::monostate{}, kDeadlineMs,
-                [this, answered](const CallResult& result) {
-                  if (result.result == 0)
-                    *answered = true;
-                  else
-                    probe(answered);
-                });
+  ++under_way_;
+  process_.spawn([this, answered] {
+    std::vector<Queue> queues;
+    while (client::queues(client_->context(), &queues) < 0)
+      if (process_.ending()) return;
+    *answered = true;
+    --under_way_;
+  });
 }
 
 }  // namespace xce::sim

@@ -1,14 +1,13 @@
-// A person with a program: submits, holds, releases, kills, asks, a few things at a time, and tells
-// the oracle what it was answered.
+// A person with a program: submits, holds, releases, kills, asks, a few things at a time.
 #ifndef XCE_CONTROLLER_FAULT_SIM_USER_H_
 #define XCE_CONTROLLER_FAULT_SIM_USER_H_
 
 #include <cstdint>
-#include <string>
+#include <optional>
 #include <vector>
 
-#include "controller/fault_sim/context.h"
 #include "controller/fault_sim/oracle.h"
+#include "controller/fault_sim/os/user_client.h"
 
 namespace xce::sim {
 
@@ -20,36 +19,35 @@ struct Gossip {
 
 class User {
  public:
-  User(World* world, Network* network, Oracle* oracle, Gossip* gossip, int number, int controllers);
+  User(World* world, Clients* clients, Oracle* oracle, Gossip* gossip, int number);
+  ~User();
 
-  static ClientId client_of(int number) { return {7, static_cast<uint64_t>(number) + 1}; }
+  uint64_t client_number() const { return client_->number(); }
   // Begins `width` strands of calls, each with pauses of about `pause`; until stop().
   void start(int width, uint64_t pause);
   void stop() { stopped_ = true; }
-  bool idle() const { return context_.under_way() == 0; }
+  bool idle() const { return under_way_ == 0; }
   uint64_t done() const { return done_; }
-  uint64_t failed() const { return failed_; }
   // One read now: *answered becomes true when it succeeds; it is repeated until then.
   void probe(bool* answered);
 
  private:
-  void next();
-  void act();
-  void submit();
-  void control();
-  void list();
-  void info();
-  void written(const CallResult& result);
+  // Each returns whether its call was answered.
+  bool act();
+  bool submit();
+  bool control();
+  bool list();
+  bool info();
 
-  World* const world_;
   Oracle* const oracle_;
   Gossip* const gossip_;
   const int number_;
   Random random_;
-  Context context_;
-  uint64_t pause_ = 0;
-  uint64_t submissions_ = 0;
-  uint64_t done_ = 0, failed_ = 0;
+  const Clock clock_;
+  Process process_;
+  std::optional<UserClient> client_;
+  uint64_t submissions_ = 0, done_ = 0;
+  int under_way_ = 0;
   bool stopped_ = false;
 };
 

@@ -36,6 +36,12 @@ void World::print(std::string_view line) const {
                 line.data());
 }
 
+std::string World::stamped(std::string_view line) const {
+  char time[32];
+  std::snprintf(time, sizeof time, "%7.3f s  ", static_cast<double>(now_) / 1e9);
+  return time + std::string(line);
+}
+
 void World::wrong(std::string what) {
   if (is_wrong()) return;
   tell("WRONG: " + what);

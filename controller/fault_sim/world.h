@@ -36,6 +36,7 @@ class World {
   // A line of the trace only.
   void print(std::string_view line) const;
   const std::string& last_line() const { return last_line_; }  // of tell()
+  std::string stamped(std::string_view line) const;  // with the time in front
   // Part of the hash only: too frequent for a line.
   void mark(uint64_t value) { hash_ = (hash_ ^ value) * 0x100000001b3u; }
   bool prints() const { return print_; }

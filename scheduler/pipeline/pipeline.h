@@ -40,6 +40,9 @@
 
 namespace xce::sched {
 
+// The deadline of each call. An answer that never comes delays decisions by this long.
+inline constexpr int kCallDeadlineMs = 10'000;
+
 struct PipelineOptions {
   size_t round_requests = 1;
   size_t decisions_capacity = 5;

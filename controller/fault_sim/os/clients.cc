@@ -13,18 +13,11 @@ client::ContextPtr Clients::connect(Process* process, HostId address, client::Se
   Identity who;
   who.role = settings.role;
   who.name = settings.name;
-  return open(process, address, std::move(settings), who, 0);
+  return open(process, address, std::move(settings), who, 0).context;
 }
 
-client::ContextPtr Clients::connect(Process* process, HostId address, const Identity& user,
-                                    int call_deadline_ms, uint64_t client_id) {
-  client::Settings settings;
-  settings.call_deadline_ms = call_deadline_ms;
-  return open(process, address, std::move(settings), user, client_id);
-}
-
-client::ContextPtr Clients::open(Process* process, HostId address, client::Settings settings,
-                                 const Identity& who, uint64_t client_id) {
+Clients::Opened Clients::open(Process* process, HostId address, client::Settings settings,
+                              const Identity& who, uint64_t impersonated) {
   const uint64_t first = random_.below(controllers_);
   settings.peers.clear();
   for (int i = 0; i < controllers_; ++i) {
@@ -33,16 +26,20 @@ client::ContextPtr Clients::open(Process* process, HostId address, client::Setti
   }
   xce_client_config_t config = client::config_of(settings).value();
   (void)std::snprintf(config.user, sizeof config.user, "%s", who.user.c_str());
-  const uint64_t number = ++last_client_;
-  config.client_id[0] = 7;
-  config.client_id[1] = client_id != 0 ? client_id : number;
+  Opened opened;
+  opened.number = ++last_client_;
+  config.client_id[0] = kIdHigh;
+  config.client_id[1] = impersonated != 0 ? impersonated : opened.number;
   const ClientDriver::Place place{
       process, network_, address, std::make_shared<Identity>(who), observer_, &successors_followed_};
-  return client::ContextPtr(client::new_context(
+  opened.context.reset(client::new_context(
       config, [&](client::Engine::Settings engine, client::Driver::Callbacks callbacks) {
-        engine.first_op_seq = number * kWritesPerClient;
-        return std::make_unique<ClientDriver>(place, std::move(engine), std::move(callbacks));
+        engine.first_op_seq = config.client_id[1] * kWritesPerClient;
+        auto driver = std::make_unique<ClientDriver>(place, std::move(engine), std::move(callbacks));
+        opened.driver = driver.get();
+        return driver;
       }));
+  return opened;
 }
 
 }  // namespace xce::sim

@@ -10,6 +10,10 @@
 #include "controller/fault_sim/os/process.h"
 #include "libxce/client/context_link.h"
 
+namespace xce::client {
+class Driver;
+}  // namespace xce::client
+
 namespace xce::sim {
 
 class ClientObserver;
@@ -25,15 +29,21 @@ class Clients {
 
   // A daemon's context, for a ContextLink. `settings.peers` is filled in here.
   //
-  // Call these, and free the context, inside `process`. When the process ends, its connections
+  // Call this, and free the context, inside `process`. When the process ends, its connections
   // close and every call returns -ECANCELED. For a power cut, call Network::power_lost() first.
   client::ContextPtr connect(Process* process, HostId address, client::Settings settings);
-  // A user's context. A `client_id` other than 0 is the number of a client to impersonate.
-  client::ContextPtr connect(Process* process, HostId address, const Identity& user,
-                             int call_deadline_ms, uint64_t client_id = 0);
+
+  // For UserClient.
+  struct Opened {
+    client::ContextPtr context;
+    client::Driver* driver = nullptr;
+    uint64_t number = 0;
+  };
+  static constexpr uint64_t kIdHigh = 7;  // the first half of every client ID
+  Opened open(Process* process, HostId address, client::Settings settings, const Identity& who,
+              uint64_t impersonated);
 
   // Contexts are numbered from 1, and the sequence number of a write shows whose it is.
-  uint64_t newest_client() const { return last_client_; }
   static uint64_t client_of_write(uint64_t op_seq) { return op_seq / kWritesPerClient; }
 
   Network* network() const { return network_; }
@@ -42,9 +52,6 @@ class Clients {
 
  private:
   static constexpr uint64_t kWritesPerClient = 1'000'000;
-
-  client::ContextPtr open(Process* process, HostId address, client::Settings settings,
-                          const Identity& who, uint64_t client_id);
 
   Network* const network_;
   const int controllers_;

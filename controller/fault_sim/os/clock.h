@@ -8,8 +8,8 @@
 
 namespace xce::sim {
 
-// The true time since the Unix epoch at which every simulation begins.
-inline constexpr int64_t kEpochMs = 1'700'000'000'000;
+// The true time since the Unix epoch at which every simulation begins: 10 s before a full minute.
+inline constexpr int64_t kEpochMs = 1'700'000'030'000;
 
 class Clock {
  public:

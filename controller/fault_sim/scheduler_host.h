@@ -1,0 +1,53 @@
+// A simulated machine that runs the real scheduler: its session, pipeline and policy.
+#ifndef XCE_CONTROLLER_FAULT_SIM_SCHEDULER_HOST_H_
+#define XCE_CONTROLLER_FAULT_SIM_SCHEDULER_HOST_H_
+
+#include <memory>
+#include <string>
+
+#include "controller/fault_sim/os/clients.h"
+#include "controller/fault_sim/os/process.h"
+#include "scheduler/policy/round.h"
+
+namespace xce::sched {
+class Pipeline;
+}  // namespace xce::sched
+
+namespace xce::sim {
+
+class SchedulerHost {
+ public:
+  struct Options {
+    std::string name;
+    HostId address = 0;
+    sched::RoundLimits round = {};
+    int64_t fair_share_half_life_ms = 0;
+  };
+
+  SchedulerHost(World* world, Clients* clients, Options options);
+  SchedulerHost(const SchedulerHost&) = delete;
+  SchedulerHost& operator=(const SchedulerHost&) = delete;
+  ~SchedulerHost() { kill(); }
+
+  // Each does nothing if the scheduler is in that state already.
+  void start();
+  void kill();
+  void set_paused(bool paused);
+
+  const std::string& name() const { return options_.name; }
+  HostId address() const { return options_.address; }
+
+ private:
+  void run_daemon();
+
+  World* const world_;
+  Clients* const clients_;
+  const Options options_;
+  const Clock clock_;
+  std::unique_ptr<Process> process_;
+  sched::Pipeline* pipeline_ = nullptr;  // while it runs
+};
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_SCHEDULER_HOST_H_

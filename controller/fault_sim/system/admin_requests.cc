@@ -1,0 +1,276 @@
+// Requests that only an administrator may make. Other users send them too.
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "controller/fault_sim/system/requests.h"
+#include "libxce/accounting/inheritance.h"
+#include "libxce/accounting/quota.h"
+
+namespace xce::sim {
+namespace {
+
+constexpr char kSpareQueue[] = "spare", kReservationName[] = "window";
+constexpr uint32_t kLicenses = 2;
+constexpr uint32_t kQueueLimits =
+    bit_of(QueueChange::max_time_s) | bit_of(QueueChange::max_running) |
+    bit_of(QueueChange::max_running_per_user) | bit_of(QueueChange::max_cpus_per_user) |
+    bit_of(QueueChange::max_pending_per_user) | bit_of(QueueChange::allowed_users) |
+    bit_of(QueueChange::allowed_groups);
+
+struct AdminRequest {
+  Op op;
+  std::string text;
+};
+
+uint32_t few(Random& random, uint32_t most) {
+  return static_cast<uint32_t>(random.between(1, most));
+}
+
+QueueControl about_queue(QueueAction action, const std::string& name) {
+  QueueControl control;
+  control.action = action;
+  control.queue.name = name;
+  return control;
+}
+
+PolicyControl put_association(const std::string& user) {
+  PolicyControl control;
+  control.complete = true;
+  control.policy.association.account = kAccount;
+  control.policy.association.user = user;
+  return control;
+}
+
+PolicyControl put_qos() {
+  PolicyControl control;
+  control.complete = true;
+  control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.name = kQosName;
+  return control;
+}
+
+PolicyControl put_license(uint32_t total) {
+  PolicyControl control;
+  control.policy.kind = PolicyKind::kLicense;
+  control.policy.license = {kLicenseName, total};
+  return control;
+}
+
+// Usually the queue of the job that the caller is concerned with.
+std::string some_queue(Caller& caller) {
+  const Job* const job = caller.scene.state.job(caller.job);
+  const std::string any = one_of(caller.random, kQueueNames);
+  return job == nullptr || caller.random.one_in(4) ? any : job->spec.queue;
+}
+
+AdminRequest change_queue_state(Caller& caller) {
+  constexpr std::pair<QueueAction, const char*> kChoices[] = {
+      {QueueAction::kClose, "close"},   {QueueAction::kClose, "close"},
+      {QueueAction::kOpen, "open"},     {QueueAction::kStop, "stop"},
+      {QueueAction::kStart, "start"},   {QueueAction::kCreate, "add"},
+      {QueueAction::kRemove, "remove"}};
+  const auto [action, verb] = one_of(caller.random, kChoices);
+  const bool spare = action == QueueAction::kCreate || action == QueueAction::kRemove;
+  const std::string name = spare ? kSpareQueue : some_queue(caller);
+  return {about_queue(action, name), absl::StrCat(verb, " queue ", name)};
+}
+
+AdminRequest change_queue_settings(Caller& caller) {
+  Random& random = caller.random;
+  QueueControl control = about_queue(QueueAction::kUpdate, some_queue(caller));
+  Queue& queue = control.queue;
+  control.mask = kQueueLimits;
+  std::string text;
+  switch (random.below(8)) {
+    case 0: text = absl::StrCat("max-time=", queue.max_time_s = few(random, 12)); break;
+    case 1: text = absl::StrCat("max-running=", queue.max_running = few(random, 2)); break;
+    case 2: text = absl::StrCat("max-running-per-user=", queue.max_running_per_user = 1); break;
+    case 3: text = absl::StrCat("max-cpus=", queue.max_cpus_per_user = few(random, 4)); break;
+    case 4: text = absl::StrCat("max-pending=", queue.max_pending_per_user = few(random, 2)); break;
+    case 5:
+      queue.allowed_users = {one_of(random, kJobOwners)};
+      text = "allow-users=" + queue.allowed_users[0];
+      break;
+    case 6:
+      queue.allowed_groups = {one_of(random, kJobOwners)};
+      text = "allow-groups=" + queue.allowed_groups[0];
+      break;
+    default: text = "no limits";
+  }
+  return {control, absl::StrCat("set queue ", queue.name, " to ", text)};
+}
+
+std::string limit_quota(Random& random, Quota* quota) {
+  switch (random.below(4)) {
+    case 0: return absl::StrCat("max-running=", quota->max_running = few(random, 2));
+    case 1: return absl::StrCat("max-cpus=", quota->max_cpus = few(random, 4));
+    case 2: return absl::StrCat("max-time=", quota->max_time_s = few(random, 12));
+    default: return set_quota_limit(quota, &Quota::max_submitted, 0), "max-submitted=0";
+  }
+}
+
+AdminRequest change_account(Caller& caller) {
+  Random& random = caller.random;
+  if (!caller.scene.setup.has(Feature::kAccounts)) {
+    const uint32_t total = few(random, 3);
+    return {put_license(total), absl::StrCat("set the license count to ", total)};
+  }
+  const std::string user = one_of(random, kJobOwners);
+  PolicyControl control = put_association("");
+  Association& association = control.policy.association;
+  std::string text = absl::StrCat("set account ", kAccount, " to ");
+  switch (random.below(7)) {
+    case 0: text += limit_quota(random, &association.quota); break;
+    case 1:
+      association.user = user;
+      text = absl::StrCat("set user ", user, " to ", limit_quota(random, &association.quota));
+      break;
+    case 2:
+      association.user = user;
+      control.remove = true;
+      text = absl::StrCat("remove ", user, " from account ", kAccount);
+      break;
+    case 3:
+      control = put_qos();
+      text = absl::StrCat("set QOS ", kQosName, " to ", limit_quota(random, &control.policy.qos.all));
+      break;
+    default:
+      association.budgets = {{"cpu", few(random, 2)}};
+      absl::StrAppend(&text, "a budget of ", association.budgets[0].minutes, " CPU minutes");
+  }
+  return {control, text};
+}
+
+std::string some_host(Caller& caller) {
+  return absl::StrCat("n", few(caller.random, caller.scene.setup.hosts));
+}
+
+AdminRequest change_reservation(Caller& caller) {
+  ReservationControl control;
+  Reservation& window = control.reservation;
+  window.name = kReservationName;
+  if (caller.random.one_in(3)) {
+    control.action = ReservationAction::kRemove;
+    return {control, "remove the reservation"};
+  }
+  window.hosts = {some_host(caller)};
+  window.users = {one_of(caller.random, kJobOwners)};
+  const uint32_t length_s = few(caller.random, 30);
+  window.end_ms = Process::current()->wall_ns() / 1'000'000 + int64_t{length_s} * 1000;
+  return {control,
+          absl::StrCat("reserve ", window.hosts[0], " for ", window.users[0], ", ", length_s, " s")};
+}
+
+AdminRequest control_host(Caller& caller) {
+  // An administrator declares a host dead only if it is off, and will stay off for a while.
+  const uint64_t later = caller.scene.world.now() + uint64_t{3} * kCommandDeadlineMs * kMs;
+  const std::vector<const Trouble*> off = caller.scene.troubles.find(Trouble::kPowerOff, "", later);
+  if (!off.empty()) {
+    const bool fenced = caller.random.one_in(2);
+    const std::string name = off.front()->host;
+    return {HostControl{fenced ? HostAction::kFenced : HostAction::kRemoveLost, name, ""},
+            absl::StrCat(fenced ? "declare fenced: " : "remove as lost: ", name)};
+  }
+  constexpr std::pair<HostAction, const char*> kChoices[] = {{HostAction::kDrain, "drain "},
+                                                             {HostAction::kResume, "undrain "},
+                                                             {HostAction::kRemove, "remove "}};
+  const auto [action, verb] = one_of(caller.random, kChoices);
+  const std::string name = some_host(caller);
+  return {HostControl{action, name, "maintenance"}, verb + name};
+}
+
+AdminRequest change_limits(Caller& caller) {
+  LimitControl control;
+  control.user = one_of(caller.random, kJobOwners);
+  control.limits.jobs = caller.random.between(2, 12);
+  control.mask = 1;
+  return {control, absl::StrCat("limit ", control.user, " to ", control.limits.jobs, " jobs")};
+}
+
+AdminRequest apply_configuration(Caller& caller) {
+  const Queue& now = caller.scene.state.queues().at(some_queue(caller));
+  ConfigChange change;
+  change.put.queues = {now};
+  change.put.queues[0].max_running = few(caller.random, 3);
+  change.put.licenses = {{kLicenseName, few(caller.random, 3)}};
+  change.check_only = caller.random.one_in(5);
+  return {change, absl::StrCat(change.check_only ? "check" : "apply", " a configuration with queue ",
+                               now.name, " at max-running=", change.put.queues[0].max_running)};
+}
+
+std::string maintain(Caller& caller) {
+  xcecli_ctx_t context = caller.client.context();
+  if (caller.random.one_in(2)) {
+    if (caller.is_admin()) caller.scene.troubles.begin(Trouble::kControllers, "", kSecond);
+    MemberControl transfer;
+    transfer.action = MemberControl::kTransfer;
+    return with_outcome("transfer the primary role", client::change_members(context, transfer));
+  }
+  BackupPart part;
+  int status = client::backup(context, {}, &part);
+  if (status >= 0) status = client::backup(context, {part.id, 0}, &part);
+  return with_outcome("take a backup", status);
+}
+
+AdminRequest choose(Caller& caller, EventKind kind) {
+  switch (kind) {
+    case EventKind::kQueueState: return change_queue_state(caller);
+    case EventKind::kQueueSettings: return change_queue_settings(caller);
+    case EventKind::kAccount: return change_account(caller);
+    case EventKind::kReservation: return change_reservation(caller);
+    case EventKind::kHostControl: return control_host(caller);
+    case EventKind::kLimits: return change_limits(caller);
+    default: return apply_configuration(caller);
+  }
+}
+
+void put_policies(Caller& caller) {
+  caller.write(put_license(kLicenses));
+  if (!caller.scene.setup.has(Feature::kAccounts)) return;
+  caller.write(put_qos());
+  caller.write(put_association(""));
+  for (const char* const user : kJobOwners) caller.write(put_association(user));
+}
+
+}  // namespace
+
+std::string send_admin_request(Caller& caller, EventKind kind) {
+  if (kind == EventKind::kMaintenance) return maintain(caller);
+  if (caller.scene.state.queues().size() < std::size(kQueueNames)) return "";  // not set up yet
+  const AdminRequest request = choose(caller, kind);
+  const int status = caller.write(request.op);
+  if (status >= 0 && !caller.is_admin())
+    caller.scene.findings.broken(Rule::kPermission, caller.client.who().user, " could ",
+                                 request.text);
+  return with_outcome(request.text, status);
+}
+
+void set_up_site(Caller& caller) {
+  QueueControl low = about_queue(QueueAction::kCreate, "low");
+  low.queue.priority = -10;
+  low.queue.preemptible = true;
+  caller.write(low);
+  QueueControl high = about_queue(QueueAction::kCreate, "high");
+  high.queue.priority = 10;
+  caller.write(high);
+  put_policies(caller);
+}
+
+void lift_restrictions(Caller& caller) {
+  for (const char* const name : kQueueNames) {
+    QueueControl unlimited = about_queue(QueueAction::kUpdate, name);
+    unlimited.mask = kQueueLimits;
+    caller.write(unlimited);
+    caller.write(about_queue(QueueAction::kOpen, name));
+    caller.write(about_queue(QueueAction::kStart, name));
+  }
+  put_policies(caller);
+  ReservationControl none{ReservationAction::kRemove, {}};
+  none.reservation.name = kReservationName;
+  caller.write(none);
+  for (const char* const user : kJobOwners) caller.write(LimitControl{user, {}, 0});
+}
+
+}  // namespace xce::sim

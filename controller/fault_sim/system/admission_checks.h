@@ -1,0 +1,31 @@
+// Checks that no job enters a queue or starts against a rule of the site. The rules are read from
+// the reference state, but are evaluated here without the controller's or the scheduler's code.
+#ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_ADMISSION_CHECKS_H_
+#define XCE_CONTROLLER_FAULT_SIM_SYSTEM_ADMISSION_CHECKS_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "controller/fault_sim/system/scene.h"
+
+namespace xce::sim {
+
+// What a user's accepted request has decided about a job.
+struct Decided {
+  bool queue = false;       // that it is in its queue
+  bool time_limit = false;  // its time limit
+  bool account = false;     // that it counts against its account
+};
+void check_admitted(Scene& scene, const Job& job, Decided decided);
+
+// The job's newest attempt has just been placed.
+void check_placement(Scene& scene, JobFacts& job);
+
+// The account's CPU seconds so far.
+uint64_t charged_cpu_s(const Scene& scene);
+// The log entry that released these attempts charged `cpu_s` to the account.
+void check_charge(Scene& scene, const std::vector<const AttemptFacts*>& released, uint64_t cpu_s);
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_SYSTEM_ADMISSION_CHECKS_H_

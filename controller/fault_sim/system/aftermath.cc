@@ -1,0 +1,80 @@
+#include "controller/fault_sim/system/aftermath.h"
+
+#include <vector>
+
+#include "controller/fault_sim/system/requests.h"
+
+namespace xce::sim {
+namespace {
+
+// Only programs that use the C API send this request, so no simulated daemon does.
+void report_resources(Scene& scene) {
+  client::Settings settings;
+  settings.role = Role::kWorker;
+  settings.name = "n1";
+  const client::ContextPtr context = scene.clients.connect(Process::current(), kLoginHost, settings);
+  if (xcecli_start(context.get()) >= 0)
+    client::write(context.get(), UpdateResvals{{{"gpu", kHostGpus}}});
+}
+
+// What lets the job end, if it needs an administrator for that.
+std::optional<JobAction> help_for(const JobFacts& job, size_t live_hosts) {
+  const Job& record = job.record;
+  if (is_ended(record.state)) return std::nullopt;
+  if (!record.spec.options->calendar.empty() ||
+      (is_waiting(record.state) && record.spec.nodes > live_hosts))
+    return JobAction::kKill;
+  if (record.state == JobState::kHeld) return JobAction::kRelease;
+  if (record.desired == Desired::kSuspend) return JobAction::kResume;
+  return std::nullopt;
+}
+
+}  // namespace
+
+void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) {
+  Process& process = *Process::current();
+  Random random(0);
+  UserClient client(&scene.clients, &process, kLoginHost, identity_of(kAdministrator),
+                    /*deadline_ms=*/60'000);
+  Caller caller{scene, client, random};
+  if (scene.history.restricted) lift_restrictions(caller);
+  report_resources(scene);
+  for (; !process.ending(); Process::sleep(500 * kMs)) {
+    std::vector<Op> requests;
+    for (const auto& [name, host] : scene.state.hosts())
+      if (host.drained) requests.emplace_back(HostControl{HostAction::kResume, name, ""});
+    for (const auto& [id, job] : scene.history.jobs)
+      if (const auto action = help_for(job, scene.hosts.size() - dead.size()))
+        requests.emplace_back(JobControl{{id}, *action});
+    for (const Op& request : requests) caller.write(request);
+  }
+}
+
+std::optional<std::pair<Rule, std::string>> unfinished_business(const Scene& scene,
+                                                                const std::set<std::string>& dead) {
+  JobFilter unfinished;
+  unfinished.states = (1U << static_cast<unsigned>(JobState::kCompleted)) - 1;
+  if (const auto page = scene.state.jobs(unfinished, 1); !page.jobs.empty()) {
+    const Job& job = *page.jobs[0];
+    return {{Rule::kJobsEnd, absl::StrCat(job.spec.step ? "step " : "job ", job.id, " is still ",
+                                          name_of(job.state), " (", job.reason, ")")}};
+  }
+  for (const auto& [id, job] : scene.history.jobs)
+    for (const auto& [number, attempt] : job.attempts)
+      if (const Execution* const left = attempt.any_alive())
+        return {{Rule::kJobsEnd, absl::StrCat(attempt.name(), " has processes on ", left->host)}};
+  for (const auto& [name, machine] : scene.hosts) {
+    const auto host = scene.state.hosts().find(name);
+    const bool known = host != scene.state.hosts().end();
+    if (dead.count(name) == 0 &&
+        (!known || host->second.state != HostState::kUp || !host->second.attrs.fault.empty()))
+      return {{Rule::kResourcesFree, absl::StrCat("host ", name, " is not back in service")}};
+    if (known && host->second.used_cpus + host->second.used_memory_mb + host->second.running_jobs != 0)
+      return {{Rule::kResourcesFree, absl::StrCat("host ", name, " is still in use")}};
+  }
+  for (const auto& [key, policy] : scene.state.policies())
+    if (policy.license.used != 0) return {{Rule::kResourcesFree, key + " is still in use"}};
+  return std::nullopt;
+}
+
+}  // namespace xce::sim

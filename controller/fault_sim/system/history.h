@@ -1,0 +1,85 @@
+// What became of each job: what its hosts really ran, and which requests about it were accepted.
+// The programs and LogObserver write it, and the checks read it.
+#ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_HISTORY_H_
+#define XCE_CONTROLLER_FAULT_SIM_SYSTEM_HISTORY_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "libxce/model/job.h"
+
+namespace xce::sim {
+
+// The exit code of a script that fails because another of its hosts lost power.
+inline constexpr int kPeerDiedExitCode = 99;
+
+// The processes of a script or a step on one host. Times are true times; 0: not yet.
+struct Execution {
+  JobId record = 0;  // the job, or the step
+  std::string host;
+  uint64_t started = 0, ended = 0;
+  uint64_t signalled = 0;  // when it first got a signal
+  std::optional<int> exit_code;
+  bool is_step = false, stopped = false, was_stopped = false, hangs = false;
+
+  bool alive() const { return ended == 0; }
+  bool running() const { return alive() && !stopped; }
+};
+
+struct AttemptFacts {
+  JobId job = 0;
+  uint32_t number = 0;
+  JobSpec spec;
+  std::vector<std::string> hosts;
+  uint64_t cpus = 0;
+  std::deque<Execution> executions;
+  // From the log.
+  uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
+  uint32_t shortest_limit_s = 0, longest_limit_s = 0;
+  bool requeued = false, signalled = false, suspended = false;
+  bool overlap_accepted = false;  // a user requeued the job after this attempt was given up
+
+  const Execution* script() const {
+    const auto found = std::find_if(executions.begin(), executions.end(),
+                                    [](const Execution& each) { return !each.is_step; });
+    return found == executions.end() ? nullptr : &*found;
+  }
+  const Execution* any_alive() const {
+    const auto found = std::find_if(executions.begin(), executions.end(),
+                                    [](const Execution& each) { return each.alive(); });
+    return found == executions.end() ? nullptr : &*found;
+  }
+  std::string name() const { return absl::StrCat("attempt ", number, " of job ", job); }
+};
+
+struct JobFacts {
+  Job record;  // as the log last had it
+  std::map<uint32_t, AttemptFacts> attempts;
+  uint64_t changed = 0;  // when it last became pending, or a request changed it
+  // Orders that were accepted and have not been lifted.
+  bool user_hold = false, admin_hold = false, admin_suspension = false, admin_kill = false;
+  bool touched_by_admin = false;  // who is exempt from most rules of admission
+
+  AttemptFacts* open_attempt() {
+    return attempts.empty() || attempts.rbegin()->second.released != 0 ? nullptr
+                                                                       : &attempts.rbegin()->second;
+  }
+};
+
+struct History {
+  std::map<JobId, JobFacts> jobs;  // each task of an array; no steps
+  // The job and attempt inside which a client runs, by Clients::client_of_write().
+  std::map<uint64_t, std::pair<JobId, uint32_t>> clients_in_jobs;
+  bool restricted = false;  // an administrator has changed a rule or a host since the set-up
+};
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_SYSTEM_HISTORY_H_

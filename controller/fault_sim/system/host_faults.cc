@@ -1,0 +1,106 @@
+#include "controller/fault_sim/system/host_faults.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+
+namespace xce::sim {
+
+uint64_t fault_duration(const Setup& setup, Random& random) {
+  const uint64_t most = setup.longest_fault >> (random.one_in(2) ? 0 : random.between(1, 3));
+  return random.between(200 * kMs, most);
+}
+
+std::string HostFaults::cause(EventKind kind, Random& random, JobId job) {
+  std::vector<std::string> hosts = {absl::StrCat("n", random.between(1, scene_.setup.hosts))};
+  const uint64_t which = random.one_in(2) ? 0 : random.next();
+  if (const Job* const record = scene_.state.job(job); record != nullptr && !record->allocs.empty())
+    hosts = {record->allocs[which % record->allocs.size()].host};
+  if (random.one_in(7))
+    for (const auto& [name, host] : scene_.hosts)
+      if (!random.one_in(4) && name != hosts[0]) hosts.push_back(name);
+  uint64_t duration = fault_duration(scene_.setup, random);
+  const bool can_be_final = kind == EventKind::kPowerCut || kind == EventKind::kHungHostDisk;
+  if (random.one_in(4) && can_be_final && hosts.size() == 1 &&
+      2 * (dead_.size() + 1) <= scene_.hosts.size()) {
+    dead_.insert(hosts[0]);
+    duration = kForever;
+  }
+  const bool most = hosts.size() > 1 && 2 * hosts.size() > scene_.hosts.size();
+  for (const std::string& host : hosts) hit(kind, host, random, duration, most);
+  const bool lasts = kind != EventKind::kKillShepherd && kind != EventKind::kHostClock;
+  return absl::StrCat(name_of(kind), " ", absl::StrJoin(hosts, ","),
+                      !lasts                 ? ""
+                      : duration == kForever ? " for ever"
+                                             : absl::StrCat(" for ", duration / kMs, " ms"));
+}
+
+void HostFaults::power_cycle(const std::string& host, uint64_t duration) {
+  hold(host, kOff, duration);
+}
+
+void HostFaults::hit(EventKind kind, const std::string& host, Random& random, uint64_t duration,
+                     bool most) {
+  ComputeHost& machine = *scene_.hosts.at(host);
+  switch (kind) {
+    case EventKind::kPowerCut: return hold(host, kOff, duration);
+    case EventKind::kDisklessReboot:
+    case EventKind::kWipe:
+      hold(host, kind == EventKind::kWipe ? kWorkerDown : kOff, duration);
+      scene_.troubles.begin(Trouble::kDamage, host, duration);
+      return machine.wipe_data_directory();
+    case EventKind::kKillWorker: return hold(host, kWorkerDown, duration, most);
+    case EventKind::kKillShepherd:
+      scene_.troubles.begin(Trouble::kDamage, host, 0);
+      return machine.kill_shepherd(random.next());
+    case EventKind::kFreeze: return hold(host, kFrozen, duration, most);
+    case EventKind::kUnplug: return hold(host, kUnplugged, duration, most);
+    case EventKind::kSlowHostDisk: return hold(host, kSlowDisk, duration);
+    case EventKind::kHungHostDisk: return hold(host, kHungDisk, duration);
+    default:
+      machine.clock().set_wall_offset_ms(static_cast<int64_t>(random.below(7'200'000)) - 3'600'000);
+  }
+}
+
+void HostFaults::hold(const std::string& host, Condition condition, uint64_t duration, bool most) {
+  constexpr Trouble::Kind kTroubles[kConditions] = {Trouble::kPowerOff, Trouble::kSilent,
+                                                    Trouble::kSilent,   Trouble::kSilent,
+                                                    Trouble::kSlowDisk, Trouble::kHungDisk};
+  const size_t trouble = scene_.troubles.begin(kTroubles[condition], host, duration);
+  scene_.troubles.at(trouble).with_most_hosts = most;
+  ++conditions_[host][condition];
+  apply_conditions(host);
+  if (duration == kForever) return;
+  end_time_ = std::max(end_time_, scene_.world.now() + duration);
+  scene_.world.after(duration, [this, host, condition] {
+    scene_.world.tell(absl::StrCat("a fault of ", host, " ends"));
+    --conditions_[host][condition];
+    apply_conditions(host);
+  });
+}
+
+void HostFaults::apply_conditions(const std::string& name) {
+  ComputeHost& host = *scene_.hosts.at(name);
+  const std::array<int, kConditions>& holds = conditions_[name];
+  for (HostId controller = 1; controller <= scene_.setup.controllers; ++controller) {
+    for (const auto& [from, to] : {std::pair(host.address(), controller), {controller, host.address()}}) {
+      if (holds[kFrozen] + holds[kUnplugged] != 0)
+        scene_.network.cut(from, to);
+      else
+        scene_.network.heal(from, to);
+    }
+  }
+  if (holds[kOff] != 0) return host.lose_power();
+  const bool slow = holds[kSlowDisk] != 0;
+  host.set_disk_delay(slow ? 100 * kMs : 50 * kUs, slow ? 800 * kMs : 2 * kMs);
+  host.set_disk_hung(holds[kHungDisk] != 0);
+  host.boot();
+  if (holds[kWorkerDown] != 0)
+    host.kill_worker();
+  else
+    host.start_worker();
+  host.set_frozen(holds[kFrozen] != 0);
+}
+
+}  // namespace xce::sim

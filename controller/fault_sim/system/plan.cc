@@ -1,0 +1,111 @@
+#include "controller/fault_sim/system/plan.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "absl/strings/str_cat.h"
+
+namespace xce::sim {
+namespace {
+
+struct KindInfo {
+  const char* name;
+  EventGroup group;
+  uint64_t weight;
+};
+#define XCE_KIND_INFO(kind, name, group, weight) {name, EventGroup::group, weight},
+constexpr KindInfo kKindInfos[] = {XCE_EVENT_KINDS(XCE_KIND_INFO)};
+#undef XCE_KIND_INFO
+
+const KindInfo& info_of(EventKind kind) { return kKindInfos[static_cast<size_t>(kind)]; }
+
+constexpr uint64_t kPlanStart = 1500 * kMs;  // the cluster is set up by then
+
+Setup make_setup(Random& random) {
+  Setup setup;
+  setup.controllers = random.one_in(6) ? 1 : random.one_in(20) ? 5 : 3;
+  setup.hosts = random.one_in(40) ? 16 : static_cast<int>(random.between(2, 5));
+  setup.schedulers = random.one_in(3) ? 2 : 1;
+  setup.cpus = static_cast<uint32_t>(random.between(1, 4));
+  // Most runs shorten the timeouts, so that they expire within a short run.
+  const bool defaults = random.one_in(8);
+  setup.lease_ms = defaults ? 30'000 : static_cast<uint32_t>(random.between(5000, 9000));
+  setup.host_grace_ms = defaults ? 10'000 : random.between(4000, 5000);
+  setup.host_timeout_ms = defaults ? 45'000 : random.between(6000, 12'000);
+  setup.mass_silence_timeout_ms = setup.host_timeout_ms + 20'000;
+  setup.longest_fault = (random.one_in(4) ? 60 : random.one_in(3) ? 5 : 25) * kSecond;
+  setup.spare_connections = random.one_in(4);
+  setup.fencing = random.one_in(5);
+  setup.filter = random.one_in(3);
+  setup.prolog = random.one_in(4);
+  setup.diskless = random.one_in(2);
+  setup.watcher = random.one_in(2);
+  setup.conservative_backfill = random.one_in(4);
+  setup.fair_share = random.one_in(4);
+  setup.features = static_cast<uint32_t>(random.next());
+  for (size_t kind = 0; kind < std::size(kKindInfos); ++kind)
+    if (kind == 0 || random.below(5) < 2) setup.kinds.push_back(static_cast<EventKind>(kind));
+  return setup;
+}
+
+uint64_t gap_within_burst(Random& random) {
+  return random.one_in(2) ? random.below(3 * kMs) : random.below(1500 * kMs);
+}
+
+}  // namespace
+
+const char* name_of(EventKind kind) { return info_of(kind).name; }
+EventGroup group_of(EventKind kind) { return info_of(kind).group; }
+
+EventKind Setup::draw_kind(Random& random, bool requests_only) const {
+  EventKind drawn = EventKind::kSubmit;
+  uint64_t total = 0;
+  for (const EventKind kind : kinds) {
+    const KindInfo& info = info_of(kind);
+    if (requests_only && info.group > EventGroup::kAdminRequest) continue;
+    total += info.weight;
+    if (random.below(total) < info.weight) drawn = kind;
+  }
+  return drawn;
+}
+
+std::string Setup::describe() const {
+  return absl::StrCat("controllers=", controllers, " schedulers=", schedulers, " hosts=", hosts,
+                      " cpus=", cpus, " lease=", lease_ms, "ms host-grace=", host_grace_ms,
+                      "ms host-timeout=", host_timeout_ms, "ms",
+                      spare_connections ? " spare-connections" : "", fencing ? " fencing" : "",
+                      filter ? " submit-filter" : "", prolog ? " prolog" : "",
+                      diskless ? " fixed-worker-ids" : "",
+                      has(Feature::kAccounts) ? " accounts" : "");
+}
+
+Plan make_plan(Random random) {
+  Plan plan;
+  plan.setup = make_setup(random);
+  plan.end = kPlanStart + random.between(8, 22) * kSecond;
+  for (uint64_t left = random.between(5, 16); left > 0; --left) {
+    const uint64_t until = random.one_in(2) ? kPlanStart + 2 * kSecond : plan.end;
+    plan.bursts.push_back({random.between(kPlanStart, until),
+                           Moment::kNone,
+                           random.next(),
+                           {{0, EventKind::kSubmit, random.next(), 0}}});
+  }
+  for (uint64_t left = random.between(4, 16); left > 0; --left) {
+    Burst burst{random.between(kPlanStart, plan.end), Moment::kNone, random.next(), {}};
+    if (random.one_in(2))
+      burst.moment = static_cast<Moment>(random.below(static_cast<uint64_t>(Moment::kCount)));
+    uint64_t delay = random.one_in(2) ? 0 : random.below(3 * kMs);
+    for (uint64_t count = random.between(1, 4); count > 0; --count) {
+      burst.events.push_back({0, plan.setup.draw_kind(random), random.next(), delay});
+      delay += gap_within_burst(random);
+    }
+    plan.bursts.push_back(std::move(burst));
+  }
+  std::stable_sort(plan.bursts.begin(), plan.bursts.end(),
+                   [](const Burst& a, const Burst& b) { return a.time < b.time; });
+  for (Burst& burst : plan.bursts)
+    for (PlannedEvent& event : burst.events) event.number = plan.events++;
+  return plan;
+}
+
+}  // namespace xce::sim

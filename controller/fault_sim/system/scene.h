@@ -1,0 +1,63 @@
+// What all parts of a whole-system run share.
+#ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_SCENE_H_
+#define XCE_CONTROLLER_FAULT_SIM_SYSTEM_SCENE_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "controller/fault_sim/hosts/compute_host.h"
+#include "controller/fault_sim/os/user_client.h"
+#include "controller/fault_sim/system/findings.h"
+#include "controller/fault_sim/system/history.h"
+#include "controller/fault_sim/system/plan.h"
+#include "controller/fault_sim/system/troubles.h"
+#include "controller/state/state.h"
+
+namespace xce::sim {
+
+inline constexpr HostId kLoginHost = 100, kFirstSchedulerHost = 150, kFirstComputeHost = 200;
+inline constexpr int kCommandDeadlineMs = 5000;
+
+// The site: its users, and what its administrator sets up.
+inline constexpr const char* kJobOwners[] = {"ann", "bob"};
+inline constexpr char kOnlooker[] = "eve", kAdministrator[] = "root";
+inline constexpr const char* kQueueNames[] = {"default", "low", "high"};
+inline constexpr char kAccount[] = "lab", kQosName[] = "fast", kLicenseName[] = "solver";
+inline constexpr uint64_t kHostMemoryMb = 1024, kFilterMemoryMb = 512;
+inline constexpr uint32_t kHostGpus = 2;
+
+inline Identity identity_of(const std::string& user) {
+  return user_named(user, user == kAdministrator ? 0 : 1000 + static_cast<uint32_t>(user[0]));
+}
+// A text that a user puts into every private field.
+inline constexpr char kSecretPrefix[] = "secret-of-";
+inline std::string secret_of(const std::string& user) { return kSecretPrefix + user; }
+
+struct Scene {
+  World& world;
+  Network& network;
+  Clients& clients;
+  const Setup& setup;
+  const state::State& state;  // the reference state, after the newest committed entry
+  Findings& findings;
+  RunReport& report;
+  Troubles troubles{&world};
+  History history = {};
+  std::map<std::string, std::unique_ptr<ComputeHost>> hosts = {};
+  std::map<std::string, uint64_t> banned_since = {};  // users whom the submit filter rejects
+  std::function<void(Moment, JobId)> on_moment = {};
+  bool peace = false;  // all faults have ended
+};
+
+template <typename T, size_t kSize>
+const T& one_of(Random& random, const T (&choices)[kSize]) {
+  return choices[random.below(kSize)];
+}
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_SYSTEM_SCENE_H_
