@@ -133,6 +133,10 @@ class SimulatedJobHost final : public worker::JobHost {
     events_.push_back(event);
     wake();
   }
+  void unblock_launches() {
+    events_.emplace_back(worker::LaunchesUnblocked{});
+    wake();
+  }
   void run_prolog(const Job& launched, Key job);
 
   SharedHost* const host_;
@@ -176,7 +180,7 @@ void SimulatedJobHost::run_prolog(const Job& launched, Key job) {
         data_.prologs.erase(job);
         prologs_.ended(job, true);
       }
-      post(worker::LaunchesUnblocked{});
+      unblock_launches();
     });
   });
 }
@@ -185,7 +189,7 @@ void SimulatedJobHost::release(Key key) {
   if (process_->ending() || !prologs_.knows(key) || !prologs_.leave(key)) return;
   data_.prologs.erase(key);
   prologs_.ended(key, true);
-  post(worker::LaunchesUnblocked{});
+  unblock_launches();
 }
 
 std::vector<worker::PreparedJob> SimulatedJobHost::restore_prologs() {
