@@ -37,6 +37,7 @@ bool ComputeHost::powered() const { return impl_->host.jobs != nullptr; }
 void ComputeHost::boot() {
   if (powered()) return;
   SharedHost& host = impl_->host;
+  impl_->clients->network()->power_back(address());
   host.clock.reboot();
   host.boot_id = absl::StrCat("boot ", ++impl_->boots);
   host.jobs = std::make_unique<Process>(host.world, &host.clock);

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "controller/fault_sim/os/client_driver.h"
@@ -19,11 +20,12 @@ client::ContextPtr Clients::connect(Process* process, HostId address, client::Se
 Clients::Opened Clients::open(Process* process, HostId address, client::Settings settings,
                               const Identity& who, uint64_t impersonated) {
   const uint64_t first = random_.below(controllers_);
-  settings.peers.clear();
+  std::vector<client::Address> candidates;  // possibly more than a configuration can list
   for (int i = 0; i < controllers_; ++i) {
-    const uint64_t id = (first + i) % controllers_ + 1;
-    absl::StrAppend(&settings.peers, i == 0 ? "" : ",", "node-", id, ":", id);
+    const auto id = static_cast<uint16_t>((first + i) % controllers_ + 1);
+    candidates.push_back({absl::StrCat("node-", id), id});
   }
+  settings.peers = "node-1:1";
   xce_client_config_t config = client::config_of(settings).value();
   (void)std::snprintf(config.user, sizeof config.user, "%s", who.user.c_str());
   Opened opened;
@@ -34,6 +36,7 @@ Clients::Opened Clients::open(Process* process, HostId address, client::Settings
       process, network_, address, std::make_shared<Identity>(who), observer_, &successors_followed_};
   opened.context.reset(client::new_context(
       config, [&](client::Engine::Settings engine, client::Driver::Callbacks callbacks) {
+        engine.candidates = candidates;
         engine.first_op_seq = config.client_id[1] * kWritesPerClient;
         auto driver = std::make_unique<ClientDriver>(place, std::move(engine), std::move(callbacks));
         opened.driver = driver.get();

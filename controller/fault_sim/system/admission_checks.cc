@@ -142,7 +142,7 @@ bool could_use(const Scene& scene, const JobFacts& waiting, const std::vector<Al
 void check_precedence(Scene& scene, const JobFacts& job) {
   const JobSpec& spec = job.record.spec;
   const uint64_t since = earlier(scene.world.now(), 5 * kSecond);
-  if (!spec.recovery->expedite || spec.time_limit_s == 0 || scene.history.restricted ||
+  if (!spec.recovery->expedite || spec.time_limit_s == 0 || !scene.state.reservations().empty() ||
       scene.troubles.any(Trouble::kScheduler, "", since) ||
       scene.troubles.any(Trouble::kControllers, "", since))
     return;

@@ -17,6 +17,16 @@ void report_resources(Scene& scene) {
     client::write(context.get(), UpdateResvals{{{"gpu", kHostGpus}}});
 }
 
+// Whether the host has lost its ID, and runs nothing any more.
+bool is_refused_and_empty(const Scene& scene, const Host& host) {
+  for (const auto& [id, job] : scene.history.jobs)
+    for (const auto& [number, attempt] : job.attempts)
+      for (const Execution& execution : attempt.executions)
+        if (execution.alive() && execution.host == host.attrs.name) return false;
+  return host.state >= HostState::kUnreachable &&
+         scene.troubles.any(Trouble::kDamage, host.attrs.name, scene.world.now());
+}
+
 // What lets the job end, if it needs an administrator for that.
 std::optional<JobAction> help_for(const JobFacts& job, size_t live_hosts) {
   const Job& record = job.record;
@@ -24,7 +34,8 @@ std::optional<JobAction> help_for(const JobFacts& job, size_t live_hosts) {
   if (!record.spec.options->calendar.empty() ||
       (is_waiting(record.state) && record.spec.nodes > live_hosts))
     return JobAction::kKill;
-  if (record.state == JobState::kHeld) return JobAction::kRelease;
+  const bool only_waits = record.awaits_earlier_run && !record.user_hold && !record.admin_hold;
+  if (record.state == JobState::kHeld && !only_waits) return JobAction::kRelease;
   if (record.desired == Desired::kSuspend) return JobAction::kResume;
   return std::nullopt;
 }
@@ -41,8 +52,11 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
   report_resources(scene);
   for (; !process.ending(); Process::sleep(500 * kMs)) {
     std::vector<Op> requests;
-    for (const auto& [name, host] : scene.state.hosts())
+    for (const auto& [name, host] : scene.state.hosts()) {
       if (host.drained) requests.emplace_back(HostControl{HostAction::kResume, name, ""});
+      if (dead.count(name) == 0 && is_refused_and_empty(scene, host))
+        requests.emplace_back(HostControl{HostAction::kRemoveLost, name, ""});
+    }
     for (const auto& [id, job] : scene.history.jobs)
       if (const auto action = help_for(job, scene.hosts.size() - dead.size()))
         requests.emplace_back(JobControl{{id}, *action});

@@ -48,7 +48,9 @@ void HostFaults::hit(EventKind kind, const std::string& host, Random& random, ui
     case EventKind::kDisklessReboot:
     case EventKind::kWipe:
       hold(host, kind == EventKind::kWipe ? kWorkerDown : kOff, duration);
-      scene_.troubles.begin(Trouble::kDamage, host, duration);
+      // Without a fixed ID, the worker is now another machine to the controllers. They refuse it
+      // until an administrator removes the host.
+      scene_.troubles.begin(Trouble::kDamage, host, scene_.setup.diskless ? duration : kForever);
       return machine.wipe_data_directory();
     case EventKind::kKillWorker: return hold(host, kWorkerDown, duration, most);
     case EventKind::kKillShepherd:
@@ -76,8 +78,18 @@ void HostFaults::hold(const std::string& host, Condition condition, uint64_t dur
   scene_.world.after(duration, [this, host, condition] {
     scene_.world.tell(absl::StrCat("a fault of ", host, " ends"));
     --conditions_[host][condition];
+    if (condition == kOff || condition == kWorkerDown) delay_start(host);
     apply_conditions(host);
   });
+}
+
+// A worker that starts needs its disk before it can join.
+void HostFaults::delay_start(const std::string& host) {
+  const uint64_t now = scene_.world.now();
+  uint64_t until = scene_.troubles.any(Trouble::kSlowDisk, host, now) ? now + 4 * kSecond : now;
+  for (const Trouble* const hang : scene_.troubles.find(Trouble::kHungDisk, host, now))
+    until = std::max(until, hang->to);
+  if (until > now) scene_.troubles.begin(Trouble::kSilent, host, until - now);
 }
 
 void HostFaults::apply_conditions(const std::string& name) {

@@ -72,7 +72,7 @@ Behaviour Behaviour::of(const Setup& setup, const JobSpec& spec) {
   Dice dice{setup, random};
   Behaviour made;
   made.work = random.one_in(5)   ? random.between(1, 20) * kMs
-              : random.one_in(3) ? random.between(5, 45) * kSecond
+              : random.one_in(2) ? random.between(5, 60) * kSecond
                                  : random.between(200, 5000) * kMs;
   if (dice.uses(Feature::kFailures, 2)) made.failing_attempts = dice.between(1, 3);
   made.hangs = dice.uses(Feature::kHangs, 3) &&

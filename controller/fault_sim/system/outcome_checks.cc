@@ -73,7 +73,7 @@ std::optional<int> own_exit_code(const AttemptFacts& attempt) {
 
 void check_result(Scene& scene, const AttemptFacts& attempt, const Attempt& recorded) {
   const Execution* const script = attempt.script();
-  const std::optional<int> code = script == nullptr ? std::nullopt : script->exit_code;
+  const int code = script == nullptr ? -1 : script->exit_code.value_or(-1);
   const bool exited = recorded.state == JobState::kCompleted ||
                       (recorded.state == JobState::kFailed && recorded.why == Why::kExitCode);
   if (exited && code != recorded.exit_code)

@@ -28,21 +28,22 @@ Setup make_setup(Random& random) {
   setup.schedulers = random.one_in(3) ? 2 : 1;
   setup.cpus = static_cast<uint32_t>(random.between(1, 4));
   // Most runs shorten the timeouts, so that they expire within a short run.
-  const bool defaults = random.one_in(8);
+  const bool defaults = random.one_in(4);
   setup.lease_ms = defaults ? 30'000 : static_cast<uint32_t>(random.between(5000, 9000));
   setup.host_grace_ms = defaults ? 10'000 : random.between(4000, 5000);
   setup.host_timeout_ms = defaults ? 45'000 : random.between(6000, 12'000);
   setup.mass_silence_timeout_ms = setup.host_timeout_ms + 20'000;
-  setup.longest_fault = (random.one_in(4) ? 60 : random.one_in(3) ? 5 : 25) * kSecond;
+  setup.longest_fault = (random.one_in(3) ? 60 : random.one_in(3) ? 6 : 30) * kSecond;
   setup.spare_connections = random.one_in(4);
   setup.fencing = random.one_in(5);
   setup.filter = random.one_in(3);
   setup.prolog = random.one_in(4);
-  setup.diskless = random.one_in(2);
+  setup.diskless = !random.one_in(4);
   setup.watcher = random.one_in(2);
   setup.conservative_backfill = random.one_in(4);
   setup.fair_share = random.one_in(4);
   setup.features = static_cast<uint32_t>(random.next());
+  setup.features |= static_cast<uint32_t>(random.next());  // three quarters of them
   for (size_t kind = 0; kind < std::size(kKindInfos); ++kind)
     if (kind == 0 || random.below(5) < 2) setup.kinds.push_back(static_cast<EventKind>(kind));
   return setup;
@@ -82,7 +83,7 @@ std::string Setup::describe() const {
 Plan make_plan(Random random) {
   Plan plan;
   plan.setup = make_setup(random);
-  plan.end = kPlanStart + random.between(8, 22) * kSecond;
+  plan.end = kPlanStart + random.between(8, 30) * kSecond;
   for (uint64_t left = random.between(5, 16); left > 0; --left) {
     const uint64_t until = random.one_in(2) ? kPlanStart + 2 * kSecond : plan.end;
     plan.bursts.push_back({random.between(kPlanStart, until),
@@ -90,7 +91,7 @@ Plan make_plan(Random random) {
                            random.next(),
                            {{0, EventKind::kSubmit, random.next(), 0}}});
   }
-  for (uint64_t left = random.between(4, 16); left > 0; --left) {
+  for (uint64_t left = random.between(6, 30); left > 0; --left) {
     Burst burst{random.between(kPlanStart, plan.end), Moment::kNone, random.next(), {}};
     if (random.one_in(2))
       burst.moment = static_cast<Moment>(random.below(static_cast<uint64_t>(Moment::kCount)));
