@@ -18,7 +18,6 @@ SHEPHERD_CALLS = 80
 CALLS_BEFORE_EXEC = 45
 WORKER_CALLS = 120  # the daemon and its launcher
 WORKER_SYNCS = 3  # launch, start and end, if no two jobs share one
-SHEPHERD_SYNCS = 2
 CALL = re.compile(r"(\d+) +(\w+)\((.*)")
 
 # Prints its shepherd, its cgroups and its memory limit without starting another process.
@@ -159,9 +158,7 @@ class ShortJobsTest(ClusterTest):
         self.assertLessEqual(min(starts), CALLS_BEFORE_EXEC)
         self.assertLessEqual(len(worker), WORKER_CALLS * TASKS, collections.Counter(worker))
         self.assertLessEqual(worker.count("fdatasync"), WORKER_SYNCS * TASKS)
-        syncs = [calls.count("fdatasync") for calls in shepherds]
-        self.assertEqual(min(syncs), 0)
-        self.assertLessEqual(sum(syncs), SHEPHERD_SYNCS * TASKS)
+        self.assertEqual({calls.count("fdatasync") for calls in shepherds}, {1}, "of the result")
 
 
 if __name__ == "__main__":

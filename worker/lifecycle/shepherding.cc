@@ -13,9 +13,7 @@ namespace {
 constexpr int64_t kSweepMs = 20;       // between two rounds of SIGKILL
 constexpr int64_t kGiveUpMs = 30'000;  // of SIGKILL without effect: processes stuck in the kernel
 constexpr int64_t kCloseMs = 500;      // for closing the PAM session of a killed job
-constexpr int64_t kBriefMs = 5;        // a job that ends sooner is reported once, at its end
-constexpr int64_t kBriefUnderLoadMs = 100;
-constexpr int64_t kUnsyncedMs = 500;   // that the result of a brief job may stay without a sync
+constexpr int64_t kBriefMs = 100;      // after a job that ends sooner, the shepherd takes another
 constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;  // between two looks at a short lease that has expired
 constexpr int64_t kMaxWaitMs = 1'000'000;
@@ -45,6 +43,13 @@ StatusExit exit_of(const ShepherdedJob::StartFailure& failure, int64_t time_ms) 
   return exit;
 }
 
+// The worker does not wait for this sync, because it syncs its own copy before it reports it.
+void record_end(ShepherdedJob* job, const Status& records) {
+  job->append_status(records);
+  job->notify_worker();
+  job->sync_status();
+}
+
 Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* clocks)
     : spec_(std::move(spec)), job_(job), clocks_(clocks), start_ms_(now_ms()) {
   lease_.epoch = spec_.lease_epoch;
@@ -66,8 +71,8 @@ bool Shepherding::run(bool reusable) {
 }
 
 int64_t Shepherding::timeout_ms() const {
-  const int64_t deadline_ms = std::min({publish_at_, warn_at_, limit_at_, kill_at_, sweep_at_,
-                                        give_up_at_, measure_at_, lease_look_at_});
+  const int64_t deadline_ms = std::min(
+      {warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, measure_at_, lease_look_at_});
   return deadline_ms == kNever ? -1 : std::clamp<int64_t>(deadline_ms - now_ms(), 0, kMaxWaitMs);
 }
 
@@ -94,31 +99,22 @@ void Shepherding::look_at_start() {
   if (!terminating_) job_->allow_start();
 }
 
-// The time that the job took to start shows how busy the host is, and so how long a brief job may
-// have to wait for a CPU.
 void Shepherding::record_start() {
-  // A brief job can have ended before its start is seen.
-  const int64_t took_ms = (first_ended_ ? end_ms_ : now_ms()) - start_ms_;
-  start_ms_ += took_ms;
+  start_ms_ = first_ended_ ? end_ms_ : now_ms();
   set_limit(spec_.job.spec.time_limit_s);
-  publish_at_ = start_ms_ + std::min(kBriefMs + 4 * took_ms, kBriefUnderLoadMs);
-  started_wall_ms_ = clocks_->wall_ms();
-}
-
-// The job is not brief. Only now can it become RUNNING, and get steps or orders other than kill.
-void Shepherding::publish_start() {
-  publish_at_ = kNever;
-  if (!started_wall_ms_) return;  // it still opens its files
-  published_ = true;
   Status records;
-  records.started = job_->describe_start(/*alive=*/true);
-  records.started->time_ms = *started_wall_ms_;
-  publish(records);
+  records.started = job_->describe_start(/*alive=*/!first_ended_);
+  records.started->time_ms = clocks_->wall_ms();
+  if (done())
+    last_records_ = std::move(records);
+  else
+    publish(records);
 }
 
+// There is no sync, because the shepherd must not wait for a disk while its job runs. After a power
+// cut, the worker's journal shows that the attempt was launched.
 void Shepherding::publish(const Status& records) {
   job_->append_status(records);
-  job_->sync_status();
   job_->notify_worker();
 }
 
@@ -147,43 +143,24 @@ bool Shepherding::ended_before_kill() const {
 }
 
 bool Shepherding::finish(bool reusable) {
-  Status records;
-  if (started_wall_ms_ && !published_) {
-    records.started = job_->describe_start(/*alive=*/false);
-    records.started->time_ms = *started_wall_ms_;
-  }
   if (const auto failure = job_->start_failure(); failure && !terminating_) {
-    records.exit = exit_of(*failure, clocks_->wall_ms());
-    publish(records);
+    last_records_.exit = exit_of(*failure, clocks_->wall_ms());
+    record_end(job_, last_records_);
     return false;
   }
-  StatusExit& exit = records.exit.emplace();
+  StatusExit& exit = last_records_.exit.emplace();
   exit.time_ms = clocks_->wall_ms();
   if (!first_ended_) end_ms_ = now_ms();
   job_->describe_exit(spec_, course_, &exit);
   exit.wall_ms = static_cast<uint64_t>(end_ms_ - start_ms_);
-  // A leased job would run again if its result were lost, so that is always synced first.
-  if (!reusable || published_ || terminating_ || spec_.leased() ||
-      now_ms() - end_ms_ >= kBriefUnderLoadMs) {
-    publish(records);
-    return false;
-  }
-  job_->append_status(records);
-  job_->notify_worker();
-  job_->sync_status_within(kUnsyncedMs);
-  return true;
+  const bool brief = now_ms() - start_ms_ < kBriefMs;
+  record_end(job_, last_records_);
+  return reusable && brief && !terminating_ && !spec_.leased();
 }
 
 // ---- timers -------------------------------------------------------------------------------------
 
 void Shepherding::on_time() {
-  if (now_ms() >= publish_at_ && !done()) {
-    const int64_t latest_ms = start_ms_ + kBriefUnderLoadMs;
-    if (now_ms() < latest_ms && job_->waits_for_cpu(kBriefMs))
-      publish_at_ = std::min(latest_ms, 2 * now_ms() - start_ms_);
-    else
-      publish_start();
-  }
   const int64_t now = now_ms();
   keep_limits(now);
   if (!done()) keep_leases();
@@ -345,7 +322,6 @@ void Shepherding::signal_part(uint32_t signal, SignalTo to) {
 
 void Shepherding::set_suspended(bool suspended) {
   if (terminating_ || suspended == suspended_) return;
-  if (!published_) publish_start();
   suspended_ = suspended;
   signal_all(suspended ? kSigStop : kSigCont);
   Status records;

@@ -57,8 +57,6 @@ class ShepherdedJob {
   virtual void allow_start() = 0;
   virtual bool opened_files() const = 0;
   virtual std::optional<StartFailure> start_failure() const = 0;
-  // Whether the first process is runnable and has used less than `cpu_ms`.
-  virtual bool waits_for_cpu(int64_t cpu_ms) = 0;
 
   virtual Reaped reap() = 0;
   // Signals every process. With `spare_session`, SIGKILL spares those that close the PAM session.
@@ -79,13 +77,14 @@ class ShepherdedJob {
   // Appends the records to the status file, without a sync.
   virtual void append_status(const Status& records) = 0;
   virtual void sync_status() = 0;
-  // Has the status file synced within that time.
-  virtual void sync_status_within(int64_t ms) = 0;
   virtual void notify_worker() = 0;
 };
 
 // The record of an attempt that could not be started.
 StatusExit exit_of(const ShepherdedJob::StartFailure& failure, int64_t time_ms);
+
+// Appends the records that end an attempt, notifies the worker, and syncs them.
+void record_end(ShepherdedJob* job, const Status& records);
 
 class Shepherding {
  public:
@@ -107,7 +106,6 @@ class Shepherding {
   bool ended_before_kill() const;
   void look_at_start();
   void record_start();
-  void publish_start();
   void publish(const Status& records);
   void on_time();
   void keep_limits(int64_t now_ms);
@@ -136,9 +134,7 @@ class Shepherding {
   Course course_;
 
   int64_t start_ms_ = 0, end_ms_ = 0;
-  std::optional<int64_t> started_wall_ms_;
-  int64_t publish_at_ = kNever;  // when the worker learns of the start, unless the job ends first
-  bool published_ = false;
+  Status last_records_;  // has the start, if that was seen together with the end
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
   int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;

@@ -520,6 +520,10 @@ void Supervision::adopt(Key key, const Journal::LaunchState* launch) {
     track.changes = status.changes.size();
   }
   step(found);
+  if (launch != nullptr && launch->boot_id != settings_.boot_id && !status.exit) {
+    track.exited = true;
+    return lost_in_reboot(key);
+  }
   if (!alive) return look_at(key, /*dead=*/true);
   daemon_->log(Severity::kInfo,
                absl::StrCat("job ", key.job, " (attempt ", key.attempt,

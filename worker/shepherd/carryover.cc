@@ -1,11 +1,6 @@
 #include "worker/shepherd/carryover.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <utility>
-
-#include "libxce/base/unique_fd.h"
 
 namespace xce::worker {
 namespace {
@@ -31,17 +26,6 @@ void Carryover::keep_cgroup(const ShepherdSpec& spec, uint64_t peak_memory_kb,
     return;
   cgroup_ = std::move(cgroup);
   cgroup_user_ = spec.job.spec.user;
-}
-
-void Carryover::add_result(const std::string& job_dir, int64_t due_ms) {
-  results_.push_back({job_dir + "/" + kStatusFile, due_ms});
-}
-
-void Carryover::sync_results(int64_t now_ms) {
-  for (; !results_.empty() && results_.front().due_ms <= now_ms; results_.pop_front()) {
-    const UniqueFd status(open(results_.front().status_file.c_str(), O_RDONLY | O_CLOEXEC));
-    if (status) fdatasync(status.get());
-  }
 }
 
 }  // namespace xce::worker

@@ -320,6 +320,10 @@ bool JobCgroup::rename_for(const std::vector<std::string>& parents, const std::s
     return std::tie(l.memory_mb, l.cpus, l.max_processes, l.closed_devices, l.cpuset);
   };
   if (parents != parents_ || fields(limits) != fields(limits_)) return false;
+  // A step of the last job may still be there. Each subdirectory adds a link.
+  struct stat first {};
+  if (!dirs_.empty() && (stat(dirs_.front().c_str(), &first) != 0 || first.st_nlink > 2))
+    return false;
   for (size_t i = 0; i < dirs_.size(); ++i) {
     const std::string dir = dirs_[i].substr(0, dirs_[i].rfind('/') + 1) + name;
     if (rename(dirs_[i].c_str(), dir.c_str()) != 0) return false;

@@ -169,16 +169,6 @@ uint64_t shared_memory_kb(const std::vector<pid_t>& pids) {
   return sum;
 }
 
-bool waits_for_cpu(pid_t pid, int64_t cpu_ms) {
-  clockid_t clock = 0;
-  timespec used{};
-  if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0 ||
-      used.tv_sec * 1000 + used.tv_nsec / 1000000 >= cpu_ms)
-    return false;
-  const auto stat = read_stat(pid);
-  return stat && (stat->state == 'R' || stat->state == 'Z');  // a zombie has just run
-}
-
 std::string usage_line(pid_t first_process, uint64_t earlier_cpu_ms) {
   const auto first = read_stat(first_process);
   if (!first || first->parent <= 1) return "";

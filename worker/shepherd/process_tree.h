@@ -52,9 +52,6 @@ std::string mark_of(pid_t pid, const std::string& data_dir);
 // The shepherd that a process of a job descends from, or 0: it has none any more.
 pid_t shepherd_above(pid_t pid, const std::string& data_dir);
 
-// Whether the process is runnable, and has had less than `cpu_ms` of CPU time so far.
-bool waits_for_cpu(pid_t pid, int64_t cpu_ms);
-
 // What the job with this first process uses now, its steps apart, as "cpu_ms 5 memory_kb 4096
 // peak_memory_kb 4100 processes 2": also the time of processes that have ended, and the most memory
 // that is known of. "": it is gone. `earlier_cpu_ms` is StatusStarted's.

@@ -89,7 +89,6 @@ class Shepherd final : private ShepherdedJob {
   void allow_start() override { start_->allow(); }
   bool opened_files() const override { return start_->opened(); }
   std::optional<StartFailure> start_failure() const override;
-  bool waits_for_cpu(int64_t cpu_ms) override { return worker::waits_for_cpu(pid_, cpu_ms); }
   Reaped reap() override;
   void signal_all(uint32_t signal, bool spare_session) override;
   void signal_script(uint32_t signal) override;
@@ -102,9 +101,6 @@ class Shepherd final : private ShepherdedJob {
   void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) override;
   void append_status(const Status& records) override;
   void sync_status() override { fdatasync(status_fd_); }
-  void sync_status_within(int64_t ms) override {
-    carryover_->add_result(job_dir_, clocks_.monotonic_ms() + ms);
-  }
   void notify_worker() override;
 
   bool fail(const StartFailure& failure);
@@ -175,9 +171,7 @@ std::string Shepherd::enter_cgroup() {
 bool Shepherd::fail(const StartFailure& failure) {
   Status records;
   records.exit = exit_of(failure, clocks_.wall_ms());
-  append_status(records);
-  sync_status();
-  notify_worker();
+  record_end(this, records);
   return false;
 }
 
@@ -191,14 +185,9 @@ void Shepherd::watch_signals() {
 }
 
 Shepherd::Wakeup Shepherd::wait(int64_t timeout_ms) {
-  if (const int64_t due_ms = carryover_->next_due_ms(); due_ms != INT64_MAX) {
-    const int64_t left_ms = std::max<int64_t>(due_ms - clocks_.monotonic_ms(), 0);
-    if (timeout_ms < 0 || left_ms < timeout_ms) timeout_ms = left_ms;
-  }
   // A negative descriptor is passed over.
   pollfd fds[3] = {{signal_fd_.get(), POLLIN, 0}, {control_.get(), POLLIN, 0}, start_->events()};
   poll(fds, 3, static_cast<int>(timeout_ms));
-  carryover_->sync_results(clocks_.monotonic_ms());
   Wakeup wakeup;
   wakeup.orders = fds[1].revents != 0;
   signalfd_siginfo info;

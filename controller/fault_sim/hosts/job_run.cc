@@ -9,7 +9,6 @@ namespace {
 
 // A wait needs a timeout, or it would not return when the host loses power.
 constexpr int64_t kLongestWaitMs = 1'000'000;
-constexpr uint64_t kIdleShepherd = 100 * kMs;
 
 void wait_on(const void* address, int64_t timeout_ms) {
   Process::wait(address,
@@ -76,10 +75,7 @@ void JobRun::run_shepherd() {
     });
     asked_ = !leased_ && !signals_.terminate;
     payload_->fork(/*asks=*/!asked_);
-    if (shepherding.run(/*reusable=*/true)) {
-      Process::sleep(kIdleShepherd);
-      sync_status();
-    }
+    shepherding.run(/*reusable=*/false);
   }
   directory_->listening = false;
   shepherd_exited_ = true;

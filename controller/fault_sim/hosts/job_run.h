@@ -50,7 +50,6 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   void allow_start() override;
   bool opened_files() const override { return payload_->opened(); }
   std::optional<StartFailure> start_failure() const override { return std::nullopt; }
-  bool waits_for_cpu(int64_t /*cpu_ms*/) override { return host_->random.one_in(2); }
   Reaped reap() override;
   void signal_all(uint32_t signal, bool spare_session) override;
   void signal_script(uint32_t signal) override { signal_all(signal, false); }
@@ -64,7 +63,6 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
                      worker::StatusExit* exit) override;
   void append_status(const worker::Status& records) override;
   void sync_status() override;
-  void sync_status_within(int64_t /*ms*/) override {}
   void notify_worker() override;
 
   bool wait_for_signal(int64_t timeout_ms) override;
