@@ -191,11 +191,13 @@ int Connector::settle_unlisted(Key key) {
     return 0;
   }
   Job& job = found.jobs[0];
-  if (!has_hosts(job.state)) {
-    supervisor_->post(
-        Disowned{key, absl::StrCat("the controller reports the job as ", name_of(job.state))});
-  } else if (job.attempt != key.attempt) {
-    supervisor_->post(Disowned{key, absl::StrCat("the job's current attempt is ", job.attempt)});
+  if (job.attempt != key.attempt) {
+    supervisor_->post(Disowned{key, absl::StrCat("the job's current attempt is ", job.attempt),
+                               /*superseded=*/true});
+  } else if (!has_hosts(job.state)) {
+    supervisor_->post(Disowned{key,
+                               absl::StrCat("the controller reports the job as ", name_of(job.state)),
+                               /*superseded=*/is_waiting(job.state)});
   } else if (std::none_of(job.allocs.begin(), job.allocs.end(), [this](const Alloc& alloc) {
                return alloc.host == options_.host.name;
              })) {

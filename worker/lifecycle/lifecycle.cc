@@ -73,8 +73,8 @@ void Lifecycle::on(const Observed& event, int64_t now_ms, Actions* out) {
 void Lifecycle::disown_older(const Job& job, Actions* out) {
   for (auto it = jobs_.lower_bound(Key{job.id, 0});
        it != jobs_.end() && it->first < Key{job.id, job.attempt}; ++it) {
-    orphan(it->first, &it->second, "a newer attempt " + std::to_string(job.attempt) + " exists",
-           out);
+    orphan({it->first, "a newer attempt " + std::to_string(job.attempt) + " exists", true},
+           &it->second, out);
   }
 }
 
@@ -84,7 +84,9 @@ void Lifecycle::observe_known(Key key, LocalJob* local, const Job& job, Actions*
   local->modify_index = job.modify_index;
   if (local->phase == Phase::kEnded) return;
   if (!has_hosts(job.state)) {
-    orphan(key, local, std::string("the controller reports the job as ") + name_of(job.state), out);
+    orphan({key, std::string("the controller reports the job as ") + name_of(job.state),
+            is_waiting(job.state)},
+           local, out);
     return;
   }
   if (local->orphan) return;
@@ -155,34 +157,42 @@ void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
 
 void Lifecycle::on(const Disowned& event, int64_t, Actions* out) {
   auto it = jobs_.find(event.key);
-  if (it != jobs_.end()) orphan(event.key, &it->second, event.why, out);
+  if (it != jobs_.end()) orphan(event, &it->second, out);
 }
 
-void Lifecycle::orphan(Key key, LocalJob* local, const std::string& why, Actions* out) {
+void Lifecycle::orphan(const Disowned& event, LocalJob* local, Actions* out) {
+  const Key key = event.key;
   if (local->orphan || local->phase == Phase::kEnded) return;
   if (local->phase == Phase::kElsewhere) {
     local->phase = Phase::kEnded;
     left_.push_back(key);
-    for (const auto& [step_key, step] : jobs_)
-      if (step.part_of == key && step.phase != Phase::kEnded) remains_.insert(step_key);
-    end_steps(key, out);
+    abandon_steps(key, out);
     return release(key, {}, out);
   }
   local->orphan = true;
   local->wanted = Desired::kKill;
-  local->wanted_signal = 0;
-  out->push_back(
-      Note{true, words(key) + " is no longer assigned to this host (" + why + "); killing it"});
+  // A signal handler must not run beside the next attempt.
+  local->wanted_signal = event.superseded ? kSignalKill : 0;
+  out->push_back(Note{
+      true, words(key) + " is no longer assigned to this host (" + event.why + "); killing it"});
   abandon(key, local, out);
+  if (event.superseded) abandon_steps(key, out);
+}
+
+void Lifecycle::abandon_steps(Key job, Actions* out) {
+  for (const auto& [key, step] : jobs_)
+    if (step.part_of == job && step.phase != Phase::kEnded) remains_.insert(key);
+  end_steps(job, out);
 }
 
 // Unlike other orders to kill, this one is sent even during a grace period, which it ends.
 void Lifecycle::abandon(Key key, LocalJob* local, Actions* out) {
   remains_.insert(key);
   local->ordered = Desired::kKill;
-  local->ordered_signal = 0;
+  local->ordered_signal = local->wanted_signal;
   Order order;
   order.key = key;
+  order.signal = local->wanted_signal;
   order.cause = local->cause != StopCause::kNone ? local->cause : StopCause::kHostLost;
   order.lost_host = local->cause != StopCause::kNone ? local->lost_host : host_;
   order.abandoned = true;

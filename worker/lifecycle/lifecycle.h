@@ -59,6 +59,7 @@ struct Observed {  // the controller's record of a job, from a push, a listing o
 struct Disowned {  // after a join: the controller does not count this attempt as running here
   Key key;
   std::string why;
+  bool superseded = false;  // another attempt may be running already
 };
 struct Found {  // at start: what lies on this host's disk of a job launched before
   Key key;
@@ -205,8 +206,9 @@ class Lifecycle {
   void observe_known(Key key, LocalJob* local, const Job& job, Actions* out);
   void take_in(const Job& job, LocalJob* local);
   void disown_older(const Job& job, Actions* out);
-  void orphan(Key key, LocalJob* local, const std::string& why, Actions* out);
+  void orphan(const Disowned& event, LocalJob* local, Actions* out);
   void abandon(Key key, LocalJob* local, Actions* out);
+  void abandon_steps(Key job, Actions* out);
   void end_steps(Key job, Actions* out);
   void stop_steps(Key job, Actions* out);
   void release(Key key, Key part_of, Actions* out);

@@ -154,7 +154,7 @@ TEST_F(Story, ALowerAttemptIsIgnored) {
 
 TEST_F(Story, ANewAttemptReplacesTheOldOne) {
   run_to_running();
-  EXPECT_EQ(tell(Observed{job(JobState::kStarting, 2)}), "kill 0, launch 17.2");
+  EXPECT_EQ(tell(Observed{job(JobState::kStarting, 2)}), "kill 9, launch 17.2");
   EXPECT_EQ(exited(JobState::kKilled), "report finish KILLED");
   EXPECT_EQ(started({17, 2}), "report start");
   EXPECT_EQ(tell(FinalConfirmed{k17}), "remove");
@@ -276,6 +276,11 @@ TEST_F(Story, TheControllerNoLongerCountsItAsOurs) {
 TEST_F(Story, TheControllerEndedItMeanwhile) {
   run_to_running();
   EXPECT_EQ(tell(Observed{job(JobState::kLost)}), "kill 0");
+}
+
+TEST_F(Story, AnAttemptThatMayHaveASuccessorGetsOnlySigkill) {
+  run_to_running();
+  EXPECT_EQ(tell(Observed{job(JobState::kPending)}), "kill 9");
 }
 
 TEST_F(Story, JobsOfOtherHostsAreNotOurs) {

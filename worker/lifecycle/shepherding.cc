@@ -61,9 +61,12 @@ Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* cl
 bool Shepherding::run(bool reusable) {
   while (!done() && !course_.stuck) {
     const ShepherdedJob::Wakeup wakeup = job_->wait(timeout_ms());
+    // A job that has ended keeps its own result, whatever orders have arrived. A job whose lease
+    // has expired must not get the signals of other orders and timers.
     take_signals(wakeup);
-    if (wakeup.orders) read_orders();
     reap();
+    if (!done()) keep_leases();
+    if (wakeup.orders) read_orders();
     look_at_start();
     on_time();
   }
@@ -122,6 +125,8 @@ void Shepherding::reap() {
   const ShepherdedJob::Reaped reaped = job_->reap();
   none_left_ = reaped.none_left;
   if (reaped.first) {
+    // The guard may have enforced the lease first.
+    if (reaped.first->signal == kSigKill && spec_.leased() && lease_ran_out()) blame_lease();
     first_ended_ = true;
     course_.end = *reaped.first;
     end_ms_ = now_ms();
@@ -163,7 +168,6 @@ bool Shepherding::finish(bool reusable) {
 void Shepherding::on_time() {
   const int64_t now = now_ms();
   keep_limits(now);
-  if (!done()) keep_leases();
   if (now_ms() >= kill_at_) start_sweep();
   if (now >= sweep_at_) {
     sweep_at_ = now + kSweepMs;
@@ -214,16 +218,19 @@ bool Shepherding::lease_ran_out() {
   return clocks_->boot_ms() >= lease_.until_ms;
 }
 
+void Shepherding::blame_lease() {
+  if (terminating_ || first_ended_) return;
+  course_.lost = kLeaseRanOut;
+  cause_ = StopCause::kHostLost;
+  lost_host_ = spec_.host;
+}
+
 // Stops the job when its lease expires, also during a grace period. Pauses it while its short lease
 // has expired.
 void Shepherding::keep_leases() {
   if (!spec_.leased() || abandoned_) return;
   if (lease_ran_out()) {
-    if (!terminating_ && !first_ended_) {
-      course_.lost = kLeaseRanOut;
-      cause_ = StopCause::kHostLost;
-      lost_host_ = spec_.host;
-    }
+    blame_lease();
     abandon();
     if (!terminating_) terminate();
     return;
@@ -246,14 +253,22 @@ void Shepherding::set_paused(bool paused) {
   if (paused || !suspended_ || terminating_) signal_all(paused ? kSigStop : kSigCont);
 }
 
-// Cuts the grace period to the margin that the controllers allow before the next attempt. An
-// expedited attempt has no such margin.
 void Shepherding::abandon() {
   abandoned_ = true;
   lease_look_at_ = kNever;
   if (spec_.short_lease_ms() != 0) set_paused(true);
-  if (kill_at_ != kNever)
-    kill_at_ = std::min(kill_at_, now_ms() + (paused_ ? 0 : spec_.kill_wait_ms));
+  if (kill_at_ != kNever) kill_at_ = std::min(kill_at_, now_ms() + grace_left_ms());
+}
+
+// An abandoned attempt gets only the margin that the controllers allow before the next attempt.
+// That margin counts from the lease's expiry, which is long past when a frozen host wakes. An
+// expedited attempt has no margin.
+int64_t Shepherding::grace_left_ms() {
+  if (!abandoned_) return spec_.grace_ms();
+  if (paused_) return 0;
+  if (!spec_.leased() || !lease_ran_out()) return spec_.kill_wait_ms;
+  return std::clamp<int64_t>(lease_.until_ms + spec_.kill_wait_ms - clocks_->boot_ms(), 0,
+                             spec_.kill_wait_ms);
 }
 
 // ---- orders and signals -------------------------------------------------------------------------
@@ -298,8 +313,8 @@ void Shepherding::kill_job(uint32_t signal) {
   if (signal == kSigKill) {
     course_.killed = course_.killed || !course_.timed_out;
     if (!terminating_) killed_outright_ = true;
-    if (cause_ != StopCause::kNone) announce();
     start_sweep();
+    if (cause_ != StopCause::kNone) announce();
   } else if (signal != 0) {
     course_.user_signal = signal;
     signal_all(signal);
@@ -335,10 +350,14 @@ void Shepherding::announce() {
 }
 
 void Shepherding::terminate() {
-  announce();
+  const int64_t grace_ms = grace_left_ms();
+  if (grace_ms == 0) {
+    start_sweep();
+    return announce();
+  }
   terminating_ = true;
-  const int64_t abandoned_ms = paused_ ? 0 : spec_.kill_wait_ms;
-  kill_at_ = now_ms() + (abandoned_ ? abandoned_ms : spec_.grace_ms());
+  kill_at_ = now_ms() + grace_ms;
+  announce();
   signal_all(kSigTerm);
   signal_all(kSigCont);  // a stopped process would not notice
 }

@@ -112,9 +112,11 @@ class Shepherding {
   bool finish(bool reusable);
 
   bool lease_ran_out();
+  void blame_lease();
   void keep_leases();
   void set_paused(bool paused);
   void abandon();
+  int64_t grace_left_ms();
 
   void read_orders();
   void obey(const std::string& order);
@@ -143,7 +145,7 @@ class Shepherding {
   uint32_t signals_ = 0;          // the number of the last one
   Lease lease_;                   // of the job's epoch, as last read
   bool paused_ = false;           // its short lease has expired: nothing may continue it
-  bool abandoned_ = false;        // another attempt may start soon, so it gets no grace period
+  bool abandoned_ = false;        // another attempt may start soon, which shortens the grace period
   StopCause cause_ = StopCause::kNone;
   std::string lost_host_;
 };

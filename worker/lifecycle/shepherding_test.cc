@@ -1,0 +1,180 @@
+// The shepherd's and the guard's decisions, with a job and a clock that exist only in the test.
+#include "worker/lifecycle/shepherding.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "worker/lifecycle/guarding.h"
+
+namespace xce::worker {
+namespace {
+
+constexpr int64_t kExpiryMs = 30'000;
+
+// A job that starts at once and survives every signal except SIGKILL.
+class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
+ public:
+  int64_t monotonic_ms() const override { return now_ms; }
+  int64_t boot_ms() const override { return now_ms; }
+  int64_t wall_ms() const override { return now_ms; }
+
+  Wakeup wait(int64_t timeout_ms) override {
+    if (!started_ || end) return {};
+    const int64_t until_ms = timeout_ms < 0 ? INT64_MAX : now_ms + timeout_ms;
+    if (script.empty() || script.begin()->first > until_ms) {
+      now_ms = until_ms;
+    } else {
+      now_ms = std::max(now_ms, script.begin()->first);
+      script.extract(script.begin()).mapped()();
+    }
+    wakeup.orders = !orders.empty();
+    return std::exchange(wakeup, {});
+  }
+  std::string read_orders() override { return std::exchange(orders, {}); }
+  std::optional<Lease> read_lease() override { return lease; }
+  Start look_at_start() override {
+    return std::exchange(started_, true) ? Start::kNoNews : Start::kRuns;
+  }
+  void allow_start() override {}
+  bool opened_files() const override { return true; }
+  std::optional<StartFailure> start_failure() const override { return std::nullopt; }
+  Reaped reap() override { return {end, end.has_value()}; }
+  void signal_all(uint32_t signal, bool /*spare_session*/) override { signal_job(signal); }
+  void signal_script(uint32_t signal) override { signal_job(signal); }
+  void kill_cgroup() override {}
+  bool needs_polling() const override { return false; }
+  Excess measure() override { return {}; }
+  void announce_stop(const ShepherdSpec& /*spec*/, StopCause /*cause*/,
+                     const std::string& /*lost_host*/) override {}
+  StatusStarted describe_start(bool /*alive*/) override { return {}; }
+  void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) override {
+    describe_end(spec, course, EndEvidence(), exit);
+    outcome = exit->outcome;
+  }
+  void append_status(const Status& records) override {
+    if (records.started) absl::StrAppend(&files, "start@", now_ms, " ");
+    if (!records.changes.empty()) absl::StrAppend(&files, "change@", now_ms, " ");
+    if (records.exit) absl::StrAppend(&files, "exit@", now_ms, " ");
+  }
+  void sync_status() override { absl::StrAppend(&files, "sync@", now_ms, " "); }
+  void notify_worker() override {}
+
+  // For the guard, the shepherd is stuck in a disk wait until the job is dead.
+  bool wait_for_signal(int64_t timeout_ms) override {
+    now_ms += timeout_ms;
+    return false;
+  }
+  void signal_shepherd(Signal /*signal*/) override {}
+  void signal_job(uint32_t signal) override {
+    if (end || signal == kSigCont) return;
+    absl::StrAppend(&signals, signal, "@", now_ms, " ");
+    if (signal == kSigKill) end = {128 + kSigKill, kSigKill};
+  }
+  std::optional<End> reap_shepherd() override {
+    return end || now_ms > 2 * kExpiryMs ? std::optional<End>(End{}) : std::nullopt;
+  }
+  void kill_inherited() override {}
+
+  int64_t now_ms = 0;
+  std::map<int64_t, std::function<void()>> script;  // what happens when
+  Lease lease{kExpiryMs, 1, 0};
+  Wakeup wakeup;
+  std::string orders;
+  std::optional<ProcessEnd> end;
+  std::string signals, files, outcome;  // what the shepherd did
+
+ private:
+  bool started_ = false;
+};
+
+ShepherdSpec leased_spec() {
+  ShepherdSpec spec;
+  spec.job.spec.requeue = true;
+  spec.lease_epoch = 1;
+  return spec;
+}
+
+void supervise(const ShepherdSpec& spec, FakeJob* job) { Shepherding(spec, job, job).run(true); }
+
+// The host freezes after a second, and wakes at `wake_ms`.
+void freeze_until(int64_t wake_ms, FakeJob* job, const std::function<void()>& meanwhile = [] {}) {
+  job->script[1000] = [=] {
+    job->now_ms = wake_ms;
+    meanwhile();
+  };
+}
+
+TEST(Shepherding, ExpiredLeaseGivesFiveSecondsOfGrace) {
+  FakeJob job;
+  supervise(leased_spec(), &job);
+  EXPECT_EQ(job.signals, "15@30000 9@35000 ");
+  EXPECT_EQ(job.outcome, "LOST");
+}
+
+TEST(Shepherding, GraceCountsFromTheExpiry) {
+  FakeJob job;
+  freeze_until(kExpiryMs + 3000, &job);
+  supervise(leased_spec(), &job);
+  EXPECT_EQ(job.signals, "15@33000 9@35000 ");
+}
+
+TEST(Shepherding, ThawedAttemptGetsOnlySigkillWhateverElseIsDue) {
+  const std::map<std::string, std::function<void(FakeJob*)>> cases = {
+      {"nothing", [](FakeJob* /*job*/) {}},
+      {"new lease", [](FakeJob* job) { job->lease = {90'000, 3, 0}; }},
+      {"kill", [](FakeJob* job) { job->orders = "cause 4 1 n1\nkill 0\n"; }},
+      {"signal", [](FakeJob* job) { job->orders = "kill 10 1 0\n"; }},
+      {"shutdown", [](FakeJob* job) { job->wakeup.terminate = true; }},
+  };
+  ShepherdSpec spec = leased_spec();
+  spec.job.spec.time_limit_s = 20;
+  spec.job.spec.warn_signal = 12;
+  for (const auto& each : cases) {
+    FakeJob job;
+    freeze_until(50'000, &job, [&] { each.second(&job); });
+    supervise(spec, &job);
+    EXPECT_EQ(job.signals, "9@50000 ") << each.first;
+    EXPECT_EQ(job.outcome, "LOST") << each.first;
+  }
+}
+
+TEST(Shepherding, JobThatTheGuardKilledIsLost) {
+  FakeJob job;
+  freeze_until(50'000, &job, [&] { job.signal_job(kSigKill); });
+  supervise(leased_spec(), &job);
+  EXPECT_EQ(job.outcome, "LOST");
+}
+
+TEST(Shepherding, JobThatEndedBeforeAKillKeepsItsResult) {
+  FakeJob job;
+  job.script[1000] = [&] {
+    job.end.emplace();
+    job.orders = "kill 0\n";
+  };
+  supervise({}, &job);
+  EXPECT_EQ(job.outcome, "COMPLETED");
+}
+
+TEST(Shepherding, BriefJobsStartAndResultAreNotDelayed) {
+  FakeJob job;
+  job.script[2] = [&] { job.end.emplace(); };
+  supervise({}, &job);
+  EXPECT_EQ(job.files, "start@0 exit@2 sync@2 ");
+}
+
+TEST(Shepherding, DoesNotSyncWhileTheJobRuns) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = "suspend\n"; };
+  job.script[2000] = [&] { job.orders = "kill 9\n"; };
+  supervise({}, &job);
+  EXPECT_EQ(job.files, "start@0 change@1000 exit@2000 sync@2000 ");
+}
+
+}  // namespace
+}  // namespace xce::worker
