@@ -34,14 +34,34 @@ inline std::string shepherd_path() {
          "/worker/shepherd/xce_shepherd";
 }
 
+// An outbox file whose writes do not return while `*hangs` is true.
+class HangingFile : public OutboxFile {
+ public:
+  HangingFile(const std::string& path, const std::atomic<bool>* hangs)
+      : file_(local_outbox_file(path)), hangs_(hangs) {}
+  std::string path() const override { return file_->path(); }
+  absl::StatusOr<std::string> read() override { return file_->read(); }
+  absl::Status keep(size_t bytes) override { return file_->keep(bytes); }
+  absl::Status append(const std::string& bytes, bool sync) override {
+    while (*hangs_) usleep(1000);
+    return file_->append(bytes, sync);
+  }
+  absl::Status replace(const std::string& bytes) override { return file_->replace(bytes); }
+
+ private:
+  const std::unique_ptr<OutboxFile> file_;
+  const std::atomic<bool>* const hangs_;
+};
+
 // One life of the worker daemon. Destroying it ends the daemon; the jobs go on.
 class Daemon {
  public:
   Daemon(FakeCluster* cluster, const std::string& data_dir, const HostHealth::Options& health,
-         const std::string& boot_id, const JobSettings& jobs, const Site::Settings& site)
-      : outbox(*Outbox::open(data_dir + "/outbox")),
+         const std::string& boot_id, const JobSettings& jobs, const Site::Settings& site,
+         StallWatch::Limits stall, std::unique_ptr<OutboxFile> outbox_file)
+      : outbox(*Outbox::open(std::move(outbox_file), 4 << 20)),
         link(cluster, "n1"),
-        supervisor({data_dir, "n1", shepherd_path(), jobs, health, 100, boot_id, site},
+        supervisor({data_dir, "n1", shepherd_path(), jobs, health, 100, boot_id, site, nullptr, stall},
                    outbox.get()),
         logs(&link, &supervisor, jobs),
         connector({host(), nullptr, 1, 20, false, data_dir + "/cluster_id"}, &link, &supervisor,
@@ -93,6 +113,7 @@ class AgentTest : public ::testing::Test {
     start();
   }
   void TearDown() override {
+    hangs_ = false;
     daemon_.reset();
     // What a failed test left: every shepherd of this data directory.
     for (pid_t pid : shepherds()) kill(pid, SIGTERM);
@@ -104,7 +125,8 @@ class AgentTest : public ::testing::Test {
     HostHealth::Options health;
     health.retry_ms = 300;
     health.free_mb = [this](const std::string&) { return free_mb_.load(); };
-    daemon_ = std::make_unique<Daemon>(&cluster_, data_, health, boot_id_, jobs_, site_);
+    daemon_ = std::make_unique<Daemon>(&cluster_, data_, health, boot_id_, jobs_, site_, stall_,
+                                       std::make_unique<HangingFile>(data_ + "/outbox", &hangs_));
     ASSERT_TRUE(daemon_->started.ok()) << daemon_->started;
   }
   void restart() {
@@ -178,6 +200,8 @@ class AgentTest : public ::testing::Test {
   }
 
   std::atomic<uint64_t> free_mb_{1000};
+  std::atomic<bool> hangs_{false};  // the outbox's disk
+  StallWatch::Limits stall_;
   JobSettings jobs_;
   Site::Settings site_;  // of the daemon's next start
   std::string boot_id_;  // of the daemon's next start; "": this one

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <fstream>
 #include <set>
 #include <utility>
@@ -18,6 +19,7 @@ namespace xce::worker {
 namespace {
 
 constexpr int kFastHelloMs = 250;
+constexpr std::chrono::milliseconds kSilentLook{250};
 
 constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<uint32_t>(state); }
 constexpr uint32_t kOnHosts =
@@ -42,11 +44,13 @@ void Connector::start() {
 }
 
 void Connector::stop() {
+  stopping_ = true;
   reflector_.stop();
   if (thread_.joinable()) thread_.join();
 }
 
 void Connector::event(Index, Push push) {
+  if (supervisor_->silent()) return;  // even an answer to a query would count as a heartbeat
   if (const auto* query = std::get_if<OutputQuery>(&push)) ask_output_(*query);
   auto* event = std::get_if<xce::Event>(&push);
   if (event == nullptr) return;
@@ -59,7 +63,18 @@ void Connector::event(Index, Push push) {
     supervisor_->post(ReportsApplied{applied->seq});
 }
 
+// Returns when a heartbeat may be sent, or false when the connector is stopped.
+bool Connector::wait_for_supervisor() {
+  for (; !stopping_; std::this_thread::sleep_for(kSilentLook)) {
+    const Stall stall = supervisor_->check_stall();
+    if (std::exchange(stall_, stall) != stall) reflector_.rejoin();
+    if (stall != Stall::kSilent) return true;
+  }
+  return false;
+}
+
 int Connector::hello(bool* joined) {
+  if (!wait_for_supervisor()) return -ECANCELED;
   xce_hello_t hello = {};
   const int64_t sent_ms = SystemClocks().boot_ms();
   int status = link_->hello(&hello, 0);
@@ -73,8 +88,8 @@ int Connector::hello(bool* joined) {
   // The primary answers a hello only while it surely leads, and gives this host's jobs away no
   // sooner than their lease after it: so the lease counts from before the hello left.
   constexpr int64_t kWithoutEnd = int64_t{1} << 62;
-  supervisor_->post(LeaseGranted{hello.lease_ms == 0 ? kWithoutEnd : sent_ms + hello.lease_ms,
-                                 reflector_.in_step() ? sent_ms : 0});
+  supervisor_->post(LeaseGranted{
+      sent_ms, hello.lease_ms == 0 ? kWithoutEnd : sent_ms + hello.lease_ms, reflector_.in_step()});
   return 0;
 }
 

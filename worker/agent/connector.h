@@ -2,10 +2,12 @@
 // reconciles this host's jobs with the controllers' (libxce/client/reflector.h says when).
 //
 // Nothing on the host waits for it: the supervisor runs jobs, limits and the outbox on its own
-// thread, and the reporter has another. Pushes are handed on as they come.
+// thread, and the reporter has another. Pushes are handed on as they come. This thread in turn never
+// waits for the supervisor, but reports it when it is stuck (worker/lifecycle/stall_watch.h).
 #ifndef XCE_WORKER_AGENT_CONNECTOR_H_
 #define XCE_WORKER_AGENT_CONNECTOR_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -47,7 +49,8 @@ class Connector : public client::Reflector::Member {
 
   // From any thread.
   uint64_t joined_generation() { return reflector_.joined_generation(); }
-  bool joined() { return reflector_.joined(); }
+  // False also while the worker must stay silent (Stall::kSilent).
+  bool joined() { return reflector_.joined() && !supervisor_->silent(); }
   // Joins again: the supervisor's fault() or the host's resources have changed.
   void rejoin() { reflector_.rejoin(); }
 
@@ -58,6 +61,7 @@ class Connector : public client::Reflector::Member {
   bool failed(int status) override;
   void event(Index revision, Push push) override;
 
+  bool wait_for_supervisor();
   int check_cluster(const xce_hello_t& hello);
   int is_restored(const xce_hello_t& hello, uint64_t known_applied);
   void remember_cluster(const xce_hello_t& hello);
@@ -70,6 +74,8 @@ class Connector : public client::Reflector::Member {
   client::Reflector reflector_;
   std::function<void()> on_joined_, on_fatal_;
   std::thread thread_;
+  std::atomic<bool> stopping_{false};
+  Stall stall_ = Stall::kNone;
   bool reached_ = false;  // some controller has answered
   uint64_t cluster_ = 0;  // that this worker serves; 0: not known yet
 };

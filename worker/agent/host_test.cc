@@ -69,6 +69,49 @@ TEST_F(AgentTest, ADispatchThatLayAboutWhileTheLeaseRanOutIsNotStarted) {
   EXPECT_EQ(reports(17), "");
 }
 
+TEST_F(AgentTest, ALeasedJobSurvivesARestartOfItsWorker) {
+  with_cluster([&] { cluster_.lease_ms = 3000; });
+  daemon_->link.dispatch(17, 1, {"sleep", "4"}, data_, true, true);
+  ASSERT_TRUE(reaches(17, JobState::kRunning));
+  restart();
+  EXPECT_TRUE(reaches(17, JobState::kCompleted)) << message(17);
+}
+
+// ---- a disk that hangs
+
+TEST_F(AgentTest, LeasesAreExtendedWhileTheDiskHangs) {
+  with_cluster([&] { cluster_.lease_ms = 1500; });
+  daemon_->link.dispatch(17, 1, {"sh", "-c", "sleep 3; touch survived"}, data_, true, true);
+  ASSERT_TRUE(reaches(17, JobState::kRunning));
+  hangs_ = true;
+  daemon_->link.dispatch(18, 1, {"true"}, data_);
+  EXPECT_TRUE(eventually([&] { return access((data_ + "/survived").c_str(), F_OK) == 0; }));
+  hangs_ = false;
+  EXPECT_TRUE(reaches(17, JobState::kCompleted)) << message(17);
+}
+
+TEST_F(AgentTest, AStuckWorkerReportsAFaultFallsSilentAndStartsNothingThatWasGivenUp) {
+  stall_ = {500, 1500};
+  restart();
+  with_cluster([&] { cluster_.lease_ms = 1000; });
+  daemon_->link.dispatch(16, 1, {"sleep", "1000"}, data_, true, true);
+  ASSERT_TRUE(reaches(16, JobState::kRunning));
+  ASSERT_TRUE(eventually([&] { return daemon_->outbox->confirmed() == 1; }));
+  hangs_ = true;
+  daemon_->link.dispatch(17, 1, {"sh", "-c", "echo 17 >> ran"}, data_);
+  ASSERT_TRUE(eventually([&] { return told_fault().find("is stuck") != std::string::npos; }));
+  daemon_->link.dispatch(18, 1, {"sh", "-c", "echo 18 >> ran"}, data_);
+  ASSERT_TRUE(eventually([&] { return shepherds().empty(); })) << "the lease must expire";
+  with_cluster([&] { cluster_.jobs[17].state = cluster_.jobs[18].state = JobState::kKilled; });
+  hangs_ = false;
+  ASSERT_TRUE(eventually([&] { return told_fault().empty(); }));
+  EXPECT_TRUE(reaches(16, JobState::kLost));
+  daemon_->link.dispatch(19, 1, {"sh", "-c", "echo 19 >> ran"}, data_);
+  ASSERT_TRUE(reaches(19, JobState::kCompleted));
+  EXPECT_TRUE(job_dirs_gone());
+  EXPECT_EQ(read_small_file(data_ + "/ran"), "19\n");
+}
+
 // ---- a host that can start nothing
 
 TEST_F(AgentTest, AFullDataDiskDrainsTheHostAndGivesJobsBack) {

@@ -48,13 +48,13 @@ class LocalHost final : public JobHost {
   absl::Status open() override;
   std::vector<HostEvent> wait(int64_t timeout_ms) override;
   void wake() override;
-  uint64_t random_number() override {
-    std::random_device random;
-    return (uint64_t{random()} << 32) | random();
-  }
+  uint64_t random_number() override { return (uint64_t{random_()} << 32) | random_(); }
   std::string site_fault() override { return site_.fault(); }
 
-  std::optional<Lease> read_lease() override { return worker::read_lease(options_.data_dir); }
+  std::optional<Lease> read_lease() override;
+  void share_lease(const Lease& lease) override {
+    if (shared_lease_ != nullptr) shared_lease_->write(lease);
+  }
   absl::Status write_lease(const Lease& lease) override;
 
   Preparation prepare(const Launch& launch, Key job, HeldResources held,
@@ -100,6 +100,9 @@ class LocalHost final : public JobHost {
 
  private:
   void set_news_handler(const std::function<void()>& handler);
+  SharedLease::Name shared_lease_name() const {
+    return shared_lease_ != nullptr ? shared_lease_->name() : SharedLease::Name();
+  }
   void poll_for(int fd) const;
   void read_events_fifo(std::vector<HostEvent>* out);
   Preparation find_user(const JobSpec& spec, std::optional<UserOnHost>* user) const;
@@ -112,6 +115,8 @@ class LocalHost final : public JobHost {
   PrivateTmp private_tmp_;
   const UniqueFd epoll_{epoll_create1(EPOLL_CLOEXEC)};
   const UniqueFd wake_{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  std::random_device random_;
+  std::unique_ptr<SharedLease> shared_lease_;
   UniqueFd events_;
   std::string event_lines_;  // not yet whole
   std::map<Key, UniqueFd> pidfds_;
@@ -199,8 +204,25 @@ void LocalHost::read_events_fifo(std::vector<HostEvent>* out) {
   event_lines_.erase(0, begin);
 }
 
+std::optional<Lease> LocalHost::read_lease() {
+  SharedLease::Name name;
+  const std::optional<Lease> written = worker::read_lease(options_.data_dir, &name);
+  shared_lease_ = SharedLease::attach(name, /*writable=*/true);
+  if (shared_lease_ != nullptr) return shared_lease_->read();
+  shared_lease_ = SharedLease::create(random_number() | 1, written.value_or(Lease()));
+  if (shared_lease_ == nullptr) {
+    spdlog::warn(
+        "cannot create System V shared memory for the host's lease: {}; a slow disk may pause or "
+        "stop jobs with --requeue",
+        std::strerror(errno));
+  } else if (const absl::Status named = write_lease(shared_lease_->read()); !named.ok()) {
+    spdlog::warn("{}", std::string(named.message()));
+  }
+  return written;
+}
+
 absl::Status LocalHost::write_lease(const Lease& lease) {
-  if (worker::write_lease(options_.data_dir, lease)) return absl::OkStatus();
+  if (worker::write_lease(options_.data_dir, lease, shared_lease_name())) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat("cannot write the lease file in ", options_.data_dir,
                                              ": ", std::strerror(errno)));
 }
@@ -241,6 +263,8 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   if (!site_.prepare(job, spec)) return {Preparation::Result::kWait};
   if (held.cpus != 0) bind(launch.key, job, &spec);
   spec.lease_epoch = lease_epoch;
+  spec.lease_segment = shared_lease_name().segment;
+  spec.lease_cookie = shared_lease_name().cookie;
   spec.must_isolate_gpus = options_.jobs.isolates_gpus;
   spec.private_tmp = private_tmp_.dir(job);
   const std::vector<std::string> hosts = hosts_of(launch.job);

@@ -37,7 +37,7 @@ Supervision::Settings settings_of(const Supervisor::Options& options) {
 }  // namespace
 
 Supervisor::Supervisor(const Options& options, Outbox* outbox)
-    : SupervisorLoop(settings_of(options), make_local_host(options), outbox),
+    : SupervisorLoop(settings_of(options), make_local_host(options), outbox, options.stall),
       store_(options.data_dir, options.host, options.jobs) {}
 
 std::string Supervisor::usage(JobId job) const {

@@ -28,6 +28,7 @@ class Supervisor : public SupervisorLoop {
     std::string boot_id;         // of this boot; "": as the kernel says
     Site::Settings site;
     std::shared_ptr<Processors> processors;  // that jobs are bound to; null: to none
+    StallWatch::Limits stall = {};
   };
 
   Supervisor(const Options& options, Outbox* outbox);

@@ -2,13 +2,28 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+
 namespace xce::worker {
+namespace {
+
+std::optional<Key> placed_job(const Input& input) {
+  const auto* const observed = std::get_if<Observed>(&input);
+  if (observed == nullptr || !has_hosts(observed->job.state)) return std::nullopt;
+  return Key{observed->job.id, observed->job.attempt};
+}
+
+}  // namespace
 
 SupervisorLoop::SupervisorLoop(Supervision::Settings settings, std::unique_ptr<JobHost> host,
-                               Journal* journal)
-    : host_(std::move(host)),
+                               Journal* journal, StallWatch::Limits stall_limits)
+    : data_dir_(settings.data_dir),
+      host_(std::move(host)),
       journal_(journal),
-      supervision_(std::move(settings), host_.get(), journal, &clocks_, this) {}
+      supervision_(std::move(settings), host_.get(), journal, &clocks_, this),
+      stall_watch_(stall_limits) {}
 
 absl::Status SupervisorLoop::start() {
   absl::Status status = host_->open();
@@ -19,10 +34,13 @@ absl::Status SupervisorLoop::start() {
 void SupervisorLoop::run() {
   while (!stopping()) {
     if (const int64_t pause_ms = supervision_.gather_ms(); pause_ms > 0) host_->sleep_ms(pause_ms);
-    for (const HostEvent& event : host_->wait(supervision_.timeout_ms()))
+    for (const HostEvent& event : host_->wait(supervision_.timeout_ms())) {
       supervision_.handle(event);
-    for (const Input& input : take_inputs()) supervision_.handle(input);
+      ++progress_;
+    }
+    handle_inputs();
     supervision_.finish_turn();
+    ++progress_;
   }
   const absl::Status status = journal_->commit();
   if (!status.ok()) spdlog::error("{}", status.ToString());
@@ -41,23 +59,77 @@ void SupervisorLoop::stop() {
 
 void SupervisorLoop::post(Input input) {
   const absl::MutexLock lock(&mutex_);
+  if (stall_ == Stall::kSilent) return;
+  supervision_.preview(input);
   inputs_.push_back(std::move(input));
   if (inputs_.size() == 1) host_->wake();
 }
 
-std::vector<Input> SupervisorLoop::take_inputs() {
+// Takes one input at a time, so that the rest can be dropped if that one gets stuck. Inputs that
+// arrive meanwhile belong to the next turn.
+void SupervisorLoop::handle_inputs() {
+  absl::MutexLock lock(&mutex_);
+  for (size_t left = inputs_.size(); left > 0 && !inputs_.empty(); --left) {
+    const Input input = std::move(inputs_.front());
+    inputs_.pop_front();
+    handling_ = placed_job(input);
+    mutex_.Unlock();
+    supervision_.handle(input);
+    ++progress_;
+    mutex_.Lock();
+  }
+  handling_.reset();
+  if (!inputs_.empty()) host_->wake();
+}
+
+Stall SupervisorLoop::check_stall() {
+  Stall stall = Stall::kNone;
+  {
+    const absl::MutexLock lock(&mutex_);
+    stall = stall_watch_.look(progress_, clocks_.monotonic_ms());
+    if (std::exchange(stall_, stall) == stall) return stall;
+    if (stall == Stall::kSilent) {
+      inputs_.assign(1, ContactLost{});
+      host_->wake();
+    }
+  }
+  if (stall == Stall::kNone)
+    spdlog::info("the worker's job supervisor is responding again");
+  else if (stall == Stall::kFault)
+    spdlog::error("this host cannot start jobs and is draining itself: {}", fault());
+  else
+    spdlog::error(
+        "the worker's job supervisor is still stuck; the worker sends no heartbeats until it "
+        "responds, so the controllers will treat this host as lost");
+  return stall;
+}
+
+bool SupervisorLoop::silent() const {
   const absl::MutexLock lock(&mutex_);
-  return std::exchange(inputs_, {});
+  return stall_ == Stall::kSilent;
+}
+
+bool SupervisorLoop::has_lost_contact() const {
+  const absl::MutexLock lock(&mutex_);
+  return !inputs_.empty() && std::holds_alternative<ContactLost>(inputs_.front());
 }
 
 std::string SupervisorLoop::fault() const {
   const absl::MutexLock lock(&mutex_);
-  return fault_;
+  if (stall_ == Stall::kNone) return fault_;
+  return absl::StrCat("the worker's job supervisor is stuck; check whether the disk of ", data_dir_,
+                      " responds");
 }
 
 std::vector<Key> SupervisorLoop::alive() const {
   const absl::MutexLock lock(&mutex_);
-  return supervision_.alive();
+  std::vector<Key> keys = supervision_.alive();
+  if (handling_) keys.push_back(*handling_);
+  for (const Input& input : inputs_)
+    if (const std::optional<Key> key = placed_job(input)) keys.push_back(*key);
+  std::sort(keys.begin(), keys.end());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return keys;
 }
 
 std::optional<SupervisorLoop::OutputFiles> SupervisorLoop::output_files(JobId job) const {

@@ -5,7 +5,9 @@
 #ifndef XCE_WORKER_AGENT_SUPERVISOR_LOOP_H_
 #define XCE_WORKER_AGENT_SUPERVISOR_LOOP_H_
 
+#include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -16,6 +18,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
+#include "worker/lifecycle/stall_watch.h"
 #include "worker/lifecycle/supervision.h"
 #include "worker/shepherd/system_clocks.h"
 
@@ -29,7 +32,8 @@ class SupervisorLoop : private Supervision::Daemon {
     bool ended = false;
   };
 
-  SupervisorLoop(Supervision::Settings settings, std::unique_ptr<JobHost> host, Journal* journal);
+  SupervisorLoop(Supervision::Settings settings, std::unique_ptr<JobHost> host, Journal* journal,
+                 StallWatch::Limits stall_limits = {});
 
   // The handlers are set before run(), and called on its thread.
   // New reports may be pending.
@@ -47,35 +51,47 @@ class SupervisorLoop : private Supervision::Daemon {
   void run();
 
   void stop();
-  // Passes on what the controllers say.
+  // Passes on what the controllers say. A lease is extended before this returns.
   void post(Input input);
+  // Checks whether the loop is stuck. To be called before each heartbeat. fault() includes the
+  // result, and a change calls no handler. After kSilent, the worker must join again.
+  Stall check_stall();
+  // Whether the last check said kSilent.
+  bool silent() const;
   // Why this host can start no jobs now; "": it can.
   std::string fault() const;
-  // Attempts that have not ended, also of jobs whose script runs on another host.
+  // Attempts that have not ended, also of jobs whose script runs on another host, and of
+  // jobs that have been posted but not yet handled.
   std::vector<Key> alive() const;
   // Where the newest attempt of a job writes, if the job is known here.
   std::optional<OutputFiles> output_files(JobId job) const;
 
  private:
   void exclusively(absl::FunctionRef<void()> change) override;
+  bool has_lost_contact() const override;
   void reports_committed() override;
   void fault_changed(const std::string& fault) override;
   void fast_hellos_changed(bool fast) override;
   void log(Supervision::Severity severity, const std::string& text) override;
 
   bool stopping() const;
-  std::vector<Input> take_inputs();
+  void handle_inputs();
 
+  const std::string data_dir_;
   const std::unique_ptr<JobHost> host_;
   Journal* const journal_;
   const SystemClocks clocks_;
   std::function<void()> on_reports_, on_fault_;
   std::function<void(bool)> on_fast_hellos_;
 
-  // Other threads hold it to read the lifecycle. Nobody holds it during I/O.
+  // Other threads hold it to use supervision_. Nobody holds it during I/O.
   mutable absl::Mutex mutex_;
   Supervision supervision_;
-  std::vector<Input> inputs_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Input> inputs_ ABSL_GUARDED_BY(mutex_);
+  std::optional<Key> handling_ ABSL_GUARDED_BY(mutex_);  // the job of the input being handled
+  std::atomic<uint64_t> progress_{0};
+  StallWatch stall_watch_ ABSL_GUARDED_BY(mutex_);
+  Stall stall_ ABSL_GUARDED_BY(mutex_) = Stall::kNone;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::string fault_ ABSL_GUARDED_BY(mutex_);
 };

@@ -7,46 +7,74 @@
 namespace xce::worker {
 namespace {
 
-constexpr int64_t kGuardLookMs = 1000;  // between two looks at the lease
-constexpr int64_t kMarginMs = 1000;     // that a shepherd has beyond its kill wait
-constexpr int64_t kShepherdFirstMs = 100;
+constexpr int64_t kGuardLookMs = 1000;     // between two looks at the lease
+constexpr int64_t kMarginMs = 1000;        // that a shepherd has beyond its kill wait
+constexpr int64_t kShepherdFirstMs = 100;  // that it has to enforce a lease before the guard does
 
-// Pauses the job when its short lease expires, in case its shepherd is stopped or waits for a disk.
-// The shepherd then gets SIGHUP, and resumes the job once the lease is confirmed. `paused_for` is
-// the confirmation that expired last. Returns the time until the next call.
-int64_t keep_short_lease(const ShepherdSpec& spec, GuardedShepherd* shepherd, const Clocks& clocks,
-                         int64_t* paused_for) {
-  if (spec.short_lease_ms() == 0) return kGuardLookMs;
-  const std::optional<Lease> lease = shepherd->read_lease();
-  if (!lease) return kShepherdFirstMs;
-  const int64_t left_ms =
-      lease->confirmed_ms + spec.short_lease_ms() + kShepherdFirstMs - clocks.boot_ms();
-  if (left_ms > 0) return std::min(left_ms, kGuardLookMs);
-  if (*paused_for != lease->confirmed_ms) {
-    *paused_for = lease->confirmed_ms;
-    shepherd->signal_job(kSigStop);
-    shepherd->signal_shepherd(GuardedShepherd::Signal::kHangup);
+class Guard {
+ public:
+  Guard(const ShepherdSpec& spec, GuardedShepherd* shepherd, const Clocks* clocks)
+      : spec_(spec), shepherd_(shepherd), clocks_(clocks) {}
+
+  // Enforces the leases, in case the shepherd is stopped or waits for a disk. Returns the time until
+  // the next call.
+  int64_t keep_leases() {
+    const std::optional<Lease> lease = shepherd_->read_lease();
+    if (lease && lease->epoch == spec_.lease_epoch) lease_ = lease;
+    if (lease && lease->epoch != spec_.lease_epoch) replaced_ = true;
+    if (!lease_ && !replaced_) return kShepherdFirstMs;
+    return std::min(keep_ordinary_lease(), keep_short_lease());
   }
-  return kShepherdFirstMs;
-}
+
+ private:
+  // A shepherd that waits for a disk survives SIGKILL, so the job gets its own.
+  int64_t keep_ordinary_lease() {
+    const int64_t now_ms = clocks_->boot_ms();
+    const int64_t until_ms = lease_ ? lease_->until_ms : 0;
+    if (!replaced_ && now_ms < until_ms) {
+      over_since_ms_.reset();
+      return kGuardLookMs;
+    }
+    if (!over_since_ms_) over_since_ms_ = now_ms;
+    const int64_t left_ms =
+        std::min(until_ms, *over_since_ms_) + spec_.kill_wait_ms + kShepherdFirstMs - now_ms;
+    if (left_ms > 0) return std::min(left_ms, kGuardLookMs);
+    shepherd_->signal_job(kSigKill);
+    if (now_ms - *over_since_ms_ > spec_.kill_wait_ms + kMarginMs)
+      shepherd_->signal_shepherd(GuardedShepherd::Signal::kKill);
+    return kGuardLookMs;
+  }
+
+  // The shepherd gets SIGHUP with the pause, and resumes the job once the lease is confirmed.
+  int64_t keep_short_lease() {
+    if (spec_.short_lease_ms() == 0 || !lease_) return kGuardLookMs;
+    const int64_t left_ms =
+        lease_->confirmed_ms + spec_.short_lease_ms() + kShepherdFirstMs - clocks_->boot_ms();
+    if (left_ms > 0) return left_ms;
+    if (paused_for_ != lease_->confirmed_ms) {
+      paused_for_ = lease_->confirmed_ms;
+      shepherd_->signal_job(kSigStop);
+      shepherd_->signal_shepherd(GuardedShepherd::Signal::kHangup);
+    }
+    return kShepherdFirstMs;
+  }
+
+  const ShepherdSpec& spec_;
+  GuardedShepherd* const shepherd_;
+  const Clocks* const clocks_;
+  std::optional<Lease> lease_;  // of the job's epoch, as last read
+  bool replaced_ = false;       // by a lease of another epoch
+  std::optional<int64_t> over_since_ms_;
+  int64_t paused_for_ = -1;  // the confirmation that expired last
+};
 
 }  // namespace
 
 int guard_shepherd(const ShepherdSpec& spec, GuardedShepherd* shepherd, const Clocks& clocks) {
-  int64_t over_since_ms = 0;
-  int64_t paused_for = -1;
+  Guard guard(spec, shepherd, &clocks);
   for (;;) {
-    if (shepherd->wait_for_signal(keep_short_lease(spec, shepherd, clocks, &paused_for)))
+    if (shepherd->wait_for_signal(guard.keep_leases()))
       shepherd->signal_shepherd(GuardedShepherd::Signal::kTerminate);
-    const std::optional<Lease> lease = shepherd->read_lease();
-    if (!lease || (lease->epoch == spec.lease_epoch && clocks.boot_ms() < lease->until_ms)) {
-      over_since_ms = 0;
-    } else if (over_since_ms == 0) {
-      over_since_ms = clocks.boot_ms();
-    } else if (clocks.boot_ms() - over_since_ms > spec.kill_wait_ms + kMarginMs) {
-      // It should have ended the job by now, so it is stopped.
-      shepherd->signal_shepherd(GuardedShepherd::Signal::kKill);
-    }
     const std::optional<GuardedShepherd::End> end = shepherd->reap_shepherd();
     if (!end) continue;
     if (!end->killed) return end->exit_code;

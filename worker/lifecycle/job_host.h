@@ -83,7 +83,11 @@ class JobHost {
   virtual std::string site_fault() = 0;
 
   // ---- the lease that the shepherds read
+  // Returns what an earlier worker process left. Before the next two.
   virtual std::optional<Lease> read_lease() = 0;
+  // Puts it into memory that the shepherds share. It never blocks. From any one thread at a time.
+  virtual void share_lease(const Lease& lease) = 0;
+  // Writes it to a file, for the shepherds of earlier releases and for the next worker process.
   virtual absl::Status write_lease(const Lease& lease) = 0;
 
   // ---- job directories (worker/shepherd/job_files.h)

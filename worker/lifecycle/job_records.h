@@ -28,6 +28,8 @@ struct ShepherdSpec {
   std::string processors;            // that it is bound to, "0,8,1,9"; "": none in particular
   std::string job_processors;        // likewise of the whole job here
   uint64_t lease_epoch = 0;          // that it was launched in: lease.h
+  int64_t lease_segment = 0;         // with the next: a SharedLease::Name
+  uint64_t lease_cookie = 0;
   std::vector<uint32_t> gpus;        // that it was given, by their numbers on this host
   // Set by assign_gpus(): the device files of these GPUs and of all, and their UUIDs if they are
   // selected that way.
@@ -67,6 +69,8 @@ struct ShepherdSpec {
   F(processors)                     \
   F(job_processors)                 \
   F(lease_epoch)                    \
+  F(lease_segment)                  \
+  F(lease_cookie)                   \
   F(gpus)                           \
   F(gpu_devices)                    \
   F(host_gpu_devices)               \

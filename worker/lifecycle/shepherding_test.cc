@@ -176,5 +176,11 @@ TEST(Shepherding, DoesNotSyncWhileTheJobRuns) {
   EXPECT_EQ(job.files, "start@0 change@1000 exit@2000 sync@2000 ");
 }
 
+TEST(Guarding, KillsTheJobOfAShepherdThatWaitsForADisk) {
+  FakeJob job;
+  guard_shepherd(leased_spec(), &job, job);
+  EXPECT_EQ(job.signals, "9@35100 ");
+}
+
 }  // namespace
 }  // namespace xce::worker

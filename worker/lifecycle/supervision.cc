@@ -54,7 +54,8 @@ int64_t Supervision::gather_ms() const {
 
 int64_t Supervision::timeout_ms() const {
   int64_t most_ms = settings_.look_ms;
-  if (journal_failing_ || !unsent_.empty() || !to_ask_.empty()) most_ms = kRetryMs;
+  if (journal_failing_ || !unsent_.empty() || (!to_ask_.empty() && !out_of_contact_))
+    most_ms = kRetryMs;
   if (!remains_.empty()) most_ms = Remains::kRoundMs;
   return std::clamp<int64_t>(next_look_ms_ - clocks_->monotonic_ms(), 0, most_ms);
 }
@@ -93,14 +94,7 @@ void Supervision::commit() {
   if (journal_failing_) return;
   if (was_failing)
     daemon_->log(Severity::kInfo, "the file of unsent job reports is writable again");
-  const std::vector<Key> keys = std::exchange(to_ask_, {});
-  for (auto key = keys.begin(); key != keys.end(); ++key) {
-    const absl::Status asked = host_->ask_for_shepherd(*key);
-    if (asked.ok()) continue;
-    to_ask_.assign(key, keys.end());
-    if (absl::IsUnavailable(asked)) on(LauncherExited{});
-    break;
-  }
+  ask_for_shepherds();
   for (const Key key : std::exchange(to_remove_, {})) {
     host_->unwatch(key);
     tracks_.erase(key);
@@ -160,22 +154,36 @@ void Supervision::on(const JoinAnswered& input) {
   journal_->rebase(input.applied);
 }
 
-void Supervision::on(const Reconciled& /*input*/) { reconciling_ = false; }
+void Supervision::on(const Reconciled& /*input*/) { reconciling_ = out_of_contact_ = false; }
+
+void Supervision::on(const ContactLost& /*input*/) { out_of_contact_ = true; }
+
+void Supervision::preview(const Input& input) {
+  if (const auto* const observed = std::get_if<Observed>(&input))
+    leases_.note_short_lease(observed->job.attempts->lease_ms);
+  if (const auto* const grant = std::get_if<LeaseGranted>(&input)) {
+    leases_.extend(*grant, clocks_->boot_ms());
+    host_->share_lease(leases_.lease());
+  }
+}
 
 void Supervision::on(const LeaseGranted& input) {
-  const int64_t now_ms = clocks_->boot_ms();
-  if (input.until_ms <= now_ms) return;  // the answer took too long
-  Lease lease = lease_;
-  lease.until_ms = input.until_ms;
-  if (input.confirmed_ms != 0 && can_confirm_leases()) lease.confirmed_ms = input.confirmed_ms;
-  if (now_ms >= lease_.until_ms) lease.epoch = host_->random_number() | 1;
-  if (const absl::Status written = host_->write_lease(lease); !written.ok()) {
+  const uint64_t next_epoch = host_->random_number() | 1;
+  daemon_->exclusively([&] {
+    leases_.renew(input, clocks_->boot_ms(), next_epoch, can_confirm_leases());
+    host_->share_lease(leases_.lease());
+  });
+  const absl::Status written = host_->write_lease(lease());
+  if (!std::exchange(lease_file_failing_, !written.ok()) && !written.ok())
     daemon_->log(Severity::kError,
-                 absl::StrCat(written.message(), "; jobs with --requeue will be stopped"));
-    return;
-  }
-  lease_ = lease;
+                 absl::StrCat(written.message(), "; jobs with --requeue may be stopped"));
   launch_deferred();
+}
+
+Lease Supervision::lease() {
+  Lease lease;
+  daemon_->exclusively([&] { lease = leases_.lease(); });
+  return lease;
 }
 
 // A paused job resumes when its lease is confirmed, so every order to kill must reach its shepherd
@@ -211,7 +219,7 @@ void Supervision::act(const Send& send) {
 void Supervision::act(const Order& order) {
   if (!runs(order.key)) return;
   const bool kills = order.control == Control::kKill;
-  if (kills && cancel_deferred(order.key)) return;
+  if (kills && cancel_launch(order.key)) return;
   const bool queued = std::any_of(unsent_.begin(), unsent_.end(),
                                   [&order](const Order& other) { return other.key == order.key; });
   if (!queued && host_->send(order)) return;
@@ -233,7 +241,8 @@ void Supervision::act(const Note& note) {
 void Supervision::launch(const Launch& launch) {
   look_at_health();
   const JobSpec& spec = launch.job.spec;
-  if (!health_.fault().empty() || (spec.requeue && clocks_->boot_ms() >= lease_.until_ms))
+  const Lease lease = this->lease();
+  if (!health_.fault().empty() || (spec.requeue && clocks_->boot_ms() >= lease.until_ms))
     return defer_or_give_back(launch);
   // The resources of an abandoned attempt may have been given to this job.
   if (spec.step == nullptr && may_have_remains()) {
@@ -244,10 +253,10 @@ void Supervision::launch(const Launch& launch) {
   const LocalJob* const local = lifecycle_.find(job);
   const HeldResources held =
       local == nullptr ? HeldResources() : HeldResources{local->cpus, local->memory_mb};
-  const Preparation prepared = host_->prepare(launch, job, held, lease_.epoch);
+  const Preparation prepared = host_->prepare(launch, job, held, lease.epoch);
   switch (prepared.result) {
     case Preparation::Result::kReady:
-      tracks_[launch.key] = Track{};
+      tracks_[launch.key] = Track{0, /*asked=*/false};
       journal_->add_launch(launch.key, settings_.boot_id);
       return to_ask_.push_back(launch.key);
     case Preparation::Result::kWait: return deferred_.push_back(launch);
@@ -259,6 +268,23 @@ void Supervision::launch(const Launch& launch) {
   }
   step(Exited{
       launch.key, clocks_->wall_ms(), JobState::kFailed, 1, 0, {}, prepared.message, Why::kLaunch});
+}
+
+void Supervision::ask_for_shepherds() {
+  if (to_ask_.empty() || out_of_contact_ || daemon_->has_lost_contact()) return;
+  const std::vector<Key> keys = std::exchange(to_ask_, {});
+  for (auto key = keys.begin(); key != keys.end(); ++key) {
+    const auto track = tracks_.find(*key);
+    if (track == tracks_.end() || !is_launching(*key)) continue;
+    const absl::Status asked = host_->ask_for_shepherd(*key);
+    if (asked.ok()) {
+      track->second.asked = true;
+      continue;
+    }
+    to_ask_.assign(key, keys.end());
+    if (absl::IsUnavailable(asked)) on(LauncherExited{});
+    return;
+  }
 }
 
 // A job is given back only once the controllers know the fault. Before that, it would come back.
@@ -279,12 +305,15 @@ void Supervision::launch_deferred() {
     if (is_launching(each.key)) launch(each);
 }
 
-// A deferred job that is killed ends without having started. False: the job is not deferred.
-bool Supervision::cancel_deferred(Key key) {
-  const auto found = std::find_if(deferred_.begin(), deferred_.end(),
-                                  [key](const Launch& launch) { return launch.key == key; });
-  if (found == deferred_.end()) return false;
-  deferred_.erase(found);
+// Ends a job for which no shepherd has been requested. False: it is too late for that.
+bool Supervision::cancel_launch(Key key) {
+  const auto deferred = std::find_if(deferred_.begin(), deferred_.end(),
+                                     [key](const Launch& launch) { return launch.key == key; });
+  if (deferred != deferred_.end()) {
+    deferred_.erase(deferred);
+  } else if (const auto track = tracks_.find(key); track == tracks_.end() || track->second.asked) {
+    return false;
+  }
   step(Vanished{key, clocks_->wall_ms(), JobState::kKilled, "killed before it started"});
   return true;
 }
@@ -437,7 +466,8 @@ void Supervision::lost_in_reboot(Key key) {
 
 // Of a job whose script runs on another host, the next join shows whether it still runs.
 void Supervision::recover() {
-  lease_ = host_->read_lease().value_or(Lease());
+  const Lease lease = host_->read_lease().value_or(Lease());
+  daemon_->exclusively([&] { leases_.restore(lease); });
   const std::vector<PreparedJob> prologs = host_->restore_prologs();
   adopt_jobs();
   for (const PreparedJob& each : prologs) {

@@ -24,7 +24,7 @@
 #include "worker/lifecycle/host_health.h"
 #include "worker/lifecycle/job_host.h"
 #include "worker/lifecycle/journal.h"
-#include "worker/lifecycle/lease.h"
+#include "worker/lifecycle/lease_keeper.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/lifecycle/remains.h"
 
@@ -44,12 +44,11 @@ struct JoinAnswered {  // the jobs of this host are observed again after it
   std::string fault;  // as reported in the join
 };
 struct Reconciled {};  // since the join, every job of this host has been observed or disowned
-struct LeaseGranted {
-  int64_t until_ms = 0;
-  int64_t confirmed_ms = 0;  // see Lease; 0: this worker may be behind the cluster's state
-};
+// The worker has been silent, and has dropped the inputs that it had not handled. The controllers may
+// have given up any attempt, so nothing starts until the next Reconciled.
+struct ContactLost {};
 using Input = std::variant<Observed, Disowned, JobDeleted, ReportsApplied, JoinAnswered, Reconciled,
-                           LeaseGranted>;
+                           LeaseGranted, ContactLost>;
 
 class Supervision {
  public:
@@ -59,8 +58,10 @@ class Supervision {
   class Daemon {
    public:
     virtual ~Daemon() = default;
-    // Runs `change` while no other thread reads lifecycle().
+    // Runs `change` while no other thread calls lifecycle(), alive() or preview().
     virtual void exclusively(absl::FunctionRef<void()> change) = 0;
+    // Whether the next input is ContactLost.
+    virtual bool has_lost_contact() const = 0;
     virtual void reports_committed() = 0;
     // Why this host can start no jobs now; "": it can.
     virtual void fault_changed(const std::string& fault) = 0;
@@ -91,6 +92,8 @@ class Supervision {
   void handle(const Input& input);
   void finish_turn();
 
+  // Does what must not wait for the input's turn: it extends the leases. It never blocks.
+  void preview(const Input& input);
   const Lifecycle& lifecycle() const { return lifecycle_; }
   // Attempts that have not ended, also of jobs whose script runs on another host.
   std::vector<Key> alive() const;
@@ -98,6 +101,7 @@ class Supervision {
  private:
   struct Track {           // what has been seen of an attempt's shepherd
     int32_t shepherd = 0;  // until it is watched
+    bool asked = true;     // false: certainly no shepherd has been requested
     bool started = false, exited = false;
     size_t changes = 0;
   };
@@ -114,6 +118,7 @@ class Supervision {
   void on(const JoinAnswered& input);
   void on(const Reconciled& input);
   void on(const LeaseGranted& input);
+  void on(const ContactLost& input);
 
   void step(const Event& event);
   void act(const Launch& launch);
@@ -130,7 +135,9 @@ class Supervision {
   void defer_or_give_back(const Launch& launch);
   void give_back(Key key, int64_t time_ms, const std::string& fault);
   void launch_deferred();
-  bool cancel_deferred(Key key);
+  bool cancel_launch(Key key);
+  void ask_for_shepherds();
+  Lease lease();
   bool may_have_remains() const { return reconciling_ || lifecycle_.has_remains(); }
   bool can_confirm_leases() const;
   void look_at_health();
@@ -154,6 +161,7 @@ class Supervision {
   const Clocks* const clocks_;
   Daemon* const daemon_;
   Lifecycle lifecycle_;
+  LeaseKeeper leases_;  // only under Daemon::exclusively()
   HostHealth health_;
   Remains remains_;
 
@@ -162,10 +170,10 @@ class Supervision {
   std::vector<Key> to_ask_;     // prepared; their shepherds are requested after the commit
   std::vector<Key> to_remove_;  // directories
   std::vector<Order> unsent_;   // orders that no shepherd has taken yet
-  Lease lease_;                 // as written
   std::string fault_;           // as passed to the daemon
   std::string joined_fault_;    // as the controllers know it
-  bool journal_failing_ = false;
+  bool journal_failing_ = false, lease_file_failing_ = false;
+  bool out_of_contact_ = false;     // from ContactLost to Reconciled
   bool reconciling_ = false;        // since a join: some jobs here may have been abandoned
   bool waits_for_remains_ = false;  // a launch was deferred for that reason
   bool fast_hellos_ = false;

@@ -44,15 +44,15 @@ void kill_all_below() {
 
 class LocalShepherd final : public GuardedShepherd {
  public:
-  LocalShepherd(const std::string& data_dir, pid_t pid, const sigset_t& signals)
-      : data_dir_(data_dir), pid_(pid), signals_(signals) {}
+  LocalShepherd(const LeaseReader& lease, pid_t pid, const sigset_t& signals)
+      : lease_(lease), pid_(pid), signals_(signals) {}
 
   bool wait_for_signal(int64_t timeout_ms) override {
     const timespec timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000000};
     const int signal = sigtimedwait(&signals_, nullptr, &timeout);
     return signal == SIGTERM || signal == SIGINT;
   }
-  std::optional<Lease> read_lease() override { return worker::read_lease(data_dir_); }
+  std::optional<Lease> read_lease() override { return lease_.read(); }
   void signal_shepherd(Signal signal) override {
     kill(pid_, signal == Signal::kHangup ? SIGHUP : signal == Signal::kKill ? SIGKILL : SIGTERM);
   }
@@ -68,21 +68,21 @@ class LocalShepherd final : public GuardedShepherd {
   void kill_inherited() override { kill_all_below(); }
 
  private:
-  const std::string& data_dir_;
+  const LeaseReader& lease_;
   const pid_t pid_;
   const sigset_t signals_;
 };
 
-[[noreturn]] void guard(const std::string& data_dir, const ShepherdSpec& spec, pid_t pid,
+[[noreturn]] void guard(const LeaseReader& lease, const ShepherdSpec& spec, pid_t pid,
                         const sigset_t& signals) {
   take_name("xce-guard-" + std::to_string(spec.job.id));
-  LocalShepherd shepherd(data_dir, pid, signals);
+  LocalShepherd shepherd(lease, pid, signals);
   _exit(guard_shepherd(spec, &shepherd, SystemClocks()));
 }
 
 }  // namespace
 
-pid_t start_guarded(const std::string& data_dir, const ShepherdSpec& spec) {
+pid_t start_guarded(const LeaseReader& lease, const ShepherdSpec& spec) {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   signal(SIGCHLD, SIG_DFL);
   sigset_t signals;
@@ -90,7 +90,7 @@ pid_t start_guarded(const std::string& data_dir, const ShepherdSpec& spec) {
   for (int sig : {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGPIPE}) sigaddset(&signals, sig);
   sigprocmask(SIG_SETMASK, &signals, nullptr);
   const pid_t self = getpid(), shepherd = fork();
-  if (shepherd > 0) guard(data_dir, spec, shepherd, signals);
+  if (shepherd > 0) guard(lease, spec, shepherd, signals);
   if (shepherd < 0) return 0;
   prctl(PR_SET_PDEATHSIG, SIGTERM);
   if (getppid() != self) raise(SIGTERM);  // it is blocked, and read by the shepherd later

@@ -7,16 +7,15 @@
 
 #include <sys/types.h>
 
-#include <string>
-
 #include "worker/shepherd/job_files.h"
+#include "worker/shepherd/lease.h"
 
 namespace xce::worker {
 
 // Forks. The child returns its guard's pid and goes on as the shepherd: it gets SIGTERM when its
 // guard dies. The calling process becomes the guard and ends with the shepherd. 0: no process can
 // be made.
-pid_t start_guarded(const std::string& data_dir, const ShepherdSpec& spec);
+pid_t start_guarded(const LeaseReader& lease, const ShepherdSpec& spec);
 
 }  // namespace xce::worker
 

@@ -17,12 +17,14 @@ int64_t boot_ms() {
   return static_cast<int64_t>(t.tv_sec) * 1000 + t.tv_nsec / 1000000;
 }
 
-bool write_lease(const std::string& data_dir, const Lease& lease) {
+bool write_lease(const std::string& data_dir, const Lease& lease, SharedLease::Name shared) {
   Record record;
   record.add("boot_id", boot_id());
   record.add("until_ms", lease.until_ms);
   record.add("epoch", lease.epoch);
   record.add("confirmed_ms", lease.confirmed_ms);
+  record.add("segment", shared.segment);
+  record.add("cookie", shared.cookie);
   const std::string bytes = record.encode();
   const int fd = open((data_dir + "/" + kLeaseFile).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return false;
@@ -31,10 +33,12 @@ bool write_lease(const std::string& data_dir, const Lease& lease) {
   return ok;
 }
 
-std::optional<Lease> read_lease(const std::string& data_dir) {
+std::optional<Lease> read_lease(const std::string& data_dir, SharedLease::Name* shared) {
   std::vector<Record> records;
   decode_records(read_small_file(data_dir + "/" + kLeaseFile), &records);
   if (records.empty() || records.front().text("boot_id") != boot_id()) return std::nullopt;
+  if (shared != nullptr)
+    *shared = {records.front().number("segment"), records.front().unsigned_number("cookie")};
   return Lease{records.front().number("until_ms"), records.front().unsigned_number("epoch"),
                records.front().number("confirmed_ms")};
 }

@@ -84,7 +84,7 @@ class Shepherd final : private ShepherdedJob {
  private:
   Wakeup wait(int64_t timeout_ms) override;
   std::string read_orders() override;
-  std::optional<Lease> read_lease() override { return worker::read_lease(data_dir_); }
+  std::optional<Lease> read_lease() override { return lease_->read(); }
   Start look_at_start() override;
   void allow_start() override { start_->allow(); }
   bool opened_files() const override { return start_->opened(); }
@@ -118,6 +118,7 @@ class Shepherd final : private ShepherdedJob {
   ShepherdSpec spec_;
   std::unique_ptr<JobCgroup> cgroup_;
   std::unique_ptr<JobStart> start_;
+  std::optional<LeaseReader> lease_;  // of a job with a lease
   pid_t guard_ = 0;  // this process's parent, of a job with a lease
   UniqueFd control_, signal_fd_;
 
@@ -132,7 +133,8 @@ class Shepherd final : private ShepherdedJob {
 bool Shepherd::run(bool reusable) {
   const bool readable = decode_spec(read_small_file(job_dir_ + "/" + kSpecFile), &spec_);
   if (readable && spec_.leased()) {
-    guard_ = start_guarded(data_dir_, spec_);
+    lease_.emplace(data_dir_, SharedLease::Name{spec_.lease_segment, spec_.lease_cookie});
+    guard_ = start_guarded(*lease_, spec_);
     if (guard_ == 0) return fail({"the host cannot create any more processes", 1});
   }
   prctl(PR_SET_CHILD_SUBREAPER, 1);

@@ -52,6 +52,7 @@ void ComputeHost::lose_power() {
   host.jobs.reset();
   for (const auto& [pid, run] : std::exchange(host.runs, {}))
     if (run->payload() != nullptr) run->payload()->lose_power();
+  host.lease = nullptr;
   host.disk.lose_power();
 }
 
@@ -64,7 +65,9 @@ void ComputeHost::start_worker() {
 }
 
 void ComputeHost::wipe_data_directory() {
-  if (impl_->worker == nullptr) impl_->host.disk.wipe();
+  if (impl_->worker != nullptr) return;
+  impl_->host.disk.wipe();
+  impl_->host.lease = nullptr;
 }
 
 void ComputeHost::kill_shepherd(uint64_t choice) {

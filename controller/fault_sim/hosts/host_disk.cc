@@ -96,7 +96,6 @@ void HostDisk::set_hung(bool hung) {
 void HostDisk::interrupt_waits() const { Process::wake(this, /*all=*/true); }
 
 void HostDisk::lose_power() {
-  data_.lease.reset();  // it names the boot
   if (random_.one_in(2))
     data_.outbox.resize(data_.synced_outbox_bytes);
   else

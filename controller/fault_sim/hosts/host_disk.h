@@ -34,7 +34,6 @@ struct DataDirectory {
   uint64_t id = 0;  // the content of the file worker_id; 0: there is none
   std::string outbox;
   size_t synced_outbox_bytes = 0;
-  std::optional<worker::Lease> lease;
   std::map<worker::Key, std::shared_ptr<JobDirectory>> jobs;
   struct Prolog {
     bool ended = false, script_is_elsewhere = false;

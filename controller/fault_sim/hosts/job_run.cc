@@ -35,7 +35,8 @@ JobRun::JobRun(SharedHost* host, worker::Key key, int32_t pid,
       pid_(pid),
       directory_(std::move(directory)),
       spec_(directory_->spec.value_or(worker::ShepherdSpec())),
-      leased_(spec_.leased()) {}
+      leased_(spec_.leased()),
+      lease_(host->lease) {}
 
 void JobRun::process_exited(bool leader) {
   if (Process::current()->ending()) return;
@@ -97,7 +98,7 @@ JobRun::Wakeup JobRun::wait(int64_t timeout_ms) {
 
 std::string JobRun::read_orders() { return std::exchange(directory_->orders, {}); }
 
-std::optional<worker::Lease> JobRun::read_lease() { return host_->disk.data().lease; }
+std::optional<worker::Lease> JobRun::read_lease() { return *lease_; }
 
 JobRun::Start JobRun::look_at_start() {
   if (payload_->executed()) return std::exchange(start_seen_, true) ? Start::kNoNews : Start::kRuns;

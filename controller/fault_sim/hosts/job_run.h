@@ -76,6 +76,7 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   const std::shared_ptr<JobDirectory> directory_;
   const worker::ShepherdSpec spec_;
   const bool leased_;
+  const std::shared_ptr<const worker::Lease> lease_;
   std::shared_ptr<Payload> payload_;
   bool watched_ = false;
 

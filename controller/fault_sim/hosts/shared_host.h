@@ -30,6 +30,8 @@ struct SharedHost {
   // By PID. An entry is removed when all of its processes have ended.
   std::map<int32_t, std::shared_ptr<JobRun>> runs = {};
   int32_t last_pid = 0;
+  // The shared memory that the data directory names. The shepherds keep theirs when that is wiped.
+  std::shared_ptr<worker::Lease> lease = nullptr;
   // Passes an event to the worker daemon. Empty while there is none.
   std::function<void(const worker::HostEvent&)> notify_worker = nullptr;
 };

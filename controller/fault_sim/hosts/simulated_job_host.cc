@@ -48,9 +48,15 @@ class SimulatedJobHost final : public worker::JobHost {
   uint64_t random_number() override { return host_->random.next(); }
   std::string site_fault() override { return ""; }
 
-  std::optional<worker::Lease> read_lease() override { return data_.lease; }
-  absl::Status write_lease(const worker::Lease& lease) override {
-    if (host_->disk.write()) data_.lease = lease;
+  std::optional<worker::Lease> read_lease() override {
+    if (host_->lease == nullptr) host_->lease = std::make_shared<worker::Lease>();
+    return *host_->lease;
+  }
+  void share_lease(const worker::Lease& lease) override {
+    if (!process_->ending()) *host_->lease = lease;
+  }
+  absl::Status write_lease(const worker::Lease& /*lease*/) override {
+    host_->disk.write();
     return absl::OkStatus();
   }
 
