@@ -297,8 +297,9 @@ int run(Options options) {
     return 1;
   }
   const auto worker = worker_id(options.data_dir, options.worker_id);
-  if (!worker.ok()) {
-    spdlog::error("{}", std::string(worker.status().message()));
+  const auto directory = worker.ok() ? data_dir_id(options.data_dir) : worker;
+  if (!directory.ok()) {
+    spdlog::error("{}", std::string(directory.status().message()));
     return 1;
   }
   // A host that offers another number of processors than there are only pretends.
@@ -333,6 +334,7 @@ int run(Options options) {
   OutputReader logs(&link, &supervisor, settings);
   Connector::Options for_connector;
   for_connector.host = host_attrs(options, *worker, processors.get());
+  for_connector.host.data_dir_id = *directory;
   for_connector.host.enforces = *limits;
   for_connector.gres = [&] { return offered_gres(options.gres, settings.gpus->gpus()); };
   for_connector.instance = instance;

@@ -109,7 +109,7 @@ std::string foreign_entry(const std::vector<std::string>& entries) {
   };
   std::string foreign;
   for (const std::string& entry : entries) {
-    if (is_one_of(entry, {"cluster_id", "jobs", "outbox", "worker_id"})) return "";
+    if (is_one_of(entry, {"cluster_id", "jobs", "outbox", "worker_id", "data_dir_id"})) return "";
     if (!is_one_of(entry, {"lock", "lost+found", "events", "spare", "lease"})) foreign = entry;
   }
   return foreign;

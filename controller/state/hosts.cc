@@ -85,6 +85,22 @@ void bring_up(ApplyContext& context, Host& host) {
   for (const JobId id : jobs) start_steps(context, context.tables.jobs.at(id));
 }
 
+// A cluster below version 0.5 stores no such ID, so its logs replay as before.
+bool has_lost_its_data(const Host& host, const HostAttrs& joining) {
+  return host.attrs.data_dir_id != 0 && joining.data_dir_id != 0 &&
+         host.attrs.data_dir_id != joining.data_dir_id;
+}
+
+// The worker no longer knows which attempts it has launched, so none may be offered to it again. It
+// has killed their processes before joining, which makes this the same as an outage with fencing.
+void on_data_loss(ApplyContext& context, Host& host) {
+  if (!lost_sight_of(host)) {
+    host.state = HostState::kUnreachable;
+    host.unreachable_ms = context.now_ms;
+  }
+  give_up_host(context, host, HostAction::kFenced);
+}
+
 Result check_gres(const std::vector<Gres>& gres) {
   std::set<std::string> names;
   for (const Gres& item : gres) {
@@ -268,6 +284,7 @@ Result join_host(ApplyContext& context, const Join& join) {
                   "free the name with 'xce host remove ",
                   name, lost_sight_of(*host) && host->running_jobs ? " --lost'" : "'");
   }
+  if (host && has_lost_its_data(*host, join.host)) on_data_loss(context, *host);
   if (!host) host = &hosts.add(join.host);
   const std::string& boot_id = host->attrs.boot_id;
   if (tracks_attempts(context.tables) && !boot_id.empty() && !join.host.boot_id.empty() &&

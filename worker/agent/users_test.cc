@@ -74,5 +74,15 @@ TEST(WorkerId, AGivenTextStandsForIt) {
   EXPECT_NE(access((dir + "/worker_id").c_str(), F_OK), 0);
 }
 
+TEST(DataDirId, BelongsToOneDirectory) {
+  const std::string dir = scratch();
+  const auto id = data_dir_id(dir);
+  ASSERT_TRUE(id.ok()) << id.status();
+  EXPECT_EQ(*data_dir_id(dir), *id);
+  EXPECT_NE(*data_dir_id(scratch()), *id);
+  std::ofstream(dir + "/data_dir_id") << "no number\n";
+  EXPECT_FALSE(data_dir_id(dir).ok());
+}
+
 }  // namespace
 }  // namespace xce::worker

@@ -46,6 +46,7 @@ HostAttrs WorkerProcess::attributes() const {
   attrs.version = kRelease;
   attrs.boot_id = host_->boot_id;
   attrs.worker_id = host_->options.fixed_worker_id ? host_->options.address : host_->disk.data().id;
+  attrs.data_dir_id = host_->disk.data().id;
   return attrs;
 }
 
