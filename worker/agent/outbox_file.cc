@@ -40,6 +40,7 @@ class LocalOutboxFile final : public OutboxFile {
   absl::Status keep(size_t bytes) override {
     if (bytes != read_bytes_ && ftruncate(fd_.get(), static_cast<off_t>(bytes)) != 0)
       return cannot("truncate the incomplete end of", path_);
+    if (bytes != 0 && fdatasync(fd_.get()) != 0) return cannot("sync", path_);
     return sync_directory_of(path_);
   }
 

@@ -18,7 +18,8 @@ class OutboxFile {
   virtual std::string path() const = 0;
   // Opens or creates the file, and returns its content. Before all other calls.
   virtual absl::StatusOr<std::string> read() = 0;
-  // Cuts off what follows the first `bytes` that read() returned.
+  // Cuts off what follows the first `bytes` that read() returned, and syncs those. An earlier
+  // process may have been killed before its sync.
   virtual absl::Status keep(size_t bytes) = 0;
   // After a failure, the end of the file is unknown.
   virtual absl::Status append(const std::string& bytes, bool sync) = 0;

@@ -18,9 +18,9 @@ class SimulatedOutboxFile final : public worker::OutboxFile {
   absl::StatusOr<std::string> read() override { return data_.outbox; }
 
   absl::Status keep(size_t bytes) override {
-    if (!disk_->write()) return killed();
+    if (!disk_->sync()) return killed();
     data_.outbox.resize(bytes);
-    data_.synced_outbox_bytes = std::min(data_.synced_outbox_bytes, bytes);
+    data_.synced_outbox_bytes = bytes;
     return absl::OkStatus();
   }
 
