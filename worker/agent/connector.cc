@@ -161,6 +161,7 @@ int Connector::join(Index* revision) {
   if (options_.gres) host.gres = options_.gres();
   Join join{Role::kWorker, host, options_.instance, 0};
   join.short_leases = true;
+  supervisor_->post(ClusterFound{cluster_});  // before the first push
   const int status = link_->write(join, &answer);
   if (status < 0) return status;
   spdlog::info("xcecd ready on {}", host.name);

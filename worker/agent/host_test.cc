@@ -11,6 +11,13 @@
 namespace xce::worker {
 namespace {
 
+TEST_F(AgentTest, AJobKnowsItsCluster) {
+  daemon_->link.dispatch(17, 1, {"sh", "-c", "echo $XCE_CLUSTER_ID > id"}, data_, false);
+  daemon_->link.reconnect(true);
+  ASSERT_TRUE(reaches(17, JobState::kCompleted));
+  EXPECT_EQ(read_small_file(data_ + "/id"), "77\n");
+}
+
 // ---- leases
 
 TEST_F(AgentTest, AJobWithRequeueRunsUnderALeaseThatHellosRenew) {

@@ -59,6 +59,7 @@ class LocalHost final : public JobHost {
 
   Preparation prepare(const Launch& launch, Key job, HeldResources held,
                       uint64_t lease_epoch) override;
+  void set_cluster_id(uint64_t id) override { cluster_id_ = id; }
   void release(Key key) override;
   void remove(Key key) override { store_.remove(key); }
   std::vector<Key> scan() override { return store_.scan(); }
@@ -117,6 +118,7 @@ class LocalHost final : public JobHost {
   const UniqueFd wake_{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::random_device random_;
   std::unique_ptr<SharedLease> shared_lease_;
+  uint64_t cluster_id_ = 0;
   UniqueFd events_;
   std::string event_lines_;  // not yet whole
   std::map<Key, UniqueFd> pidfds_;
@@ -265,6 +267,7 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   spec.lease_epoch = lease_epoch;
   spec.lease_segment = shared_lease_name().segment;
   spec.lease_cookie = shared_lease_name().cookie;
+  spec.cluster_id = cluster_id_;
   spec.must_isolate_gpus = options_.jobs.isolates_gpus;
   spec.private_tmp = private_tmp_.dir(job);
   const std::vector<std::string> hosts = hosts_of(launch.job);

@@ -95,6 +95,8 @@ class JobHost {
   // `job` is the attempt itself, or the job of a step.
   virtual Preparation prepare(const Launch& launch, Key job, HeldResources held,
                               uint64_t lease_epoch) = 0;
+  // For the environment of the jobs that are prepared from now on.
+  virtual void set_cluster_id(uint64_t /*id*/) {}
   // Undoes prepare(), except for the directory.
   virtual void release(Key key) = 0;
   virtual void remove(Key key) = 0;

@@ -17,6 +17,7 @@ namespace xce::worker {
 struct ShepherdSpec {
   Job job;  // without its body; its cpus and memory are what it may use on this host
   std::string host;
+  uint64_t cluster_id = 0;  // 0: not known
   bool has_script = false;
   std::vector<std::string> args;  // of the script, or the command and its arguments
   std::vector<std::string> env;
@@ -58,6 +59,7 @@ struct ShepherdSpec {
 };
 #define XCE_SHEPHERD_SPEC_FIELDS(F) \
   F(host)                           \
+  F(cluster_id)                     \
   F(has_script)                     \
   F(args)                           \
   F(env)                            \

@@ -39,6 +39,9 @@ struct JobDeleted {
 struct ReportsApplied {
   uint64_t seq = 0;  // up to this one
 };
+struct ClusterFound {
+  uint64_t id = 0;
+};
 struct JoinAnswered {  // the jobs of this host are observed again after it
   uint64_t applied = 0, revision = 0;
   std::string fault;  // as reported in the join
@@ -47,8 +50,8 @@ struct Reconciled {};  // since the join, every job of this host has been observ
 // The worker has been silent, and has dropped the inputs that it had not handled. The controllers may
 // have given up any attempt, so nothing starts until the next Reconciled.
 struct ContactLost {};
-using Input = std::variant<Observed, Disowned, JobDeleted, ReportsApplied, JoinAnswered, Reconciled,
-                           LeaseGranted, ContactLost>;
+using Input = std::variant<Observed, Disowned, JobDeleted, ReportsApplied, ClusterFound,
+                           JoinAnswered, Reconciled, LeaseGranted, ContactLost>;
 
 class Supervision {
  public:
@@ -115,6 +118,7 @@ class Supervision {
   void on(const Disowned& input);
   void on(const JobDeleted& input);
   void on(const ReportsApplied& input);
+  void on(const ClusterFound& input) { host_->set_cluster_id(input.id); }
   void on(const JoinAnswered& input);
   void on(const Reconciled& input);
   void on(const LeaseGranted& input);

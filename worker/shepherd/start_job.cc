@@ -111,6 +111,7 @@ bool is_ours(const std::string& entry) {
   const std::string name = entry.substr(0, entry.find('='));
   for (const char* own :
        {"XCE_JOB_ID", "XCE_ARRAY_ID", "XCE_ARRAY_INDEX", "XCE_JOB_NAME", "XCE_HOST", "XCE_CPUS",
+        "XCE_CLUSTER_ID",
         "XCE_NODELIST", "XCE_ATTEMPT", "XCE_STEP_ID", "XCE_HOST_INDEX", "CUDA_VISIBLE_DEVICES",
         "CUDA_DEVICE_ORDER", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES", "XCE_STEP_TASKS",
         "XCE_STEP_CYCLIC", "XCE_CORES", "XCE_CHECKPOINT", kMarkVariable}) {
@@ -410,6 +411,7 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
   std::string list;
   for (const std::string& host : hosts) list += (list.empty() ? "" : ",") + host;
   env.push_back("XCE_NODELIST=" + list);
+  if (spec.cluster_id != 0) env.push_back("XCE_CLUSTER_ID=" + std::to_string(spec.cluster_id));
   env.push_back("XCE_ATTEMPT=" + std::to_string(step ? step->attempt : job.attempt));
   if (!job.attempts->checkpoint.empty())
     env.push_back("XCE_CHECKPOINT=" + job.attempts->checkpoint);
