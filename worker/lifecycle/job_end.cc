@@ -32,23 +32,24 @@ void decide(const ShepherdSpec& spec, const Course& course, const EndEvidence& e
   } else if (course.timed_out) {
     exit->outcome = "TIMEOUT";
     explain(Why::kTimeLimit,
-        "ended at its time limit of " + std::to_string(spec.job.spec.time_limit_s) + " s", exit);
+            "ended at its time limit of " + std::to_string(spec.job.spec.time_limit_s) + " s",
+            exit);
   } else if (course.over_memory ||
              (!course.killed && evidence.killed_for_memory() &&
               (spec.job.spec.step == nullptr || exit->exit_signal == kSigKill))) {
     exit->outcome = "FAILED";
     explain(Why::kMemory,
-        !course.over_memory && evidence.host_ran_out_of_memory()
-            ? "killed because host " + spec.host + " ran out of memory"
-            : "used more than its " + std::to_string(spec.job.spec.memory_mb) +
-                  " MiB of memory; request more with --memory",
-        exit);
+            !course.over_memory && evidence.host_ran_out_of_memory()
+                ? "killed because host " + spec.host + " ran out of memory"
+                : "used more than its " + std::to_string(spec.job.spec.memory_mb) +
+                      " MiB of memory; request more with --memory",
+            exit);
   } else if (course.over_processes) {
     exit->outcome = "FAILED";
     explain(Why::kProcesses,
-        "exceeded this host's limit of " + std::to_string(spec.max_processes) +
-            " processes per job",
-        exit);
+            "exceeded this host's limit of " + std::to_string(spec.max_processes) +
+                " processes per job",
+            exit);
   } else if (course.killed ||
              (course.user_signal != 0 && exit->exit_signal == course.user_signal)) {
     exit->outcome = "KILLED";
@@ -59,16 +60,16 @@ void decide(const ShepherdSpec& spec, const Course& course, const EndEvidence& e
     exit->outcome = exit->exit_code == 0 ? "COMPLETED" : "FAILED";
     if (exit->exit_signal != 0) {
       explain(Why::kSignal,
-          "ended by signal " + std::to_string(exit->exit_signal) + " (" +
-              strsignal(static_cast<int>(exit->exit_signal)) + ")",
-          exit);
+              "ended by signal " + std::to_string(exit->exit_signal) + " (" +
+                  strsignal(static_cast<int>(exit->exit_signal)) + ")",
+              exit);
     } else if (exit->exit_code != 0) {
       explain(Why::kExitCode, "", exit);
     }
     if (exit->exit_code != 0 && evidence.refused_a_process())
       append_to("the job reached this host's limit of " + std::to_string(spec.max_processes) +
-              " processes per job",
-          &exit->message);
+                    " processes per job",
+                &exit->message);
   }
 }
 

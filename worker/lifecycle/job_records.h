@@ -31,7 +31,7 @@ struct ShepherdSpec {
   uint64_t lease_epoch = 0;          // that it was launched in: lease.h
   int64_t lease_segment = 0;         // with the next: a SharedLease::Name
   uint64_t lease_cookie = 0;
-  std::vector<uint32_t> gpus;        // that it was given, by their numbers on this host
+  std::vector<uint32_t> gpus;  // that it was given, by their numbers on this host
   // Set by assign_gpus(): the device files of these GPUs and of all, and their UUIDs if they are
   // selected that way.
   std::vector<std::string> gpu_devices, host_gpu_devices, gpu_uuids;

@@ -103,7 +103,8 @@ ShepherdSpec leased_spec() {
 void supervise(const ShepherdSpec& spec, FakeJob* job) { Shepherding(spec, job, job).run(true); }
 
 // The host freezes after a second, and wakes at `wake_ms`.
-void freeze_until(int64_t wake_ms, FakeJob* job, const std::function<void()>& meanwhile = [] {}) {
+void freeze_until(
+    int64_t wake_ms, FakeJob* job, const std::function<void()>& meanwhile = [] {}) {
   job->script[1000] = [=] {
     job->now_ms = wake_ms;
     meanwhile();
@@ -127,7 +128,10 @@ TEST(Shepherding, GraceCountsFromTheExpiry) {
 TEST(Shepherding, ThawedAttemptGetsOnlySigkillWhateverElseIsDue) {
   const std::map<std::string, std::function<void(FakeJob*)>> cases = {
       {"nothing", [](FakeJob* /*job*/) {}},
-      {"new lease", [](FakeJob* job) { job->lease = {90'000, 3, 0}; }},
+      {"new lease",
+       [](FakeJob* job) {
+         job->lease = {90'000, 3, 0};
+       }},
       {"kill", [](FakeJob* job) { job->orders = "cause 4 1 n1\nkill 0\n"; }},
       {"signal", [](FakeJob* job) { job->orders = "kill 10 1 0\n"; }},
       {"shutdown", [](FakeJob* job) { job->wakeup.terminate = true; }},

@@ -137,10 +137,10 @@ void Supervision::on(const ReportsApplied& input) {
 
 void Supervision::on(const JoinAnswered& input) {
   if (input.revision < revision_ || input.applied < journal_->confirmed()) {
-    daemon_->log(Severity::kWarning,
-                 absl::StrCat("the controllers reverted to an earlier state (now at revision ",
-                              input.revision, ", previously ", revision_,
-                              "); job IDs may be reused"));
+    daemon_->log(
+        Severity::kWarning,
+        absl::StrCat("the controllers reverted to an earlier state (now at revision ",
+                     input.revision, ", previously ", revision_, "); job IDs may be reused"));
     step(ControllersReset{});
   }
   for (const Launch& launch : std::exchange(deferred_, {})) {
@@ -478,7 +478,9 @@ void Supervision::recover() {
       host_->release(each.job);  // its epilog is due
   }
   remains_.kill_orphans([this](Key key) { return runs(key); },
-                        [this](const std::string& text) { act(Note{true, text}); });
+                        [this](const std::string& text) {
+                          act(Note{true, text});
+                        });
   look_at_health();
   commit();
   for (const PreparedJob& each : host_->restore_private_tmp()) {
@@ -522,9 +524,10 @@ void Supervision::adopt(Key key, const Journal::LaunchState* launch) {
   if (spec.ok())
     found.part_of = job_of_step(spec->job);
   else if (launch != nullptr)
-    daemon_->log(Severity::kError,
-                 absl::StrCat(spec.status().message(), "; job ", key.job,
-                              " was recovered from its status file, but its CPU binding is unknown"));
+    daemon_->log(
+        Severity::kError,
+        absl::StrCat(spec.status().message(), "; job ", key.job,
+                     " was recovered from its status file, but its CPU binding is unknown"));
   if (launch != nullptr) {
     found.start_reported = launch->start_reported;
     found.suspend_reported = launch->suspend_reported;

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "controller/fault_sim/hosts/shared_host.h"
 #include "controller/fault_sim/hosts/job_run.h"
+#include "controller/fault_sim/hosts/shared_host.h"
 #include "controller/fault_sim/hosts/worker_process.h"
 
 namespace xce::sim {

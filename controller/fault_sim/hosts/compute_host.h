@@ -69,8 +69,8 @@ class ComputeHost {
 
   // Each of these may be called in any state, from an event of the World. It does nothing if it does
   // not apply.
-  void boot();        // also starts the worker
-  void lose_power();  // data that was not synced may be lost
+  void boot();         // also starts the worker
+  void lose_power();   // data that was not synced may be lost
   void kill_worker();  // SIGKILL; shepherds and jobs keep running
   void start_worker();
   // Deletes the worker's data directory. Called only while the host is powered off, or between

@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-#include "controller/fault_sim/hosts/shared_host.h"
 #include "controller/fault_sim/hosts/payload.h"
+#include "controller/fault_sim/hosts/shared_host.h"
 #include "worker/lifecycle/guarding.h"
 #include "worker/lifecycle/shepherding.h"
 

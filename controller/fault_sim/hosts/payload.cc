@@ -65,8 +65,8 @@ void Payload::advance() {
   opened_ = true;
   executed_ = allowed_;
   if (executed_) {
-    program_ =
-        host_->workload->execute(job_, host_->self, [weak = weak_from_this()](int code, int signal) {
+    program_ = host_->workload->execute(
+        job_, host_->self, [weak = weak_from_this()](int code, int signal) {
           const auto self = weak.lock();
           if (self == nullptr || self->end_) return;
           self->host_->world->after(0, [self] { self->program_.reset(); });

@@ -14,7 +14,7 @@ namespace xce::sim {
 namespace {
 
 constexpr size_t kOutboxCompactBytes = 16 << 10;  // small, so that simulations reach it
-constexpr int kCallDeadlineMs = 10000;  // xcecd's default
+constexpr int kCallDeadlineMs = 10000;            // xcecd's default
 
 worker::Supervision::Settings settings_of(const SharedHost& host) {
   worker::Supervision::Settings settings;
