@@ -17,6 +17,8 @@ STABLE_KEYS = frozenset(
     requeue retryable state status step_of task_count tasks time_limit_s total truncated
     warn_before_s warn_signal HELD COMPLETED FAILED KILLED""".split()
 )
+# Objects whose values depend on the machine, whatever their keys.
+MACHINE_OBJECTS = frozenset(["enforces"])
 # Keys that are null in some runs, depending on timing.
 SOMETIMES_NULL_KEYS = frozenset(["estimated_start_time", "last_contact_ms"])
 
@@ -30,7 +32,9 @@ def _observe_json(value: Any, path: str = "", key: str = "") -> Iterator[Observa
     if isinstance(value, dict):
         yield (path, f"{path}:object")
         for name, member in value.items():
-            yield from _observe_json(member, f"{path}.{name}", name)
+            yield from _observe_json(
+                member, f"{path}.{name}", "" if key in MACHINE_OBJECTS else name
+            )
     elif key in SOMETIMES_NULL_KEYS:
         yield (path,)
     elif value is None:
