@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controller/state/rules.h"
+#include "libxce/client/worker_search.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {
@@ -12,7 +13,6 @@ namespace {
 
 constexpr uint64_t kRepeatProposalMs = 2000;
 constexpr uint64_t kStalledScanMs = 1000;    // scans are at most 700 ms apart
-constexpr uint64_t kFindPrimaryMs = 500;     // for a worker, after an election
 constexpr uint64_t kLateHeartbeatMs = 1500;  // idle workers send one per second
 
 JobControl about_attempt(JobAction action, const Job& job) {
@@ -21,6 +21,13 @@ JobControl about_attempt(JobAction action, const Job& job) {
   control.action = action;
   control.attempt = job.attempt;
   return control;
+}
+
+// The time that the host's worker may need to find a primary that has begun to serve.
+uint64_t find_primary_ms(const Host& host, uint64_t spread_ms) {
+  const auto spread = static_cast<int64_t>(spread_ms);
+  const bool is_old = version_of(host.attrs.version) == state::kVersion04;
+  return is_old ? client::old_worker_search_ms(spread) : client::worker_search_ms(spread);
 }
 
 }  // namespace
@@ -115,8 +122,10 @@ uint64_t AttemptMonitor::silence_ms(const Host& host, uint64_t not_before_ms) co
 
 uint64_t AttemptMonitor::short_silence_ms(const Host& host, const ShortLease& lease) const {
   uint64_t not_before_ms = std::max(lease.placed_ms, resumed_ms_);
-  if (!liveness_->heard_since(host.attrs.name, 0))
-    not_before_ms = std::max(not_before_ms, liveness_->since_ms() + spread_ms_ + kFindPrimaryMs);
+  // A stall of this process is an outage too, after which the worker may be backing off.
+  const uint64_t serving_ms = std::max(liveness_->since_ms(), resumed_ms_);
+  if (!liveness_->heard_since(host.attrs.name, serving_ms))
+    not_before_ms = std::max(not_before_ms, serving_ms + find_primary_ms(host, spread_ms_));
   return silence_ms(host, not_before_ms);
 }
 

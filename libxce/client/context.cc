@@ -14,6 +14,7 @@
 #include "libxce/base/detached.h"
 #include "libxce/base/version.h"
 #include "libxce/client/client_log.h"
+#include "libxce/client/worker_search.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::client {
@@ -21,9 +22,10 @@ namespace {
 
 std::atomic<uint64_t> next_uid{1};
 
-FailoverConfig failover_config(xce_retry_config_t retry) {
+FailoverConfig failover_config(xce_retry_config_t retry, xce_host_role_t role) {
   const bool none = retry.max_retries == 0 && retry.initial_delay_ms == 0 &&
                     retry.max_delay_ms == 0 && retry.multiplier == 0;
+  if (none && role == HostRole_worker) return worker_retry();
   if (none) retry = XCE_RETRY_DEFAULTS;
   FailoverConfig out;
   out.max_retries = retry.max_retries;
@@ -93,7 +95,7 @@ Engine::Settings Context::engine_settings() {
   Engine::Settings settings;
   for (int i = 0; i < config_.nmasters; ++i)
     settings.candidates.push_back({config_.masters[i], config_.master_ports[i]});
-  settings.retry = failover_config(config_.retry);
+  settings.retry = failover_config(config_.retry, config_.role);
   std::random_device device;
   const auto random64 = [&] { return (uint64_t{device()} << 32) ^ device(); };
   settings.random = [random = std::mt19937_64(random64())]() mutable {

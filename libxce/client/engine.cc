@@ -5,11 +5,13 @@
 #include <climits>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/client/worker_search.h"
 
 namespace xce::client {
 namespace {
 
 constexpr int64_t kFireAndForgetMs = 1000;  // for a reconnect on behalf of a call without a reply
+constexpr int64_t kLastAttemptMs = 100;     // from a call's last attempt to its deadline
 constexpr size_t kMaxTrail = 32;
 
 // Whether this refusal of a write also holds for its earlier attempts. These statuses are either
@@ -18,6 +20,10 @@ constexpr size_t kMaxTrail = 32;
 bool settles_earlier_attempts(int status) {
   return status == -E_XCE_DUP_JOB || status == -E_XCE_NOENT || status == -E_XCE_STALE ||
          status == -E_XCE_INVALID;
+}
+
+bool makes_one_pass(Category category) {
+  return category == Category::kFireAndForget || category == Category::kAnyNode;
 }
 
 }  // namespace
@@ -64,6 +70,7 @@ CallId Engine::begin(const NewCall& what, int64_t now_ms) {
     }
     waiting_.insert(id);
   }
+  if (down) leave_time_for_last_attempt();
   go_on();
   return id;
 }
@@ -154,14 +161,23 @@ void Engine::time_is_up(CallId id) {
     for (const auto& [connection, target] : race->second.running)
       note_attempt(target, xce_errname(ETIMEDOUT));
   }
-  // Alive or not, nobody served within the deadline: one distinct status for all of it.
-  end(id, -E_XCE_NOT_READY);
+  end_unserved(id);
+}
+
+// Alive or not, nobody has served the call: one distinct status for all of it, unless the cause is
+// a controller's lack of room.
+void Engine::end_unserved(CallId id) {
+  if (!full_) return end(id, -E_XCE_NOT_READY);
+  ReplyHeader refusal;
+  refusal.message = absl::StrCat("controller ", to_string(address_of(full_->target)),
+                                 " refused the connection: ", full_->message);
+  end(id, -E_XCE_BUSY, &refusal);
 }
 
 // No controller serves as primary, as far as this call can wait.
 void Engine::no_primary(CallId id) {
   Call& call = calls_.at(id);
-  if (call.what.category != Category::kAnyNode) return end(id, -E_XCE_NOT_READY);
+  if (call.what.category != Category::kAnyNode) return end_unserved(id);
   waiting_.erase(id);
   for (int i = 0; i < config_.candidates; ++i)
     call.to_visit.push_back(
@@ -169,17 +185,30 @@ void Engine::no_primary(CallId id) {
   visit_next(id);
 }
 
-// After a failed attempt: ends the calls whose passes or time do not suffice for the next one, in
-// delay_ms.
+// After a failed attempt: ends the calls that have used up their passes, and those of a single pass
+// whose time does not suffice for the next attempt, in delay_ms.
 void Engine::give_up_hopeless(int delay_ms) {
   for (auto it = waiting_.begin(); it != waiting_.end();) {
     const CallId id = *it++;
     const Call& call = calls_.at(id);
     if (passes_ - call.passes_before > static_cast<uint64_t>(retries_of(call)) ||
-        failover_.not_before_ms >= call.state.deadline_ms)
+        (makes_one_pass(call.what.category) && failover_.not_before_ms >= call.state.deadline_ms))
       no_primary(id);
   }
-  if (!waiting_.empty()) stats_.backoff_ms += static_cast<uint64_t>(delay_ms);
+  if (waiting_.empty()) return;
+  leave_time_for_last_attempt();
+  stats_.backoff_ms +=
+      static_cast<uint64_t>(std::clamp<int64_t>(failover_.not_before_ms - now_ms_, 0, delay_ms));
+}
+
+// Shortens a back-off that would outlast every waiting call, so that a primary that appears before
+// the deadline is found. The workers of a large cluster keep to their turns.
+void Engine::leave_time_for_last_attempt() {
+  if (spread_ms_ != 0) return;
+  int64_t last_ms = now_ms_;
+  for (const CallId id : waiting_)
+    last_ms = std::max(last_ms, calls_.at(id).state.deadline_ms - kLastAttemptMs);
+  if (last_ms > now_ms_) failover_.not_before_ms = std::min(failover_.not_before_ms, last_ms);
 }
 
 // reply: the controller's word that ends it; null: there is none.
@@ -305,6 +334,8 @@ void Engine::tick(int64_t now_ms) {
         release(id);
         racer_failed(purpose, id, ETIMEDOUT);  // the last one ends the race
       }
+    } else if (!race.redial.empty() && now_ms_ >= race.redial_ms) {
+      redial();
     } else if (race.launched < race.targets.size() && now_ms_ >= race.next_launch_ms) {
       launch(purpose);
     }
@@ -339,6 +370,7 @@ void Engine::stop(int64_t now_ms) {
 Decision Engine::decide_on(const Outcome& outcome, CallState* call, int max_retries) {
   FailoverConfig config = config_;
   config.max_retries = max_retries;
+  if (config.holds_lease) config.max_delay_ms = worker_backoff_cap_ms(spread_ms_);
   const int retries_before = call->retries;
   const Decision d = decide(config, &failover_, call, outcome, now_ms_, random_());
   passes_ += static_cast<uint64_t>(call->retries - retries_before);
@@ -375,9 +407,7 @@ Outcome Engine::outcome_of(const ReplyHeader& reply, Outcome::Kind kind, const T
 
 // Passes after its first that a call may wait for.
 int Engine::retries_of(const Call& call) const {
-  const bool one_pass =
-      call.what.category == Category::kFireAndForget || call.what.category == Category::kAnyNode;
-  return one_pass ? 0 : config_.max_retries;
+  return makes_one_pass(call.what.category) ? 0 : config_.max_retries;
 }
 
 // ---- what programs are told ---------------------------------------------------------------------

@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/client/engine.h"
+#include "libxce/client/worker_search.h"
 
 namespace xce::client {
 namespace {
@@ -46,9 +47,33 @@ void Engine::look_for_primary() {
   // Not bounded by the calls' deadlines: the next call uses what this one has begun.
   start_race(kForLink, std::move(targets),
              now_ms_ + (failover_.round == 0 ? kConnectMs : kPatientMs) + more_patience_ms());
+  if (!config_.holds_lease) return;
+  Race& race = races_.at(kForLink);
+  race.redial = race.targets;
+  race.redial_ms = now_ms_ + worker_redial_ms(spread_ms_);
+}
+
+// A silent controller keeps the race open for seconds, during which any controller may return. The
+// earlier connections stay in the race, because they may only be slow.
+void Engine::redial() {
+  Race& race = races_.at(kForLink);
+  race.redial_ms = now_ms_ + worker_redial_ms(spread_ms_);
+  race.targets.resize(race.launched);
+  race.targets.insert(race.targets.end(), race.redial.begin(), race.redial.end());
+  while (race.launched < race.targets.size()) launch(kForLink);
+}
+
+// A full controller explains a failed search until it answers otherwise, another one serves, or the
+// others report that there is no primary.
+void Engine::note_room(const Target& target, const ReplyHeader& hello) {
+  if (hello.status == E_XCE_BUSY)
+    full_ = Full{target, hello.message};
+  else if (full_ && (hello.status != E_XCE_REDIRECT || full_->target == target))
+    full_.reset();
 }
 
 void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHeader& reply) {
+  note_room(target, reply);
   const uint64_t old_cluster = failover_.cluster_id;
   CallState nobody;
   nobody.deadline_ms = INT64_MAX;
@@ -149,8 +174,10 @@ int64_t Engine::next_tick_ms() const {
     return std::min(watch_ms, std::max(now_ms_ + 1, spares_.next_due_ms()));
   }
   const bool backs_off = !waiting_.empty() && link_.id == 0 && races_.count(kForLink) == 0;
-  if (backs_off && spread_ms_ != 0) return std::min(now_ms_ + kIdle.tick, failover_.not_before_ms);
-  return backs_off ? std::min(now_ms_ + kBusy.tick, failover_.not_before_ms) : now_ms_ + kBusy.tick;
+  if (!backs_off) return now_ms_ + kBusy.tick;
+  const int64_t deadline_ms = calls_.at(*waiting_.begin()).state.deadline_ms;
+  return std::min({now_ms_ + (spread_ms_ != 0 ? kIdle : kBusy).tick, failover_.not_before_ms,
+                   std::max(now_ms_ + 1, deadline_ms)});
 }
 
 // Pings, suspects and gives up a silent connection.
@@ -211,7 +238,7 @@ void Engine::launch(Purpose purpose) {
   const Target& target = race.targets[race.launched++];
   race.next_launch_ms = now_ms_ + kStaggerMs + more_patience_ms();
   if (const ConnectionId spare = spares_.ready_to(address_of(target));
-      spare != 0 && purpose < kFirstCall) {
+      spare != 0 && purpose < kFirstCall && race.running.count(spare) == 0) {
     race.running[spare] = target;
     effects_.push_back(Greet{spare});
     return;
@@ -280,6 +307,7 @@ void Engine::racer_failed(Purpose purpose, ConnectionId id, int error) {
   if (purpose != kForProbe) note_attempt(target, xce_errname(error));
   if (purpose == kForLink) {
     note_failed(&failover_, target);
+    if (full_ && full_->target == target) full_.reset();
     if (target.candidate >= 0) {
       const uint32_t bit = 1u << target.candidate;
       rejected_ = error == EKEYREJECTED ? rejected_ | bit : rejected_ & ~bit;
@@ -323,7 +351,7 @@ void Engine::end_race(Purpose purpose) {
 // raises no generation.
 void Engine::visit_next(CallId id) {
   Call& call = calls_.at(id);
-  if (call.to_visit.empty() || now_ms_ >= call.state.deadline_ms) return end(id, -E_XCE_NOT_READY);
+  if (call.to_visit.empty() || now_ms_ >= call.state.deadline_ms) return end_unserved(id);
   start_race(id, call.to_visit, std::min(now_ms_ + kConnectMs, call.state.deadline_ms));
   call.to_visit.erase(call.to_visit.begin());
 }

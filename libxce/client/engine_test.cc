@@ -586,6 +586,45 @@ TEST_F(EngineTest, EachWaitIsDrawnAnew) {
   EXPECT_EQ(times, (std::vector<int64_t>{1000, 1090, 1100, 1150}));
 }
 
+TEST_F(EngineTest, ALongBackOffEndsNoCallBeforeItsDeadline) {
+  for (const Category category : {Category::kRead, Category::kWrite, Category::kConnect}) {
+    Driver client(settings_of({{"a", 1}}, {1, 20, 10000, 10000, 1}));
+    const int64_t before = client.now_;
+    const CallId id = client.call(category, 3010);
+    const int asked = client.until_over(
+        id, [&](const Dial& dial) { client.close(dial.connection, ECONNREFUSED); });
+    EXPECT_EQ(client.result_of(id)->status, -E_XCE_NOT_READY);
+    EXPECT_EQ(client.now_ - before, 3010);
+    EXPECT_EQ(asked, 2);
+  }
+}
+
+TEST_F(EngineTest, APrimaryThatAppearsShortlyBeforeTheDeadlineIsFound) {
+  Driver client(settings_of({{"a", 1}}, {1, 20, 20000, 20000, 1}));
+  const CallId first = client.call(Category::kConnect, 1000);
+  client.until_over(first, [&](const Dial& dial) { client.close(dial.connection, ECONNREFUSED); });
+  const size_t before = client.dialled_.size();
+  const CallId second = client.call(Category::kConnect, 3000);  // begins during the back-off
+  client.pass(2950);
+  ASSERT_EQ(client.dialled_.size(), before + 1);
+  client.connect();
+  EXPECT_EQ(client.result_of(second)->status, 0);
+}
+
+TEST_F(EngineTest, AFullPrimaryIsNamedInsteadOfNoPrimary) {
+  const CallId id = call(Category::kWrite, 1000);
+  until_over(id, [this](const Dial& dial) {
+    reply(dial.connection, kHelloSeq, dial.to.host == "b" ? E_XCE_BUSY : E_XCE_REDIRECT, {"b", 2});
+  });
+  EXPECT_EQ(result_of(id)->status, -E_XCE_BUSY);
+  EXPECT_EQ(result_of(id)->outcome, XCE_NOT_APPLIED);
+  EXPECT_EQ(result_of(id)->message.rfind("controller b:2 refused the connection", 0), 0u);
+
+  const CallId later = call(Category::kWrite, 10000);
+  until_over(later, [this](const Dial& dial) { close(dial.connection, ECONNREFUSED); });
+  EXPECT_EQ(result_of(later)->status, -E_XCE_NOT_READY) << "that controller has died since";
+}
+
 TEST_F(EngineTest, NoCallOutlastsItsDeadline) {
   for (const Category category : {Category::kRead, Category::kWrite, Category::kConnect,
                                   Category::kAnyNode, Category::kFireAndForget}) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libxce/client/worker_search.h"
 #include "xce/errnox.h"
 
 namespace xce::client {
@@ -91,6 +92,7 @@ int ReflectorState::fail(Step step, int status) {
   if (step == Step::kTakeState) behind_ = true;
   hello_due_ = true;
   ++failures_;
+  no_primary_ = step == Step::kHello && status == -E_XCE_NOT_READY;
   refused_ = step == Step::kJoin && (status == -E_XCE_PERM || status == -E_XCE_INVALID);
   return status;
 }
@@ -99,6 +101,8 @@ int ReflectorState::rest_ms(int64_t now_ms) const {
   int interval_ms = hello_ms_ > 0 ? hello_ms_ : kDefaultIntervalMs;
   if (refused_) return kRefusedIntervals * interval_ms;
   if (hurried_ms_ != 0) interval_ms = std::min(interval_ms, hurried_ms_);
+  // The engine backs off by itself while it finds no primary.
+  if (failures_ > 0 && no_primary_) interval_ms = std::min(interval_ms, worker_backoff_cap_ms(0));
   if (failures_ > 0) return std::min(kFirstRetryMs << std::min(failures_ - 1, 16), interval_ms);
   return static_cast<int>(std::clamp<int64_t>(next_hello_ms_ - now_ms, 0, interval_ms));
 }

@@ -92,6 +92,11 @@ TEST_F(ReflectorStateTest, EachNewConnectionNeedsAJoinAndTheState) {
   EXPECT_TRUE(state_.in_step());
 }
 
+TEST_F(ReflectorStateTest, PausesOnlyBrieflyWhileThereIsNoPrimary) {
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(go({-E_XCE_NOT_READY}), "hello failed");
+  EXPECT_EQ(state_.rest_ms(now_ms_), 250);
+}
+
 // A2.3, A2.5: the need ends when a join has succeeded, not when it was tried.
 TEST_F(ReflectorStateTest, AFailedStepIsTriedUntilItSucceeds) {
   reconnect();

@@ -2,6 +2,7 @@
 
 #include <xce/cluster.h>
 
+#include <climits>
 #include <cstdio>
 
 namespace xce::client {
@@ -17,7 +18,11 @@ absl::StatusOr<xce_client_config_t> config_of(const Settings& settings) {
   xce_cluster_config_to_client_config(&cluster, &config);
   config.role = static_cast<xce_host_role_t>(settings.role);
   std::snprintf(config.name, sizeof config.name, "%s", settings.name.c_str());
-  if (settings.call_deadline_ms != 0) config.call_deadline_ms = settings.call_deadline_ms;
+  if (settings.call_deadline_ms != 0) {
+    config.call_deadline_ms = settings.call_deadline_ms;
+    config.retry.max_retries = INT_MAX;  // a call keeps trying for as long as was asked
+  }
+  if (settings.role == Role::kWorker) config.retry = {};  // selects worker_retry()
   if (xce_client_config_set_tls(&config, settings.tls_ca.c_str(), settings.tls_cert.c_str(),
                                 settings.tls_key.c_str()) != 0)
     return absl::InvalidArgumentError("the path of a TLS file is too long");
