@@ -2,6 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -90,7 +91,9 @@ void HandOver::end(const absl::Status& status) {
 void HandOver::leave_to_a_faster_disk() {
   const uint64_t now = raft_->now_ms();
   const uint64_t stalled_ms = raft_->log().stalled_ms(now);
-  if (stalled_ms < kStallMs || now < not_before_ms_ || transfer_ || !raft_->leads()) return;
+  // Where the disks were all slow in the last election, a write that takes as long is no stall.
+  const uint64_t most_ms = std::max(kStallMs, 4 * raft_->slowest_vote_ms());
+  if (stalled_ms < most_ms || now < not_before_ms_ || transfer_ || !raft_->leads()) return;
   bool another = false;
   for (const Member& peer : raft_->configurations().members().all)
     another = another || (raft_->reaches_voter(peer.id) &&

@@ -79,8 +79,13 @@ bool Raft::is_spare(NodeId id) const {
   return usable(id) && order_.is_spare(id, xce_core_voters(core()) / 2, usable);
 }
 
-uint64_t Raft::timeout_at_ms() const {
-  return std::min(xce_core_timeout_at(core()), deferred_until_ms_);
+uint64_t Raft::timeout_at_ms() const { return std::min(core_timeout_at_ms(), deferred_until_ms_); }
+
+uint64_t Raft::core_timeout_at_ms() const {
+  const uint64_t at_ms = xce_core_timeout_at(core());
+  if (knows_primary()) return at_ms;
+  const uint64_t next_look_ms = now_ms() + static_cast<uint64_t>(options_->heartbeat_ms);
+  return std::max(at_ms, pace_.storing() ? next_look_ms : pace_.not_before_ms());
 }
 
 // ---- updates ------------------------------------------------------------------------------------
@@ -100,7 +105,9 @@ void Raft::carry_out(int result, const xce_core_update& update, const char* even
     crash_point("vote.before_write");
     std::string items;
     append_term_vote_item(xce_core_term(core()), xce_core_vote(core()), &items);
-    outbox_.hold_until(log_.writer()->enqueue(std::move(items)));
+    vote_ticket_ = log_.writer()->enqueue(std::move(items));
+    outbox_.hold_until(vote_ticket_);
+    pace_.on_storing(xce_core_term(core()), now_ms());
   }
   if ((update.flags & XCE_UPDATE_STATE) != 0) {
     own_first_ = 0;
@@ -209,6 +216,9 @@ void Raft::submit(std::vector<LogEntry> entries) {
 
 int Raft::receive(const xce_core_message& message, const char* event) {
   if (!fence_.admits(message, xce_core_term(core()))) return XCE_CORE_IGNORED;
+  if (message.type == XCE_MSG_REQUEST_VOTE_RESULT && !message.pre_vote &&
+      message.term == xce_core_term(core()) && !knows_primary())
+    pace_.on_answer(now_ms());
   xce_core_update update;
   const int rv = xce_core_receive(core(), now_ms(), &message, &update);
   if (rv != XCE_CORE_BAD_MESSAGE) carry_out(rv, update, event);
@@ -292,7 +302,7 @@ void Raft::on_timeout() {
     deferred_until_ms_ = UINT64_MAX;
     outbox_.send_deferred();
   }
-  if (now < xce_core_timeout_at(core())) return;
+  if (now < core_timeout_at_ms()) return;
   xce_core_update update;
   const int rv = xce_core_timeout(core(), now, &update);
   carry_out(rv, update, "timeout");
@@ -301,6 +311,8 @@ void Raft::on_timeout() {
 void Raft::on_disk_progress() {
   const LogWriter::Progress progress = log_.writer()->progress();
   outbox_.on_durable(progress.durable);
+  if (pace_.storing() && progress.durable >= vote_ticket_)
+    pace_.on_stored(options_->election_timeout_ms, now_ms(), runtime_->random());
   const uint64_t stored = log_.on_progress(progress, now_ms());
   if (stored != 0) {
     xce_core_update update;
@@ -343,6 +355,7 @@ void Raft::update_role() {
   }
   now.ready = now.role == NodeRole::kLeader && own_first_ != 0 && applied_ >= own_first_;
   role_ = now;
+  if (commit_ != 0 && log_.memory().term_at(commit_) == now.term) pace_.on_settled();
 }
 
 // ---- an installed snapshot ----------------------------------------------------------------------

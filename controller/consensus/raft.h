@@ -17,6 +17,7 @@
 #include "controller/consensus/core/core.h"
 #include "controller/consensus/core/standby_order.h"
 #include "controller/consensus/core/term_fence.h"
+#include "controller/consensus/core/vote_pace.h"
 #include "controller/consensus/log/stored_log.h"
 #include "controller/consensus/options.h"
 #include "controller/consensus/peers/outbox.h"
@@ -74,6 +75,8 @@ class Raft {
   uint64_t commit() const { return commit_; }  // the core's can go back for a moment; this does not
   uint64_t applied() const { return applied_; }
   bool leads() const { return xce_core_state(core()) == XCE_STATE_LEADER; }
+  // How long the slowest vote took to store in the latest elections; see core/vote_pace.h.
+  uint64_t slowest_vote_ms() const { return pace_.slowest_vote_ms(); }
   // Whether that is another voter, and connected.
   bool reaches_voter(NodeId id) const;
   // Whether these voters and this node are more than half.
@@ -107,6 +110,8 @@ class Raft {
   void send_messages(const xce_core_update& update);
   void send_entries(const xce_core_message& message);
   bool is_spare(NodeId id) const;
+  bool knows_primary() const { return leads() || heard_term_ == xce_core_term(core()); }
+  uint64_t core_timeout_at_ms() const;
   void skip_known(xce_core_message* message) const;
   void settle_configurations(const xce_core_message& append);
 
@@ -119,6 +124,8 @@ class Raft {
   Outbox outbox_;
   TermFence fence_;
   StandbyOrder order_;
+  VotePace pace_;
+  uint64_t vote_ticket_ = 0;                 // of the newest write of a term or a vote
   bool may_defer_ = false;                   // the messages of the update being carried out
   uint64_t submissions_ = 0;                 // of commands
   uint64_t deferred_until_ms_ = UINT64_MAX;  // UINT64_MAX: nothing is deferred
