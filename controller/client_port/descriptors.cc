@@ -1,8 +1,13 @@
 #include "controller/client_port/descriptors.h"
 
+#include <poll.h>
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <array>
+#include <climits>
+
+#include "absl/strings/str_cat.h"
 
 namespace xce::service {
 namespace {
@@ -10,6 +15,27 @@ namespace {
 // 256 files of the history, connections of controllers, the log, backups being read.
 constexpr size_t kForOthers = 400;
 constexpr size_t kMostDaemons = 100'000;
+constexpr size_t kRoomStep = 8;  // free descriptors from one Room to the next
+
+size_t descriptor_limit() {
+  rlimit limit;
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return INT_MAX;
+  return std::min<rlim_t>(limit.rlim_cur, INT_MAX);
+}
+
+// Stops counting at `enough`. The system hands out the lowest free number, so the search begins at
+// the highest. It opens nothing, which could take the last descriptor from another thread.
+size_t count_free(size_t limit, size_t enough) {
+  std::array<pollfd, 64> numbers{};
+  size_t found = 0;
+  for (size_t end = limit; end > 0 && found < enough;) {
+    const size_t n = std::min(end, numbers.size());
+    for (size_t i = 0; i < n; ++i) numbers[i] = {static_cast<int>(--end), 0, 0};
+    if (::poll(numbers.data(), n, 0) < 0) return enough;
+    for (size_t i = 0; i < n; ++i) found += (numbers[i].revents & POLLNVAL) != 0 ? 1 : 0;
+  }
+  return found;
+}
 
 }  // namespace
 
@@ -34,6 +60,20 @@ Limits fit(Limits limits, size_t descriptors) {
   limits.reserved_for_peers = std::min(limits.reserved_for_peers, limits.connections / 8);
   limits.reserved_for_daemons = std::min(limits.reserved_for_daemons, limits.connections / 4);
   return limits;
+}
+
+Room descriptor_room() {
+  const size_t limit = descriptor_limit();
+  const size_t step = std::clamp<size_t>(limit / 16, 1, kRoomStep);
+  const size_t steps = count_free(limit, 4 * step) / step;
+  if (steps < 2) return Room::kFilesOnly;
+  if (steps == 2) return Room::kControllers;
+  return steps == 3 ? Room::kDaemons : Room::kUsers;
+}
+
+std::string out_of_descriptors() {
+  return absl::StrCat("the controller has run out of file descriptors for clients (its limit is ",
+                      descriptor_limit(), "); raise LimitNOFILE (ulimit -n) and restart it");
 }
 
 }  // namespace xce::service

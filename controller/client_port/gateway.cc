@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/client_port/certificate.h"
 #include "controller/client_port/connection_reaper.h"
+#include "controller/client_port/descriptors.h"
 #include "controller/client_port/wire.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"
@@ -21,6 +22,7 @@ namespace {
 constexpr int kBacklog = 4096;
 constexpr int kHandshakesATurn = 8;   // steps, of about 0.3 ms each
 constexpr uint64_t kGroupsMs = 3000;  // how long a request waits for the user database
+constexpr uint64_t kShortageReportMs = 10'000;
 
 }  // namespace
 
@@ -145,21 +147,19 @@ void Gateway::accept() {
 }
 
 // A flood must keep out neither controllers nor daemons, which say at once who they are. So a place
-// that is wanted is taken from who has said nothing for longest.
+// that is wanted is taken from who has said nothing for longest. Without descriptors one newcomer
+// still gets in: it is a controller, or its hello is refused with the reason.
 bool Gateway::let_in(Connection* connection) {
-  if ((connections_.size() - std::min(clients_ - users_, limits_.more_daemons) >
-           limits_.connections ||
-       takes_last_descriptors(*connection)) &&
-      !drop_oldest(&greeting_)) {
-    on_complaint(absl::StrCat(
-        "connection from ", connection->address(), " refused: ", connections_.size() - 1,
-        " connections are open",
-        limits_.descriptors == 0
-            ? ""
-            : absl::StrCat(
-                  ", and this controller is limited to ", limits_.descriptors,
-                  " file descriptors; raise LimitNOFILE (ulimit -n) and restart the controller")));
-    return false;
+  if (connections_.size() - std::min(clients_ - users_, limits_.more_daemons) >
+      limits_.connections) {
+    if (!drop_oldest(&greeting_)) {
+      on_complaint(absl::StrCat("connection from ", connection->address(),
+                                " refused: ", connections_.size() - 1, " connections are open"));
+      return false;
+    }
+  } else if (descriptor_room() == Room::kFilesOnly) {
+    report_shortage();
+    drop_oldest(&greeting_);
   }
   Address& address = by_address_[connection->address()];
   if (counts(*connection) && address.connections > limits_.connections_an_address &&
@@ -172,12 +172,15 @@ bool Gateway::let_in(Connection* connection) {
   return true;
 }
 
-// The system gives the lowest free number. The last ones are for files, whose lack would end this
-// node.
-bool Gateway::takes_last_descriptors(const Connection& connection) const {
-  constexpr size_t kLast = 16;
-  return limits_.descriptors != 0 &&
-         static_cast<size_t>(connection.descriptor()) + kLast >= limits_.descriptors;
+// Returns the words for a refused client. The log line is not limited together with the warnings
+// about single connections, a flood of which would hide it.
+std::string Gateway::report_shortage() {
+  std::string words = out_of_descriptors();
+  if (uv_now(&loop_) >= next_shortage_report_ms_) {
+    next_shortage_report_ms_ = uv_now(&loop_) + kShortageReportMs;
+    spdlog::error("refusing clients while {} are connected: {}", clients_, words);
+  }
+  return words;
 }
 
 // Whether its address has a limit.
@@ -199,20 +202,26 @@ bool Gateway::drop_oldest(std::set<ConnId>* greeting) {
 }
 
 // Why a connection may not become one of this client; empty: it may.
-std::string Gateway::no_room_for(const Connection& connection, const Identity& who) const {
+std::string Gateway::no_room_for(const Connection& connection, const Identity& who) {
   const bool user = who.role == Role::kUser;
+  if (descriptor_room() < (user ? Room::kUsers : Room::kDaemons)) return report_shortage();
   const auto places = [](size_t all, size_t kept) { return all > kept ? all - kept : 1; };
+  const auto cause = [this](bool set_by_descriptors) {
+    return set_by_descriptors ? ": " + report_shortage() : "";
+  };
   const size_t in_all = places(limits_.connections, limits_.reserved_for_peers);
   if (clients_ >= in_all + limits_.more_daemons)
     return absl::StrCat(clients_,
                         " clients are connected, which is the limit; the remaining connections are "
-                        "reserved for controllers");
+                        "reserved for controllers",
+                        cause(limits_.descriptors != 0 || limits_.more_daemons != 0));
   if (!user) return "";
   const size_t for_users = places(in_all, limits_.reserved_for_daemons);
   if (users_ >= for_users)
     return absl::StrCat(users_,
                         " user connections are open, which is the limit; the remaining connections "
-                        "are reserved for daemons");
+                        "are reserved for daemons",
+                        cause(limits_.descriptors != 0));
   const auto address = by_address_.find(connection.address());
   const size_t from_there = address == by_address_.end() ? 0 : address->second.users;
   if (counts(connection) &&

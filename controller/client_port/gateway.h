@@ -66,10 +66,10 @@ class Gateway : private ConnectionOwner {
   static void on_connection(uv_stream_t* server, int status);
   void accept();
   bool let_in(Connection* connection);
-  bool takes_last_descriptors(const Connection& connection) const;
   bool counts(const Connection& connection) const;
   bool drop_oldest(std::set<ConnId>* greeting);
-  std::string no_room_for(const Connection& connection, const Identity& who) const;
+  std::string no_room_for(const Connection& connection, const Identity& who);
+  std::string report_shortage();
   void greeted(Connection* connection);
 
   void on_frame(Connection* connection, const std::vector<uint64_t>& payload) override;
@@ -91,6 +91,7 @@ class Gateway : private ConnectionOwner {
   void sweep();
   void check_certificates();
   void close_greedy();
+  void keep_room_for_files();
   void turn();  // before the loop waits: everything queued leaves
   void send(Connection* connection, std::string_view payload);
   Connection* find(ConnId id);
@@ -133,6 +134,7 @@ class Gateway : private ConnectionOwner {
   size_t clients_ = 0, users_ = 0;  // that have said hello
   Budgets budgets_;
   WarningLimit warnings_;
+  uint64_t next_shortage_report_ms_ = 0;
   uint64_t refused_connections_ = 0, refused_requests_ = 0;
   std::vector<Inbound> inbound_;  // of this turn
   std::vector<ConnId> dirty_;     // sent to in this turn

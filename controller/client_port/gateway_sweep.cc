@@ -1,7 +1,10 @@
-// Gateway: what is looked at a few times a second: deadlines, certificates, memory.
+// Gateway: what is looked at a few times a second: deadlines, certificates, memory and
+// descriptors.
 #include <algorithm>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "controller/client_port/descriptors.h"
 #include "controller/client_port/gateway.h"
 #include "spdlog/spdlog.h"
 #include "xce/errnox.h"
@@ -30,6 +33,7 @@ void Gateway::sweep() {
     check_certificates();
   }
   close_greedy();
+  keep_room_for_files();
   // This looks at every connection, so the more there are, the more seldom.
   uv_timer_set_repeat(&sweeper_,
                       std::clamp<uint64_t>(connections_.size() / 10, kSweepMs, kCertificatesMs));
@@ -48,6 +52,24 @@ void Gateway::check_certificates() {
                  net::to_string(*connection->certificate()), connection->address(), why);
     refuse(connection.get(), 0, E_XCE_AUTH, why);
     connection->close_after_flush();
+  }
+}
+
+// Closes connections until the log, the history and the other controllers have descriptors again:
+// first those of users, then those of daemons, the newest first.
+void Gateway::keep_room_for_files() {
+  if (descriptor_room() != Room::kFilesOnly) return;
+  const std::string why = report_shortage();
+  std::vector<std::tuple<bool, ConnId, Connection*>> clients;
+  for (const auto& [id, connection] : connections_)
+    if (!connection->closing() && connection->who() != nullptr)
+      clients.emplace_back(connection->who()->role == Role::kUser, id, connection.get());
+  std::sort(clients.rbegin(), clients.rend());
+  for (const auto& [is_user, id, connection] : clients) {
+    on_complaint(absl::StrCat("connection ", id, " from ", connection->address(), " closed: ", why));
+    ++refused_connections_;
+    connection->close();
+    if (descriptor_room() != Room::kFilesOnly) return;
   }
 }
 

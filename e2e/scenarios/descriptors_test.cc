@@ -1,5 +1,7 @@
 // Controllers that may have few file descriptors: they serve as many people as fit, fairly, tell
 // the others why not, and go on leading.
+#include <sys/resource.h>
+
 #include <memory>
 #include <vector>
 
@@ -37,6 +39,36 @@ TEST_F(Descriptors, OfWhichThereAreFewAreSharedOut) {
   clients.clear();
   Client later(cluster_->masters());
   EXPECT_GT(later.submit("true", "later", "/tmp"), 0);
+}
+
+// Its limits of connections were fitted to more descriptors than it has now.
+TEST_F(Descriptors, APrimaryWithoutAnySaysSoAndKeepsRoomForFilesAndPeers) {
+  start({});
+  const int primary = cluster_->wait_primary(-1, milliseconds(20000));
+  ASSERT_GE(primary, 0);
+  std::vector<std::unique_ptr<Client>> clients;
+  for (int i = 0; i < 100; ++i) {
+    clients.push_back(std::make_unique<Client>(cluster_->masters()));
+    ASSERT_GT(clients.back()->submit("true", absl::StrCat("j", i), "/tmp"), 0);
+  }
+  const rlimit few = {96, 96};
+  for (int node = 0; node < 3; ++node)
+    ASSERT_EQ(prlimit(cluster_->controller(node).pid(), RLIMIT_NOFILE, &few, nullptr), 0);
+  const std::string words = "run out of file descriptors";
+  const auto is_logged = [&] {
+    return absl::StrContains(cluster_->log(absl::StrCat("controller", primary + 1)), words);
+  };
+  ASSERT_TRUE(wait_until(is_logged, milliseconds(20000)));
+  const Finished refused =
+      run("cli/xce", {"--deadline", "3", "jobs"}, {"XCE_MASTERS=" + cluster_->masters()});
+  EXPECT_TRUE(absl::StrContains(refused.err, words)) << refused.err;
+  EXPECT_FALSE(absl::StrContains(refused.err, "no primary at")) << refused.err;
+
+  // With one standby down, a write needs the other one, which must connect again.
+  cluster_->controller((primary + 1) % 3).terminate();
+  ASSERT_TRUE(cluster_->start_controller((primary + 1) % 3).ok());
+  cluster_->controller((primary + 2) % 3).terminate();
+  EXPECT_GT(clients.front()->submit("true", "afterwards", "/tmp"), 0);
 }
 
 }  // namespace
