@@ -176,6 +176,8 @@ def main() -> int:
     pages = options.pages or [page for page in candidates if examples(page.read_text())]
     if not pages:
         sys.exit("no page has a console block; run this from the root of the repository")
+    shard = int(os.environ.get("TEST_SHARD_INDEX", "0"))
+    pages = pages[shard :: int(os.environ.get("TEST_TOTAL_SHARDS", "1"))]
     results = [check(page, options.built.absolute(), options.update) for page in pages]
     return 0 if all(results) else 1
 

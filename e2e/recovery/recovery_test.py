@@ -341,5 +341,12 @@ class StoppingTest(SiteTest):
         self.assertTrue(re.search(r"Utilized: 2\d\d\.\d\d MB\n.*% of 400.00 MB", report), report)
 
 
+def load_tests(_loader: object, classes: Any, _pattern: object) -> unittest.TestSuite:
+    """Selects the cases of this shard, if Bazel has split the test. Each shard has its own site."""
+    cases = [case for suite in classes for case in suite]
+    shard = int(os.environ.get("TEST_SHARD_INDEX", "0"))
+    return unittest.TestSuite(cases[shard :: int(os.environ.get("TEST_TOTAL_SHARDS", "1"))])
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

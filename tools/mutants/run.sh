@@ -51,8 +51,8 @@ git diff --quiet HEAD || echo "mutants: what is not committed takes no part" >&2
 
 first_failure() { # LABEL: the first test case that failed, from the test's log
   local log=bazel-testlogs/${1#//}
-  log=${log/://}/test.log
-  sed -nE -e 's/^\[  FAILED  \] ([A-Za-z0-9_/]+\.[A-Za-z0-9_/]+).*/\1/p' -e 's/^ *--- FAIL: ([^ ]+).*/\1/p' "$log" 2>/dev/null | head -n 1
+  log=${log/://}
+  sed -nE -e 's/^\[  FAILED  \] ([A-Za-z0-9_/]+\.[A-Za-z0-9_/]+).*/\1/p' -e 's/^ *--- FAIL: ([^ ]+).*/\1/p' "$log"/test.log "$log"/shard_*/test.log 2>/dev/null | head -n 1
 }
 
 row() { printf '%-24s %-9s %s\n' "$1" "$2" "$3"; }
