@@ -15,6 +15,7 @@ while [ $# -gt 0 ]; do
   esac
 done
 mapfile -t targets < <(sed -nE '/^xce_fuzz_target/,/name/s/^ *name = "(.*)",/\1/p' fuzz/BUILD.bazel)
+mapfile -t -O "${#targets[@]}" targets < <(sed -nE 's/^func (Fuzz\w+)\(.*/\1/p' apiserver/*/*_test.go)
 if [ -z "$target" ]; then
   printf '%s\n' "${targets[@]}"
   exit 0
@@ -22,7 +23,18 @@ fi
 [ "$target" = all ] || [[ " ${targets[*]} " = *" $target "* ]] ||
   { echo "fuzz: there is no target '$target'; there are: ${targets[*]}" >&2; exit 2; }
 [ "$target" = all ] || targets=("$target")
-targets=("${targets[@]/%/_fuzzer}")
+
+# Go's fuzzer runs the targets named Fuzz..., and saves a failing input in the package's testdata/.
+go_code=0
+for name in "${targets[@]}"; do
+  [[ $name = Fuzz* ]] || continue
+  echo "fuzz: $name for $seconds s" >&2
+  go=$({ ls /usr/local/go/bin/go; printf '%s\n' /usr/lib/go-*/bin/go | sort -rV | xargs ls; command -v go; } 2>/dev/null | sed -n 1p) || true
+  (cd "$(dirname "$(grep -l "^func $name(" apiserver/*/*_test.go)")" &&
+    GOTOOLCHAIN=local "$go" test -run='^$' -fuzz="^$name\$" -fuzztime="${seconds}s") || go_code=1
+done
+mapfile -t targets < <(printf '%s_fuzzer\n' "${targets[@]}" | grep -v '^Fuzz')
+((${#targets[@]})) || exit $go_code
 
 bazel build --config=fuzz "${targets[@]/#///fuzz:}" || { echo "fuzz: could not build them" >&2; exit 1; }
 bin=$(mktemp -d)
@@ -42,3 +54,4 @@ if ((${#found[@]})); then
   echo "fuzz: found faults in ${found[*]}. Mend them and move the inputs to fuzz/corpus/TARGET/." >&2
   exit 1
 fi
+exit $go_code

@@ -1,0 +1,57 @@
+# Runs .ci/run on each push, and .ci/soak each night.
+name: CI
+
+on:
+  push:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    name: ${{ github.event_name == 'push' && 'Tests' || 'Soak' }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    container:
+      image: debian:12
+      # The tests create namespaces and cgroups, and need an init that reaps orphans.
+      options: --privileged --init
+    steps:
+      - name: Install what the checkout and the scripts need
+        run: |
+          apt-get -qq update
+          apt-get -qq install --no-install-recommends bzip2 ca-certificates curl git python3 zstd
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the linters and the upgrade check read earlier releases
+
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/xce
+          key: xce-${{ github.event_name }}-${{ github.run_id }}
+          restore-keys: |
+            xce-${{ github.event_name }}-
+            xce-
+
+      - if: github.event_name == 'push'
+        run: .ci/run
+
+      - if: github.event_name != 'push'
+        name: Install micromamba, for the portable packages
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
+      - if: github.event_name != 'push'
+        run: .ci/soak --minutes 330
+
+      - if: failure() && github.event_name != 'push'
+        uses: actions/upload-artifact@v4
+        with:
+          name: soak-evidence
+          path: soak-evidence

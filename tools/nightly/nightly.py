@@ -1,0 +1,253 @@
+"""Runs the long-running checks within a time budget, with seeds from the date.
+
+If the budget is too small for all parts, the searches are shortened, and the parts that still do
+not fit are skipped. Each day begins with another part. The last line is "N passed, N failed".
+"""
+
+import argparse
+import collections
+import datetime
+import math
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import process
+from parts import PARTS, Command, Part, Settings, day_number
+
+_VARIABLES = """variables:
+  XCE_SOAK_BUDGET    the default of --minutes
+  XCE_SOAK_MINUTES   how long the parts soak and soak-hosts run (default: up to 10)
+  XCE_SOAK_CLUSTERS  number of clusters that soak runs side by side (default: 2)
+  XCE_SOAK_SEED      seed of the first cluster, and of soak-hosts (default: from the date)
+  XCE_SOAK_TLS       which clusters use TLS: none, all or some (default: some, the even seeds)
+  XCE_SOAK_EVIDENCE  folder for the logs (default: soak-evidence)
+  XCE_SOAK_HOST      "no" leaves out the part test-host
+"""
+_MAX_BUDGET_MINUTES = 7 * 24 * 60
+_SHORTEST_SHARE = 0.25  # of a search's usual time
+_HUNG_FACTOR, _HUNG_EXTRA_MINUTES = 3, 60  # beyond a part's estimate; a first build takes an hour
+_COUNTS = re.compile(r"(\d+) passed, (\d+) failed")
+_KEPT_FOLDER = re.compile(r"soak: logs, .* are kept in (.+)")
+_LINES_SHOWN = 30
+
+
+@dataclass
+class Report:
+    """The results so far."""
+
+    passed: int = 0
+    failed: int = 0
+    skipped: list[str] = field(default_factory=list)
+    again: list[str] = field(default_factory=list)
+
+
+def _say(text: str) -> None:
+    print(f"soak: {text}", flush=True)
+
+
+def _number(text: str, what: str, low: float, high: float) -> float:
+    try:
+        if low <= (value := float(text)) <= high:
+            return value
+    except ValueError:
+        pass
+    raise ValueError(f"{what} must be a number from {low:g} to {high:g}, not '{text}'")
+
+
+def _integer(variable: str, default: int, low: int, high: int) -> int:
+    text = os.environ.get(variable) or str(default)
+    if not (text.isascii() and text.isdigit() and low <= int(text) <= high):
+        raise ValueError(f"{variable} must be an integer from {low} to {high}, not '{text}'")
+    return int(text)
+
+
+def _read_settings(date: datetime.date) -> Settings:
+    """Raises ValueError for an invalid variable."""
+    minutes = os.environ.get("XCE_SOAK_MINUTES")
+    tls = os.environ.get("XCE_SOAK_TLS") or "some"
+    if tls not in ("none", "some", "all"):
+        raise ValueError(f"XCE_SOAK_TLS must be none, some or all, not '{tls}'")
+    return Settings(
+        date=date,
+        soak_seed=_integer("XCE_SOAK_SEED", day_number(date) * 100, 0, 2**63),
+        soak_minutes=_number(minutes, "XCE_SOAK_MINUTES", 0.1, 600) if minutes else None,
+        soak_clusters=_integer("XCE_SOAK_CLUSTERS", 2, 1, 100),
+        soak_tls=tls,
+        fuzzers=subprocess.check_output(["tools/fuzz/run.sh"], text=True).split(),
+        mutants=sorted(path.stem for path in Path("tools/mutants").glob("*.patch")),
+    )
+
+
+def _missing(part: Part) -> str:
+    """Returns what this machine lacks for the part, or ""."""
+    for need in part.needs:
+        if os.geteuid() != 0 if need == "root" else shutil.which(need) is None:
+            return need
+    return ""
+
+
+def _plan(parts: list[Part], settings: Settings, budget: float) -> list[tuple[Part, float]]:
+    """Returns the parts in today's order, each with its flexible minutes."""
+    spare = budget - sum(part.fixed_minutes for part in parts)
+    share = spare / (sum(part.flexible_minutes for part in parts) or 1)
+    plan = []
+    for part in parts:
+        minutes = part.flexible_minutes * min(max(share, _SHORTEST_SHARE), 1)
+        minutes = min(minutes, max(1, budget - part.fixed_minutes))
+        if settings.soak_minutes and part.name in ("soak", "soak-hosts"):
+            plan.append((part, settings.soak_minutes))
+        else:
+            plan.append((part, math.floor(minutes)))
+    first = settings.date.toordinal() % len(plan) if plan else 0
+    return plan[first:] + plan[:first]
+
+
+def _judge(command: Command, log: Path, code: int | None, report: Report) -> bool:
+    """Counts a command that has ended, or has hung (code None). Returns whether it passed."""
+    last: collections.deque[str] = collections.deque([""], _LINES_SHOWN)
+    again: dict[str, None] = {}
+    with log.open(errors="replace") as lines:
+        for line in (text.rstrip() for text in lines):
+            last.append(line)
+            if command.each_failure and (found := re.fullmatch(command.each_failure[0], line)):
+                again[command.each_failure[1].format(found[1])] = None
+            if (kept := _KEPT_FOLDER.fullmatch(line)) and Path(kept[1]).is_dir():
+                shutil.rmtree(log.with_suffix(""), ignore_errors=True)
+                shutil.move(kept[1], log.with_suffix(""))
+    counts = _COUNTS.fullmatch(last[-1])
+    passed, failed = (int(counts[1]), int(counts[2])) if counts else (int(code == 0), 0)
+    if code != 0 or passed == 0:
+        failed = max(failed, 1 if counts else len(again), 1)
+    report.passed += 0 if command.prepares else passed
+    report.failed += failed
+    if failed:
+        _say(f"{command.name} {'hung' if code is None else 'failed'}; the end of {log}:")
+        print(*(f"  {line}" for line in last if line), sep="\n", flush=True)
+        report.again += again or [command.again or command.line]
+    return not failed
+
+
+class Run:
+    """Runs parts until the budget is used up."""
+
+    def __init__(self, settings: Settings, budget_minutes: float, evidence: Path) -> None:
+        self.report = Report()
+        self._settings = settings
+        self._evidence = evidence
+        self._grace_s = min(30, budget_minutes * 3)
+        self._end = time.monotonic() + budget_minutes * 60 - self._grace_s
+        self._started = False
+
+    def part(self, part: Part, flexible_minutes: float) -> None:
+        """Runs the part if it should fit. The first part always starts, so each gets its turn."""
+        estimate = part.fixed_minutes + flexible_minutes
+        left = (self._end + self._grace_s - time.monotonic()) / 60
+        if self._started and estimate > left:
+            why = f"it needs about {estimate:g} minutes, and {max(left, 0):.0f} were left"
+            self.report.skipped.append(f"{part.name}: {why}")
+            return
+        self._started = True
+        hung_at = time.monotonic() + (estimate * _HUNG_FACTOR + _HUNG_EXTRA_MINUTES) * 60
+        for stage in part.stages(self._settings, flexible_minutes):
+            if not self._stage(part, stage, hung_at):
+                return
+
+    def _stage(self, part: Part, stage: list[Command], hung_at: float) -> bool:
+        """Returns whether the part can continue."""
+        logs = {self._evidence / f"{command.name}.log": command for command in stage}
+        for command in stage:
+            _say(f"{time.strftime('%X')} {command.line}")
+        codes = process.run_all(
+            {log: command.line for log, command in logs.items()},
+            min(hung_at, self._end) - time.monotonic(),
+            self._grace_s,
+        )
+        proceed = None not in codes.values()
+        for log, command in logs.items():
+            if codes[log] is None and self._end < hung_at:
+                why = f"the budget ended during {command.line}"
+                self.report.skipped.append(f"the rest of {part.name}: {why}")
+            elif not _judge(command, log, codes[log], self.report) and command.prepares:
+                proceed = False
+        return proceed
+
+
+def _parse_arguments() -> tuple[argparse.Namespace, Settings]:
+    names = [part.name for part in PARTS]
+    parser = argparse.ArgumentParser(
+        prog=".ci/soak",
+        description=__doc__,
+        epilog=_VARIABLES,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"only these: {', '.join(names)}")
+    parser.add_argument(
+        "--minutes",
+        default=os.environ.get("XCE_SOAK_BUDGET") or "420",
+        help="the time budget (default: 420)",
+    )
+    parser.add_argument(
+        "--date",
+        type=datetime.date.fromisoformat,
+        default=datetime.datetime.now(datetime.UTC).date(),
+        metavar="YYYY-MM-DD",
+        help="use the seeds and the order of this day (default: today, in UTC)",
+    )
+    parser.add_argument("--list", action="store_true", help="only print the commands, in order")
+    arguments = parser.parse_args()
+    for name in set(arguments.parts) - set(names):
+        parser.error(f"there is no part '{name}'; the parts are: {', '.join(names)}")
+    try:
+        arguments.minutes = _number(arguments.minutes, "the budget", 0.01, _MAX_BUDGET_MINUTES)
+        return arguments, _read_settings(arguments.date)
+    except ValueError as error:
+        parser.error(str(error))
+
+
+def main() -> int:
+    """Returns 0 if something passed and nothing failed."""
+    arguments, settings = _parse_arguments()
+    evidence = Path(os.environ.get("XCE_SOAK_EVIDENCE") or "soak-evidence").absolute()
+    run = Run(settings, arguments.minutes, evidence)
+    report = run.report
+    parts = []
+    for part in PARTS:
+        if arguments.parts and part.name not in arguments.parts:
+            continue
+        if part.name == "test-host" and os.environ.get("XCE_SOAK_HOST") == "no":
+            report.skipped.append(f"{part.name}: XCE_SOAK_HOST is no")
+        elif need := _missing(part):
+            report.skipped.append(f"{part.name}: it needs {need}")
+        else:
+            parts.append(part)
+    plan = _plan(parts, settings, arguments.minutes)
+    if arguments.list:
+        for part, minutes in plan:
+            print(f"{part.name}, about {part.fixed_minutes + minutes:g} minutes:")
+            print(*(f"  {c.line}" for s in part.stages(settings, minutes) for c in s), sep="\n")
+    else:
+        evidence.mkdir(parents=True, exist_ok=True)
+        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+            signal.signal(number, lambda *_: sys.exit(130))  # stops the running commands
+        for part, minutes in plan:
+            run.part(part, minutes)
+    for line in report.skipped:
+        _say(f"skipped {line}")
+    if arguments.list:
+        return 0
+    for line in report.again:
+        _say(f"repeat a failure with: {line}")
+    _say(f"the logs are in {evidence}")
+    print(f"{report.passed} passed, {report.failed} failed")
+    return 0 if report.passed and not report.failed else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

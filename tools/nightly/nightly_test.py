@@ -1,0 +1,147 @@
+#!/usr/bin/python3 -B
+"""Runs .ci/soak in a tree whose ./dev and soak program are stand-ins."""
+
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from parts import PARTS
+
+ROOT = Path(__file__).absolute().parents[2]
+STAND_IN = """#!/bin/bash
+echo "$*" >>calls
+case "$*" in
+  {cases}
+esac
+"""
+ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable"]
+
+
+class Nightly(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(ROOT / "tools/nightly", self.root / "tools/nightly")
+        self.script(".ci/soak", (ROOT / ".ci/soak").read_text())
+        self.script("tools/fuzz/run.sh", "#!/bin/sh\necho frame json\n")
+        self.script("bin/micromamba", "#!/bin/sh\n")
+        for name in "abcde":
+            self.script(f"tools/mutants/{name}.patch", "")
+
+    def script(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        path.chmod(0o755)
+
+    def soak(self, arguments="", cases="", **variables):
+        """Returns the exit code. Sets `output`, `total`, `again` and `calls`."""
+        for name in ("dev", "bazel-bin/e2e/soak/soak"):
+            self.script(name, STAND_IN.format(cases=cases))
+        (self.root / "calls").write_text("")
+        done = subprocess.run(
+            [self.root / ".ci/soak", "--date", "2027-01-31", *arguments.split()],
+            env={"PATH": f"{self.root}/bin:/usr/bin:/bin", **variables},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
+        self.output = done.stdout
+        self.total = done.stdout.splitlines()[-1]
+        self.again = re.findall("^soak: repeat a failure with: (.*)", done.stdout, re.MULTILINE)
+        self.calls = (self.root / "calls").read_text().splitlines()
+        return done.returncode
+
+    def test_a_large_budget_runs_every_part(self):
+        self.assertEqual(self.soak("--minutes 1000"), 0, self.output)
+        expected = {"build", "--minutes", "sim", "test", "fuzz", "mutants", "test-host"}
+        if os.geteuid() == 0:
+            expected |= {"soak", "slurm-diff", "test-portable"}
+        else:
+            for part in ROOT_PARTS:
+                self.assertIn(f"skipped {part}: it needs root", self.output)
+        self.assertEqual({call.split()[0] for call in self.calls}, expected)
+        self.assertEqual(sum(call.startswith("test --config=") for call in self.calls), 4)
+        self.assertEqual(self.total, f"{len(self.calls) - 1} passed, 0 failed")
+
+    def test_each_day_has_other_seeds_and_mutants(self):
+        self.soak("sim soak mutants --minutes 10 --list")
+        today = set(re.findall("^  (.*(?:--seed|mutants).*)", self.output, re.MULTILINE))
+        self.soak("sim soak mutants --minutes 10 --list --date 2027-02-01")
+        self.assertEqual(len(today), 4)
+        self.assertFalse([line for line in today if line in self.output])
+        self.assertEqual(self.calls, [])
+
+    def test_a_small_budget_rotates_and_names_what_it_skips(self):
+        parts = [part.name for part in PARTS if part.name not in ROOT_PARTS]
+        started = set()
+        for day in range(1, len(parts) + 1):
+            self.soak(f"{' '.join(parts)} --minutes 1 --date 2027-03-{day:02}")
+            skipped = re.findall(r"^soak: skipped (\S+): it needs about", self.output, re.MULTILINE)
+            [ran] = set(parts) - set(skipped)
+            started.add(ran)
+        self.assertEqual(started, set(parts))
+
+    def test_the_budget_stops_a_command_and_its_children(self):
+        began = time.monotonic()
+        self.soak("sim --minutes 0.05", "sim*) sleep 600 & echo $! >child; wait ;;")
+        self.assertLess(time.monotonic() - began, 60)
+        self.assertIn("skipped the rest of sim: the budget ended", self.output)
+        self.assertEqual(self.total, "0 passed, 0 failed")
+        stat = Path("/proc", (self.root / "child").read_text().strip(), "stat")
+        self.assertTrue(not stat.exists() or stat.read_text().split()[2] == "Z")
+
+    def test_each_failure_has_the_command_that_repeats_it(self):
+        cases = """
+          sim*) echo "  again: ./dev sim --seeds 1 --seed 7 --trace"; exit 1 ;;
+          *tsan*) printf '//e2e:a_test: FAILED\\n//b:b_test: 2 skipped\\n9 passed, 1 failed\\n' ;;
+          mutants*) printf 'a  caught x\\nb  SURVIVED not seen\\nc  BROKEN stale\\n'; exit 1 ;;
+          test-host) printf 'FAILED reboot (3 s): no\\n4 passed, 1 failed\\n'; exit 1 ;;
+          "fuzz json"*) exit 1 ;;
+        """
+        self.assertEqual(self.soak("sim tsan-e2e mutants test-host fuzz", cases), 1)
+        expected = [
+            "./dev sim --seeds 1 --seed 7 --trace",
+            "./dev test --config=tsan //e2e:a_test",
+            "./dev mutants b",
+            "./dev mutants c",
+            "./dev test-host reboot",
+            "./dev fuzz json --seconds 600",
+        ]
+        self.assertCountEqual(self.again, expected)
+        self.assertEqual(self.total, "14 passed, 6 failed")
+
+    def test_a_command_that_checks_nothing_or_cannot_build_fails(self):
+        self.soak("test-host soak", "test-host) echo 0 passed, 0 failed ;; build*) exit 1 ;;")
+        self.assertEqual(self.total, "0 passed, 2 failed")
+        self.assertEqual(len(self.calls), 2, "no cluster was started")
+
+    def test_the_variables_configure_the_clusters(self):
+        cases = '*"--seed 6"*) mkdir left; echo "soak: logs, and more are kept in left"; exit 1 ;;'
+        variables = {"MINUTES": "0.5", "CLUSTERS": "3", "SEED": "5", "EVIDENCE": "e", "HOST": "no"}
+        self.soak("soak test-host", cases, **{f"XCE_SOAK_{k}": v for k, v in variables.items()})
+        clusters = [f"--minutes 0.5 --seed {seed}" for seed in ("5", "6 --tls", "7")]
+        self.assertCountEqual(self.calls, ["build //e2e/soak", *clusters])
+        self.assertEqual(self.again, ["./dev soak --minutes 0.5 --seed 6 --tls"])
+        self.assertTrue((self.root / "e/seed-6").is_dir())
+        self.assertEqual(self.total, "2 passed, 1 failed")
+
+    def test_invalid_settings_are_refused(self):
+        for arguments, variables, cause in [
+            ("nonsense", {}, "no part 'nonsense'"),
+            ("--minutes nan", {}, "the budget must be"),
+            ("", {"XCE_SOAK_TLS": "maybe"}, "XCE_SOAK_TLS must be"),
+            ("", {"XCE_SOAK_CLUSTERS": "0"}, "XCE_SOAK_CLUSTERS must be"),
+        ]:
+            self.assertEqual(self.soak(arguments, **variables), 2)
+            self.assertIn(cause, self.output)
+            self.assertEqual(self.calls, [])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,134 @@
+"""The parts of the nightly run, and the commands of each. Pure."""
+
+import datetime
+from collections.abc import Callable
+from dataclasses import dataclass
+
+_SIM_SEEDS_PER_DAY = 1_000_000
+_DIFF_SEEDS_PER_DAY = 100_000
+_DIFF_SEEDS_PER_MINUTE = 20
+_MINUTES_PER_MUTANT = 2
+
+
+@dataclass(frozen=True)
+class Settings:
+    """What the commands depend on."""
+
+    date: datetime.date
+    soak_seed: int
+    soak_minutes: float | None  # None: as the budget allows
+    soak_clusters: int
+    soak_tls: str  # none, some or all
+    fuzzers: list[str]
+    mutants: list[str]
+
+
+@dataclass(frozen=True)
+class Command:
+    """A command line, run from the root of the tree."""
+
+    name: str  # of its log
+    line: str
+    # The command that repeats it, if that is not `line`.
+    again: str = ""
+    # A pattern for an output line that names one failure, and the command that repeats that one.
+    each_failure: tuple[str, str] | None = None
+    # It only builds what the next stages need, and does not count unless it fails.
+    prepares: bool = False
+
+
+# Stages run in order, and the commands of one stage at the same time.
+Stages = list[list[Command]]
+
+
+@dataclass(frozen=True)
+class Part:
+    """One kind of check. Times are estimates for two cores."""
+
+    name: str
+    fixed_minutes: float  # for building, and for work that cannot be shortened
+    flexible_minutes: float  # for searching; shortened if the budget is small
+    stages: Callable[[Settings, float], Stages]  # takes the flexible minutes
+    needs: tuple[str, ...] = ()  # "root", or a program
+
+
+def day_number(date: datetime.date) -> int:
+    """Returns 20270131 for 31 January 2027."""
+    return int(date.strftime("%Y%m%d"))
+
+
+def _soak(settings: Settings, minutes: float) -> Stages:
+    clusters = []
+    for seed in range(settings.soak_seed, settings.soak_seed + settings.soak_clusters):
+        tls = settings.soak_tls == "all" or (settings.soak_tls == "some" and seed % 2 == 0)
+        flags = f"--minutes {minutes:g} --seed {seed}{' --tls' if tls else ''}"
+        line = f"bazel-bin/e2e/soak/soak {flags}"
+        clusters.append(Command(f"seed-{seed}", line, again=f"./dev soak {flags}"))
+    return [[Command("soak-build", "./dev build //e2e/soak", prepares=True)], clusters]
+
+
+def _soak_hosts(settings: Settings, minutes: float) -> Stages:
+    line = f"./dev soak --hosts --minutes {minutes:g} --seed {settings.soak_seed}"
+    return [[Command("soak-hosts", line)]]
+
+
+def _sim(settings: Settings, minutes: float) -> Stages:
+    seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
+    line = f"./dev sim --seeds {_SIM_SEEDS_PER_DAY} --seed {seed} --minutes {minutes:g}"
+    return [[Command("sim", line, each_failure=(r"\s*again: (\./dev sim .*)", "{}"))]]
+
+
+def _slurm_diff(settings: Settings, minutes: float) -> Stages:
+    seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
+    line = f"./dev slurm-diff --seeds {round(minutes * _DIFF_SEEDS_PER_MINUTE)} --seed {seed}"
+    each = (r"seed (\d+): .*", "./dev slurm-diff --seeds 1 --seed {}")
+    return [[Command("slurm-diff", line, each_failure=each)]]
+
+
+def _fuzz(settings: Settings, minutes: float) -> Stages:
+    seconds = max(1, int(minutes * 60 / len(settings.fuzzers)))
+    lines = {name: f"./dev fuzz {name} --seconds {seconds}" for name in settings.fuzzers}
+    return [[Command(f"fuzz-{name}", line)] for name, line in lines.items()]
+
+
+def _mutants(settings: Settings, minutes: float) -> Stages:
+    every = settings.mutants
+    count = min(len(every), max(1, int(minutes / _MINUTES_PER_MUTANT)))
+    first = settings.date.toordinal() * count
+    names = [every[(first + i) % len(every)] for i in range(count)]
+    each = (r"(\S+) +(?:SURVIVED|BROKEN) .*", "./dev mutants {}")
+    return [[Command("mutants", f"./dev mutants {' '.join(names)}", each_failure=each)]]
+
+
+def _sanitized(sanitizer: str, name: str, targets: str) -> Callable[[Settings, float], Stages]:
+    test = f"./dev test --config={sanitizer}"
+    flags = "--nocache_test_results --build_tests_only --test_tag_filters=-manual,-no-sanitizer"
+    each = (r"(//\S+): [A-Z][A-Z_ ]+", test + " {}")
+    return lambda _settings, _minutes: [
+        [Command(f"{sanitizer}-{name}", f"{test} {flags} -- {targets}", each_failure=each)]
+    ]
+
+
+def _test_host(_settings: Settings, _minutes: float) -> Stages:
+    each = (r"FAILED (?!deployment )(\S+) \(.*", "./dev test-host {}")
+    return [[Command("host", "./dev test-host", each_failure=each)]]
+
+
+def _portable(_settings: Settings, _minutes: float) -> Stages:
+    return [[Command("portable", "./dev test-portable")]]
+
+
+PARTS = [
+    Part("soak", 2, 10, _soak),
+    Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
+    Part("sim", 2, 20, _sim),
+    Part("asan-e2e", 45, 0, _sanitized("asan", "e2e", "//e2e/...")),
+    Part("asan-unit", 35, 0, _sanitized("asan", "unit", "//... -//e2e/...")),
+    Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
+    Part("fuzz", 15, 20, _fuzz),
+    Part("tsan-e2e", 40, 0, _sanitized("tsan", "e2e", "//e2e/...")),
+    Part("tsan-unit", 35, 0, _sanitized("tsan", "unit", "//... -//e2e/...")),
+    Part("mutants", 3, 40, _mutants),
+    Part("test-host", 45, 0, _test_host),
+    Part("portable", 25, 0, _portable, needs=("root", "micromamba")),
+]
