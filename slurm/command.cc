@@ -211,7 +211,6 @@ absl::StatusOr<std::unique_ptr<cli::Session>> connect(int deadline_ms) {
   ASSIGN_OR_RETURN(connection.masters, cli::find_masters("", cli::config_files()));
   ASSIGN_OR_RETURN(connection.tls, cli::find_tls({}, cli::config_files()));
   connection.deadline_ms = deadline_ms;
-  connection.patient = true;
   connection.notice = ::isatty(2) == 1;
   return cli::Session::open(connection);
 }

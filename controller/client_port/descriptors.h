@@ -18,7 +18,7 @@ size_t raise_descriptor_limit();
 Limits fit(Limits limits, size_t descriptors);
 
 // Who may still take a descriptor. Files come first, because a controller that cannot open one
-// stops. The other controllers come next, along with clients that are only told why they are refused.
+// stops. The other controllers come next, along with clients that only get a refusal.
 enum class Room { kFilesOnly, kControllers, kDaemons, kUsers };
 
 // Counts the free descriptors under the current limit, so it also notices a limit that was lowered

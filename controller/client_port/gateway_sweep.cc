@@ -66,7 +66,8 @@ void Gateway::keep_room_for_files() {
       clients.emplace_back(connection->who()->role == Role::kUser, id, connection.get());
   std::sort(clients.rbegin(), clients.rend());
   for (const auto& [is_user, id, connection] : clients) {
-    on_complaint(absl::StrCat("connection ", id, " from ", connection->address(), " closed: ", why));
+    on_complaint(
+        absl::StrCat("connection ", id, " from ", connection->address(), " closed: ", why));
     ++refused_connections_;
     connection->close();
     if (descriptor_room() != Room::kFilesOnly) return;

@@ -137,7 +137,6 @@ absl::Status Session::start(int deadline_ms) {
     return absl::UnavailableError(absl::StrCat("cannot resolve the host name ", name, " (from ",
                                                connection_.masters.origin,
                                                "); check the spelling, /etc/hosts and DNS"));
-  if (connection_.patient) config->retry.max_retries = 1000 * 1000 * 1000;
   try_first(noted_primary(), &*config);
   const int made = xcecli_ctx_init(&ctx_, &*config);
   if (made < 0) return error("cannot set up the connection", made);

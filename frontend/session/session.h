@@ -31,7 +31,6 @@ struct Connection {
   bool deadline_given = false;          // then also of a whole outage while following
   bool verbose = false;                 // errors tell the attempts
   bool notice = true;                   // say when no primary answers
-  bool patient = false;                 // calls end by their deadline, after any number of attempts
   bool any_controller = false;          // go on without a primary: for what each tells of itself
   // Typed at a prompt. A command in a script has the terminal too, but leads no process group.
   bool interactive = isatty(STDERR_FILENO) != 0 && getpgrp() == getpid();

@@ -112,7 +112,11 @@ def _install(go_bin: Path) -> None:
         for name, runtime, install in (
             ("ruff and mypy", sys.version.split()[0], _install_python_tools),
             ("eslint, tsc and prettier", "node", _install_npm_tools),
-            ("actionlint, staticcheck and buildifier", output_of(["go", "version"]), _install_go_tools),
+            (
+                "actionlint, staticcheck and buildifier",
+                output_of(["go", "version"]),
+                _install_go_tools,
+            ),
         ):
             stamp = folder() / f"{name.split()[-1]}.stamp"
             if not stamp.exists() or stamp.read_text("utf-8") != runtime:

@@ -1,9 +1,9 @@
 // Lengthens elections on slow disks. PURE.
 //
 // A candidate stores its vote before it asks for others, and each voter stores its vote before it
-// answers. If that takes longer than the election timeout, every election is abandoned before it can
-// succeed. So a node that has stored a term or a vote, and knows no primary, does not time out until
-// two to four times the slowest vote that it has seen since the last working primary. That wait also
+// answers. If that takes longer than the election timeout, every election is abandoned before it
+// can succeed. So a node that has stored a term or a vote, and knows no primary, waits two to four
+// times as long as the slowest vote that it has seen since the last working primary. That wait also
 // doubles with each further term. On fast disks it is over before Raft's own timeout.
 #ifndef XCE_CONTROLLER_CONSENSUS_CORE_VOTE_PACE_H_
 #define XCE_CONTROLLER_CONSENSUS_CORE_VOTE_PACE_H_
