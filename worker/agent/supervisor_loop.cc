@@ -89,7 +89,8 @@ Stall SupervisorLoop::check_stall() {
     stall = stall_watch_.look(progress_, clocks_.monotonic_ms());
     if (std::exchange(stall_, stall) == stall) return stall;
     if (stall == Stall::kSilent) {
-      inputs_.assign(1, ContactLost{});
+      inputs_.clear();
+      inputs_.emplace_back(ContactLost{});
       host_->wake();
     }
   }

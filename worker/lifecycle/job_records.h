@@ -99,6 +99,13 @@ struct StatusStarted {
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
   uint64_t earlier_cpu_ms = 0;  // that the shepherd and its earlier jobs had used
+  // The members of OutputStart.
+  bool output_start_known = false;
+  uint64_t stdout_start_bytes = 0, stderr_start_bytes = 0;
+
+  OutputStart output_start() const {
+    return {output_start_known, stdout_start_bytes, stderr_start_bytes};
+  }
 };
 #define XCE_STATUS_STARTED_FIELDS(F) \
   F(shepherd_pid)                    \
@@ -109,7 +116,10 @@ struct StatusStarted {
   F(time_ms)                         \
   F(stdout_file)                     \
   F(stderr_file)                     \
-  F(earlier_cpu_ms)
+  F(earlier_cpu_ms)                  \
+  F(output_start_known)              \
+  F(stdout_start_bytes)              \
+  F(stderr_start_bytes)
 
 struct StatusExit {
   int64_t time_ms = 0;

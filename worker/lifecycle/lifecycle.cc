@@ -304,6 +304,7 @@ void Lifecycle::on(const Found& event, int64_t now_ms, Actions* out) {
   local.stdout_file = event.stdout_file;
   local.stderr_file = event.stderr_file;
   local.part_of = event.part_of;
+  local.output_start = event.output_start;
   if (event.phase == Phase::kSuspended) local.ordered = local.wanted = Desired::kSuspend;
   LocalJob* added = &jobs_.emplace(event.key, local).first->second;
   if (event.phase == Phase::kRunning || event.phase == Phase::kSuspended) {
@@ -326,6 +327,7 @@ void Lifecycle::report_start(Key key, LocalJob* local, int64_t time_ms, Actions*
   report.outcome = JobState::kRunning;
   report.stdout_file = local->stdout_file;
   report.stderr_file = local->stderr_file;
+  report.output_start = local->output_start;
   out->push_back(Send{report});
 }
 
@@ -336,6 +338,7 @@ void Lifecycle::on(const Started& event, int64_t, Actions* out) {
   local->phase = Phase::kRunning;
   local->stdout_file = event.stdout_file;
   local->stderr_file = event.stderr_file;
+  local->output_start = event.output_start;
   report_start(event.key, local, event.time_ms, out);
   align_limit(event.key, local, out);
   align_signal(event.key, local, out);

@@ -67,11 +67,13 @@ struct Found {  // at start: what lies on this host's disk of a job launched bef
   bool start_reported = false, suspend_reported = false;
   std::string stdout_file, stderr_file;
   Key part_of{};
+  OutputStart output_start = {};
 };
 struct Started {
   Key key;
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
+  OutputStart output_start = {};
 };
 struct Suspended {
   Key key;
@@ -167,6 +169,7 @@ struct LocalJob {
   uint64_t memory_mb = 0;  // a step holds what its job does
   Index modify_index = 0;  // of the controller's newest record seen
   std::string stdout_file, stderr_file;
+  OutputStart output_start;
   bool own_grace = false;  // it has a grace period other than the default
   StopCause cause = StopCause::kNone;
   std::string lost_host;

@@ -325,6 +325,14 @@ TEST_F(Story, FoundRunningAfterARestart) {
   EXPECT_EQ(last_.stderr_file, "/e");
 }
 
+TEST_F(Story, TheStartReportSaysWhereTheAttemptsOutputBegins) {
+  tell(Found{k17, Phase::kRunning, false, false, "/o", "/e", {}, {true, 7, 8}});
+  EXPECT_EQ(last_.output_start->stdout_bytes, 7u);
+  tell(Observed{job(JobState::kStarting, 2)});
+  tell(Started{{17, 2}, 1, "/o", "/e", {true, 9, 10}});
+  EXPECT_EQ(last_.output_start->stderr_bytes, 10u);
+}
+
 TEST_F(Story, FoundRunningWithItsStartUnreported) {
   EXPECT_EQ(tell(Found{k17, Phase::kRunning, false, false, "/o", "/e"}), "report start");
 }

@@ -400,7 +400,7 @@ void Supervision::look_at(Key key, bool dead) {
     track.started = true;
     health_.launch_succeeded();
     step(Started{key, status.started->time_ms, status.started->stdout_file,
-                 status.started->stderr_file});
+                 status.started->stderr_file, status.started->output_start()});
   }
   for (; track.changes < status.changes.size(); ++track.changes) {
     const StatusChange& change = status.changes[track.changes];
@@ -549,6 +549,7 @@ void Supervision::adopt(Key key, const Journal::LaunchState* launch) {
     found.phase = suspended ? Phase::kSuspended : Phase::kRunning;
     found.stdout_file = status.started->stdout_file;
     found.stderr_file = status.started->stderr_file;
+    found.output_start = status.started->output_start();
     track.started = true;
     track.changes = status.changes.size();
   }
