@@ -3,205 +3,185 @@
 #include <algorithm>
 #include <string>
 #include <utility>
-#include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "controller/state/account_rules.h"
+#include "controller/state/deadlines.h"
+#include "controller/state/fitting.h"
+#include "controller/state/holds.h"
 #include "controller/state/queues.h"
+#include "controller/state/recovery.h"
+#include "controller/state/submit.h"
 #include "controller/state/tables.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/accounting/quota.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
 
-// One set of limits that applies to a job.
-struct QuotaHolder {
-  std::string name;  // for messages: "user ann in account lab"
-  Why why;
-  Quota quota;
-  const std::vector<TimeBudget>* budgets;  // may be null
-  std::string counted, user;               // the arguments of JobTable::waiting()
-};
+// Whether the jobs add to those that wait in their queue.
+bool is_new_to_queue(const Admission& admission, const JobSpec& spec) {
+  if (admission.route == Route::kModify) return spec.queue != admission.before->queue;
+  return admission.route == Route::kSubmit || admission.route == Route::kRequeue;
+}
 
-std::vector<QuotaHolder> holders_of(const Tables& tables, const AccountChain& chain,
-                                    const Queue& queue, const JobSpec& spec) {
-  std::vector<QuotaHolder> holders;
-  for (const Association* const link : chain) {
-    const std::string account = absl::StrCat("account ", link->account);
-    const bool own = !link->user.empty();
-    holders.push_back({own ? absl::StrCat("user ", link->user, " in ", account) : account,
-                       Why::kAccountLimit, own ? user_quota(chain) : link->quota, &link->budgets,
-                       account, link->user});
+bool needs_open_queue(const Admission& admission, const JobSpec& spec) {
+  return is_new_to_queue(admission, spec) || admission.route == Route::kRepeat ||
+         (admission.route == Route::kRelease && !is_privileged(admission.who));
+}
+
+Result check_entry(const Tables& tables, const Admission& admission, const Queue& queue,
+                   const JobSpec& spec) {
+  if (!queue.open && needs_open_queue(admission, spec))
+    return refuse(E_XCE_INVALID, Why::kQueueStopped, "queue '", spec.queue,
+                  "' is closed: use another queue, or wait until it is opened");
+  if (Result r = check_access(queue, admission.who, spec.user); r.status) return r;
+  if (!is_new_to_queue(admission, spec)) return {};
+  return check_pending(tables, queue, spec.user, admission.tasks);
+}
+
+Result refuse_time(const Queue& queue, const JobSpec& spec) {
+  const uint32_t asked_s = spec.time_limit_s;
+  return refuse(E_XCE_INVALID, Why::kBadTime, "queue '", spec.queue, "' has a time limit of ",
+                queue.max_time_s, " s, but the job asks for ",
+                asked_s == 0 ? "no limit" : absl::StrCat(asked_s, " s"),
+                "; reduce it or change queues");
+}
+
+Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
+  if (Result r = settle_deadline(queue, tables.now_ms, spec); r.status) return r;
+  if (spec.time_limit_s == 0)
+    spec.time_limit_s = queue.default_time_s ? queue.default_time_s : queue.max_time_s;
+  if (queue.max_time_s && spec.time_limit_s > queue.max_time_s) return refuse_time(queue, spec);
+  if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
+    return refuse(E_XCE_INVALID, Why::kBadTime, "cannot send a warning signal ", spec.warn_before_s,
+                  " s before the time limit, because the limit is only ", spec.time_limit_s, " s");
+  return settle_recovery(queue, spec);
+}
+
+// A job that has no time limit gets its queue's maximum, as a new one would.
+Result settle_existing_job(const Admission& admission, const Queue& queue, JobSpec& spec) {
+  const Route route = admission.route;
+  if (route == Route::kModify)
+    return is_new_to_queue(admission, spec) ? check_grace(queue, spec) : Result();
+  const bool requested = route == Route::kRequeue || route == Route::kRelease;
+  if (requested && is_privileged(admission.who)) return {};
+  if (queue.max_time_s != 0 && (spec.time_limit_s == 0 || spec.time_limit_s > queue.max_time_s)) {
+    if (requested && spec.time_limit_s != 0) return refuse_time(queue, spec);
+    spec.time_limit_s = queue.max_time_s;
   }
-  const auto add_qos = [&](const std::string& name, const char* kind, const std::string& counted) {
-    const Qos* const qos = name.empty() ? nullptr : tables.policies.qos(name);
-    if (qos == nullptr) return;
-    holders.push_back({"qos " + name, Why::kQosLimit, qos->all, &qos->budgets, kind + counted, ""});
-    holders.push_back({absl::StrCat("user ", spec.user, " in qos ", name), Why::kQosLimit,
-                       qos->each_user, nullptr, kind + counted, spec.user});
-  };
-  add_qos(spec.options->qos, "qos ", spec.options->qos);
-  add_qos(queue.limits_qos, "queue ", queue.name);
-  return holders;
-}
-
-// The jobs that wait or run. Those of an account include its sub-accounts.
-uint64_t submitted_jobs(const Tables& tables, const QuotaHolder& holder) {
-  constexpr char kAccount[] = "account ";
-  const bool tree = holder.user.empty() && holder.why == Why::kAccountLimit;
-  uint64_t sum = 0;
-  tables.jobs.each_count(tree ? kAccount : holder.counted,
-                         [&](const std::string& counted, const std::string& user, uint64_t jobs) {
-                           if (user.empty() || (!holder.user.empty() && user != holder.user))
-                             return;
-                           if (!tree) {
-                             if (counted == holder.counted) sum += jobs;
-                             return;
-                           }
-                           for (const Association* const link : account_chain(
-                                    tables.policies.all(), counted.substr(sizeof kAccount - 1), ""))
-                             if (kAccount + link->account == holder.counted) sum += jobs;
-                         });
-  return sum;
-}
-
-Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t tasks) {
-  const Quota& quota = holder.quota;
-  const uint64_t waiting = tables.jobs.waiting(holder.counted, holder.user);
-  if (exceeds(quota, &Quota::max_pending, waiting + tasks))
-    return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", waiting,
-                  " waiting jobs; the limit is ", quota.max_pending,
-                  "; wait for some jobs to start");
-  if (!quota_limit(quota, &Quota::max_submitted)) return {};
-  if (quota.max_submitted == 0)
-    return refuse(E_XCE_PERM, holder.why, holder.name,
-                  " may not submit jobs, because the job limit is 0");
-  const uint64_t submitted = tasks == 0 ? 0 : submitted_jobs(tables, holder);
-  if (submitted + tasks <= quota.max_submitted) return {};
-  return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", submitted,
-                " pending or running jobs, and the limit is ", quota.max_submitted);
-}
-
-Result check_job_size(const QuotaHolder& holder, const Resources& asked, const JobSpec& spec) {
-  const Quota& quota = holder.quota;
-  if (exceeds(quota, &Quota::max_nodes, asked[Resources::kNode]))
-    return refuse(E_XCE_INVALID, holder.why, holder.name, " may use ", quota.max_nodes,
-                  " hosts per job; this job asks for ", spec.nodes);
-  constexpr struct {
-    QuotaField field;
-    Resources::Kind kind;
-    const char* unit;
-  } kPerJob[] = {{&Quota::max_job_cpus, Resources::kCpu, " CPUs"},
-                 {&Quota::max_job_gpus, Resources::kGpu, " GPUs"},
-                 {&Quota::max_job_memory_mb, Resources::kMemory, " MiB of memory"}};
-  for (const auto& limit : kPerJob)
-    if (exceeds(quota, limit.field, asked[limit.kind]))
-      return refuse(E_XCE_INVALID, holder.why, holder.name, " is limited to ", quota.*limit.field,
-                    limit.unit, " per job, but this job asks for ", asked[limit.kind]);
+  // The grace period cannot be modified, so only a job that can be submitted again is refused.
+  if (route == Route::kRequeue) return check_grace(queue, spec);
+  if (const uint32_t most_s = max_grace_s(queue); spec.recovery->grace_s > most_s) {
+    Recovery recovery = spec.recovery;
+    recovery.grace_s = most_s;
+    spec.recovery = std::move(recovery);
+  }
   return {};
 }
 
-// lower: the user did not ask for the job's time limit.
-Result settle_time(const QuotaHolder& holder, bool lower, JobSpec& spec) {
-  const std::optional<uint32_t> most_s = quota_limit(holder.quota, &Quota::max_time_s);
-  if (!most_s) return {};
-  if (*most_s != 0 && (spec.time_limit_s == 0 || (lower && spec.time_limit_s > *most_s)))
-    spec.time_limit_s = *most_s;
-  if (*most_s != 0 && spec.time_limit_s <= *most_s) return {};
-  return refuse(E_XCE_INVALID, holder.why, holder.name, " has a time limit of ", *most_s,
-                " s, but the job asks for ", spec.time_limit_s, " s");
-}
-
-// A budget can only be kept if the cost of each job has a bound.
-Result check_bounded(const QuotaHolder& holder, const Resources& asked, const JobSpec& spec) {
-  if (holder.budgets == nullptr || spec.time_limit_s != 0) return {};
-  for (const TimeBudget& budget : *holder.budgets)
-    if (const auto kind = Resources::kind_named(budget.resource); kind && asked[*kind] != 0)
-      return refuse(E_XCE_INVALID, holder.why, holder.name, " has a ", budget.resource,
-                    " budget, so its jobs need a time limit; set one with --time");
+// What the queue gives to jobs that ask for nothing of it, and whether it takes this one.
+Result settle_size(const Queue& queue, JobSpec& spec) {
+  if (spec.options.empty() && queue.default_memory_per_cpu_mb == 0 && queue.max_nodes == 0)
+    return {};  // as with most jobs
+  JobOptions options = spec.options;
+  if (options.tasks == 0 && options.tasks_per_host != 0)
+    options.tasks = std::min(options.tasks_per_host, kMaxTasks / std::max(1U, spec.nodes)) *
+                    std::max(1U, spec.nodes);
+  if (queue.default_memory_per_cpu_mb != 0 && spec.memory_mb == 0 && !options.all_memory &&
+      options.memory_per_cpu_mb == 0)
+    options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
+  if (queue.max_nodes != 0 && spec.nodes > queue.max_nodes)
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "queue '", queue.name, "' allows ",
+                  queue.max_nodes, " hosts per job, but this job asks for ", spec.nodes,
+                  "; use fewer hosts, or another queue");
+  spec.options = std::move(options);
+  if (queue.max_nodes != 0 && most_hosts(spec) > queue.max_nodes) {
+    options = spec.options.get();
+    options.max_nodes = queue.max_nodes;
+    spec.options = std::move(options);
+  }
   return {};
 }
 
-Result check_queue_lists(const Queue& queue, const AccountChain& chain, const JobSpec& spec,
-                         const std::string& qos) {
-  const std::string& account = spec.account;
-  bool allowed = queue.allowed_accounts.empty() || is_one_of(queue.allowed_accounts, account);
-  std::vector<std::string> accounts = {account};
-  for (const Association* const link : chain) accounts.push_back(link->account);
-  for (const std::string& name : accounts)
-    allowed = allowed || (queue.allow_sub_accounts && is_one_of(queue.allowed_accounts, name));
-  for (const std::string& denied : queue.denied_accounts)
-    for (const std::string& name : accounts)
-      allowed = allowed && !absl::EqualsIgnoreCase(name, denied);
-  if (!allowed)
-    return refuse(E_XCE_PERM, Why::kBadAccount, "queue '", queue.name,
-                  "' does not accept account '", account, "'; pick another queue or account");
-  if ((!queue.allowed_qos.empty() && !is_one_of(queue.allowed_qos, qos)) ||
-      is_one_of(queue.denied_qos, qos.empty() ? kNormalQos : qos))
-    return refuse(E_XCE_PERM, Why::kBadQos, "queue '", queue.name, "' does not accept QOS '", qos,
-                  "'; pick another queue or QOS");
-  if (!chain.empty() && !chain[0]->queues.empty() && !is_one_of(chain[0]->queues, queue.name))
-    return refuse(E_XCE_PERM, Why::kBadAccount, "user ", spec.user, " may use account '", account,
-                  "' only in these queues: ", absl::StrJoin(chain[0]->queues, ", "));
+Result check_licenses(const PolicyTable& policies, const JobSpec& spec) {
+  for (const Gres& wanted : spec.options->licenses) {
+    const License* const has = policies.license(wanted.name);
+    if (has == nullptr || wanted.count > has->total)
+      return refuse(E_XCE_INVALID, Why::kBadResources, "the cluster has ",
+                    has == nullptr ? 0 : has->total, " licences of ", wanted.name,
+                    ", but the job would need ", wanted.count);
+  }
   return {};
+}
+
+Result admit_to(const Tables& tables, const Admission& admission, const Queue& queue,
+                JobSpec& spec) {
+  const Route route = admission.route;
+  const bool is_new = route == Route::kSubmit;
+  const bool default_time = is_new && spec.time_limit_s == 0;
+  // Before 0.5, control.cc checked the queue of a modified job.
+  if (is_new || tables.version >= kVersion05) {
+    if (Result r = check_entry(tables, admission, queue, spec); r.status) return r;
+    if (Result r = is_new ? settle_new_job(tables, queue, spec)
+                          : settle_existing_job(admission, queue, spec);
+        r.status)
+      return r;
+  }
+  if (Result r = settle_size(queue, spec); r.status) return r;
+  const bool counts = is_new || route == Route::kRequeue || route == Route::kModify;
+  if (Result r =
+          settle_account(tables, admission.who, counts ? admission.tasks : 0, spec, default_time,
+                         tables.version >= kVersion05 ? admission.before : nullptr);
+      r.status)
+    return r;
+  if (Result r = check_licenses(tables.policies, spec); r.status) return r;
+  if (Result r = check_reservation(tables, spec); r.status) return r;
+  // The other routes may take many jobs at once, and searching the hosts for each is too slow.
+  return check_hosts(tables, spec, /*must_fit=*/is_new && spec.options->must_fit);
 }
 
 }  // namespace
 
-Result settle_account(const Tables& tables, const Identity& who, size_t tasks, JobSpec& spec,
-                      bool default_time) {
-  const PolicyTable& policies = tables.policies;
-  const bool rules_of_04 = tables.version >= kVersion04;
-  // The apiserver speaks for the user that it names.
-  const bool administrator = is_privileged(who) && who.role != Role::kApiserver;
-  if (spec.account.empty()) spec.account = policies.default_account(spec.user);
-  const std::string account = spec.account;
-  if (policies.has(PolicyKind::kAssociation) && !administrator &&
-      policies.member(account, spec.user) == nullptr)
-    return refuse(E_XCE_PERM, Why::kBadAccount,
-                  account.empty() ? absl::StrCat("user ", spec.user, " is in no account: ask ",
-                                                 "an administrator to add the user to one")
-                                  : absl::StrCat("user ", spec.user, " may not use account '",
-                                                 account, "': use one the user belongs to"));
-  const AccountChain chain = account_chain(policies.all(), account, spec.user);
-  // In Slurm every job has a QOS.
-  const bool implicit_qos = rules_of_04 && spec.options->slurm;
-  std::string qos = spec.options->qos.empty() ? default_qos(chain) : spec.options->qos;
-  if (qos.empty() && implicit_qos && policies.qos(kNormalQos) != nullptr) qos = kNormalQos;
-  if (qos != spec.options->qos) {
-    JobOptions options = spec.options;
-    options.qos = qos;
-    spec.options = std::move(options);
+Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
+  if (spec.queue.empty() && admission.route == Route::kSubmit) {
+    for (const auto& [name, queue] : tables.queues)
+      if (queue.is_default) spec.queue = name;
+    if (spec.queue.empty())
+      return refuse(E_XCE_INVALID, Why::kBadQueue, "no default queue is set; choose a queue");
   }
-  if (!qos.empty() && policies.has(PolicyKind::kQos)) {
-    const bool exists = policies.qos(qos) != nullptr;
-    const std::vector<std::string> allowed = allowed_qos(chain);
-    if (!exists || (!administrator && !allowed.empty() && !is_one_of(allowed, qos)))
-      return refuse(E_XCE_INVALID, Why::kBadQos,
-                    exists ? "this job may not have QOS '" : "there is no QOS '", qos,
-                    "': choose another QOS, or leave it out");
-  }
-  const Queue& queue = tables.queues.at(spec.queue);
-  if (qos.empty() && implicit_qos) qos = kNormalQos;
-  if (!administrator)
-    if (Result r = check_queue_lists(queue, chain, spec, qos); r.status) return r;
+  const auto queue = tables.queues.find(spec.queue);
+  if (queue == tables.queues.end())
+    return refuse(E_XCE_NOENT, Why::kBadQueue, "there is no queue '", spec.queue,
+                  "'; run 'xce queues' for the queue names");
+  // An API server submits with the rights of the user that it names, but controls jobs with its own.
+  if (admission.who.role != Role::kApiserver || admission.route == Route::kSubmit ||
+      tables.version < kVersion05)
+    return admit_to(tables, admission, queue->second, spec);
+  Identity administrator;
+  administrator.role = Role::kController;
+  return admit_to(tables, {admission.route, administrator, admission.tasks, admission.before},
+                  queue->second, spec);
+}
 
-  const std::vector<QuotaHolder> holders = holders_of(tables, chain, queue, spec);
-  if (holders.empty()) return {};
-  const Resources asked =
-      BillingWeights::parse(queue.billing_weights).value_or(BillingWeights()).of(spec);
-  for (const QuotaHolder& holder : holders) {
-    if (Result r = check_job_counts(tables, holder, tasks); r.status) return r;
-    if (Result r = check_job_size(holder, asked, spec); r.status) return r;
-    if (Result r = settle_time(holder, default_time && rules_of_04, spec); r.status) return r;
-  }
-  for (const QuotaHolder& holder : holders)
-    if (Result r = check_bounded(holder, asked, spec); r.status) return r;
-  return {};
+Result admit_automatically(const Tables& tables, Route route, JobSpec& spec) {
+  Identity owner;
+  owner.role = Role::kUser;
+  owner.user = spec.user;
+  owner.uid = spec.uid;
+  if (const auto queue = tables.queues.find(spec.queue); queue != tables.queues.end())
+    owner.groups = queue->second.allowed_groups;
+  return admit(tables, {route, owner}, spec);
+}
+
+void admit_or_hold(ApplyContext& context, Job& job, Route route) {
+  if (context.tables.version < kVersion05) return;
+  JobSpec spec = job.spec;
+  const Result result = admit_automatically(context.tables, route, spec);
+  if (result.status == 0) return context.tables.jobs.set_spec(job, std::move(spec));
+  if (is_held(job)) return;  // its release is checked in any case
+  job.user_hold = true;
+  job.reason = absl::StrCat("held because ", result.message).substr(0, kMaxReasonBytes);
+  apply_holds(context, job);
 }
 
 }  // namespace xce::state

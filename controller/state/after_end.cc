@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "controller/state/account_rules.h"
 #include "controller/state/admission.h"
+#include "controller/state/holds.h"
 #include "controller/state/queues.h"
 #include "libxce/calendar/calendar.h"
 #include "xce/errnox.h"
@@ -22,8 +24,8 @@ bool is_made_of(const std::string& text, std::string_view signs) {
          });
 }
 
-// Why the user could not submit this now; "": they could. Their groups are not known here.
-std::string obstacle(const Tables& tables, const Queue& queue, JobSpec& spec) {
+// Before 0.5: why the user could not submit this now; "": they could.
+std::string obstacle_of_04(const Tables& tables, const Queue& queue, JobSpec& spec) {
   if (!queue.open) return absl::StrCat("queue '", queue.name, "' was closed");
   Identity owner;
   owner.role = Role::kUser;
@@ -32,6 +34,16 @@ std::string obstacle(const Tables& tables, const Queue& queue, JobSpec& spec) {
   owner.groups = queue.allowed_groups;
   if (Result r = check_access(queue, owner, spec.user); r.status) return r.message;
   return settle_account(tables, owner, /*tasks=*/0, spec).message;
+}
+
+void add_successor(ApplyContext& context, const Job& ended, Job next) {
+  next.admin_hold = ended.admin_suspend || ended.admin_hold;
+  if (next.admin_hold)
+    next.reason = absl::StrCat("held because an administrator had stopped job ", ended.id);
+  Job& job = context.tables.jobs.add(std::move(next));
+  apply_holds(context, job);
+  admit_or_hold(context, job, Route::kRepeat);
+  if (may_still_run(context.tables, ended.id)) await_predecessor(context, job, ended.id);
 }
 
 // It takes the place of the one that has ended, so its user's limits hold as before.
@@ -43,14 +55,15 @@ void add_next(ApplyContext& context, const Job& ended) {
   job.spec.submit_key.clear();
   job.spec.hold = false;
   wait_for_calendar(context.now_ms, job.spec);
+  job.submit_ms = context.now_ms;
+  if (context.tables.version >= kVersion05) return add_successor(context, ended, std::move(job));
   if (const uint32_t most = queue->second.max_time_s;
       most != 0 && (job.spec.time_limit_s == 0 || job.spec.time_limit_s > most))
     job.spec.time_limit_s = most;
-  job.reason = obstacle(context.tables, queue->second, job.spec).substr(0, kMaxReasonBytes);
+  job.reason = obstacle_of_04(context.tables, queue->second, job.spec).substr(0, kMaxReasonBytes);
   job.admin_hold = !job.reason.empty();
   job.state = job.admin_hold ? JobState::kHeld : JobState::kPending;
   job.why = job.admin_hold ? Why::kHeldByAdmin : Why::kBegin;
-  job.submit_ms = context.now_ms;
   job.eligible_ms = job.admin_hold ? 0 : context.now_ms;
   context.touch(context.tables.jobs.add(std::move(job)));
 }
@@ -92,7 +105,7 @@ void follow_ends(ApplyContext& context) {
     if (job.spec.options->notifies() && (job.array_id == 0 || (!jobs.notifies_later(job.array_id) &&
                                                                arrays.insert(job.array_id).second)))
       jobs.to_notify().insert(id);
-    if (!job.spec.options->calendar.empty() && job.ended_by == 0 &&
+    if (!job.spec.options->calendar.empty() && job.ended_by == 0 && !job.admin_kill &&
         (job.state != JobState::kKilled || job.why == Why::kPreempted))
       add_next(context, job);
   }

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/admission.h"
 #include "controller/state/lost_hosts.h"
 #include "controller/state/recovery.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/precedence.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -60,6 +62,48 @@ bool waits_for_steps(const Tables& tables, const Job& job) {
            const Job& step = *tables.jobs.find(id);
            return has_hosts(step.state) && is_reachable(tables, step.allocs.front().host);
          });
+}
+
+// Whether the order to stop the job may have killed one of its steps.
+bool stop_reached_a_step(const JobTable& jobs, const Job& job) {
+  const IdSet& steps = jobs.all_steps_of(job.id);
+  return std::any_of(steps.begin(), steps.end(), [&](JobId id) {
+    const Job& step = *jobs.find(id);
+    return step.spec.step->attempt == job.attempt && step.attempts->stop == job.attempts->stop &&
+           (step.state == JobState::kKilled || has_hosts(step.state));
+  });
+}
+
+// Whether the script ended on its own before the controllers' order to stop it arrived. A worker
+// reports a script that it has stopped as KILLED.
+bool ended_before_stop(const Tables& tables, const Job& job, JobState outcome) {
+  const StopCause stop = job.attempts->stop;
+  // A lost host makes scripts fail, so only a success is certainly the script's own.
+  if (stop == StopCause::kHostLost) return outcome == JobState::kCompleted;
+  if (stop != StopCause::kPreempted && stop != StopCause::kHung) return false;
+  return outcome == JobState::kCompleted || outcome == JobState::kTimeout ||
+         (outcome == JobState::kFailed && !stop_reached_a_step(tables.jobs, job));
+}
+
+// Takes back the controllers' own order to stop a job. A user's request to requeue it stays.
+void withdraw_stop(Tables& tables, Job& job) {
+  if (job.attempts->stop == StopCause::kPreempted) tables.requeue_wanted.erase(job.id);
+  const bool requested = tables.requeue_wanted.contains(job.id);
+  edit_attempts(job, [requested](AttemptLog& log) {
+    log.stop = requested ? StopCause::kRequeued : StopCause::kNone;
+  });
+  if (job.why == Why::kPreempted) job.why = Why::kNone;
+  if (requested) return;
+  job.desired = Desired::kRun;
+  job.kill_signal = 0;
+}
+
+// The job's AttemptLog::expedited_ms once the current attempt is over.
+uint64_t expedited_ms_after(const ApplyContext& context, const Job& job) {
+  if (context.tables.version < kVersion05 || !keeps_hosts(job)) return 0;
+  const int64_t since_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
+  const int64_t held_ms = since_ms == 0 ? 0 : std::max<int64_t>(context.now_ms - since_ms, 0);
+  return job.attempts->expedited_ms + static_cast<uint64_t>(held_ms);
 }
 
 // How the attempt ends: as its script did, unless the controllers stopped it for a fault.
@@ -142,7 +186,9 @@ void begin_attempt(ApplyContext& context, Job& job) {
     lease_ms = offered_ms == 0 ? 0 : std::max(lease_ms, offered_ms);
     if (lease_ms == 0) break;
   }
-  edit_attempts(job, [lease_ms](AttemptLog& log) {
+  const bool waited_for_turn = has_used_up_precedence(job);
+  edit_attempts(job, [lease_ms, waited_for_turn](AttemptLog& log) {
+    if (waited_for_turn) log.expedited_ms = 0;
     log.lease_ms = lease_ms;
     log.kept_hosts.clear();
   });
@@ -216,6 +262,8 @@ void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (end.outcome == JobState::kLost) fail_attempt(context, job, job.allocs.front().host);
+  if (context.tables.version >= kVersion05 && ended_before_stop(context.tables, job, end.outcome))
+    withdraw_stop(context.tables, job);
   const StopCause stop = stop_cause(context.tables, job);
   const bool unconfirmed = stop == StopCause::kNone && may_hide_lost_host(job, end);
   const bool timed_out = stop == StopCause::kNone && end.outcome == JobState::kTimeout;
@@ -248,6 +296,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
   const Restart restart = decide_restart(job, end.outcome, end.why, requested);
   const Why hold = is_hold(job.why) ? job.why : Why::kNone;
   const std::string kept_hosts = restart.wanted && keeps_hosts(job) ? healthy_hosts(job) : "";
+  const uint64_t expedited_ms = expedited_ms_after(context, job);
   if (job.attempts->stop == StopCause::kNone) {
     job.desired = Desired::kRun;  // nobody asked to stop it
     job.kill_signal = 0;
@@ -267,8 +316,13 @@ void finish_attempt(ApplyContext& context, Job& job) {
   record_attempt(context.tables, job);
   job.why = hold;
   wait_again(context, job, restart.reason.empty() ? "requeued: " + end.reason : restart.reason);
-  edit_attempts(job, [&kept_hosts](AttemptLog& log) { log.kept_hosts = kept_hosts; });
+  edit_attempts(job, [&](AttemptLog& log) {
+    log.kept_hosts = kept_hosts;
+    log.expedited_ms = expedited_ms;
+  });
   if (restart.retry) prepare_retry(context, job, end.why);
+  const bool repeats = restart.retry || end.why == Why::kHung;
+  admit_or_hold(context, job, repeats && !requested ? Route::kRepeat : Route::kRestart);
 }
 
 void settle_attempts(ApplyContext& context) {

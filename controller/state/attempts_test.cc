@@ -5,6 +5,7 @@
 
 #include "controller/state/attempts_testutil.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/model/precedence.h"
 
 namespace xce::state {
 namespace {
@@ -251,6 +252,19 @@ TEST_F(Attempts, AnExpeditedJobHoldsItsHostsUntilItIsPending) {
   EXPECT_EQ(c.job(id).attempts->kept_hosts, "n[2-3]");
 }
 
+TEST_F(Attempts, AnExpeditedJobKeepsPrecedenceForOneTimeLimit) {
+  JobSpec spec = AttemptCluster::job_with(false, expedited());
+  spec.time_limit_s = 10;
+  const JobId id = c.start(spec, {"n1"});
+  for (const bool used_up : {false, false, true, false}) {
+    c.pass(4000);
+    c.about(controller(), JobAction::kHung, id, c.job(id).attempt);
+    c.end(id, JobState::kKilled);
+    EXPECT_EQ(has_used_up_precedence(c.job(id)), used_up) << "attempt " << c.job(id).attempt;
+    c.start_again(id, {"n1"});
+  }
+}
+
 TEST_F(Attempts, OneOldWorkerRulesOutTheShortLease) {
   c.boot("n2", "first", /*short_leases=*/false);
   const JobId id = start(false, expedited());
@@ -302,6 +316,17 @@ TEST_F(Attempts, ARetryAfterAnOutOfMemoryKillGetsMoreMemory) {
   c.end(c.start_step(id), JobState::kFailed, 137, {}, Why::kMemory);
   c.end(id, JobState::kFailed, 1);
   EXPECT_EQ(c.job(id).spec.memory_mb, 1000u) << "no host has more";
+}
+
+TEST_F(Attempts, ARetryGetsNoMoreMemoryThanTheSubmitFilterAccepted) {
+  Recovery recovery = retries(5);
+  recovery.retry_memory_percent = 1000;
+  recovery.retry_memory_limit_mb = 100;
+  JobSpec spec = AttemptCluster::job_with(false, recovery);
+  spec.memory_mb = 64;
+  const JobId id = c.start(spec, {"n1"});
+  c.end(id, JobState::kFailed, 137, {}, Why::kMemory);
+  EXPECT_EQ(c.job(id).spec.memory_mb, 100u);
 }
 
 TEST_F(Attempts, ARetryKeepsItsMemoryIfItsQueueHasNoLargerHost) {

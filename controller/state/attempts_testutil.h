@@ -1,4 +1,4 @@
-// A cluster of release 0.4 with the hosts n1 to n4, for tests of attempts.
+// A cluster with the hosts n1 to n4, for tests of attempts.
 #ifndef XCE_CONTROLLER_STATE_ATTEMPTS_TESTUTIL_H_
 #define XCE_CONTROLLER_STATE_ATTEMPTS_TESTUTIL_H_
 
@@ -14,13 +14,47 @@ namespace xce::state {
 
 class AttemptCluster : public Cluster {
  public:
-  explicit AttemptCluster(int hosts = 4) {
-    Entry entry;
-    entry.time_ms = time_ms;
-    entry.version = kVersion04;
-    state.apply(++index, entry);
+  explicit AttemptCluster(int hosts = 4, ClusterVersion version = kVersion05) {
+    upgrade_to(version);
     join_scheduler("s", 1);
     for (int i = 1; i <= hosts; ++i) boot("n" + std::to_string(i));
+  }
+
+  void upgrade_to(ClusterVersion version) {
+    Entry entry;
+    entry.time_ms = time_ms;
+    entry.version = version;
+    applied = state.apply(++index, entry);
+  }
+  // Changes the fields of the default queue that the mask names, such as bit_of(QueueChange::hosts).
+  void change_queue(uint32_t mask, Queue to) {
+    to.name = "default";
+    EXPECT_EQ(run(root(), QueueControl{QueueAction::kUpdate, std::move(to), mask}).message, "");
+  }
+  void set_queue(QueueAction action) {
+    QueueControl control{action};
+    control.queue.name = "default";
+    EXPECT_EQ(run(root(), control).message, "");
+  }
+  // Creates or replaces an account, or a user in it.
+  void put_account(const std::string& account, const std::string& user = "", Quota quota = {}) {
+    Policy policy;
+    policy.association.account = account;
+    policy.association.user = user;
+    policy.association.quota = quota;
+    EXPECT_EQ(run(root(), PolicyControl{false, policy, true}).message, "");
+  }
+  // The status of a job control.
+  int order(const Identity& who, JobAction action, JobId id, uint32_t signal = 0) {
+    control(who, action, {id}, signal);
+    return applied.results.at(0).status;
+  }
+  void preempt(JobId id) {
+    Queue preemptible;
+    preemptible.preemptible = true;
+    change_queue(bit_of(QueueChange::preemptible), preemptible);
+    run(a_daemon(Role::kScheduler, "s"),
+        Dispatches{state.scheduler().epoch, {}, {{id, job(id).attempt, "preempted"}}});
   }
 
   // The host's worker joins.

@@ -28,6 +28,10 @@ class Chaos {
       judge_attempt(state, command);
       return command;
     }
+    if (state.version() >= kVersion05 && one_in(10)) {
+      command.origin_job = some_job(state);
+      command.origin_attempt = static_cast<uint32_t>(upto(3));
+    }
     switch (upto(12)) {
       case 0:
       case 1:
@@ -74,6 +78,8 @@ class Chaos {
     if (one_in(6)) spec.queue = "night";
     if (one_in(8)) spec.time_limit_s = upto(200);
     if (one_in(8)) spec.dependencies = {{DependencyKind::kAfterAny, some_job(state)}};
+    if (state.version() >= kVersion05 && one_in(6))
+      spec.dependencies = {{DependencyKind::kSingleton}};
     if (is_new(state) && one_in(3)) spec.options = options();
     if (state.version() >= kVersion04 && one_in(2)) {
       Recovery recovery{one_in(3), one_in(3), static_cast<uint32_t>(upto(3))};
@@ -128,6 +134,12 @@ class Chaos {
       for (uint64_t n = upto(200); n > 0; --n) control.ids.push_back(control.ids[0] + n);
     control.modify.time_limit_s = upto(150);
     control.modify.queue = one_in(2) ? "night" : "default";
+    if (state.version() >= kVersion05) {  // most random IDs are of jobs that ended long ago
+      JobFilter alive;
+      alive.states = 1u << upto(static_cast<uint64_t>(JobState::kCompleted));
+      alive.descending = true;
+      for (const Job* job : state.jobs(alive, 1 + upto(2)).jobs) control.ids.push_back(job->id);
+    }
     return control;
   }
   Alloc share(const Job& job, std::string host) {
@@ -165,8 +177,15 @@ class Chaos {
       item.attempt = job->attempt + 1 - one_in(20);
       for (uint32_t n = 0; n < job->spec.nodes; ++n)
         item.allocs.push_back(share(*job, some_host()));
+      if (state.version() >= kVersion05 && one_in(2)) {
+        item.job_version = job->version + 1 - one_in(10);
+        item.rules_index = state.applied() - upto(20);
+      }
       dispatches.items.push_back(item);
     }
+    if (state.version() >= kVersion05 && one_in(4))
+      for (const Job* job : state.work_on(some_host()))
+        dispatches.evictions.push_back({job->id, job->attempt, "preempted"});
     command.op = dispatches;
   }
   void report(const State& state, Command& command) {
@@ -283,6 +302,11 @@ class Chaos {
     control.queue.name = one_in(3) ? "default" : "night";
     control.queue.max_time_s = one_in(2) ? 100 : 0;
     control.queue.is_default = one_in(6);
+    if (state.version() >= kVersion05 && one_in(2)) {
+      control.mask = bit_of(QueueChange::preemptible) | bit_of(QueueChange::allowed_users);
+      control.queue.preemptible = true;
+      if (one_in(4)) control.queue.allowed_users = {"bob"};
+    }
     command.op = control;
   }
 

@@ -9,39 +9,62 @@
 #include "libxce/accounting/inheritance.h"
 
 namespace xce::state {
+namespace {
+
+constexpr int64_t kDefaultGraceS = 5;
+
+// Before 0.5, from the start report to the end of the script.
+int64_t charged_seconds_of_04(const Job& job, bool lost, int64_t end_ms) {
+  if (job.start_ms == 0) return 0;
+  const int64_t seconds = end_ms / 1000 - job.start_ms / 1000;
+  const int64_t limit_s = job.spec.time_limit_s;
+  return lost && limit_s != 0 ? std::min(seconds, limit_s) : seconds;
+}
+
+// From placement to release, in whole seconds, rounded as the elapsed time in job listings is. Past
+// the time limit and the grace period, only the time that the script is known to have run counts.
+int64_t charged_seconds(const Job& job, bool lost, int64_t end_ms, int64_t now_ms) {
+  if (job.placed_ms == 0) return charged_seconds_of_04(job, lost, end_ms);
+  const int64_t placed_s = job.placed_ms / 1000, held_s = now_ms / 1000 - placed_s;
+  if (job.spec.time_limit_s == 0) return held_s;
+  const int64_t grace_s = job.spec.recovery->grace_s;
+  const int64_t allowed_s = job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS);
+  return std::min(held_s, lost ? allowed_s : std::max(allowed_s, end_ms / 1000 - placed_s));
+}
+
+}  // namespace
+
+std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spec) {
+  std::vector<std::string> keys;
+  for (const Association* const link :
+       account_chain(tables.policies.all(), spec.account, spec.user))
+    keys.push_back(association_key(link->account, link->user));
+  keys.push_back("qos " + spec.options->qos);
+  const auto queue = tables.queues.find(spec.queue);
+  if (queue != tables.queues.end() && queue->second.limits_qos != spec.options->qos)
+    keys.push_back("qos " + queue->second.limits_qos);
+  return keys;
+}
 
 // With the outcome kRunning, `job` holds only the hosts that a continuing attempt gives up.
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms) {
   PolicyTable& policies = context.tables.policies;
-  if (context.tables.version < kVersion04 || job.spec.step || job.start_ms == 0 ||
-      policies.all().empty())
-    return;
-  // Whole seconds, rounded as the elapsed time in job listings is.
-  auto seconds = static_cast<uint64_t>(std::max<int64_t>(end_ms / 1000 - job.start_ms / 1000, 0));
-  // The end of a lost job is only known to be before its time limit.
+  if (context.tables.version < kVersion04 || job.spec.step || policies.all().empty()) return;
   const bool continues = outcome == JobState::kRunning;
-  if ((outcome == JobState::kLost || continues) && job.spec.time_limit_s != 0)
-    seconds = std::min<uint64_t>(seconds, job.spec.time_limit_s);
-  if (seconds == 0) return;
+  const int64_t seconds =
+      charged_seconds(job, outcome == JobState::kLost || continues, end_ms, context.now_ms);
+  if (seconds <= 0) return;
 
-  std::vector<std::string> keys;
-  for (const Association* const link :
-       account_chain(policies.all(), job.spec.account, job.spec.user))
-    keys.push_back(association_key(link->account, link->user));
-  keys.push_back("qos " + job.spec.options->qos);
   BillingWeights weights;
   if (const auto queue = context.tables.queues.find(job.spec.queue);
-      queue != context.tables.queues.end()) {
+      queue != context.tables.queues.end())
     weights = BillingWeights::parse(queue->second.billing_weights).value_or(weights);
-    if (queue->second.limits_qos != job.spec.options->qos)
-      keys.push_back("qos " + queue->second.limits_qos);
-  }
   Resources rates = weights.of(job.allocs);
   if (continues) rates[Resources::kWall] = 0;  // charged once, when the attempt ends
-  for (const std::string& key : keys) {
+  for (const std::string& key : policy_keys_of(context.tables, job.spec)) {
     Policy* const policy = policies.find(key);
     if (policy == nullptr) continue;
-    add_used(rates, seconds, &used_of(*policy));
+    add_used(rates, static_cast<uint64_t>(seconds), &used_of(*policy));
     // The modify index stays, or changes to a busy account would always conflict.
     if (!budgets_of(*policy).empty()) context.policies.insert(key);
   }

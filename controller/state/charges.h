@@ -6,14 +6,19 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "libxce/model/job.h"
 
 namespace xce::state {
 
 struct ApplyContext;
+struct Tables;
 
-// Charges the attempt of a job that ends now. The job must still have its start time and hosts.
+// The keys of the associations and QOS whose limits and budgets apply to the job. Some may not exist.
+std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spec);
+
+// Charges the attempt of a job that ends now. The job must still have its times and hosts.
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms);
 
 // Clears the usage of the policy with this key and of everything below it, and subtracts it from

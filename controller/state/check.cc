@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/holds.h"
 #include "libxce/model/size.h"
 
 namespace xce::state {
@@ -55,11 +56,52 @@ void check_tasks(const Job& job, Faults& faults) {
                 " stands for ", job.tasks, " tasks and has run");
 }
 
+void check_holds(const Tables& tables, const Job& job, Faults& faults) {
+  if (tables.version < kVersion05) {
+    faults.unless(!job.user_hold && !job.admin_suspend && !job.admin_kill &&
+                      !job.awaits_earlier_run && job.version == 0 && job.placed_ms == 0,
+                  "job ", job.id, " has fields of a later cluster version");
+    return;
+  }
+  if (has_hosts(job.state)) {
+    faults.unless(!job.awaits_earlier_run, "job ", job.id, " runs beside an earlier run");
+    faults.unless(!job.admin_suspend || job.desired != Desired::kRun, "job ", job.id,
+                  " runs although an administrator has suspended it");
+    faults.unless(!job.admin_kill || (job.desired == Desired::kKill &&
+                                      !tables.requeue_wanted.contains(job.id)),
+                  "job ", job.id, " continues although an administrator has killed it");
+  }
+  if (!is_waiting(job.state)) return;
+  faults.unless((job.state == JobState::kHeld) == (is_held(job) || job.awaits_earlier_run), "job ",
+                job.id, " is ", name_of(job.state), ", which does not match its holds");
+  faults.unless(!job.admin_suspend && !job.admin_kill, "job ", job.id,
+                " waits although an administrator has suspended or killed it");
+  faults.unless(job.awaits_earlier_run || tables.jobs.steps_of(job.id).empty(), "job ", job.id,
+                " does not wait for the steps of its last attempt");
+  const JobId predecessor = job.attempts->predecessor;
+  faults.unless(!job.awaits_earlier_run || predecessor == 0 ||
+                    tables.successors.count({predecessor, job.id}),
+                "job ", job.id, " is missing in the index of successors");
+}
+
+void check_unfenced(const Tables& tables, Faults& faults) {
+  size_t runs = 0;
+  for (const auto& [name, host] : tables.hosts.all()) {
+    runs += host.unfenced.size();
+    for (const UnfencedRun& run : host.unfenced)
+      faults.unless(tables.unfenced.has(run.job, run.attempt), "job ", run.job,
+                    " is missing in the index of unfenced runs");
+  }
+  faults.unless(runs == tables.unfenced.size(), "counted ", runs, " unfenced runs, not ",
+                tables.unfenced.size());
+}
+
 void check_job(const Tables& tables, const Job& job, Faults& faults) {
   const bool holds = has_hosts(job.state);
   faults.unless(job.id != 0 && job.tasks != 0 && job.id + job.tasks <= tables.jobs.next_id(),
                 "job ", job.id, " has an id that was never given");
   check_tasks(job, faults);
+  check_holds(tables, job, faults);
   faults.unless(job.modify_index <= tables.applied, "job ", job.id, " was changed in the future");
   faults.unless(job.spec.body != nullptr, "job ", job.id, " has no body");
   faults.unless(!holds || !job.allocs.empty(), "job ", job.id, " is ", name_of(job.state),
@@ -237,6 +279,7 @@ std::vector<std::string> find_faults(const Tables& tables) {
   check_counters(tables, sum, faults);
   for (const auto& [name, host] : tables.hosts.all())
     check_host(tables, host, sum.hosts[name], faults);
+  check_unfenced(tables, faults);
   check_sessions(tables.sessions, faults);
   for (const JobId id : tables.requeue_wanted) {
     const Job* job = tables.jobs.find(id);

@@ -7,9 +7,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/admission.h"
 #include "controller/state/after_end.h"
 #include "controller/state/attempts.h"
+#include "controller/state/control_request.h"
 #include "controller/state/lost_hosts.h"
+#include "controller/state/orders.h"
 #include "controller/state/queues.h"
 #include "controller/state/recovery.h"
 #include "controller/state/steps.h"
@@ -17,6 +20,7 @@
 #include "xce/errnox.h"
 
 namespace xce::state {
+namespace controls {
 namespace {
 
 constexpr uint32_t kPriority = bit_of(JobChange::priority);
@@ -35,61 +39,18 @@ constexpr uint32_t kWhileRunning = kPriority | kTimeLimit | kName | bit_of(JobCh
 constexpr uint32_t kSignalKill = 9;
 constexpr size_t kMaxChecked = 500;
 constexpr size_t kMaxRefusalsTold = 3;
-constexpr size_t kRangesTold = 4;  // of an array's indices, in a message
 
-// What became of one job: changed, needed no change, or refused.
-struct Verdict {
-  bool changed = false;
-  int status = 0;
-  std::string message;
-  Why why = Why::kNone;  // of a refusal
-};
-Verdict changed() { return {true, 0, ""}; }
-Verdict unchanged(std::string message = "") { return {false, 0, std::move(message)}; }
-
-// The tasks of one record that a request is about: all of them, or some. Their record is only divided
-// when something changes.
-struct Tasks {
-  const Job& job;  // the record that stands for them
-  JobId first = 0;
-  uint32_t count = 0;
-};
-Tasks all_of(const Job& job) { return {job, job.id, job.tasks}; }
-
-// "job 7", "job 7[3]", "job 7[0-99]".
-std::string label(const Tasks& of) {
-  const Job& job = of.job;
-  if (job.array_id == 0) return absl::StrCat("job ", job.id);
-  if (job.indices.empty()) return absl::StrCat("job ", job.array_id, "[", job.array_index, "]");
-  const uint32_t place = job.indices_at + static_cast<uint32_t>(of.first - job.id);
-  return absl::StrCat("job ", job.array_id, "[",
-                      text_of(job.indices.get().part(place, of.count, kRangesTold), of.count), "]");
+bool has_rules_of_05(const Request& request) {
+  return request.context.tables.version >= kVersion05;
+}
+const Orders& orders(const Request& request) {
+  return has_rules_of_05(request) ? kOrders : kOrdersOf04;
 }
 
-Verdict refused(const Tasks& of, const std::string& why) {
-  return {false, E_XCE_INVALID, absl::StrCat(label(of), " is ", name_of(of.job.state), why)};
-}
-
-struct Request {
-  ApplyContext& context;
-  const Command& command;
-  const JobControl& control;
-  const std::string who;  // in words
-  const uint32_t ender;   // see Job::ended_by
-  size_t* checked;        // jobs of which more than their record had to be looked at
-};
-
-// The record of these tasks alone, to be changed.
-Job& own(const Request& request, const Tasks& of) {
-  return take_out(request.context, of.first, of.count);
-}
-
-// The rules of release 0.3: see rules.h.
-bool is_new(const Request& request) { return request.context.tables.version >= kSlurmVersion; }
-
-// Whether a hold or a suspension by this caller is one that the owner cannot undo.
-bool holds_as_admin(const Request& request) {
-  return is_privileged(request.command.who) && !request.context.tables.is_0_1();
+// A user with an administrator's token can still requeue their own job without that token.
+bool kills_as_administrator(const Request& request, const Job& job) {
+  return has_rules_of_05(request) && is_administrator(request) &&
+         request.command.who.user != job.spec.user;
 }
 
 // Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
@@ -113,6 +74,7 @@ bool all_hosts_unreachable(const ApplyContext& context, const Job& job) {
 
 Verdict signal(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state)) return refused(of, ", so it cannot be signalled until it starts");
+  if (Verdict no = check_admin_suspend(request, of); no.status) return no;  // think of SIGCONT
   const bool has_steps = !request.context.tables.jobs.steps_of(of.first).empty();
   const SignalTo to = request.control.signal_to;
   // Steps are told by control_steps; tasks without a script are what steps are elsewhere.
@@ -128,9 +90,14 @@ Verdict signal(const Request& request, const Tasks& of) {
 
 // Stops a running job or step. What runs on unreachable hosts ends at once.
 Verdict cancel(const Request& request, Job& job, bool requeue_dropped) {
-  const uint32_t signal = request.control.signal;
-  if (job.attempts->stop == StopCause::kCancelled && job.kill_signal == signal && !requeue_dropped)
+  const bool admin = kills_as_administrator(request, job);
+  // The owner cannot give a job a grace period that an administrator's order has denied it.
+  const bool denied = job.admin_suspend || (job.admin_kill && job.kill_signal == kSignalKill);
+  const uint32_t signal = denied && !admin ? kSignalKill : request.control.signal;
+  if (job.attempts->stop == StopCause::kCancelled && job.kill_signal == signal &&
+      !requeue_dropped && (!admin || job.admin_kill))
     return unchanged();
+  job.admin_kill = job.admin_kill || admin;
   job.desired = Desired::kKill;
   job.ended_by = request.ender;
   job.kill_signal = signal;
@@ -150,6 +117,7 @@ Verdict kill(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state)) {  // why it waited, it keeps
     Job& job = own(request, of);
     job.ended_by = request.ender;
+    job.admin_kill = kills_as_administrator(request, job);
     end_job(request.context, job, JobState::kKilled, request.context.now_ms,
             absl::StrCat("killed by ", request.who, " before it started"));
     return changed();
@@ -176,132 +144,6 @@ Verdict kill(const Request& request, const Tasks& of) {
   job.kill_signal = signal;
   job.reason = absl::StrCat("being killed by ", request.who);
   request.context.touch(job);
-  return changed();
-}
-
-Verdict suspend(const Request& request, const Tasks& of) {
-  if (is_waiting(of.job.state)) return refused(of, ": it has not started; hold it instead");
-  if (is_ended(of.job.state)) return refused(of, ": it has ended");
-  if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
-  const bool admin = holds_as_admin(request);
-  if (of.job.desired == Desired::kSuspend && (!admin || of.job.admin_hold)) return unchanged();
-  Job& job = own(request, of);
-  job.desired = Desired::kSuspend;
-  job.admin_hold = admin;
-  job.reason = absl::StrCat("suspended by ", request.who);
-  request.context.touch(job);
-  return changed();
-}
-
-// What an administrator holds or has suspended, its owner cannot let go.
-Verdict check_admin_hold(const Request& request, const Tasks& of) {
-  if (!of.job.admin_hold || is_privileged(request.command.who)) return {};
-  return {false, E_XCE_PERM,
-          absl::StrCat(label(of), " was ", of.job.state == JobState::kHeld ? "held" : "suspended",
-                       " by an administrator, so only an administrator can undo that")};
-}
-
-Verdict resume(const Request& request, const Tasks& of) {
-  if (is_waiting(of.job.state))
-    return refused(of, ", so it cannot be resumed; if held, release it");
-  if (is_ended(of.job.state)) return refused(of, ": it has ended; requeue it to run it again");
-  if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
-  if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
-  if (Verdict no = check_admin_hold(request, of); no.status) return no;
-  Job& job = own(request, of);
-  job.desired = Desired::kRun;
-  job.admin_hold = false;
-  job.reason.clear();
-  request.context.touch(job);
-  return changed();
-}
-
-Verdict hold(const Request& request, const Tasks& of) {
-  const bool admin = holds_as_admin(request);
-  if (of.job.state == JobState::kHeld && (!admin || of.job.admin_hold)) return unchanged();
-  if (is_ended(of.job.state)) return refused(of, ": it has ended");
-  const Why why = request.control.action == JobAction::kRequeueHold ? Why::kRequeuedHeld
-                  : admin                                           ? Why::kHeldByAdmin
-                                                                    : Why::kHeld;
-  if (!is_waiting(of.job.state)) {
-    if (!is_new(request) || of.job.spec.step)
-      return refused(of, ": it has started; suspend it instead");
-    if (!of.job.spec.options->calendar.empty())
-      return refused(of, " and is a recurring job; hold it after this run has finished");
-    if (of.job.why == why) return unchanged();
-    Job& job = own(request, of);
-    job.why = why;
-    request.context.touch(job);
-    return {true, 0,
-            absl::StrCat(label(of), " keeps running and will be held only if requeued; suspend ",
-                         "it instead")};
-  }
-  if (of.job.spec.step) return refused(of, ", but a job step cannot be held, only killed");
-  Job& job = own(request, of);
-  request.context.tables.jobs.set_state(job, JobState::kHeld);
-  job.why = why;
-  job.admin_hold = admin;
-  job.reason = absl::StrCat("held by ", request.who);
-  job.eligible_ms = 0;
-  request.context.touch(job);
-  return changed();
-}
-
-Verdict release(const Request& request, const Tasks& of) {
-  if (of.job.state == JobState::kPending) return unchanged();
-  if (has_hosts(of.job.state) && is_hold(of.job.why)) {  // for later
-    if (of.job.why == Why::kHeldByAdmin && !is_privileged(request.command.who))
-      return {false, E_XCE_PERM,
-              absl::StrCat(label(of), " is held by an administrator, and you cannot release it")};
-    Job& job = own(request, of);
-    job.why = Why::kNone;
-    request.context.touch(job);
-    return changed();
-  }
-  if (of.job.state != JobState::kHeld) return refused(of, ": only a held job can be released");
-  if (Verdict no = check_admin_hold(request, of); no.status) return no;
-  if (!request.context.tables.jobs.steps_of(of.first).empty())
-    return refused(of, ": the steps of its last attempt are still ending");
-  Job& job = own(request, of);
-  request.context.tables.jobs.set_state(job, JobState::kPending);
-  job.why = why_waits(job.spec, request.context.now_ms);
-  job.admin_hold = false;
-  job.reason.clear();
-  job.eligible_ms = job.spec.dependencies.empty() ? request.context.now_ms : 0;
-  request.context.touch(job);
-  return changed();
-}
-
-Verdict requeue(const Request& request, const Tasks& of) {
-  if (of.job.spec.step) {
-    const JobId inside = of.job.spec.step->job;
-    return refused(of, absl::StrCat(" but is a step of job ", inside,
-                                    "; to run the step again, use 'xce run --job ", inside, "'"));
-  }
-  const bool held = request.control.action == JobAction::kRequeueHold;
-  if (is_waiting(of.job.state)) return held ? hold(request, of) : refused(of, " and still waiting");
-  if (of.job.spec.options->never_again)
-    return refused(of, " but was submitted with an option that prohibits requeueing; resubmit it");
-  if (is_ended(of.job.state)) {
-    if (!of.job.spec.options->calendar.empty())
-      return refused(of, " and is a recurring job, which cannot be requeued; submit again");
-    if (!request.context.tables.queues.count(of.job.spec.queue))
-      return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
-                                      "' no longer exists; resubmit the job"));
-    Job& job = own(request, of);
-    record_attempt(request.context.tables, job);
-    job.why = held ? Why::kRequeuedHeld : Why::kNone;
-    wait_again(request.context, job, absl::StrCat("requeued by ", request.who));
-    return changed();
-  }
-  if (!request.context.tables.requeue_wanted.insert(of.first).second) return unchanged();
-  Job& job = own(request, of);
-  if (held) job.why = Why::kRequeuedHeld;
-  job.desired = Desired::kKill;
-  job.kill_signal = 0;
-  job.reason = absl::StrCat("being requeued by ", request.who);
-  request.context.touch(job);
-  stop_attempt(request.context, job, StopCause::kRequeued);
   return changed();
 }
 
@@ -343,11 +185,13 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   if (queue == request.context.tables.queues.end())
     return {false, E_XCE_NOENT,
             absl::StrCat("there is no queue '", name, "'; run 'xce queues' for the queue names")};
-  if ((mask & kQueue) && name != job.spec.queue && !queue->second.open)
+  // From 0.5 on, admit() checks this.
+  const bool check_move = name != job.spec.queue && !has_rules_of_05(request);
+  if (check_move && !queue->second.open)
     return {false, E_XCE_INVALID,
             absl::StrCat("queue '", name,
                          "' is closed: use another queue, or wait until it is opened")};
-  if ((mask & kQueue) && name != job.spec.queue) {
+  if (check_move) {
     if (Result r = check_grace(queue->second, job.spec); r.status)
       return {false, r.status, r.message};
     if (Result r = check_access(queue->second, request.command.who, job.spec.user); r.status)
@@ -378,6 +222,12 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   return {};
 }
 
+bool needs_admission(const Request& request, const Job& job) {
+  const uint32_t mask = request.control.modify_mask;
+  if (mask & ~kWhileRunning) return is_new(request);
+  return has_rules_of_05(request) && (mask & kTimeLimit) && is_waiting(job.state) && !job.spec.step;
+}
+
 Verdict modify(const Request& request, const Tasks& of) {
   const uint32_t mask = request.control.modify_mask;
   const JobSpec& to = request.control.modify;
@@ -391,12 +241,17 @@ Verdict modify(const Request& request, const Tasks& of) {
               absl::StrCat("this kind of change is limited to ", kMaxChecked,
                            " jobs per request; send another request for ", label(of),
                            " and the jobs after it")};
-    const Result r = settle_change(request.context.tables, request.command.who,
-                                   mask & kHolders ? of.count : 0, spec);
-    if (r.status) return {false, r.status, r.message, r.why};
+    if (Result r = check_change(request.context.tables, spec); r.status) return refused(r);
+  }
+  if (needs_admission(request, of.job)) {
+    const bool counts = (mask & kHolders) || has_rules_of_05(request);
+    const Admission admission{Route::kModify, request.command.who, counts ? of.count : 0,
+                              &of.job.spec};
+    if (Result r = admit(request.context.tables, admission, spec); r.status) return refused(r);
   }
   Job& job = own(request, of);
   request.context.tables.jobs.set_spec(job, std::move(spec));
+  if (has_rules_of_05(request)) ++job.version;
   if (mask & bit_of(JobChange::dependencies))
     job.eligible_ms = job.spec.dependencies.empty() && job.state == JobState::kPending
                           ? request.context.now_ms
@@ -423,8 +278,8 @@ void control_steps(const Request& request, const Job& job) {
                 : request.control.signal == 0)
           kill(request, step);
         break;
-      case JobAction::kSuspend: suspend(request, step); break;
-      case JobAction::kResume: resume(request, step); break;
+      case JobAction::kSuspend: orders(request).suspend(request, step); break;
+      case JobAction::kResume: orders(request).resume(request, step); break;
       default: break;
     }
   }
@@ -461,12 +316,12 @@ Verdict control_one(const Request& request, const Tasks& of) {
   control_steps(request, of.job);
   switch (request.control.action) {
     case JobAction::kKill: return kill(request, of);
-    case JobAction::kSuspend: return suspend(request, of);
-    case JobAction::kResume: return resume(request, of);
-    case JobAction::kHold: return hold(request, of);
-    case JobAction::kRelease: return release(request, of);
+    case JobAction::kSuspend: return orders(request).suspend(request, of);
+    case JobAction::kResume: return orders(request).resume(request, of);
+    case JobAction::kHold: return orders(request).hold(request, of);
+    case JobAction::kRelease: return orders(request).release(request, of);
     case JobAction::kRequeue:
-    case JobAction::kRequeueHold: return requeue(request, of);
+    case JobAction::kRequeueHold: return orders(request).requeue(request, of);
     case JobAction::kModify: return modify(request, of);
     case JobAction::kNotified:
     case JobAction::kCheckpoint:
@@ -580,9 +435,7 @@ void control_in_order(const Request& request, Sum& sum) {
       control_tasks(request, {id}, sum);
 }
 
-}  // namespace
-
-Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
+Result apply_control(ApplyContext& context, const Command& command, const JobControl& control) {
   if (control.ids.empty())
     return refuse(E_XCE_INVALID, "no job specified; specify at least one ID");
   if (command.filter_rejected) return refuse(E_XCE_PERM, command.filter_message);
@@ -625,6 +478,13 @@ Result control_jobs(ApplyContext& context, const Command& command, const JobCont
   else
     control_tasks(request, ids, sum);
   return sum.result();
+}
+
+}  // namespace
+}  // namespace controls
+
+Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
+  return controls::apply_control(context, command, control);
 }
 
 }  // namespace xce::state

@@ -7,7 +7,7 @@
 //  signal   KILLED at once      it gets it, and goes on or not; KILL kills       success, count 0
 //  suspend  refused: hold it    the worker is asked to (desired SUSPEND)         refused
 //  resume   refused             desired RUN, if it was to be suspended           refused
-//  hold     HELD                HELD when it waits again (Job::why says so)      refused
+//  hold     HELD                HELD when it waits again                         refused
 //  release  PENDING             no longer held later                             refused
 //  requeue  refused: it waits   killed; waits again when that is reported,       waits again
 //                               unless a later kill ends it for good
@@ -24,8 +24,9 @@
 // Until the cluster's version is 0.3 a signal is a request to kill, and a running job cannot be held
 // (rules.h).
 //
-// What an administrator holds or suspends, the owner can neither release nor resume; and only an
-// administrator raises a priority above 0.
+// The owner cannot undo an administrator's hold, suspension or kill (holds.h), and only an
+// administrator raises a priority above 0. A release, requeue or modification must be admitted
+// (admission.h).
 #ifndef XCE_CONTROLLER_STATE_CONTROL_H_
 #define XCE_CONTROLLER_STATE_CONTROL_H_
 

@@ -8,6 +8,7 @@
 #include "controller/state/lost_hosts.h"
 #include "controller/state/steps.h"
 #include "controller/state/tables.h"
+#include "controller/state/unfenced.h"
 #include "libxce/model/size.h"
 #include "xce/errnox.h"
 
@@ -271,8 +272,10 @@ Result join_host(ApplyContext& context, const Join& join) {
   if (!host) host = &hosts.add(join.host);
   const std::string& boot_id = host->attrs.boot_id;
   if (tracks_attempts(context.tables) && !boot_id.empty() && !join.host.boot_id.empty() &&
-      boot_id != join.host.boot_id)
+      boot_id != join.host.boot_id) {
     on_reboot(context, *host);
+    fence_host(context, *host);
+  }
   host->short_lease_ms = join.short_leases ? join.short_lease_ms : 0;
   host->drain_after = std::min(join.drain_after, kMaxDrainAfter);
   host->attrs = join.host;
@@ -293,7 +296,9 @@ Result join_host(ApplyContext& context, const Join& join) {
 }
 
 void hear_from(ApplyContext& context, Host& host) {
-  if (lost_sight_of(host)) bring_up(context, host);
+  if (!lost_sight_of(host)) return;
+  if (!host.unfenced.empty()) host.joined_ms = context.now_ms;  // kKillRemainsMs counts from here
+  bring_up(context, host);
 }
 
 Result control_host(ApplyContext& context, const Command& command, const HostControl& control) {
@@ -322,6 +327,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
                       lost_sight_of(*host)
                           ? "if the host will not return, remove it with --lost"
                           : "drain the host, and let the jobs finish or kill them");
+      fence_host(context, *host);
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
       return {};

@@ -11,6 +11,7 @@
 #include "controller/state/attempts.h"
 #include "controller/state/charges.h"
 #include "controller/state/steps.h"
+#include "controller/state/unfenced.h"
 
 namespace xce::state {
 namespace {
@@ -56,6 +57,7 @@ void release_share(ApplyContext& context, const Job& job, const Alloc& alloc) {
   Job share;
   share.spec = job.spec;
   share.start_ms = job.start_ms;
+  share.placed_ms = job.placed_ms;
   share.allocs = {alloc};
   charge_attempt(context, share, JobState::kRunning, context.now_ms);
   context.tables.hosts.release(alloc, job.id);
@@ -91,6 +93,12 @@ void mark_unfenced(Job& job) {
   edit_attempts(job, [](AttemptLog& log) { log.unfenced = true; });
 }
 
+// The job's script is about to be ended, although it may still be running.
+void abandon_script(ApplyContext& context, Job& job) {
+  mark_unfenced(job);
+  note_unfenced(context, job);
+}
+
 // Ends a step that may still be running, so that its job cannot restart.
 void abandon_step(ApplyContext& context, Job& step, JobState outcome, std::string reason) {
   JobTable& jobs = context.tables.jobs;
@@ -105,6 +113,7 @@ void abandon_step(ApplyContext& context, Job& step, JobState outcome, std::strin
     waiting.why = Why::kHostLost;
   }
   end_job(context, step, outcome, context.now_ms, std::move(reason));
+  note_unfenced(context, step);
 }
 
 std::string abandoned_words(const Job& job) {
@@ -119,7 +128,7 @@ void abandon(ApplyContext& context, Job& job) {
   if (is_reachable(context.tables, job.allocs.front().host)) return;
   if (job.spec.step) return abandon_step(context, job, JobState::kKilled, abandoned_words(job));
   if (script_has_ended(job)) return;
-  mark_unfenced(job);
+  abandon_script(context, job);
   end_script(context, job, {JobState::kKilled, Why::kNone, context.now_ms, abandoned_words(job)});
 }
 
@@ -161,7 +170,7 @@ void lose_part(ApplyContext& context, Job& job, Host& host, bool proven) {
     return job.spec.recovery->no_kill ? drop_host(context, job, host)
                                       : fail_attempt(context, job, name);
   if (script_has_ended(job)) return;
-  if (!proven) mark_unfenced(job);
+  if (!proven) abandon_script(context, job);
   end_script(context, job, {JobState::kLost, Why::kHostLost, context.now_ms, lost_words(name)});
 }
 
@@ -175,7 +184,7 @@ void end_overdue(ApplyContext& context, Job& job) {
     if (has_hosts(step.state) && step.allocs.front().host == host)
       abandon_step(context, step, JobState::kTimeout, reason);
   }
-  mark_unfenced(job);
+  abandon_script(context, job);
   end_script(context, job, {JobState::kTimeout, Why::kTimeLimit, context.now_ms, reason});
 }
 
@@ -237,7 +246,11 @@ void give_up_host(ApplyContext& context, Host& host, HostAction evidence) {
     else
       lose_part(context, job, host, proven);
   }
+  if (evidence == HostAction::kGiveUp) fence_leased_runs(context, host);
+  if (evidence == HostAction::kFenced) fence_host(context, host);
   if (evidence != HostAction::kRemoveLost) return;
+  fence_host(context, host);
+  settle_fenced_jobs(context);
   for (const JobId id : live_ids_on(jobs, name)) {
     Job& job = jobs.at(id);
     if (job.allocs.front().host == name)
@@ -245,6 +258,7 @@ void give_up_host(ApplyContext& context, Host& host, HostAction evidence) {
     else
       drop_host(context, job, host);
   }
+  fence_host(context, host);  // it is about to be removed
 }
 
 void blame_unreachable_host(ApplyContext& context, Job& job) {

@@ -5,9 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/admission.h"
+#include "controller/state/account_rules.h"
 #include "controller/state/attempts.h"
 #include "controller/state/fitting.h"
+#include "libxce/accounting/budget.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -60,17 +61,22 @@ uint64_t largest_memory_mb(const Tables& tables) {
   return most_mb;
 }
 
+uint64_t cpus_per_host(const JobSpec& spec) {
+  return uint64_t{std::max(spec.cpus, 1U)} * std::max(spec.options->tasks_per_host, 1U);
+}
+
 // `mb` plus a percentage, rounded up, and at most `most_mb`. It never shrinks.
 uint64_t raised_mb(uint64_t mb, uint32_t percent, uint64_t most_mb) {
   if (mb >= most_mb || mb > UINT64_MAX / (kMaxRetryMemoryPercent + 100)) return mb;
   return std::min(most_mb, mb + (mb * percent + 99) / 100);
 }
 
-JobSpec with_more_memory(const Tables& tables, JobSpec spec) {
+JobSpec with_more_memory(JobSpec spec, uint64_t most_mb) {
   const uint32_t percent = spec.recovery->retry_memory_percent;
-  const uint64_t most_mb = largest_memory_mb(tables);
+  if (const uint64_t limit_mb = spec.recovery->retry_memory_limit_mb; limit_mb != 0)
+    most_mb = std::min(most_mb, limit_mb);
   JobOptions options = spec.options;
-  const uint64_t cpus = uint64_t{spec.cpus} * std::max(options.tasks_per_host, 1U);
+  const uint64_t cpus = cpus_per_host(spec);
   spec.memory_mb = raised_mb(spec.memory_mb, percent, most_mb);
   options.memory_per_cpu_mb = static_cast<uint32_t>(raised_mb(
       options.memory_per_cpu_mb, percent, std::min<uint64_t>(most_mb / cpus, UINT32_MAX)));
@@ -96,9 +102,33 @@ bool keeps_hosts(const Job& job) {
   return is_expedited(job.spec) && (stop == StopCause::kHostLost || stop == StopCause::kHung);
 }
 
+JobSpec with_largest_retry_memory(JobSpec spec, uint64_t most_mb) {
+  const Recovery& asked = spec.recovery;
+  if (asked.retry_memory_percent > kMaxRetryMemoryPercent) return spec;  // it will be refused
+  for (uint32_t retries = std::min(asked.retries, kMaxRetries); retries > 0; --retries)
+    spec = with_more_memory(std::move(spec), most_mb);
+  return spec;
+}
+
+uint64_t retry_memory_mb(const JobSpec& spec) {
+  return std::max(spec.memory_mb,
+                  saturating_multiply(spec.options->memory_per_cpu_mb, cpus_per_host(spec)));
+}
+
+void set_retry_memory_limit(uint64_t limit_mb, JobSpec* spec) {
+  if (spec->recovery->retry_memory_limit_mb == limit_mb) return;
+  Recovery recovery = spec->recovery;
+  recovery.retry_memory_limit_mb = limit_mb;
+  spec->recovery = std::move(recovery);
+}
+
+uint32_t max_grace_s(const Queue& queue) {
+  return queue.grace_s != 0 ? queue.grace_s : kDefaultMaxGraceS;
+}
+
 // A job runs for its grace period beyond its time limit, and delays a preemption by it.
 Result check_grace(const Queue& queue, const JobSpec& spec) {
-  const uint32_t most_s = queue.grace_s != 0 ? queue.grace_s : kDefaultMaxGraceS;
+  const uint32_t most_s = max_grace_s(queue);
   if (spec.recovery->grace_s <= most_s) return {};
   return refuse(E_XCE_INVALID, "queue '", queue.name, "' allows a grace period of at most ", most_s,
                 " s, but the job asks for ", spec.recovery->grace_s, " s");
@@ -160,7 +190,7 @@ void prepare_retry(ApplyContext& context, Job& job, Why failure) {
   }
   spec.options = std::move(options);
   if (failure == Why::kMemory && asked.retry_memory_percent != 0) {
-    JobSpec larger = with_more_memory(context.tables, spec);
+    JobSpec larger = with_more_memory(spec, largest_memory_mb(context.tables));
     if (could_start(context.tables, larger)) spec = std::move(larger);
   }
   context.tables.jobs.set_spec(job, std::move(spec));

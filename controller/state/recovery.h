@@ -22,6 +22,15 @@ inline bool is_expedited(const JobSpec& spec) { return spec.requeue && spec.reco
 // Whether the job's next attempt is expedited, and gets the healthy hosts of this one.
 bool keeps_hosts(const Job& job);
 
+// The job as its last retry would be if every attempt ran out of memory, with at most `most_mb` per
+// host.
+JobSpec with_largest_retry_memory(JobSpec spec, uint64_t most_mb);
+// The job's memory as Recovery::retry_memory_limit_mb counts it.
+uint64_t retry_memory_mb(const JobSpec& spec);
+void set_retry_memory_limit(uint64_t limit_mb, JobSpec* spec);
+
+// The longest grace period that the queue allows.
+uint32_t max_grace_s(const Queue& queue);
 // Whether the queue allows the job's grace period. E_XCE_INVALID.
 Result check_grace(const Queue& queue, const JobSpec& spec);
 // Checks the options of a submission, and adds the defaults of its queue. E_XCE_INVALID.

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "controller/state/chaos_testutil.h"
+#include "controller/state/snapshot.h"
 #include "controller/state/state_testutil.h"
 
 namespace xce::state {
@@ -21,6 +22,13 @@ void resend(State& first, State& second, Index index, const std::pair<Command, R
   EXPECT_EQ(again.results[0].message, answered.second.message);
   EXPECT_EQ(again.results[0].job, answered.second.job);
   EXPECT_EQ(again.results[0].item_status, answered.second.item_status);
+}
+
+// As after a restart from a snapshot: the indexes that are not saved are derived again.
+void reload(State& state) {
+  StateBuilder builder;
+  state.save(builder);
+  state.swap(**builder.finish());
 }
 
 // What a subscriber knows: a record replaces what was known of the ids that it stands for.
@@ -62,12 +70,14 @@ TEST_P(Replicas, AgreeAndKeepTheInvariants) {
   int64_t time_ms = 1000;
   Known known;
   std::vector<std::pair<Command, Result>> answered;
-  for (int round = 0; round < 6000; ++round) {
+  for (int round = 0; round < 8000; ++round) {
     Entry entry;
     time_ms += static_cast<int64_t>(chaos.upto(2000)) - 200;
     entry.time_ms = time_ms;
     if (round == 1000) entry.version = kSlurmVersion;
     if (round == 3000) entry.version = kVersion04;
+    if (round == 5000) entry.version = kVersion05;
+    if (round > 5000 && round % 500 == 0) reload(second);
     for (uint64_t n = chaos.upto(4); n > 0; --n) entry.commands.push_back(chaos.command(first));
     for (Command& command : entry.commands) {
       if (command.client == ClientId{}) command.client = {5, chaos.upto(3)};

@@ -6,6 +6,7 @@
 #include "controller/state/attempts.h"
 #include "controller/state/steps.h"
 #include "controller/state/submit.h"
+#include "controller/state/unfenced.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -154,6 +155,8 @@ Result notify(ApplyContext& context, const Command& command, const Notify& notif
     if (report.outbox_seq <= host->outbox_applied) continue;
     if (report.outbox_seq != host->outbox_applied + 1) break;
     host->outbox_applied = report.outbox_seq;
+    if (report.kind == NotifyKind::kFinish || report.kind == NotifyKind::kFail)
+      fence_run(context, *host, report.job, report.attempt);
     apply_report(context, notify.host, report);
   }
   context.outboxes[notify.host] = host->outbox_applied;

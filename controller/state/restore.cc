@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/rules.h"
 #include "controller/state/snapshot.h"
 
 namespace xce::state {
@@ -16,6 +17,7 @@ class Restorer final : public StateBuilder {
   void totals(const SavedTotals& from) override {
     SavedTotals totals = from;
     now_ms_ = from.now_ms;
+    has_hold_flags_ = from.version >= kVersion05;
     totals.applied = how_.index;
     totals.next_job += kRestoreJobIds;
     totals.session_floor = how_.index;
@@ -39,7 +41,10 @@ class Restorer final : public StateBuilder {
     } else {
       job.attempt += kRestoreAttempts;
       if (is_waiting(job.state)) {
-        if (how_.hold_waiting && job.state == JobState::kPending) {
+        const bool may_start =
+            job.state == JobState::kPending || (job.awaits_earlier_run && !job.user_hold);
+        if (how_.hold_waiting && may_start) {
+          job.user_hold = has_hold_flags_;
           job.state = JobState::kHeld;
           job.eligible_ms = 0;
           job.reason = absl::StrCat("restored from the backup of ", how_.when,
@@ -55,6 +60,7 @@ class Restorer final : public StateBuilder {
  private:
   const RestoreOptions& how_;
   int64_t now_ms_ = 0;
+  bool has_hold_flags_ = false;
 };
 
 }  // namespace

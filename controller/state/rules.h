@@ -22,6 +22,8 @@ size_t max_ended_jobs(ClusterVersion version);
 inline constexpr ClusterVersion kSlurmVersion = 3;
 // The rules that are new in 0.4.
 inline constexpr ClusterVersion kVersion04 = 4;
+// The rules that are new in 0.5.
+inline constexpr ClusterVersion kVersion05 = 5;
 // Of one job, that run or wait.
 constexpr size_t max_steps(ClusterVersion version) {
   return version < kSlurmVersion ? 1000 : 10'000;

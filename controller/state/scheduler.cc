@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "controller/state/attempts.h"
+#include "controller/state/charges.h"
 #include "controller/state/deadlines.h"
 #include "controller/state/fitting.h"
+#include "controller/state/holds.h"
+#include "controller/state/unfenced.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -32,12 +36,33 @@ bool has_exact_resources(const Alloc& alloc, const JobSpec& spec) {
   });
 }
 
+// Whether the job has changed since the scheduler judged it. Older schedulers name no version.
+bool has_changed(const Tables& tables, const Job& job, uint32_t judged_version) {
+  return tables.version >= kVersion05 && judged_version != 0 && judged_version != job.version + 1;
+}
+
+// Whether the job's queue, accounts or QOS have changed since the scheduler judged it.
+bool has_newer_rules(const Tables& tables, const Job& job, const Dispatch& item) {
+  if (tables.version < kVersion05 || item.job_version == 0) return false;
+  const auto queue = tables.queues.find(job.spec.queue);
+  if (queue != tables.queues.end() && queue->second.modify_index > item.rules_index) return true;
+  if (tables.policies.all().empty()) return false;
+  const std::vector<std::string> keys = policy_keys_of(tables, job.spec);
+  return std::any_of(keys.begin(), keys.end(), [&](const std::string& key) {
+    const Policy* const policy = tables.policies.find(key);
+    return policy != nullptr && policy->modify_index > item.rules_index;
+  });
+}
+
 int place_one(ApplyContext& context, const Dispatch& item) {
   const Job* job = context.tables.jobs.find(item.job);
   if (!job) return E_XCE_NOENT;
   if (item.attempt == job->attempt && !is_waiting(job->state) && item.allocs == job->allocs)
     return 0;
   if (job->state != JobState::kPending || item.attempt != job->attempt + 1) return E_XCE_STALE;
+  if (has_changed(context.tables, *job, item.job_version) ||
+      has_newer_rules(context.tables, *job, item))
+    return E_XCE_STALE;
   if (job->spec.step || !has_shape(item.allocs, job->spec)) return E_XCE_INVALID;
   const auto queue = context.tables.queues.find(job->spec.queue);
   if (queue != context.tables.queues.end() && !queue->second.active) return E_XCE_STALE;
@@ -54,6 +79,10 @@ int place_one(ApplyContext& context, const Dispatch& item) {
     return E_XCE_STALE;
   if (end_if_overdue(context, item.job)) return E_XCE_STALE;
   Job& placed = take_out(context, item.job, 1);
+  if (const JobId namesake = unfenced_namesake(context.tables, placed); namesake != 0) {
+    await_predecessor(context, placed, namesake);
+    return E_XCE_STALE;
+  }
   place(context, placed, item.allocs);
   limit_to_deadline(context, placed);
   return 0;
@@ -112,6 +141,7 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
     const Job* waits = context.tables.jobs.find(item.job);
     if (!waits || waits->state != JobState::kPending || waits->spec.step)
       continue;  // a held job's reason tells who held it
+    if (has_changed(context.tables, *waits, item.job_version)) continue;
     std::string reason = item.reason.substr(0, kMaxReasonBytes);
     const bool ends = item.hopeless && !waits->spec.dependencies.empty();
     const bool same_why = waits->why == item.why || context.tables.is_0_1();

@@ -86,7 +86,9 @@ void StateBuilder::limit(const LimitControl& limit) { state_->impl_->tables.limi
 void StateBuilder::user(const User& user) { state_->impl_->tables.jobs.restore_user(user); }
 
 void StateBuilder::host(const Host& host, bool shrunk, JobId holder) {
-  state_->impl_->tables.hosts.restore(host, shrunk, holder);
+  Tables& tables = state_->impl_->tables;
+  tables.hosts.restore(host, shrunk, holder);
+  for (const UnfencedRun& run : host.unfenced) tables.unfenced.add(run);
 }
 
 void StateBuilder::outbox(const std::string& host, uint64_t seq) {
@@ -100,6 +102,8 @@ void StateBuilder::take_job(Job job, bool requeue_wanted) {
   const JobId id = job.id;
   if (job.spec.body == nullptr) return fault(absl::StrCat("job ", id, " has no script or command"));
   if (requeue_wanted) tables.requeue_wanted.insert(id);
+  if (job.awaits_earlier_run && job.attempts->predecessor != 0)
+    tables.successors.insert({job.attempts->predecessor, id});
   if (has_hosts(job.state) && !job.spec.step) {  // what a step has is its job's
     for (const Alloc& alloc : job.allocs) tables.hosts.restore_indices(alloc);
     tables.policies.use_licenses(job.spec, 1);

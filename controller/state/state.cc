@@ -10,7 +10,9 @@
 #include "controller/state/check.h"
 #include "controller/state/control.h"
 #include "controller/state/deadlines.h"
+#include "controller/state/holds.h"
 #include "controller/state/listing.h"
+#include "controller/state/origin.h"
 #include "controller/state/policies.h"
 #include "controller/state/queues.h"
 #include "controller/state/reports.h"
@@ -19,6 +21,7 @@
 #include "controller/state/scheduler.h"
 #include "controller/state/submit.h"
 #include "controller/state/tables.h"
+#include "controller/state/unfenced.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -50,6 +53,7 @@ Result tick(ApplyContext& context, const Command& command) {
   context.tables.keys.expire(context.tables.served_ms);
   end_reservations(context);
   end_overdue_jobs(context);
+  fence_returned_hosts(context);
   return {};
 }
 
@@ -76,6 +80,15 @@ struct Operate {
   Result operator()(const LimitControl& op) { return control_limits(context, command, op); }
   Result operator()(const ConfigChange&) { return refuse(E_XCE_INVALID, "unsupported operation"); }
 };
+
+Result operate(ApplyContext& context, const Command& command) {
+  if (Result stale = check_origin(context.tables, command); stale.status) return stale;
+  Result result = std::visit(Operate{context, command}, command.op);
+  settle_fenced_jobs(context);
+  settle_attempts(context);
+  end_waits(context);
+  return result;
+}
 
 // What a message repeats of a request may be of any length; the answer is kept and sent.
 void shorten(std::string& message) {
@@ -219,8 +232,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
                       "this request was not applied: an operator skipped the log entry that "
                       "contains it, because that entry crashed the controllers. Ask the operator "
                       "before sending it again")
-             : std::visit(Operate{context, command}, command.op));
-    settle_attempts(context);
+             : operate(context, command));
     add_filter_message(command, &applied.results.back());
     shorten(applied.results.back().message);
     keep_to(tables.version, &applied.results.back());
@@ -229,6 +241,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   follow_ends(context);
   if (tables.version < kSlurmVersion)
     for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
+  if (tables.version < kVersion05 && entry.version >= kVersion05) convert_holds_of_04(context);
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
   applied.limits_changed = context.limits_changed;

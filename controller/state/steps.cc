@@ -12,9 +12,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controller/state/attempts.h"
+#include "controller/state/lost_hosts.h"
 #include "controller/state/recovery.h"
 #include "controller/state/step_room.h"
 #include "controller/state/submit.h"
+#include "controller/state/unfenced.h"
 #include "libxce/container/container_options.h"
 #include "xce/errnox.h"
 
@@ -381,6 +383,7 @@ void kill_steps(ApplyContext& context, const Job& job) {
     step.desired = Desired::kKill;
     step.kill_signal = kSignalKill;
     step.reason = absl::StrCat("being killed: its job ", job.id, " does not run any more");
+    if (!is_reachable(context.tables, step.allocs.front().host)) note_unfenced(context, step);
     if (job.attempts->stop != StopCause::kNone && step.attempts->stop == StopCause::kNone)
       edit_attempts(step, [&job](AttemptLog& log) { log.stop = job.attempts->stop; });
     context.touch(step);
@@ -395,6 +398,12 @@ void step_ended(ApplyContext& context, Job& step) {
     step.reason = absl::StrCat("ended with its job ", step.spec.step->job);
   if (!alone) start_steps(context, *job);
   if (!alone && script_has_ended(*job)) context.unsettled.insert(job->id);
+  if (context.tables.version >= kVersion05) {
+    if (alone) context.awaited.insert(step.spec.step->job);
+    if (Host* host = step.allocs.empty() ? nullptr : context.tables.hosts.find(step.allocs[0].host))
+      fence_run(context, *host, step.id, step.attempt);
+    return;
+  }
   if (job == nullptr || job->state != JobState::kHeld || job->reason != kWaitsForSteps ||
       !context.tables.jobs.steps_of(job->id).empty())
     return;

@@ -11,10 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/state/admission.h"
 #include "controller/state/after_end.h"
-#include "controller/state/deadlines.h"
 #include "controller/state/fitting.h"
-#include "controller/state/queues.h"
-#include "controller/state/recovery.h"
 #include "controller/state/steps.h"
 #include "libxce/base/version.h"
 #include "libxce/container/container_options.h"
@@ -176,67 +173,6 @@ Result check_dependencies(const Tables& tables, const JobSpec& spec) {
   return {};
 }
 
-// What the queue gives to jobs that ask for nothing of it, and whether it takes this one.
-Result settle_size(const Queue& queue, JobSpec& spec) {
-  if (spec.options.empty() && queue.default_memory_per_cpu_mb == 0 && queue.max_nodes == 0)
-    return {};  // as with most jobs
-  JobOptions options = spec.options;
-  if (options.tasks == 0 && options.tasks_per_host != 0)
-    options.tasks = std::min(options.tasks_per_host, kMaxTasks / std::max(1U, spec.nodes)) *
-                    std::max(1U, spec.nodes);
-  if (queue.default_memory_per_cpu_mb != 0 && spec.memory_mb == 0 && !options.all_memory &&
-      options.memory_per_cpu_mb == 0)
-    options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
-  if (queue.max_nodes != 0 && spec.nodes > queue.max_nodes)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "queue '", queue.name, "' allows ",
-                  queue.max_nodes, " hosts per job, but this job asks for ", spec.nodes,
-                  "; use fewer hosts, or another queue");
-  spec.options = std::move(options);
-  if (queue.max_nodes != 0 && most_hosts(spec) > queue.max_nodes) {
-    options = spec.options.get();
-    options.max_nodes = queue.max_nodes;
-    spec.options = std::move(options);
-  }
-  return {};
-}
-
-// Chooses the queue and the time limit.
-Result settle_queue(const Tables& tables, const Identity& who, JobSpec& spec) {
-  if (spec.queue.empty()) {
-    for (const auto& [name, queue] : tables.queues) {
-      if (queue.is_default) spec.queue = name;
-    }
-    if (spec.queue.empty())
-      return refuse(E_XCE_INVALID, Why::kBadQueue, "no default queue is set; choose a queue");
-  }
-  const auto it = tables.queues.find(spec.queue);
-  if (it == tables.queues.end())
-    return refuse(E_XCE_NOENT, Why::kBadQueue, "there is no queue '", spec.queue,
-                  "'; run 'xce queues' for the queue names");
-  const Queue& queue = it->second;
-  if (!queue.open)
-    return refuse(E_XCE_INVALID, Why::kQueueStopped, "queue '", spec.queue,
-                  "' is closed: use another queue, or wait until it is opened");
-  if (Result r = check_access(queue, who, spec.user); r.status) return r;
-  if (Result r = check_pending(tables, queue, spec.user, std::max<size_t>(1, spec.array.size()));
-      r.status) {
-    return r;
-  }
-  if (Result r = settle_deadline(queue, tables.now_ms, spec); r.status) return r;
-  if (spec.time_limit_s == 0)
-    spec.time_limit_s = queue.default_time_s ? queue.default_time_s : queue.max_time_s;
-  if (queue.max_time_s && spec.time_limit_s > queue.max_time_s)
-    return refuse(E_XCE_INVALID, Why::kBadTime, "queue '", spec.queue, "' has a time limit of ",
-                  queue.max_time_s, " s, but the job asks for ", spec.time_limit_s,
-                  " s; reduce it or change queues");
-  if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
-    return refuse(E_XCE_INVALID, Why::kBadTime, "cannot send a warning signal ", spec.warn_before_s,
-                  " s before the time limit, because the limit is only ", spec.time_limit_s,
-                  " s");
-  if (Result r = settle_recovery(queue, spec); r.status) return r;
-  return settle_size(queue, spec);
-}
-
 Result duplicate(const SubmitKeys::Made& made, const JobSpec& spec) {
   Result result;
   result.status = E_XCE_DUP_JOB;
@@ -281,6 +217,7 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   wait_for_calendar(context.now_ms, spec);
   const bool has_dependencies = !spec.dependencies.empty();
   job.state = spec.hold ? JobState::kHeld : JobState::kPending;
+  job.user_hold = spec.hold && context.tables.version >= kVersion05;
   if (spec.hold) job.reason = "held at submission";
   job.why = spec.hold ? Why::kHeld : why_waits(spec, context.now_ms);
   job.submit_ms = context.now_ms;
@@ -307,26 +244,6 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   return result;
 }
 
-Result check_licenses(const PolicyTable& policies, const JobSpec& spec) {
-  for (const Gres& wanted : spec.options->licenses) {
-    const License* const has = policies.license(wanted.name);
-    if (has == nullptr || wanted.count > has->total)
-      return refuse(E_XCE_INVALID, Why::kBadResources, "the cluster has ",
-                    has == nullptr ? 0 : has->total, " licences of ", wanted.name,
-                    ", but the job would need ", wanted.count);
-  }
-  return {};
-}
-
-// All that is checked against the cluster, and not against the queue alone.
-Result settle_rest(const Tables& tables, const Identity& who, size_t tasks, bool must_fit,
-                   JobSpec& spec, bool default_time = false) {
-  if (Result r = settle_account(tables, who, tasks, spec, default_time); r.status) return r;
-  if (Result r = check_licenses(tables.policies, spec); r.status) return r;
-  if (Result r = check_reservation(tables, spec); r.status) return r;
-  return check_hosts(tables, spec, must_fit);
-}
-
 }  // namespace
 
 Why why_waits(const JobSpec& spec, int64_t now_ms) {
@@ -351,12 +268,10 @@ Result check_size(const Job& job) {
       "); move large data to files, leave out the environment (--export-none), or split the array");
 }
 
-Result settle_change(const Tables& tables, const Identity& who, uint32_t tasks, JobSpec& spec) {
+Result check_change(const Tables& tables, const JobSpec& spec) {
   if (Result r = check_texts(tables, spec); r.status) return r;
   if (Result r = check_resources(tables, spec); r.status) return r;
-  if (Result r = check_dependencies(tables, spec); r.status) return r;
-  if (Result r = settle_size(tables.queues.at(spec.queue), spec); r.status) return r;
-  return settle_rest(tables, who, tasks, /*must_fit=*/false, spec);  // of many jobs at once
+  return check_dependencies(tables, spec);
 }
 
 Result submit(ApplyContext& context, const Command& command, const JobSpec& request) {
@@ -396,11 +311,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   if (tables.is_0_1() && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
     return refuse(E_XCE_BUSY, "the cluster is limited to ", kMaxWaitingJobs01, " waiting jobs");
   if (Result r = check_dependencies(tables, spec); r.status) return r;
-  if (Result r = settle_queue(tables, command.who, spec); r.status) return r;
-  if (Result r = settle_rest(tables, command.who, tasks, spec.options->must_fit, spec,
-                             /*default_time=*/request.time_limit_s == 0);
-      r.status)
-    return r;
+  if (Result r = admit(tables, {Route::kSubmit, command.who, tasks}, spec); r.status) return r;
   const std::string warning = tables.version >= kVersion04 ? fit_warning(tables, spec) : "";
   Result added = add_jobs(context, command.who, std::move(record));
   if (added.status == 0 && !warning.empty()) added.message = warning;

@@ -22,9 +22,8 @@ inline constexpr size_t kMaxJobBytes = size_t{7} << 19;
 // E_XCE_DUP_JOB (submit key).
 Result submit(ApplyContext& context, const Command& command, const JobSpec& spec);
 
-// Whether a waiting job may ask for this instead; fills in what its queue and account give. tasks:
-// that are new to its account or QOS. The same refusals.
-Result settle_change(const Tables& tables, const Identity& who, uint32_t tasks, JobSpec& spec);
+// Whether the modified request of a waiting job is well-formed. E_XCE_INVALID.
+Result check_change(const Tables& tables, const JobSpec& spec);
 
 // Why a job waits that nobody holds, until the scheduler tells.
 Why why_waits(const JobSpec& spec, int64_t now_ms);

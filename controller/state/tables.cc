@@ -3,13 +3,26 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/state/admission.h"
 #include "controller/state/attempts.h"
 #include "controller/state/charges.h"
+#include "controller/state/holds.h"
 #include "controller/state/steps.h"
 
 namespace xce::state {
 namespace {
 constexpr size_t kMaxShownName = 64;
+
+void apply_holds_of_04(ApplyContext& context, Job& job, std::string reason) {
+  JobTable& jobs = context.tables.jobs;
+  const bool steps = !jobs.steps_of(job.id).empty(), held = is_hold(job.why);
+  jobs.set_state(job, steps || held ? JobState::kHeld : JobState::kPending);
+  job.admin_hold = job.why == Why::kHeldByAdmin;
+  if (!held) job.why = Why::kNone;
+  job.reason = steps ? kWaitsForSteps : std::move(reason);
+  job.eligible_ms = steps || held ? 0 : context.now_ms;
+}
+
 }  // namespace
 
 bool is_privileged(const Identity& who) {
@@ -60,6 +73,7 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   jobs.set_allocs(job, std::move(allocs));
   jobs.set_state(job, JobState::kStarting);
   ++job.attempt;
+  if (context.tables.version >= kVersion05) job.placed_ms = context.now_ms;
   job.desired = Desired::kRun;
   job.kill_signal = 0;
   job.reason.clear();
@@ -93,6 +107,7 @@ void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms,
   context.touch(job);
   context.tables.jobs.set_end(job, end_ms);
   job.reason = std::move(reason);
+  job.awaits_earlier_run = false;
   if (job.spec.step) return step_ended(context, job);
   kill_steps(context, job);
   if (job.spec.options.empty()) return;  // as with most jobs
@@ -118,26 +133,26 @@ void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const std::string
 void give_back(ApplyContext& context, Job& job, std::string reason) {
   const int64_t eligible_ms = job.eligible_ms;
   context.tables.requeue_wanted.erase(job.id);
+  if (job.placed_ms != 0) charge_attempt(context, job, JobState::kLost, context.now_ms);
   release_hosts(context, job);
   wait_again(context, job, std::move(reason));
+  admit_or_hold(context, job, Route::kRestart);
   if (job.state == JobState::kPending) job.eligible_ms = eligible_ms;  // it keeps its place
 }
 
 void wait_again(ApplyContext& context, Job& job, std::string reason) {
   JobTable& jobs = context.tables.jobs;
-  const bool steps = !jobs.steps_of(job.id).empty(), held = is_hold(job.why);
-  jobs.set_state(job, steps || held ? JobState::kHeld : JobState::kPending);
   jobs.set_end(job, 0);
+  if (context.tables.version >= kVersion05)
+    apply_holds_after_attempt(context, job, std::move(reason));
+  else
+    apply_holds_of_04(context, job, std::move(reason));
   jobs.to_notify().erase(job.id);
   jobs.set_allocs(job, {});
   job.desired = Desired::kRun;
   job.kill_signal = 0;
-  job.admin_hold = job.why == Why::kHeldByAdmin;
-  if (!held) job.why = Why::kNone;
   job.ended_by = 0;
-  job.reason = steps ? kWaitsForSteps : std::move(reason);
-  job.eligible_ms = steps || held ? 0 : context.now_ms;
-  job.start_ms = 0;
+  job.start_ms = job.placed_ms = 0;
   job.exit_code = 0;
   job.exit_signal = 0;
   job.usage = Usage{};

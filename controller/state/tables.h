@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <type_traits>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/hosts.h"
@@ -21,6 +22,7 @@
 #include "controller/state/sessions.h"
 #include "controller/state/state.h"
 #include "controller/state/submit_keys.h"
+#include "controller/state/unfenced_index.h"
 
 namespace xce::state {
 
@@ -46,6 +48,9 @@ struct Tables {
   SubmitKeys keys;
   Interner interner;
   State::Scheduler scheduler;
+  UnfencedIndex unfenced;
+  // Predecessors and the jobs that wait for them (holds.h). Derived; some may no longer wait.
+  std::set<std::pair<JobId, JobId>> successors;
   IdSet requeue_wanted;   // jobs being killed that shall then wait again
   int64_t now_ms = 0;     // since the epoch; may go back, see tell_time()
   int64_t served_ms = 0;  // time that entries have let pass: what is kept for a while is kept by it
@@ -77,6 +82,8 @@ struct ApplyContext {
   std::map<JobId, uint32_t> jobs_removed;  // tasks, by their first ids
   std::set<JobId> followed;                // have ended, and asked for what after_end.h does
   std::set<JobId> unsettled;               // whose attempts may be over: see attempts.h
+  std::set<JobId> awaited;                 // of which a part has stopped: see holds.h
+  std::set<JobId> fenced;                  // that have one unfenced run fewer: see unfenced.h
   std::set<std::string> hosts, hosts_removed, queues, queues_removed;
   std::set<std::string> reservations, reservations_removed;
   std::set<std::string> policies;                  // by key_of
@@ -122,7 +129,7 @@ Result refuse(int status, const Parts&... message) {
   return refuse(status, Why::kNone, message...);
 }
 
-// Of a waiting job: somebody holds it. Of a running one: it is held when it waits again.
+// How holds were stored before 0.5 (holds.h). A running job is held when it waits again.
 constexpr bool is_hold(Why why) {
   return why == Why::kHeld || why == Why::kHeldByAdmin || why == Why::kRequeuedHeld;
 }

@@ -1,0 +1,188 @@
+// Each rule that refuses a submission, against each other route into PENDING.
+#include <functional>
+#include <string>
+
+#include "controller/state/attempts_testutil.h"
+#include "libxce/accounting/quota.h"
+
+namespace xce::state {
+namespace {
+
+struct Obstacle {
+  std::string name;
+  std::function<void(AttemptCluster&)> raise;
+  bool stops_restarts = true;
+};
+
+void limit_alice(AttemptCluster& c, QuotaField field, uint32_t limit) {
+  Quota quota;
+  set_quota_limit(&quota, field, limit);
+  c.put_account("lab", "alice", quota);
+}
+
+std::vector<Obstacle> obstacles() {
+  return {
+      {"ClosedQueue", [](AttemptCluster& c) { c.set_queue(QueueAction::kClose); }, false},
+      {"AllowedUsers",
+       [](AttemptCluster& c) {
+         Queue queue;
+         queue.allowed_users = {"bob"};
+         c.change_queue(bit_of(QueueChange::allowed_users), queue);
+       }},
+      {"DeniedAccount",
+       [](AttemptCluster& c) {
+         Queue queue;
+         queue.denied_accounts = {"lab"};
+         c.change_queue(bit_of(QueueChange::denied_accounts), queue);
+       }},
+      {"NoSubmissions", [](AttemptCluster& c) { limit_alice(c, &Quota::max_submitted, 0); }},
+      {"AccountTime", [](AttemptCluster& c) { limit_alice(c, &Quota::max_time_s, 60); }},
+      {"RemovedFromAccount",
+       [](AttemptCluster& c) {
+         c.run(root(), PolicyControl{true, c.state.policies().at("account lab user alice")});
+       }},
+  };
+}
+
+struct Lab : AttemptCluster {
+  Lab() {
+    put_account("lab");
+    put_account("lab", "alice");
+  }
+  static JobSpec hour_long() {
+    Recovery recovery;
+    recovery.retries = 1;
+    JobSpec spec = job_with(true, recovery);
+    spec.time_limit_s = 3600;
+    return spec;
+  }
+  JobId start_one() { return start(hour_long(), {"n1"}); }
+};
+
+class Readmission : public testing::TestWithParam<Obstacle> {
+ protected:
+  void raise() {
+    GetParam().raise(c);
+    EXPECT_NE(c.run(alice(), Lab::hour_long()).status, 0);
+  }
+  Lab c;
+};
+
+TEST_P(Readmission, RefusesRequeues) {
+  const JobId ended = c.start_one(), running = c.start_one();
+  c.end(ended, JobState::kCompleted);
+  raise();
+  for (const JobAction action : {JobAction::kRequeue, JobAction::kRequeueHold})
+    for (const JobId id : {ended, running}) EXPECT_NE(c.order(alice(), action, id), 0);
+  EXPECT_EQ(c.shows(ended), "COMPLETED");
+  EXPECT_EQ(c.shows(running), "RUNNING @n1");
+}
+
+TEST_P(Readmission, HoldsARetryAndRefusesItsRelease) {
+  const JobId id = c.start_one();
+  raise();
+  c.end(id, JobState::kFailed, 1);
+  EXPECT_NE(c.order(alice(), JobAction::kRelease, id), 0);
+  EXPECT_EQ(c.shows(id), "HELD");
+}
+
+TEST_P(Readmission, HoldsTheNextRunOfARecurringJob) {
+  const JobId id =
+      c.run(alice(), c.with([](JobOptions& o) { o.calendar = "@daily"; }, Lab::hour_long())).job;
+  c.pass(60'000);
+  c.start_again(id, {"n1"});
+  raise();
+  c.end(id, JobState::kCompleted);
+  EXPECT_EQ(c.shows(id + 1), "HELD");
+}
+
+TEST_P(Readmission, HoldsAnInterruptedJobUnlessItsQueueIsOnlyClosed) {
+  const JobId lost = c.start_one(), preempted = c.start_one();
+  c.preempt(preempted);
+  raise();
+  c.end(preempted, JobState::kKilled);
+  c.end(lost, JobState::kLost);
+  for (const JobId id : {lost, preempted})
+    EXPECT_EQ(c.shows(id), GetParam().stops_restarts ? "HELD" : "PENDING");
+}
+
+INSTANTIATE_TEST_SUITE_P(Obstacles, Readmission, testing::ValuesIn(obstacles()),
+                         [](const auto& each) { return each.param.name; });
+
+TEST(Routes, TheOwnerReleasesAHeldRetryOnceItIsAdmittedAgain) {
+  Lab c;
+  const JobId id = c.start_one();
+  c.set_queue(QueueAction::kClose);
+  c.end(id, JobState::kFailed, 1);
+  EXPECT_EQ(
+      c.job(id).reason,
+      "held because queue 'default' is closed: use another queue, or wait until it is opened");
+  c.set_queue(QueueAction::kOpen);
+  EXPECT_EQ(c.order(alice(), JobAction::kRelease, id), 0);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
+TEST(Routes, AnAdministratorMovesRunningJobsOutOfAClosedQueue) {
+  Lab c;
+  const JobId id = c.start_one();
+  c.set_queue(QueueAction::kClose);
+  EXPECT_EQ(c.order(root(), JobAction::kRequeue, id), 0);
+  c.end(id, JobState::kKilled);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
+TEST(Routes, OnlyARequeueOfAnEndedJobCountsAsANewJob) {
+  for (const QuotaField field : {&Quota::max_submitted, &Quota::max_pending}) {
+    Lab c;
+    const JobId ended = c.start_one(), retried = c.start_one();
+    c.end(ended, JobState::kCompleted);
+    const JobId held = c.run(alice(), a_job()).job;
+    c.order(alice(), JobAction::kHold, held);
+    limit_alice(c, field, 1);
+    EXPECT_EQ(c.order(alice(), JobAction::kRequeue, ended), E_XCE_BUSY);
+    c.end(retried, JobState::kFailed, 1);
+    EXPECT_EQ(c.shows(retried), "PENDING");
+    EXPECT_EQ(c.order(alice(), JobAction::kRelease, held), 0);
+  }
+}
+
+TEST(Routes, ALoweredQueueTimeLimitRefusesARequeueAndShortensARestart) {
+  Lab c;
+  const JobId ended = c.start_one(), lost = c.start_one();
+  c.end(ended, JobState::kCompleted);
+  Queue queue;
+  queue.max_time_s = 60;
+  c.change_queue(bit_of(QueueChange::max_time_s), queue);
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, ended), E_XCE_INVALID);
+  c.end(lost, JobState::kLost);
+  EXPECT_EQ(c.shows(lost), "PENDING");
+  EXPECT_EQ(c.job(lost).spec.time_limit_s, 60u);
+}
+
+TEST(Routes, ANewTimeLimitMustFitTheAccount) {
+  Lab c;
+  limit_alice(c, &Quota::max_time_s, 3600);
+  JobControl longer{{c.run(alice(), Lab::hour_long()).job}, JobAction::kModify};
+  longer.modify_mask = bit_of(JobChange::time_limit_s);
+  longer.modify.time_limit_s = 3601;
+  EXPECT_EQ(c.run(alice(), longer).status, E_XCE_INVALID);
+}
+
+TEST(Routes, AJobMovesOnlyToAQueueThatAdmitsIt) {
+  Lab c;
+  QueueControl other;
+  other.queue.name = "other";
+  other.queue.allowed_groups = {"staff"};
+  c.run(root(), other);
+  limit_alice(c, &Quota::max_submitted, 1);
+  JobControl move{{c.run(alice(), a_job()).job}, JobAction::kModify};
+  move.modify_mask = bit_of(JobChange::queue);
+  move.modify.queue = "other";
+  EXPECT_EQ(c.run(alice(), move).status, E_XCE_PERM);
+  Identity staff = alice();
+  staff.groups = {"staff"};
+  EXPECT_EQ(c.run(staff, move).message, "") << "the job is not new to its account";
+}
+
+}  // namespace
+}  // namespace xce::state

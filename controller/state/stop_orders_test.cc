@@ -1,0 +1,77 @@
+// Orders to stop a job that the controllers give while the script's own result is on its way.
+#include "controller/state/attempts_testutil.h"
+
+namespace xce::state {
+namespace {
+
+class LateStopOrders : public testing::Test {
+ protected:
+  AttemptCluster c;
+};
+
+TEST_F(LateStopOrders, APreemptionOrHangDoesNotChangeTheScriptsOwnResult) {
+  for (const bool hung : {false, true}) {
+    for (const JobState outcome : {JobState::kCompleted, JobState::kFailed, JobState::kTimeout}) {
+      const JobId id = c.start(AttemptCluster::job_with(true), {"n1"});
+      if (hung)
+        c.about(controller(), JobAction::kHung, id, 1);
+      else
+        c.preempt(id);
+      ASSERT_EQ(c.shows(id), "RUNNING to-kill @n1");
+      c.end(id, outcome, outcome == JobState::kFailed ? 3 : 0);
+      EXPECT_EQ(c.job(id).state, outcome);
+    }
+  }
+}
+
+TEST_F(LateStopOrders, AScriptThatWasStoppedRunsAgain) {
+  const JobId id = c.start(a_job(), {"n1"});
+  c.preempt(id);
+  c.end(id, JobState::kKilled);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
+TEST_F(LateStopOrders, AScriptThatFailsBecauseItsStepWasStoppedRunsAgain) {
+  Recovery recovery;
+  recovery.grace_s = 10;
+  const JobId id = c.start(AttemptCluster::job_with(false, recovery)), step = c.start_step(id);
+  c.preempt(id);
+  c.end(step, JobState::kKilled);
+  c.end(step + 1, JobState::kKilled);
+  c.end(id, JobState::kFailed, 143);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
+TEST_F(LateStopOrders, AFailureBeforeAPreemptionUsesARetry) {
+  Recovery recovery;
+  recovery.retries = 1;
+  const JobId id = c.start(AttemptCluster::job_with(false, recovery), {"n1"});
+  c.preempt(id);
+  c.end(id, JobState::kFailed, 1);
+  EXPECT_EQ(c.job(id).attempts->retried, 1u);
+}
+
+TEST_F(LateStopOrders, ALostHostDoesNotUndoACompletedScript) {
+  for (const Recovery& recovery : {Recovery(), expedited()}) {
+    const JobId id = c.start(AttemptCluster::job_with(true, recovery));
+    c.boot("n2", "boot " + std::to_string(id));
+    ASSERT_EQ(c.shows(id), "RUNNING to-kill @n1 @n2");
+    c.end(id, JobState::kCompleted);
+    EXPECT_EQ(c.shows(id), "COMPLETED");
+  }
+}
+
+TEST_F(LateStopOrders, ACompletedJobRunsAgainIfItsOwnerAsked) {
+  const JobId preempted = c.start(a_job(), {"n1"}), lost = c.start(a_job());
+  c.preempt(preempted);
+  c.boot("n2", "second");
+  for (const JobId id : {preempted, lost}) {
+    c.order(alice(), JobAction::kRequeue, id);
+    c.end(id, JobState::kCompleted);
+    EXPECT_EQ(c.shows(id), "PENDING");
+    EXPECT_EQ(c.job(id).attempts->earlier.at(0).state, JobState::kCompleted);
+  }
+}
+
+}  // namespace
+}  // namespace xce::state

@@ -1,0 +1,125 @@
+#include "controller/state/unfenced.h"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "controller/state/attempts_testutil.h"
+#include "controller/state/snapshot.h"
+
+namespace xce::state {
+namespace {
+
+class Unfenced : public testing::Test {
+ protected:
+  void time_out(const std::string& host) {
+    c.silence(host);
+    c.give_up(HostAction::kTimeOut, host);
+  }
+  // The host's worker reports the end of a script or step that the controllers have given up.
+  void report_end(const std::string& host, JobId id) {
+    c.notify(host, {c.report(host, NotifyKind::kFinish, id)});
+  }
+  JobId start_recurring(const std::vector<std::string>& hosts) {
+    JobSpec spec = c.with([](JobOptions& o) { o.calendar = "* * * * *"; });
+    spec.nodes = static_cast<uint32_t>(hosts.size());
+    const JobId id = c.run(alice(), spec).job;
+    c.pass(60'000);
+    c.start_again(id, hosts);
+    return id;
+  }
+  // A job with a retry that has lost n2 and n3, with its steps `id + 2` and `id + 3`.
+  JobId continue_without_two_hosts() {
+    Recovery recovery;
+    recovery.no_kill = true;
+    recovery.retries = 1;
+    const JobId id = c.start(AttemptCluster::job_with(false, recovery), {"n1", "n2", "n3"});
+    c.end(c.start_step(id), JobState::kCompleted);
+    time_out("n2");
+    time_out("n3");
+    return id;
+  }
+
+  AttemptCluster c;
+};
+
+TEST_F(Unfenced, ARetryIsAllowedOnceEveryLostHostHasReported) {
+  const JobId id = continue_without_two_hosts();
+  report_end("n2", id + 2);
+  report_end("n3", id + 3);
+  c.end(id, JobState::kFailed, 3);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
+TEST_F(Unfenced, ARetryIsRefusedWhileOneLostHostHasOnlyJoined) {
+  const JobId id = continue_without_two_hosts();
+  report_end("n2", id + 2);
+  c.boot("n3");
+  c.end(id, JobState::kFailed, 3);
+  EXPECT_EQ(c.shows(id), "FAILED");
+}
+
+TEST_F(Unfenced, TheNextRunOfARecurringJobWaitsForEachKindOfProof) {
+  const std::function<void(JobId)> proofs[] = {
+      [this](JobId id) { report_end("n1", id); },
+      [this](JobId) { c.boot("n1", "second"); },
+      [this](JobId) { c.give_up(HostAction::kFenced, "n1"); },
+      [this](JobId) { c.give_up(HostAction::kRemoveLost, "n1"); },
+      [this](JobId) {
+        c.boot("n1");
+        c.pass(kKillRemainsMs);
+      },
+  };
+  for (const auto& prove : proofs) {
+    c.boot("n1");
+    c.run(root(), HostControl{HostAction::kResume, "n1", ""});  // it is drained for its losses
+    const JobId id = start_recurring({"n1"});
+    time_out("n1");
+    c.give_up(HostAction::kGiveUp, "n1");
+    c.pass(kKillRemainsMs);
+    StateBuilder builder;
+    c.state.save(builder);
+    c.state.swap(**builder.finish());
+    EXPECT_EQ(c.shows(id + 1), "HELD");
+    prove(id);
+    EXPECT_EQ(c.shows(id + 1), "PENDING");
+  }
+}
+
+TEST_F(Unfenced, TheNextRunOfARecurringJobWaitsForTheSteps) {
+  const JobId id = start_recurring({"n1", "n2"}), step = c.start_step(id), next = step + 2;
+  c.end(id, JobState::kCompleted);
+  c.end(step, JobState::kKilled);
+  time_out("n2");
+  EXPECT_EQ(c.shows(next), "HELD");
+  report_end("n2", step + 1);
+  EXPECT_EQ(c.shows(next), "PENDING");
+}
+
+TEST_F(Unfenced, ASingletonWaitsUntilItsOwnerAcceptsTheRisk) {
+  const JobId first = c.start(a_job(), {"n1"});
+  JobSpec spec = a_job();
+  spec.dependencies = {{DependencyKind::kSingleton}};
+  const JobId second = c.run(alice(), spec).job;
+  spec.name = "other";
+  const JobId other = c.run(alice(), spec).job;
+  time_out("n1");
+  c.start_again(other, {"n2"});
+  c.dispatch(c.plan(second, {"n2"}));
+  EXPECT_EQ(c.shows(second), "HELD");
+  EXPECT_EQ(c.job(second).attempts->predecessor, first);
+  EXPECT_EQ(c.order(alice(), JobAction::kRelease, second), 0);
+  c.start_again(second, {"n2"});
+}
+
+TEST_F(Unfenced, AnExpiredLeaseIsProof) {
+  const JobId id = c.start(AttemptCluster::job_with(true), {"n1"});
+  c.silence("n1");
+  c.order(alice(), JobAction::kKill, id);
+  EXPECT_EQ(c.host("n1").unfenced.size(), 1u);
+  c.give_up(HostAction::kGiveUp, "n1");
+  EXPECT_EQ(c.host("n1").unfenced.size(), 0u);
+}
+
+}  // namespace
+}  // namespace xce::state
