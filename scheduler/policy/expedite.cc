@@ -99,12 +99,12 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
     return;
   }
   if (limit_on(view_, key, &shares)) return;
-  Dispatch dispatch;
-  dispatch.job = job.id;
+  const JobId id = job.id;
+  std::vector<Alloc> allocs;
   for (const Share& share : shares)
-    dispatch.allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
-  dispatch.attempt = view_.start_locally(job.id, dispatch.allocs, now_ms_);
-  dispatches_.push_back(std::move(dispatch));
+    allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
+  view_.start_locally(id, std::move(allocs), now_ms_);
+  dispatches_.push_back(*view_.find(id)->planned);
 }
 
 // Holds its healthy hosts, and the replacements that are free already. For planning, the holds end

@@ -66,6 +66,18 @@ TEST_P(Expedite, KeepsItsHostsAndGetsAReplacementFirst) {
   EXPECT_EQ(s.tasks_of(9), "n3:1 n4:1 n0:1");
 }
 
+TEST_P(Expedite, WaitsForItsTurnOnceItHasUsedItsTimeLimit) {
+  s.host("n2", 4);
+  requeue();
+  Job& job = s.jobs[9];
+  job.spec.time_limit_s = 10;
+  AttemptLog log = job.attempts;
+  log.expedited_ms = 10'000;
+  job.attempts = std::move(log);
+  s.tell(9);
+  EXPECT_THAT(s.round(limits), ElementsAre(1));
+}
+
 TEST_P(Expedite, NoOtherJobStartsOnItsHostsWhileItWaits) {
   occupy_n2("default");
   requeue();

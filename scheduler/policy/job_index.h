@@ -23,8 +23,12 @@ struct ClassKey : Demand {
   NameId queue = 0, qos = 0, user = 0, account = 0;
   int64_t negated_priority = 0;  // of the jobs, not of queue and QOS
   uint32_t time_limit_s = 0;     // 0: the queue's default
+  uint32_t grace_s = 0;          // Recovery::grace_s
   JobId limited_array = 0;       // the array, if it has a limit of its own
   uint32_t array_limit = 0;
+
+  // What a budget must cover: the time limit and the grace period. 0: there is no limit.
+  uint64_t budgeted_s() const { return time_limit_s == 0 ? 0 : uint64_t{time_limit_s} + grace_s; }
 };
 bool operator<(const ClassKey& a, const ClassKey& b);
 

@@ -58,7 +58,7 @@ Limit beyond_budgets(const View::Budgets& of, const View& view, const Holder& ho
     Limit limit{why_of(holder), Limit::kBudget, budget.minutes, holder, *kind};
     limit.used_s = used_seconds(*of.used, budget.resource);
     limit.reserved_s = use.reserved_s[*kind];
-    limit.needed_s = saturating_multiply(job[*kind], key.time_limit_s);
+    limit.needed_s = saturating_multiply(job[*kind], key.budgeted_s());
     const uint64_t total_s =
         saturating_add(saturating_add(limit.used_s, limit.reserved_s), limit.needed_s);
     if (key.time_limit_s == 0 || total_s > saturating_multiply(budget.minutes, 60)) return limit;

@@ -44,6 +44,33 @@ TEST(Budgets, CoverUsageRunningJobsAndTheWholeTimeLimit) {
   EXPECT_THAT(s.round(), ElementsAre(2));
 }
 
+TEST(Budgets, CoverTheGracePeriod) {
+  Story s;
+  s.host("h1", 100);
+  s.put(lab_with_budget("cpu", 4));
+  Recovery recovery;
+  recovery.grace_s = 120;
+  lab_job(&s, 1, 2, 1).spec.recovery = recovery;
+  lab_job(&s, 2, 1, 1).spec.recovery = recovery;
+  lab_job(&s, 3, 1, 2);
+  lab_job(&s, 4, 1, 1);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(2, 4));
+}
+
+TEST(Dispatches, NameTheVersionOfTheJobAndTheNewestRule) {
+  Story s;
+  s.host("h1", 1);
+  s.put(lab_with_budget("cpu", 4));
+  const Index budget_index = s.revision;
+  lab_job(&s, 1, 1, 1).version = 6;
+  s.tell(1);
+  const std::vector<Dispatch> dispatches = run_round(&s.view, s.now_ms, {}).dispatches;
+  ASSERT_EQ(dispatches.size(), 1U);
+  EXPECT_EQ(dispatches[0].job_version, 7U);
+  EXPECT_EQ(dispatches[0].rules_index, budget_index);
+}
+
 TEST(Budgets, PriceWholeHostsAndKeepNoneForAJobThatCannotPay) {
   Story s;
   s.host("h1", 16);

@@ -262,6 +262,7 @@ class Pass {
     const bool alone = job->waits && !job->waits->partners().empty();
     items_.push_back(
         PendReason{id, reason.words, hopeless && ends, reason.why, alone ? job->tasks : 0});
+    if (items_.back().hopeless) items_.back().job_version = job->version + 1;
     view_.set_reason(id, reason.why, hash, now_ms_);
     return true;
   }

@@ -238,8 +238,8 @@ class Round {
     walk_.charge(cpus);
     if (plan_ ? plan_->reservations() > result_.dispatches.size() + 1 : promise_.made())
       ++result_.backfilled;
-    dispatch.attempt = view_.start_locally(dispatch.job, dispatch.allocs, now_ms_);
-    result_.dispatches.push_back(std::move(dispatch));
+    view_.start_locally(dispatch.job, std::move(dispatch.allocs), now_ms_);
+    result_.dispatches.push_back(*view_.find(dispatch.job)->planned);
   }
 
   // What looking at a host's whole future costs, in looks at what it has now.

@@ -43,6 +43,7 @@ void View::put_host(const Host& host) { hosts_.put(host, seen_); }
 void View::remove_host(const std::string& name) { hosts_.remove(name); }
 
 void View::put_queue(const Queue& queue) {
+  rules_index_ = std::max(rules_index_, queue.modify_index);
   QueueRecord& record = queues_[intern(queue.name)];
   record.seen = seen_;
   if (!record.queue.name.empty() && queue.modify_index < record.queue.modify_index) return;
@@ -106,7 +107,8 @@ uint32_t View::start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms
   JobRecord& record = jobs_.at(id);
   unplace(&record);
   const uint32_t attempt = record.attempt + 1;
-  record.planned = std::make_shared<Dispatch>(Dispatch{id, attempt, std::move(allocs)});
+  record.planned = std::make_shared<Dispatch>(
+      Dispatch{id, attempt, std::move(allocs), record.version + 1, rules_index_});
   record.start_ms = now_ms;
   place(&record);
   charge(&record);
@@ -174,7 +176,7 @@ void View::count(const JobRecord& record, int by) {
   constexpr uint64_t kMaxReserved = uint64_t{1} << 56;  // leaves room for the sum
   for (size_t i = 0; i < Resources::kKinds; ++i)
     use.reserved_s[i] =
-        std::min(saturating_multiply(rates[i], record.key.time_limit_s), kMaxReserved);
+        std::min(saturating_multiply(rates[i], record.key.budgeted_s()), kMaxReserved);
   each_holder(record.key, [&](const Holder& holder, const Quota&) {
     if (by > 0)
       running_.add(holder, use);

@@ -61,6 +61,7 @@ struct JobRecord {
   DeadDependency dead_dependency = DeadDependency::kCluster;
   Partners partners;
   uint32_t attempt = 0;
+  uint32_t version = 0;  // Job::version
   uint32_t starts = 0;
   uint32_t seen = 0;         // retake in which it was last seen
   uint32_t refusals = 0;     // in a row
@@ -324,6 +325,7 @@ class View {
   uint64_t last_waits_ = 0;  // number
   uint32_t seen_ = 1;
   bool retaking_ = false;
+  Index rules_index_ = 0;  // the highest modify_index of any queue or policy so far
   bool recount_ = false;  // running jobs count against other holders, or at other prices
 };
 

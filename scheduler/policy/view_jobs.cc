@@ -1,8 +1,10 @@
 // The view's part that takes in what is heard of jobs.
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "libxce/base/hash.h"
+#include "libxce/model/precedence.h"
 #include "scheduler/policy/view.h"
 
 namespace xce::sched {
@@ -19,6 +21,7 @@ ClassKey View::class_of(const JobSpec& spec, bool heard) {
   key.need.owner = {key.user, key.queue, key.account};
   key.negated_priority = -static_cast<int64_t>(spec.priority);
   key.time_limit_s = spec.time_limit_s;
+  key.grace_s = spec.recovery->grace_s;
   return key;
 }
 
@@ -28,6 +31,7 @@ void View::note_expedited(JobId id, const Job& job) {
   if (!job.spec.recovery->expedite || !is_waiting(job.state) || earlier.empty()) return;
   const Attempt& last = earlier.back();
   if (last.stop != StopCause::kHostLost && last.stop != StopCause::kHung) return;
+  if (has_used_up_precedence(job)) return;
   expedited_[id] = {HostNames::parse(job.attempts->kept_hosts).value_or(HostNames()),
                     last.host_count, last.end_ms};
 }
@@ -53,6 +57,8 @@ void View::fill(JobRecord* record, const Job& job) {
                   [](const Dependency& d) { return d.kind == DependencyKind::kSingleton; });
   record->modify_index = job.modify_index;
   record->retry_ms = spec.options->begin_ms > now_ms_ ? spec.options->begin_ms : 0;
+  // The controllers may have ignored a reason that was meant for an earlier version.
+  if (std::exchange(record->version, job.version) != job.version) record->reason_hash = 0;
   const uint64_t hash = job.reason.empty() ? 0 : fnv1a(job.reason);
   if (hash != 0 && hash != record->reason_hash) {
     record->reason_hash = hash;

@@ -6,6 +6,7 @@
 namespace xce::sched {
 
 void View::put_policy(const Policy& policy) {
+  rules_index_ = std::max(rules_index_, policy.modify_index);
   const std::string key = key_of(policy);
   const auto gone = gone_.find(key);
   if (gone != gone_.end() && policy.modify_index < gone->second) return;
