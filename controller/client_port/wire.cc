@@ -166,11 +166,7 @@ struct ItemWriter {
   wire::Detail detail;
   wire::Event::Builder to;
 
-  void operator()(const push::EventPtr& event) {
-    wire::write_event(*event, detail, to);
-    // Many get the same bytes, and a submit key is its owner's secret. What is disowned is zeroed.
-    if (detail == wire::Detail::kSummary && to.isJob()) to.getJob().getSpec().disownSubmitKey();
-  }
+  void operator()(const push::EventPtr& event) { wire::write_event(*event, detail, to); }
   void operator()(const push::Gap& gap) { to.setGap(gap.revision); }
   void operator()(const push::Wakeup&) { to.setWakeup(); }
   void operator()(const OutputQuery& from) { wire::write_fields(from, to.initLogQuery()); }
@@ -195,6 +191,9 @@ absl::Status decode_request(const std::vector<uint64_t>& payload, Decoded* out) 
     to.deadline_ms = from.getDeadlineMs();
     to.op_hash = from.getOpHash();
     to.resent = from.getResent();
+    to.origin_job = from.getOriginJob();
+    to.origin_attempt = from.getOriginAttempt();
+    to.origin_cluster_id = from.getOriginClusterId();
     to.stale_ok = from.getStaleOk();
     to.after = text(from.getAfter());
     if (from.hasOnBehalf()) out->on_behalf = read<Person>(from.getOnBehalf());

@@ -1,8 +1,12 @@
 #include "controller/filter/protocol.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/base/site_program.h"
 #include "libxce/json/json.h"
 
 namespace xce::service {
@@ -26,15 +30,21 @@ void change_job(const JsonRequest& changes, JobSpec* spec) {
   *spec = std::move(changed);
 }
 
+// The log cannot hold a NUL byte.
+std::string message_of(const JsonRequest& text) {
+  std::string message = text.get_ref<const std::string&>().substr(0, kMaxFilterMessageBytes);
+  std::replace(message.begin(), message.end(), '\0', ' ');
+  return message;
+}
+
 FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
   if (!answer.is_object()) throw BadRequest("the filter's output must be a JSON object");
   FilterVerdict verdict;
   const JsonRequest* changes = nullptr;
   for (auto item = answer.begin(); item != answer.end(); ++item) {
-    if (item.key() == "reject" && item->is_boolean())
-      verdict.rejected = item->get<bool>();
-    else if (item.key() == "message" && item->is_string())
-      verdict.message = item->get<std::string>().substr(0, kMaxFilterMessageBytes);
+    if (item.key() == "reject" && item->is_boolean()) continue;  // false: see rejection_in()
+    if (item.key() == "message" && item->is_string())
+      verdict.message = message_of(*item);
     else if (item.key() == "set" && item->is_object())
       changes = &*item;
     else
@@ -42,9 +52,7 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
           "invalid field '" + item.key().substr(0, 100) +
           "' in the filter's output; expected reject (boolean), message (string) or set (object)");
   }
-  if (verdict.rejected && verdict.message.empty())
-    verdict.message = "rejected by the site's submit filter";
-  if (verdict.rejected || changes == nullptr || changes->empty()) return verdict;
+  if (changes == nullptr || changes->empty()) return verdict;
   auto* const spec = std::get_if<JobSpec>(op);
   if (spec == nullptr)
     throw BadRequest("the filter may reject a job modification, but may not alter it");
@@ -54,10 +62,14 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
 
 }  // namespace
 
-std::string filter_input(const Identity& who, const Op& op) {
-  if (const auto* const spec = std::get_if<JobSpec>(&op))
-    return json_text(Json{{"action", "submit"}, {"user", spec->user}, {"job", json_of(*spec)}});
-  const auto& control = std::get<JobControl>(op);
+std::string submission_input(const JobSpec& spec, JobId requeue_of, bool largest_retry) {
+  Json input = {{"action", "submit"}, {"user", spec.user}, {"job", json_of(spec)}};
+  if (requeue_of != 0) input["requeue_of"] = requeue_of;
+  if (largest_retry) input["largest_retry"] = true;
+  return json_text(input);
+}
+
+std::string modification_input(const Identity& who, const JobControl& control) {
   const Json all = json_of(control.modify);
   Json changes = Json::object();
   // In the order of the mask's bits.
@@ -69,7 +81,31 @@ std::string filter_input(const Identity& who, const Op& op) {
       {"action", "modify"}, {"user", who.user}, {"ids", control.ids}, {"job", std::move(changes)}});
 }
 
+std::optional<FilterVerdict> rejection_in(const std::string& output) {
+  if (output.size() > kMaxFilterOutputBytes &&
+      absl::StartsWith(absl::StripLeadingAsciiWhitespace(output), "{"))
+    return FilterVerdict{true, false,
+                         absl::StrCat("the site's submit filter printed more than ",
+                                      kMaxFilterOutputBytes >> 20, " MiB; ask an administrator")};
+  const auto parse = [](const std::string& text) {
+    return JsonRequest::parse(text, nullptr, /*allow_exceptions=*/false);
+  };
+  JsonRequest answer = parse(output);
+  if (answer.is_discarded()) {  // the message may quote a job's text, in any encoding
+    std::string ascii = output;
+    for (char& c : ascii) c = absl::ascii_isprint(c) ? c : absl::ascii_isspace(c) ? ' ' : '?';
+    answer = parse(ascii);
+  }
+  const auto reject = answer.find("reject"), message = answer.find("message");
+  if (reject == answer.end() || !reject->is_boolean() || !reject->get<bool>()) return std::nullopt;
+  FilterVerdict verdict{true};
+  if (message != answer.end() && message->is_string()) verdict.message = message_of(*message);
+  if (verdict.message.empty()) verdict.message = "rejected by the site's submit filter";
+  return verdict;
+}
+
 absl::StatusOr<FilterVerdict> apply_filter_output(const std::string& output, Op* op) {
+  if (std::optional<FilterVerdict> rejection = rejection_in(output)) return *std::move(rejection);
   if (absl::StripAsciiWhitespace(output).empty()) return FilterVerdict();
   try {
     if (!JsonRequest::accept(output)) throw BadRequest("the filter's output is not valid JSON");

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "controller/filter/judge.h"
 #include "controller/filter/protocol.h"
 #include "controller/state/state.h"
 #include "libxce/base/site_program.h"
@@ -67,27 +68,34 @@ void SubmitFilter::work() {
 }
 
 FilterVerdict SubmitFilter::judge(Request* request) const {
+  return judge_request(request, [this, request](const std::string& input, Op* op) {
+    return run(*request, input, op);
+  });
+}
+
+FilterVerdict SubmitFilter::run(const Request& request, const std::string& input, Op* op) const {
   FilterVerdict verdict;
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  verdict.busy = request->deadline_ms != 0 && now > std::chrono::milliseconds(request->deadline_ms);
+  verdict.busy = stopped_ ||
+                 (request.deadline_ms != 0 && now > std::chrono::milliseconds(request.deadline_ms));
   if (verdict.busy) return verdict;  // its caller has given up
 
-  Op& op = std::get<Op>(request->what);
-  const ProgramEnd end = run_site_filter(options_.path, filter_input(*request->who, op) + "\n",
+  const ProgramEnd end = run_site_filter(options_.path, input + "\n",
                                          {"PATH=/usr/local/bin:/usr/bin:/bin", "LANG=C.UTF-8"},
                                          options_.timeout, &stopped_);
   std::string failure = end.failure;
   if (failure.empty()) {
-    absl::StatusOr<FilterVerdict> given = apply_filter_output(end.output, &op);
+    absl::StatusOr<FilterVerdict> given = apply_filter_output(end.output, op);
     if (given.ok()) return *std::move(given);
     failure = options_.path + ": " + std::string(given.status().message());
   }
+  if (!stopped_) spdlog::error("the submit filter failed: {}", failure);
+  if (std::optional<FilterVerdict> rejection = rejection_in(end.output)) return *rejection;
   verdict.rejected = options_.reject_on_failure &&
-                     (request->who->role != Role::kUser || !state::is_privileged(*request->who));
+                     (request.who->role != Role::kUser || !state::is_privileged(*request.who));
   verdict.message = verdict.rejected
                         ? "the site's submit filter failed; ask an administrator"
                         : "the site's submit filter failed, so the request was accepted unchanged";
-  if (!stopped_) spdlog::error("the submit filter failed: {}", failure);
   return verdict;
 }
 

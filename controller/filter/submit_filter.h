@@ -37,7 +37,7 @@ class SubmitFilter {
   SubmitFilter(const SubmitFilter&) = delete;
   SubmitFilter& operator=(const SubmitFilter&) = delete;
 
-  // Queues a submission or a modification. Never waits: if the queue is full, the request is
+  // Queues a submission, requeue or modification. Never waits: if the queue is full, the request is
   // returned at once as busy. Consensus thread.
   void add(Request request);
   // Kills the running filters and drops the queue. `done` is not called afterwards.
@@ -47,6 +47,7 @@ class SubmitFilter {
   std::optional<Request> next();
   void work();
   FilterVerdict judge(Request* request) const;
+  FilterVerdict run(const Request& request, const std::string& input, Op* op) const;
 
   const FilterOptions options_;
   const Done done_;

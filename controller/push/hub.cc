@@ -8,11 +8,14 @@
 #include <type_traits>
 
 #include "controller/push/job_digest.h"
+#include "controller/push/redaction.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/size.h"
 
 namespace xce::push {
 namespace {
+
+constexpr char kEveryUser[] = "\xff";  // a Consumer::viewer
 
 int64_t bytes_of(const Event& event, bool full) {
   return static_cast<int64_t>(encoded_bytes(event, full));
@@ -32,6 +35,20 @@ int64_t memory_of(const Event& event) {
   return n + static_cast<int64_t>(job->allocs.size() * sizeof(Alloc));
 }
 
+bool has_private(const Event& event) {
+  const Job* const job = std::get_if<Job>(&event);
+  return job != nullptr && has_private_fields(*job);
+}
+
+// An event that has private fields, as this viewer may see it.
+EventPtr for_viewer(const EventPtr& event, const std::string& viewer) {
+  const Job& job = std::get<Job>(*event);
+  if (viewer == kEveryUser || (!viewer.empty() && viewer == job.spec.user)) return event;
+  Job visible = job;
+  remove_private_fields(&visible);
+  return std::make_shared<const Event>(std::move(visible));
+}
+
 EventPtr for_schedulers(const Event& event) {
   constexpr size_t kManyHosts = 16;
   const Job* const job = std::get_if<Job>(&event);
@@ -46,6 +63,7 @@ void Hub::restored(Index applied) {
   first_position_ += ring_.size();
   ring_.clear();
   ring_memory_ = 0;
+  private_end_.clear();
   applied_ = gone_ = applied;
   holders_.clear();
 }
@@ -117,10 +135,15 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
   if (job == nullptr && removed == nullptr) return;
   const JobId first = job != nullptr ? job->id : removed->id;
   const uint32_t tasks = job != nullptr ? job->tasks : removed->tasks;
+  const auto give_visible = [this, index](ConnId conn, const EventPtr& whole) {
+    const EventPtr visible =
+        has_private(*whole) ? for_viewer(whole, consumers_.at(conn).viewer) : whole;
+    give(conn, {index, visible, bytes_of(*visible, false)});
+  };
   if (tasks == 1) {
     for (auto it = watchers_.lower_bound({first, 0}); it != watchers_.end() && it->first == first;
          ++it)
-      give(it->second, {index, event, bytes_of(*event, false)});
+      give_visible(it->second, event);
     return;
   }
   for (auto& [conn, consumer] : consumers_) {
@@ -131,7 +154,7 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
     const auto span = static_cast<uint32_t>(*std::prev(end) - *begin + 1);
     const auto part = std::make_shared<const Event>(
         job != nullptr ? Event(part_of(*job, *begin, span)) : Event(JobRemoved{*begin, span}));
-    give(conn, {index, part, bytes_of(*part, false)});
+    give_visible(conn, part);
   }
 }
 
@@ -141,7 +164,12 @@ void Hub::add(Index index, std::vector<Event> events) {
     to_workers(index, event, audience(event));
     if (std::holds_alternative<OutboxApplied>(event)) continue;  // concerns its worker alone
     // Only workers get bodies: the ring must not keep those of jobs that have left the state.
-    if (Job* job = std::get_if<Job>(&event)) job->spec.body = nullptr;
+    // Every job has a submit key, so without it most events are the same for all consumers.
+    if (Job* job = std::get_if<Job>(&event)) {
+      job->spec.body = nullptr;
+      job->spec.submit_key = std::string();
+      job->spec.body_hash = 0;
+    }
     const auto shared = std::make_shared<const Event>(std::move(event));
     to_watchers(index, shared);
     ring_.push_back(
@@ -149,6 +177,10 @@ void Hub::add(Index index, std::vector<Event> events) {
     if (const EventPtr& short_step = ring_.back().for_schedulers) {
       ring_.back().memory += memory_of(*short_step);
       short_steps_end_ = end_position();
+    }
+    if (has_private(*shared)) {
+      ring_.back().has_private = true;
+      private_end_[std::get<Job>(*shared).spec.user] = private_end_[kEveryUser] = end_position();
     }
     ring_memory_ += ring_.back().memory;
   }
@@ -162,6 +194,11 @@ void Hub::trim_ring(size_t events, int64_t bytes, uint64_t until) {
   while ((ring_.size() > events || ring_memory_ > bytes) && first_position_ < until) {
     gone_ = ring_.front().index;
     ring_memory_ -= ring_.front().memory;
+    if (ring_.front().has_private) {
+      const auto owner = private_end_.find(std::get<Job>(*ring_.front().event).spec.user);
+      if (owner != private_end_.end() && owner->second == first_position_ + 1)
+        private_end_.erase(owner);
+    }
     ring_.pop_front();
     ++first_position_;
   }
@@ -184,6 +221,11 @@ void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Fl
 }
 
 void Hub::send_digests(ConnId conn) { consumers_.at(conn).takes_digests = true; }
+
+void Hub::reveal_jobs_of(ConnId conn, const std::string& user, bool administrator) {
+  if (administrator || user != kEveryUser)
+    consumers_.at(conn).viewer = administrator ? kEveryUser : user;
+}
 
 void Hub::subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
                     Index from) {
@@ -252,9 +294,16 @@ void Hub::end_all() {
   watchers_.clear();
 }
 
-std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(uint64_t position,
-                                                                bool short_steps) {
-  const auto known = batches_.find({position, short_steps});
+Hub::BatchStart Hub::start_of(const Consumer& consumer) const {
+  const auto end = private_end_.find(consumer.viewer);
+  const bool sees_more = end != private_end_.end() && consumer.next < end->second;
+  return {consumer.next, consumer.role == Role::kScheduler && consumer.next < short_steps_end_,
+          sees_more ? consumer.viewer : ""};
+}
+
+std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(const BatchStart& start) {
+  const auto& [position, short_steps, viewer] = start;
+  const auto known = batches_.find(start);
   if (known != batches_.end()) return known->second;
   auto batch = std::make_shared<Batch>();
   size_t i = position - first_position_;
@@ -263,7 +312,8 @@ std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(uint64_t positio
     const bool shortened = short_steps && entry.for_schedulers != nullptr;
     const int64_t bytes = shortened ? bytes_of(*entry.for_schedulers, false) : entry.bytes;
     if (!batch->items.empty() && batch->estimated_bytes + bytes > options_.batch_bytes) break;
-    batch->items.emplace_back(shortened ? entry.for_schedulers : entry.event);
+    const EventPtr& event = shortened ? entry.for_schedulers : entry.event;
+    batch->items.emplace_back(entry.has_private ? for_viewer(event, viewer) : event);
     batch->estimated_bytes += bytes;
     ++i;
   }
@@ -272,7 +322,7 @@ std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(uint64_t positio
                     : ring_[i].index == ring_[i - 1].index ? ring_[i].index - 1
                                                            : ring_[i - 1].index;
   auto made = std::make_pair(std::shared_ptr<const Batch>(std::move(batch)), first_position_ + i);
-  batches_[{position, short_steps}] = made;
+  batches_[start] = made;
   return made;
 }
 
@@ -283,9 +333,8 @@ bool Hub::flush_ring(ConnId conn, Consumer* consumer, Out* out) {
   size_t earliest = consumer->sent_own ? out->deliveries.size() : 0;
   consumer->sent_own = false;
   while (consumer->next < end_position() && !consumer->flow->full(options_.high_water_bytes)) {
-    const BatchStart start(consumer->next,
-                           consumer->role == Role::kScheduler && consumer->next < short_steps_end_);
-    const auto [batch, next] = batch_at(start.first, start.second);
+    const BatchStart start = start_of(*consumer);
+    const auto [batch, next] = batch_at(start);
     const auto known = delivery_of_.find(start);
     size_t place = out->deliveries.size();
     if (known != delivery_of_.end() && known->second >= earliest)

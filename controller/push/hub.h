@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -56,6 +57,9 @@ class Hub {
   // From now on, this joined worker gets a job's full record only when it may have to launch it,
   // and otherwise a digest (job_digest.h) with its own allocation.
   void send_digests(ConnId conn);
+  // From now on, this subscribed user gets the private fields (redaction.h) of their own jobs, or as
+  // an administrator of all jobs. Other consumers, except workers, get only public fields.
+  void reveal_jobs_of(ConnId conn, const std::string& user, bool administrator);
   // Like join, but resumes after `from` (0: now). When events after it are gone, a GAP comes first.
   void subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
                  Index from);
@@ -90,6 +94,7 @@ class Hub {
     int64_t bytes;   // to send, an estimate
     int64_t memory;  // in bytes, an estimate
     EventPtr for_schedulers;  // of a step with many hosts; null: the same event
+    bool has_private = false;
   };
   struct Own {
     Index index;
@@ -105,6 +110,7 @@ class Hub {
     bool sent_own = false;    // in the flush under way
     std::vector<JobId> jobs;  // that it watches
     bool takes_digests = false;
+    std::string viewer;  // the user whose private fields it gets; kEveryUser; or empty
     bool worker() const { return role == Role::kWorker; }
     bool narrow() const { return worker() || !jobs.empty(); }  // gets nothing from the ring
   };
@@ -117,8 +123,11 @@ class Hub {
   std::vector<std::string> audience(const Event& event);
   void to_workers(Index index, const Event& event, const std::vector<std::string>& hosts);
   void to_watchers(Index index, const EventPtr& event);
-  // The shared batch that starts at a ring position; made once a flush.
-  std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(uint64_t position, bool short_steps);
+  // A ring position, whether steps are shortened, and Consumer::viewer.
+  using BatchStart = std::tuple<uint64_t, bool, std::string>;
+  BatchStart start_of(const Consumer& consumer) const;
+  // The shared batch that starts there; made once a flush.
+  std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(const BatchStart& start);
   bool flush_own(ConnId conn, Consumer* consumer, Out* out);
   bool flush_ring(ConnId conn, Consumer* consumer, Out* out);
 
@@ -139,10 +148,12 @@ class Hub {
   std::vector<ConnId> finished_;
   // Of the flush under way: each start position's batch and its end; its newest index in
   // Out::deliveries.
-  using BatchStart = std::pair<uint64_t, bool>;  // the arguments of batch_at()
   std::map<BatchStart, std::pair<std::shared_ptr<const Batch>, uint64_t>> batches_;
   std::map<BatchStart, size_t> delivery_of_;
   uint64_t short_steps_end_ = 0;  // no entry from this position on has for_schedulers
+  // By viewer: no entry from this position on has private fields for them. Consumers for which there
+  // are none share their batches.
+  std::map<std::string, uint64_t> private_end_;
 };
 
 }  // namespace xce::push

@@ -40,6 +40,33 @@ TEST(Hub, EverySubscriberGetsTheSameBatch) {
   EXPECT_TRUE(hub.flush().deliveries.empty());
 }
 
+TEST(Hub, OnlyTheOwnerAndAdministratorsGetPrivateFields) {
+  Hub hub;
+  hub.join(1, Role::kApiserver, "", flow());
+  ConnId conn = 1;
+  for (const std::string user : {"ann", "bob", "root"}) {
+    hub.subscribe(++conn, Role::kUser, "", flow(), 0);
+    hub.reveal_jobs_of(conn, user, user == "root");
+    hub.watch(++conn, Role::kUser, flow(), {1});
+    hub.reveal_jobs_of(conn, user, user == "root");
+  }
+  Job secret;
+  secret.id = 1;
+  secret.spec.user = "ann";
+  JobOptions options;
+  options.command = "job.sh --token=x";
+  secret.spec.options = options;
+  hub.add(1, {secret});
+  std::map<ConnId, bool> sees;
+  for (const Delivery& delivery : hub.flush().deliveries)
+    for (const ConnId to : delivery.to)
+      sees[to] = !std::get<Job>(*std::get<EventPtr>(delivery.batch->items.at(0)))
+                      .spec.options->command.empty();
+  const std::map<ConnId, bool> expected = {{1, false}, {2, true}, {3, true}, {4, false},
+                                           {5, false}, {6, true}, {7, true}};
+  EXPECT_EQ(sees, expected);
+}
+
 TEST(Hub, AWorkerHearsOfItsHostAlone) {
   Hub hub;
   hub.join(1, Role::kWorker, "h1", flow());

@@ -126,10 +126,17 @@ void Connections::subscribe(const Request& request) {
     return;
   }
   count_watches(&connection, who.user, what.jobs.size());
+  // An API server passes its events on to all of its users, so it gets no private fields.
+  const auto reveal_own_jobs = [&] {
+    if (who.role == Role::kUser)
+      hub_->reveal_jobs_of(request.conn, who.user, state::is_privileged(who));
+  };
   if (what.jobs.empty()) {
     hub_->subscribe(request.conn, who.role, who.name, connection.flow, what.from);
+    reveal_own_jobs();
   } else if (who.role == Role::kUser || who.role == Role::kApiserver) {
     hub_->watch(request.conn, who.role, connection.flow, what.jobs);
+    reveal_own_jobs();
   } else {
     replies_->fail(request, E_XCE_INVALID,
                    "workers and schedulers cannot subscribe to individual jobs");

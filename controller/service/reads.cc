@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/push/redaction.h"
 #include "controller/service/rights.h"
 #include "libxce/model/size.h"
 #include "xce/errnox.h"
@@ -22,9 +23,14 @@ constexpr char kLast[] = "\xff";           // comes behind all names
 
 // Removes what was not asked for, and what the caller may not see.
 void redact(Job* job, bool full, const Identity& who) {
-  const bool sees = may_see(*job, who);
-  if (!full || !sees) job->spec.body = nullptr;
-  if (!sees) job->spec.submit_key.clear();
+  if (!full) job->spec.body = nullptr;
+  if (may_see(*job, who)) return;
+  const std::string webhook = who.role == Role::kScheduler ? job->spec.options->webhook : "";
+  push::remove_private_fields(job);
+  if (webhook.empty()) return;
+  JobOptions options = job->spec.options;  // the scheduler calls the webhook
+  options.webhook = webhook;
+  job->spec.options = std::move(options);
 }
 
 // As many of the jobs as a page may hold.

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/filter_request.h"
 #include "controller/service/release_0_1.h"
 #include "controller/service/rights.h"
 #include "controller/service/work.h"
 #include "controller/state/queues.h"
+#include "controller/state/recovery.h"
 #include "controller/state/rules.h"
 #include "libxce/model/size.h"
 #include "libxce/wire/since.h"
@@ -22,6 +24,20 @@ void set_owner(const Identity& who, JobSpec* spec) {
   spec->user = who.user;
   spec->uid = who.uid;
   spec->gid = who.gid;
+}
+
+// Whether the control may be admitted to a queue by the caller's groups. The tasks of an array can be
+// in any queue.
+bool needs_groups(const state::State& state, const Identity& who, const JobControl& control) {
+  const JobAction action = control.action;
+  if (!state::is_limited(who) ||
+      (action != JobAction::kRelease && action != JobAction::kRequeue &&
+       action != JobAction::kRequeueHold && action != JobAction::kModify))
+    return false;
+  return std::any_of(state.queues().begin(), state.queues().end(), [&who](const auto& entry) {
+    const Queue& queue = entry.second;
+    return !queue.allowed_groups.empty() && !state::is_one_of(queue.allowed_users, who.user);
+  });
 }
 
 void fill_result(OpCode ask, const Result& result, Answer* answer) {
@@ -107,6 +123,14 @@ void WriteHandler::add(Request request) {
     command.filter_rejected = request.filter->rejected;
     command.filter_message = std::move(request.filter->message);
   }
+  const bool is_from_this_cluster =
+      request.origin_cluster_id == 0 || request.origin_cluster_id == replica_->cluster_id();
+  if (state_->version() < state::kVersion05) {
+    if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
+  } else if (is_from_this_cluster) {
+    command.origin_job = request.origin_job;
+    command.origin_attempt = request.origin_attempt;
+  }
   if (!check_version(request, &command.op)) return;
   // A small message can expand to a large command: Cap'n Proto pointers may share their target.
   const size_t bytes = encoded_bytes(command);
@@ -168,14 +192,13 @@ bool WriteHandler::pass_filter(Request& request) {
     replies_->fail(request, E_XCE_PERM, "only an administrator may set the admin comment");
     return false;
   }
-  const auto* const control = std::get_if<JobControl>(&op);
-  const bool modifies = control != nullptr && control->action == JobAction::kModify;
-  if (!options_->submit_filter || !(modifies || (spec != nullptr && !spec->step))) return true;
-  if (spec != nullptr) {
-    set_owner(who, spec);
-    if (spec->account.empty()) spec->account = state_->default_account(spec->user);
-    for (const auto& [name, queue] : state_->queues())
-      if (queue.is_default && spec->queue.empty()) spec->queue = name;
+  if (!options_->submit_filter || !needs_filter(op)) return true;
+  if (spec != nullptr) set_owner(who, spec);
+  if (!prepare_for_filter(*state_, &request)) {
+    replies_->fail(request, E_XCE_INVALID,
+                   absl::StrCat("the site's submit filter can check at most ", kMaxFilteredJobs,
+                                " jobs or arrays per request; requeue fewer jobs at a time"));
+    return false;
   }
   options_->submit_filter(std::move(request));
   return false;
@@ -187,9 +210,10 @@ std::string WriteHandler::user_with_unknown_groups(const Request& request) const
   const Op& op = std::get<Op>(request.what);
   const auto* control = std::get_if<JobControl>(&op);
   const auto* spec = control != nullptr ? &control->modify : std::get_if<JobSpec>(&op);
-  if (request.groups_known || spec == nullptr || (control != nullptr && spec->queue.empty()))
-    return "";
+  if (request.groups_known || spec == nullptr) return "";
   const Identity& who = *request.who;
+  if (control != nullptr && spec->queue.empty())
+    return needs_groups(*state_, who, *control) ? who.user : "";
   const std::string& user =
       control != nullptr || who.role == Role::kUser || spec->user.empty() ? who.user : spec->user;
   for (const auto& [name, queue] : state_->queues())

@@ -43,6 +43,20 @@ def modifications(folder: pathlib.Path) -> None:
     cases.sh(f"scontrol update jobid={job} comment=fine", folder)
 
 
+def requeues(folder: pathlib.Path) -> None:
+    install("#!/bin/sh\n")
+    jobs = [submit(folder, f"-H -t 5 {array} --wrap true") for array in ("", "-a 0-3")]
+    cases.sh(f"scancel {' '.join(jobs)}", folder)
+    install(
+        "#!/usr/bin/env python3\n"
+        """print('{"message": "closed today %s", "reject": true}' % ("." * 100000))\n"""
+    )
+    expect_match(folder, "sbatch -H --wrap true", "closed today", code=1)
+    for job in jobs:
+        expect_match(folder, f"xce requeue {job}", "closed today", code=5)
+    expect(folder, "squeue -h | wc -l", "0")
+
+
 def failures(folder: pathlib.Path) -> None:
     for body in (
         "exit 3",
@@ -70,11 +84,8 @@ def hanging(folder: pathlib.Path) -> None:
 
 def main() -> int:
     if "SUBMIT_FILTER" in os.environ:
-        return int(
-            cases.run(
-                [(case.__name__, case) for case in (example, modifications, failures, hanging)]
-            )
-        )
+        each = (example, modifications, requeues, failures, hanging)
+        return int(cases.run([(case.__name__, case) for case in each]))
     with tempfile.TemporaryDirectory() as folder:
         os.environ["SUBMIT_FILTER"] = path = f"{folder}/filter"
         site = sys.argv[1] if len(sys.argv) > 1 else "e2e/slurm/site"

@@ -83,6 +83,21 @@ def sbcast(folder: pathlib.Path) -> None:
     expect(folder, "cmp data 'a copy' && stat -c %a 'a copy'*", "750")
     expect(folder, "grep -c 'File exists' out", "3")
     expect(folder, f"sacct -nP -j {job} -o jobname,nnodes | grep -c 'sbcast|3'", "4")
+    too_large = f"truncate -s 5G sparse && sbcast -j {job} sparse copy"
+    expect_match(folder, too_large, "the limit for a broadcast is 4 GiB", code=1)
+
+
+def stale_attempt(folder: pathlib.Path) -> None:
+    job = submit(folder, "--wrap 'touch up.$XCE_ATTEMPT; exec sleep 600'")
+    cases.wait_for("the first attempt", (folder / "up.1").exists)
+    cases.sh(f"scontrol requeue {job}", folder)
+    cases.wait_for("the second attempt", (folder / "up.2").exists)
+    inside = f"XCE_JOB_ID={job} XCE_ATTEMPT=1"
+    for command in (f"scontrol requeue {job}", f"scancel {job}", "sbatch -H --wrap true"):
+        expect_match(folder, f"{inside} {command} || true", "attempt 1 .* has been replaced")
+    await_state(folder, job, "RUNNING")
+    cases.sh(f"{inside} XCE_CLUSTER_ID=1 scancel {job}", folder)  # from a job of another cluster
+    await_state(folder, job, "CANCELLED")
 
 
 def sdiag(folder: pathlib.Path) -> None:
@@ -124,7 +139,16 @@ def scrontab(folder: pathlib.Path) -> None:
     expect_match(folder, "scrontab -l", "no crontab", code=1)
 
 
-ALL = (sdiag, windows_scripts, first_task, job_updates, administration, sbcast, scrontab)
+ALL = (
+    sdiag,
+    windows_scripts,
+    first_task,
+    job_updates,
+    administration,
+    sbcast,
+    stale_attempt,
+    scrontab,
+)
 
 if __name__ == "__main__":
     sys.exit(cases.run([(case.__name__, case) for case in ALL]))

@@ -53,13 +53,17 @@ pid_t start_sharing(char* const* args, char* const* env, int input, int output) 
   return pid;
 }
 
-void take_output(int fd, std::string* output) {
+// Keeps the beginning of a filter's output, and the end of any other.
+void take_output(int fd, bool is_filter, std::string* output) {
   char buffer[4096];
   ssize_t n = 0;
   // Bounded, so that a program that writes without a pause still meets its deadline.
   for (int reads = 0; reads < 256 && (n = read(fd, buffer, sizeof buffer)) > 0; ++reads) {
     output->append(buffer, static_cast<size_t>(n));
-    if (output->size() > 2 * kMaxOutput) output->erase(0, output->size() - kMaxOutput);
+    if (is_filter)
+      output->resize(std::min(output->size(), kMaxFilterOutputBytes + 1));
+    else if (output->size() > 2 * kMaxOutput)
+      output->erase(0, output->size() - kMaxOutput);
   }
 }
 
@@ -111,11 +115,12 @@ ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::
     pollfd said{output[0], POLLIN, 0};
     // A pipe that was closed on the other side is always ready.
     if (poll(&said, 1, kLookMs) > 0 && (said.revents & POLLIN) == 0) poll(nullptr, 0, 1);
-    take_output(output[0], &end.output);
+    take_output(output[0], is_filter, &end.output);
   }
-  take_output(output[0], &end.output);
+  take_output(output[0], is_filter, &end.output);
   close(output[0]);
-  if (end.output.size() > kMaxOutput) end.output.erase(0, end.output.size() - kMaxOutput);
+  if (!is_filter && end.output.size() > kMaxOutput)
+    end.output.erase(0, end.output.size() - kMaxOutput);
   if (pid > 0 && !killed && WIFEXITED(status)) end.exit_code = WEXITSTATUS(status);
   if (pid < 0) {
     end.failure = path + " cannot be run: " + strerror(fork_error);

@@ -7,9 +7,11 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <random>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/detached.h"
 #include "libxce/base/version.h"
@@ -33,6 +35,20 @@ FailoverConfig failover_config(xce_retry_config_t retry, xce_host_role_t role) {
   out.max_delay_ms = retry.max_delay_ms;
   out.multiplier = retry.multiplier < 1 ? 1 : retry.multiplier;
   return out;
+}
+
+template <typename Number>
+Number number_in_environment(const char* name) {
+  const char* const text = std::getenv(name);
+  Number number = 0;
+  return text != nullptr && absl::SimpleAtoi(text, &number) ? number : 0;
+}
+
+// Names the attempt of a job that this process runs in, if any: see controller/state/origin.h.
+void put_origin(wire::Request::Builder request) {
+  request.setOriginJob(number_in_environment<uint64_t>("XCE_JOB_ID"));
+  request.setOriginAttempt(number_in_environment<uint32_t>("XCE_ATTEMPT"));
+  request.setOriginClusterId(number_in_environment<uint64_t>("XCE_CLUSTER_ID"));
 }
 
 template <size_t N>
@@ -246,6 +262,7 @@ void Context::encode(Operation* op, const CallOptions& options, capnp::MessageBu
     to.setGid(options.person.gid);
     to.setAdministrator(options.person.administrator);
   }
+  if (op->category == Category::kWrite && role() == HostRole_user) put_origin(request);
   op->encode(request.initOp());
   if (op->chosen) request.setOpHash(canonical_hash(request.getOp().asReader()));
 }

@@ -1,0 +1,61 @@
+#include "controller/filter/judge.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "controller/filter/protocol.h"
+#include "controller/state/recovery.h"
+
+namespace xce::service {
+namespace {
+
+bool is_final(const FilterVerdict& verdict) { return verdict.rejected || verdict.busy; }
+
+// Limits the job's retries to the memory that the filter accepts, because larger hosts may join.
+FilterVerdict judge_retries(const Request& request, JobId requeue_of, const RunFilter& run,
+                            JobSpec* spec) {
+  const uint64_t most_mb = request.largest_memory_mb != 0 ? request.largest_memory_mb
+                                                          : std::numeric_limits<uint32_t>::max();
+  Op largest = state::with_largest_retry_memory(*spec, most_mb);
+  const uint64_t largest_mb = state::retry_memory_mb(std::get<JobSpec>(largest));
+  FilterVerdict verdict;
+  if (largest_mb > state::retry_memory_mb(*spec))
+    verdict = run(submission_input(std::get<JobSpec>(largest), requeue_of, true), &largest);
+  if (verdict.rejected)
+    verdict.message =
+        absl::StrCat("a retry could get ", largest_mb, " MiB of memory: ", verdict.message);
+  const uint64_t accepted_mb = state::retry_memory_mb(std::get<JobSpec>(largest));
+  state::set_retry_memory_limit(std::max<uint64_t>(std::min(largest_mb, accepted_mb), 1), spec);
+  return verdict;
+}
+
+FilterVerdict judge_job(const Request& request, JobId requeue_of, const RunFilter& run, Op* op) {
+  const FilterVerdict verdict =
+      run(submission_input(std::get<JobSpec>(*op), requeue_of, false), op);
+  JobSpec& spec = std::get<JobSpec>(*op);
+  if (is_final(verdict) || spec.recovery->retry_memory_percent == 0) return verdict;
+  const FilterVerdict on_retries = judge_retries(request, requeue_of, run, &spec);
+  return is_final(on_retries) ? on_retries : verdict;
+}
+
+}  // namespace
+
+FilterVerdict judge_request(Request* request, const RunFilter& run) {
+  Op& op = std::get<Op>(request->what);
+  if (std::holds_alternative<JobSpec>(op)) return judge_job(*request, 0, run, &op);
+  const JobControl& control = std::get<JobControl>(op);
+  if (control.action == JobAction::kModify)
+    return run(modification_input(*request->who, control), &op);
+  for (const Job& job : std::exchange(request->filter_jobs, {})) {
+    Op copy = job.spec;
+    FilterVerdict verdict = judge_job(*request, job.id, run, &copy);
+    if (verdict.rejected) verdict.message = absl::StrCat("job ", job.id, ": ", verdict.message);
+    if (is_final(verdict)) return verdict;
+  }
+  return {};
+}
+
+}  // namespace xce::service

@@ -1,0 +1,101 @@
+#include "controller/filter/judge.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "controller/filter/protocol.h"
+#include "libxce/base/site_program.h"
+#include "libxce/json/json.h"
+
+namespace xce::service {
+namespace {
+
+using Filter = std::function<std::string(const JsonRequest& input)>;
+
+JobSpec job_of(uint64_t memory_mb, uint32_t retries = 0) {
+  JobSpec spec;
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, {}});
+  spec.memory_mb = memory_mb;
+  Recovery recovery;
+  recovery.retries = retries;
+  recovery.retry_memory_percent = retries == 0 ? 0 : 100;
+  spec.recovery = std::move(recovery);
+  return spec;
+}
+
+Request request_for(Op op) {
+  Request request;
+  request.who = std::make_shared<const Identity>();
+  request.what = std::move(op);
+  request.largest_memory_mb = 1000;
+  return request;
+}
+
+FilterVerdict judge_with(const Filter& filter, Request* request) {
+  return judge_request(request, [&filter](const std::string& input, Op* op) {
+    return apply_filter_output(filter(JsonRequest::parse(input)), op).value();
+  });
+}
+
+// As written for release 0.4, which had no other kinds of submissions.
+Filter above_64_mib(const std::string& answer) {
+  return [answer](const JsonRequest& input) {
+    return input.at("action") == "submit" && input.at("job").at("memory_mb") > 64 ? answer : "";
+  };
+}
+
+uint64_t retry_limit_mb(const Request& request) {
+  return std::get<JobSpec>(std::get<Op>(request.what)).recovery->retry_memory_limit_mb;
+}
+
+TEST(Judge, TheFilterSeesTheLargestMemoryOfARetry) {
+  const Filter filter = above_64_mib(R"({"reject": true, "message": "too much"})");
+  Request fits = request_for(job_of(16, 2)), exceeds = request_for(job_of(16, 3));
+  EXPECT_FALSE(judge_with(filter, &fits).rejected);
+  EXPECT_EQ(retry_limit_mb(fits), 64U);
+  const FilterVerdict verdict = judge_with(filter, &exceeds);
+  EXPECT_TRUE(verdict.rejected);
+  EXPECT_EQ(verdict.message, "a retry could get 128 MiB of memory: too much");
+}
+
+TEST(Judge, AFilterThatLowersMemoryLimitsTheRetries) {
+  Request request = request_for(job_of(16, 1000));
+  EXPECT_FALSE(judge_with(above_64_mib(R"({"set": {"memory_mb": 50}})"), &request).rejected);
+  EXPECT_EQ(retry_limit_mb(request), 50U);
+}
+
+TEST(Judge, OneRejectedJobRejectsARequeue) {
+  Request request = request_for(JobControl{{7, 8}, JobAction::kRequeue});
+  for (const uint64_t memory_mb : {64, 65}) {
+    Job& job = request.filter_jobs.emplace_back();
+    job.id = 6 + request.filter_jobs.size();
+    job.spec = job_of(memory_mb);
+  }
+  const FilterVerdict verdict = judge_with(above_64_mib(R"({"reject": true})"), &request);
+  EXPECT_TRUE(verdict.rejected);
+  EXPECT_EQ(verdict.message, "job 8: rejected by the site's submit filter");
+}
+
+TEST(Judge, ARejectionCountsWhateverElseIsWrongWithIt) {
+  for (const std::string& rest :
+       {R"("message": ")" + std::string(100'000, 'x') + "\"",
+        R"("message": ")" + std::string(kMaxFilterOutputBytes, 'x') + "\"",
+        std::string(R"("message": "a\u0000b")"), std::string("\"message\": \"\xe9\n\""),
+        std::string(R"("message": 7)"), std::string(R"("reason": "no")")}) {
+    Op op = job_of(1);
+    const std::string output =
+        ("{" + rest + R"(, "reject": true})").substr(0, kMaxFilterOutputBytes + 1);
+    const absl::StatusOr<FilterVerdict> verdict = apply_filter_output(output, &op);
+    ASSERT_TRUE(verdict.ok()) << rest.substr(0, 30);
+    EXPECT_TRUE(verdict->rejected);
+    EXPECT_EQ(verdict->message.find('\0'), std::string::npos);
+  }
+}
+
+}  // namespace
+}  // namespace xce::service
