@@ -9,13 +9,13 @@ import (
 type progressInput struct {
 	Once
 	ID      uint64 `path:"id" minimum:"1"`
-	Attempt uint32 `query:"attempt" required:"true" minimum:"1" doc:"attempt number from XCE_ATTEMPT; must be the job's current attempt"`
+	Attempt uint32 `query:"attempt" required:"true" minimum:"1" maximum:"4294967295" doc:"attempt number from XCE_ATTEMPT; must be the job's current attempt"`
 }
 
 type checkpointInput struct {
 	Once
 	ID      uint64 `path:"id" minimum:"1"`
-	Attempt uint32 `query:"attempt" required:"true" minimum:"1" doc:"attempt number from XCE_ATTEMPT; must be the job's current attempt"`
+	Attempt uint32 `query:"attempt" required:"true" minimum:"1" maximum:"4294967295" doc:"attempt number from XCE_ATTEMPT; must be the job's current attempt"`
 	Path    string `query:"path" required:"true" minLength:"1" maxLength:"4095" doc:"location of the checkpoint, passed to later attempts in XCE_CHECKPOINT"`
 }
 

@@ -77,7 +77,7 @@ type addMemberInput struct {
 	Body struct {
 		ID   uint64 `json:"id" minimum:"1"`
 		Host string `json:"host" minLength:"1" maxLength:"255" doc:"host name or IP address of the new controller"`
-		Port uint16 `json:"port" minimum:"1"`
+		Port uint16 `json:"port" minimum:"1" maximum:"65535"`
 	}
 }
 
@@ -90,7 +90,7 @@ type replaceMemberInput struct {
 	Once
 	ID   uint64 `path:"id" minimum:"1"`
 	Host string `query:"host" maxLength:"255" doc:"new host name or IP address of the controller"`
-	Port uint16 `query:"port"`
+	Port uint16 `query:"port" maximum:"65535"`
 }
 
 type transferred struct {

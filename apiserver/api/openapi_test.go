@@ -107,6 +107,20 @@ func (s *server) conforms(d described, w *httptest.ResponseRecorder) {
 	require.Empty(s.t, result.Errors, what)
 }
 
+// huma parses a parameter as 64 bits, and truncates it to fit its field.
+func TestEveryNarrowParameterRefusesANumberThatDoesNotFit(t *testing.T) {
+	narrow := 0
+	for _, d := range sampled(t).operations() {
+		for _, p := range d.op.Parameters {
+			if p.Schema.Type == huma.TypeInteger && p.Schema.Format != "int64" {
+				narrow++
+				require.NotNil(t, p.Schema.Maximum, "%s of %s has no maximum", p.Name, d.path)
+			}
+		}
+	}
+	require.Greater(t, narrow, 3)
+}
+
 func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 	operations := sampled(t).operations()
 	require.Greater(t, len(operations), 28)

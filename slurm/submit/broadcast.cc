@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstring>
 #include <memory>
 #include <utility>
@@ -16,6 +17,8 @@
 namespace xce::slurm {
 namespace {
 
+constexpr int64_t kMaxBroadcastBytes = int64_t{4} << 30;
+
 // Arguments: the destination, the source's file name, its size, its mode, and its modification time
 // or "". The destination appears complete or not at all.
 constexpr char kFindDestination[] = "to=$1; if [ -d \"$to\" ]; then to=$to/$2; fi; ";
@@ -23,7 +26,8 @@ constexpr char kRefuseExisting[] =
     "if [ -e \"$to\" ]; then echo \"sbcast: $to: File exists\" >&2; exit 1; fi";
 constexpr char kReceive[] =
     "part=$(mktemp \"$to.XXXXXX\") || exit 1; trap 'rm -f \"$part\"' EXIT; "
-    "cat >\"$part\" && [ \"$(wc -c <\"$part\")\" -eq \"$3\" ] && chmod \"$4\" \"$part\" && "
+    "head -c \"$(($3 + 1))\" >\"$part\" && [ \"$(wc -c <\"$part\")\" -eq \"$3\" ] && "
+    "chmod \"$4\" \"$part\" && "
     "{ [ -z \"$5\" ] || touch -d \"@$5\" \"$part\"; } && mv -f \"$part\" \"$to\"";
 
 absl::Status on_each_host(cli::Session& session, const Broadcast& copy, const char* script,
@@ -59,6 +63,10 @@ absl::Status broadcast(cli::Session& session, const Broadcast& copy) {
   if (::stat(source.c_str(), &info) != 0 || ::access(source.c_str(), R_OK) != 0)
     return absl::NotFoundError(absl::StrCat("Can't open `", source, "`: ", std::strerror(errno)));
   if (!S_ISREG(info.st_mode)) return absl::InvalidArgumentError(source + " is not a regular file");
+  if (info.st_size > kMaxBroadcastBytes)
+    return absl::InvalidArgumentError(
+        absl::StrCat(source, " has ", info.st_size, " bytes, but the limit for a broadcast is ",
+                     kMaxBroadcastBytes >> 30, " GiB; use a shared file system for this file"));
   const std::vector<std::string> args = {
       copy.destination, source.substr(source.rfind('/') + 1), absl::StrCat(info.st_size),
       absl::StrFormat("%o", info.st_mode & 0777), copy.preserve ? absl::StrCat(info.st_mtime) : ""};
