@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Accounts, QOS and budgets through sacctmgr, in a site whose primary is killed again and again."""
 
+import datetime
 import json
 import pathlib
 import sys
+import time
 
 import cases
 from checks import await_state, eventually, expect, expect_match, submit
@@ -30,6 +32,16 @@ def zero_limits(folder: pathlib.Path) -> None:
     cases.sh("sbatch -A zero --wrap true", folder)
 
 
+def seconds_with_hosts(folder: pathlib.Path, job: str) -> tuple[int, int]:
+    """Waits for the job. It released its hosts between its script's end and the end of this wait."""
+    record = json.loads(cases.sh(f"xce wait --quiet {job} && xce job {job} --json", folder))
+    placed, ended = (
+        int(datetime.datetime.fromisoformat(record[key]).timestamp())
+        for key in ("placed_time", "end_time")
+    )
+    return ended - placed, int(time.time()) - placed
+
+
 def budgets(folder: pathlib.Path) -> None:
     cases.sh(
         "scontrol create PartitionName=priced Nodes=n4 TRESBillingWeights=CPU=2,GRES/gpu=6", folder
@@ -48,19 +60,18 @@ def budgets(folder: pathlib.Path) -> None:
     expect_match(folder, f"xce job {third}", "20 reserved by running jobs")
     expect_match(folder, f"scontrol show job {first}", "billing=10")
     cases.sh("sacctmgr -iQ modify account grant set GrpTRESMins=billing=6000; touch go", folder)
-    for job in (first, second, third):
-        await_state(folder, job, "COMPLETED")
-    elapsed = cases.sh(f"sacct -nPX -j {first},{second},{third} -o elapsedraw", folder).split()
+    held = [seconds_with_hosts(folder, job) for job in (first, second, third)]
     cases.sh(f"scontrol requeue {first}", folder)
     eventually(folder, f"squeue -h -t all -j {first} -O state:0,restartcnt:0", "COMPLETED1")
-    elapsed += cases.sh(f"sacct -nPX -j {first} -o elapsedraw", folder).split()
+    held.append(seconds_with_hosts(folder, first))
+    least, most = (10 * sum(bounds) for bounds in zip(*held, strict=True))
     for record in json.loads(cases.sh("xce account show grant --json 2>/dev/null", folder))[
         "accounts"
     ]:
         used = {one["resource"]: one["seconds"] for one in record["used"]}
-        if used["billing"] != 10 * sum(map(int, elapsed)):
-            raise cases.Failed(f"attempts of {elapsed} s were charged as {used}")
-    minutes = 10 * sum(map(int, elapsed)) // 60
+        if not least <= used["billing"] <= most or used["billing"] != 10 * used["wall"]:
+            raise cases.Failed(f"attempts of {held} s were charged as {used}")
+    minutes = used["billing"] // 60
     expect_match(
         folder,
         "sshare -nP -A grant -o grptresmins,grptresraw",
