@@ -82,7 +82,7 @@ TEST_F(ArgumentsTest, UnknownWordsGetAdvice) {
 
 TEST_F(ArgumentsTest, WordsOfOtherSystemsGetOurs) {
   const Command* const submit = split_arguments({"submit"}, &registry_).command;
-  EXPECT_NE(unknown_words({"--gpus=1"}, submit, &registry_).find("mean --gres gpu:N?"),
+  EXPECT_NE(unknown_words({"--gpu=1"}, submit, &registry_).find("mean --gpus?"),
             std::string::npos);
   EXPECT_NE(unknown_words({"--mem"}, submit, &registry_).find("mean --memory?"), std::string::npos);
   EXPECT_NE(unknown_words({"qsub"}, nullptr, &registry_).find("mean submit?"), std::string::npos);

@@ -227,16 +227,15 @@ int run_main(std::vector<std::string> args) {
   } catch (const CLI::ParseError& error) {
     const std::string name = name_of_parsed(&app);
     std::string text = absl::StrCat(error.what(), "; see '", name, " --help'");
-    if (dynamic_cast<const CLI::RequiredError*>(&error) != nullptr) {
-      const std::vector<std::string> extras = app.remaining(true);
-      const Command* group = command_of(&registry, innermost_parsed(&app));
-      const std::string unknown = unknown_words(extras, group, &registry);
-      if (!unknown.empty()) text = unknown;
-    }
+    // The value of an unknown option is taken for an argument, which then seems to be the mistake.
+    const Command* group = command_of(&registry, innermost_parsed(&app));
+    const std::string unknown = unknown_words(app.remaining(true), group, &registry);
+    if (!unknown.empty()) text = unknown;
     return usage(text, own_codes_early(split));
   }
   const Command* command = parsed_command(&registry);
-  const std::string unknown = unknown_words(app.remaining(true), command, &registry);
+  const std::string unknown = unknown_words(
+      app.remaining(true), command_of(&registry, innermost_parsed(&app)), &registry);
   if (!unknown.empty()) return usage(unknown, own_codes_early(split));
   if (command == nullptr) return usage("missing command; see 'xce --help'", false);
   return run_command(*command, global, split);

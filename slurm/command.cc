@@ -7,14 +7,11 @@
 #include <cstdlib>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "frontend/session/terminal.h"
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/display/words.h"
-#include "slurm/submit/directives.h"
 
 namespace xce::slurm {
 namespace {
@@ -45,40 +42,16 @@ bool is_on(std::string_view text) {
   return text.empty() || text == "yes" || std::atoi(std::string(text).c_str()) != 0;
 }
 
-// Whether each item of a comma-separated list is among the option's `values`.
-bool has_listed_values(const Option& option, const char* text) {
-  if (text == nullptr) return false;
-  const std::vector<std::string> listed = absl::StrSplit(option.values, ',');
-  const std::vector<std::string> items = absl::StrSplit(absl::AsciiStrToLower(text), ',');
-  return std::all_of(items.begin(), items.end(), [&listed](const std::string& item) {
-    return std::count(listed.begin(), listed.end(), item) != 0;
-  });
+void print_warnings(const std::vector<std::string>& warnings) {
+  if (opterr == 0) return;
+  for (const std::string& warning : warnings) cli::complain("warning: " + warning);
 }
 
-// Keeps what has an effect, and refuses what would have one that XCE cannot give.
 absl::Status take(const Option& option, const char* text, Given* given) {
-  if (option.effect == Effect::kHonoured) given->add(option.name, text == nullptr ? "" : text);
-  if (option.effect == Effect::kSpelling) given->add(option.note, text == nullptr ? "" : text);
-  if (option.effect == Effect::kWarned && opterr != 0 && !has_listed_values(option, text))
-    cli::complain(absl::StrCat("warning: --", option.name, " has no effect; ", option.note));
-  if (option.effect == Effect::kOnlySome && !has_listed_values(option, text)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--", option.name, " is not supported with this value (accepted: ", option.values, "); ",
-        option.note));
-  }
-  if (option.effect != Effect::kRefused) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("--", option.name, " is not supported; ", option.note));
-}
-
-// One of these may override another only from a source that counts more.
-absl::Status check_memory_options(const Given& given) {
-  int count = 0;
-  for (const char* option : {"mem", "mem-per-cpu", "mem-per-gpu"})
-    count += given.has(option) ? 1 : 0;
-  if (count <= 1) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      "--mem, --mem-per-cpu, and --mem-per-gpu are mutually exclusive.");
+  std::vector<std::string> warnings;
+  const absl::Status taken = take_option(option, text, given, &warnings);
+  print_warnings(warnings);
+  return taken;
 }
 
 }  // namespace
@@ -143,31 +116,12 @@ absl::StatusOr<Given> parse_variables(const Command& command) {
 
 absl::StatusOr<Given> parse_script(const Command& command, const std::string& name,
                                    const std::string& script, bool ignore_pbs) {
-  const auto invalid = [&name](const std::string& where) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("Invalid directive found in batch script: ", name, ":", where));
-  };
-  Given all;
-  for (const auto read : {sbatch_lines, foreign_lines}) {
-    if (read == foreign_lines) RETURN_IF_ERROR(check_memory_options(all));
-    if (read == foreign_lines && (ignore_pbs || all.has("ignore-pbs"))) break;
-    const auto lines = read(script);
-    if (!lines.ok()) return invalid(std::string(lines.status().message()));
-    for (const ScriptLine& line : *lines) {
-      if (!line.warning.empty() && opterr != 0)
-        cli::complain(
-            absl::StrCat("warning: ", name, ":", line.number, ": ignored: ", line.warning));
-      const auto given = parse(command, line.words);
-      if (given.ok() && given->words.empty()) {
-        all.add(*given);
-        continue;
-      }
-      std::string why = given.ok() ? given->words[0] : std::string(given.status().message());
-      if (why == "hetjob" || why == "packjob") why = kNoHeterogeneousJobs;
-      return invalid(absl::StrCat(line.number, why.empty() ? "" : ": ", why.substr(0, 500)));
-    }
-  }
-  return all;
+  std::vector<std::string> warnings;
+  auto given = read_script_options(all_options(command), name, script, ignore_pbs, &warnings);
+  // Scripts often write other scripts, so such lines are worth a warning only to a user.
+  if (::isatty(2) == 1) warn_of_late_lines(name, script, &warnings);
+  print_warnings(warnings);
+  return given;
 }
 
 std::string help_text(const Command& command) {

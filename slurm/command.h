@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
 #include "slurm/submit/options.h"
+#include "slurm/submit/script_options.h"
 
 namespace xce::slurm {
 
@@ -33,8 +34,6 @@ absl::StatusOr<Given> parse_variables(const Command& command);
 // The options of a script's #SBATCH, #PBS and #BSUB lines.
 absl::StatusOr<Given> parse_script(const Command& command, const std::string& name,
                                    const std::string& script, bool ignore_pbs = false);
-inline constexpr char kNoHeterogeneousJobs[] =
-    "heterogeneous jobs and steps are not supported; submit one job per part, or use --multi-prog";
 std::string help_text(const Command& command);   // for --help
 std::string usage_text(const Command& command);  // for --usage
 // Says what is wrong with the options, if nobody has. Gives the exit code.

@@ -64,6 +64,14 @@ void TaskRecords::kill() {
   session_.wake();
 }
 
+void TaskRecords::report(JobControl failure) {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    failure_ = std::move(failure);
+  }
+  session_.wake();
+}
+
 void TaskRecords::kill_all() {
   JobControl kill;
   kill.ids = {ids_.front()};
@@ -95,10 +103,17 @@ void TaskRecords::run() {
   std::vector<JobId> changed;
   while (true) {
     bool kill = false, stop = false;
+    std::optional<JobControl> failure;
     {
       std::lock_guard<std::mutex> lock(mutex_);
       kill = std::exchange(kill_, false);
       stop = stop_;
+      failure = std::exchange(failure_, std::nullopt);
+    }
+    if (failure) {
+      xcecli_set_deadline(session_.ctx(), kPatienceMs);
+      (void)client::write(session_.ctx(), *failure);
+      xcecli_set_deadline(session_.ctx(), 0);
     }
     if (kill) kill_all();
     if (stop) return;

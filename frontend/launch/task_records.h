@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -29,6 +30,8 @@ class TaskRecords {
   std::vector<Job> take();
   // Has the controllers kill them all, soon.
   void kill();
+  // Has this JobAction::kTaskFailed sent soon. It is only advice, so an error is ignored.
+  void report(JobControl failure);
 
  private:
   TaskRecords(Session& session, JobId first, uint32_t count);
@@ -39,8 +42,9 @@ class TaskRecords {
   Session& session_;
   std::vector<JobId> ids_, watched_;  // watched_: the first of them
   const int fd_;
-  std::mutex mutex_;  // guards the three below
+  std::mutex mutex_;  // guards the four below
   std::vector<Job> news_;
+  std::optional<JobControl> failure_;
   bool kill_ = false, stop_ = false;
   std::thread thread_;
 };

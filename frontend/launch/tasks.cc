@@ -122,6 +122,7 @@ class TaskRunner {
   void look_at_hosts(stream::Turn* turn);
   void look_at_output();
   void ended(uint32_t rank, int code, uint32_t signal, const std::string& words);
+  void note_failure(uint32_t rank, int code, uint32_t signal);
   void take_signal(int number);
   bool only_reports_interrupt();
   void report_tasks() const;
@@ -149,7 +150,8 @@ class TaskRunner {
   std::string step_name_;                // "StepId=17.2"
   bool awaits_others_ = false;           // kill_at_ms_ comes from TaskRun::wait_s
   int code_ = 0, interrupts_ = 0;
-  bool ending_ = false, output_failed_ = false;
+  bool ending_ = false, output_failed_ = false, failure_noted_ = false;
+  uint32_t attempt_ = 0;  // of the job
   absl::Status status_;
   std::vector<std::string> parts_;  // for the next meeting of all tasks, by host
   size_t gathered_ = 0, whole_parts_ = 0;
@@ -369,7 +371,10 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
       if (WIFSIGNALED(status))
         return ended(message.rank, 128 + WTERMSIG(status), WTERMSIG(status), "");
       return ended(message.rank, WEXITSTATUS(status), 0, "");
-    case Message::kAbort: code_ = std::max(code_, status & 0xff); return end_all();
+    case Message::kAbort:
+      note_failure(message.rank, status & 0xff, 0);
+      code_ = std::max(code_, status & 0xff);
+      return end_all();
     case Message::kGather: return gather(host, message);
     default: return;  // of a newer version
   }
@@ -396,6 +401,8 @@ void TaskRunner::gather(uint32_t host, const Message& message) {
 void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::string& words) {
   if (ended_[rank]) return;
   ended_[rank] = true;
+  const std::optional<Job>& record = hosts_[layout_->host_of(rank)].record;
+  if (words.empty() || record->state == JobState::kFailed) note_failure(rank, code, signal);
   Host& host = hosts_[layout_->host_of(rank)];
   --host.left;
   if (--left_ == 0) {
@@ -411,6 +418,18 @@ void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::stri
   if (!absl::IsUnavailable(status_)) untold_.push_back({rank, host.name, code, signal, words});
   if ((code != 0 && run_.end_all_on_failure) || (!words.empty() && !run_.keep_on_host_loss))
     end_all();
+}
+
+// Reports the first task that fails, unless it was told to stop.
+void TaskRunner::note_failure(uint32_t rank, int code, uint32_t signal) {
+  const bool stopped = ending_ || interrupts_ != 0 || signal == SIGTERM || signal == SIGPIPE;
+  if (code == 0 || stopped || std::exchange(failure_noted_, true)) return;
+  JobControl control;
+  control.action = JobAction::kTaskFailed;
+  control.ids = {first_ + layout_->host_of(rank)};  // the record gives the host and the step
+  control.attempt = attempt_;
+  control.failure = TaskFailure{"", rank, 0, code, signal};
+  records_->report(std::move(control));
 }
 
 void TaskRunner::take_records() {
@@ -550,6 +569,7 @@ bool TaskRunner::over() const {
 
 absl::StatusOr<int> TaskRunner::run() {
   ASSIGN_OR_RETURN(const Job job, find_job());
+  attempt_ = job.attempt;
   RETURN_IF_ERROR(submit(job));
   TaskSignals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH});
   std::optional<RawTerminal> terminal;

@@ -179,6 +179,7 @@ EndedJob ended_job(const Job& job) {
   EndedJob out;
   out.text = id_of(job);
   out.id = job.id;
+  out.array_id = job.array_id;
   out.state = job.state;
   out.exit_signal = job.exit_signal;
   out.exit_code = exit_code_of_job(job.state, job.exit_code, job.exit_signal);

@@ -23,6 +23,7 @@ struct EndedJob {
   int exit_code = 0;  // that stands for the job, see exit_code_of_job
   int64_t run_ms = -1;
   std::string reason;
+  JobId array_id = 0;
 };
 
 // Waits until every target has ended and tells `each` of each job in the order in which they end

@@ -66,26 +66,40 @@ bool read_colons(std::string_view text, bool after_days, uint64_t* seconds) {
   return true;
 }
 
-// "1h30m", "90s", "1d".
+constexpr uint64_t kBillion = 1'000'000'000;
+__extension__ using Billionths = unsigned __int128;
+
+// Reads "2" or "1.5", at most 2^32, in billionths. Digits beyond those round it up.
+bool read_decimal(std::string_view text, Billionths* out) {
+  const size_t dot = std::min(text.find('.'), text.size());
+  uint64_t whole = 0, part = 0;
+  if (!read_digits(text.substr(0, dot), 1ull << 32, &whole)) return false;
+  if (dot < text.size()) {
+    std::string fraction(text.substr(dot + 1));
+    if (fraction.empty() || !std::all_of(fraction.begin(), fraction.end(), is_digit)) return false;
+    const bool beyond = fraction.find_first_not_of('0', 9) != std::string::npos;
+    fraction.resize(9, '0');
+    read_digits(fraction, kBillion, &part);
+    part += beyond;
+  }
+  *out = Billionths{whole} * kBillion + part;
+  return true;
+}
+
+// "1h30m", "90s", "1.5d", or seconds alone: "0.5". Rounds up.
 bool read_units(std::string_view text, uint64_t* seconds) {
-  *seconds = 0;
-  size_t at = 0;
-  while (at < text.size()) {
-    size_t end = at;
-    while (end < text.size() && is_digit(text[end])) ++end;
-    uint64_t value;
-    if (end == text.size() || !read_digits(text.substr(at, end - at), kMaxSeconds, &value))
+  Billionths sum = 0;
+  for (size_t at = 0; at < text.size();) {
+    const size_t end = std::min(text.find_first_of("smhd", at), text.size());
+    Billionths value;
+    if ((end == text.size() && at != 0) || !read_decimal(text.substr(at, end - at), &value))
       return false;
-    const char unit = text[end];
-    const uint64_t scale = unit == 's'   ? 1
-                           : unit == 'm' ? 60
-                           : unit == 'h' ? 3600
-                           : unit == 'd' ? 86400
-                                         : 0;
-    if (scale == 0) return false;
-    *seconds += value * scale;
+    const char unit = end == text.size() ? 's' : text[end];
+    sum += value * (unit == 's' ? 1 : unit == 'm' ? 60 : unit == 'h' ? 3600 : 86400);
     at = end + 1;
   }
+  *seconds = static_cast<uint64_t>(
+      std::min<Billionths>((sum + kBillion - 1) / kBillion, kMaxSeconds + 1));
   return true;
 }
 
@@ -103,7 +117,7 @@ absl::StatusOr<uint32_t> parse_duration_s(std::string_view text) {
       return bad_duration(text);
     }
     seconds = days * 86400 + rest;
-  } else if (is_digit(word.back())) {
+  } else if (word.find(':') != std::string::npos) {
     if (!read_colons(word, false, &seconds)) return bad_duration(text);
   } else if (!read_units(word, &seconds)) {
     return bad_duration(text);
@@ -167,18 +181,12 @@ absl::StatusOr<uint64_t> parse_memory_mb(std::string_view text) {
     if (kib == 0) return bad;
     word.pop_back();
   }
-  const size_t dot = word.find('.');
-  uint64_t whole = 0, thousandths = 0;
-  if (!read_digits(word.substr(0, dot), 1ull << 32, &whole)) return bad;
-  if (dot != std::string::npos) {
-    std::string fraction = word.substr(dot + 1);
-    if (fraction.empty() || fraction.size() > 3) return bad;
-    fraction.resize(3, '0');
-    if (!read_digits(fraction, 999, &thousandths)) return bad;
-  }
-  const uint64_t total_kib = whole * kib + (thousandths * kib + 999) / 1000;
-  if (total_kib == 0 || total_kib / 1024 > (1ull << 40)) return bad;
-  return (total_kib + 1023) / 1024;
+  if (!word.empty() && word.back() == ' ') word.pop_back();  // "2 GiB"
+  Billionths amount;
+  if (!read_decimal(word, &amount)) return bad;
+  const Billionths mb = (amount * kib + 1024 * kBillion - 1) / (1024 * kBillion);
+  if (mb == 0 || mb > (1ull << 40)) return bad;
+  return static_cast<uint64_t>(mb);
 }
 
 absl::StatusOr<int64_t> parse_number(std::string_view text, int64_t min, int64_t max) {

@@ -16,8 +16,8 @@
 
 namespace xce::cli {
 
-// "90", "1:30", "1:02:03", "2-3", "2-3:04", "2-3:04:05", "90s", "10m", "2h", "1d", "1h30m" in
-// seconds, at least 1.
+// "90", "1:30", "1:02:03", "2-3", "2-3:04", "2-3:04:05", "90s", "10m", "2h", "1d", "1h30m",
+// "1.5h" in seconds, rounded up, at least 1.
 absl::StatusOr<uint32_t> parse_duration_s(std::string_view text);
 
 // As parse_duration_s, and also "500ms", "0.2", "1.5s", in milliseconds, at least 1.

@@ -14,6 +14,7 @@ TEST(Duration, EveryForm) {
       {"90", 90},         {"1:30", 90},          {"1:02:03", 3723}, {"10:00", 600}, {"2-3", 183600},
       {"2-3:04", 183840}, {"1-00:00:01", 86401}, {"90s", 90},       {"10m", 600},   {"2h", 7200},
       {"1d", 86400},      {"1h30m", 5400},       {"2H", 7200},
+      {"1.5h", 5400},     {"0.1h", 360},         {"90.5", 91},      {"0.5m0.5s", 31},
   };
   for (const auto& [text, seconds] : cases) {
     const auto parsed = parse_duration_s(text);
@@ -23,7 +24,7 @@ TEST(Duration, EveryForm) {
 }
 
 TEST(Duration, RefusesNonsenseAndSaysWhatIsRight) {
-  for (const char* text : {"", "abc", "1:2:3:4", "10x", "m", "-5", "1-", "1:", ":1", "1.5h", "1h30",
+  for (const char* text : {"", "abc", "1:2:3:4", "10x", "m", "-5", "1-", "1:", ":1", "1.h", "1h30",
                            "99999999999", " 5"}) {
     EXPECT_FALSE(parse_duration_s(text).ok()) << text;
   }
@@ -48,6 +49,7 @@ TEST(Memory, EveryUnitRoundedUp) {
   const std::pair<const char*, uint64_t> cases[] = {
       {"512", 512},   {"512M", 512}, {"2G", 2048}, {"2g", 2048},    {"2GB", 2048}, {"2GiB", 2048},
       {"1.5G", 1536}, {"300K", 1},   {"1025K", 2}, {"1T", 1048576}, {"0.5G", 512}, {"1500KB", 2},
+      {"2 GiB", 2048}, {"1.2345G", 1265},
   };
   for (const auto& [text, mb] : cases) {
     const auto parsed = parse_memory_mb(text);
@@ -55,7 +57,7 @@ TEST(Memory, EveryUnitRoundedUp) {
     EXPECT_EQ(*parsed, mb) << text;
   }
   for (const char* text :
-       {"", "G", "0", "-1", "2X", "1.2345G", "512b", "1..5G", "1e3", "999999999999T"}) {
+       {"", "G", "0", "-1", "2X", "2  G", "512b", "1..5G", "1e3", "999999999999T"}) {
     EXPECT_FALSE(parse_memory_mb(text).ok()) << text;
   }
 }

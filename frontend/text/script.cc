@@ -8,14 +8,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "frontend/text/parse.h"
+#include "frontend/text/words.h"
 
 namespace xce::cli {
 namespace {
 
-bool is_directive(std::string_view line, std::string_view mark) {
-  return line.substr(0, mark.size()) == mark &&
-         (line.size() == mark.size() || line[mark.size()] == ' ' || line[mark.size()] == '\t' ||
-          line[mark.size()] == '\r');
+// Fills in `rest` and `misspelled`. Returns false if the line has no such mark.
+bool read_mark(std::string_view line, std::string_view mark, MarkedLine* to) {
+  const std::string start(line.substr(0, mark.size()));
+  if (!absl::EqualsIgnoreCase(start, std::string(mark))) return false;
+  to->rest = line.substr(mark.size());
+  const std::string_view next = to->rest.substr(0, 1);
+  const bool punctuated = next == ":" || next == "=";
+  to->misspelled = punctuated || start != mark;
+  if (to->misspelled) return after_blanks(to->rest.substr(punctuated ? 1 : 0)).substr(0, 1) == "-";
+  return next.empty() || next == "-" || blank_bytes(to->rest) != 0;
 }
 
 }  // namespace
@@ -76,30 +83,88 @@ absl::Status check_script(std::string_view name, std::string_view bytes, size_t 
   return absl::OkStatus();
 }
 
-absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes,
-                                           std::string_view mark) {
-  Directives out;
+size_t blank_bytes(std::string_view text) {
+  if (text.empty()) return 0;
+  if (text[0] == ' ' || text[0] == '\t' || text[0] == '\r') return 1;
+  if (static_cast<unsigned char>(text[0]) < 0xc2) return 0;
+  const std::string_view three = text.substr(0, 3);
+  if (three.size() == 3 && three >= "\u2000" && three <= "\u200b") return 3;
+  for (const std::string_view blank : {"\u00a0", "\u202f", "\u205f", "\u2060", "\u3000", "\ufeff"})
+    if (text.substr(0, blank.size()) == blank) return blank.size();
+  return 0;
+}
+
+std::string_view after_blanks(std::string_view text) {
+  while (blank_bytes(text) != 0) text.remove_prefix(blank_bytes(text));
+  return text;
+}
+
+std::string with_plain_blanks(std::string_view line) {
+  std::string out;
+  char quote = 0;
+  while (!line.empty()) {
+    const size_t blank = quote == 0 ? blank_bytes(line) : 0;
+    const size_t size = blank != 0 ? blank : line[0] == '\\' && quote != '\'' ? 2 : 1;
+    out.append(blank != 0 ? " " : line.substr(0, size));
+    if (line[0] == quote || (quote == 0 && (line[0] == '"' || line[0] == '\'')))
+      quote = quote == 0 ? line[0] : '\0';
+    line.remove_prefix(std::min(size, line.size()));
+  }
+  return out;
+}
+
+std::vector<MarkedLine> find_marks(std::string_view bytes, std::string_view mark) {
+  std::vector<MarkedLine> found;
   bool head = true;
-  int number = 0;
-  size_t at = 0;
-  while (at < bytes.size()) {
-    const size_t end = std::min(bytes.find('\n', at), bytes.size());
-    const std::string_view line = bytes.substr(at, end - at);
-    at = end + 1;
-    ++number;
-    const size_t first = line.find_first_not_of(" \t\r");
-    if (first != std::string_view::npos && line[first] != '#') head = false;
-    if (!is_directive(line, mark)) continue;
-    if (!head) {
-      out.ignored.push_back(number);
+  for (int number = 1; !bytes.empty(); ++number) {
+    const std::string_view line = bytes.substr(0, bytes.find('\n'));
+    bytes.remove_prefix(std::min(line.size() + 1, bytes.size()));
+    const std::string_view text = after_blanks(line);
+    head = head && (text.empty() || text[0] == '#');
+    MarkedLine marked{number, "", head, text.size() != line.size()};
+    if (read_mark(text, mark, &marked)) found.push_back(marked);
+  }
+  return found;
+}
+
+std::vector<int> head_lines(std::string_view bytes, std::string_view mark) {
+  std::vector<int> lines;
+  for (const MarkedLine& marked : find_marks(bytes, mark))
+    if (marked.in_head && !marked.misspelled) lines.push_back(marked.line);
+  return lines;
+}
+
+void warn_of_lines(std::string_view name, const std::vector<int>& lines, std::string_view what,
+                   std::vector<std::string>* warnings) {
+  if (lines.empty()) return;
+  const std::string more = count_words(lines.size() - 1, "more line", "more lines");
+  warnings->push_back(absl::StrCat(std::string(name), ":", lines[0], ": ", std::string(what),
+                                   lines.size() == 1 ? "" : " (also on " + more + ")"));
+}
+
+absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes) {
+  Directives out;
+  for (const MarkedLine& marked : find_marks(bytes, "#XCE")) {
+    const auto invalid = [&](const auto&... parts) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(std::string(name), ":", marked.line, ": ", parts...));
+    };
+    const std::string text = with_plain_blanks(marked.rest);
+    const size_t first = text.find_first_not_of(' ');
+    const bool run_together = first == 0 && !absl::StartsWith(text, "--");  // "#XCE-c2"
+    if (!marked.in_head || marked.misspelled || run_together) {
+      (marked.in_head ? out.misspelled : out.ignored).push_back(marked.line);
       continue;
     }
-    absl::StatusOr<std::vector<std::string>> words = split_words(line.substr(mark.size()));
-    if (!words.ok()) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          std::string(name), ":", number, ": ", words.status().message(), "; close the quote"));
-    }
-    if (!words->empty()) out.lines.push_back({number, *std::move(words)});
+    if (marked.rest.find('\r') < marked.rest.find_last_not_of(" \t\r") &&
+        first != std::string::npos)
+      return invalid("stray carriage return; save the file with Unix or Windows line endings");
+    absl::StatusOr<std::vector<std::string>> words = split_words(text);
+    if (!words.ok()) return invalid(words.status().message(), "; close the quote");
+    if (words->empty()) continue;
+    if (out.lines.size() == kMaxDirectives)
+      return invalid("too many #XCE lines: the limit is ", kMaxDirectives);
+    out.lines.push_back({marked.line, *std::move(words)});
   }
   return out;
 }

@@ -70,6 +70,23 @@ TEST(Directives, OnlyTheHeadCounts) {
   EXPECT_EQ(read->ignored, (std::vector<int>{9}));
 }
 
+TEST(Directives, SurviveBeingCopiedFromAWebPage) {
+  const auto read = read_directives("job.sh",
+                                    "#!/bin/sh\n"
+                                    "  #XCE --hold\n"
+                                    "\u00a0\n"
+                                    "\u200b#XCE\u00a0--name=a\u00a0--comment 'b\u00a0c'\n"
+                                    "#XCE--exclusive\n"
+                                    "#xce --time 5\n"
+                                    "#XCE: --time 5\n"
+                                    "#XCE's comment\n");
+  ASSERT_TRUE(read.ok()) << read.status();
+  ASSERT_EQ(read->lines.size(), 3u);
+  EXPECT_EQ(read->lines[1].words, (std::vector<std::string>{"--name=a", "--comment", "b\u00a0c"}));
+  EXPECT_EQ(read->misspelled, (std::vector<int>{6, 7}));
+  EXPECT_FALSE(read_directives("job.sh", "#!/bin/sh\n#XCE --hold\r#XCE --time 5\n").ok());
+}
+
 TEST(Directives, AnOpenQuoteNamesItsLine) {
   const auto read = read_directives("job.sh", "#!/bin/sh\n#XCE --name 'x\n");
   ASSERT_FALSE(read.ok());

@@ -543,6 +543,8 @@ Setting read_setting(const std::string& word) {
 
 absl::StatusOr<uint32_t> parse_slurm_time(const std::string& text) {
   if (is_none(text) || text.find_first_not_of("0:-") == text.npos) return 0;
+  if (text.find('.') != text.npos)
+    return absl::InvalidArgumentError("a time cannot have a decimal point; use H:M:S");
   const bool minutes = text.find_first_not_of("0123456789") == text.npos;
   return parse_duration_s(minutes ? text + ":00" : text);
 }

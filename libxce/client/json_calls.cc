@@ -9,7 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
+#include "libxce/client/parse_submission.h"
 #include "libxce/client/sorted_jobs.h"
+#include "libxce/failures/failures.h"
 #include "libxce/json/json.h"
 
 namespace xce::client {
@@ -107,15 +109,20 @@ int array_info(JsonCall* call) {
   query.filter.array_id = read_id(call->request);
   if (call->ctx == nullptr) return 0;
   ArraySummary summary;
+  ArrayFailures failures;
   do {
     JobPage page;
     if (const int rc = page_of(call, jobs, query, &page); rc < 0) return rc;
-    for (const Job& task : page.jobs) summary.add(task);
+    for (const Job& task : page.jobs) {
+      summary.add(task);
+      failures.add(task);
+    }
     query.filter.after_id = page.next_after_id;
   } while (query.filter.after_id != 0);
   if (summary.empty())
     return refuse(-E_XCE_NOENT, absl::StrCat("there is no array ", query.filter.array_id));
   call->answer = summary.json();
+  call->answer["failures"] = failures.json<Json>();
   return 0;
 }
 
@@ -143,7 +150,8 @@ int cluster(JsonCall* call) {
 // ---- writes -------------------------------------------------------------------------------------
 
 int submit(JsonCall* call) {
-  const JobSpec spec = read_submission(call->request);
+  std::vector<std::string> notices;
+  const JobSpec spec = read_job_to_submit(call->request, &notices);
   if (call->ctx == nullptr) {
     call->answer = json_of(spec);
     return 0;
@@ -160,7 +168,8 @@ int submit(JsonCall* call) {
   const bool array = !spec.array.empty();
   if (array) made.count = static_cast<uint32_t>(spec.array.size());
   call->answer = json_of(made, array || (spec.step != nullptr && made.count > 1));
-  if (!result.message.empty()) call->answer["notices"] = Json::array({result.message});
+  if (!result.message.empty()) notices.push_back(result.message);
+  if (!notices.empty()) call->answer["notices"] = notices;
   return 0;
 }
 
@@ -193,6 +202,11 @@ const struct {
     {"reslist", [](JsonCall* c) { return list(c, "resources", resources); }},
     {"limitlist", limit_list},
     {"clusterstatus", cluster},
+    {"parse_submission",
+     [](JsonCall* c) {
+       c->answer = parse_submission(c->request);
+       return 0;
+     }},
     {"jobsub", submit},
     {"jobctrl", [](JsonCall* c) { return change(c, read_json<JobControl>(c->request)); }},
     {"jobmodify", [](JsonCall* c) { return change(c, read_job_change(c->request)); }},

@@ -240,7 +240,8 @@ constexpr Rule kRules[] = {
      4096},
     {"JobOptions.login_environment",
      "add the variables that the user's login shell sets on the host"},
-    {"JobOptions.create_output_dirs", "create missing directories of the output files"},
+    {"JobOptions.create_output_dirs",
+     "create missing directories of the output files; default: true if their paths have any"},
     {"Step.gpus",
      "number of GPUs on each host, in the same order as step_tasks; if empty, the step shares all "
      "of the job's GPUs",

@@ -76,6 +76,10 @@ Json submission_schema() {
   properties["command"] = list_of(type("string"));
   properties["command"]["description"] =
       "program to run and its arguments; set either this or script";
+  properties["sheet"] =
+      type("string",
+           "text of a sample sheet, as CSV or TSV. The job becomes an array with one task per row, "
+           "and a column such as 'sample' sets the variable XCE_ROW_SAMPLE");
   properties["array"] = {
       {"description",
        "array indices: \"0-9\", \"1,3,5\", \"0-99%4\" (at most 4 at once), or a list of numbers"},
@@ -110,6 +114,12 @@ Json array_schema() {
   states["description"] = "number of tasks in each state; states without tasks are left out";
   exit_codes["description"] = "number of finished tasks for each exit code";
   failed["description"] = "indices of the tasks that did not succeed, at most 1000";
+  Json failures = list_of(all_required(object_schema(
+      {{"cause", type("string", "such as memory, time, launch, cancelled, exit:3 or signal:11")},
+       {"tasks", type("integer", "number of tasks")},
+       {"indices", type("string", "their array indices, such as 2-4,7")},
+       {"reason", type("string", "reason of one of these tasks, as an example")}})));
+  failures["description"] = "the tasks that did not succeed, by cause, the largest group first";
   return all_required(object_schema(
       {{"id", type("integer", "job ID of the array's first task")},
        {"name", type("string")},
@@ -129,6 +139,7 @@ Json array_schema() {
         type("string", "when the last task ended; null until all tasks have ended", true)},
        {"exit_codes", exit_codes},
        {"failed", failed},
+       {"failures", failures},
        {"modify_index", type("integer", "highest modify_index among the array's tasks")}}));
 }
 

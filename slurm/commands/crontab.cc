@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "frontend/text/parse.h"
+#include "frontend/text/script.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/calendar/calendar.h"
 
@@ -29,7 +30,7 @@ std::vector<std::string> table_lines(const std::string& table) {
 }
 
 std::string without_blanks(const std::string& text) {
-  return std::string(absl::StripAsciiWhitespace(text));
+  return std::string(absl::StripAsciiWhitespace(std::string(cli::after_blanks(text))));
 }
 
 // "KEY=VALUE" for a line that sets a variable, else "".
@@ -48,7 +49,8 @@ std::string cron_variable(const std::string& line) {
 // Adds the line to `next`, which is complete once it has a command.
 absl::Status take_cron_line(const std::string& line, CronEntry* next) {
   if (absl::StartsWith(line, kCronOptions)) {
-    ASSIGN_OR_RETURN(const auto words, cli::split_words(line.substr(sizeof kCronOptions - 1)));
+    ASSIGN_OR_RETURN(const auto words,
+                     cli::split_words(cli::with_plain_blanks(line.substr(sizeof kCronOptions - 1))));
     next->options.insert(next->options.end(), words.begin(), words.end());
     return absl::OkStatus();
   }
@@ -72,6 +74,15 @@ absl::Status take_cron_line(const std::string& line, CronEntry* next) {
 absl::StatusOr<std::vector<CronEntry>> parse_crontab(const std::string& table) {
   if (table.size() > kMaxCrontabBytes || table.find('\0') != table.npos)
     return absl::InvalidArgumentError("the crontab is larger than 64 KiB or is not a text file");
+  // With such line ends, a comment would swallow all entries after it.
+  for (size_t at = table.find('\r'); at != table.npos; at = table.find('\r', at + 1)) {
+    const size_t next = table.find_first_not_of('\r', at);
+    if (next == table.npos) break;
+    if (table[next] != '\n')
+      return absl::InvalidArgumentError(
+          "the crontab has a stray carriage return; save it with Unix or Windows line endings");
+    at = next;
+  }
   std::vector<CronEntry> entries;
   CronEntry next;
   for (const std::string& line : table_lines(table)) {

@@ -67,10 +67,7 @@ int run(const Given& typed) {
       [&](cli::Session& session, JobSpec job) -> absl::StatusOr<int> {
         if (given.has("test-only")) return tell_start(session, std::move(job));
         const bool array = !job.array.empty();
-        if (job.stdout_path.empty())
-          job.stdout_path = std::string(array ? "slurm-%A_%a.out" : "slurm-%j.out");
-        for (Rare<std::string>* path : {&job.stdin_path, &job.stdout_path, &job.stderr_path})
-          *path = script_pattern(*path, array);
+        settle_script_files(&job);
         ASSIGN_OR_RETURN(const JobId id, submit(session, std::move(job)));
         const std::string cluster = given.text("clusters");
         if (given.has("parsable"))

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "frontend/text/script.h"
 #include "libxce/base/status_macros.h"
 
 namespace xce::slurm {
@@ -56,11 +57,12 @@ absl::StatusOr<std::vector<ScriptLine>> marked_lines(std::string_view script,
   for (int number = 1; !script.empty() && commands > 0; ++number) {
     const std::string_view line = script.substr(0, script.find('\n'));
     script.remove_prefix(std::min(line.size() + 1, script.size()));
-    const size_t first = line.find_first_not_of(" \t\r");
-    if (first != std::string_view::npos && line[first] != '#') --commands;
+    const std::string_view text = cli::after_blanks(line);
+    if (!text.empty() && text[0] != '#') --commands;
     for (const std::string_view mark : marks) {
       if (line.substr(0, mark.size()) != mark) continue;
-      std::optional<LineWords> words = split_directive(line.substr(mark.size()));
+      std::optional<LineWords> words =
+          split_directive(cli::with_plain_blanks(line.substr(mark.size())));
       if (!words) return line_error(number, "a quote is not closed");
       if (!words->empty()) lines.push_back({number, *std::move(words), ""});
     }

@@ -5,23 +5,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "libxce/layout/job_variables.h"
 
 namespace xce::slurm {
 namespace {
-
-// Whether a variable describes the job in which the command runs, or one of its steps.
-bool is_of_a_job(const std::string& entry) {
-  for (const char* beginning : {"ARRAY_",      "CLUSTER_",  "CPUS_",       "DISTRIBUTION=",
-                                "EXPORT_ENV=", "GPU_BIND=", "HINT=",       "THREADS_PER_CORE=",
-                                "GPUS",        "GTIDS=",    "JOB",         "LAUNCH_",
-                                "LOCALID=",    "MEM_PER_",  "NNODES=",     "NODE",
-                                "NPROCS=",     "NTASKS",    "OVERCOMMIT=", "PRIO_",
-                                "PROCID=",     "RESTART_",  "SRUN_",       "STEP",
-                                "SUBMIT_",     "TASK",      "TOPOLOGY_",   "WORKING_CLUSTER="}) {
-    if (absl::StartsWith(entry, absl::StrCat("SLURM_", beginning))) return true;
-  }
-  return absl::StartsWith(entry, "SLURMD_") || absl::StartsWith(entry, "XCE_CPUS_PER_TASK=");
-}
 
 // Splits at commas outside quotes, and removes the quotes.
 std::vector<std::string> split_quoted(const std::string& text) {
@@ -66,7 +53,7 @@ std::vector<std::string> select_variables(const std::string& choice,
   std::vector<std::string> out;
   const auto add = [&](const std::string& beginning) {
     for (const std::string& entry : environment) {
-      if (absl::StartsWith(entry, beginning) && (for_step || !is_of_a_job(entry))) {
+      if (absl::StartsWith(entry, beginning) && (for_step || !layout::describes_slurm_job(entry))) {
         put_variable(entry, &out);
       }
     }

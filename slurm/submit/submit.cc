@@ -512,6 +512,7 @@ absl::StatusOr<uint32_t> parse_limit(const std::string& text) {
   if (!text.empty() && text.back() == '-') return parse_limit(text + "0");
   if (!text.empty() && text.find_first_not_of("0:-") == text.npos && text[0] == '0')
     return kUnlimitedS;
+  if (text.find('.') != text.npos) return absl::InvalidArgumentError("Slurm has no decimal times");
   const bool minutes = text.find_first_not_of("0123456789") == text.npos;
   ASSIGN_OR_RETURN(const uint32_t s, cli::parse_duration_s(minutes ? text + ":00" : text));
   return narrow(parts_of(s, 60) * 60);
@@ -563,6 +564,14 @@ std::string script_pattern(const std::string& pattern, bool array) {
   if (pattern.find('\\') != pattern.npos)
     return absl::StrReplaceAll(pattern, {{"\\", ""}, {"%", "%%"}});
   return array ? pattern : absl::StrReplaceAll(pattern, {{"%%", "%%"}, {"%a", "4294967294"}});
+}
+
+void settle_script_files(JobSpec* job) {
+  const bool array = !job->array.empty();
+  if (job->stdout_path.empty())
+    job->stdout_path = std::string(array ? "slurm-%A_%a.out" : "slurm-%j.out");
+  for (Rare<std::string>* path : {&job->stdin_path, &job->stdout_path, &job->stderr_path})
+    *path = script_pattern(*path, array);
 }
 
 }  // namespace xce::slurm

@@ -72,6 +72,9 @@ absl::StatusOr<std::vector<Awaited>> parse_dependencies(std::string_view text, b
 // Outside an array, %a is 4294967294.
 std::string script_pattern(const std::string& pattern, bool array = true);
 
+// Gives a batch job its default output file, and applies script_pattern() to its file names.
+void settle_script_files(JobSpec* job);
+
 }  // namespace xce::slurm
 
 #endif  // XCE_SLURM_SUBMIT_SUBMIT_H_

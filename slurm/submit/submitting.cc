@@ -95,7 +95,7 @@ namespace {
 // The names in a host file, separated by commas. "n1*3" repeats a name, and # begins a comment.
 std::string host_list(const std::string& file) {
   std::string list;
-  for (const absl::string_view line : absl::StrSplit(file, '\n')) {
+  for (const absl::string_view line : absl::StrSplit(file, absl::ByAnyChar("\r\n"))) {
     for (const absl::string_view word : absl::StrSplit(
              line.substr(0, line.find('#')), absl::ByAnyChar(", \t\r"), absl::SkipEmpty())) {
       const size_t star = word.find('*');

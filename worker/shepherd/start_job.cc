@@ -25,6 +25,7 @@
 #include "worker/shepherd/container.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/mounts.h"
+#include "worker/shepherd/own_variables.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/slurm_variables.h"
 #include "worker/shepherd/user_setup.h"
@@ -54,6 +55,7 @@ struct ChildSays {
   int stage;
   int error;
   char reason[256];  // of PAM or the container
+  OutputStart output_start = {};  // with kStageReady; releases before 0.5 do not send it
 };
 
 std::string with_errno(const std::string& what, int error) {
@@ -126,9 +128,19 @@ bool is_ours(const std::string& entry) {
   _exit(127);
 }
 
+// A first attempt starts its output anew; a later one keeps what the earlier ones wrote.
+bool truncates_output(const Job& job) { return job.attempt <= 1 && !job.spec.options->append; }
+
+// The sizes of the output files, which are open as descriptors 1 and 2, unless they will be emptied.
+OutputStart output_start_of(const Job& job) {
+  struct stat out {}, err {};
+  if (truncates_output(job) || fstat(1, &out) != 0 || fstat(2, &err) != 0) return {};
+  return {true, static_cast<uint64_t>(out.st_size), static_cast<uint64_t>(err.st_size)};
+}
+
 // With `waits`, returns when the shepherd lets the process continue. Otherwise the shepherd ends it.
-void report_ready(int socket, bool waits) {
-  const ChildSays ready{kStageReady, 0, ""};
+void report_ready(int socket, bool waits, const OutputStart& output_start) {
+  const ChildSays ready{kStageReady, 0, "", output_start};
   char leave = 0;
   if (write(socket, &ready, sizeof ready) < 0) _exit(127);
   if (waits && read(socket, &leave, 1) != 1) _exit(127);
@@ -346,10 +358,9 @@ void become_job(FirstProcess&& p) {
     if (!wrapped.ok()) child_fails(p.socket, kStageContainer, std::string(wrapped.message()));
     program = args.front();
   }
-  report_ready(p.socket, p.asks);
-  // A first attempt starts its output anew; a later one keeps what the earlier ones wrote. Not
-  // before it may start: by now a later attempt might write there.
-  const bool anew = spec.job.attempt <= 1 && !spec.job.spec.options->append;
+  report_ready(p.socket, p.asks, output_start_of(spec.job));
+  // Not before it may start: by now a later attempt might write there.
+  const bool anew = truncates_output(spec.job);
   for (const int fd : {1, 2}) {
     if (anew && ftruncate(fd, 0) != 0) continue;  // no plain file
   }
@@ -381,10 +392,10 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
                                          bool gpus_ruled) {
   std::vector<std::string> env;
   bool path = false;
-  for (const std::string& entry : spec.env) {
+  for (std::string& entry : submitted_environment(spec)) {
     if (is_ours(entry)) continue;  // of the job that submitted this one
     path = path || entry.compare(0, 5, "PATH=") == 0;
-    env.push_back(entry);
+    env.push_back(std::move(entry));
   }
   if (!path && !spec.job.spec.options->login_environment)
     env.push_back(std::string("PATH=") + kDefaultPath);
@@ -415,7 +426,8 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
     env.push_back("XCE_CHECKPOINT=" + job.attempts->checkpoint);
   env.push_back(std::string(kMarkVariable) + "=" + job_dir);
   tell_gpus(spec, gpus_ruled, &env);
-  if (job.spec.options->slurm) tell_slurm(spec, &env);
+  add_rank_variables(spec, &env);
+  if (gets_slurm_variables(spec)) tell_slurm(spec, &env);
   return env;
 }
 
@@ -490,6 +502,7 @@ JobStart::Step JobStart::look() {
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) return Step::kOpening;
   if (n > 0 && said.stage == kStageReady) {
     opened_ = true;
+    output_start_ = said.output_start;
     if (asks_) return Step::kAsks;
     allowed_ = true;
     return look();

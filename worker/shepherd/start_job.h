@@ -96,6 +96,7 @@ class JobStart {
   // Of a process that runs, or that failed after having opened them.
   const std::string& stdout_file() const { return stdout_file_; }
   const std::string& stderr_file() const { return stderr_file_; }
+  const Rare<OutputStart>& output_start() const { return output_start_; }
   const std::string& error() const { return error_; }  // what is wrong and what to do about it
   int exit_code() const { return exit_code_; }  // as of a shell: 126 cannot be run, 127 not found
   bool host_at_fault() const { return host_at_fault_; }  // another host could run the job
@@ -112,6 +113,7 @@ class JobStart {
   int fd_ = -1;
   bool opened_ = false, allowed_ = false, host_at_fault_ = false;
   std::string stdout_file_, stderr_file_, error_;
+  Rare<OutputStart> output_start_;
   int exit_code_ = 0;
 };
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/layout/job_variables.h"
 #include "libxce/model/host_names.h"
 
 namespace xce::worker {
@@ -171,6 +172,15 @@ Settings settings_of(const Plan& plan, const Variables& variable, size_t task) {
   for (const char* name : {"CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "SLURM_STEP_GPUS"}) {
     if ((plan.gpus != 0 || plan.gpu_binding.binds()) && variable(name) != nullptr)
       out.emplace_back(name, gpus_of_task(plan, variable(name), task));
+  }
+  if (variable(xce::layout::kRankVariables) != nullptr) {
+    const bool local_only = plan.layout.hosts() == 1;
+    out.insert(out.end(),
+               {{"RANK", rank},
+                {"LOCAL_RANK", local},
+                {"WORLD_SIZE", tasks},
+                {"LOCAL_WORLD_SIZE", StrCat(ranks.size())},
+                {"MASTER_ADDR", local_only ? "127.0.0.1" : plan.hosts[plan.layout.host_of(0)]}});
   }
   if (!plan.slurm) return out;
   std::vector<uint32_t> counts;

@@ -4,10 +4,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/commands/jobs/archived_jobs.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/suggestions.h"
 #include "frontend/text/labels.h"
+#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 
 namespace xce::cli {
@@ -16,10 +18,11 @@ namespace {
 struct ControlOptions {
   std::vector<JobRef> refs;
   JobFilter filter;
+  Causes causes;
   JobControl control;  // but for the jobs
   SubmitOptions changes;
   std::string op_key;
-  bool quiet = false, all_users = false;
+  bool quiet = false, all_users = false, resubmit = false;
 };
 
 struct Verb {
@@ -44,6 +47,8 @@ constexpr Verb kVerbs[] = {
     {"resume", JobAction::kResume, "Resuming", "resume suspended jobs", "  xce resume 17"},
     {"requeue", JobAction::kRequeue, "Requeued", "stop jobs and put them back in the queue",
      "  xce requeue 17\n"
+     "  xce requeue 20 --state failed              the failed tasks of an array\n"
+     "  xce requeue 20 --cause memory --memory 8G  those that ran out of memory, with more\n"
      "  xce requeue --hold 17  requeue the job and hold it until 'xce release 17'"},
     {"modify", JobAction::kModify, "Modified", "change pending or running jobs",
      "  xce modify 17 --priority 10 --time 2h\n"
@@ -60,6 +65,11 @@ void set_op_id(xcecli_ctx_t ctx, const std::string& key, const Resolved& job) {
 
 // Controllers refuse more than 2,000 jobs in one request: everybody would wait for it.
 constexpr size_t kJobsACall = 1000;
+constexpr size_t kChangesACall = 500;  // of the resources that jobs request
+constexpr size_t kMaxArchivedFound = 1000;
+constexpr uint32_t kRequeueChanges = bit_of(JobChange::memory_mb) |
+                                     bit_of(JobChange::memory_per_cpu_mb) |
+                                     bit_of(JobChange::time_limit_s) | bit_of(JobChange::cpus);
 
 using Targets = std::vector<const Resolved*>;
 
@@ -114,82 +124,216 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   return absl::OkStatus();
 }
 
-bool selects(const JobFilter& filter) {
-  return filter.states != 0 || !(filter.user + filter.queue + filter.host + filter.name).empty();
+bool selects(const ControlOptions& options) {
+  const JobFilter& filter = options.filter;
+  return filter.states != 0 || filter.submitted_since_ms != 0 || filter.submitted_until_ms != 0 ||
+         !options.causes.empty() ||
+         !(filter.user + filter.queue + filter.host + filter.name + filter.name_contains +
+           filter.account)
+              .empty();
 }
 
-// The jobs that the filter selects now, among those that are named, if any are.
-absl::StatusOr<std::vector<Resolved>> select(Session& session, const Connection& connection,
-                                             const ControlOptions& options,
-                                             std::vector<std::string>* missing) {
-  ASSIGN_OR_RETURN(const auto named, resolve(session, options.refs, missing));
-  if (!selects(options.filter)) return named;
-  std::set<JobId> jobs, arrays;
-  for (const Resolved& one : named) (one.array ? arrays : jobs).insert(one.id);
+JobFilter filter_of(const Connection& connection, const ControlOptions& options) {
   JobFilter filter = options.filter;
-  if (filter.states == 0) filter.states = kAliveStates;
+  if (filter.states == 0) filter.states = options.causes.empty() ? kAliveStates : kEndedStates;
   if (filter.user.empty() && options.refs.empty() && !options.all_users) filter.user = kCaller;
   filter.descending = false;  // first those that may start next
-  std::vector<Resolved> found;
-  RETURN_IF_ERROR(session.all_jobs(for_caller(filter, connection), [&](const Job& record) {
-    if (record.spec.step != nullptr) return true;  // it follows its job
-    for (JobId id = record.id; record.stands_for(id); ++id)
-      if (options.refs.empty() || jobs.count(id) != 0 || arrays.count(record.array_id) != 0)
-        found.push_back({absl::StrCat(id), id, false, record.state});
-    return true;
-  }));
-  return found;
+  filter.steps = Steps::kNone;  // they follow their jobs
+  return for_caller(filter, connection);
 }
 
-absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
-                                const ControlOptions& options) {
-  JobControl control = options.control;
-  if (options.refs.empty() && !selects(options.filter))
-    return absl::InvalidArgumentError(absl::StrCat("specify job IDs, or select jobs as in 'xce ",
-                                                   verb.name, " --mine --state pending'"));
-  if (control.signal_to != SignalTo::kAll && control.signal == 0)
-    return absl::InvalidArgumentError("--script and --steps require --signal");
-  if (verb.action == JobAction::kModify && changes_of(options.changes) == 0)
-    return absl::InvalidArgumentError("nothing to change; see 'xce modify --help'");
-  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  if (verb.action == JobAction::kModify) {
-    RETURN_IF_ERROR(read_changes(*session, options.changes, &control));
-  }
+// The records that the filter selects now, if no jobs are named. To requeue, also some of the newest
+// archived ones.
+absl::StatusOr<std::vector<Job>> search(Session& session, JobFilter filter, const Causes& causes,
+                                        bool with_archived) {
+  std::vector<Job> records;
+  std::set<JobId> ids;
+  const auto add = [&](const Job& record) {
+    // Older controllers ignore some criteria, which must not widen the selection.
+    if (matches(record, filter) && has_cause(record, causes) && ids.insert(record.id).second)
+      records.push_back(record);
+    return true;
+  };
+  RETURN_IF_ERROR(session.all_jobs(filter, add));
+  filter.states &= kEndedStates;
+  if (!with_archived || filter.states == 0) return records;
+  filter.descending = true;
+  const size_t most = records.size() + kMaxArchivedFound;
+  RETURN_IF_ERROR(session.ended_jobs(
+      filter, [&](const Job& record) { return add(record) && records.size() < most; }));
+  return records;
+}
+
+struct Selection {
+  std::vector<Resolved> found;
+  std::vector<Job> archived;  // which cannot be requeued
   std::vector<std::string> missing;
-  ASSIGN_OR_RETURN(const auto found, select(*session, context.connection, options, &missing));
-  if (found.empty()) warn_of_unknown_names(*session, options.filter);
-  Targets singles, arrays, ended;
+};
+
+absl::StatusOr<Selection> select(Session& session, const Connection& connection, const Verb& verb,
+                                 const ControlOptions& options) {
+  Selection out;
+  ASSIGN_OR_RETURN(out.found, resolve(session, options.refs, &out.missing));
+  const bool requeues = verb.action == JobAction::kRequeue;
+  if (!selects(options) && !requeues) return out;
+  const JobFilter filter = selects(options) ? filter_of(connection, options) : JobFilter();
+  ASSIGN_OR_RETURN(std::vector<Job> records,
+                   options.refs.empty() ? search(session, filter, options.causes, requeues)
+                                        : records_of(session, out.found, filter, options.causes));
+  if (requeues) {
+    ASSIGN_OR_RETURN(out.archived, take_archived(session, &records));
+  }
+  if (!selects(options) && out.archived.empty() && changes_of(options.changes) == 0) return out;
+  out.found.clear();
+  for (const Job& record : records)
+    for (JobId id = record.id; record.stands_for(id); ++id)
+      out.found.push_back(
+          {record.tasks == 1 && !selects(options) ? id_of(record) : absl::StrCat(id), id, false,
+           record.state});
+  return out;
+}
+
+// Requeues finished jobs as held, changes them, and releases them. The first job goes alone, so that
+// a change that is refused leaves only that job held.
+absl::Status requeue_with_changes(Session& session, const Verb& verb, const JobControl& control,
+                                  const Targets& targets, const std::string& op_key,
+                                  Changed* changed) {
+  for (const Resolved* target : targets)
+    if (!is_ended(target->state))
+      return absl::FailedPreconditionError(absl::StrCat(
+          "job ", target->text, " is ", name_of(target->state),
+          ", but only finished jobs can be requeued with other resources; select them with "
+          "--state or --cause"));
+  const auto send = [&](JobAction action, const Targets& some, Changed* done) -> absl::Status {
+    JobControl request = action == JobAction::kModify ? control : JobControl();
+    request.action = action;
+    const std::string key = op_key.empty() ? "" : absl::StrCat(op_key, "/", bit_of(action));
+    RETURN_IF_ERROR(apply(session, verb, request, some, key.empty() ? some.size() : 1, key, done));
+    if (static_cast<size_t>(done->jobs) == some.size()) return absl::OkStatus();
+    return absl::FailedPreconditionError("the controllers refused the change for some jobs");
+  };
+  set_interrupt_note("\nxce: interrupted; see 'xce jobs --state held' for jobs left on hold\n");
+  for (size_t at = 0, size = 1; at < targets.size(); at += size, size = kChangesACall) {
+    const auto from = targets.begin() + static_cast<std::ptrdiff_t>(at);
+    const Targets some(from,
+                       from + static_cast<std::ptrdiff_t>(std::min(size, targets.size() - at)));
+    Changed held, modified, released;
+    absl::Status status = send(JobAction::kRequeueHold, some, &held);
+    if (status.ok()) status = send(JobAction::kModify, some, &modified);
+    if (status.ok() && control.action != JobAction::kRequeueHold)
+      status = send(JobAction::kRelease, some, &released);
+    if (!status.ok() && held.jobs != 0)
+      complain(absl::StrCat(count_words(held.jobs, "job is", "jobs are"),
+                            " now on hold, beginning with job ", held.targets[0]->text,
+                            "; continue with 'xce modify' and 'xce release', or 'xce kill'"));
+    RETURN_IF_ERROR(status);
+    changed->targets.insert(changed->targets.end(), some.begin(), some.end());
+    changed->jobs += held.jobs;
+  }
+  set_interrupt_note("");
+  return absl::OkStatus();
+}
+
+// Applies the verb to all targets. `ended` gets those that need not be killed any more.
+absl::Status control_all(Session& session, const Verb& verb, JobControl control,
+                         const std::vector<Resolved>& found, const std::string& op_key,
+                         Changed* changed, Targets* ended) {
+  Targets singles, arrays;
   for (const Resolved& target : found) {
     const bool as_wanted = verb.action == JobAction::kKill && is_ended(target.state);
-    (target.array ? arrays : as_wanted ? ended : singles).push_back(&target);
+    (target.array ? arrays : as_wanted ? *ended : singles).push_back(&target);
   }
-  Changed changed;
+  const bool requeues = verb.action == JobAction::kRequeue;
+  if (requeues && control.modify_mask != 0)
+    return requeue_with_changes(session, verb, control, singles, op_key, changed);
   absl::Status status;
   for (const Targets* targets : {&singles, &arrays}) {
     control.whole_array = targets == &arrays;
     const absl::Status one =
-        apply(*session, verb, control, *targets, options.op_key.empty() ? kJobsACall : 1,
-              options.op_key, &changed);
+        apply(session, verb, control, *targets, op_key.empty() ? kJobsACall : 1, op_key, changed);
     if (!one.ok() && !status.ok()) complain(std::string(status.message()));
     if (!one.ok()) status = one;
   }
+  // A request succeeds if it changes any of its jobs.
+  const auto finished = std::count_if(singles.begin(), singles.end(),
+                                      [](const Resolved* one) { return is_ended(one->state); });
+  if (!status.ok() || !requeues || changed->jobs >= finished) return status;
+  return absl::FailedPreconditionError(
+      absl::StrCat(count_words(finished - changed->jobs, "finished job", "finished jobs"),
+                   " could not be requeued; run the command again to see why"));
+}
+
+absl::Status rerun_archived(Session& session, const ControlOptions& options,
+                            const JobControl& control, const std::vector<Job>& archived,
+                            std::vector<Resubmission>* made) {
+  if (archived.empty()) return absl::OkStatus();
+  if (options.resubmit) return resubmit(session, archived, control, options.op_key, made);
+  return absl::FailedPreconditionError(absl::StrCat(
+      archived.size() >= kMaxArchivedFound && options.refs.empty() ? "at least " : "",
+      archived_words(archived), " cannot be requeued; to submit copies, ",
+      options.refs.empty() ? "name the jobs and add --resubmit, or leave old jobs out with "
+                             "--submitted-since"
+                           : "add --resubmit"));
+}
+
+void report_changes(const Context& context, const Verb& verb, const ControlOptions& options,
+                    const Selection& selection, const Changed& changed, const Targets& ended,
+                    const std::vector<Resubmission>& copies) {
   if (context.json) {
     Json jobs = Json::array();
     for (const Resolved* target : changed.targets)
       jobs.push_back(Json{{"id", target->id}, {"job", target->text}});
-    print_json(Json{{"jobs", jobs}, {"changed", changed.jobs}, {"missing", missing}});
-  } else if (!options.quiet && selects(options.filter)) {
-    print(absl::StrCat(verb.done, " ", changed.jobs, changed.jobs == 1 ? " job\n" : " jobs\n"));
-  } else if (!options.quiet) {
-    std::string text;
+    Json json{{"jobs", jobs}, {"changed", changed.jobs}, {"missing", selection.missing}};
+    for (const Job& record : selection.archived) json["archived"].push_back(id_of(record));
+    for (const Resubmission& copy : copies)
+      json["resubmitted"].push_back(Json{{"id", copy.id}, {"copy_of", copy.jobs}});
+    return print_json(json);
+  }
+  if (options.quiet) return;
+  std::string text;
+  if (selects(options) || !selection.archived.empty()) {
+    text = absl::StrCat(verb.done, " ", count_words(changed.jobs, "job", "jobs"), "\n");
+  } else {
     for (const Resolved* target : changed.targets)
       absl::StrAppend(&text, verb.done, target->array ? " job array " : " job ", target->text,
                       "\n");
     for (const Resolved* target : ended)
       absl::StrAppend(&text, "Job ", target->text, " has already ended (", name_of(target->state),
                       ")\n");
-    print(text);
   }
+  for (const Resubmission& copy : copies)
+    absl::StrAppend(&text, "Resubmitted ", copy.jobs, " as job ", copy.id, "\n");
+  print(text);
+}
+
+absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
+                                const ControlOptions& options) {
+  JobControl control = options.control;
+  if (options.refs.empty() && !selects(options))
+    return absl::InvalidArgumentError(absl::StrCat("specify job IDs, or select jobs as in 'xce ",
+                                                   verb.name, " --mine --state pending'"));
+  if (options.resubmit && options.refs.empty())
+    return absl::InvalidArgumentError("--resubmit requires the IDs of jobs or arrays");
+  if (control.signal_to != SignalTo::kAll && control.signal == 0)
+    return absl::InvalidArgumentError("--script and --steps require --signal");
+  if (verb.action == JobAction::kModify && changes_of(options.changes) == 0)
+    return absl::InvalidArgumentError("nothing to change; see 'xce modify --help'");
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  if (changes_of(options.changes) != 0) {
+    RETURN_IF_ERROR(read_changes(*session, options.changes, &control));
+  }
+  ASSIGN_OR_RETURN(const Selection selection, select(*session, context.connection, verb, options));
+  if (selection.found.empty()) warn_of_unknown_names(*session, options.filter);
+  Changed changed;
+  Targets ended;
+  absl::Status status =
+      control_all(*session, verb, control, selection.found, options.op_key, &changed, &ended);
+  std::vector<Resubmission> copies;
+  const absl::Status rerun =
+      rerun_archived(*session, options, control, selection.archived, &copies);
+  report_changes(context, verb, options, selection, changed, ended, copies);
+  if (!rerun.ok()) keep_failure(rerun, &status);
+  const std::vector<std::string>& missing = selection.missing;
   if (missing.empty()) return status.ok() ? absl::StatusOr<int>(kOk) : status;
   if (!status.ok()) complain(std::string(status.message()));
   return no_such_job(absl::StrJoin(missing, ", "));
@@ -207,6 +351,16 @@ void add_signal_options(CLI::App* app, JobControl& control) {
       ->excludes(script);
 }
 
+void add_requeue_options(CLI::App* app, ControlOptions* options) {
+  app->add_flag_callback(
+      "--hold", [options] { options->control.action = JobAction::kRequeueHold; },
+      "hold the jobs after requeueing them");
+  add_submit_options(app, &options->changes, kRequeueChanges);
+  app->add_flag("--resubmit", options->resubmit,
+                "submit copies of jobs that are archived and cannot be requeued");
+  add_cause_option(app, &options->causes);
+}
+
 }  // namespace
 
 void register_control(Registry* registry) {
@@ -220,17 +374,15 @@ void register_control(Registry* registry) {
     add_job_refs(app, &options.refs, "jobs, arrays, or tasks (17[3])")
         ->required(verb.action == JobAction::kModify);
     options.control.action = verb.action;
-    if (verb.action == JobAction::kModify) add_submit_options(app, &options.changes, true);
+    if (verb.action == JobAction::kModify)
+      add_submit_options(app, &options.changes, kAllChanges<JobChange>);
     app->add_flag("--quiet", options.quiet, "print nothing");
     app->add_option("--op-key", options.op_key,
                     "unique key that makes retries safe: for one hour, a repeated command with "
                     "this key is ignored")
         ->type_name("KEY");
     JobControl& control = options.control;
-    if (verb.action == JobAction::kRequeue)
-      app->add_flag_callback(
-          "--hold", [&control] { control.action = JobAction::kRequeueHold; },
-          "hold the jobs after requeueing them");
+    if (verb.action == JobAction::kRequeue) add_requeue_options(app, &options);
     if (verb.action == JobAction::kKill) add_signal_options(app, control);
     if (verb.action == JobAction::kModify) continue;
     add_filter(app, &options.filter);

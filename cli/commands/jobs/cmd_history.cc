@@ -72,7 +72,7 @@ absl::StatusOr<int> run_history(const Context& context, const HistoryOptions& op
                row_of);
   RETURN_IF_ERROR(list.add(*session,
                            for_caller(*ended_filter_of(options, now_ms), context.connection),
-                           options.refs, true));
+                           options, true));
   if (list.empty() && !context.json) warn_of_unknown_names(*session, options.filter);
   return list.finish();
 }

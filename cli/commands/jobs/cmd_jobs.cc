@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/commands/jobs/array_report.h"
 #include "cli/commands/jobs/job_attempts.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
@@ -11,6 +12,7 @@
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/sheet/sheet_rows.h"
 
 namespace xce::cli {
 namespace {
@@ -21,13 +23,20 @@ struct JobsOptions : JobSelection {
   bool all = false, steps = false;
 };
 
+// Such a filter is meant to find jobs of any age.
+bool searches(const JobFilter& filter) {
+  return !filter.name_contains.empty() || filter.submitted_since_ms != 0 ||
+         filter.submitted_until_ms != 0;
+}
+
 absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options) {
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   JobFilter filter = for_caller(options.filter, context.connection);
   // Unless told otherwise the jobs alive, then those that ended in the last hour.
-  const bool usual = filter.states == 0 && !options.all && options.refs.empty();
+  const bool usual = filter.states == 0 && !options.all && options.refs.empty() &&
+                     options.causes.empty() && !searches(filter);
   const uint64_t rows = options.limit.value_or(context.json ? 0 : kTableRows);
-  if (!context.json && options.refs.empty()) {
+  if (!context.json && options.refs.empty() && options.causes.empty()) {
     if (!options.steps) filter.steps = Steps::kNone;
     ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(*session, filter, usual, rows));
     print(jobs.table.render(terminal_width(), use_colour()));
@@ -35,16 +44,18 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
       complain(absl::StrCat("only ", count_words(rows, "job is", "jobs are"),
                             " shown; use --limit 0 to show all"));
     if (jobs.table.rows() == 0) warn_of_unknown_names(*session, filter);
+    if (jobs.table.rows() == 0 && searches(filter))
+      complain("no job matches; to search archived jobs too, use 'xce history'");
     return kOk;
   }
   ASSIGN_OR_RETURN(const int64_t now, session->now_ms());
   JobList list(context, rows, job_columns(), [&](const Job& job) { return job_row(job, now); });
   if (usual) filter.states = kAliveStates;
-  RETURN_IF_ERROR(list.add(*session, filter, options.refs, false));
+  RETURN_IF_ERROR(list.add(*session, filter, options, false));
   if (usual) {
     filter.states = kEndedStates;
     filter.since_ms = now - kRecentMs;
-    RETURN_IF_ERROR(list.add(*session, filter, options.refs, false));
+    RETURN_IF_ERROR(list.add(*session, filter, options, false));
   }
   return list.finish();
 }
@@ -175,6 +186,16 @@ void add_timeline(const Job& job, int64_t now_ms, Sheet* sheet) {
   }
 }
 
+// The variables that a task gets from its sample sheet.
+std::string row_words(const Job& task) {
+  std::vector<std::string> words;
+  for (const std::string& entry :
+       with_own_row({std::string(sheet_in(task.spec.body->env))}, task.array_index))
+    if (const size_t equals = entry.find('='); equals != std::string::npos)
+      words.push_back(entry.substr(0, equals + 1) + quoted(entry.substr(equals + 1)));
+  return printable(absl::StrJoin(words, " "));
+}
+
 std::string sheet_of(const Job& job, int64_t now_ms) {
   Sheet sheet(absl::StrCat(paint(absl::StrCat("Job ", id_of(job)), Colour::kBold, use_colour()),
                            " ", printable(job.spec.name)));
@@ -188,6 +209,7 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
   // Nobody knows how a lost job ended.
   if (is_ended(job.state) && job.start_ms != 0 && job.state != JobState::kLost)
     sheet.line("Exit code", exit_code_words(job.exit_code, job.exit_signal));
+  add_first_failure(job, &sheet);
   if (job.array_id != 0) {
     sheet.line("Array", absl::StrCat("task ", job.array_index, " of array ", job.array_id, " (job ",
                                      job.id, ")"));
@@ -195,6 +217,8 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
   if (job.spec.step != nullptr)
     sheet.line("Inside",
                absl::StrCat("job ", job.spec.step->job, " (this step ends when that job ends)"));
+  if (job.spec.body != nullptr && !job.spec.options->sheet_columns.empty())
+    sheet.line("Row", row_words(job));
   sheet.line("User", printable(job.spec.user));
   sheet.line("Queue", printable(job.spec.queue));
   sheet.line("Account", printable(job.spec.account.get()));
@@ -233,15 +257,9 @@ struct InState {                  // an array's tasks in one state
 
   void add(const Job& row) {
     tasks += row.tasks;
-    if (row.tasks == 1) indices.push_back(row.array_index);
-    const TaskIndices& all = row.indices;
-    for (uint32_t i = row.indices_at; row.tasks > 1 && i < row.indices_at + row.tasks; ++i)
-      if (i < all.size()) indices.push_back(all.at(i));
+    for (const uint32_t index : task_indices_of(row)) indices.push_back(index);
   }
-  std::string text() const {
-    const TaskIndices all(indices);
-    return text_of(all.part(0, all.size(), all.size()), tasks);
-  }
+  std::string text() const { return indices_text(indices, tasks, indices.size()); }
 };
 
 absl::StatusOr<Job> job_in_full(Session& session, JobId id) {
@@ -258,16 +276,19 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
                                int64_t now_ms) {
   std::map<JobState, InState> states;
   ArraySummary array;
+  ArrayFailures failures;
   JobFilter filter;
   filter.array_id = first.array_id;
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& row) {
     array.add(row);
+    failures.add(row);
     states[row.state].add(row);
     return true;
   }));
   Json json = array.json();
   if (context.json) {
     for (const auto& [state, all] : states) json["indices"][name_of(state)] = all.text();
+    json["failures"] = failures.json<Json>();
     json["first_task"] = json_of(first, true);
     // The keys of release 0.1. By value: inserting a key moves the others.
     for (const auto& [old_key, key] :
@@ -294,10 +315,12 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
   sheet.line("Submitted", absl::StrCat(local_time(first.submit_ms), " (",
                                        relative_time(now_ms, first.submit_ms), ")"));
   if (is_waiting(first.state)) sheet.line("Why", why(first));
+  sheet.line("Variables", printable(absl::StrJoin(first.spec.options->sheet_columns, ", ")));
   add_request(first.spec, &sheet);
   sheet.line("Runs", command_of(first.spec));
   sheet.line("In", printable(first.spec.work_dir));
-  print(absl::StrCat(sheet.text(), "Show one task: xce job ", id_of(first),
+  const std::string table = failures_table(first.array_id, failures);
+  print(absl::StrCat(sheet.text(), table.empty() ? "" : "\n", table, "Show one task: xce job ", id_of(first),
                      "   List all: xce jobs ", first.array_id, "\n"));
   return kOk;
 }
@@ -331,6 +354,8 @@ void register_jobs(Registry* registry) {
       "  xce jobs --all --limit 0          include older jobs; see also 'xce history'\n"
       "  xce jobs -s failed,timeout        jobs in these states, of any age\n"
       "  xce jobs -u ada -q night          one user's jobs in one queue\n"
+      "  xce jobs --name-contains llama --submitted-since yesterday\n"
+      "  xce jobs 20 --cause memory        the tasks of an array that ran out of memory\n"
       "  xce jobs 17 20[0-4]               specific jobs, one row per array task\n"
       "  xce jobs --output json            JSON, with no row limit by default",
       run_jobs);

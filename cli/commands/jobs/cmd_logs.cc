@@ -1,6 +1,8 @@
 // xce logs: a job's output, from wherever it runs.
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
+#include "cli/commands/jobs/attempt_output.h"
+#include "cli/commands/jobs/job_selection.h"
 #include "cli/commands/jobs/output_tail.h"
 #include "frontend/session/follower.h"
 #include "frontend/text/labels.h"
@@ -10,19 +12,28 @@
 namespace xce::cli {
 namespace {
 
+constexpr uint32_t kLogChunkBytes = 64 * 1024;
+
 struct LogsOptions {
   JobRef job;
   bool follow = false;
   bool error = false;
   std::optional<uint64_t> tail;  // lines
+  JobFilter filter;              // only its states
+  Causes causes;
+  uint32_t attempt = 0;  // 0: all
+
+  Stream stream() const { return error ? Stream::kStderr : Stream::kStdout; }
+  bool selects() const { return filter.states != 0 || !causes.empty(); }
 };
 
-// Where to start copying a job's output.
-absl::StatusOr<uint64_t> first_offset(Session& session, JobId job, Stream stream,
-                                      std::optional<uint64_t> tail) {
-  if (!tail) return 0;
-  const std::string what = absl::StrCat("cannot read the output of job ", job);
-  const auto read = [&](uint64_t offset, uint32_t limit) -> absl::StatusOr<std::string> {
+// Reads a range of a job's output as if that were all of it.
+ReadOutput range_reader(Session& session, JobId job, Stream stream, OutputRange range) {
+  return [=, &session](uint64_t offset, uint32_t limit) -> absl::StatusOr<std::string> {
+    if (offset >= range.end - range.begin) return std::string();
+    offset += range.begin;
+    limit = static_cast<uint32_t>(std::min<uint64_t>(limit, range.end - offset));
+    const std::string what = absl::StrCat("cannot read the output of job ", job);
     ASSIGN_OR_RETURN(OutputChunk chunk,
                      session.read<OutputChunk>(what, [&](xcecli_ctx_t ctx, OutputChunk* to) {
                        return client::output(ctx, {job, stream, offset, limit, 0}, to);
@@ -30,54 +41,97 @@ absl::StatusOr<uint64_t> first_offset(Session& session, JobId job, Stream stream
     if (chunk.status == 0) return std::move(chunk.data);
     return absl::Status(code_of(chunk.status), absl::StrCat(what, ": ", printable(chunk.message)));
   };
-  return tail_offset(read, /*chunk=*/64 * 1024, *tail);
+}
+
+// Where to start copying the output.
+absl::StatusOr<uint64_t> first_offset(const ReadOutput& read, std::optional<uint64_t> tail) {
+  return tail ? tail_offset(read, kLogChunkBytes, *tail) : 0;
+}
+
+bool failed_to_start(const Job& job) { return job.state == JobState::kFailed && job.start_ms == 0; }
+
+absl::Status start_error(const Job& job) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("job ", id_of(job), " did not start: ", printable(job.reason)));
+}
+
+// Prints what the job has written so far.
+absl::Status show_output(Session& session, const Job& job, const LogsOptions& options) {
+  OutputRange range;
+  if (options.attempt != 0) {
+    ASSIGN_OR_RETURN(range, output_of_attempt(job, options.attempt, options.stream()));
+  }
+  const ReadOutput read = range_reader(session, job.id, options.stream(), range);
+  ASSIGN_OR_RETURN(uint64_t offset,
+                   first_offset(read, job.start_ms != 0 ? options.tail : std::nullopt));
+  if (range.end == UINT64_MAX) {
+    RETURN_IF_ERROR(
+        OutputReader(job.id, options.stream(), 1, range.begin + offset).pump(session, false));
+    return options.attempt == 0 && failed_to_start(job) ? start_error(job) : absl::OkStatus();
+  }
+  while (true) {
+    ASSIGN_OR_RETURN(const std::string bytes, read(offset, kLogChunkBytes));
+    if (bytes.empty()) return absl::OkStatus();
+    print(bytes);
+    offset += bytes.size();
+  }
 }
 
 // The output of each task that has started, under its name.
-absl::StatusOr<int> show_array(Session& session, JobId array, Stream stream,
-                               std::optional<uint64_t> tail) {
-  JobFilter filter;
-  filter.array_id = array;
+absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
+                               const LogsOptions& options) {
   int code = kOk;
-  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
-    if (task.start_ms == 0) return true;
+  bool any = false;
+  for (const Job& task : tasks) {
+    if (task.start_ms == 0 && !failed_to_start(task)) continue;
+    if (task.attempt < options.attempt) continue;
+    any = true;
     print(absl::StrCat("==> ", id_of(task), " <==\n"));
-    const absl::StatusOr<uint64_t> offset = first_offset(session, task.id, stream, tail);
-    const absl::Status status = offset.ok()
-                                    ? OutputReader(task.id, stream, 1, *offset).pump(session, false)
-                                    : offset.status();
-    if (!status.ok()) {
-      complain(std::string(status.message()));
-      code = exit_code_of(status);
-    }
-    return true;
-  }));
+    const absl::Status status = show_output(session, task, options);
+    if (absl::IsUnavailable(status)) return status;
+    if (status.ok()) continue;
+    complain(std::string(status.message()));
+    code = exit_code_of(status);
+  }
+  if (!any && (options.selects() || options.attempt != 0))
+    complain("no task that has started matches");
   return code;
 }
 
-absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options) {
-  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  const Stream stream = options.error ? Stream::kStderr : Stream::kStdout;
-  ASSIGN_OR_RETURN(const auto found, resolve_all(*session, {options.job}));
-  const Resolved& job = found[0];
-  if (found.size() > 1 || (job.array && options.follow))
-    return resolve_one(*session, options.job).status();
-  if (job.array) return show_array(*session, job.id, stream, options.tail);
+absl::StatusOr<int> follow_output(Session& session, const Job& job, const LogsOptions& options) {
+  const ReadOutput read = range_reader(session, job.id, options.stream(), {});
   const bool started = !is_waiting(job.state) && job.state != JobState::kStarting;
   ASSIGN_OR_RETURN(const uint64_t offset,
-                   first_offset(*session, job.id, stream, started ? options.tail : std::nullopt));
-  OutputReader reader(job.id, stream, 1, offset);
-  if (options.follow) {
-    RETURN_IF_ERROR(follow_jobs(*session, {{job.id, {reader}}}, {}).status());
-    return kOk;
-  }
-  if (is_waiting(job.state)) {
+                   first_offset(read, started ? options.tail : std::nullopt));
+  ASSIGN_OR_RETURN(
+      const auto ended,
+      follow_jobs(session, {{job.id, {OutputReader(job.id, options.stream(), 1, offset)}}}, {}));
+  if (ended[0].state == JobState::kFailed && ended[0].run_ms < 0)
     return absl::FailedPreconditionError(
-        absl::StrCat("job ", job.text, " is ", name_of(job.state),
-                     " and has no output yet; wait for output with 'xce logs -f ", job.text,
-                     "', or see why the job is waiting with 'xce job ", job.text, "'"));
+        absl::StrCat("job ", ended[0].text, " did not start: ", printable(ended[0].reason)));
+  return kOk;
+}
+
+absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options) {
+  if (options.follow && (options.selects() || options.attempt != 0))
+    return absl::InvalidArgumentError(
+        "--follow cannot be combined with --state, --cause or --attempt");
+  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const auto found, resolve_all(*session, {options.job}));
+  const bool several = found.size() > 1 || found[0].array;
+  if (several && options.follow) return resolve_one(*session, options.job).status();
+  ASSIGN_OR_RETURN(const auto jobs, records_of(*session, found, options.filter, options.causes));
+  if (several || options.selects()) return show_tasks(*session, jobs, options);
+  const std::string& id = found[0].text;
+  if (jobs.empty()) return no_such_job(id);
+  if (options.follow) return follow_output(*session, jobs[0], options);
+  if (is_waiting(jobs[0].state)) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("job ", id, " is ", name_of(jobs[0].state),
+                     " and has no output yet; wait for output with 'xce logs -f ", id,
+                     "', or see why the job is waiting with 'xce job ", id, "'"));
   }
-  RETURN_IF_ERROR(reader.pump(*session, false));
+  RETURN_IF_ERROR(show_output(*session, jobs[0], options));
   return kOk;
 }
 
@@ -89,13 +143,20 @@ void register_logs(Registry* registry) {
       "  xce logs 17        the output so far\n"
       "  xce logs -f 17     follow it until the job ends\n"
       "  xce logs -e 17     standard error, if it has a separate file\n"
-      "  xce logs 20[3]     one array task; 'xce logs 20' shows all tasks",
+      "  xce logs 20[3]     one array task; 'xce logs 20' shows all tasks\n"
+      "  xce logs 20 --state failed --tail 5   the last lines of each failed task\n"
+      "  xce logs 17 --attempt 2               only what the second attempt wrote",
       run_logs);
-  add_parsed(command.app, "ID", &options.job, parse_job_ref, "a job, or a task (17[3])", "")
+  add_parsed(command.app, "ID", &options.job, parse_job_ref, "a job, an array, or tasks (17[3])", "")
       ->required();
   command.app->add_flag("-f,--follow", options.follow, "follow the output until the job ends");
   add_parsed(command.app, "-n,--tail", &options.tail, number<uint64_t>(0, INT32_MAX),
              "start with the last N lines", "N");
+  add_parsed(command.app, "-s,--state", &options.filter.states, parse_states,
+             "only tasks in these comma-separated states", "STATE,...");
+  add_cause_option(command.app, &options.causes);
+  add_parsed(command.app, "--attempt", &options.attempt, number<uint32_t>(1, INT32_MAX),
+             "only the output of this attempt", "N");
   command.app->add_flag("-e,--stderr", options.error,
                         "show standard error instead of standard output");
 }

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands.h"
 #include "cli/commands/jobs/submitting.h"
+#include "cli/commands/jobs/waiting.h"
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
 #include "libxce/base/status_macros.h"
@@ -26,6 +27,7 @@ constexpr char kSubmitExamples[] =
     "  xce submit job.sh in.txt            run a script with an argument\n"
     "  xce submit -c 2 -m 2G -t 10m job.sh two CPUs, 2 GiB, ten minutes\n"
     "  xce submit -a 0-9%2 job.sh          ten tasks, two at a time; each has XCE_ARRAY_INDEX\n"
+    "  xce submit --sheet s.csv job.sh     one task per row; column 'id' sets XCE_ROW_ID\n"
     "  xce submit --afterok 17 next.sh     start after job 17 succeeds\n"
     "  xce submit -- gcc -O2 a.c           run a command\n"
     "  xce submit --quiet --wait job.sh    exit with the job's own exit code\n"
@@ -75,8 +77,10 @@ absl::StatusOr<uint32_t> runs_the_same(Session& session, JobId id, const JobSpec
   if (page.jobs.empty() || page.jobs[0].spec.body == nullptr) return 0;
   const Job& job = page.jobs[0];
   const auto inside = [](const JobSpec& of) { return of.step == nullptr ? 0 : of.step->job; };
+  const auto sheet_of = [](const JobSpec& of) { return std::string(sheet_in(of.body->env)); };
   const bool same = job.spec.body->args == spec.body->args &&
-                    job.spec.body->script == spec.body->script && inside(job.spec) == inside(spec);
+                    job.spec.body->script == spec.body->script &&
+                    inside(job.spec) == inside(spec) && sheet_of(job.spec) == sheet_of(spec);
   return same ? count_of(spec, job) : 0;
 }
 
@@ -126,19 +130,15 @@ absl::StatusOr<int> run_submit(const Context& context, const SubmitCommand& comm
   ASSIGN_OR_RETURN(const auto submitted, submit(*session, &job));
   const bool array = !checked.array.empty();
   report(context, command, array, submitted);
+  if (const auto& columns = checked.options->sheet_columns; !columns.empty() && !command.quiet)
+    complain("each task gets " + absl::StrJoin(columns, ", "));
   if (!command.wait) return kOk;
   Resolved target{absl::StrCat(submitted.job), submitted.job, array, JobState::kPending};
-  int code = kOk;
-  RETURN_IF_ERROR(wait_for(
-      *session, {target}, 0,
-      [&](const EndedJob& job) {
-        if (code == kOk) code = job.exit_code;
-        if (!command.quiet && !context.json) print(outcome_words(job) + "\n");
-      },
-      [&](const Job& job) {
-        if (!command.quiet) complain(stuck_words(job));
-      }));
-  return code;
+  ASSIGN_OR_RETURN(const Waited waited,
+                   wait_and_report(context, *session, {target}, 0, {command.quiet}));
+  for (const EndedJob& one : waited.jobs)
+    if (one.exit_code != kOk) return one.exit_code;
+  return kOk;
 }
 
 // After Ctrl-C: kills the jobs, whatever the cluster is doing, and tells.
@@ -180,7 +180,7 @@ absl::Status step_into(Session& session, const SubmitCommand& command, Submissio
 }
 
 absl::Status check_run(const SubmitCommand& command) {
-  if (command.options.has("--array"))
+  if (command.options.has("--array") || command.options.has("--sheet"))
     return absl::InvalidArgumentError("'xce run' cannot run an array; use 'xce submit'");
   if (!command.job && (command.all_hosts || !command.hosts.empty()))
     return absl::InvalidArgumentError("--host and --all-hosts require --job");

@@ -28,6 +28,8 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
                                                      bool quiet) {
   RETURN_IF_ERROR(find_awaited(session, job));
   ASSIGN_OR_RETURN(JobSpec spec, job->spec());
+  if (!spec.options->sheet_columns.empty())
+    return absl::InvalidArgumentError("--sheet works only with 'xce submit'");
   return Allocation::get(session, std::move(spec), [quiet](const Job& waiting) {
     if (!quiet && !waiting.reason.empty())
       complain(absl::StrCat("job ", waiting.id, " waits: ", printable(waiting.reason)));
@@ -55,6 +57,7 @@ TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
   run.step.body = spec.body;
   JobOptions container;
   copy_container(options, "", &container);
+  container.rank_variables = options.rank_variables;
   run.step.options = std::move(container);
   Step step;
   step.job = job;

@@ -2,7 +2,7 @@
 #include <map>
 
 #include "cli/commands.h"
-#include "frontend/session/waiter.h"
+#include "cli/commands/jobs/waiting.h"
 #include "libxce/base/status_macros.h"
 
 namespace xce::cli {
@@ -11,7 +11,7 @@ namespace {
 struct WaitOptions {
   std::vector<JobRef> refs;
   int64_t timeout_ms = 0;  // 0: none
-  bool quiet = false;
+  WaitReport report;
 };
 
 absl::StatusOr<int> run_wait(const Context& context, const WaitOptions& options) {
@@ -19,26 +19,19 @@ absl::StatusOr<int> run_wait(const Context& context, const WaitOptions& options)
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto targets, resolve_all(*session, options.refs));
 
+  ASSIGN_OR_RETURN(const Waited waited,
+                   wait_and_report(context, *session, targets, until, options.report));
   Json jobs = Json::array();
   std::map<uint64_t, int> codes;  // of every job that ended
-  const absl::Status status = wait_for(
-      *session, targets, until,
-      [&](const EndedJob& job) {
-        codes[job.id] = job.exit_code;
-        if (context.json) {
-          jobs.push_back(Json{{"id", job.id},
-                              {"job", job.text},
-                              {"state", name_of(job.state)},
-                              {"exit_code", job.exit_code},
-                              {"reason", job.reason}});
-        } else if (!options.quiet) {
-          print(outcome_words(job) + "\n");
-        }
-      },
-      [&](const Job& job) {
-        if (!options.quiet) complain(stuck_words(job));
-      });
-  if (!status.ok()) return status;
+  for (const EndedJob& job : waited.jobs) {
+    codes[job.id] = job.exit_code;
+    if (!context.json) continue;
+    jobs.push_back(Json{{"id", job.id},
+                        {"job", job.text},
+                        {"state", name_of(job.state)},
+                        {"exit_code", job.exit_code},
+                        {"reason", job.reason}});
+  }
   // The first that did not succeed, in the order given; an array's tasks follow its id in the map.
   int code = kOk;
   for (const Resolved& target : targets) {
@@ -46,7 +39,8 @@ absl::StatusOr<int> run_wait(const Context& context, const WaitOptions& options)
     if (!target.array) code = codes[target.id];
   }
   for (auto it = codes.begin(); code == kOk && it != codes.end(); ++it) code = it->second;
-  if (context.json) print_json(Json{{"jobs", jobs}, {"exit_code", code}});
+  if (context.json)
+    print_json(Json{{"jobs", jobs}, {"exit_code", code}, {"arrays", waited.arrays}});
   return code;
 }
 
@@ -65,7 +59,15 @@ void register_wait(Registry* registry) {
   add_job_refs(command.app, &options.refs, "jobs, arrays, or tasks (17[3])")->required();
   add_parsed(command.app, "--timeout", &options.timeout_ms, parse_duration_ms,
              "maximum time to wait, such as 90 (seconds) or 10m", "TIME");
-  command.app->add_flag("--quiet", options.quiet, "print nothing");
+  CLI::Option* const quiet =
+      command.app->add_flag("--quiet", options.report.quiet, "print nothing");
+  command.app
+      ->add_flag("--summary", options.report.summary,
+                 "for an array, print a summary instead of one line per task (default on a "
+                 "terminal)")
+      ->excludes(quiet);
+  command.app->add_flag("--progress", options.report.progress,
+                        "report an array's progress on standard error (default on a terminal)");
   command.own_codes = [] { return true; };
 }
 

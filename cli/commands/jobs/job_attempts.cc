@@ -36,8 +36,18 @@ std::string retry_words(const Recovery& recovery) {
   return words;
 }
 
+// "rank 5 on n2 (step 0), with exit code 1"
+std::string failure_words(const TaskFailure& failure) {
+  return absl::StrCat("rank ", failure.rank, " on ", printable(failure.host), " (step ",
+                      failure.step, "), with exit code ",
+                      exit_code_words(failure.exit_code, failure.exit_signal));
+}
+
 std::string cause_words(const Attempt& attempt) {
   if (!is_ended(attempt.state) || attempt.state == JobState::kCompleted) return "";
+  if (!attempt.first_failure.empty() && attempt.state == JobState::kFailed)
+    return absl::StrCat("first to fail: ", failure_words(attempt.first_failure),
+                        attempt.reason.empty() ? "" : "; ", attempt.reason);
   if (!attempt.reason.empty()) return attempt.reason;
   if (attempt.stop != StopCause::kNone) return name_of(attempt.stop);
   return "exit " + exit_code_words(attempt.exit_code, attempt.exit_signal);
@@ -97,6 +107,16 @@ void add_recovery_options(const JobSpec& spec, Sheet* sheet) {
   if (recovery.grace_s != 0) sheet->line("Grace period", seconds_words(recovery.grace_s));
   if (recovery.progress_timeout_s != 0)
     sheet->line("Hung after", seconds_words(recovery.progress_timeout_s) + " without progress");
+}
+
+void add_first_failure(const Job& job, Sheet* sheet) {
+  const AttemptLog& log = job.attempts;
+  if (!log.first_failure.empty() && job.state != JobState::kCompleted)
+    sheet->line("Failed first", failure_words(log.first_failure));
+  if (!log.avoided.empty() && is_waiting(job.state))
+    sheet->line("Avoids", absl::StrCat(printable(log.avoided->hosts), " until ",
+                                       local_time(log.avoided->until_ms),
+                                       ", because an attempt failed there"));
 }
 
 void add_progress(const Job& job, int64_t now_ms, Sheet* sheet) {

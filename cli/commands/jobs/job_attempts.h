@@ -14,6 +14,8 @@ namespace xce::cli {
 
 // Adds a line for each recovery option that is set.
 void add_recovery_options(const JobSpec& spec, Sheet* sheet);
+// The task that failed first, and the hosts that a waiting retry avoids.
+void add_first_failure(const Job& job, Sheet* sheet);
 
 // Adds the checkpoint, and for a job that was restarted, the time lost.
 void add_progress(const Job& job, int64_t now_ms, Sheet* sheet);

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "frontend/text/labels.h"
+#include "frontend/text/when.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/net/tls.h"
 
@@ -12,6 +14,11 @@ namespace {
 
 constexpr size_t kFlushBytes = 1 << 16;
 constexpr uint64_t kPageRows = 500;
+
+absl::StatusOr<int64_t> parse_past_time(const std::string& text) {
+  ASSIGN_OR_RETURN(const int64_t when_ms, parse_when(text, absl::ToUnixMillis(absl::Now())));
+  return std::max<int64_t>(when_ms, 1);  // 0 would be no bound
+}
 
 }  // namespace
 
@@ -26,6 +33,14 @@ void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help)
   add_parsed(command, "-q,--queue", &filter->queue, parse_text, help.queue, "QUEUE");
   add_parsed(command, "-w,--host", &filter->host, parse_text, help.host, "HOST");
   add_parsed(command, "-n,--name", &filter->name, parse_text, "only jobs with this name", "NAME");
+  add_parsed(command, "--name-contains", &filter->name_contains, parse_text,
+             "only jobs whose name contains this text, in any case", "TEXT");
+  add_parsed(command, "-A,--account", &filter->account, parse_text,
+             "only jobs charged to this account", "NAME");
+  add_parsed(command, "--submitted-since", &filter->submitted_since_ms, parse_past_time,
+             "only jobs submitted since this time, such as 2h (ago), today or 2026-11-30", "WHEN");
+  add_parsed(command, "--submitted-until", &filter->submitted_until_ms, parse_past_time,
+             "only jobs submitted before this time", "WHEN");
 }
 
 JobFilter for_caller(JobFilter filter, const Connection& connection) {
@@ -40,12 +55,14 @@ JobFilter for_caller(JobFilter filter, const Connection& connection) {
 void add_selection(CLI::App* command, JobSelection* selection, const SelectionHelp& help) {
   add_job_refs(command, &selection->refs, "only these jobs, arrays or tasks");
   add_filter(command, &selection->filter, help);
+  add_cause_option(command, &selection->causes);
   add_parsed(command, "-l,--limit", &selection->limit, number<uint64_t>(0, 1000000000),
              "maximum number of rows, or 0 for no limit", "N");
 }
 
 absl::Status JobList::add(Session& session, const JobFilter& filter,
-                          const std::vector<JobRef>& refs, bool history) {
+                          const JobSelection& selection, bool history) {
+  const std::vector<JobRef>& refs = selection.refs;
   std::vector<JobFilter> filters;
   if (refs.empty()) {
     filters.push_back(filter);
@@ -64,8 +81,10 @@ absl::Status JobList::add(Session& session, const JobFilter& filter,
   }
   for (JobFilter& one : filters) {
     if (more_) break;
+    if (!selection.causes.empty() && one.states == 0) one.states = kUnsuccessfulStates;
     if (limit_ != 0) one.limit = static_cast<uint32_t>(std::min(limit_ + 1, kPageRows));
     const auto each = [&](const Job& job) {
+      if (!has_cause(job, selection.causes)) return true;
       return (!history && !shown_.insert(job.id).second) || add(job);
     };
     RETURN_IF_ERROR(history ? session.ended_jobs(one, each) : session.all_jobs(one, each));

@@ -12,12 +12,14 @@
 
 #include "absl/status/statusor.h"
 #include "cli/commands.h"
+#include "cli/commands/jobs/job_selection.h"
 
 namespace xce::cli {
 
 struct JobSelection {
   std::vector<JobRef> refs;
   JobFilter filter;               // newest first, without ids
+  Causes causes;
   std::optional<uint64_t> limit;  // rows at most; 0: all
 };
 
@@ -39,9 +41,9 @@ class JobList {
   JobList(const Context& context, uint64_t limit, std::vector<Column> columns, Row row)
       : json_(context.json), limit_(limit), table_(std::move(columns)), row_(std::move(row)) {}
 
-  // Adds what one of these filters selects: of the ids of `refs`, if there are any. history: of all
+  // Adds what one of these filters selects: among the selection's jobs and causes. history: of all
   // jobs that have ended; else of those that the controllers hold in memory.
-  absl::Status add(Session& session, const JobFilter& filter, const std::vector<JobRef>& refs,
+  absl::Status add(Session& session, const JobFilter& filter, const JobSelection& selection,
                    bool history);
   bool empty() const { return rows_ == 0; }
   // Prints the rest. NotFound: some of the ids are of no job.

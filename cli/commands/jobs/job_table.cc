@@ -15,7 +15,8 @@ namespace xce::cli {
 namespace {
 
 constexpr uint32_t kWaitingStates = (1u << static_cast<int>(JobState::kStarting)) - 1;
-// Records of arrays that are counted for one table, and beyond these for each array.
+constexpr uint32_t kCompletedState = 1u << static_cast<int>(JobState::kCompleted);
+// Completed tasks that are counted for one table, and beyond these for each array.
 constexpr size_t kCounted = 2000, kCountedOfEach = 100;
 constexpr size_t kStateColumn = 4;
 
@@ -52,36 +53,60 @@ absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& fil
       [&](xcecli_ctx_t ctx, client::JobPage* to) { return client::jobs(ctx, filter, to); });
 }
 
-// The row of `task`, for all tasks of its array that the filter selects.
+// How many tasks of the array, selected by `filter`, have completed. Reads only as many as the budget
+// allows, and sets `*more` if there may be others.
+absl::StatusOr<uint64_t> count_completed(Session& session, JobFilter filter, size_t* budget,
+                                         bool* more) {
+  filter.states = kCompletedState;
+  filter.limit = kCountedOfEach;
+  uint64_t tasks = 0;
+  do {
+    ASSIGN_OR_RETURN(const auto page, read_page(session, filter));
+    tasks += page.jobs.size();
+    filter.after_id = page.next_after_id;
+    filter.limit = 0;
+    if (page.total > *budget && tasks >= kCountedOfEach) break;  // the count cannot be complete
+  } while (filter.after_id != 0 && tasks < std::max(*budget, kCountedOfEach));
+  *budget -= std::min<size_t>(*budget, tasks);
+  *more = filter.after_id != 0;
+  return tasks;
+}
+
+// The row of `task`, for all tasks of its array that the filter selects. Tasks that have not
+// completed are always counted in full, because they decide the state.
 absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, const Job& task,
                                             size_t* budget, int64_t now_ms) {
   filter.array_id = task.array_id;
+  const uint32_t states = filter.states == 0 ? kAliveStates | kEndedStates : filter.states;
   std::map<JobState, uint64_t> tasks;
   std::string trouble;
   size_t records = 0;
-  filter.limit = kCountedOfEach;
-  do {
-    ASSIGN_OR_RETURN(const auto page, read_page(session, filter));
-    for (const Job& record : page.jobs) {
+  filter.states = states & ~kCompletedState;
+  if (filter.states != 0) {
+    RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
       tasks[record.state] += record.tasks;
       if (is_unreachable(record)) trouble = "; " + place_of(record);
-    }
-    records += page.jobs.size();
-    filter.after_id = page.next_after_id;
-    filter.limit = 0;
-    if (page.total > *budget && records >= kCountedOfEach) break;  // the count cannot be complete
-  } while (filter.after_id != 0 && records < std::max(*budget, kCountedOfEach));
-  *budget -= std::min(*budget, records);
+      ++records;
+      return true;
+    }));
+  }
+  bool more = false;
+  if ((states & kCompletedState) != 0) {
+    ASSIGN_OR_RETURN(const uint64_t completed, count_completed(session, filter, budget, &more));
+    if (completed != 0) tasks[JobState::kCompleted] = completed;
+    records += completed;
+  }
   std::vector<Cell> row = job_row(task, now_ms);
   if (records <= 1) return row;
   std::vector<std::string> counts;
   for (const auto& [state, count] : tasks)
     counts.insert(has_hosts(state) ? counts.begin() : counts.end(),
-                  absl::StrCat(count, " ", absl::AsciiStrToLower(name_of(state))));
-  if (filter.after_id != 0) counts.push_back("and more");
+                  absl::StrCat(more && state == JobState::kCompleted ? "at least " : "", count, " ",
+                               absl::AsciiStrToLower(name_of(state))));
   if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + task.reason + ")";
   // One that has ended is COMPLETED only if all its tasks are.
-  const JobState state = is_ended(task.state) ? tasks.rbegin()->first : task.state;
+  JobState state = is_ended(task.state) ? tasks.rbegin()->first : task.state;
+  if (state == JobState::kKilled && tasks.count(JobState::kFailed) != 0) state = JobState::kFailed;
   row.front() = absl::StrCat(task.array_id, "[]");
   row[kStateColumn] = Cell(name_of(state), colour_of(state));
   row.back() = absl::StrJoin(counts, ", ") + trouble;

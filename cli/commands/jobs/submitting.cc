@@ -9,12 +9,12 @@
 #include <cstring>
 #include <fstream>
 #include <iostream>
-#include <iterator>
 #include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "frontend/submit/sample_sheet.h"
 #include "frontend/text/script.h"
 #include "libxce/base/status_macros.h"
 
@@ -23,9 +23,20 @@ extern char** environ;  // POSIX
 namespace xce::cli {
 namespace {
 
+// Reads to the end, or until there are more than `most` bytes.
+std::string read_beyond(std::istream& in, size_t most) {
+  std::string bytes;
+  char buffer[65536];
+  while (in && bytes.size() <= most) {
+    in.read(buffer, sizeof(buffer));
+    bytes.append(buffer, static_cast<size_t>(in.gcount()));
+  }
+  return bytes;
+}
+
 absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
   const std::string& path = words[0];
-  if (path == "-") return std::string(std::istreambuf_iterator<char>(std::cin), {});
+  if (path == "-") return read_beyond(std::cin, XCE_MAX_SCRIPT_BYTES);
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) {
     const std::string advice =
@@ -43,14 +54,23 @@ absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
     return absl::InvalidArgumentError(absl::StrCat(
         "cannot read the script ", path, ": ", std::strerror(errno), "; check its permissions"));
   }
-  // One byte more than may be, to see that it is too much.
-  std::string bytes;
-  char buffer[65536];
-  while (in && bytes.size() <= XCE_MAX_SCRIPT_BYTES) {
-    in.read(buffer, sizeof(buffer));
-    bytes.append(buffer, static_cast<size_t>(in.gcount()));
+  return read_beyond(in, XCE_MAX_SCRIPT_BYTES);
+}
+
+absl::StatusOr<SampleSheet> read_sheet(const std::string& path) {
+  std::ifstream file;
+  if (path != "-") file.open(path, std::ios::binary);
+  std::istream& in = path == "-" ? std::cin : file;
+  const std::string bytes = read_beyond(in, kMaxSheetBytes);
+  if (in.bad() || (path != "-" && !file.is_open())) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read the sample sheet ", path, ": ", std::strerror(errno)));
   }
-  return bytes;
+  std::vector<std::string> warnings;
+  ASSIGN_OR_RETURN(SampleSheet sheet,
+                   read_sample_sheet(path == "-" ? "standard input" : path, bytes, &warnings));
+  for (const std::string& warning : warnings) complain(warning);
+  return sheet;
 }
 
 }  // namespace
@@ -82,22 +102,18 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     const std::string notice = convert_script(name, &script, XCE_MAX_SCRIPT_BYTES);
     if (!notice.empty()) complain(notice);
     RETURN_IF_ERROR(check_script(name, script, XCE_MAX_SCRIPT_BYTES));
-    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script));
-    const auto head = read_directives(path, script);
-    for (int line : head->ignored) {
-      complain(absl::StrCat(path, ":", line,
-                            ": ignoring an #XCE line after the first command; move the line to the "
-                            "top of the script"));
-    }
-    if (head->lines.empty() && script.find("\n#SBATCH") != script.npos)
-      complain(absl::StrCat(path,
-                            ": #SBATCH lines are ignored; submit the script with sbatch (package "
-                            "xce-slurm), or use #XCE lines"));
+    std::vector<std::string> warnings;
+    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script, &warnings));
+    for (const std::string& warning : warnings) complain(warning);
     options = merge(options, directives);
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
   }
   RETURN_IF_ERROR(job->set_options(options));
   warn_of_bare_numbers(options);
+  if (options.has("--sheet")) {
+    ASSIGN_OR_RETURN(SampleSheet sheet, read_sheet(options.texts("--sheet").back()));
+    job->set_sheet(std::move(sheet));
+  }
   job->set_default_name(tail.words[0] == "-" ? "stdin" : tail.words[0]);
   RETURN_IF_ERROR(job->set_environment(options, inside_a_job ? nullptr : environ));
   const mode_t mask = umask(022);  // there is no other way to ask

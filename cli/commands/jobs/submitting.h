@@ -25,7 +25,8 @@ struct SubmitCommand {
 
   // Processes that start together and are connected to this terminal.
   bool has_tasks() const {
-    return label || pty || options.has("--tasks") || options.has("--tasks-per-node");
+    return label || pty || options.has("--tasks") || options.has("--tasks-per-node") ||
+           options.is_on("--rank-variables");
   }
 };
 

@@ -1,0 +1,152 @@
+#include "cli/commands/jobs/archived_jobs.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "frontend/launch/tasks.h"
+#include "frontend/text/labels.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/failures/failures.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr size_t kNamedArchivedJobs = 5;
+constexpr size_t kNamedArchivedRanges = 10;
+
+// A job, or tasks of one array that request the same.
+struct ArchivedPart {
+  Job first;
+  std::vector<uint32_t> indices;
+  uint32_t tasks = 0;
+
+  std::string text() const {
+    if (first.array_id == 0) return absl::StrCat(first.id);
+    return absl::StrCat(first.array_id, "[", indices_text(indices, tasks, kNamedArchivedRanges),
+                        "]");
+  }
+};
+
+std::vector<ArchivedPart> archived_parts(const std::vector<Job>& records) {
+  std::map<std::pair<JobId, uint64_t>, ArchivedPart> parts;
+  for (const Job& record : records) {
+    const JobId id = record.array_id != 0 ? record.array_id : record.id;
+    JobSpec request = record.spec;
+    JobOptions options = request.options;
+    options.begin_ms = 0;  // differs after a delayed retry
+    request.options = std::move(options);
+    ArchivedPart& part = parts[{id, client::body_hash(request)}];
+    if (part.tasks == 0) part.first = record;
+    part.tasks += record.tasks;
+    for (const uint32_t index : task_indices_of(record)) part.indices.push_back(index);
+  }
+  std::vector<ArchivedPart> all;
+  for (auto& [key, part] : parts) {
+    std::sort(part.indices.begin(), part.indices.end());
+    all.push_back(std::move(part));
+  }
+  return all;
+}
+
+JobSpec copy_of(JobSpec spec, const JobControl& control) {
+  JobOptions options = spec.options;
+  const JobSpec& to = control.modify;
+  const auto changes = [&control](JobChange change) {
+    return (control.modify_mask & bit_of(change)) != 0;
+  };
+  if (changes(JobChange::memory_mb) || changes(JobChange::memory_per_cpu_mb)) {
+    spec.memory_mb = to.memory_mb;
+    options.memory_per_cpu_mb = to.options->memory_per_cpu_mb;
+    options.all_memory = false;
+  }
+  if (changes(JobChange::time_limit_s)) spec.time_limit_s = to.time_limit_s;
+  if (changes(JobChange::cpus)) spec.cpus = to.cpus;
+  spec.hold = control.action == JobAction::kRequeueHold;
+  spec.dependencies.clear();
+  options.admin_comment.clear();
+  options.append = true;  // like a later attempt
+  spec.options = std::move(options);
+  return spec;
+}
+
+absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
+                                    const JobControl& control, const std::string& key) {
+  const std::string what = "cannot resubmit job " + part.text();
+  const JobOptions& options = part.first.spec.options;
+  if (options.never_again || !options.calendar.empty() || options.launch == Launch::kHold) {
+    return absl::FailedPreconditionError(what + ": it is not a job that can be requeued");
+  }
+  if (part.indices.size() != part.tasks) {
+    return absl::FailedPreconditionError(what + ": too many ranges of indices; name the tasks");
+  }
+  ASSIGN_OR_RETURN(const Job whole, read_job(session, part.first.id));
+  JobSpec spec = copy_of(whole.spec, control);
+  if (whole.array_id != 0) spec.array = part.indices;
+  spec.submit_key = key.empty() ? "" : absl::StrCat(key, "/", part.first.id);
+  Result result;
+  const absl::Status status = session.write(what, spec, &result).status();
+  if (status.ok()) return result.job;
+  xce_error_t last{};
+  xcecli_last_error(&last);
+  if (absl::IsAlreadyExists(status) && last.job != 0) return last.job;
+  return status;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<Job>> take_archived(Session& session, std::vector<Job>* records) {
+  std::map<std::string, std::set<JobId>> ended;  // by user
+  for (const Job& record : *records) {
+    if (is_ended(record.state)) ended[record.spec.user].insert(record.id);
+  }
+  std::set<JobId> archived_ids;
+  for (auto& [user, ids] : ended) {
+    JobFilter kept;  // without IDs, a listing leaves the history out
+    kept.user = user;
+    kept.after_id = *ids.begin() - 1;
+    // Its first job may be part of a larger record.
+    for (const Job& record : *records) {
+      if (record.id == *ids.begin() && record.array_id != 0) kept.after_id = record.array_id - 1;
+    }
+    RETURN_IF_ERROR(session.all_jobs(kept, [&ids = ids](const Job& record) {
+      ids.erase(ids.lower_bound(record.id), ids.lower_bound(record.id + record.tasks));
+      return !ids.empty() && record.id < *ids.rbegin();
+    }));
+    archived_ids.merge(ids);
+  }
+  const auto first = std::stable_partition(records->begin(), records->end(), [&](const Job& job) {
+    return archived_ids.count(job.id) == 0;
+  });
+  std::vector<Job> archived(first, records->end());
+  records->erase(first, records->end());
+  return archived;
+}
+
+std::string archived_words(const std::vector<Job>& archived) {
+  std::vector<std::string> names;
+  uint64_t jobs = 0;
+  for (const ArchivedPart& part : archived_parts(archived)) {
+    jobs += part.tasks;
+    if (names.size() <= kNamedArchivedJobs) {
+      names.push_back(names.size() < kNamedArchivedJobs ? part.text() : "...");
+    }
+  }
+  return absl::StrCat(count_words(jobs, "archived job", "archived jobs"), " (",
+                      absl::StrJoin(names, ", "), ")");
+}
+
+absl::Status resubmit(Session& session, const std::vector<Job>& archived, const JobControl& control,
+                      const std::string& key, std::vector<Resubmission>* made) {
+  for (const ArchivedPart& part : archived_parts(archived)) {
+    ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key));
+    made->push_back({id, part.text()});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace xce::cli

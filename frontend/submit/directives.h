@@ -1,0 +1,20 @@
+// The #XCE lines of a job script, as submission options.
+#ifndef XCE_FRONTEND_SUBMIT_DIRECTIVES_H_
+#define XCE_FRONTEND_SUBMIT_DIRECTIVES_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/submit/options.h"
+
+namespace xce::cli {
+
+// InvalidArgument names the file and the line. Lines that look like options but have no effect are
+// reported in `warnings`, unless that is null.
+absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
+                                                std::vector<std::string>* warnings = nullptr);
+
+}  // namespace xce::cli
+
+#endif  // XCE_FRONTEND_SUBMIT_DIRECTIVES_H_

@@ -1,0 +1,264 @@
+#include "frontend/submit/sample_sheet.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <numeric>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "frontend/submit/delimited_text.h"
+#include "frontend/text/script.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/array_spec.h"
+
+namespace xce::cli {
+namespace {
+
+using TextRecords = std::vector<TextRecord>;
+using RecordIterator = TextRecords::const_iterator;
+
+constexpr size_t kMaxColumnNameBytes = 64;
+constexpr size_t kMaxRowBytes = size_t{256} << 10;  // leaves room in a process's environment
+
+template <typename... Parts>
+absl::Status sheet_error(int line, const Parts&... parts) {
+  return absl::InvalidArgumentError(absl::StrCat(line, ": ", parts...));
+}
+
+std::string cell_text(const std::string& cell) {
+  return absl::StrCat("'", printable(cell.substr(0, kMaxColumnNameBytes)), "'");
+}
+
+// The median number of cells. Unlike the width of the first line, titles do not change it.
+size_t usual_width(const TextRecords& records) {
+  std::vector<size_t> widths;
+  for (const TextRecord& record : records) widths.push_back(record.written);
+  std::sort(widths.begin(), widths.end());
+  return widths.empty() ? 0 : widths[widths.size() / 2];
+}
+
+bool is_comment(const TextRecord& record) { return absl::StartsWith(record.cells[0], "#"); }
+
+// Skips titles and comments. A title has one cell, and is padded with empty cells or set apart by a
+// blank line. Otherwise it could be the header of a sheet with one column.
+RecordIterator find_header(const TextRecords& records) {
+  const size_t width = usual_width(records);
+  const auto header = std::find_if(records.begin(), records.end(), [width](const TextRecord& one) {
+    return one.cells.size() > 1 && (!is_comment(one) || one.written >= width);
+  });
+  if (width < 2 || header == records.begin() || header == records.end()) return records.begin();
+  const TextRecord& above = *std::prev(header);
+  const bool is_title = above.written > 1 || above.line + 1 < header->line || is_comment(above);
+  return is_title ? header : records.begin();
+}
+
+// Removes a first line such as "sep=;", with which Excel is told the delimiter, and returns that.
+std::optional<char> take_declared_delimiter(std::string* text) {
+  const std::string first = text->substr(0, text->find('\n'));
+  const size_t at = absl::StartsWith(first, "\"") ? 1 : 0;
+  if (first.size() != 5 + 2 * at || !absl::StartsWithIgnoreCase(first.substr(at), "sep=")) {
+    return std::nullopt;
+  }
+  text->erase(0, first.size());  // its line end stays, so that line numbers do
+  return first[at + 4];
+}
+
+// How well a delimiter explains a text: whether it splits the header, how many rows then have the
+// same width, and that width.
+std::pair<size_t, size_t> delimiter_score(const TextRecords& records) {
+  if (records.empty()) return {0, 0};
+  const auto header = find_header(records);
+  if (header->written < 2) return {0, 0};
+  return {
+      std::count_if(header, records.end(),
+                    [&header](const TextRecord& row) { return row.written == header->written; }),
+      header->written};
+}
+
+// A sheet whose header has no delimiter has one column, unless that header is really a title.
+absl::StatusOr<TextRecords> single_column(const std::string& text) {
+  for (const char delimiter : {'\t', ';'}) {
+    const auto records = split_records(text, delimiter);
+    if (records.ok() && usual_width(*records) > 1) return records;  // its rows are then refused
+  }
+  return split_records(text, ',');
+}
+
+absl::StatusOr<TextRecords> split_sheet(std::string text) {
+  if (const auto declared = take_declared_delimiter(&text)) return split_records(text, *declared);
+  const std::string first_line = text.substr(0, text.find('\n'));
+  std::optional<TextRecords> best;
+  std::pair<size_t, size_t> best_score{0, 0};
+  bool tied = false;
+  absl::Status likely_error;
+  for (const char delimiter : {'\t', ',', ';', '|'}) {
+    auto records = split_records(text, delimiter);
+    if (!records.ok()) {
+      if (absl::StrContains(first_line, delimiter)) likely_error.Update(records.status());
+      continue;
+    }
+    const auto score = delimiter_score(*records);
+    if (score.first == 0 || score < best_score) continue;
+    if (delimiter == '\t' && score.first > 1) return records;  // cells rarely contain tabs
+    tied = score == best_score;
+    best_score = score;
+    best = *std::move(records);
+  }
+  if (tied) {
+    return sheet_error(1, "cannot tell which character separates the columns; add a first line ",
+                       "such as sep=; or save the sheet as TSV");
+  }
+  if (best) return *std::move(best);
+  RETURN_IF_ERROR(likely_error);
+  return single_column(text);
+}
+
+// "Sample ID" becomes SAMPLE_ID. A column without ASCII letters or digits is named by its number.
+std::string variable_name(const std::string& heading, size_t column) {
+  std::string name;
+  bool gap = false;
+  for (const char c : heading) {
+    if (!absl::ascii_isalnum(c)) {
+      gap = true;
+      continue;
+    }
+    if (std::exchange(gap, false) && !name.empty()) name += '_';
+    name += absl::ascii_toupper(c);
+  }
+  return name.empty() ? absl::StrCat("COLUMN_", column + 1) : name.substr(0, kMaxColumnNameBytes);
+}
+
+absl::StatusOr<std::vector<std::string>> column_names(const TextRecord& header, size_t width) {
+  if (width > kMaxSheetColumns) {
+    return sheet_error(header.line, "the sheet has ", width, " columns; the limit is ",
+                       kMaxSheetColumns);
+  }
+  std::vector<std::string> headings = header.cells;
+  if (std::all_of(headings.begin(), headings.end(), [](const std::string& heading) {
+        double number = 0;
+        return absl::SimpleAtod(heading, &number);
+      })) {
+    return sheet_error(header.line, "the first row has only numbers; add a row of column names");
+  }
+  headings.resize(width);
+  std::vector<std::string> names;
+  std::map<std::string, size_t> columns;
+  for (size_t i = 0; i < width; ++i) {
+    names.push_back(variable_name(headings[i], i));
+    const auto [other, fresh] = columns.emplace(names.back(), i);
+    if (fresh) continue;
+    return sheet_error(header.line, "the columns ", cell_text(headings[other->second]), " and ",
+                       cell_text(headings[i]), " would both set ", kRowVariablePrefix, names.back(),
+                       "; rename one of them");
+  }
+  return names;
+}
+
+absl::Status check_row(const TextRecord& row, const TextRecord& header) {
+  if (row.cells.size() > header.written) {
+    return sheet_error(row.line, "this row has ", row.cells.size(),
+                       " cells, but the header on line ", header.line, " has ", header.written,
+                       "; quote cells that contain the delimiter, and remove any title above the "
+                       "header");
+  }
+  if (row.cells == header.cells) {
+    return sheet_error(row.line, "this row repeats the header; remove it");
+  }
+  size_t bytes = 0;
+  for (const std::string& cell : row.cells) {
+    bytes += cell.size();
+    if (cell.size() <= kMaxCellBytes && bytes <= kMaxRowBytes) continue;
+    return sheet_error(row.line, "this row is too large: the limits are ", kMaxCellBytes >> 10,
+                       " KiB per cell and ", kMaxRowBytes >> 10, " KiB per row");
+  }
+  return absl::OkStatus();
+}
+
+// Errors begin with a line number.
+absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const TextRecords& records,
+                                             std::vector<std::string>* warnings) {
+  if (records.empty()) return sheet_error(1, "the sheet is empty");
+  const auto header = find_header(records);
+  std::vector<int> skipped;
+  std::vector<int> short_rows;
+  for (auto title = records.begin(); title != header; ++title) skipped.push_back(title->line);
+  SampleSheet sheet;
+  size_t width = header->cells.size();
+  for (auto row = std::next(header); row != records.end(); ++row) {
+    if (row->written < header->written && is_comment(*row)) {
+      skipped.push_back(row->line);
+      continue;
+    }
+    RETURN_IF_ERROR(check_row(*row, *header));
+    if (row->written < header->cells.size()) short_rows.push_back(row->line);
+    width = std::max(width, row->cells.size());
+    sheet.rows.push_back(row->cells);
+  }
+  if (sheet.rows.empty()) return sheet_error(header->line, "the sheet has a header but no rows");
+  if (sheet.rows.size() > kMaxArrayTasks || sheet.rows.size() * width > kMaxSheetBytes) {
+    return sheet_error(header->line, "the sheet is too large: the limits are ", kMaxArrayTasks,
+                       " rows and ", kMaxSheetBytes, " cells; split it");
+  }
+  ASSIGN_OR_RETURN(sheet.columns, column_names(*header, width));
+  for (std::vector<std::string>& row : sheet.rows) row.resize(width);
+  warn_of_lines(name, skipped, "skipping a title or comment", warnings);
+  warn_of_lines(name, short_rows, "this row has fewer cells than the header; the others are empty",
+                warnings);
+  return sheet;
+}
+
+}  // namespace
+
+absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::string_view bytes,
+                                              std::vector<std::string>* warnings) {
+  if (bytes.size() > kMaxSheetBytes) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(name, " is too large: a sample sheet is limited to ", kMaxSheetBytes >> 20,
+                     " MiB; split it, or remove columns"));
+  }
+  auto decoded = decode_text(bytes);
+  if (!decoded.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(name, " ", decoded.status().message()));
+  }
+  if (decoded->guessed) warnings->push_back(name + " is not in UTF-8; reading it as Windows-1252");
+  const auto records = split_sheet(std::move(decoded->text));
+  auto sheet = records.ok() ? sheet_of_records(name, *records, warnings) : records.status();
+  if (!sheet.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(name, ":", sheet.status().message()));
+  }
+  return sheet;
+}
+
+absl::Status attach_sheet(const SampleSheet& sheet, JobSpec* spec) {
+  std::vector<uint32_t> indices = spec->array;
+  for (const uint32_t index : indices) {
+    if (index >= 1 && index <= sheet.rows.size()) continue;
+    return absl::InvalidArgumentError(absl::StrCat("the sample sheet has no row for array index ",
+                                                   index, "; its rows are numbered from 1 to ",
+                                                   sheet.rows.size()));
+  }
+  if (indices.empty()) {
+    indices.resize(sheet.rows.size());
+    std::iota(indices.begin(), indices.end(), 1);
+  }
+  JobBody body = *spec->body;
+  body.env = with_sheet(body.env, sheet, indices);
+  JobOptions options = spec->options;
+  options.sheet_columns.clear();
+  for (const std::string& name : sheet.columns) {
+    options.sheet_columns.push_back(kRowVariablePrefix + name);
+  }
+  spec->array = std::move(indices);
+  spec->body = std::make_shared<const JobBody>(std::move(body));
+  spec->options = std::move(options);
+  return absl::OkStatus();
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,91 @@
+#include "frontend/submit/sample_sheet.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+
+namespace xce::cli {
+namespace {
+
+// "A,B/1|2/3|4" with each warning in brackets, or the error.
+std::string sheet_text(const std::string& bytes) {
+  std::vector<std::string> warnings;
+  const auto sheet = read_sample_sheet("s.csv", bytes, &warnings);
+  if (!sheet.ok()) return std::string(sheet.status().message());
+  std::string text = absl::StrJoin(sheet->columns, ",");
+  for (const auto& row : sheet->rows) absl::StrAppend(&text, "/", absl::StrJoin(row, "|"));
+  for (const std::string& warning : warnings) absl::StrAppend(&text, "[", warning, "]");
+  return text;
+}
+
+std::string as_utf16(const std::string& ascii) {
+  std::string bytes = "\xff\xfe";
+  for (const char c : ascii) bytes.append({c, '\0'});
+  return bytes;
+}
+
+TEST(SampleSheet, IsTheSameHoweverItWasSaved) {
+  for (const std::string& bytes : std::vector<std::string>{
+           "Sample ID,dose\na,007\nb,2\n", "\ufeffSample ID,dose\r\na,007\r\nb,2",
+           "Sample ID,dose\ra,007\rb,2\r", "Sample ID;dose\na;007\nb;2\n",
+           "Sample ID\tdose\na\t007\nb\t2\n", as_utf16("Sample ID\tdose\r\na\t007\r\nb\t2\r\n"),
+           "sep=;\nSample ID;dose\na;007\nb;2\n", "\"Sample ID\",\"dose\"\n\"a\",\"007\"\nb,2\n",
+           "\nSample ID,dose,,\na,007,,\n,,,\nb,2,,\n\n",
+           " sample_id , DOSE\na, 007\u00a0\nb, \"2\"\n", "#Sample ID\tdose\na\t007\nb\t2\n\x1a"}) {
+    EXPECT_EQ(sheet_text(bytes), "SAMPLE_ID,DOSE/a|007/b|2") << bytes;
+  }
+}
+
+TEST(SampleSheet, CellsKeepTheirText) {
+  EXPECT_EQ(sheet_text("a,b\n\" x,\"\"y\"\"\r\nz\",$(true) 5\" `x`\n"),
+            "A,B/ x,\"y\"\nz|$(true) 5\" `x`");
+  EXPECT_EQ(sheet_text("name;weight, kg;n\na;1,5;2\n"), "NAME,WEIGHT_KG,N/a|1,5|2");
+  EXPECT_EQ(sheet_text("file\na b\n#c\nd;e\nf\n"), "FILE/a b/#c/d;e/f");
+  EXPECT_EQ(sheet_text(",x\n0,a\n"), "COLUMN_1,X/0|a");
+}
+
+TEST(SampleSheet, WarnsOfEveryGuess) {
+  EXPECT_EQ(sheet_text("Run 7,\n,\na,b\n1,2\n"), "A,B/1|2[s.csv:1: skipping a title or comment]");
+  EXPECT_EQ(sheet_text("Run 7\n\na;b\n1;2\n3;4\n"),
+            "A,B/1|2/3|4[s.csv:1: skipping a title or comment]");
+  EXPECT_EQ(sheet_text("a,b\nJos\xe9,1\n"),
+            "A,B/Jos\u00e9|1[s.csv is not in UTF-8; reading it as Windows-1252]");
+  EXPECT_TRUE(absl::StartsWith(sheet_text("a,b\n1,2\n3\n"), "A,B/1|2/3|[s.csv:3: this row has"));
+}
+
+TEST(SampleSheet, ErrorsNameTheLineAndTheCause) {
+  for (const auto& [bytes, error] : std::vector<std::pair<std::string, std::string>>{
+           {"", "s.csv:1: the sheet is empty"},
+           {"a,b\n", "s.csv:1: the sheet has a header but no rows"},
+           {"a,b\n1,\"x\ny\"\n1,2,3\n", "s.csv:4: this row has 3 cells"},
+           {"Title\na;b\n1;2\n", "s.csv:2: this row has 2 cells"},
+           {"a,b\n1,\"2\n", "s.csv:2: a quote is not closed"},
+           {"a b,A-B\n1,2\n", "s.csv:1: the columns 'a b' and 'A-B' would both set XCE_ROW_A_B"},
+           {"1,2\n3,4\n", "s.csv:1: the first row has only numbers"},
+           {"a,b\n1,2\na,b\n", "s.csv:3: this row repeats the header"},
+           {"a;b,c\n1;2,3\n", "s.csv:1: cannot tell which character"},
+           {"a,b\n1,\x1f\n", "s.csv has a control character on line 2"},
+           {"PK\x03\x04", "s.csv is a workbook"},
+           {"a\n" + std::string(kMaxCellBytes + 1, 'x'), "s.csv:2: this row is too large"},
+           {std::string(kMaxSheetBytes + 1, 'x'), "s.csv is too large"}}) {
+    EXPECT_EQ(sheet_text(bytes).substr(0, error.size()), error);
+  }
+}
+
+TEST(SampleSheet, ArrayIndicesSelectRows) {
+  const SampleSheet sheet{{"PATH"}, {{"a"}, {"b"}, {"c"}}};
+  JobSpec spec;
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {}, {"PATH=/bin"}});
+  JobSpec some = spec;
+  ASSERT_TRUE(attach_sheet(sheet, &spec).ok());
+  EXPECT_EQ(spec.array.get(), (std::vector<uint32_t>{1, 2, 3}));
+  EXPECT_EQ(with_own_row(spec.body->env, 2),
+            (std::vector<std::string>{"PATH=/bin", "XCE_ROW_PATH=b"}));
+  some.array = std::vector<uint32_t>{0, 1};
+  EXPECT_FALSE(attach_sheet(sheet, &some).ok());
+}
+
+}  // namespace
+}  // namespace xce::cli

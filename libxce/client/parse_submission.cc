@@ -1,0 +1,254 @@
+#include "libxce/client/parse_submission.h"
+
+#include <xce/config.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
+#include "absl/time/clock.h"
+#include "frontend/submit/directives.h"
+#include "frontend/submit/options.h"
+#include "frontend/submit/sample_sheet.h"
+#include "frontend/text/script.h"
+#include "slurm/submit/script_options.h"
+#include "slurm/submit/sizes.h"
+#include "slurm/submit/submit.h"
+
+namespace xce::client {
+namespace {
+
+using Warnings = std::vector<std::string>;
+
+constexpr size_t kMaxOptionValues = 1000;  // of one option
+constexpr size_t kMaxOptionBytes = 4096;   // of one value
+
+void require_ok(const absl::Status& status) {
+  if (!status.ok()) throw BadRequest(std::string(status.message()));
+}
+
+template <typename T>
+T value_or_refuse(absl::StatusOr<T> value) {
+  require_ok(value.status());
+  return *std::move(value);
+}
+
+// Removes the key, and returns its value, or null.
+JsonRequest take_member(JsonRequest* from, const char* key, JsonRequest::value_t type) {
+  if (!from->is_object()) throw BadRequest("the request must be a JSON object");
+  JsonRequest value = std::move((*from)[key]);
+  from->erase(key);
+  if (value.is_null() || value.type() == type) return value;
+  throw BadRequest(absl::StrCat(key, " must be of type ", JsonRequest(type).type_name()));
+}
+
+// A value as it would be typed on a command line.
+std::string typed_text(const std::string& key, const JsonRequest& value) {
+  if (value.is_number_integer()) return value.dump();
+  if (value.is_number_float()) {
+    std::string text = absl::StrFormat("%.6f", value.get<double>());
+    text.erase(text.find_last_not_of('0') + 1);
+    if (text.back() == '.') text.pop_back();
+    return text;
+  }
+  if (!value.is_string()) throw BadRequest(key + " must be a string or a number");
+  std::string text = value;
+  if (text.size() <= kMaxOptionBytes) return text;
+  throw BadRequest(absl::StrCat(key, " is too long: the limit is ", kMaxOptionBytes, " bytes"));
+}
+
+void add_json_option(const std::string& key, const JsonRequest& value, cli::SubmitOptions* to) {
+  const std::string name = "--" + absl::StrReplaceAll(key, {{"_", "-"}});
+  const cli::SubmitOption* const option = cli::find_submit_option(name);
+  if (option == nullptr) {
+    const std::string hint = cli::nearest_submit_option(name);
+    throw BadRequest(absl::StrCat("unknown option '", key.substr(0, 100), "'",
+                                  hint.empty() ? "" : "; did you mean '" + hint.substr(2) + "'?"));
+  }
+  if (option->is_flag()) {
+    if (!value.is_boolean()) throw BadRequest(key + " must be true or false");
+    return require_ok(to->add(*option, value == (name == option->name()) ? "1" : ""));
+  }
+  const bool is_list = value.is_array() && option->is_repeatable();
+  if (is_list && value.size() > kMaxOptionValues) {
+    throw BadRequest(absl::StrCat(key, " has too many values: the limit is ", kMaxOptionValues));
+  }
+  for (const JsonRequest& item : is_list ? value : JsonRequest::array({value})) {
+    const absl::Status added = to->add(*option, typed_text(key, item));
+    if (!added.ok()) throw BadRequest(absl::StrCat("invalid ", key, ": ", added.message()));
+  }
+}
+
+void add_whole_job(DependencyKind kind, const cli::JobRef& job, uint32_t delay_s, JobSpec* spec) {
+  if (job.indices) {
+    throw BadRequest("a dependency on an array task must give the task's job ID, not its index");
+  }
+  spec->dependencies.push_back({kind, job.id, delay_s});
+}
+
+JobSpec job_of_options(const cli::SubmitOptions& options) {
+  if (options.has("--sheet")) {
+    throw BadRequest("--sheet names a file; send the file's text as the submission's sheet field");
+  }
+  for (const std::string& variable : options.texts("--env")) {
+    if (absl::StrContains(variable, '=')) continue;
+    throw BadRequest(absl::StrCat("--env ", variable, " has no value; use ", variable, "=VALUE"));
+  }
+  cli::Submission job;
+  require_ok(job.set_options(options));
+  require_ok(job.set_environment(options, nullptr));
+  JobSpec spec = value_or_refuse(job.spec());
+  for (const cli::DependencyRef& ref : job.dependency_refs()) {
+    add_whole_job(ref.kind, ref.job, 0, &spec);
+  }
+  return spec;
+}
+
+// Lets `options` override a script's #SBATCH lines, as the command line of sbatch would.
+void add_as_sbatch_options(const cli::SubmitOptions& options, slurm::Given* given) {
+  const JobSpec spec = job_of_options(options);
+  cli::SubmitOptions rest = options;
+  const auto translate = [&](const char* ours, const char* theirs, const std::string& text = "") {
+    if (options.has(ours)) given->add(theirs, text.empty() ? options.texts(ours).back() : text);
+    rest.given.erase(ours);
+  };
+  translate("--name", "job-name");
+  translate("--queue", "partition");
+  translate("--account", "account");
+  translate("--nodes", "nodes");
+  translate("--cpus", "cpus-per-task");
+  translate("--memory", "mem", absl::StrCat(spec.memory_mb));
+  if (options.has("--gpus")) given->add("gres", "gpu:" + options.texts("--gpus").back());
+  rest.given.erase("--gpus");
+  translate("--time", "time", absl::StrCat("0:", spec.time_limit_s));
+  translate("--array", "array");
+  translate("--workdir", "chdir");
+  for (const auto& [name, texts] : rest.given) {
+    if (texts.empty()) continue;
+    throw BadRequest(name + " cannot be combined with #SBATCH lines; set it in the script");
+  }
+}
+
+// Refuses what needs the submitter's files, terminal or account, or a list of the hosts.
+void check_without_sbatch(const slurm::Given& given) {
+  const auto refuse = [](const std::string& what) {
+    throw BadRequest(what + " works only with sbatch; submit the script with that command");
+  };
+  for (const char* option : {"bbf", "export-file", "nodefile", "test-only", "wait", "wrap"}) {
+    if (given.has(option)) refuse(absl::StrCat("--", option));
+  }
+  for (const char* option : {"nodelist", "exclude"}) {
+    if (absl::StrContains(given.text(option), '/')) refuse(absl::StrCat("--", option, "=FILE"));
+  }
+  if (given.has("chdir") && !absl::StartsWith(given.text("chdir"), "/")) {
+    refuse("--chdir with a relative path");
+  }
+  if (absl::StrContains(given.text("partition"), ',')) refuse("a list of partitions");
+  if (given.has("mail-type") && !given.has("mail-user")) refuse("--mail-type without --mail-user");
+  if (slurm::needs_hosts(given)) {
+    refuse("an option that depends on the hosts' hardware, such as --gpus or --threads-per-core,");
+  }
+}
+
+JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
+                             const cli::SubmitOptions& options, Warnings* warnings) {
+  slurm::Given given = value_or_refuse(
+      slurm::read_script_options(slurm::sbatch_options(), name, script, false, warnings));
+  slurm::warn_of_late_lines(name, script, warnings);
+  add_as_sbatch_options(options, &given);
+  check_without_sbatch(given);
+  slurm::Surroundings around;
+  around.now_ms = absl::ToUnixMillis(absl::Now());
+  Why why = Why::kNone;
+  auto asked = value_or_refuse(slurm::submission_of(given, around, {"job", script}, &why));
+  warnings->insert(warnings->end(), asked.warnings.begin(), asked.warnings.end());
+  JobSpec spec = std::move(asked.spec);
+  if (!asked.queues.empty()) spec.queue = asked.queues[0];
+  for (const slurm::Awaited& one : asked.awaited) {
+    add_whole_job(one.kind, one.job, one.delay_s, &spec);
+  }
+  slurm::settle_script_files(&spec);
+  spec.umask = 0;
+  std::vector<std::string> env;  // without the submitter's directory and host, which are unknown
+  for (const std::string& entry : spec.body->env) {
+    if (!absl::StartsWith(entry, "SLURM_SUBMIT_")) env.push_back(entry);
+  }
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {}, std::move(env)});
+  return spec;
+}
+
+// The keys of a jobsub request that differ from their defaults.
+Json fields_of(const JobSpec& spec) {
+  JobSpec plain;
+  plain.body = std::make_shared<const JobBody>();
+  const Json defaults = json_of(plain);
+  const Json all = json_of(spec);
+  Json fields = Json::object();
+  for (const auto& [key, value] : all.items()) {
+    if (value != defaults[key]) fields[key] = value;
+  }
+  return fields;
+}
+
+// The mark of the option lines in the script's head, or "".
+std::string dialect_of(const std::string& script) {
+  for (const char* mark : {"#XCE", "#SBATCH"}) {
+    if (!cli::head_lines(script, mark).empty()) return mark;
+  }
+  return "";
+}
+
+}  // namespace
+
+Json parse_submission(const JsonRequest& request) {
+  using Type = JsonRequest::value_t;
+  JsonRequest rest = request;
+  const JsonRequest given = take_member(&rest, "options", Type::object);
+  const JsonRequest text = take_member(&rest, "script", Type::string);
+  const JsonRequest named = take_member(&rest, "script_name", Type::string);
+  const bool reads_lines = take_member(&rest, "read_directives", Type::boolean) != false;
+  if (!rest.empty()) {
+    throw BadRequest(absl::StrCat("unknown key '", rest.begin().key().substr(0, 100),
+                                  "'; the keys are options, script, script_name and "
+                                  "read_directives"));
+  }
+  cli::SubmitOptions options;
+  for (const auto& [key, value] : given.items()) {
+    if (!value.is_null()) add_json_option(key, value, &options);
+  }
+  Warnings warnings;
+  const std::string name = named.is_null() ? "the script" : named.get<std::string>().substr(0, 255);
+  std::string script = text.is_null() ? "" : text.get<std::string>();
+  std::string converted = cli::convert_script(name, &script, XCE_MAX_SCRIPT_BYTES);
+  if (!converted.empty()) warnings.push_back(std::move(converted));
+  const std::string dialect = dialect_of(script);
+  const bool has_lines = reads_lines && !text.is_null();
+  if (has_lines) require_ok(cli::check_script(name, script, XCE_MAX_SCRIPT_BYTES));
+  const bool is_sbatch = has_lines && dialect == "#SBATCH";
+  if (has_lines && !is_sbatch) {
+    options = merge(options, value_or_refuse(cli::options_of_script(name, script, &warnings)));
+  }
+  Json fields = fields_of(is_sbatch ? job_of_sbatch_script(name, script, options, &warnings)
+                                    : job_of_options(options));
+  if (!text.is_null()) fields["script"] = script;
+  return {{"fields", std::move(fields)},
+          {"warnings", warnings},
+          {"directives", dialect.empty() ? Json() : Json(dialect)}};
+}
+
+JobSpec read_job_to_submit(JsonRequest request, std::vector<std::string>* warnings) {
+  const JsonRequest sheet = take_member(&request, "sheet", JsonRequest::value_t::string);
+  JobSpec spec = read_submission(request);
+  if (request.value("create_output_dirs", JsonRequest()).is_null()) cli::create_output_dirs(&spec);
+  if (sheet.is_null()) return spec;
+  const auto& text = sheet.get_ref<const std::string&>();
+  require_ok(
+      cli::attach_sheet(value_or_refuse(cli::read_sample_sheet("sheet", text, warnings)), &spec));
+  return spec;
+}
+
+}  // namespace xce::client

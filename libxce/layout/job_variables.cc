@@ -1,0 +1,57 @@
+#include "libxce/layout/job_variables.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace xce::layout {
+namespace {
+
+bool begins_with_any(std::string_view entry, std::initializer_list<std::string_view> prefixes) {
+  return std::any_of(prefixes.begin(), prefixes.end(), [entry](std::string_view prefix) {
+    return entry.substr(0, prefix.size()) == prefix;
+  });
+}
+
+bool sets(const std::vector<std::string>& env, const std::string& name) {
+  const std::string prefix = name + "=";
+  return std::any_of(env.begin(), env.end(), [&prefix](const std::string& entry) {
+    return begins_with_any(entry, {prefix});
+  });
+}
+
+}  // namespace
+
+bool describes_slurm_job(std::string_view entry) {
+  constexpr std::string_view kSlurm = "SLURM_";
+  if (!begins_with_any(entry, {kSlurm})) {
+    return begins_with_any(entry, {"SLURMD_", "XCE_CPUS_PER_TASK="});
+  }
+  return begins_with_any(entry.substr(kSlurm.size()),
+                         {"ARRAY_",      "CLUSTER_",  "CPUS_",     "DISTRIBUTION=",
+                          "EXPORT_ENV=", "GPU_BIND=", "HINT=",     "THREADS_PER_CORE=",
+                          "GPUS",        "GTIDS=",    "JOB",       "LAUNCH_",
+                          "LOCALID=",    "MEM_PER_",  "NNODES=",   "NODE",
+                          "NPROCS=",     "NTASKS",    "PRIO_",     "PROCID=",
+                          "OVERCOMMIT=", "RESTART_",  "SRUN_",     "STEP",
+                          "SUBMIT_",     "TASK",      "TOPOLOGY_", "WORKING_CLUSTER="});
+}
+
+bool is_of_slurm_job(const std::vector<std::string>& env) { return sets(env, "SLURM_JOB_ID"); }
+
+void drop_task_variables(std::vector<std::string>* env) {
+  const bool of_task = sets(*env, "XCE_RANK");
+  const bool has_ranks = sets(*env, kRankVariables);
+  if (!of_task && !has_ranks) return;
+  const auto is_inherited = [&](const std::string& entry) {
+    if (begins_with_any(entry, {"XCE_RANK", "XCE_LOCAL_RANK=", "XCE_TASKS="})) return true;
+    if (begins_with_any(entry, {"PMI_FD=", "PMI_RANK=", "PMI_SIZE=", "PMIX_"})) {
+      return of_task && !begins_with_any(entry, {"PMIX_MCA_"});
+    }
+    return has_ranks &&
+           begins_with_any(entry, {"RANK=", "LOCAL_RANK=", "WORLD_SIZE=", "LOCAL_WORLD_SIZE=",
+                                   "MASTER_ADDR=", "MASTER_PORT="});
+  };
+  env->erase(std::remove_if(env->begin(), env->end(), is_inherited), env->end());
+}
+
+}  // namespace xce::layout

@@ -1,0 +1,26 @@
+// Environment variables that describe the job or task in which a process runs. A job that is
+// submitted from there must not inherit them. PURE.
+#ifndef XCE_LIBXCE_LAYOUT_JOB_VARIABLES_H_
+#define XCE_LIBXCE_LAYOUT_JOB_VARIABLES_H_
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace xce::layout {
+
+// Set in a job that asked for RANK and its companions, so that xce_step sets them for each task.
+inline constexpr char kRankVariables[] = "XCE_RANK_VARIABLES";
+
+// Whether an entry, NAME=VALUE, is one of Slurm's that describe a job or one of its steps.
+bool describes_slurm_job(std::string_view entry);
+
+// Whether `env` was taken inside a Slurm job.
+bool is_of_slurm_job(const std::vector<std::string>& env);
+
+// Removes the rank variables and the connections to MPI, if `env` was taken inside a task.
+void drop_task_variables(std::vector<std::string>* env);
+
+}  // namespace xce::layout
+
+#endif  // XCE_LIBXCE_LAYOUT_JOB_VARIABLES_H_

@@ -1,0 +1,55 @@
+#include "worker/shepherd/own_variables.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "libxce/layout/job_variables.h"
+#include "libxce/sheet/sheet_rows.h"
+
+namespace xce::worker {
+namespace {
+
+// Below the ports that Linux picks for outgoing connections.
+constexpr uint64_t kFirstMasterPort = 20000;
+constexpr uint64_t kMasterPorts = 12000;
+constexpr uint64_t kMasterPortsPerJob = 101;  // has no common factor with kMasterPorts
+
+void replace_variable(const std::string& name, const std::string& value,
+                      std::vector<std::string>* env) {
+  const auto is_old = [&name](const std::string& entry) { return entry.rfind(name + "=", 0) == 0; };
+  env->erase(std::remove_if(env->begin(), env->end(), is_old), env->end());
+  env->push_back(name + "=" + value);
+}
+
+}  // namespace
+
+std::vector<std::string> submitted_environment(const ShepherdSpec& spec) {
+  std::vector<std::string> env = with_own_row(spec.env, spec.job.array_index);
+  layout::drop_task_variables(&env);
+  // Slurm's commands have removed these already, and have added some for this job.
+  if (!spec.job.spec.options->slurm && layout::is_of_slurm_job(env)) {
+    env.erase(std::remove_if(env.begin(), env.end(), layout::describes_slurm_job), env.end());
+  }
+  return env;
+}
+
+bool gets_slurm_variables(const ShepherdSpec& spec) {
+  return spec.job.spec.options->slurm || layout::is_of_slurm_job(spec.env);
+}
+
+void add_rank_variables(const ShepherdSpec& spec, std::vector<std::string>* env) {
+  const Job& job = spec.job;
+  if (!job.spec.options->rank_variables) return;
+  const Step* const step = job.spec.step.get();
+  const uint64_t slot =
+      step == nullptr ? job.id * kMasterPortsPerJob : step->job * kMasterPortsPerJob + step->number;
+  const std::vector<std::string> hosts = hosts_of(job);
+  replace_variable(layout::kRankVariables, "1", env);
+  replace_variable("MASTER_PORT", std::to_string(kFirstMasterPort + slot % kMasterPorts), env);
+  replace_variable("MASTER_ADDR", hosts.size() > 1 ? hosts.front() : "127.0.0.1", env);
+  if (hosts.size() > 1) return;  // a script is not one of the tasks that it will start
+  for (const char* name : {"RANK", "LOCAL_RANK"}) replace_variable(name, "0", env);
+  for (const char* name : {"WORLD_SIZE", "LOCAL_WORLD_SIZE"}) replace_variable(name, "1", env);
+}
+
+}  // namespace xce::worker

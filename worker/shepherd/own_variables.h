@@ -1,0 +1,25 @@
+// The part of a job's environment that must be its own, whatever was submitted. PURE.
+#ifndef XCE_WORKER_SHEPHERD_OWN_VARIABLES_H_
+#define XCE_WORKER_SHEPHERD_OWN_VARIABLES_H_
+
+#include <string>
+#include <vector>
+
+#include "worker/shepherd/job_files.h"
+
+namespace xce::worker {
+
+// The submitted environment with the task's row of its sample sheet, and without the variables
+// that describe the job or task from which it was submitted.
+std::vector<std::string> submitted_environment(const ShepherdSpec& spec);
+
+// Whether the job gets Slurm's variables: it asked for them, or it inherited another job's.
+bool gets_slurm_variables(const ShepherdSpec& spec);
+
+// Sets the variables of torch.distributed for a job that asked for them. xce_step completes them
+// for each task.
+void add_rank_variables(const ShepherdSpec& spec, std::vector<std::string>* env);
+
+}  // namespace xce::worker
+
+#endif  // XCE_WORKER_SHEPHERD_OWN_VARIABLES_H_
