@@ -6,12 +6,27 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/danielgtaylor/huma/v2"
+
 	"xce.example/apiserver/model"
 )
 
 // Selection is the query parameter that limits which fields of a job a response contains.
 type Selection struct {
 	Fields []string `query:"fields" maxItems:"200" doc:"return only these fields of each job, such as id,state (default: all fields)" example:"id,state"`
+}
+
+// describeSelection returns the schema of a job that may have only some fields, and makes the jobs
+// of a list such jobs.
+func (s *Server) describeSelection(registry huma.Registry, list *huma.Schema) *huma.Schema {
+	selected := &huma.Schema{Type: huma.TypeObject, Properties: s.schemas["Job"].Properties, AdditionalProperties: false,
+		Description: "the fields of a job that the fields parameter selects"}
+	selected.PrecomputeMessages()
+	registry.Map()["SelectedJobFields"] = selected
+	either := &huma.Schema{AnyOf: []*huma.Schema{schemaOf("Job"), schemaOf("SelectedJobFields")}}
+	either.PrecomputeMessages()
+	registry.SchemaFromRef(list.Ref).Properties["jobs"].Items = either
+	return either
 }
 
 // checkFields refuses names that are not fields of a job.

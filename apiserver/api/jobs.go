@@ -26,10 +26,14 @@ type listJobsInput struct {
 	Queue     string   `query:"queue" maxLength:"255"`
 	Host      string   `query:"host" maxLength:"255" doc:"only jobs allocated to this host"`
 	Name      string   `query:"name" maxLength:"1024"`
+	NamePart  string   `query:"name_contains" maxLength:"1024" doc:"only jobs whose name contains this text, in any case"`
+	Account   string   `query:"account" maxLength:"255" doc:"only jobs charged to this account"`
+	From      string   `query:"submitted_since" maxLength:"40" doc:"only jobs submitted at or after this time, given like ended_since" example:"2026-01-31"`
+	Before    string   `query:"submitted_until" maxLength:"40" doc:"only jobs submitted before this time"`
 	ArrayID   uint64   `query:"array_id" doc:"only tasks of this array"`
 	StepOf    uint64   `query:"step_of" doc:"only the steps of this job"`
 	Steps     string   `query:"steps" enum:"all,none,only" doc:"'all' (the default) lists jobs and their steps, 'none' omits the steps, and 'only' lists just the steps"`
-	Since     string   `query:"ended_since" maxLength:"40" doc:"only jobs that ended at or after this time, given as an RFC 3339 time or an age such as 24h" example:"24h"`
+	Since     string   `query:"ended_since" maxLength:"40" doc:"only jobs that ended at or after this time, given as an RFC 3339 time, a date in UTC or an age such as 24h" example:"24h"`
 	Until     string   `query:"ended_until" maxLength:"40" doc:"only jobs that ended before this time"`
 	Sort      string   `query:"sort" enum:"id,submit_time,start_time,end_time,name,user,queue,state,priority,cpus" default:"id" doc:"field to sort by. Sorting by id is fastest. When sorting by start_time or end_time, jobs that have no such time yet come last."`
 	Order     string   `query:"order" enum:"asc,desc" default:"asc"`
@@ -45,6 +49,10 @@ type jobQuery struct {
 	Queue      string   `json:"queue,omitempty"`
 	Host       string   `json:"host,omitempty"`
 	Name       string   `json:"name,omitempty"`
+	NamePart   string   `json:"name_contains,omitempty"`
+	Account    string   `json:"account,omitempty"`
+	From       string   `json:"submitted_since_time,omitempty"`
+	Before     string   `json:"submitted_until_time,omitempty"`
 	ArrayID    uint64   `json:"array_id,omitempty"`
 	Steps      string   `json:"steps,omitempty"`
 	StepsOf    []uint64 `json:"steps_of,omitempty"`
@@ -138,6 +146,7 @@ func (s *Server) registerJobs(api huma.API) {
 		return operation(id, method, path, summary, "jobs", need, status)
 	}
 	rows := api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[jobList](), true, "JobList")
+	oneJob := s.describeSelection(api.OpenAPI().Components.Schemas, rows)
 	huma.Register(api, shows(readable(op("list-jobs", http.MethodGet, "/api/v1/jobs", "List jobs", looks, http.StatusOK)), rows),
 		func(ctx context.Context, in *listJobsInput) (*answer, error) { return s.list(ctx, in, "joblist") })
 	past := readable(op("list-history", http.MethodGet, "/api/v1/history", "List finished jobs", looks, http.StatusOK))
@@ -147,7 +156,7 @@ func (s *Server) registerJobs(api huma.API) {
 	get := readable(op("get-job", http.MethodGet, "/api/v1/jobs/{id}", "Get a job", looks, http.StatusOK))
 	get.Description = "If id is an array ID, this operation applies only to the array's first " +
 		"task, which has the same ID. For the whole array, use /api/v1/arrays/{id}."
-	huma.Register(api, shows(get, schemaOf("Job")),
+	huma.Register(api, shows(get, oneJob),
 		func(ctx context.Context, in *jobInput) (*answer, error) {
 			about := func(event *model.Event) bool { return event.Concerns(in.ID) }
 			if err := s.checkFields(in.Fields); err != nil {
@@ -215,13 +224,16 @@ func modify(in *changeInput, wholeArray bool) write {
 	return write{"jobmodify", in.Body.with(object{"ids": []uint64{in.ID}, "whole_array": wholeArray}), said{ID: in.ID, Action: "modify"}, false}
 }
 
-// momentOf reads a time: RFC 3339, or how long ago.
+// momentOf reads a time: RFC 3339, a date in UTC, or how long ago.
 func momentOf(name, text string) (string, error) {
 	if text == "" {
 		return "", nil
 	}
 	if at, err := time.Parse(time.RFC3339, text); err == nil && at.UnixMilli() > 0 {
 		return text, nil
+	}
+	if day, err := time.Parse(time.DateOnly, text); err == nil && day.UnixMilli() > 0 {
+		return day.Format(time.RFC3339), nil
 	}
 	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
 		return time.UnixMilli(max(1, time.Now().Add(-ago).UnixMilli())).UTC().Format(time.RFC3339Nano), nil
@@ -232,17 +244,19 @@ func momentOf(name, text string) (string, error) {
 
 func (s *Server) list(ctx context.Context, in *listJobsInput, operation string) (*answer, error) {
 	query := jobQuery{IDs: in.ID, States: in.State, User: in.User, Queue: in.Queue, Host: in.Host, Name: in.Name, ArrayID: in.ArrayID, Limit: in.Limit,
-		Descending: in.Order == "desc", Steps: in.Steps, operation: operation}
+		Descending: in.Order == "desc", Steps: in.Steps, NamePart: in.NamePart, Account: in.Account, operation: operation}
 	if in.StepOf != 0 {
 		query.StepsOf = []uint64{in.StepOf}
 	}
-	var err, other error
-	query.Since, err = momentOf("ended_since", in.Since)
-	query.Until, other = momentOf("ended_until", in.Until)
-	if err = errors.Join(err, other); err != nil {
+	var errs [4]error
+	query.Since, errs[0] = momentOf("ended_since", in.Since)
+	query.Until, errs[1] = momentOf("ended_until", in.Until)
+	query.From, errs[2] = momentOf("submitted_since", in.From)
+	query.Before, errs[3] = momentOf("submitted_until", in.Before)
+	if err := errors.Join(errs[:]...); err != nil {
 		return nil, problemOf(ctx, err, true)
 	}
-	if err = s.checkFields(in.Fields); err != nil {
+	if err := s.checkFields(in.Fields); err != nil {
 		return nil, problemOf(ctx, err, true)
 	}
 	page := s.pageByID

@@ -167,6 +167,41 @@ func TestSubmitReportsIgnoredDirectives(t *testing.T) {
 	require.NotContains(t, w.Body.String(), "notices")
 }
 
+func TestParseTurnsOptionsAndDirectivesIntoASubmission(t *testing.T) {
+	s := newServer(t)
+	w := s.do("POST", "/api/v1/submissions/parse", `{"script": "#!/bin/sh\n #XCE -c 4 -t 2H\n", "options": {"time": "1.5h"}}`)
+	require.JSONEq(t, `{"fields": {"cpus": 4, "time_limit_s": 5400, "script": "#!/bin/sh\n #XCE -c 4 -t 2H\n"}, "warnings": [], "directives": "#XCE"}`, w.Body.String())
+	require.Empty(t, s.fake.specs)
+
+	w = s.do("POST", "/api/v1/submissions/parse", `{"script": "#!/bin/sh\n#SBATCH -N2 -a 1-3 --mem=0 --exclusive\n"}`)
+	var answer struct{ Fields json.RawMessage }
+	require.NoError(t, json.Unmarshal(w.Body.Bytes(), &answer))
+	w = s.do("POST", "/api/v1/jobs?directives=applied", string(answer.Fields))
+	require.Equal(t, 201, w.Code, w.Body.String())
+	require.Equal(t, true, s.fake.specs[0]["all_memory"])
+
+	w = s.do("POST", "/api/v1/submissions/parse", `{"options": {"env": "PATH"}}`)
+	require.Equal(t, 400, w.Code, "the server's environment is not the user's")
+}
+
+func TestJobsAreFoundByPartOfANameAccountAndDate(t *testing.T) {
+	s := newServer(t)
+	w := s.do("GET", "/api/v1/history?name_contains=lla&account=lab&submitted_since=2026-01-31&submitted_until=2026-02-01T08:00:00Z", "")
+	require.Equal(t, 200, w.Code, w.Body.String())
+	query := s.fake.queries[0]
+	require.Equal(t, []string{"lla", "lab", "2026-01-31T00:00:00Z", "2026-02-01T08:00:00Z"}, []string{query.NamePart, query.Account, query.From, query.Before})
+	require.Equal(t, 400, s.do("GET", "/api/v1/jobs?submitted_since=01/02/2026", "").Code)
+}
+
+func TestSelectedFieldsMatchTheDescription(t *testing.T) {
+	s := sampled(t)
+	for path, route := range map[string]string{"/api/v1/jobs/1": "/api/v1/jobs/{id}", "/api/v1/jobs": "/api/v1/jobs", "/api/v1/history": "/api/v1/history"} {
+		w := s.do("GET", path+"?fields=id,state", "")
+		require.Equal(t, 200, w.Code, w.Body.String())
+		s.conforms(described{"GET", route, s.document.Paths[route].Get}, w)
+	}
+}
+
 func TestTheDescriptionOfAJobPointsToArrays(t *testing.T) {
 	require.Contains(t, newServer(t).document.Paths["/api/v1/jobs/{id}"].Get.Description, "/api/v1/arrays/{id}")
 }

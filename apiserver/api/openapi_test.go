@@ -32,7 +32,8 @@ func sampled(t *testing.T) *server {
 var sampleBodies = map[string]string{
 	"submit-job": `{"command": ["true"], "array": "0-1"}`, "modify-job": `{"priority": 1}`, "modify-array": `{"priority": 1}`,
 	"add-controller": `{"id": 4, "host": "d", "port": 9990}`, "create-queue": `{"name": "q"}`, "change-queue": `{"priority": 1}`, "change-limits": `{"jobs": 5}`,
-	"put-accounts": `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
+	"parse-submission": `{"script": "#!/bin/sh\n#XCE -c 2", "options": {"memory": "1G"}}`,
+	"put-accounts":     `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
 }
 
 // pathOf fills a path's parameters with what the sampled server has.
@@ -144,7 +145,7 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 		bare, _, _ := strings.Cut(path, "?")
 		s.conforms(d, s.do(d.method, bare+"?no_such_key=1", body))
 		if need := d.op.Metadata[accessKey].(access); need == anybody || d.op.OperationID == "metrics" || d.op.OperationID == "whoami" || d.op.OperationID == "list-samples" || d.op.OperationID == "list-estimates" ||
-			d.op.OperationID == "list-host-changes" {
+			d.op.OperationID == "list-host-changes" || d.op.OperationID == "parse-submission" {
 			continue
 		}
 		for _, status := range slices.AppendSeq([]int{model.StatusNotReady}, maps.Keys(httpStatus)) {

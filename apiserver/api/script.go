@@ -1,43 +1,70 @@
 package api
 
 import (
-	"regexp"
-	"strings"
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
 )
 
-var directiveLine = regexp.MustCompile(`(?m)^#(SBATCH|XCE)[ \t]`)
-
-// directivesNotice reports that the script has option lines, which only the commands and the
-// dashboard read. It is empty if there are none.
-func directivesNotice(script string) string {
-	found := directiveLine.FindStringSubmatch(script)
-	if found == nil {
-		return ""
+type parseInput struct {
+	Body struct {
+		Script  *string        `json:"script,omitempty" doc:"a script whose #XCE or #SBATCH lines are read"`
+		Options map[string]any `json:"options,omitempty" doc:"long options of xce submit without the leading dashes, such as {\"memory\": \"2G\"}; they override the script's lines"`
 	}
-	command := map[string]string{"SBATCH": "sbatch", "XCE": "xce submit"}[found[1]]
-	return "the script's #" + found[1] + " lines are ignored; set those options as fields of the " +
-		"request, or submit the script with " + command
 }
 
-// convertScript undoes what editors on Windows do to a script, as frontend/text/script.h does for the commands. The notice for the user is empty if
-// nothing changed.
-func convertScript(script string) (converted, notice string) {
-	if strings.ContainsRune(script, 0) {
-		return script, ""
+// parsed is the answer of libxce's parse_submission.
+type parsed struct {
+	Fields     map[string]json.RawMessage `json:"fields" doc:"the fields of a submission that differ from their defaults"`
+	Warnings   []string                   `json:"warnings" doc:"messages to show to the user, for example about lines that have no effect"`
+	Directives *string                    `json:"directives" doc:"the kind of option lines that the script has: #XCE, #SBATCH or null"`
+}
+
+type parseOutput struct {
+	CacheControl string `header:"Cache-Control"`
+	Body         parsed
+}
+
+func (s *Server) registerParse(api huma.API) {
+	op := operation("parse-submission", http.MethodPost, "/api/v1/submissions/parse",
+		"Turn options and a script's option lines into a submission", "jobs", changing, http.StatusOK)
+	op.MaxBodyBytes = s.options.BodyBytes
+	op.Description = "Uses the parser of xce submit and sbatch, and submits nothing. Send the " +
+		"returned fields to POST /api/v1/jobs?directives=applied."
+	huma.Register(api, op, func(ctx context.Context, in *parseInput) (*parseOutput, error) {
+		answer, err := s.parse(in.Body)
+		if err != nil {
+			return nil, problemOf(ctx, err, true)
+		}
+		return &parseOutput{CacheControl: noStore, Body: answer}, nil
+	})
+}
+
+func (s *Server) parse(request any) (answer parsed, err error) {
+	text, err := s.backend.ParseSubmission(request)
+	if err != nil {
+		return answer, err
 	}
-	var found []string
-	script, mark := strings.CutPrefix(script, "\ufeff")
-	if mark {
-		found = append(found, "a byte order mark")
+	return answer, json.Unmarshal(text, &answer)
+}
+
+// convertScript has libxce undo what editors on Windows do to a script, and puts the result into
+// the submission. It returns notices about that, and about option lines unless they were applied.
+func (s *Server) convertScript(script string, applied bool, submission object) ([]string, error) {
+	if script == "" {
+		return nil, nil
 	}
-	first, _, _ := strings.Cut(script, "\n")
-	windowsLines := strings.Count(script, "\r\n")
-	if windowsLines > 0 && (strings.HasSuffix(first, "\r") || 2*windowsLines >= strings.Count(script, "\n")) {
-		script = strings.ReplaceAll(script, "\r\n", "\n")
-		found = append(found, "Windows line endings")
+	answer, err := s.parse(object{"script": script, "read_directives": false})
+	if err != nil {
+		return nil, err
 	}
-	if len(found) == 0 {
-		return script, ""
+	submission["script"] = answer.Fields["script"]
+	if answer.Directives == nil || applied {
+		return answer.Warnings, nil
 	}
-	return script, "the script has " + strings.Join(found, " and ") + "; the job runs a converted copy"
+	command := map[string]string{"#SBATCH": "sbatch", "#XCE": "xce submit"}[*answer.Directives]
+	return append(answer.Warnings, "the script's "+*answer.Directives+" lines are ignored; turn "+
+		"them into fields with POST /api/v1/submissions/parse, or submit the script with "+command), nil
 }

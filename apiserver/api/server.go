@@ -22,6 +22,8 @@ type Backend interface {
 	// Ask runs an operation of libxce that reads, Change one that writes: xcecli_json has their names, requests and answers.
 	Ask(ctx context.Context, operation string, request any) (json.RawMessage, error)
 	Change(ctx context.Context, operation string, request any) (json.RawMessage, error)
+	// ParseSubmission runs libxce's parse_submission, which needs no controller.
+	ParseSubmission(request any) (json.RawMessage, error)
 	Schemas() (json.RawMessage, error)   // of the values, by name; asks nobody, as do the next three
 	Connection() model.Connection        // to the controllers
 	Load() (running, waiting, slots int) // calls to the controllers

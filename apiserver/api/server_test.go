@@ -51,6 +51,10 @@ type fake struct {
 
 func (f *fake) Schemas() (json.RawMessage, error) { return backend.Check("schemas", nil) }
 
+func (f *fake) ParseSubmission(request any) (json.RawMessage, error) {
+	return backend.Check("parse_submission", request)
+}
+
 var schemas = sync.OnceValue(func() (all map[string]*huma.Schema) {
 	text, err := backend.Check("schemas", nil)
 	if err != nil || json.Unmarshal(text, &all) != nil {

@@ -50,11 +50,13 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 	op.MaxBodyBytes = s.options.BodyBytes
 	op.Description = "With an Idempotency-Key, the request can be repeated without creating a " +
 		"second job, even across restarts and failovers. #XCE and #SBATCH lines in the script " +
-		"are ignored, and the response warns about them. Set those options in the request body."
+		"are ignored, and the response warns about them. POST /api/v1/submissions/parse " +
+		"turns them into fields."
 	op.Responses["200"] = &huma.Response{Description: "an earlier request with this " +
 		"Idempotency-Key already created the job", Content: map[string]*huma.MediaType{
 		"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeOf(submitted{}), true, "Submitted")}}}
 	huma.Register(api, op, s.submitJob)
+	s.registerParse(api)
 }
 
 func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput, error) {
@@ -69,9 +71,9 @@ func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput,
 	}
 	// One key is one job, also when xce submit --submit-key has it.
 	own := object{"user": owner.Name, "uid": owner.UID, "gid": owner.GID, "submit_key": key}
-	script, notice := convertScript(in.Body.seen.Script)
-	if notice != "" {
-		own["script"] = script
+	notices, err := s.convertScript(in.Body.seen.Script, in.Directives != "", own)
+	if err != nil {
+		return nil, problemOf(ctx, err, repeatable)
 	}
 	text, err := s.backend.Change(ctx, "jobsub", in.Body.with(own))
 	out := &submitOutput{Status: http.StatusCreated}
@@ -90,12 +92,7 @@ func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput,
 		}
 		return nil, p
 	}
-	if notice != "" {
-		out.Body.Notices = append(out.Body.Notices, notice)
-	}
-	if ignored := directivesNotice(script); ignored != "" && in.Directives == "" {
-		out.Body.Notices = append(out.Body.Notices, ignored)
-	}
+	out.Body.Notices = append(out.Body.Notices, notices...)
 	out.Location = "/api/v1/jobs/" + strconv.FormatUint(out.Body.ID, 10)
 	if out.Body.Existing {
 		out.Status = http.StatusOK

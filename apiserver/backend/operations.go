@@ -78,6 +78,11 @@ func Check(operation string, request any) (json.RawMessage, error) {
 // Schemas describes the values, by name.
 func (c *Client) Schemas() (json.RawMessage, error) { return Check("schemas", nil) }
 
+// ParseSubmission turns options and a script's option lines into the fields of a submission.
+func (c *Client) ParseSubmission(request any) (json.RawMessage, error) {
+	return Check("parse_submission", request)
+}
+
 func runJSON(ctx C.xcecli_ctx_t, operation string, request []byte) (json.RawMessage, C.int) {
 	name, text := C.CString(operation), C.CString(string(request))
 	defer C.free(unsafe.Pointer(name))

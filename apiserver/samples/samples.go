@@ -30,7 +30,7 @@ type Sample struct {
 	Waiting   float64    `json:"waiting" doc:"number of pending jobs"`
 	Failed    int        `json:"failed" doc:"number of jobs that failed, timed out or were lost in this period"`
 	Hosts     float64    `json:"hosts" doc:"number of hosts that are up"`
-	CPUs      float64    `json:"cpus" doc:"total number of CPUs; all CPU and GPU counts include only hosts that are up"`
+	CPUs      float64    `json:"cpus" doc:"number of usable CPUs; CPU and GPU counts include only hosts that are up, and leave out what is idle on drained or faulty hosts"`
 	UsedCPUs  float64    `json:"used_cpus"`
 	GPUs      float64    `json:"gpus"`
 	UsedGPUs  float64    `json:"used_gpus"`

@@ -63,6 +63,7 @@ func TestALookAtTheClusterHasEachElectionOnce(t *testing.T) {
 	answers := map[string]string{
 		"clusterstatus": `{"jobs_running": 3, "jobs_pending": 9, "leader_id": 2, "last_election_time": "2026-01-05T11:00:00Z", "last_election_took_ms": 31}`,
 		"workerlist": `{"hosts": [{"state": "UP", "cpus": 8, "used_cpus": 3, "gres": {"gpu": 2, "tape": 1}, "used_gres": {"gpu": 1}},
+			{"state": "DRAINED", "drained": true, "cpus": 8, "used_cpus": 1, "gres": {"gpu": 2}, "used_gres": {}},
 			{"state": "GONE", "cpus": 8, "used_cpus": 8, "gres": {}, "used_gres": {}}]}`,
 		"joblist": `{"jobs": [], "total": 4}`,
 	}
@@ -78,7 +79,7 @@ func TestALookAtTheClusterHasEachElectionOnce(t *testing.T) {
 	}
 	one, err := s.look(context.Background(), ask, noon)
 	require.NoError(t, err)
-	require.Equal(t, Sample{Time: noon, Seconds: 60, Running: 3, Waiting: 9, Failed: 4, Hosts: 1, CPUs: 8, UsedCPUs: 3, GPUs: 2, UsedGPUs: 1,
+	require.Equal(t, Sample{Time: noon, Seconds: 60, Running: 3, Waiting: 9, Failed: 4, Hosts: 2, CPUs: 9, UsedCPUs: 4, GPUs: 2, UsedGPUs: 1,
 		Elections: []Election{}}, one, "the election before the first sample is no failover")
 	require.NoError(t, s.Add(one))
 	one, err = s.look(context.Background(), ask, noon.Add(70*time.Second))

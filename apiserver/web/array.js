@@ -3,8 +3,9 @@ import { actions } from "./actions.js";
 import { get } from "./api.js";
 import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
-import { commandLine, facts, scriptOf } from "./parts.js";
-import { ago, asks, count, kindOf } from "./words.js";
+import { commandLine, facts, scriptOf, table } from "./parts.js";
+import { mayControl } from "./rights.js";
+import { ago, asks, count, FAILED, kindOf } from "./words.js";
 
 const CELLS = 5000; // tasks that are shown
 
@@ -20,11 +21,11 @@ function* indicesOf(job) {
   }
 }
 
-async function cellsOf(id) {
+async function cellsOf(id, filter = "") {
   const cells = [];
   for (let token = ""; token !== null && cells.length < CELLS;) {
     const page = await get(
-      `jobs?array_id=${id}&limit=1000${token && `&page_token=${encodeURIComponent(token)}`}`,
+      `jobs?array_id=${id}&limit=1000${filter}${token && `&page_token=${encodeURIComponent(token)}`}`,
     );
     for (const job of page.jobs) {
       let task = job.id;
@@ -51,10 +52,10 @@ function moveInGrid(event) {
   cells[at + step].focus();
 }
 
-function requeueFailed(id, cells) {
+function requeueFailed(id, cells, all) {
   const ask = () =>
     propose(
-      `Requeue ${count(cells.length, "failed task")} of array ${id}?`,
+      `Requeue ${all > cells.length ? `the first ${cells.length} of ` : ""}${count(all, "failed task")} of array ${id}?`,
       make("p", {}, "The failed tasks start again from the beginning. The other tasks are not affected."),
       "Requeue",
       cells.map((cell) => ({ name: `task ${cell.index}`, path: `jobs/${cell.id}/requeue` })),
@@ -70,7 +71,11 @@ export const taskStates = (array) =>
 export async function refreshArray(id) {
   const [array, cells] = await Promise.all([get(`arrays/${id}`), cellsOf(id)]);
   const first = cells.length > 0 ? await get(`jobs/${cells[0].id}`) : null,
-    failed = cells.filter((cell) => kindOf(cell.state) === "failed");
+    failedTasks = FAILED.reduce((sum, state) => sum + (array.states[state] || 0), 0),
+    failed =
+      failedTasks > 0 && array.tasks > cells.length
+        ? await cellsOf(id, `&state=${FAILED.join()}`)
+        : cells.filter((cell) => FAILED.includes(cell.state));
   if (new URLSearchParams(location.search).get("array") !== String(id)) return;
   const states = taskStates(array);
   const current =
@@ -90,7 +95,7 @@ export async function refreshArray(id) {
       { class: "story" },
       `${count(array.tasks, "task")}: ${states}${array.limit ? `; at most ${array.limit} run at once` : ""}`,
     ),
-    actions(
+    mayControl(array.user) && actions(
       Object.keys(array.states),
       id,
       {
@@ -126,18 +131,19 @@ export async function refreshArray(id) {
         { class: "quiet" },
         `Showing the first ${count(cells.length, "task")} of ${array.tasks.toLocaleString("en")}.`,
       ),
-    array.failed.length > 0 &&
-      make(
-        "p",
-        {},
-        "Failed tasks: ",
-        array.failed.slice(0, 50).join(", "),
-        array.failed.length > 50 && ", ...",
-        `. Exit codes: ${Object.entries(array.exit_codes)
-          .map(([code, n]) => `${code} (${n}×)`)
-          .join(", ")}.`,
-      ),
-    failed.length > 0 && make("p", { class: "actions" }, requeueFailed(id, failed)),
+    table(
+      "Failures",
+      ["Cause", "Tasks", "Indices", "Example"],
+      array.failures.map(({ cause, tasks, indices, reason }) => [
+        cause,
+        tasks.toLocaleString("en"),
+        indices.replace(/^((?:[^,]+,){20}).+/, "$1..."),
+        reason,
+      ]),
+    ),
+    failed.length > 0 &&
+      mayControl(array.user) &&
+      make("p", { class: "actions" }, requeueFailed(id, failed, failedTasks)),
     facts([
       ["User", array.user],
       ["Queue", array.queue],

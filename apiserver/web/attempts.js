@@ -1,7 +1,7 @@
 // The timeline of a job, and the table of its attempts.
 import { make } from "./dom.js";
 import { badge, dateTime, table } from "./parts.js";
-import { kindOf, span } from "./words.js";
+import { firstFailure, kindOf, span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 /** @typedef {{ kind: string, words: string, from: number, to: number }} Period */
@@ -18,6 +18,8 @@ const startedAttempts = (job) =>
 /** Why an attempt ended; empty if it completed or still runs. @param {Resource} one @returns {string} */
 function causeOf(one) {
   if (!one.end_time) return "";
+  if (one.first_failure && one.state === "FAILED")
+    return `first to fail: ${firstFailure(one.first_failure)}${one.reason && `; ${one.reason}`}`;
   if (one.reason) return one.reason;
   if (one.exit_signal) return `killed by signal ${one.exit_signal}`;
   return one.exit_code ? `exit code ${one.exit_code}` : "";

@@ -158,7 +158,7 @@ export function resumeChanges(after) {
 }
 
 // Asks whether to do it. `what` are elements or text that say what will be touched; `requests` have name, path, method and body, or are made by a
-// function when the dialog is confirmed, from its form.
+// function when the dialog is confirmed, from its form. That function may be asynchronous, and returns null to keep the dialog open.
 export function propose(title, what, button, requests) {
   const dialog = byId("proposal"),
     form = byId("proposal-form");
@@ -166,9 +166,15 @@ export function propose(title, what, button, requests) {
   show(byId("proposal-what")); // forgets what was typed into an earlier one
   show(byId("proposal-what"), what);
   byId("proposal-do").textContent = button;
-  form.onsubmit = (event) => {
+  form.onsubmit = async (event) => {
     if (event.submitter !== byId("proposal-do")) return;
-    start(title, typeof requests === "function" ? requests(new FormData(form)) : requests);
+    event.preventDefault();
+    const proposed = form.onsubmit;
+    const made = await (typeof requests === "function" ? requests(new FormData(form)) : requests);
+    // Meanwhile, a second click may have sent it, or the user may have left the dialog.
+    if (!made || !dialog.open || form.onsubmit !== proposed) return;
+    dialog.close();
+    start(title, made);
   };
   dialog.showModal();
 }

@@ -3,6 +3,7 @@ import { VERBS } from "./actions.js";
 import { get } from "./api.js";
 import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
+import { mayControl } from "./rights.js";
 import { count } from "./words.js";
 
 const MOST = 10000,
@@ -43,11 +44,11 @@ async function chooseAll(filter, note) {
     if (token) filter.set("page_token", token);
     const page = await get(`jobs?${filter}`);
     for (const job of page.jobs)
-      if (chosen.size < MOST && !chosen.has(job.array_id || job.id))
+      if (chosen.size < MOST && mayControl(job.user) && !chosen.has(job.array_id || job.id))
         chosen.set(job.array_id || job.id, briefOf(job));
     token = page.next_page_token;
     const last = page.jobs.at(-1);
-    if (token && last.array_id) token = `desc-${last.array_id}`;
+    if (token && last?.array_id) token = `desc-${last.array_id}`;
     note(`${count(chosen.size, "row")} selected so far`);
   }
   showChoice();

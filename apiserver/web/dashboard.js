@@ -16,6 +16,7 @@ import { byId, make, show } from "./dom.js";
 import { refreshHost } from "./host.js";
 import { refreshJob } from "./job.js";
 import { CHOICES, filterOf, nextPage, readJobs, showJobs } from "./jobs.js";
+import { setWho } from "./rights.js";
 import { submit } from "./submit.js";
 import { refreshUsage } from "./usage.js";
 import { span } from "./words.js";
@@ -23,7 +24,7 @@ import { span } from "./words.js";
 const EVERY_MS = 2000,
   OLD_MS = 6000,
   REST = 3; // what takes long is asked less often
-const state = { lastOk: 0, problem: "", round: 0, timer: 0, page: "", leader: null };
+const state = { lastOk: 0, asking: 0, who: null, problem: "", round: 0, timer: 0, page: "", leader: null };
 const address = () => new URLSearchParams(location.search);
 
 // ---- the round ----
@@ -70,7 +71,9 @@ async function refresh() {
   clearTimeout(state.timer);
   const round = ++state.round,
     began = Date.now();
+  state.asking ||= began;
   try {
+    await (state.who ??= showWho());
     await read();
     state.lastOk = began;
     state.problem = "";
@@ -88,6 +91,7 @@ async function refresh() {
     }
   }
   if (round !== state.round) return; // a newer one is under way
+  state.asking = 0;
   showAge();
   if (!document.hidden)
     state.timer = setTimeout(refresh, Math.max(EVERY_MS, REST * (Date.now() - began)));
@@ -96,15 +100,15 @@ async function refresh() {
 // The page says how old its data is, every second.
 function showAge() {
   const age = Date.now() - state.lastOk,
-    old = state.lastOk > 0 && age > OLD_MS;
+    // Resting after a slow round is no fault.
+    stalled = state.asking > 0 && Date.now() - state.asking > OLD_MS,
+    old = state.lastOk > 0 && (stalled || (Boolean(state.problem) && age > OLD_MS));
   const words =
     state.lastOk === 0
       ? state.problem || "connecting"
       : old || state.problem
         ? `data is ${span(age)} old: ${state.problem || "waiting for a response"}`
-        : state.leader
-          ? `live, controller ${state.leader} is primary`
-          : "live";
+        : `${age > OLD_MS ? `updated ${span(age)} ago` : "live"}${state.leader ? `, controller ${state.leader} is primary` : ""}`;
   if (byId("age").textContent !== words) byId("age").textContent = words;
   byId("age").className = state.problem || old ? "bad" : state.lastOk ? "good" : "";
   document.body.classList.toggle("old", old);
@@ -185,6 +189,8 @@ document.addEventListener("keydown", (event) => {
 // ---- the rest ----
 async function showWho() {
   const who = await get("whoami").catch(() => null);
+  setWho(who);
+  if (!who) state.who = null; // ask again in the next round
   byId("who").textContent = who ? `${who.user}${who.authenticated ? `, ${who.role}` : ""}` : "";
   byId("submit").hidden = !who || who.role === "viewer";
   document.body.classList.toggle("viewer", who?.role === "viewer");
@@ -202,7 +208,7 @@ whenUnauthorized((why) => {
 byId("login-form").addEventListener("submit", () => {
   setToken(byId("login-token").value.trim());
   byId("login-token").value = "";
-  showWho();
+  state.who = null;
   refresh();
 });
 byId("filter").addEventListener("submit", (event) => event.preventDefault());
@@ -230,7 +236,6 @@ whenChosen(refresh);
 setFilter(() => filterOf(address()));
 setInterval(showAge, 1000);
 showFilter();
-showWho();
 resumeChanges((change, answer) => {
   if (answer?.id && change.requests[0].body)
     go(answer.array_id ? `?array=${answer.array_id}` : `?job=${answer.id}`); // a submission

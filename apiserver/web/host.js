@@ -3,6 +3,7 @@ import { get } from "./api.js";
 import { hostActions, outageOf, wrongWith } from "./cluster.js";
 import { make } from "./dom.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
+import { isAdmin } from "./rights.js";
 import { ago, asks, gpusOf, LIVE, memory, story, when } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -76,7 +77,7 @@ export async function refreshHost(name) {
       ),
     ),
     make("p", { class: "story" }, wrongWith({ ...one, state: "UP" })),
-    hostActions(one),
+    isAdmin() && hostActions(one),
     resources(one),
     table("GPUs", ["GPU", "Job", "User"], gpuRows(one, jobs, !running.next_page_token)),
     table(

@@ -8,7 +8,8 @@ import { stepTable, usageByHost, usageSummary } from "./job_usage.js";
 import { refreshOutput } from "./output.js";
 import { badge, commandLine, facts, hostLinks, scriptOf } from "./parts.js";
 import { figure, round } from "./plot.js";
-import { ago, asks, count, kindOf, memory, span, story } from "./words.js";
+import { mayControl } from "./rights.js";
+import { ago, asks, count, firstFailure, kindOf, memory, span, story } from "./words.js";
 
 const STEPS = 1000;
 
@@ -155,6 +156,7 @@ const details = (job) =>
     ["Priority", job.priority],
     ["Account", job.account],
     ["Exit code", job.exit_code],
+    ["Failed first", job.state !== "COMPLETED" && job.first_failure && firstFailure(job.first_failure)],
     ["Command", !job.script && commandLine(job.args || [])],
     ["Container image", job.container_image],
     ["Checkpoint", job.checkpoint],
@@ -191,7 +193,7 @@ export async function refreshJob(id) {
       make("span", { class: `state ${kindOf(job.state)}` }, job.state.toLowerCase()),
     ),
     make("p", { class: "story" }, story(job)),
-    actions(
+    mayControl(job.user) && actions(
       [job.state],
       id,
       {

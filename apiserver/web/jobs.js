@@ -2,24 +2,32 @@
 import { get } from "./api.js";
 import { briefOf, choose, isChosen } from "./choice.js";
 import { byId, make, show } from "./dom.js";
+import { mayControl } from "./rights.js";
 import { asks, count, FAILED, kindOf, LIVE, story, WAITING, when } from "./words.js";
 
 const PAGES = 6; // requests for a group at most: a page may be full of the tasks of one array
-const PARTS = { running: LIVE, waiting: WAITING, ended: ["COMPLETED", ...FAILED], failed: FAILED };
-const FILTERS = ["user", "queue", "name", "host"];
-export const CHOICES = ["state", "sort", ...FILTERS];
+const PARTS = {
+  running: LIVE,
+  waiting: WAITING,
+  ended: ["COMPLETED", "KILLED", ...FAILED],
+  failed: FAILED,
+  killed: ["KILLED"],
+};
+const FILTERS = ["user", "queue", "name", "name_contains", "account", "host"];
+const SEARCHES = ["name_contains", "account", "from", "to"]; // these also find archived jobs
+export const CHOICES = ["state", "sort", "from", "to", ...FILTERS];
 
 const listed = { token: null }; // of the next page
 const arrays = new Map(); // id: { mark, array }, as of the rows that were seen then
 
 // Lists rows, of each array the first alone. Newest first a page can go on behind the array whose task ended the one before: its ids are in a row.
-async function list(filter, rows, seen) {
+async function list(path, filter, rows, seen) {
   const found = [];
   let token = filter.get("page_token"),
     total = null;
   for (let page = 0; page < PAGES && found.length < rows; page++) {
     if (token) filter.set("page_token", token);
-    const answer = await get(`jobs?${filter}`);
+    const answer = await get(`${path}?${filter}`);
     total ??= answer.total;
     for (const job of answer.jobs) {
       const id = job.array_id || job.id;
@@ -34,7 +42,7 @@ async function list(filter, rows, seen) {
     const last = answer.jobs.at(-1);
     token = answer.next_page_token;
     if (!token) break;
-    if (last.array_id && token.startsWith("desc-")) token = `desc-${last.array_id}`;
+    if (last?.array_id && token.startsWith("desc-")) token = `desc-${last.array_id}`;
   }
   return { rows: found, total, token };
 }
@@ -47,6 +55,13 @@ async function arrayOf(row) {
   row.array = arrays.get(row.id).array;
 }
 
+// The local midnight that begins the given day, or a later one. The server refuses what is no date.
+function midnight(day, daysLater) {
+  const time = new Date(`${day}T00:00`);
+  time.setDate(time.getDate() + daysLater);
+  return Number.isNaN(time.getTime()) ? day : new Date(Math.max(1, time.getTime())).toISOString();
+}
+
 // The address as a filter of the interface, or null when it lets everything through.
 export function filterOf(address) {
   const q = new URLSearchParams(
@@ -54,6 +69,8 @@ export function filterOf(address) {
     ),
     state = address.get("state");
   if (state) q.set("state", (PARTS[state] || [state]).join());
+  if (address.get("from")) q.set("submitted_since", midnight(address.get("from"), 0));
+  if (address.get("to")) q.set("submitted_until", midnight(address.get("to"), 1));
   return q.size ? q : null;
 }
 
@@ -77,7 +94,11 @@ export async function readJobs(address) {
     q.set("steps", "none"); // the job's page lists them
     q.set("limit", alone ? 100 : rows * 2);
     if (alone && address.get("page_token")) q.set("page_token", address.get("page_token"));
-    const found = await list(q, rows, seen);
+    const archived =
+      !sort &&
+      ["ended", "failed", "killed"].includes(part) &&
+      SEARCHES.some((name) => address.get(name));
+    const found = await list(archived ? "history" : "jobs", q, rows, seen);
     out.push({
       part,
       ...found,
@@ -92,7 +113,7 @@ export async function readJobs(address) {
 }
 
 function progress(array) {
-  const parts = { done: 0, failed: 0, running: 0, waiting: 0 };
+  const parts = { done: 0, failed: 0, killed: 0, running: 0, waiting: 0 };
   for (const [state, n] of Object.entries(array.states)) parts[kindOf(state)] += n;
   const words = Object.entries(parts)
     .filter(([, n]) => n > 0)
@@ -124,6 +145,7 @@ function rowOf({ id, job, array }) {
         type: "checkbox",
         "aria-label": `Select ${job.name || "job"} ${id}`,
         checked: isChosen(id),
+        disabled: !mayControl(job.user),
         onchange: (event) => choose(briefOf(job), event.target.checked),
       }),
       make(
@@ -155,10 +177,15 @@ const TITLES = {
   waiting: "Pending",
   ended: "Finished",
   failed: "Failed",
+  killed: "Killed",
   all: "All jobs",
 };
 const totalWords = ({ rows, total, more, token }) =>
-  more || token ? `${rows.length} of ${total.toLocaleString("en")}` : String(rows.length);
+  !more && !token
+    ? String(rows.length)
+    : total > rows.length
+      ? `${rows.length} of ${total.toLocaleString("en")}`
+      : `${rows.length} so far`; // a search is not counted in full
 
 export function showJobs(parts, address) {
   const alone = parts.length === 1,
@@ -169,7 +196,7 @@ export function showJobs(parts, address) {
     return `?${q}`;
   };
   const body = parts.flatMap((part) => [
-    (alone || part.rows.length > 0) &&
+    (alone || part.rows.length > 0 || part.more) &&
       make(
         "tr",
         { key: part.part, class: "part" },
@@ -183,7 +210,7 @@ export function showJobs(parts, address) {
       ),
     ...part.rows.map(rowOf),
   ]);
-  if (parts.every((part) => part.rows.length === 0))
+  if (parts.every((part) => part.rows.length === 0 && !part.token))
     body.push(
       make(
         "tr",

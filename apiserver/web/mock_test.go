@@ -70,6 +70,8 @@ type mock struct {
 	body   map[string]any // of the last change
 	query  string         // of the last change
 	more   map[string]any // further responses, by path
+	asked  []string       // paths and queries of all reads
+	slow   time.Duration  // the next read of the queues takes this long
 	token  string         // that requests must carry; "": none
 }
 
@@ -168,7 +170,7 @@ func (m *mock) list(q map[string][]string) any {
 			continue
 		}
 		if (states == "" || slices.Contains(strings.Split(states, ","), r.State)) && (get("user") == "" || get("user") == r.User) && (get("queue") == "" || get("queue") == r.Queue) &&
-			(get("name") == "" || get("name") == r.Name) && (get("host") == "" || slices.Contains(r.Hosts, get("host"))) &&
+			(get("name") == "" || get("name") == r.Name) && strings.Contains(r.Name, get("name_contains")) && (get("host") == "" || slices.Contains(r.Hosts, get("host"))) &&
 			(get("array_id") == "" || r.ArrayID != nil && get("array_id") == strconv.Itoa(*r.ArrayID)) && (get("id") == "" || slices.Contains(strings.Split(get("id"), ","), strconv.Itoa(r.ID))) {
 			found = append(found, r)
 		}
@@ -209,7 +211,8 @@ func (m *mock) array(id int) any {
 		}
 	}
 	return map[string]any{"id": id, "name": one.Name, "user": one.User, "queue": one.Queue, "state": state, "tasks": all, "limit": 0, "states": states, "submit_time": one.Submit,
-		"start_time": one.Start, "end_time": nil, "exit_codes": map[string]int{"0": 7, "1": 1}, "failed": []int{4}, "modify_index": m.index}
+		"start_time": one.Start, "end_time": nil, "exit_codes": map[string]int{"0": 7, "1": 1}, "failed": []int{4},
+		"failures": []any{map[string]any{"cause": "exit:1", "tasks": 1, "indices": "4", "reason": "<i>bad</i> input"}}, "modify_index": m.index}
 }
 
 func (m *mock) read(path string, q map[string][]string) any {
@@ -217,7 +220,7 @@ func (m *mock) read(path string, q map[string][]string) any {
 	switch {
 	case m.more[path] != nil:
 		return m.more[path]
-	case path == "jobs":
+	case path == "jobs" || path == "history":
 		return m.list(q)
 	case parts[0] == "jobs":
 		id, _ := strconv.Atoi(parts[1])
@@ -311,6 +314,26 @@ func (m *mock) change(path string, body map[string]any) any {
 	return map[string]any{"id": id, "action": parts[2]}
 }
 
+// parse stands in for the server's parser. It knows two options and two lines.
+func parse(r *http.Request) any {
+	var request struct {
+		Script  string
+		Options map[string]string
+	}
+	_ = json.NewDecoder(r.Body).Decode(&request)
+	if strings.Contains(request.Script, "#XCE --bad") {
+		return fault{400, "E_XCE_INVALID", "the script:2: unknown #XCE option <i>--bad</i>"}
+	}
+	fields, warnings := map[string]any{"script": request.Script, "name": request.Options["name"]}, []string{}
+	if gpus, err := strconv.Atoi(request.Options["gpus"]); err == nil {
+		fields["gres"] = map[string]int{"gpu": gpus}
+	}
+	if strings.Contains(request.Script, "#XCE -c16") {
+		fields["cpus"], warnings = 16, []string{"ignoring line 4"}
+	}
+	return map[string]any{"fields": fields, "warnings": warnings}
+}
+
 func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path, found := strings.CutPrefix(r.URL.Path, "/api/v1/")
 	if !found {
@@ -325,6 +348,8 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case m.token != "" && r.Header.Get("Authorization") != "Bearer "+m.token:
 		answer = fault{401, "E_XCE_AUTH", "this server requires a token"}
+	case path == "submissions/parse":
+		answer = parse(r)
 	case m.down:
 		answer = fault{503, "E_XCE_NOT_READY", "the controllers do not answer"}
 	case strings.HasSuffix(path, "/estimates"):
@@ -337,6 +362,11 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write([]byte(m.output[min(offset, len(m.output)):]))
 		return
 	case r.Method == http.MethodGet:
+		m.asked = append(m.asked, path+"?"+r.URL.RawQuery)
+		if path == "queues" {
+			time.Sleep(m.slow)
+			m.slow = 0
+		}
 		answer = m.read(path, r.URL.Query())
 	case len(m.faults) > 0:
 		answer, m.faults = m.faults[0], m.faults[1:]

@@ -195,7 +195,7 @@ func TestChartsStartAtTheFirstSample(t *testing.T) {
 	require.Equal(t, "true", p.script("Date.now() - document.querySelector('time-chart').plot.scales.x.min < 3600e3"))
 }
 
-func TestTheFormHonorsOrRefusesEveryDirective(t *testing.T) {
+func TestTheFormSubmitsWhatTheServerParsed(t *testing.T) {
 	cluster := newMock(6, 0)
 	p := browse(t, cluster, "", 1280, 900)
 	p.shows("#jobs", "sweep")
@@ -205,26 +205,19 @@ func TestTheFormHonorsOrRefusesEveryDirective(t *testing.T) {
 		p.do(chromedp.SetValue("#proposal textarea", script, chromedp.ByQuery),
 			chromedp.Evaluate("document.querySelector('#proposal textarea').dispatchEvent(new Event('input', {bubbles: true}))", nil))
 	}
-	for line, problem := range map[string]string{
-		"#SBATCH --switches=1":    "Line 2: this form does not support --switches=1; submit the script with sbatch.",
-		"#XCE --memory lots":      "Line 2: --memory lots: expected a size such as 512M or 2G.",
-		"#XCE --name 'a":          "Line 2: a quote is not closed.",
-		"#XCE -c 2\n#SBATCH -c 2": "both #XCE and #SBATCH",
-	} {
-		paste("#!/bin/sh\n" + line)
-		p.shows("#submit-summary", problem)
-		require.Equal(t, "false", p.script("document.getElementById('proposal-form').checkValidity()"), line)
-	}
-	paste(strings.Join([]string{"#!/bin/sh", "#SBATCH -J old -c16 --mem=64G", "", "#SBATCH --time 10 --gres=gpu:h100:2 -p gpu", "true", "#SBATCH --bad"}, "\n"))
-	p.shows("#submit-summary", "Submits one job with 16 CPUs, 64 GiB, 2 gpu:h100 for up to 10 min to the queue gpu.")
-	p.do(chromedp.SendKeys("#proposal [name=name]", "new", chromedp.ByQuery))
+	paste("#!/bin/sh\n#XCE --bad")
 	p.click("#proposal-do")
+	p.shows("#proposal[open] #submit-summary", "the script:2: unknown #XCE option <i>--bad</i>")
+	paste("#!/bin/sh\n#XCE -c16")
+	p.shows("#submit-summary", "Submits one job with 16 CPUs to the queue batch.")
+	p.shows("#submit-summary", "ignoring line 4")
+	p.do(chromedp.SendKeys("#proposal [name=name]", "new", chromedp.ByQuery),
+		chromedp.Evaluate("for (const _ of [1, 2]) document.getElementById('proposal-do').click()", nil))
 	p.shows("#job h2", "new")
 	cluster.with(func() {
+		require.Equal(t, map[string]int{"jobs": 1}, cluster.done)
 		require.Equal(t, "directives=applied", cluster.query)
-		delete(cluster.body, "script")
-		require.Equal(t, object{"name": "new", "cpus": 16.0, "memory_mb": 65536.0, "time_limit_s": 600.0, "gres": object{"gpu:h100": 2.0}, "queue": "gpu",
-			"slurm_variables": true, "must_fit": true, "create_output_dirs": true, "stdout_path": "slurm-%j.out"}, cluster.body)
+		require.Equal(t, object{"name": "new", "cpus": 16.0, "script": "#!/bin/sh\n#XCE -c16\n"}, cluster.body)
 	})
 }
 

@@ -1,8 +1,10 @@
 // Submitting a job. Fields that are filled in override the script's #XCE or #SBATCH lines.
+import { ask } from "./api.js";
 import { propose } from "./changes.js";
-import { readDirectives } from "./directives.js";
 import { byId, make, show } from "./dom.js";
-import { asks, span } from "./words.js";
+import { asks, count, span } from "./words.js";
+
+const TYPING_MS = 250;
 
 const field = (words, name, more = {}) =>
   make(
@@ -12,33 +14,38 @@ const field = (words, name, more = {}) =>
     make("input", { name, autocomplete: "off", spellcheck: false, ...more }),
   );
 
-function submissionOf(form) {
-  const text = (name) => form.get(name).trim(),
-    number = (name) => Number(form.get(name));
-  const script = `${form.get("script").replace(/\r\n/g, "\n")}\n`,
-    { settings, problems } = readDirectives(script);
-  const fields = {
-    name: text("name"),
-    queue: text("queue"),
-    account: text("account"),
-    nodes: number("nodes"),
-    cpus: number("cpus"),
-    memory_mb: Math.ceil(number("memory") * 1024),
-    gres: number("gpus") && { gpu: number("gpus") },
-    time_limit_s: number("minutes") * 60,
-    array: text("array"),
-    work_dir: text("folder"),
+// The server parses the script and the fields, with the parser of the commands.
+async function submissionOf(form) {
+  const given = (name, unit = "") => form.get(name).trim() && `${form.get(name).trim()}${unit}`;
+  const options = {
+    name: given("name"),
+    queue: given("queue"),
+    account: given("account"),
+    nodes: given("nodes"),
+    cpus: given("cpus"),
+    memory: given("memory", "G"),
+    gpus: given("gpus"),
+    time: given("minutes", "m"),
+    array: given("array"),
+    workdir: given("folder"),
   };
-  if (fields.memory_mb) delete settings.memory_per_cpu_mb;
-  if (fields.nodes) delete settings.max_nodes;
-  const given = Object.entries(fields).filter(([, value]) => value);
-  return { job: { script, ...settings, ...Object.fromEntries(given) }, problems };
+  const body = {
+    script: `${form.get("script")}\n`.replaceAll("\r\n", "\n"), // a form's own line ends
+    options: Object.fromEntries(Object.entries(options).filter(([, value]) => value)),
+  };
+  try {
+    const answer = await ask("/api/v1/submissions/parse", { method: "POST", body });
+    const { fields, warnings } = await answer.json();
+    return { job: fields, notes: warnings };
+  } catch (error) {
+    return { job: null, notes: [error.status ? error.message : "The server is not responding."] };
+  }
 }
 
 function summaryOf(job, queues) {
   const queue = job.queue || queues.find((one) => one.default)?.name;
   return [
-    job.array ? `Submits array tasks ${job.array}, each` : "Submits one job",
+    job.array ? `Submits an array of ${count(job.array.length, "task")}, each` : "Submits one job",
     `with ${asks({ nodes: 1, cpus: 1, ...job })}`,
     job.time_limit_s && `for up to ${span(job.time_limit_s * 1000)}`,
     queue && `to the queue ${queue}`,
@@ -49,19 +56,27 @@ function summaryOf(job, queues) {
 
 export function submit(queues) {
   const form = byId("proposal-form");
-  const explain = () => {
-    const { job, problems } = submissionOf(new FormData(form));
-    form.elements.script.setCustomValidity(problems[0] || "");
-    show(
-      byId("submit-summary"),
-      problems.length
-        ? problems.slice(0, 5).map((problem) => make("span", { class: "problem" }, problem))
-        : `${summaryOf(job, queues)}.`,
-    );
+  let timer = 0,
+    newest = 0;
+  const explain = async (data) => {
+    clearTimeout(timer);
+    const turn = ++newest,
+      { job, notes } = await submissionOf(data);
+    if (turn === newest && byId("submit-summary"))
+      show(
+        byId("submit-summary"),
+        job && `${summaryOf(job, queues)}.`,
+        notes.map((note) => make("span", { class: "problem" }, note)),
+      );
+    return job;
+  };
+  const explainSoon = () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => form.elements.script && explain(new FormData(form)), TYPING_MS);
   };
   const what = make(
     "div",
-    { class: "fields", oninput: explain },
+    { class: "fields", oninput: explainSoon },
     make(
       "label",
       { class: "wide" },
@@ -100,8 +115,10 @@ export function submit(queues) {
     field("Array, such as 0-99", "array"),
     field("Working directory", "folder", { placeholder: "/home/..." }),
   );
-  propose("Submit a job", [what, make("output", { id: "submit-summary" })], "Submit", (data) => [
-    { name: "the job", path: "jobs?directives=applied", body: submissionOf(data).job },
-  ]);
-  explain();
+  const requests = async (data) => {
+    const body = await explain(data);
+    return body && [{ name: "the job", path: "jobs?directives=applied", body }];
+  };
+  propose("Submit a job", [what, make("output", { id: "submit-summary" })], "Submit", requests);
+  explain(new FormData(form));
 }

@@ -2,7 +2,7 @@
 
 export const LIVE = ["STARTING", "RUNNING", "SUSPENDED"],
   WAITING = ["PENDING", "HELD"],
-  FAILED = ["FAILED", "KILLED", "TIMEOUT", "LOST"];
+  FAILED = ["FAILED", "TIMEOUT", "LOST"];
 export const kindOf = (state) =>
   LIVE.includes(state)
     ? "running"
@@ -10,7 +10,9 @@ export const kindOf = (state) =>
       ? "waiting"
       : FAILED.includes(state)
         ? "failed"
-        : "done";
+        : state === "KILLED"
+          ? "killed"
+          : "done";
 
 export function span(ms) {
   const s = Math.max(0, Math.round(ms / 1000));
@@ -44,6 +46,10 @@ export function asks(job) {
   ].filter(Boolean);
   return parts.join(", ");
 }
+
+// The task that failed first in an attempt.
+export const firstFailure = ({ rank, host, exit_code }) =>
+  `rank ${rank} on ${host}, with exit code ${exit_code}`;
 
 // Where a job runs, why it waits, or how it ended.
 export function story(job) {

@@ -1,0 +1,12 @@
+// What the signed-in user may do, so that the page offers nothing that would be refused.
+
+/** @type {{ user: string, role: string } | null} */
+let who = null;
+
+/** @param {typeof who} person */
+export function setWho(person) {
+  who = person;
+}
+export const isAdmin = () => who?.role === "admin";
+/** @param {string} owner */
+export const mayControl = (owner) => isAdmin() || (who?.role === "user" && who.user === owner);
