@@ -1,0 +1,189 @@
+#!/usr/bin/env python3
+"""Sample sheets, failed arrays, failed ranks and searches, in a site with four hosts."""
+
+import base64
+import json
+import pathlib
+import random
+import re
+import sys
+from typing import Any
+
+import cases
+from checks import eventually, expect, expect_match
+
+ARCHIVING_JOBS = 75  # with scripts of 1 MB: the controllers keep 64 MiB of finished jobs
+
+
+def xce_submit(folder: pathlib.Path, arguments: str) -> str:
+    return str(cases.sh(f"xce submit --quiet {arguments}", folder)).strip()
+
+
+def xce_json(folder: pathlib.Path, arguments: str) -> Any:
+    return json.loads(cases.sh(f"xce {arguments} --json 2>/dev/null || true", folder))
+
+
+def sample_sheet(folder: pathlib.Path) -> None:
+    sheet = '\ufeffSample;PATH;LD_PRELOAD\r\n"a;b";$(touch bad);x\r\n;;\r\nc;"""`touch bad`";\r\n'
+    (folder / "s.csv").write_bytes(sheet.encode())
+    (folder / "job.sh").write_text(
+        "#!/bin/sh\n#XCE --sheet s.csv --output logs/%a.out\n"
+        'echo "$XCE_ROW_SAMPLE|$XCE_ROW_PATH|$XCE_ROW_LD_PRELOAD|$LD_PRELOAD"\n'
+        'xce run --quiet --job "$XCE_JOB_ID" -- printenv XCE_ROW_SAMPLE\n'
+        "! env | grep SHEET\n"
+    )
+    array = xce_submit(folder, "--wait --submit-key sheet job.sh")
+    expect(folder, "cat logs/*", 'a;b|$(touch bad)|x|\na;b\nc|"`touch bad`||\nc')
+    expect(folder, "test ! -e bad", "")
+    expect_match(folder, f"xce job {array}_1", r"Row +XCE_ROW_SAMPLE='a;b'")
+    (folder / "s.csv").write_text("sample\nother\n")
+    expect_match(folder, "xce submit --submit-key sheet job.sh", "already used", code=1)
+    expect_match(folder, "xce submit --array 2 job.sh", "no row for array index 2", code=2)
+
+
+def failures_by_cause(folder: pathlib.Path) -> None:
+    (folder / "job.sh").write_text(
+        '#!/bin/sh\necho "task $XCE_ARRAY_INDEX attempt $XCE_ATTEMPT"\n'
+        "case $XCE_ARRAY_INDEX.$XCE_ATTEMPT in [24].1) exit 3;; 5.1) kill -SEGV $$;; esac\n"
+    )
+    array = xce_submit(folder, "--array 1-5 --memory 100M job.sh")
+    lines = r"\A(Job \S+ (COMPLETED|FAILED).*\n){5}\Z"
+    expect_match(folder, f"xce wait {array} 2>/dev/null", lines, code=3)
+    summary = rf"\AArray {array}: 2 completed, 3 failed\nCAUSE.*\nexit:3 +2 +2.*\nsignal:11 +1 +5"
+    expect_match(folder, f"xce wait --summary {array}", summary, code=3)
+    expect_match(folder, f"xce job {array}", r"^exit:3 +2 ")
+    expect(folder, f"xce logs {array} --cause signal:SEGV | grep ^task", "task 5 attempt 1")
+    expect(folder, f"xce logs {array} --state failed | grep -c ^task", "3")
+    expect(folder, f"xce logs '{array}[1-2]' | grep -c ^task", "2")
+    expect_match(folder, f"xce requeue {array} --cause exit --time 2d", "now on hold", code=1)
+    expect(folder, f"xce release --quiet {array} --state held", "")
+    rerun = f"xce requeue {array} --cause exit:3 --memory 1G"
+    expect(folder, f"{rerun}; xce wait --quiet {array}", "Requeued 1 job", code=139)
+    tasks = {task["array_index"]: task for task in xce_json(folder, f"jobs {array}")["jobs"]}
+    assert [tasks[i]["memory_mb"] for i in (3, 4, 5)] == [100, 1024, 100], tasks
+    expect(folder, f"xce logs {array}_4 --attempt 1", "task 4 attempt 1")
+    expect(folder, f"xce logs {array}_4 --attempt 2 --tail 5", "task 4 attempt 2")
+    expect_match(folder, f"xce logs {array}_4 --attempt 3", "no record of attempt 3", code=3)
+
+
+def progress(folder: pathlib.Path) -> None:
+    array = xce_submit(folder, "--hold --array 1-3 -- true")
+    cases.sh(f"xce kill {array}_2", folder)
+    waiting = f"xce wait --progress {array} >/dev/null 2>err &"
+    shown = "until grep -qsF '1 of 3 tasks finished (1 unsuccessful), 0 running, 2 waiting' err"
+    cases.sh(f"{waiting} {shown}; do sleep 0.1; done; xce kill {array}; wait", folder)
+
+
+def tasks_that_never_start(folder: pathlib.Path) -> None:
+    array = xce_submit(folder, "--array 1-2 --workdir gone -- true")
+    expect_match(folder, f"xce wait --summary {array}", "^launch +2 .*work directory", code=1)
+    expect_match(folder, f"xce logs {array}_1", "did not start: work directory", code=1)
+
+
+def large_array_with_one_failure(folder: pathlib.Path) -> None:
+    array = xce_submit(folder, "--name large --hold --array 1-150 -o /dev/null -- true")
+    cases.sh(f"xce kill {array}_1; xce release {array}; xce wait --quiet {array} || true", folder)
+    expect_match(folder, "xce jobs --name large", "KILLED .* 149 completed, 1 killed")
+
+
+def failed_rank(folder: pathlib.Path) -> None:
+    (folder / "job.sh").write_text(
+        "#!/bin/sh\n#SBATCH -N2 --retries 1\n"
+        "srun -K sh -c '[ $XCE_ATTEMPT = 2 ] || { [ $SLURM_PROCID = 1 ] && exit 7; sleep 100; }'\n"
+    )
+    job = cases.sh("sbatch --parsable --wait job.sh", folder).strip()
+    first, second = xce_json(folder, f"job {job}")["attempts"]
+    host = first["first_failure"]["host"]
+    assert host not in cases.sh(f"scontrol show hostnames '{second['hosts']}'", folder), second
+    shown = rf"first to fail: rank 1 on {host} \(step 0\), with exit code 7"
+    expect_match(folder, f"xce job {job}", shown)
+    # With no other hosts to use, the retry does not wait.
+    cases.sh("sbatch --wait -p short job.sh", folder)
+
+
+def rank_variables(folder: pathlib.Path) -> None:
+    show = "sh -c 'echo $RANK $LOCAL_RANK $WORLD_SIZE $MASTER_ADDR ${MASTER_PORT:+port}' | sort"
+    tasks = f"--hosts n2,n3 -N2 --tasks 4 --tasks-per-node 2 -- {show}"
+    ranks = "\n".join(f"{rank} {rank % 2} 4 n2 port" for rank in range(4))
+    expect(folder, f"xce run --quiet --rank-variables {tasks}", ranks)
+    expect(folder, f"xce run --quiet {tasks}", "")
+    expect(folder, "xce run --quiet --gpus 2 -- printenv XCE_GRES_GPU", "0,1")
+
+
+def child_job(folder: pathlib.Path) -> None:
+    (folder / "child.sh").write_text(
+        '#!/bin/sh\necho "$SLURM_ARRAY_TASK_ID|$SLURM_NTASKS|$XCE_RANK"\n'
+        '[ "$(srun --overlap printenv XCE_JOB_ID)" = "$XCE_JOB_ID" ]\n'
+    )
+    parent = "srun -n1 xce submit --wait -o child.out child.sh"
+    cases.sh(f"sbatch --wait -a 7 -n2 --wrap '{parent}'", folder)
+    expect(folder, "cat child.out", "||")
+
+
+def searches(folder: pathlib.Path) -> None:
+    job = xce_submit(folder, "--wait --name Llama-finetune --account lab -- true")
+    for command in ("jobs", "history"):
+        for options, ids in {
+            "--account lab --submitted-since 1h": [int(job)],
+            "--account other": [],
+            "--submitted-until 1h": [],
+        }.items():
+            found = xce_json(folder, f"{command} --name-contains llama {options}")["jobs"]
+            assert [one["id"] for one in found] == ids, (command, options, found)
+
+
+def usage_errors(folder: pathlib.Path) -> None:
+    for command, error in {
+        "jobs --acount lab": "no option --acount; did you mean --account",
+        "logs --since 2h 1": "no option --since",
+        "reservation kill 1": "no subcommand 'kill'",
+    }.items():
+        expect_match(folder, f"xce {command}", error, code=2)
+
+
+def ignored_lines(folder: pathlib.Path) -> None:
+    for line, warning in {
+        "#XCE --time 10m": "job.sh:2: ignored: sbatch does not read #XCE lines",
+        " #SBATCH --time 10": "job.sh:2: ignored: an option line must begin",
+    }.items():
+        (folder / "job.sh").write_text(f"#!/bin/sh\n{line}\n")
+        expect_match(folder, "sbatch job.sh", warning)
+    (folder / "table").write_bytes(b"# nightly\r0 3 * * * true\r")
+    expect_match(folder, "scrontab table", "stray carriage return", code=1)
+
+
+def archived_failures(folder: pathlib.Path) -> None:
+    array = xce_submit(folder, "--hold --array 1-3 -- test -e repaired")
+    cases.sh(f"xce release '{array}[1-2]'; xce wait '{array}[1-2]' || true", folder)
+    filler = base64.b64encode(random.Random(1).randbytes(750_000))
+    (folder / "large.sh").write_bytes(b"#!/bin/sh\nexit\n" + filler)
+    cases.sh(f"xce submit --wait --array 1-{ARCHIVING_JOBS} -o /dev/null large.sh", folder)
+    eventually(folder, "xce jobs --all --name test --state failed --json | grep -c array_index", "0")
+    cases.sh(f"xce release {array}_3; xce wait {array} || touch repaired", folder)
+    skipped = rf"Requeued 1 job\n.*2 archived jobs \({array}\[1-2\]\) cannot be requeued"
+    expect_match(folder, f"xce requeue {array} --state failed", skipped, code=1)
+    expect_match(folder, "xce requeue --name test --state failed", "2 archived jobs", code=1)
+    said = cases.sh(f"xce requeue {array} --state failed --resubmit --memory 1G", folder)
+    (copy,) = re.findall(r"Resubmitted \S+ as job (\d+)", said)
+    expect(folder, f"xce wait --summary {copy}", f"Array {copy}: 2 completed")
+    assert xce_json(folder, f"job {copy}_2")["memory_mb"] == 1024
+
+
+ALL = [
+    sample_sheet,
+    failures_by_cause,
+    progress,
+    tasks_that_never_start,
+    large_array_with_one_failure,
+    failed_rank,
+    rank_variables,
+    child_job,
+    searches,
+    usage_errors,
+    ignored_lines,
+    archived_failures,
+]
+
+if __name__ == "__main__":
+    chosen = [case for case in ALL if case.__name__ in sys.argv[1:]] or ALL
+    sys.exit(cases.run([(case.__name__, case) for case in chosen]))
