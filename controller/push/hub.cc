@@ -114,8 +114,8 @@ void Hub::to_workers(Index index, const Event& event, const std::vector<std::str
     if (conn == 0) continue;
     if (job == nullptr || !consumers_.at(conn).takes_digests || (place == 0 && may_launch(*job))) {
       if (whole == nullptr) {
-        whole = std::make_shared<const Event>(event);
-        whole_bytes = bytes_of(event, true);
+        whole = std::make_shared<const Event>(job == nullptr ? event : without_other_rows(*job));
+        whole_bytes = bytes_of(*whole, true);
       }
       give(conn, {index, whole, whole_bytes});
       continue;

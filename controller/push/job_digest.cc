@@ -3,6 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "libxce/sheet/sheet_rows.h"
+
 namespace xce::push {
 
 bool may_launch(const Job& job) {
@@ -14,6 +16,14 @@ Job without_step_lists(Job step) {
   step.spec.step = std::make_shared<const Step>(Step{
       from.job, {}, from.attempt, from.array_id, from.array_index, from.number, {}, from.share});
   return step;
+}
+
+Job without_other_rows(Job job) {
+  if (job.spec.body == nullptr || job.spec.options->sheet_columns.empty()) return job;
+  const JobBody& body = *job.spec.body;
+  job.spec.body = std::make_shared<const JobBody>(
+      JobBody{body.script, body.args, with_own_row(body.env, job.array_index)});
+  return job;
 }
 
 Job digest_of(Job job) {

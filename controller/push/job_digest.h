@@ -17,6 +17,9 @@ Job without_step_lists(Job step);
 // earlier attempts and lists of hosts. Of its allocations, only the first remains.
 Job digest_of(Job job);
 
+// A task of a sample sheet with only its own row, so that the whole sheet is not sent for each task.
+Job without_other_rows(Job job);
+
 }  // namespace xce::push
 
 #endif  // XCE_CONTROLLER_PUSH_JOB_DIGEST_H_

@@ -92,7 +92,7 @@ struct Deed {
     static constexpr const char* kWords[] = {
         "kill",     "suspend",       "resume",           "hold",   "release",
         "requeue",  "modify",        "requeue and hold", "notify", "checkpoint",
-        "progress", "confirm hosts", "stop hung job"};
+        "progress", "confirm hosts", "stop hung job",    "report failed task"};
     if (control.action == JobAction::kProgress && result.status == 0) return false;  // frequent
     line.add("what", word_of(control.action, kWords));
     const size_t shown = std::min(control.ids.size(), kMaxIds);

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/admission.h"
+#include "controller/state/failed_tasks.h"
 #include "controller/state/lost_hosts.h"
 #include "controller/state/recovery.h"
 #include "libxce/model/attempts.h"
@@ -179,6 +180,7 @@ Job* running_owner(Tables& tables, const Job& step) {
 }
 
 void begin_attempt(ApplyContext& context, Job& job) {
+  if (!job.attempts->avoided.empty()) context.tables.jobs.set_avoided(job, {});
   if (!is_expedited(job.spec)) return;
   uint32_t lease_ms = 0;
   for (const Alloc& alloc : job.allocs) {
@@ -223,6 +225,8 @@ void clear_attempt(Job& job) {
     log.lost_host.clear();
     log.unfenced = log.unconfirmed = log.usage_has_steps = false;
     log.script_usage = {};
+    log.first_failure.clear();
+    log.output_start.clear();
     log.outcome = JobState::kPending;
     log.outcome_why = Why::kNone;
     log.outcome_reason.clear();
@@ -321,6 +325,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
     log.expedited_ms = expedited_ms;
   });
   if (restart.retry) prepare_retry(context, job, end.why);
+  if (restart.retry) avoid_failed_hosts(context, job);
   const bool repeats = restart.retry || end.why == Why::kHung;
   admit_or_hold(context, job, repeats && !requested ? Route::kRepeat : Route::kRestart);
 }

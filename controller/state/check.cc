@@ -32,6 +32,7 @@ struct Recount {
   std::map<std::string, Host> hosts;
   std::array<size_t, kJobStates> states{}, tasks{};
   JobUse live;
+  JobId last_sheet = 0;  // the array whose sample sheet was counted last
 };
 
 template <typename Counted>
@@ -152,6 +153,8 @@ Recount recount(const Tables& tables, Faults& faults) {
     check_job(tables, job, faults);
     sum.ended += is_ended(job.state);
     if (is_ended(job.state)) sum.ended_bytes += JobTable::bytes_of(job);
+    if (is_ended(job.state) && std::exchange(sum.last_sheet, job.array_id) != job.array_id)
+      sum.ended_bytes += JobTable::sheet_bytes_of(job);
     ++sum.states[static_cast<size_t>(job.state)];
     if (!is_ended(job.state)) sum.live.add(job);
     if (job.spec.step) continue;

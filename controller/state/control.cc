@@ -11,6 +11,7 @@
 #include "controller/state/after_end.h"
 #include "controller/state/attempts.h"
 #include "controller/state/control_request.h"
+#include "controller/state/failed_tasks.h"
 #include "controller/state/lost_hosts.h"
 #include "controller/state/orders.h"
 #include "controller/state/queues.h"
@@ -440,6 +441,7 @@ Result apply_control(ApplyContext& context, const Command& command, const JobCon
     return refuse(E_XCE_INVALID, "no job specified; specify at least one ID");
   if (command.filter_rejected) return refuse(E_XCE_PERM, command.filter_message);
   if (control.action == JobAction::kNotified) return take_notification(context, command, control);
+  if (control.action == JobAction::kTaskFailed) return take_task_failure(context, command, control);
   if (is_about_attempt(control.action)) return control_attempt(context, command, control);
   const uint32_t known = context.tables.version < kSlurmVersion ? kFirstChanges
                          : context.tables.version < kVersion04  ? kChanges03

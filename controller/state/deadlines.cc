@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/state/failed_tasks.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -63,7 +64,8 @@ void limit_to_deadline(const ApplyContext& context, Job& job) {
 void end_overdue_jobs(ApplyContext& context) {
   const auto& waiting = context.tables.jobs.by_latest_start();
   for (size_t ended = 0; ended < kMaxOverduePerTick && !waiting.empty(); ++ended) {
-    if (!end_if_overdue(context, waiting.begin()->second)) return;
+    const JobId id = waiting.begin()->second;
+    if (!end_if_overdue(context, id) && !stop_avoiding_if_due(context, id)) return;
   }
 }
 

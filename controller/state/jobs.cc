@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/model/size.h"
+#include "libxce/sheet/sheet_rows.h"
 
 namespace xce::state {
 namespace {
@@ -102,16 +103,42 @@ uint64_t JobTable::waiting(const std::string& holder, const std::string& user) c
 }
 
 size_t JobTable::bytes_of(const Job& job) {
-  return encoded_bytes(job.spec, true) + encoded_bytes(job.allocs);
+  return encoded_bytes(job.spec, true) - sheet_bytes_of(job) + encoded_bytes(job.allocs);
+}
+
+size_t JobTable::sheet_bytes_of(const Job& job) {
+  if (job.array_id == 0 || job.spec.options->sheet_columns.empty()) return 0;
+  return job.spec.body == nullptr ? 0 : sheet_in(job.spec.body->env).size();
+}
+
+void JobTable::count_ended(const Job& job, bool add) {
+  size_t bytes = bytes_of(job);
+  if (const size_t sheet_bytes = sheet_bytes_of(job); sheet_bytes != 0) {
+    size_t& records = ended_with_sheet_[job.array_id];
+    if (add ? records++ == 0 : --records == 0) bytes += sheet_bytes;
+    if (records == 0) ended_with_sheet_.erase(job.array_id);
+  }
+  ended_bytes_ = add ? ended_bytes_ + bytes : ended_bytes_ - bytes;
 }
 
 void JobTable::index_deadline(const Job& job, bool add) {
-  if (job.spec.options.empty() || job.spec.options->deadline_ms == 0 || !is_waiting(job.state))
-    return;
+  const bool has_deadline = !job.spec.options.empty() && job.spec.options->deadline_ms != 0;
+  const bool avoids = !job.attempts.empty() && !job.attempts->avoided.empty();
+  if ((!has_deadline && !avoids) || !is_waiting(job.state)) return;
+  const int64_t due_ms = std::min(has_deadline ? latest_start_ms(job.spec) : INT64_MAX,
+                                  avoids ? job.attempts->avoided->until_ms : INT64_MAX);
   if (add)
-    by_latest_start_.insert({latest_start_ms(job.spec), job.id});
+    by_latest_start_.insert({due_ms, job.id});
   else
-    by_latest_start_.erase({latest_start_ms(job.spec), job.id});
+    by_latest_start_.erase({due_ms, job.id});
+}
+
+void JobTable::set_avoided(Job& job, AvoidedHosts avoided) {
+  index_deadline(job, false);
+  AttemptLog log = job.attempts;
+  log.avoided = std::move(avoided);
+  job.attempts = std::move(log);
+  index_deadline(job, true);
 }
 
 void JobTable::enter(const Job& job) {
@@ -128,7 +155,7 @@ void JobTable::enter(const Job& job) {
   if (!is_ended(job.state)) live_.add(job);
   if (job.end_ms == 0) return;
   ended_.insert({job.modify_index, job.id});
-  ended_bytes_ += bytes_of(job);
+  count_ended(job, true);
 }
 
 void JobTable::leave(const Job& job) {
@@ -142,7 +169,7 @@ void JobTable::leave(const Job& job) {
   if (!is_ended(job.state)) live_.remove(job);
   if (job.end_ms == 0) return;
   ended_.erase({job.modify_index, job.id});
-  ended_bytes_ -= bytes_of(job);
+  count_ended(job, false);
 }
 
 Job& JobTable::append(Job&& job) {
@@ -234,12 +261,11 @@ void JobTable::set_allocs(Job& job, std::vector<Alloc> allocs) {
 }
 
 void JobTable::set_end(Job& job, int64_t end_ms) {
-  const size_t bytes = bytes_of(job);
-  if (job.end_ms != 0 && ended_.erase({job.modify_index, job.id}) != 0) ended_bytes_ -= bytes;
+  if (job.end_ms != 0 && ended_.erase({job.modify_index, job.id}) != 0) count_ended(job, false);
   job.end_ms = end_ms;
   if (end_ms == 0) return;
   ended_.insert(ended_.end(), {job.modify_index, job.id});  // mostly the highest
-  ended_bytes_ += bytes;
+  count_ended(job, true);
 }
 
 bool JobTable::restore(Job job) {

@@ -60,6 +60,7 @@ class JobTable {
   void set_state(Job& job, JobState state);
   // What one that has not ended asks for now; its user and step stay.
   void set_spec(Job& job, JobSpec spec);
+  void set_avoided(Job& job, AvoidedHosts avoided);
   void set_allocs(Job& job, std::vector<Alloc> allocs);
   // 0: not ended. With the modify_index of its end, which is its place among ended().
   void set_end(Job& job, int64_t end_ms);
@@ -94,8 +95,10 @@ class JobTable {
   const absl::btree_set<std::pair<Index, JobId>>& ended() const { return ended_; }
   // What ended() would take if no two of them shared a script or an environment: the sum of
   // bytes_of(), which does not change once a job has ended.
+  // A sample sheet counts once for all ended tasks of its array.
   size_t ended_bytes() const { return ended_bytes_; }
   static size_t bytes_of(const Job& job);
+  static size_t sheet_bytes_of(const Job& job);
 
   // Ended jobs whose notification no scheduler has taken yet.
   IdSet& to_notify() { return to_notify_; }
@@ -103,7 +106,8 @@ class JobTable {
   // Whether an array that has asked for a notification has tasks that have not ended.
   bool notifies_later(JobId array) const { return notifying_.count(array) != 0; }
 
-  // Waiting records that have a deadline, by latest_start_ms() and ID.
+  // Waiting records that have a deadline or avoid hosts, by the earlier of latest_start_ms() and
+  // the end of that, and by ID.
   const absl::btree_set<std::pair<int64_t, JobId>>& by_latest_start() const {
     return by_latest_start_;
   }
@@ -144,6 +148,7 @@ class JobTable {
   Job& append(Job&& job);      // one that has a higher id than all others
   void enter(const Job& job);  // into all indexes
   void leave(const Job& job);
+  void count_ended(const Job& job, bool add);
   void index_deadline(const Job& job, bool add);
   void count(const Job& job, JobState state, int sign);  // its tasks, in that state
   void index_step(const Job& step, JobState state, int sign);
@@ -160,6 +165,7 @@ class JobTable {
   absl::btree_set<std::pair<Index, JobId>> ended_;
   absl::btree_set<std::pair<int64_t, JobId>> by_latest_start_;
   size_t ended_bytes_ = 0;
+  std::map<JobId, size_t> ended_with_sheet_;  // number of records, by array
   IdSet to_notify_, monitored_;
   std::map<JobId, int64_t> notifying_;  // tasks by array: see notifies_later()
   std::map<std::pair<std::string, std::string>, uint64_t> waiting_of_, holding_of_;  // holder, user

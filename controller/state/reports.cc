@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/state/attempts.h"
+#include "controller/state/failed_tasks.h"
 #include "controller/state/steps.h"
 #include "controller/state/submit.h"
 #include "controller/state/unfenced.h"
@@ -53,6 +54,8 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   job.start_ms = time_of(context, report, job.submit_ms);
   if (!context.tables.is_0_1()) began_by(job, job.start_ms);
   ++job.starts;
+  if (context.tables.version >= kVersion05 && !report.output_start.empty())
+    edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
   job.reason = message_of(context, report);
   job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
   job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
@@ -72,6 +75,7 @@ void end_reported(ApplyContext& context, Job& job, ScriptEnd end) {
   end_job(context, job, end.outcome, end.time_ms, std::move(end.reason));
   job.why = end.why;
   add_step_usage(context, job);
+  note_step_failure(context, job);
 }
 
 void ended(ApplyContext& context, Job& job, const Report& report) {

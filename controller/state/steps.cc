@@ -18,6 +18,7 @@
 #include "controller/state/submit.h"
 #include "controller/state/unfenced.h"
 #include "libxce/container/container_options.h"
+#include "libxce/sheet/sheet_rows.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -105,9 +106,12 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   body.script = spec.body->script;
   body.args = spec.body->args;
   const auto merge = context.tables.is_0_1() ? step_env_0_1 : merged;
+  const SharedTexts job_env = job.spec.options->sheet_columns.empty()
+                                  ? job.spec.body->env
+                                  : SharedTexts(with_own_row(job.spec.body->env, job.array_index));
   body.env = step.own_environment     ? spec.body->env
-             : spec.body->env.empty() ? job.spec.body->env
-                                      : SharedTexts(merge(job.spec.body->env, spec.body->env));
+             : spec.body->env.empty() ? job_env
+                                      : SharedTexts(merge(job_env, spec.body->env));
   JobSpec made = job.spec;
   const std::vector<uint32_t> step_tasks = step.tasks;
   made.step = std::make_shared<const Step>(std::move(step));
@@ -129,6 +133,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   options.login_environment = spec.options->login_environment;
   options.create_output_dirs = spec.options->create_output_dirs;
   options.command = spec.options->command;
+  options.rank_variables = spec.options->rank_variables || job.spec.options->rank_variables;
   options.slurm = spec.options->slurm || job.spec.options->slurm;
   if (has_container(spec.options)) {
     copy_container(spec.options, "", &options);

@@ -134,6 +134,25 @@ Result check_container_job(const Tables& tables, const JobOptions& options) {
   return {};
 }
 
+Result check_new_variables(const Tables& tables, const JobOptions& options) {
+  constexpr size_t kMaxColumns = 256, kMaxColumnBytes = 100;
+  if (options.sheet_columns.empty() && !options.rank_variables) return {};
+  if (options.sheet_columns.size() > kMaxColumns ||
+      std::any_of(options.sheet_columns.begin(), options.sheet_columns.end(),
+                  [](const std::string& name) { return name.size() > kMaxColumnBytes; }))
+    return refuse(E_XCE_INVALID, "a sample sheet is limited to ", kMaxColumns,
+                  " columns, with names of ", kMaxColumnBytes, " bytes");
+  // An older worker would run the job without the variables.
+  for (const auto& [name, host] : tables.hosts.all()) {
+    const ClusterVersion version = version_of(host.attrs.version);
+    if (version != 0 && version < kVersion05 && host.state != HostState::kGone)
+      return refuse(E_XCE_INVALID,
+                    "sample sheets and rank variables need release 0.5 on every host, but ", name,
+                    " runs ", host.attrs.version);
+  }
+  return {};
+}
+
 Result check_resources(const Tables& tables, const JobSpec& spec) {
   if ((!spec.body || (spec.body->script.empty() && spec.body->args.empty())) &&
       spec.options->launch != Launch::kHold)
@@ -146,6 +165,7 @@ Result check_resources(const Tables& tables, const JobSpec& spec) {
   if (!spec.options.empty()) {
     if (Result r = check_options(tables, spec); r.status) return r;
     if (Result r = check_container_job(tables, spec.options); r.status) return r;
+    if (Result r = check_new_variables(tables, spec.options); r.status) return r;
   }
   return check_gres(spec.gres, /*bounded=*/!tables.is_0_1());
 }

@@ -158,7 +158,9 @@ def archived_failures(folder: pathlib.Path) -> None:
     filler = base64.b64encode(random.Random(1).randbytes(750_000))
     (folder / "large.sh").write_bytes(b"#!/bin/sh\nexit\n" + filler)
     cases.sh(f"xce submit --wait --array 1-{ARCHIVING_JOBS} -o /dev/null large.sh", folder)
-    eventually(folder, "xce jobs --all --name test --state failed --json | grep -c array_index", "0")
+    eventually(
+        folder, "xce jobs --all --name test --state failed --json | grep -c array_index", "0"
+    )
     cases.sh(f"xce release {array}_3; xce wait {array} || touch repaired", folder)
     skipped = rf"Requeued 1 job\n.*2 archived jobs \({array}\[1-2\]\) cannot be requeued"
     expect_match(folder, f"xce requeue {array} --state failed", skipped, code=1)

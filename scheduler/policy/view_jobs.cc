@@ -8,6 +8,19 @@
 #include "scheduler/policy/view.h"
 
 namespace xce::sched {
+namespace {
+
+// The job's request, with the hosts that its retry avoids among those that it refuses.
+JobSpec without_avoided_hosts(const Job& job) {
+  JobSpec spec = job.spec;
+  JobOptions options = spec.options;
+  if (!options.refused_hosts.empty()) options.refused_hosts += ",";
+  options.refused_hosts += job.attempts->avoided->hosts;
+  spec.options = std::move(options);
+  return spec;
+}
+
+}  // namespace
 
 ClassKey View::class_of(const JobSpec& spec, bool heard) {
   std::optional<Shape> shape;
@@ -40,7 +53,8 @@ void View::fill(JobRecord* record, const Job& job) {
   const JobSpec& spec = job.spec;
   note_expedited(record->id, job);
   record->array_id = job.array_id;
-  record->key = class_of(spec, true);
+  record->key = job.attempts->avoided.empty() ? class_of(spec, true)
+                                              : class_of(without_avoided_hosts(job), true);
   record->key.limited_array = spec.array_limit > 0 ? job.array_id : 0;
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
   record->dead_dependency = spec.options->dead_dependency;
