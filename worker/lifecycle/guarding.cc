@@ -20,9 +20,10 @@ class Guard {
   // the next call.
   int64_t keep_leases() {
     const std::optional<Lease> lease = shepherd_->read_lease();
-    if (lease && lease->epoch == spec_.lease_epoch) lease_ = lease;
+    if (!lease && !seen_) return kShepherdFirstMs;
+    seen_ = true;
+    if (lease && lease->epoch == spec_.lease_epoch) lease_ = *lease;
     if (lease && lease->epoch != spec_.lease_epoch) replaced_ = true;
-    if (!lease_ && !replaced_) return kShepherdFirstMs;
     return std::min(keep_ordinary_lease(), keep_short_lease());
   }
 
@@ -30,29 +31,28 @@ class Guard {
   // A shepherd that waits for a disk survives SIGKILL, so the job gets its own.
   int64_t keep_ordinary_lease() {
     const int64_t now_ms = clocks_->boot_ms();
-    const int64_t until_ms = lease_ ? lease_->until_ms : 0;
-    if (!replaced_ && now_ms < until_ms) {
-      over_since_ms_.reset();
+    if (!replaced_ && now_ms < lease_.until_ms) {
+      over_since_ms_ = INT64_MAX;
       return kGuardLookMs;
     }
-    if (!over_since_ms_) over_since_ms_ = now_ms;
+    over_since_ms_ = std::min(over_since_ms_, now_ms);
     const int64_t left_ms =
-        std::min(until_ms, *over_since_ms_) + spec_.kill_wait_ms + kShepherdFirstMs - now_ms;
+        std::min(lease_.until_ms, over_since_ms_) + spec_.kill_wait_ms + kShepherdFirstMs - now_ms;
     if (left_ms > 0) return std::min(left_ms, kGuardLookMs);
     shepherd_->signal_job(kSigKill);
-    if (now_ms - *over_since_ms_ > spec_.kill_wait_ms + kMarginMs)
+    if (now_ms - over_since_ms_ > spec_.kill_wait_ms + kMarginMs)
       shepherd_->signal_shepherd(GuardedShepherd::Signal::kKill);
     return kGuardLookMs;
   }
 
   // The shepherd gets SIGHUP with the pause, and resumes the job once the lease is confirmed.
   int64_t keep_short_lease() {
-    if (spec_.short_lease_ms() == 0 || !lease_) return kGuardLookMs;
+    if (spec_.short_lease_ms() == 0) return kGuardLookMs;
     const int64_t left_ms =
-        lease_->confirmed_ms + spec_.short_lease_ms() + kShepherdFirstMs - clocks_->boot_ms();
+        lease_.confirmed_ms + spec_.short_lease_ms() + kShepherdFirstMs - clocks_->boot_ms();
     if (left_ms > 0) return left_ms;
-    if (paused_for_ != lease_->confirmed_ms) {
-      paused_for_ = lease_->confirmed_ms;
+    if (paused_for_ != lease_.confirmed_ms) {
+      paused_for_ = lease_.confirmed_ms;
       shepherd_->signal_job(kSigStop);
       shepherd_->signal_shepherd(GuardedShepherd::Signal::kHangup);
     }
@@ -62,9 +62,10 @@ class Guard {
   const ShepherdSpec& spec_;
   GuardedShepherd* const shepherd_;
   const Clocks* const clocks_;
-  std::optional<Lease> lease_;  // of the job's epoch, as last read
-  bool replaced_ = false;       // by a lease of another epoch
-  std::optional<int64_t> over_since_ms_;
+  Lease lease_;            // of the job's epoch, as last read
+  bool seen_ = false;      // some lease has been read
+  bool replaced_ = false;  // by a lease of another epoch
+  int64_t over_since_ms_ = INT64_MAX;
   int64_t paused_for_ = -1;  // the confirmation that expired last
 };
 

@@ -326,6 +326,10 @@ StatusStarted Shepherd::describe_start(bool alive) {
   started.stdout_file = start_->stdout_file();
   started.stderr_file = start_->stderr_file();
   started.earlier_cpu_ms = earlier_cpu_ms_;
+  const OutputStart& output = start_->output_start();
+  started.output_start_known = output.known;
+  started.stdout_start_bytes = output.stdout_bytes;
+  started.stderr_start_bytes = output.stderr_bytes;
   return started;
 }
 
