@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "libxce/configuration/records.h"
 #include "xce/errnox.h"
 
 namespace xce::service {
@@ -40,6 +41,10 @@ class Line {
     begin(key);
     absl::StrAppend(&out_, "[", absl::StrJoin(ids.begin(), ids.begin() + count, ","), "]");
   }
+  void add(const char* key, const std::vector<std::string>& texts) {
+    begin(key);
+    out_ += Json(texts).dump(-1, ' ', false, Json::error_handler_t::replace);
+  }
   std::string finish() { return std::move(out_) + "}\n"; }
 
  private:
@@ -64,6 +69,19 @@ void add_who(const Identity& who, Line* line) {
   }
   if (!who.name.empty()) line->add("daemon", who.name);  // of a person: the apiserver that asks
   if (!who.address.empty()) line->add("from", who.address);
+}
+
+void add_records(const char* key, const char* more_key, const Configuration& records, Line* line) {
+  std::vector<std::string> names;
+  uint64_t more = 0;
+  each_record(records, [&](const auto& record) {
+    if (names.size() < kMaxIds)
+      names.push_back(record_key(record).substr(0, kMaxText));
+    else
+      ++more;
+  });
+  line->add(key, names);
+  if (more != 0) line->add(more_key, more);
 }
 
 // An action that was added without its word must not end the controllers.
@@ -134,6 +152,12 @@ struct Deed {
     line.add("what", "set limits");
     line.add("of", control.user.empty() ? "every user" : control.user);
     return true;
+  }
+  bool operator()(const ConfigChange& change) {
+    line.add("what", "apply configuration");
+    add_records("set", "more_set", change.put, &line);
+    add_records("removed", "more_removed", change.remove, &line);
+    return !change.check_only || result.status != 0;
   }
   bool operator()(const Join& join) {
     line.add("what", "join");

@@ -39,6 +39,7 @@ struct ServiceOptions {
   uint64_t turn_budget_us = 4000;  // time for requests in one turn of the event loop
   uint64_t first_query_id = 1;
   uint32_t operator_uid = 0;      // may change the membership and take backups, as root may
+  bool owner_is_admin = false;    // see promote_owner() in owner.h
   uint32_t rejoin_us = 500;       // time that a new primary reserves for each returning worker
   uint32_t rejoin_at_once = 100;  // number of hosts up to which a cluster has no spread
   HostNames login_hosts;          // see doubt_voucher() in rights.h

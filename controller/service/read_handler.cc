@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/site_reads.h"
 #include "xce/errnox.h"
 
 namespace xce::service {
@@ -33,6 +34,8 @@ void ReadHandler::answer(const Request& request) {
   Answer reply = replies_->answer_to(request);
   if (request.ask == OpCode::kHello)
     reply.body = connections_->hello_body(request);
+  else if (is_site_read(request.ask))
+    answer_site_read(*state_, start_waits_, request, &reply);
   else
     answer_read(*state_, request, &reply);
   if (auto* uses = std::get_if<std::vector<LimitUse>>(&reply.body)) connections_->add_usage(uses);

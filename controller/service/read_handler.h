@@ -13,6 +13,7 @@
 #include "controller/service/reads.h"
 #include "controller/service/replies.h"
 #include "controller/service/request.h"
+#include "controller/service/start_waits.h"
 #include "controller/state/state.h"
 
 namespace xce::service {
@@ -41,6 +42,7 @@ class ReadHandler {
   // Drops the estimates of jobs that are no longer pending.
   void on_events(const std::vector<Event>& events) { estimates_.forget(events); }
   void clear_estimates() { estimates_.clear(); }
+  StartWaitTable& start_waits() { return start_waits_; }
 
  private:
   void answer_with_archive(const Request& request, StateRows rows);
@@ -53,6 +55,7 @@ class ReadHandler {
   Replies* const replies_;
   ArchiveTurns archive_turns_;
   Estimates estimates_;
+  StartWaitTable start_waits_;
 };
 
 }  // namespace xce::service

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/owner.h"
 #include "controller/service/rights.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"
@@ -153,6 +154,7 @@ void Service::take_request(Request request) {
     stranger.uid = stranger.gid = kNobodyId;
     request.who = std::make_shared<const Identity>(std::move(stranger));
   }
+  if (options_.owner_is_admin) promote_owner(options_.operator_uid, &request);
   // Others' hosts are none of a worker's business.
   if (auto* filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && request.who->role == Role::kWorker)
@@ -265,6 +267,7 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (replayed_) tell_holders();
   const uint64_t begin_us = time_.now_us();
   state::Applied applied = state_->apply(index, *entry, skip);
+  if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);
   hosts_.on_events(applied.events, time_.now_ms());
   reader_.on_events(applied.events);

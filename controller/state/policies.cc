@@ -267,6 +267,10 @@ bool PolicyTable::licenses_free(const JobSpec& spec) const {
       });
 }
 
+Result check_policy(const PolicyTable& policies, const Policy& policy) {
+  return check(policies, policy);
+}
+
 Result control_policy(ApplyContext& context, const Command& command, const PolicyControl& control) {
   if (!is_privileged(command.who))
     return refuse(E_XCE_PERM,

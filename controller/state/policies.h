@@ -49,6 +49,9 @@ class PolicyTable {
   std::array<size_t, 3> counts_{};               // of each kind
 };
 
+// Whether the record is valid, and `policies` has the accounts and QOS that it names.
+Result check_policy(const PolicyTable& policies, const Policy& policy);
+
 Result control_policy(ApplyContext& context, const Command& command, const PolicyControl& control);
 
 }  // namespace xce::state

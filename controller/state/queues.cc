@@ -119,14 +119,7 @@ Result remove(ApplyContext& context, const Queue& queue) {
   if (queue.is_default)
     return refuse(E_XCE_INVALID, "queue '", queue.name,
                   "' is the default queue; pick a new default first");
-  if (queue.pending || queue.running)
-    return refuse(E_XCE_BUSY, "queue '", queue.name, "' has ", queue.pending, " pending and ",
-                  queue.running,
-                  " running jobs; close the queue, and remove it after all its jobs have ended");
-  for (const JobId id : context.tables.jobs.of_queue(queue.name))
-    if (!is_ended(context.tables.jobs.at(id).state))
-      return refuse(E_XCE_BUSY, "queue '", queue.name, "' still has step ", id,
-                    "; wait until the step has ended, then remove the queue");
+  if (Result r = check_queue_is_unused(context.tables, queue); r.status) return r;
   context.queues_removed.insert(queue.name);
   context.tables.queues.erase(std::string(queue.name));
   return {};
@@ -172,6 +165,20 @@ Result check_pending(const Tables& tables, const Queue& queue, const std::string
   return refuse(E_XCE_BUSY, Why::kQueueLimit, "user ", user, " has ", waiting,
                 " waiting jobs in queue '", queue.name, "', where the limit is ", most,
                 " per user; wait for some of them to start, or use another queue");
+}
+
+Result check_queue_settings(const Queue& queue) { return check(queue); }
+
+Result check_queue_is_unused(const Tables& tables, const Queue& queue) {
+  if (queue.pending || queue.running)
+    return refuse(E_XCE_BUSY, "queue '", queue.name, "' has ", queue.pending, " pending and ",
+                  queue.running,
+                  " running jobs; close the queue, and remove it after all its jobs have ended");
+  for (const JobId id : tables.jobs.of_queue(queue.name))
+    if (!is_ended(tables.jobs.find(id)->state))
+      return refuse(E_XCE_BUSY, "queue '", queue.name, "' still has step ", id,
+                    "; wait until the step has ended, then remove the queue");
+  return {};
 }
 
 Result control_queue(ApplyContext& context, const Command& command, const QueueControl& control) {

@@ -25,6 +25,11 @@ Result check_access(const Queue& queue, const Identity& who, const std::string& 
 Result check_pending(const Tables& tables, const Queue& queue, const std::string& user,
                      size_t more);
 
+// Checks the settings that do not depend on other records.
+Result check_queue_settings(const Queue& queue);
+// E_XCE_BUSY if the queue has unfinished jobs or steps.
+Result check_queue_is_unused(const Tables& tables, const Queue& queue);
+
 // create: open and active, whatever is given. update: everything but open and active, which have
 // their own actions; with a mask only the fields that it names. is_default of create or update
 // makes it the only default; nothing but that takes the default away. remove: not the default, and

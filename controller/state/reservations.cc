@@ -13,7 +13,6 @@
 namespace xce::state {
 namespace {
 
-constexpr size_t kMaxCommentBytes = 1024;
 constexpr size_t kMaxKeptHosts = 10000;
 constexpr size_t kMaxBytes = size_t{1} << 20;
 // The scheduler's clock may be this much ahead: what it planned to end in time is believed to.
@@ -39,21 +38,6 @@ const Reservation* clash(const Tables& tables, const Reservation& wanted) {
   return nullptr;
 }
 
-Result check_hosts(const Tables& tables, const Reservation& wanted) {
-  if (wanted.hosts.empty() || wanted.hosts.size() > kMaxKeptHosts)
-    return refuse(E_XCE_INVALID, "a reservation needs 1 to ", kMaxKeptHosts, " hosts");
-  for (const std::string& name : wanted.hosts) {
-    const Host* host = tables.hosts.find(name);
-    if (!host)
-      return refuse(E_XCE_NOENT, "there is no host '", name,
-                    "'; run 'xce hosts' to see all the hosts");
-    if (wanted.cpus > host->attrs.cpus)
-      return refuse(E_XCE_INVALID, "host '", name, "' has ", host->attrs.cpus,
-                    " CPUs; you cannot reserve ", wanted.cpus);
-  }
-  return {};
-}
-
 Result check(const ApplyContext& context, const Reservation& wanted) {
   const Tables& tables = context.tables;
   if (!is_good_name(wanted.name))
@@ -66,22 +50,12 @@ Result check(const ApplyContext& context, const Reservation& wanted) {
   if (tables.reservations.size() >= kMaxReservations)
     return refuse(E_XCE_BUSY, "there are ", kMaxReservations,
                   " reservations already; delete one first");
-  if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || wanted.end_ms <= context.now_ms)
-    return refuse(E_XCE_INVALID, "a reservation must end in the future, after its start");
-  if (wanted.users.empty() && wanted.queues.empty() && wanted.accounts.empty())
-    return refuse(E_XCE_INVALID, "specify which users or queues can run in this reservation");
-  if (wanted.users.size() > kMaxAllowedNames || wanted.queues.size() > kMaxQueues ||
-      wanted.accounts.size() > kMaxAllowedNames)
-    return refuse(E_XCE_INVALID, "a reservation can list at most ", kMaxAllowedNames,
-                  " users; for more users, use a queue");
-  if (const size_t bytes = encoded_bytes(wanted); bytes > kMaxBytes && !tables.is_0_1())
-    return refuse(E_XCE_INVALID, "a reservation is limited to ", kMaxBytes,
-                  " bytes, but this one takes up ", bytes);
+  if (Result r = check_reservation_terms(tables, wanted); r.status) return r;
   for (const std::string& queue : wanted.queues) {
     if (!tables.queues.count(queue))
       return refuse(E_XCE_NOENT, "there is no queue '", queue, "'; check the names");
   }
-  if (Result r = check_hosts(tables, wanted); r.status) return r;
+  if (Result r = check_reserved_hosts(tables, wanted); r.status) return r;
   if (const Reservation* other = clash(tables, wanted))
     return refuse(E_XCE_BUSY, "reservation '", other->name,
                   "' holds some of these hosts at that time; choose other hosts or another time");
@@ -103,6 +77,41 @@ uint64_t held_by_others(const Tables& tables, const Reservation& reservation,
 
 }  // namespace
 
+Result check_reservation_terms(const Tables& tables, const Reservation& wanted) {
+  if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || wanted.end_ms <= tables.now_ms)
+    return refuse(E_XCE_INVALID, "a reservation must end in the future, after its start");
+  if (wanted.users.empty() && wanted.queues.empty() && wanted.accounts.empty())
+    return refuse(E_XCE_INVALID, "specify which users or queues can run in this reservation");
+  if (wanted.users.size() > kMaxAllowedNames || wanted.queues.size() > kMaxQueues ||
+      wanted.accounts.size() > kMaxAllowedNames)
+    return refuse(E_XCE_INVALID, "a reservation can list at most ", kMaxAllowedNames,
+                  " users; for more users, use a queue");
+  if (const size_t bytes = encoded_bytes(wanted); bytes > kMaxBytes && !tables.is_0_1())
+    return refuse(E_XCE_INVALID, "a reservation is limited to ", kMaxBytes,
+                  " bytes, but this one takes up ", bytes);
+  return {};
+}
+
+Result check_reserved_host_count(const Reservation& wanted) {
+  if (wanted.hosts.empty() || wanted.hosts.size() > kMaxKeptHosts)
+    return refuse(E_XCE_INVALID, "a reservation needs 1 to ", kMaxKeptHosts, " hosts");
+  return {};
+}
+
+Result check_reserved_hosts(const Tables& tables, const Reservation& wanted) {
+  if (Result r = check_reserved_host_count(wanted); r.status) return r;
+  for (const std::string& name : wanted.hosts) {
+    const Host* host = tables.hosts.find(name);
+    if (!host)
+      return refuse(E_XCE_NOENT, "there is no host '", name,
+                    "'; run 'xce hosts' to see all the hosts");
+    if (wanted.cpus > host->attrs.cpus)
+      return refuse(E_XCE_INVALID, "host '", name, "' has ", host->attrs.cpus,
+                    " CPUs; you cannot reserve ", wanted.cpus);
+  }
+  return {};
+}
+
 Result control_reservation(ApplyContext& context, const Command& command,
                            const ReservationControl& control) {
   if (!is_privileged(command.who))
@@ -120,7 +129,7 @@ Result control_reservation(ApplyContext& context, const Command& command,
   if (wanted.start_ms == 0) wanted.start_ms = context.now_ms;
   std::sort(wanted.hosts.begin(), wanted.hosts.end());
   wanted.hosts.erase(std::unique(wanted.hosts.begin(), wanted.hosts.end()), wanted.hosts.end());
-  wanted.comment.resize(std::min(wanted.comment.size(), kMaxCommentBytes));
+  wanted.comment.resize(std::min(wanted.comment.size(), kMaxReservationCommentBytes));
   if (Result r = check(context, wanted); r.status) return r;
   context.touch(reservations[name] = std::move(wanted));
   return {};

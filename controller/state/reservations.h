@@ -17,6 +17,13 @@ struct Tables;
 struct ApplyContext;
 
 inline constexpr size_t kMaxReservations = 1000;
+inline constexpr size_t kMaxReservationCommentBytes = 1024;
+
+// The checks of a new reservation: its time, users and size; its number of hosts; and whether these
+// hosts exist and have enough CPUs, which includes the second check.
+Result check_reservation_terms(const Tables& tables, const Reservation& wanted);
+Result check_reserved_host_count(const Reservation& wanted);
+Result check_reserved_hosts(const Tables& tables, const Reservation& wanted);
 
 Result control_reservation(ApplyContext& context, const Command& command,
                            const ReservationControl& control);

@@ -8,6 +8,7 @@
 #include "controller/state/after_end.h"
 #include "controller/state/attempts.h"
 #include "controller/state/check.h"
+#include "controller/state/config_change.h"
 #include "controller/state/control.h"
 #include "controller/state/deadlines.h"
 #include "controller/state/holds.h"
@@ -78,7 +79,7 @@ struct Operate {
   }
   Result operator()(const PolicyControl& op) { return control_policy(context, command, op); }
   Result operator()(const LimitControl& op) { return control_limits(context, command, op); }
-  Result operator()(const ConfigChange&) { return refuse(E_XCE_INVALID, "unsupported operation"); }
+  Result operator()(const ConfigChange& op) { return change_config(context, command, op); }
 };
 
 Result operate(ApplyContext& context, const Command& command) {

@@ -14,6 +14,7 @@
 //   reservations    hosts kept for some users and queues for a time
 //   policies  accounts with their users, qualities of service, licences
 //   limits    what one user may have, and all together
+//   config_change   many of those records in one command; config_read lists them
 //   jobs      the job table with its indexes; listing.cc answers queries from them
 //   check     invariants and the fingerprint that replicas are compared by
 //   snapshot  the whole state as a row of parts, out and in
@@ -66,6 +67,11 @@ bool is_limited(const Identity& who);
 bool has_lease(const Job& job, const Host& host);
 // Whether this is the first host of a running job, and should have stopped it for its time limit.
 bool is_overdue(const Job& job, const std::string& host, int64_t now_ms);
+
+// When the job's current wait began: its submission, release, requeue or begin time.
+int64_t waiting_since_ms(const Job& job);
+// Longer names, which only a cluster without accounts accepts, are shortened in WorkloadRow.
+inline constexpr size_t kMaxWorkloadAccountBytes = 64;
 
 // What an entry came to. Events carry the state after the whole entry, one per changed thing,
 // removals first.
@@ -133,8 +139,8 @@ class State {
   // together ("*"). user "*": of each who has jobs or limits of his own.
   std::vector<LimitUse> limit_use(const std::string& user) const;
 
-  // A page of the configuration, with the records whose keys follow `after`. *next_after is the
-  // `after` of the next page, or "" if this is the last one.
+  // A page of the configuration, the first one if `after` is "". *next_after is the `after` of the
+  // next page, or "" if this is the last one.
   ConfigPage configuration(const std::string& after, std::string* next_after) const;
   // Sums over a bounded number of unfinished jobs with IDs above `after`. *next_after is the
   // `after` of the next page, or 0 if this is the last one.

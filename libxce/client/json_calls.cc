@@ -12,6 +12,7 @@
 #include "libxce/client/parse_submission.h"
 #include "libxce/client/sorted_jobs.h"
 #include "libxce/failures/failures.h"
+#include "libxce/client/workload_json.h"
 #include "libxce/json/json.h"
 
 namespace xce::client {
@@ -147,6 +148,19 @@ int cluster(JsonCall* call) {
   return rc;
 }
 
+int workload_sums(JsonCall* call) {
+  read_nothing(call->request);
+  if (call->ctx == nullptr) return 0;
+  WorkloadPage sums;
+  std::vector<Host> all_hosts;
+  std::vector<Queue> all_queues;
+  int rc = workload(call->ctx, &sums);
+  if (rc >= 0) rc = hosts(call->ctx, &all_hosts);
+  if (rc >= 0) rc = queues(call->ctx, &all_queues);
+  if (rc >= 0) call->answer = workload_json(sums, all_hosts, all_queues);
+  return rc;
+}
+
 // ---- writes -------------------------------------------------------------------------------------
 
 int submit(JsonCall* call) {
@@ -207,6 +221,7 @@ const struct {
        c->answer = parse_submission(c->request);
        return 0;
      }},
+    {"workload", workload_sums},
     {"jobsub", submit},
     {"jobctrl", [](JsonCall* c) { return change(c, read_json<JobControl>(c->request)); }},
     {"jobmodify", [](JsonCall* c) { return change(c, read_job_change(c->request)); }},

@@ -1,0 +1,48 @@
+#include "controller/service/site_reads.h"
+
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
+#include "libxce/model/size.h"
+#include "xce/errnox.h"
+
+namespace xce::service {
+namespace {
+
+void answer_configuration(const state::State& state, const Request& request, Answer* answer) {
+  ConfigPage page = state.configuration(request.after, &answer->next_after);
+  answer->bytes = static_cast<int64_t>(encoded_bytes(page.configuration));
+  answer->body = std::move(page);
+}
+
+void answer_workload(const state::State& state, const StartWaitTable& waits, const Request& request,
+                     Answer* answer) {
+  WorkloadPage page;
+  JobId after = 0, next_after = 0;
+  if (!absl::SimpleAtoi(request.after, &after)) after = 0;
+  if (request.after.empty()) waits.report(answer->term, &page);
+  page.rows = state.workload(after, &next_after);
+  if (next_after != 0) answer->next_after = absl::StrFormat("%020d", next_after);
+  answer->bytes = static_cast<int64_t>(page.rows.size() * sizeof(WorkloadRow) +
+                                       page.start_waits.size() * sizeof(StartWaits));
+  answer->body = std::move(page);
+}
+
+}  // namespace
+
+void answer_site_read(const state::State& state, const StartWaitTable& waits,
+                      const Request& request, Answer* answer) {
+  const bool configuration = request.ask == OpCode::kConfigRead;
+  if (!state::is_privileged(*request.who)) {
+    answer->status = E_XCE_PERM;
+    answer->message = configuration ? "only an administrator may read the whole configuration"
+                                    : "only an administrator may read the workload";
+  } else if (configuration) {
+    answer_configuration(state, request, answer);
+  } else {
+    answer_workload(state, waits, request, answer);
+  }
+}
+
+}  // namespace xce::service

@@ -1,0 +1,121 @@
+// The operations of operations.h on the whole site: its configuration and its workload.
+#include <algorithm>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "libxce/client/operations.h"
+#include "libxce/client/ops.h"
+#include "libxce/configuration/records.h"
+#include "libxce/wire/by_fields.h"
+#include "xce/errnox.h"
+
+namespace xce::client {
+namespace {
+
+constexpr int kMaxConfigReads = 10;
+constexpr size_t kMaxWorkloadRows = 20'000;  // further accounts are summed as "(other)"
+
+// Calls take(body) for each page of a read. It returns false for a body of another kind.
+template <typename Take>
+int read_site_pages(xcecli_ctx_t ctx, const Encode& ask, const Take& take) {
+  if (ctx == nullptr) return -EINVAL;
+  std::string after;
+  for (bool more = true; more; more = !after.empty()) {
+    Operation op;
+    op.encode = ask;
+    op.after = after;
+    op.accept = guarded([&](wire::Reply::Reader reply) {
+      std::string next = wire::text(reply.getNextAfter());
+      if ((!next.empty() && next <= after) || !take(reply.getBody())) return kWrongAnswer;
+      after = std::move(next);
+      return 0;
+    });
+    if (const int rc = ctx->run(&op); rc < 0) return rc;
+  }
+  return 0;
+}
+
+class WorkloadSums {
+ public:
+  void add(WorkloadRow row) {
+    if (sums_.size() >= kMaxWorkloadRows && sums_.count(key_of(row)) == 0) row.account = "(other)";
+    const auto [found, added] = sums_.try_emplace(key_of(row), row);
+    if (added) return;
+    WorkloadRow& sum = found->second;
+    sum.jobs += row.jobs;
+    sum.cpus += row.cpus;
+    sum.gpus += row.gpus;
+    sum.memory_mb += row.memory_mb;
+    sum.oldest_ms = std::min(sum.oldest_ms, row.oldest_ms);
+  }
+  std::vector<WorkloadRow> rows() const {
+    std::vector<WorkloadRow> rows;
+    rows.reserve(sums_.size());
+    for (const auto& [key, row] : sums_) rows.push_back(row);
+    return rows;
+  }
+
+ private:
+  using Key = std::tuple<std::string, std::string, bool, Why>;
+  static Key key_of(const WorkloadRow& row) {
+    return {row.queue, row.account, row.waiting, row.why};
+  }
+  std::map<Key, WorkloadRow> sums_;
+};
+
+}  // namespace
+
+int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
+  for (int attempt = 0; attempt < kMaxConfigReads; ++attempt) {
+    ConfigPage whole;
+    bool changed = false;
+    const auto take = [&](wire::Body::Reader body) {
+      if (!body.isConfig()) return false;
+      const auto page = wire::read<ConfigPage>(body.getConfig());
+      changed = changed || (whole.digest != 0 && whole.digest != page.digest);
+      whole.digest = page.digest;
+      each_record(page.configuration,
+                  [&](const auto& record) { add_record(record, &whole.configuration); });
+      return true;
+    };
+    const int rc = read_site_pages(
+        ctx, [](wire::Op::Builder to) { to.setConfigRead(); }, take);
+    if (rc < 0) return rc;
+    if (changed) continue;
+    *out = std::move(whole);
+    return 0;
+  }
+  return refuse(-E_XCE_STALE, "the configuration kept changing while it was read; try again");
+}
+
+int change_configuration(xcecli_ctx_t ctx, const ConfigChange& change, uint32_t* refused_item) {
+  if (ctx == nullptr) return -EINVAL;
+  Operation op;
+  op.category = Category::kWrite;
+  op.encode = [&change](wire::Op::Builder to) { wire::write_op(change, to); };
+  const int rc = ctx->run(&op);
+  *refused_item = op.refused_item;
+  return rc;
+}
+
+int workload(xcecli_ctx_t ctx, WorkloadPage* out) {
+  WorkloadPage first;
+  WorkloadSums sums;
+  const auto take = [&](wire::Body::Reader body) {
+    if (!body.isWorkload()) return false;
+    auto page = wire::read<WorkloadPage>(body.getWorkload());
+    for (const WorkloadRow& row : page.rows) sums.add(row);
+    if (!page.wait_bounds_s.empty()) first = std::move(page);
+    return true;
+  };
+  const int rc = read_site_pages(
+      ctx, [](wire::Op::Builder to) { to.setWorkload(); }, take);
+  if (rc < 0) return rc;
+  first.rows = sums.rows();
+  *out = std::move(first);
+  return 0;
+}
+
+}  // namespace xce::client
