@@ -63,6 +63,15 @@ int complain(const std::string& what) {
   return kBadUsage;
 }
 
+int check_settings(const xce::Flags& flags, const std::string& report) {
+  const auto options = xce::make_options(flags);
+  if (!options.ok()) return complain(std::string(options.status().message()));
+  if (!flags.submit_filter.empty() && access(flags.submit_filter.c_str(), X_OK) != 0)
+    return complain("--submit-filter " + flags.submit_filter + " is not an executable file");
+  std::fputs(report.c_str(), stdout);
+  return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -183,6 +192,9 @@ int main(int argc, char** argv) {
                  "Login hosts, such as login[1-2]. Any user except root can submit and control "
                  "jobs from these hosts. On any other host, users can do so only while they have a "
                  "job running on that host");
+  bool owner_is_admin = false;
+  app.add_flag("--owner-is-admin", owner_is_admin,
+               "Make the user who runs this controller an administrator, as 'xce up' does");
   app.add_option("--submit-filter", flags.submit_filter,
                  "Program that may reject or change each job before it is accepted");
   app.add_option("--submit-filter-timeout-s", flags.submit_filter_timeout_s,
@@ -210,6 +222,8 @@ int main(int argc, char** argv) {
   }
   const std::string wrong = xce::log::init("xce_controller", log_level, log_format);
   if (!wrong.empty()) return complain(wrong);
+  if (const std::string report = xce::settings_check_report(app); !report.empty())
+    return check_settings(flags, report);
   keep_secrets();
   if (const std::string unsafe = xce::make_data_dir(flags.data_dir, 0700); !unsafe.empty()) {
     spdlog::error("{}", unsafe);
@@ -221,6 +235,7 @@ int main(int argc, char** argv) {
   options->consensus.seed = random_u64();
   options->service.first_query_id = random_u64() >> 1;
   options->service.operator_uid = geteuid();
+  options->service.owner_is_admin = owner_is_admin;
   signal(SIGPIPE, SIG_IGN);
   options->limits = xce::service::fit(options->limits, xce::service::raise_descriptor_limit());
   if (options->limits.descriptors != 0)

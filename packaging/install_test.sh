@@ -28,7 +28,7 @@ for daemon in xce_controller xce_scheduler xcecd; do
 done
 printf '[worker]\ncpu = 4\n' > "$TEST_TMPDIR/wrong.toml"
 ! "$root$prefix/sbin/xcecd" --config "$TEST_TMPDIR/wrong.toml" 2> "$TEST_TMPDIR/said" || fail "an unknown setting is taken"
-grep -q "wrong.toml: \[worker\] has no setting 'cpu'" "$TEST_TMPDIR/said" || fail "$(cat "$TEST_TMPDIR/said")"
+grep -q "wrong.toml: line 2: \[worker\] has no setting 'cpu'" "$TEST_TMPDIR/said" || fail "$(cat "$TEST_TMPDIR/said")"
 
 # Completions and manual pages know what --help tells.
 grep -q '^\.SS xce queue add' "$root$prefix/share/man/man1/xce.1" || fail "the manual page lacks a command"

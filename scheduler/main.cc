@@ -117,7 +117,8 @@ class Watch {
   std::thread thread_;
 };
 
-int run(const Flags& flags) {
+// check_report: see settings_check_report().
+int run(const Flags& flags, const std::string& check_report) {
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGTERM);
@@ -127,6 +128,7 @@ int run(const Flags& flags) {
   signal(SIGXFSZ, SIG_IGN);  // a write over a size limit is an error to report, not a reason to die
 
   xce_set_log_callback(&xce::log::write_of_libxce, nullptr);
+  if (!check_report.empty()) spdlog::set_level(spdlog::level::warn);
   std::string wrong;
   xce::client::ContextPtr context =
       xce::client::make_context({flags.peers, xce::Role::kScheduler, flags.name, flags.tls_ca,
@@ -136,6 +138,7 @@ int run(const Flags& flags) {
     spdlog::error("cannot start: {}", wrong);
     return 2;
   }
+  if (!check_report.empty()) return std::fputs(check_report.c_str(), stdout) < 0 ? 1 : 0;
   xce::client::ContextLink link(context.get());
   xce::sched::PipelineOptions options;
   options.round.backfill = *xce::sched::parse_policy(flags.backfill);
@@ -247,5 +250,5 @@ int main(int argc, char** argv) {
     fprintf(stderr, "xce_scheduler: %s\nTry xce_scheduler --help.\n", wrong.c_str());
     return 2;
   }
-  return run(flags);
+  return run(flags, xce::settings_check_report(app));
 }

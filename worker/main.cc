@@ -242,7 +242,7 @@ int prepare(Options* options, JobSettings* settings) {
   if (!choose_users(*options, settings)) return 2;
   options->data_dir = absolute(options->data_dir);
   if (!options->private_tmp.empty()) options->private_tmp = absolute(options->private_tmp);
-  if (!lock_data_dir(options->data_dir)) return 1;
+  if (options->check_report.empty() && !lock_data_dir(options->data_dir)) return 1;
   if (options->shepherd.empty()) {
     spdlog::error(
         "xce_shepherd was not found in the same directory as xcecd; specify its path with "
@@ -277,6 +277,7 @@ bool gpus_in_use(const Supervisor& supervisor) {
 }
 
 int run(Options options) {
+  if (!options.check_report.empty()) spdlog::set_level(spdlog::level::warn);
   JobSettings settings;
   if (const int status = prepare(&options, &settings); status != 0) return status;
   const sigset_t signals = block_signals();
@@ -290,6 +291,7 @@ int run(Options options) {
     spdlog::error("cannot start: {}", wrong);
     return 2;
   }
+  if (!options.check_report.empty()) return fputs(options.check_report.c_str(), stdout) < 0 ? 1 : 0;
   client::ContextLink link(context.get());
   auto outbox = Outbox::open(options.data_dir + "/outbox");
   if (!outbox.ok()) {

@@ -296,6 +296,7 @@ ParsedOptions parse_options(int argc, char** argv) {
     o.memory_per_cpu_mb =
         std::max(kLeastMemoryMb, static_cast<int64_t>(o.memory_mb / std::max(o.cpus, 1u)));
   if (o.shepherd.empty()) o.shepherd = find_shepherd();
+  o.check_report = settings_check_report(app);
   parsed.run = true;
   return parsed;
 }

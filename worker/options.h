@@ -15,6 +15,7 @@ namespace xce::worker {
 struct Options {
   std::string peers;
   std::string name;
+  std::string check_report;  // see settings_check_report()
   std::string data_dir = "/var/lib/xce/worker";
   std::string shepherd;     // path of xce_shepherd
   std::string cgroup;       // an operator's parent for the jobs' control groups

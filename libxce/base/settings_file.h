@@ -17,11 +17,15 @@ namespace xce {
 
 enum class Masters { kArePeers, kAreForOthers };
 
-// Adds --config to the flags, and lets the file give what neither the command line nor the
-// environment does: flags, then XCE_*, then the file. Call it after the flags have been added.
-// Parsing then throws CLI::ConfigError, with the file, line or key and the way out, for a file that
-// is no TOML or names a flag that does not exist. Without --config a missing file is no error.
+// Adds the flags --config and --check-config, and reads from the file what neither the command line
+// nor the environment sets. Call it after adding the other flags. Parsing then throws
+// CLI::ConfigError, with the file and line, for invalid TOML, a bad value, or an unknown or
+// misplaced table or key. A missing file is an error only with one of the two flags.
 void use_settings_file(CLI::App* app, const std::string& table, Masters masters);
+
+// After parsing: "" unless --check-config was given. In that case the daemon must validate its
+// settings without changing anything, print this line if they are valid, and exit.
+std::string settings_check_report(const CLI::App& app);
 
 }  // namespace xce
 

@@ -20,6 +20,8 @@ class SettingsFileTest : public testing::Test {
     app_.add_option("--data-dir", data_dir_);
     app_.add_option("--cpus", cpus_);
     app_.add_option("--dial", dial_);
+    app_.add_option("--features", features_);
+    app_.add_option("--memory-mb", memory_mb_);
     app_.add_flag("--limit-cpus", limit_cpus_);
     use_settings_file(&app_, "worker", Masters::kArePeers);
   }
@@ -40,7 +42,8 @@ class SettingsFileTest : public testing::Test {
   }
 
   CLI::App app_;
-  std::string peers_, data_dir_;
+  std::string peers_, data_dir_, features_;
+  uint64_t memory_mb_ = 0;
   int cpus_ = 0;
   std::vector<std::string> dial_;
   bool limit_cpus_ = false;
@@ -77,6 +80,39 @@ TEST_F(SettingsFileTest, MistakesAreNamedWithTheFileAndTheWayOut) {
   EXPECT_THAT(parse("worker = 1\n"), HasSubstr("worker must be a table"));
   EXPECT_THAT(parse("[worker]\ncpus = {}\n"), HasSubstr("cpus must be a string, a number"));
   EXPECT_THAT(parse("[worker]\ncpus = 'many'\n"), HasSubstr("many"));
+}
+
+TEST_F(SettingsFileTest, RefusesWhatNoProgramWouldRead) {
+  const std::pair<std::string, const char*> kCases[] = {
+      {"\n[workers]\ncpus = 4\n", "line 2: unknown table [workers]"},
+      {"[Worker]\n", "unknown table [Worker]"},
+      {"[[worker]]\n", "worker must be a table"},
+      {"[[workers]]\n", "unknown table [workers]"},
+      {"[worker.gpus]\n", "[worker] has no setting 'gpus'"},
+      {"cpus = 4\n[worker]\n", "line 1: 'cpus' belongs under [worker]"},
+      {"master = 'a:1'\n", "unknown setting 'master'"},
+      {"tls-ca = 'a'\n", "write 'tls-ca' as tls_ca"},
+      {"[worker]\nmasters = 'a:1'\n", "'masters' belongs before the first table"},
+      {"[controller]\nmpi = 'pmix'\n", "'mpi' belongs before the first table"},
+      {"[scheduler]\nfeatures = 'ib'\n", "'features' belongs under [worker], not under [scheduler]"},
+      {"[worker]\ndata_dir = 'a'\ndata-dir = 'b'\n", "line 3: [worker] data-dir is set twice"},
+      {"[worker]\ncheck_config = true\n", "has no setting 'check_config'"},
+      {"[worker]\ndata_dir = false\n", "data_dir cannot be true or false"},
+      {"[worker]\ndata_dir = ['a', 'b']\n", "data_dir takes one value, not a list"},
+      {"[worker]\nmemory_mb = -1\n", "memory_mb must not be negative"},
+      {"[worker]\n\ncpus = 'many'\n", "line 3: [worker] cpus"},
+      {"[worker]\nlimit_cpus = 'perhaps'\n", "line 2: [worker] limit_cpus"},
+      {"\xff\xfe[", "save it as UTF-8"},
+      {std::string(2 << 20, '\n'), "larger than 1 MiB"}};
+  for (const auto& [file, error] : kCases) EXPECT_THAT(parse(file), testing::HasSubstr(error));
+}
+
+TEST_F(SettingsFileTest, AListMayBeAnArray) {
+  EXPECT_EQ(parse("masters = ['a:1', 'b:2']\n[worker]\nfeatures = ['ib', 'rack7']\ndial = []\n"), "");
+  EXPECT_EQ(peers_, "a:1,b:2");
+  EXPECT_EQ(features_, "ib,rack7");
+  EXPECT_EQ(parse("[worker]\nfeatures = []\n"), "");
+  EXPECT_EQ(features_, "");
 }
 
 TEST_F(SettingsFileTest, AFileThatWasNamedMustBeThere) {

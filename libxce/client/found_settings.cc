@@ -14,6 +14,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/context.h"
 #include "libxce/client/settings.h"
@@ -22,7 +24,8 @@
 namespace xce::client {
 namespace {
 
-// A text of a TOML file; "" when the file does not exist or does not say.
+// A text of a TOML file; "" when the file does not exist or does not say. The strings of a list are
+// joined with commas.
 absl::StatusOr<std::string> text_of(const std::string& path, const std::string& key,
                                     const std::string& example) {
   std::ifstream in(path);
@@ -36,7 +39,16 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
   try {
     const toml::table table = toml::parse(text.str(), path);
     const toml::node* node = table.at_path(key).node();
+    if (node == nullptr && key.find('.') != std::string::npos)  // a daemon's key may have dashes
+      node = table.at_path(absl::StrReplaceAll(key, {{"_", "-"}})).node();
     if (node == nullptr) return std::string();
+    if (const auto number = node->value_exact<int64_t>(); number && key == "max_login_hours")
+      return absl::StrCat(*number);
+    if (const toml::array* const list = node->as_array();
+        list != nullptr && (list->empty() || list->is_homogeneous<std::string>()))
+      return absl::StrJoin(*list, ",", [](std::string* out, const toml::node& item) {
+        *out += item.as_string()->get();
+      });
     if (const auto value = node->value<std::string>()) return *value;
     return absl::InvalidArgumentError(
         absl::StrCat(path, ": ", key, " must be a string; write ", key, " = \"", example, "\""));
