@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/synonyms.h"
 #include "frontend/text/parse.h"
 
 namespace xce::cli {
@@ -103,6 +104,16 @@ Apps commands_within(const CLI::App* app) {
   return app->get_subcommands([](const CLI::App*) { return true; });
 }
 
+// Turns "queue create" into "queue add". own[at] is "queue".
+void respell_verb(size_t at, const CLI::App* group, std::vector<std::string>* own) {
+  for (++at; at < own->size() && is_option((*own)[at]); ++at)
+    if (takes_next((*own)[at], {group, group->get_parent()})) ++at;
+  if (at >= own->size()) return;
+  std::vector<std::string> verbs;
+  for (const CLI::App* command : commands_within(group)) verbs.push_back(command->get_name());
+  (*own)[at] = verb_for((*own)[at], verbs);
+}
+
 // Turns "host NAME" into "host show NAME". own[at] is "host". With a second word, the first is more
 // likely a misspelled command, which gets a suggestion.
 void imply_show(size_t at, const CLI::App* host, std::vector<std::string>* own) {
@@ -151,6 +162,7 @@ SplitArguments split_arguments(const std::vector<std::string>& args, Registry* r
   }
   if (split.command == nullptr || !split.command->takes_tail) {
     split.own.insert(split.own.end(), args.begin() + static_cast<std::ptrdiff_t>(at), args.end());
+    if (split.command != nullptr) respell_verb(at, split.command->app, &split.own);
     if (split.command != nullptr && args[at] == "host")
       imply_show(at, split.command->app, &split.own);
     return split;

@@ -55,6 +55,26 @@ TEST_F(ArgumentsTest, OutputJsonIsAFormatAndOtherOutputsArePaths) {
   EXPECT_EQ(split.own, (Words{"submit", "--output", "out.txt"}));
 }
 
+TEST_F(ArgumentsTest, EveryGroupAcceptsEachSpellingOfAVerb) {
+  register_reservations(&registry_);
+  register_policies(&registry_);
+  register_limits(&registry_);
+  const std::pair<Words, Words> kCases[] = {
+      {{"queue", "create", "delete"}, {"queue", "add", "delete"}},
+      {{"queue", "--masters", "list", "delete", "q"}, {"queue", "--masters", "list", "remove", "q"}},
+      {{"queue", "list"}, {"queue", "show"}},
+      {{"reservation", "add", "r"}, {"reservation", "create", "r"}},
+      {{"reservation", "remove", "r"}, {"reservation", "delete", "r"}},
+      {{"reservation", "show"}, {"reservation", "list"}},
+      {{"account", "update", "lab"}, {"account", "modify", "lab"}},
+      {{"limits", "list"}, {"limits", "show"}},
+      {{"host", "list"}, {"host", "show"}},
+      {{"host", "delete", "n1"}, {"host", "remove", "n1"}},
+      {{"cluster", "show"}, {"cluster", "status"}},
+      {{"wait", "list"}, {"wait", "list"}}};
+  for (const auto& [typed, meant] : kCases) EXPECT_EQ(split_arguments(typed, &registry_).own, meant);
+}
+
 TEST_F(ArgumentsTest, OtherCommandsTakeEverything) {
   const auto split = split_arguments({"wait", "17", "--timeout", "5"}, &registry_);
   EXPECT_EQ(split.own, (Words{"wait", "17", "--timeout", "5"}));

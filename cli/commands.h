@@ -81,6 +81,7 @@ void register_queues(Registry* registry);        // queues, queue add modify ...
 void register_reservations(Registry* registry);  // reservation create list delete
 void register_limits(Registry* registry);        // limits, limits set reset
 void register_policies(Registry* registry);      // account, qos, license
+void register_config(Registry* registry);        // config export diff apply
 void register_import(Registry* registry);        // import
 void register_cluster(Registry* registry);       // hosts drain undrain host cluster
 void register_members(Registry* registry, CLI::App* cluster);  // add remove replace backup

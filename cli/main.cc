@@ -145,6 +145,7 @@ constexpr CommandGroup kGroups[] = {  // in the order of --help
     {register_reservations, "reservation"},
     {register_limits, "limits"},
     {register_policies, "account qos license"},
+    {register_config, "config"},
     {register_import, "import"},
     {register_cluster, "hosts drain undrain host cluster"},
     {register_pki, "pki join login"},

@@ -124,6 +124,40 @@ TEST_F(Up, ADaemonThatDiesIsStartedAgain) {
   EXPECT_THAT(said(), HasSubstr("the worker exited on signal 9; restarting it"));
 }
 
+TEST_F(Up, AnOwnerWhoIsNotRootIsItsAdministrator) {
+  const auto as_owner = [](std::vector<std::string> args) {
+    args.insert(args.begin(), {"--user", "--map-user=1", "--map-group=1", find_program("cli/xce")});
+    return args;
+  };
+  const auto owner = [&](std::vector<std::string> args) {
+    return run("/usr/bin/unshare", as_owner(std::move(args)), env_);
+  };
+  if (owner({"version"}).code != 0) GTEST_SKIP() << "needs user namespaces";
+  std::vector<std::string> command = as_owner({"up"});
+  command.insert(command.begin(), "/usr/bin/unshare");
+  ASSERT_TRUE(up_.start(command, home_ + "/log", env_).ok());
+  ASSERT_TRUE(wait_until([&] { return absl::StrContains(said(), "Ctrl-C stops"); }, kSoon));
+  char host[256] = "";
+  gethostname(host, sizeof host - 1);
+  ASSERT_TRUE(wait_until([&] { return owner({"host", host}).code == 0; }, kSoon));
+  const std::vector<std::string> commands[] = {
+      {"queue", "add", "night"},
+      {"drain", host},
+      {"qos", "add", "high"},
+      {"limits", "set", "jobs=5"},
+      {"limits", "*"},
+      {"reservation", "create", "r", "--hosts", host, "--duration", "1h", "--users", "ann"},
+      {"config", "export"},
+      {"submit", "--workdir", home_, "--priority", "5", "--", "true"},
+      {"modify", "1", "--priority", "9"},
+      {"hold", "1"}};
+  for (const auto& each : commands) {
+    const Finished done = owner(each);
+    EXPECT_EQ(done.code, 0) << each[0] << ": " << done.err;
+  }
+  EXPECT_THAT(owner({"job", "1", "--json"}).out, HasSubstr("\"admin_hold\":false"));
+}
+
 TEST_F(Up, ServesItsOwnerAlone) {
   up();
   const std::string note = read_file(home_ + "/.config/xce/" + [] {

@@ -15,6 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "frontend/text/labels.h"
+#include "frontend/text/saved_queue.h"
 #include "frontend/text/words.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/base/status_macros.h"
@@ -284,8 +285,11 @@ absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& fact
   ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, facts));
   ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
   std::string text = "# A description of the cluster. XCE's daemons do not read this file.\n";
+  const bool requeue = std::all_of(cluster.queues.begin(), cluster.queues.end(),
+                                   [](const Queue& queue) { return queue.requeue; });
   for (const auto& [name, value] : lines) {
-    const std::string plain = value.substr(0, value.find_first_of(" ("));  // "5 sec", "root(0)"
+    std::string plain = value.substr(0, value.find_first_of(" ("));  // "5 sec", "root(0)"
+    if (name == "JobRequeue") plain = requeue ? "1" : "0";
     if (name == "SLURM_VERSION") continue;
     absl::StrAppend(&text, plain.empty() ? "#" : "", name.substr(0, name.find('[')), "=", plain,
                     "\n");
@@ -297,13 +301,7 @@ absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& fact
                                  "Sockets", "ThreadsPerCore", "TmpDisk"});
     text.insert(text.size() - 1, absl::StrCat(" CPUs=", host.attrs.cpus));
   }
-  for (const HostRow& row : queue_rows(cluster, facts)) {
-    text += config_line(queue_record(row, true),
-                        {"PartitionName", "AllowGroups", "AllowAccounts", "DenyAccounts",
-                         "AllowQos", "DenyQos", "Default", "QoS", "DefaultTime", "GraceTime",
-                         "MaxNodes", "MaxTime", "Nodes", "PriorityTier", "RootOnly", "PreemptMode",
-                         "State", "DefMemPerCPU", "TRESBillingWeights"});
-  }
+  for (const Queue& queue : cluster.queues) text += cli::saved_queue_lines(queue, requeue);
   return text;
 }
 

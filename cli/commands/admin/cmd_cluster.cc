@@ -296,9 +296,13 @@ void register_cluster(Registry* registry) {
                                 "  xce host n1          the same as 'xce host show n1'\n"
                                 "  xce host remove n1");
   host.app->require_subcommand(1);
-  auto [show, shown] = registry->add_with<std::string>(
-      "show", "show a host's state, resources and jobs", "  xce host show n1", show_host, host.app);
-  show.app->add_option("HOST", shown, "the host")->required();
+  const auto show_or_list = [](const Context& context, const std::string& name) {
+    return name.empty() ? run_hosts(context, {}) : show_host(context, name);
+  };
+  auto [show, shown] =
+      registry->add_with<std::string>("show", "show a host's state, resources and jobs",
+                                      "  xce host show n1", show_or_list, host.app);
+  show.app->add_option("HOST", shown, "the host (default: list all hosts)");
   const auto forget = [](const Context& context, const HostOptions& options) {
     return control_hosts(context, options.lost ? HostAction::kRemoveLost : HostAction::kRemove,
                          options);

@@ -118,6 +118,10 @@ void register_limits(Registry* registry) {
       run_list);
   limits.app->add_option("USER", user, "user to show, or '*' for all users (root only)");
 
+  auto [show, shown] = registry->add_with<std::string>(
+      "show", "the same as 'xce limits'", "  xce limits show ann", run_list, limits.app);
+  show.app->add_option("USER", shown, "user to show, or '*' for all users (root only)");
+
   auto [set, changed] =
       registry->add_with<LimitOptions>("set", "change limits (root only)",
                                        "  xce limits set jobs=5000\n"

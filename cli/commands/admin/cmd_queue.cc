@@ -140,6 +140,7 @@ std::string sheet_of(const Queue& queue) {
 }
 
 absl::StatusOr<int> run_show(const Context& context, const std::string& name) {
+  if (name.empty()) return run_list(context);
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto queues,
                    session->read<std::vector<Queue>>("cannot list queues", client::queues));
@@ -264,7 +265,7 @@ void register_queues(Registry* registry) {
   add_fields(modify.app, &modified);
   auto [show, shown] = registry->add_with<std::string>(
       "show", "show a queue's settings", "  xce queue show night", run_show, queue.app);
-  show.app->add_option("NAME", shown, "the queue")->required();
+  show.app->add_option("NAME", shown, "the queue (default: list all queues)");
   for (const Verb& verb : kVerbs) {
     const auto run = [&verb](const Context& context, const QueueOptions& options) {
       return change_queues(context, options, verb, {verb.action, {}, 0});

@@ -1,4 +1,6 @@
 // xce reservation create|list|delete: hosts that are kept for some users and queues for a time.
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
@@ -80,8 +82,14 @@ std::string for_words(const Reservation& reservation) {
   return out;
 }
 
-absl::StatusOr<int> run_list(const Context& context) {
-  return show_list<Reservation>(context, "reservations", client::reservations,
+absl::StatusOr<int> run_list(const Context& context, const std::string& name) {
+  const auto read = [&name](xcecli_ctx_t ctx, std::vector<Reservation>* out) {
+    const int rc = client::reservations(ctx, out);
+    const auto is_other = [&name](const Reservation& r) { return !name.empty() && r.name != name; };
+    out->erase(std::remove_if(out->begin(), out->end(), is_other), out->end());
+    return rc;
+  };
+  return show_list<Reservation>(context, "reservations", read,
                                 {{"RESERVATION", Align::kLeft, 30},
                                  {"HOSTS", Align::kLeft, 30},
                                  {"CPUS", Align::kRight},
@@ -97,7 +105,8 @@ absl::StatusOr<int> run_list(const Context& context) {
                                           local_time(r.end_ms),
                                           for_words(r),
                                           r.comment};
-                                });
+                                },
+                                name.empty() ? "" : "no reservation has this name");
 }
 
 }  // namespace
@@ -138,10 +147,10 @@ void register_reservations(Registry* registry) {
       ->type_name("TEXT");
   app->add_flag("--quiet", made.quiet, "print nothing");
 
-  registry
-      ->add("list", "list current and future reservations", "  xce reservation list",
-            reservation.app)
-      .run = run_list;
+  auto [list, name] =
+      registry->add_with<std::string>("list", "list current and future reservations",
+                                      "  xce reservation list", run_list, reservation.app);
+  list.app->add_option("NAME", name, "show only the reservation with this name");
 
   auto [remove, gone] = registry->add_with<DeleteOptions>(
       "delete", "delete reservations (root only)", "  xce reservation delete exam", run_delete,

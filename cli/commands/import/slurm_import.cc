@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "cli/commands/import/slurm_syntax.h"
 #include "frontend/text/parse.h"
+#include "frontend/text/saved_queue.h"
 #include "libxce/base/status_macros.h"
 
 namespace xce::cli {
@@ -75,6 +76,7 @@ std::string value_of(const std::vector<Setting>& settings, std::string_view key)
 constexpr int kMaxIncludeDepth = 16;
 constexpr size_t kMaxConfigFiles = 1000;
 constexpr char kFirstQueue[] = "default";  // of a new cluster
+constexpr char kSavedQueueKey[] = "XceQueue";  // replaces kSavedQueueComment
 constexpr auto kMade = ImportReport::kMade, kByHand = ImportReport::kByHand,
                kMissing = ImportReport::kMissing;
 
@@ -135,7 +137,9 @@ absl::Status SlurmImport::read_conf(const std::string& path, const ReadFile& rea
   if (!text.ok())
     return absl::InvalidArgumentError(
         absl::StrCat(depth == 0 ? "" : report_.where + ": ", text.status().message()));
-  for (const ConfigLine& line : config_lines(*text, Comments::kAnywhere)) {
+  const std::string uncommented = absl::StrReplaceAll(
+      *text, {{absl::StrCat("\n", kSavedQueueComment), absl::StrCat("\n", kSavedQueueKey, "=")}});
+  for (const ConfigLine& line : config_lines(uncommented, Comments::kAnywhere)) {
     report_.where = absl::StrCat(path, ":", line.number);
     const std::string included =
         absl::StrReplaceAll(included_path(line.text), {{"%c", cluster_name_}});
@@ -152,13 +156,15 @@ void SlurmImport::take_conf_line(Settings settings) {
   if (settings.empty()) return;
   const Setting first = settings[0];
   if (same_word(first.key, "NodeName")) return take_nodes(std::move(settings));
-  if (same_word(first.key, "NodeSet")) {
+  if (first.key == kSavedQueueKey) {
+    saved_queues_[first.value].assign(settings.begin() + 1, settings.end());
+  } else if (same_word(first.key, "NodeSet")) {
     report_.add(kMade, text_of(settings),
                 "expanded to a host list in each queue that uses this node set");
     node_sets_[first.value] = std::move(settings);
   } else if (!same_word(first.key, "PartitionName")) {
     for (const Setting& setting : settings) take_global(setting);
-  } else if (same_word(first.value, "DEFAULT")) {
+  } else if (same_word(first.value, "DEFAULT") && saved_queues_.count(first.value) == 0) {
     partition_defaults_.insert(partition_defaults_.end(), settings.begin() + 1, settings.end());
   } else {
     partitions_.push_back({report_.where, std::move(settings), partition_defaults_});
@@ -188,6 +194,8 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   settings.insert(settings.begin(), cluster_defaults_.begin(), cluster_defaults_.end());
   settings.insert(settings.begin(), Setting{"Nodes", ""});
   settings.insert(settings.end(), own.begin() + 1, own.end());
+  const auto saved = saved_queues_.find(name);
+  const bool from_slurm = saved == saved_queues_.end();
   bool closed = false;
   for (auto it = settings.begin(); it != settings.end(); ++it) {
     Setting setting = *it;
@@ -196,9 +204,10 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
         (same_word(setting.key, "RootOnly") && same_word(setting.value, "NO")))
       continue;
     if (same_word(setting.key, "Nodes")) setting.value = without_node_sets(setting.value);
-    if (names_accounts_or_qos(setting.key)) absl::AsciiStrToLower(&setting.value);
+    if (from_slurm && names_accounts_or_qos(setting.key)) absl::AsciiStrToLower(&setting.value);
     absl::Status taken = take_setting(setting, &queue);
-    if (std::string& qos = queue.queue.limits_qos; !qos.empty() && !accounts_.defines_qos(qos)) {
+    if (std::string& qos = queue.queue.limits_qos;
+        from_slurm && !qos.empty() && !accounts_.defines_qos(qos)) {
       taken = absl::FailedPreconditionError(
           "the limits of this QOS are unknown; import them with --qos FILE");
       qos.clear();
@@ -207,19 +216,29 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     if (!taken.ok()) closed = report_.refused(setting, taken, "queue " + name) || closed;
   }
   // Slurm ignores a Deny list beside an Allow list.
-  if (!queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
-  if (!queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
-  if (queue.queue.allow_sub_accounts)
+  if (from_slurm && !queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
+  if (from_slurm && !queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
+  if (from_slurm && queue.queue.allow_sub_accounts)
     report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(queue.queue.allowed_accounts, ","),
                 "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
                 "modify " +
                     name + " --allow-sub-accounts no");
   queue.queue.requeue = requeue_;
   if (requeue_) queue.mask |= bit_of(QueueChange::requeue);
+  if (!from_slurm) closed = complete_saved_queue(saved->second, &queue) || closed;
   if (!closed) return;
   queue.actions.erase(std::remove(queue.actions.begin(), queue.actions.end(), QueueAction::kOpen),
                       queue.actions.end());
   queue.actions.insert(queue.actions.begin(), QueueAction::kClose);
+}
+
+bool SlurmImport::complete_saved_queue(const Settings& comment, QueueSettings* queue) {
+  queue->mask = kAllChanges<QueueChange>;
+  bool closed = false;
+  for (const Setting& setting : comment)
+    if (const absl::Status taken = take_saved_setting(setting, &queue->queue); !taken.ok())
+      closed = report_.refused(setting, taken, "queue " + queue->queue.name) || closed;
+  return closed;
 }
 
 bool SlurmImport::replaces_default_queue() const {

@@ -52,6 +52,8 @@ class SlurmImport {
   void take_conf_line(Settings settings);
   void take_gres_line(const Settings& settings);
   void take_partition(const Settings& own, Settings settings);
+  // Returns true if the queue must be closed.
+  bool complete_saved_queue(const Settings& comment, QueueSettings* queue);
   void take_nodes(Settings settings);
   void take_global(const Setting& setting);
   void take_licenses(const std::string& text);
@@ -70,6 +72,7 @@ class SlurmImport {
   };
   std::vector<Partition> partitions_;  // converted last: they refer to what may come later
   std::map<std::string, Settings> node_sets_;
+  std::map<std::string, Settings> saved_queues_;  // their comments: see saved_queue.h
   std::multimap<std::string, std::string> nodes_by_feature_;
   std::map<std::string, QueueSettings> queues_;
   bool requeue_ = false;

@@ -113,7 +113,8 @@ class Setup {
                      "\n[scheduler]\nname = \"", host, "\"\n", tls_lines(kPki, "scheduler")));
     file.add("/etc/xce/apiserver.yaml",
              absl::StrCat("# A non-loopback address requires HTTPS; see docs/admin/api-server.md\n"
-                          "listen: 127.0.0.1:9980\nauth:\n  key_file: ",
+                          "listen: 127.0.0.1:9980\ncontroller_metrics: 127.0.0.1:9991\n"
+                          "auth:\n  key_file: ",
                           kPki, "/token.key\nbackend:\n  peers: [\"", masters_, "\"]\n  name: ",
                           host, "\n  tls_ca: ", kPki, "/ca.crt\n  tls_cert: ", kPki,
                           "/apiserver.crt\n  tls_key: ", kPki, "/apiserver.key\n"));

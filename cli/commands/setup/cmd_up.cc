@@ -129,7 +129,8 @@ class Cluster {
     connection_.notice = false;
     RETURN_IF_ERROR(start_one("controller", "controller", "xce_controller", Role::kController, "1",
                               {"--single", "--listen", connection_.masters.text, "--advertise",
-                               connection_.masters.text, "--data-dir", dir_ + "/controller"}));
+                               connection_.masters.text, "--data-dir", dir_ + "/controller",
+                               "--owner-is-admin"}));
     RETURN_IF_ERROR(tell_xce());
     RETURN_IF_ERROR(start_one("scheduler", "scheduler", "xce_scheduler", Role::kScheduler, "up",
                               {"--peers", connection_.masters.text, "--name", "up"}));

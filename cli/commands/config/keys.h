@@ -1,0 +1,49 @@
+// The table and the keys that each kind of record has in a configuration file. No I/O.
+#ifndef XCE_CLI_COMMANDS_CONFIG_KEYS_H_
+#define XCE_CLI_COMMANDS_CONFIG_KEYS_H_
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/commands/config/values.h"
+
+namespace xce::cli {
+
+struct ConfigKey {
+  std::string name;
+  ConfigValue value;
+};
+
+// In the order in which they are exported. They point into the record.
+std::vector<ConfigKey> keys_of(Queue* queue);
+std::vector<ConfigKey> keys_of(Association* association);  // depends on whether it has a user
+std::vector<ConfigKey> keys_of(Qos* qos);
+std::vector<ConfigKey> keys_of(License* license);
+std::vector<ConfigKey> keys_of(LimitControl* limits);
+std::vector<ConfigKey> keys_of(Reservation* reservation);
+
+// The header of the record's table: "[queues.night]".
+std::string header_of(const Queue& queue);
+std::string header_of(const Association& association);
+std::string header_of(const Qos& qos);
+std::string header_of(const License& license);
+std::string header_of(const LimitControl& limits);
+std::string header_of(const Reservation& reservation);
+
+// Keys with their values as TOML.
+using WrittenKeys = std::vector<std::pair<std::string, std::string>>;
+
+// Leaves out the keys that have their default values. Records with equal results behave alike.
+template <typename Record>
+WrittenKeys written_keys(Record record) {
+  WrittenKeys written;
+  for (const ConfigKey& key : keys_of(&record))
+    if (std::string value = key.value.write(); !value.empty())
+      written.emplace_back(key.name, std::move(value));
+  return written;
+}
+
+}  // namespace xce::cli
+
+#endif  // XCE_CLI_COMMANDS_CONFIG_KEYS_H_

@@ -1,0 +1,266 @@
+#include "cli/commands/config/plan.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/configuration/records.h"
+
+namespace xce::cli {
+namespace {
+
+template <typename Record, typename Predicate>
+void erase_records(std::vector<Record>* records, const Predicate& predicate) {
+  records->erase(std::remove_if(records->begin(), records->end(), predicate), records->end());
+}
+
+template <typename Record>
+std::map<std::string, const Record*> by_key(const std::vector<Record>& records) {
+  std::map<std::string, const Record*> index;
+  for (const Record& record : records) index[record_key(record)] = &record;
+  return index;
+}
+
+WrittenKeys without(const WrittenKeys& keys, const WrittenKeys& others) {
+  WrittenKeys rest;
+  std::copy_if(keys.begin(), keys.end(), std::back_inserter(rest), [&others](const auto& key) {
+    return std::find(others.begin(), others.end(), key) == others.end();
+  });
+  return rest;
+}
+
+// Builds the configuration that the cluster will have, and compares it with the current one.
+class ConfigPlanner {
+ public:
+  ConfigPlanner(const ConfigPage& cluster, const ConfigFile& file, bool prune, int64_t now_ms)
+      : cluster_(cluster.configuration),
+        file_(file),
+        prune_(prune),
+        now_ms_(now_ms),
+        current_(exported_part(cluster.configuration, now_ms)),
+        wanted_(file.configuration) {
+    plan_.change.base_digest = cluster.digest;
+  }
+
+  absl::StatusOr<ConfigPlan> run() {
+    RETURN_IF_ERROR(complete_reservations());
+    complete_licenses();
+    drop_built_in_limits();
+    wanted_ = exported_part(std::move(wanted_), now_ms_);
+    if (!prune_) keep_other_records();
+    RETURN_IF_ERROR(choose_default_queue());
+    RETURN_IF_ERROR(choose_default_accounts());
+    each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
+    RETURN_IF_ERROR(check_references());
+    return std::move(plan_);
+  }
+
+ private:
+  template <typename... Parts>
+  absl::Status error(const std::string& record, const std::string& key,
+                     const Parts&... message) const {
+    return absl::InvalidArgumentError(
+        absl::StrCat(file_.where(record, key), ": ", printable(absl::StrCat(message...))));
+  }
+  bool in_file(const std::string& record) const { return file_.lines.count(record) != 0; }
+
+  absl::Status complete_reservations() {
+    const auto current = by_key(current_.reservations);
+    for (Reservation& reservation : wanted_.reservations) {
+      const std::string key = record_key(reservation);
+      for (const char* required : {"hosts", "end"})
+        if (!file_.has_key(key, required)) return error(key, "", key, " needs the key ", required);
+      const auto old = current.find(key);
+      if (reservation.start_ms == 0)
+        reservation.start_ms = old == current.end() ? now_ms_ : old->second->start_ms;
+      if (file_.has_key(key, "start") && reservation.end_ms <= reservation.start_ms)
+        return error(key, "end", "a reservation must end after its start");
+      if (reservation.end_ms > now_ms_) continue;
+      if (old != current.end() && !prune_)
+        return error(key, "end", "this end is in the past; to remove ", key, ", use --prune");
+      plan_.notes.push_back(absl::StrCat(file_.where(key), ": skipped ", key, ", which has ended"));
+    }
+    return absl::OkStatus();
+  }
+
+  // The scheduler's license program maintains `elsewhere`.
+  void complete_licenses() {
+    const auto current = by_key(current_.licenses);
+    for (License& license : wanted_.licenses)
+      if (const auto old = current.find(record_key(license));
+          old != current.end() && !file_.has_key(old->first, "elsewhere"))
+        license.elsewhere = old->second->elsewhere;
+  }
+
+  // The cluster reports a shared limit that has its built-in value as not set.
+  void drop_built_in_limits() {
+    const auto reported = by_key(cluster_.limits);
+    for (LimitControl& limits : wanted_.limits) {
+      const auto old = reported.find(record_key(limits));
+      if (old == reported.end() || !(limits.user.empty() || limits.user == "*")) continue;
+      std::vector<uint64_t> values;
+      each_field(old->second->limits,
+                 [&](const char*, uint64_t value) { values.push_back(value); });
+      size_t i = 0;
+      each_field(limits.limits, [&](const char*, uint64_t value) {
+        const uint32_t bit = 1U << i;
+        if (value == values[i++] && (old->second->mask & bit) == 0) limits.mask &= ~bit;
+      });
+    }
+  }
+
+  void keep_other_records() {
+    each_record(current_, [this](const auto& record) {
+      if (in_file(record_key(record))) return;
+      add_record(record, &wanted_);
+      plan_.kept.push_back(record_key(record));
+    });
+  }
+
+  // Makes one of `candidates` the default: the one that the file marks, or else `current`. Returns
+  // false if there is neither.
+  template <typename Record>
+  absl::StatusOr<bool> choose_default(const std::vector<Record*>& candidates,
+                                      const std::string& current) {
+    Record *marked = nullptr, *previous = nullptr;
+    for (Record* const record : candidates) {
+      const std::string key = record_key(*record);
+      const bool is_stated = file_.has_key(key, "default");
+      if (key == current && !is_stated) previous = record;
+      if (std::exchange(record->is_default, false) && is_stated) {
+        if (marked != nullptr)
+          return error(key, "default", record_key(*marked), " is already the default");
+        marked = record;
+      }
+    }
+    Record* const chosen = marked != nullptr ? marked : previous;
+    if (chosen != nullptr) chosen->is_default = true;
+    return chosen != nullptr;
+  }
+
+  absl::Status choose_default_queue() {
+    std::string current;
+    for (const Queue& queue : current_.queues)
+      if (queue.is_default) current = record_key(queue);
+    std::vector<Queue*> queues;
+    for (Queue& queue : wanted_.queues) queues.push_back(&queue);
+    ASSIGN_OR_RETURN(const bool chosen, choose_default(queues, current));
+    if (chosen) return absl::OkStatus();
+    return error(current, "default",
+                 "the cluster would have no default queue; give one queue default = true");
+  }
+
+  absl::Status choose_default_accounts() {
+    std::map<std::string, std::string> current;
+    for (const Association& association : current_.associations)
+      if (association.is_default) current[association.user] = record_key(association);
+    std::map<std::string, std::vector<Association*>> by_user;
+    for (Association& association : wanted_.associations)
+      if (!association.user.empty()) by_user[association.user].push_back(&association);
+    for (const auto& [user, accounts] : by_user) {
+      ASSIGN_OR_RETURN(const bool chosen, choose_default(accounts, current[user]));
+      if (chosen) continue;
+      const auto first = std::find_if(accounts.begin(), accounts.end(), [this](const auto* one) {
+        return !file_.has_key(record_key(*one), "default");
+      });
+      if (first == accounts.end())
+        return error(record_key(*accounts[0]), "default", "user ", user,
+                     " needs a default account");
+      (*first)->is_default = true;
+    }
+    return absl::OkStatus();
+  }
+
+  template <typename Record>
+  void compare(const std::vector<Record>& current, const std::vector<Record>& wanted) {
+    auto unmatched = by_key(current);
+    for (const Record& record : wanted) {
+      const std::string key = record_key(record);
+      const auto old = unmatched.extract(key);
+      const WrittenKeys before = old ? written_keys(*old.mapped()) : WrittenKeys();
+      const WrittenKeys after = written_keys(record);
+      if (old && before == after) continue;
+      add_record(record, &plan_.change.put);
+      plan_.differences.push_back({old ? ConfigDifference::kChange : ConfigDifference::kAdd, key,
+                                   header_of(record), without(before, after),
+                                   without(after, before)});
+    }
+    for (const auto& [key, record] : unmatched) {
+      add_record(*record, &plan_.change.remove);
+      plan_.differences.push_back(
+          {ConfigDifference::kRemove, key, header_of(*record), written_keys(*record), {}});
+    }
+  }
+
+  // The controllers check this too, but cannot name the key or a record that does not change.
+  absl::Status check_references() const {
+    std::set<std::string> existing, removed, changed;
+    each_record(wanted_, [&](const auto& record) { existing.insert(record_key(record)); });
+    for (const ConfigDifference& difference : plan_.differences)
+      (difference.kind == ConfigDifference::kRemove ? removed : changed).insert(difference.record);
+    absl::Status status;
+    each_record(wanted_, [&](const auto& record) {
+      const std::string key = record_key(record);
+      for (const Reference& reference : references_of(record)) {
+        if (removed.count(reference.key) != 0)
+          status.Update(error(key, reference.field, key, " needs ", reference.key,
+                              ", which is not in the file and would be removed"));
+        if (existing.count(reference.key) == 0 && changed.count(key) != 0)
+          status.Update(error(key, reference.field, key, " needs ", reference.key,
+                              ", which is neither in the file nor in the cluster"));
+      }
+    });
+    return status;
+  }
+
+  const Configuration& cluster_;
+  const ConfigFile& file_;
+  const bool prune_;
+  const int64_t now_ms_;
+  const Configuration current_;
+  Configuration wanted_;
+  ConfigPlan plan_;
+};
+
+}  // namespace
+
+Configuration exported_part(Configuration configuration, int64_t now_ms) {
+  erase_records(&configuration.reservations,
+                [now_ms](const Reservation& reservation) { return reservation.end_ms <= now_ms; });
+  erase_records(&configuration.limits, [](const LimitControl& limits) { return limits.mask == 0; });
+  return configuration;
+}
+
+absl::StatusOr<ConfigPlan> plan_config_change(const ConfigPage& cluster, const ConfigFile& file,
+                                              bool prune, int64_t now_ms) {
+  return ConfigPlanner(cluster, file, prune, now_ms).run();
+}
+
+std::string differences_text(const std::vector<ConfigDifference>& differences) {
+  constexpr const char* kSigns[] = {"+", " ", "-"};  // by ConfigDifference::Kind
+  std::string text;
+  for (const ConfigDifference& difference : differences) {
+    absl::StrAppend(&text, kSigns[difference.kind], printable(difference.header), "\n");
+    for (const auto& [key, value] : difference.before)
+      absl::StrAppend(&text, "-", key, " = ", printable(value), "\n");
+    for (const auto& [key, value] : difference.after)
+      absl::StrAppend(&text, "+", key, " = ", printable(value), "\n");
+  }
+  return text;
+}
+
+std::string record_at(const ConfigChange& change, uint32_t position) {
+  std::string key;
+  uint32_t seen = 0;
+  each_record(change.put, [&](const auto& record) {
+    if (++seen == position) key = record_key(record);
+  });
+  return key;
+}
+
+}  // namespace xce::cli

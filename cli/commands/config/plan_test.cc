@@ -1,0 +1,98 @@
+#include "cli/commands/config/plan.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "libxce/configuration/generator_testutil.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr int64_t kNowMs = 1'893'456'000'000;  // 2030-01-01
+constexpr char kDefaultQueue[] = "[queues.a]\ndefault = true\n";
+
+// The differences and notes, or the error.
+std::string plan_for(const Configuration& cluster, const std::string& file, bool prune = false) {
+  const auto plan =
+      plan_config_change({cluster, 1}, read_config_file("f", file).value(), prune, kNowMs);
+  if (!plan.ok()) return std::string(plan.status().message());
+  std::string text = differences_text(plan->differences);
+  for (const std::string& note : plan->notes) text += note;
+  return text;
+}
+
+Configuration cluster_with(const std::string& text) {
+  return read_config_file("cluster", kDefaultQueue + text).value().configuration;
+}
+
+TEST(ConfigPlan, AnExportDiffersInNothingAndRecreatesEverything) {
+  Configuration empty;
+  empty.queues.push_back({"default"});
+  empty.queues[0].is_default = true;
+  for (uint64_t seed = 0; seed < 50; ++seed) {
+    const Configuration made = ConfigGenerator(seed).configuration();
+    const std::string text = write_config_file(made).value();
+    EXPECT_EQ(plan_for(made, text, /*prune=*/true), "") << seed;
+    const auto plan = plan_config_change({empty, 7}, *read_config_file("f", text), true, kNowMs);
+    ASSERT_TRUE(plan.ok()) << plan.status();
+    EXPECT_EQ(write_config_file(plan->change.put).value(), text) << seed;
+    EXPECT_EQ(plan->change.remove.queues.size(), 1);
+    EXPECT_EQ(plan->change.base_digest, 7);
+  }
+}
+
+TEST(ConfigPlan, RemovesRecordsOnlyWhenPruning) {
+  const Configuration cluster = cluster_with("max_time = 60\n[qos.old]\npriority = 1\n");
+  EXPECT_EQ(plan_for(cluster, ""), "");
+  EXPECT_EQ(plan_for(cluster, "[queues.a]\n"), " [queues.a]\n-max_time = \"1m\"\n");
+  EXPECT_EQ(plan_for(cluster, "[queues.a]\nmax_time = 60\n", true), "-[qos.old]\n-priority = 1\n");
+  EXPECT_EQ(plan_for(cluster, "", true),
+            "f: the cluster would have no default queue; give one queue default = true");
+}
+
+TEST(ConfigPlan, MovesDefaults) {
+  const Configuration cluster = cluster_with("[accounts.x]\n[accounts.x.users.u]\ndefault=true\n");
+  EXPECT_EQ(plan_for(cluster, "[queues.b]\ndefault = true\n"),
+            "+[queues.b]\n+default = true\n [queues.a]\n-default = true\n");
+  EXPECT_EQ(plan_for(cluster, "[queues.b]\ndefault = true\n[queues.c]\ndefault = true\n"),
+            "f:4: queue b is already the default");
+  const std::string other = "[queues.a]\n[accounts.y]\n[accounts.y.users.u]\n";
+  EXPECT_EQ(plan_for(cluster, other), "+[accounts.y]\n+[accounts.y.users.u]\n");
+  const std::string moved = "+[accounts.y]\n+[accounts.y.users.u]\n+default = true\n";
+  EXPECT_EQ(plan_for(cluster, other + "default = true\n"),
+            moved + " [accounts.x.users.u]\n-default = true\n");
+  EXPECT_EQ(plan_for(cluster, other, true),
+            moved + "-[accounts.x]\n-[accounts.x.users.u]\n-default = true\n");
+}
+
+TEST(ConfigPlan, NamesTheKeyThatNeedsAMissingRecord) {
+  const Configuration cluster = cluster_with("limits_qos = 'q'\n[qos.q]\n");
+  EXPECT_EQ(plan_for(cluster, "[queues.a]\nlimits_qos = 'q'\n", true),
+            "f:2: queue a needs qos q, which is not in the file and would be removed");
+  EXPECT_EQ(plan_for(cluster, "[accounts.x]\n\nparent = 'y'\n"),
+            "f:3: account x needs account y, which is neither in the file nor in the cluster");
+}
+
+TEST(ConfigPlan, ReservationsStayRepeatable) {
+  const std::string table = "[reservations.r]\nhosts = 'n1'\nusers = ['u']\n";
+  const std::string future = table + "end = 2031-01-01T00:00:00Z\n";
+  const std::string past = table + "end = 2029-06-01T00:00:00Z\n";
+  const Configuration cluster = cluster_with(future + "start = 2029-01-01T00:00:00Z\n");
+  EXPECT_EQ(plan_for(cluster, future), "");
+  EXPECT_EQ(plan_for(cluster_with(""), past), "f:1: skipped reservation r, which has ended");
+  EXPECT_EQ(plan_for(cluster, past),
+            "f:4: this end is in the past; to remove reservation r, use --prune");
+  EXPECT_EQ(plan_for(cluster, table), "f:1: reservation r needs the key end");
+}
+
+TEST(ConfigPlan, BuiltInLimitsAndLicensesInUseAreNoDifference) {
+  Configuration cluster = cluster_with("[licenses.l]\ntotal = 5\nelsewhere = 2\n");
+  cluster.limits.push_back({"", {10'000}, 0});
+  EXPECT_EQ(plan_for(cluster, "[limits.each_user]\njobs = 10000\n[licenses.l]\ntotal = 5\n"), "");
+  EXPECT_EQ(plan_for(cluster, "[limits.each_user]\njobs = 5\n"),
+            "+[limits.each_user]\n+jobs = 5\n");
+}
+
+}  // namespace
+}  // namespace xce::cli

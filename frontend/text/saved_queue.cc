@@ -1,0 +1,102 @@
+#include "frontend/text/saved_queue.h"
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "frontend/text/parse.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr std::pair<const char*, uint32_t Queue::*> kSavedCounts[] = {
+    {"MaxRunning", &Queue::max_running},
+    {"MaxRunningPerUser", &Queue::max_running_per_user},
+    {"MaxPendingPerUser", &Queue::max_pending_per_user},
+    {"MaxCPUsPerUser", &Queue::max_cpus_per_user}};
+constexpr std::pair<const char*, bool Queue::*> kSavedFlags[] = {
+    {"AllowSubAccounts", &Queue::allow_sub_accounts}, {"Requeue", &Queue::requeue}};
+
+// " KEY=VALUE", or "" without a value.
+std::string saved_setting(const char* key, const std::string& value) {
+  if (value.empty()) return "";
+  const bool needs_quotes = value.find_first_of(" \t'\"") != std::string::npos;
+  const char* const quote = !needs_quotes ? "" : value.find('"') == std::string::npos ? "\"" : "'";
+  return absl::StrCat(" ", key, "=", quote,
+                      absl::StrReplaceAll(value, {{"#", "\\#"}, {"\n", " "}, {"\r", " "}}), quote);
+}
+
+std::string saved_names(const char* key, const std::vector<std::string>& names,
+                        const char* if_empty = "") {
+  return saved_setting(key, names.empty() ? if_empty : absl::StrJoin(names, ","));
+}
+
+std::string saved_time(uint32_t s) {
+  if (s == 0) return "";
+  return absl::StrCat(s < 86'400 ? "" : absl::StrCat(s / 86'400, "-"),
+                      absl::StrFormat("%02d:%02d:%02d", s / 3600 % 24, s / 60 % 60, s % 60));
+}
+
+std::string saved_count(uint32_t count) { return count == 0 ? "" : absl::StrCat(count); }
+const char* saved_flag(bool yes) { return yes ? "YES" : "NO"; }
+
+bool is_root_only(const Queue& queue) {
+  return queue.allowed_users == std::vector<std::string>{"root"} && queue.allowed_groups.empty();
+}
+
+std::string comment_line(const Queue& queue, bool job_requeue) {
+  std::string line = kSavedQueueComment + queue.name;
+  if (!is_root_only(queue)) line += saved_names("AllowUsers", queue.allowed_users);
+  if (queue.allow_sub_accounts == queue.allowed_accounts.empty())  // not what the import assumes
+    line += saved_setting("AllowSubAccounts", saved_flag(queue.allow_sub_accounts));
+  for (const auto& [key, field] : kSavedCounts)
+    line += saved_setting(key, saved_count(queue.*field));
+  if (queue.requeue != job_requeue) line += saved_setting("Requeue", saved_flag(queue.requeue));
+  return line + "\n";
+}
+
+std::string partition_line(const Queue& queue) {
+  const char* const state =
+      queue.open ? (queue.active ? "UP" : "DOWN") : (queue.active ? "DRAIN" : "INACTIVE");
+  return absl::StrCat(
+      "PartitionName=", queue.name, saved_names("AllowGroups", queue.allowed_groups, "ALL"),
+      saved_names("AllowAccounts", queue.allowed_accounts, "ALL"),
+      saved_names("DenyAccounts", queue.denied_accounts),
+      saved_names("AllowQos", queue.allowed_qos, "ALL"), saved_names("DenyQos", queue.denied_qos),
+      " Default=", saved_flag(queue.is_default), saved_setting("QoS", queue.limits_qos),
+      saved_setting("DefaultTime", saved_time(queue.default_time_s)), " GraceTime=", queue.grace_s,
+      " MaxNodes=", queue.max_nodes == 0 ? "UNLIMITED" : saved_count(queue.max_nodes),
+      " MaxTime=", queue.max_time_s == 0 ? "UNLIMITED" : saved_time(queue.max_time_s),
+      saved_setting("Nodes", queue.hosts.empty() ? "ALL" : queue.hosts),
+      " PriorityTier=", queue.priority, " RootOnly=", saved_flag(is_root_only(queue)),
+      " PreemptMode=", queue.preemptible ? "REQUEUE" : "OFF", " State=", state,
+      saved_setting("DefMemPerCPU", saved_count(queue.default_memory_per_cpu_mb)),
+      saved_setting("TRESBillingWeights", queue.billing_weights), "\n");
+}
+
+}  // namespace
+
+std::string saved_queue_lines(const Queue& queue, bool job_requeue) {
+  return comment_line(queue, job_requeue) + partition_line(queue);
+}
+
+absl::Status take_saved_setting(const Setting& setting, Queue* to) {
+  if (same_word(setting.key, "AllowUsers")) {
+    to->allowed_users = split_commas(setting.value);
+    return absl::OkStatus();
+  }
+  for (const auto& [key, field] : kSavedCounts)
+    if (same_word(setting.key, key) && absl::SimpleAtoi(setting.value, &(to->*field)))
+      return absl::OkStatus();
+  for (const auto& [key, field] : kSavedFlags)
+    if (same_word(setting.key, key) && absl::SimpleAtob(setting.value, &(to->*field)))
+      return absl::OkStatus();
+  return absl::InvalidArgumentError("invalid setting in the #XCE comment");
+}
+
+}  // namespace xce::cli
