@@ -27,6 +27,7 @@ import (
 	"xce.example/apiserver/outside"
 	"xce.example/apiserver/samples"
 	"xce.example/apiserver/web"
+	"xce.example/apiserver/workload"
 )
 
 const (
@@ -50,6 +51,12 @@ func main() {
 	}
 	if err != nil {
 		fail(exitUsage, err)
+	}
+	if settings.CheckOnly {
+		if err := checkSettings(settings, os.Stdout); err != nil {
+			fail(exitUsage, err)
+		}
+		return
 	}
 	log, err := newLogger(settings.LogLevel)
 	if err != nil {
@@ -85,10 +92,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	signals, restore := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer restore()
 	hub := &events.Hub{}
-	client, err := backend.RegisterToBackend(&backend.Config{Peers: settings.Backend.Peers, Address: settings.Backend.Address, Port: settings.Backend.Port,
-		Name: settings.Backend.Name, Timeout: settings.Backend.Timeout(), Slots: settings.Backend.MaxCalls,
-		TLSCA: settings.Backend.TLSCA, TLSCert: settings.Backend.TLSCert, TLSKey: settings.Backend.TLSKey,
-		ExitIfUnreachable: settings.ExitIfUnreachable}, hub, log)
+	client, err := backend.RegisterToBackend(backendConfig(settings), hub, log)
 	if err != nil {
 		log.Error("invalid controller connection settings (--peers, --tls-...)", zap.Error(err))
 		return exitUsage
@@ -108,6 +112,9 @@ func run(settings *config.Config, log *zap.Logger) int {
 		log.Error("cannot open the directory for cluster statistics (--data-dir)", zap.Error(err))
 		return exitFailure
 	}
+	work := workload.NewCollector(client.Ask, log)
+	defer work.Close()
+	options.Workload, options.ControllerMetrics = work, settings.ControllerMetrics
 	rest := api.New(client, hub, log, backend.Version(), options)
 	server, serve, err := newServer(settings, rest.Handler(web.Handler()), listener, log)
 	if err != nil {
@@ -165,6 +172,13 @@ func run(settings *config.Config, log *zap.Logger) int {
 	}
 	log.Info("stopped")
 	return code
+}
+
+func backendConfig(settings *config.Config) *backend.Config {
+	return &backend.Config{Peers: settings.Backend.Peers, Address: settings.Backend.Address, Port: settings.Backend.Port,
+		Name: settings.Backend.Name, Timeout: settings.Backend.Timeout(), Slots: settings.Backend.MaxCalls,
+		TLSCA: settings.Backend.TLSCA, TLSCert: settings.Backend.TLSCert, TLSKey: settings.Backend.TLSKey,
+		ExitIfUnreachable: settings.ExitIfUnreachable}
 }
 
 // newServer makes the HTTP server, and what serves with it: HTTPS when there is a certificate.

@@ -45,6 +45,7 @@ func TestRolesMayDoOnlyWhatTheyAreFor(t *testing.T) {
 		{"GET", "/api/v1/jobs", "", 401, 200, 200, 200},
 		{"GET", "/api/v1/cluster", "", 401, 200, 200, 200},
 		{"GET", "/metrics", "", 401, 200, 200, 200},
+		{"GET", "/metrics/controller", "", 401, 404, 404, 404},
 		{"POST", "/api/v1/jobs", submit, 401, 403, 201, 201},
 		{"DELETE", "/api/v1/jobs/1", "", 401, 403, 202, 202},
 		{"PATCH", "/api/v1/jobs/1", `{"priority": 1}`, 401, 403, 202, 202},

@@ -31,6 +31,9 @@ func newMetrics(s *Server) *metrics {
 	}
 	m.registry.MustRegister(m.requests, m.seconds, m.inFlight, m.refused, &state{server: s}, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	if s.options.Workload != nil {
+		m.registry.MustRegister(s.options.Workload)
+	}
 	return m
 }
 

@@ -137,6 +137,9 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 			continue // does not end; see TestEventsStreamAndResume
 		}
 		s := sampled(t)
+		if d.op.OperationID == "controller-metrics" {
+			s.options.ControllerMetrics = fakeController(t, "xce_ready 1\n").Listener.Addr().String()
+		}
 		path, body := pathOf(d.path, d.op), sampleBodies[d.op.OperationID]
 		w := s.do(d.method, path, body)
 		require.Less(t, w.Code, 300, "%s %s %s", d.method, path, w.Body.String())
@@ -145,7 +148,7 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 		bare, _, _ := strings.Cut(path, "?")
 		s.conforms(d, s.do(d.method, bare+"?no_such_key=1", body))
 		if need := d.op.Metadata[accessKey].(access); need == anybody || d.op.OperationID == "metrics" || d.op.OperationID == "whoami" || d.op.OperationID == "list-samples" || d.op.OperationID == "list-estimates" ||
-			d.op.OperationID == "list-host-changes" || d.op.OperationID == "parse-submission" {
+			d.op.OperationID == "list-host-changes" || d.op.OperationID == "parse-submission" || d.op.OperationID == "controller-metrics" {
 			continue
 		}
 		for _, status := range slices.AppendSeq([]int{model.StatusNotReady}, maps.Keys(httpStatus)) {
@@ -175,7 +178,7 @@ func TestTheDocumentIsServed(t *testing.T) {
 		require.Contains(t, document.Paths[d.path], strings.ToLower(d.method))
 	}
 	for _, path := range []string{"/api/v1/jobs/{id}", "/api/v1/arrays/{id}", "/api/v1/hosts/{name}", "/api/v1/queues/{name}/{action}", "/api/v1/cluster/transfer",
-		"/api/v1/events", "/livez", "/readyz", "/metrics"} {
+		"/api/v1/events", "/livez", "/readyz", "/metrics", "/metrics/controller"} {
 		require.Contains(t, document.Paths, path)
 	}
 }

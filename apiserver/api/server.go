@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"xce.example/apiserver/events"
@@ -52,6 +53,10 @@ type Options struct {
 	AnswerWithin time.Duration
 	// Samples of the cluster over time; nil: none are kept.
 	Samples *samples.Store
+	// Workload adds the metrics about the cluster's work to /metrics; nil: there are none.
+	Workload prometheus.Collector
+	// ControllerMetrics is the host:port that /metrics/controller relays; "": none.
+	ControllerMetrics string
 	// AnyHost: requests may come under any name. Else only under loopback ones, because a page of another site could send them.
 	AnyHost bool
 }
@@ -165,6 +170,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerPolicies(api)
 	s.registerCluster(api)
 	s.registerRaw(api, mux)
+	s.registerControllerMetrics(api, mux)
 	if s.options.Verifier == nil {
 		withoutTokens(s.document)
 	}

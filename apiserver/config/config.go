@@ -2,7 +2,6 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"flag"
 	"fmt"
@@ -13,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"gopkg.in/yaml.v3"
-
 	"xce.example/apiserver/auth"
 )
 
@@ -22,7 +19,10 @@ import (
 type Config struct {
 	Listen            string  `yaml:"listen"`
 	PortFile          string  `yaml:"-"`
+	File              string  `yaml:"-"` // from which the settings were read
+	CheckOnly         bool    `yaml:"-"`
 	LogLevel          string  `yaml:"log_level"`
+	ControllerMetrics string  `yaml:"controller_metrics"`
 	ExitIfUnreachable bool    `yaml:"exit_if_unreachable"`
 	DataDir           string  `yaml:"data_dir"` // for the cluster over time; empty: in memory alone
 	HTTPS             HTTPS   `yaml:"https"`
@@ -92,10 +92,16 @@ Usage: xce_apiserver [flags]
                          (default: systemd's state directory). Without a directory, the
                          statistics are kept in memory only.
   --config FILE          read settings from this YAML file, which can have these keys:
-                         listen, log_level, exit_if_unreachable, data_dir, https: {cert, key}, auth: {key_file, issuer, audience,
+                         listen, log_level, exit_if_unreachable, data_dir, controller_metrics,
+                         https: {cert, key}, auth: {key_file, issuer, audience,
                          oidc: {issuer, client_id, client_secret_file, public_url, user_claim, admins}},
                          limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}
+  --check-config         check the settings and exit without starting; the exit code is 0 if they
+                         are valid, and otherwise 2 (default file: /etc/xce/apiserver.yaml)
+  --controller-metrics HOST:PORT
+                         serve at /metrics/controller the metrics of the controller with this
+                         --metrics-listen address, which must be a loopback address
   --name NAME            name that this server reports to the controllers (default: host name)
   --tls-ca FILE          the cluster's CA certificate (XCE_TLS_CA); with --tls-cert and
                          --tls-key, enables TLS to the controllers
@@ -124,7 +130,8 @@ var ErrShown = errors.New("shown")
 func Load(args []string, env func(string) string, version string, out io.Writer) (*Config, error) {
 	var file string
 	var showVersion bool
-	flags := flagsFor(&Config{}, &file, &showVersion)
+	var given Config
+	flags := flagsFor(&given, &file, &showVersion)
 	if err := flags.Parse(args); errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(out, help)
 		return nil, ErrShown
@@ -138,10 +145,14 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 	if flags.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected argument %q; --help lists the flags", flags.Arg(0))
 	}
+	if given.CheckOnly && file == "" {
+		file = "/etc/xce/apiserver.yaml" // as in the systemd unit
+	}
 	config, err := read(file)
 	if err != nil {
 		return nil, err
 	}
+	config.File = file
 	if masters := env("XCE_MASTERS"); masters != "" {
 		config.Backend.Peers = []string{masters}
 	}
@@ -171,12 +182,14 @@ func flagsFor(c *Config, file *string, version *bool) *flag.FlagSet {
 	})
 	for name, text := range map[string]*string{
 		"listen": &c.Listen, "port-file": &c.PortFile, "data-dir": &c.DataDir, "log-level": &c.LogLevel, "name": &c.Backend.Name,
-		"https-cert": &c.HTTPS.Cert, "https-key": &c.HTTPS.Key,
+		"controller-metrics": &c.ControllerMetrics,
+		"https-cert":         &c.HTTPS.Cert, "https-key": &c.HTTPS.Key,
 		"auth-key": &c.Auth.KeyFile, "auth-issuer": &c.Auth.Issuer, "auth-audience": &c.Auth.Audience,
 		"tls-ca": &c.Backend.TLSCA, "tls-cert": &c.Backend.TLSCert, "tls-key": &c.Backend.TLSKey,
 	} {
 		flags.StringVar(text, name, *text, "")
 	}
+	flags.BoolVar(&c.CheckOnly, "check-config", false, "")
 	flags.BoolVar(&c.ExitIfUnreachable, "exit-if-unreachable", c.ExitIfUnreachable, "")
 	flags.IntVar(&c.Backend.TimeoutMs, "timeout-ms", c.Backend.TimeoutMs, "")
 	flags.IntVar(&c.Backend.MaxCalls, "max-calls", c.Backend.MaxCalls, "")
@@ -192,13 +205,11 @@ func read(path string) (*Config, error) {
 	if path == "" {
 		return config, nil
 	}
-	data, err := os.ReadFile(path)
+	data, err := readFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("--config: %w", err)
 	}
-	decoder := yaml.NewDecoder(bytes.NewReader(data))
-	decoder.KnownFields(true)
-	if err := decoder.Decode(config); err != nil && !errors.Is(err, io.EOF) {
+	if err := decode(data, config); err != nil {
 		return nil, fmt.Errorf("--config %s: %w", path, err)
 	}
 	return config, nil
@@ -216,7 +227,11 @@ func (c *Config) check() error {
 	if (c.HTTPS.Cert == "") != (c.HTTPS.Key == "") {
 		return errors.New("--https-cert and --https-key must be given together")
 	}
-	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+	if c.ControllerMetrics != "" && !isLoopbackAddress(c.ControllerMetrics) {
+		return fmt.Errorf("--controller-metrics %s: expected a loopback address and a port, such "+
+			"as 127.0.0.1:9991", c.ControllerMetrics)
+	}
+	if !isLoopback(host) {
 		switch {
 		case c.HTTPS.Cert == "":
 			return fmt.Errorf("--listen %s: a non-loopback address requires --https-cert, "+
@@ -244,6 +259,14 @@ func (c *Config) check() error {
 		c.Backend.Name, _ = os.Hostname() // only for logs
 	}
 	return nil
+}
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+func isLoopbackAddress(address string) bool {
+	host, port, _ := net.SplitHostPort(address) // both are empty after an error
+	_, err := strconv.ParseUint(port, 10, 16)
+	return err == nil && isLoopback(host)
 }
 
 func (l *Limits) check() error {

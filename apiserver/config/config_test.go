@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -74,6 +75,9 @@ func TestRefusals(t *testing.T) {
 		"no host":       {[]string{"--listen", ":9980"}, "a non-loopback address requires"},
 		"no port":       {[]string{"--listen", "127.0.0.1"}, "expected host:port"},
 		"port":          {[]string{"--listen", "127.0.0.1:70000"}, "between 0 and 65535"},
+		"two documents": {[]string{"--config", file(t, "log_level: warn\n---\nlisten: x\n")}, "line 2: a second YAML document"},
+		"large file":    {[]string{"--config", file(t, strings.Repeat("#\n", 1<<20))}, "larger than 1 MiB"},
+		"remote relay":  {[]string{"--controller-metrics", "example.org:9991"}, "expected a loopback address"},
 		"https half":    {[]string{"--https-cert", "c"}, "must be given together"},
 		"https, no key": {[]string{"--listen", "0.0.0.0:1", "--https-cert", "c", "--https-key", "k"}, "also requires --auth-key"},
 		"rate":          {[]string{"--rate", "-1"}, "between 0 and"},

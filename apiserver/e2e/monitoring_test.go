@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -16,8 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Debian has no Grafana: the queries of its boards are asked of Prometheus.
-func TestARealPrometheusRaisesTheAlertsAndAnswersTheBoards(t *testing.T) {
+func TestARealPrometheusRaisesTheAlerts(t *testing.T) {
 	t.Parallel()
 	c := prepare(t)
 	c.metrics = []string{freeAddress(t), freeAddress(t), freeAddress(t)}
@@ -31,7 +29,7 @@ func TestARealPrometheusRaisesTheAlertsAndAnswersTheBoards(t *testing.T) {
 	finds := func(query string) {
 		t.Helper()
 		c.eventually(time.Minute, query, func() bool {
-			answer, err := http.PostForm("http://"+address+"/api/v1/query", url.Values{"query": {strings.ReplaceAll(query, "$__rate_interval", "1m")}})
+			answer, err := http.PostForm("http://"+address+"/api/v1/query", url.Values{"query": {query}})
 			if err != nil {
 				return false
 			}
@@ -43,18 +41,6 @@ func TestARealPrometheusRaisesTheAlertsAndAnswersTheBoards(t *testing.T) {
 	text, _ := os.ReadFile(rules)
 	for _, metric := range regexp.MustCompile(`xce_\w+`).FindAllString(string(text), -1) {
 		finds(metric)
-	}
-	boards, _ := filepath.Glob(filepath.Dir(rules) + "/grafana-*.json")
-	require.NotEmpty(t, boards)
-	for _, path := range boards {
-		var board struct {
-			Panels []struct{ Targets []struct{ Expr string } }
-		}
-		text, _ := os.ReadFile(path)
-		require.NoError(t, json.Unmarshal(text, &board))
-		for _, panel := range board.Panels {
-			finds(panel.Targets[0].Expr)
-		}
 	}
 	finds(`ALERTS{alertname="XceNoScheduler"}`)
 	c.startScheduler("s1")

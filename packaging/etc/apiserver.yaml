@@ -1,5 +1,6 @@
 # /etc/xce/apiserver.yaml ("xce_apiserver --help"). Beyond loopback it needs https and auth.
 listen: 127.0.0.1:9980
+controller_metrics: 127.0.0.1:9991    # relayed at /metrics/controller
 backend:
   peers: ["ctl1:9990", "ctl2:9990", "ctl3:9990"]
   name: api1
