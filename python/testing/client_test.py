@@ -2,9 +2,11 @@
 """The typed client, and the values of settings."""
 
 import datetime
+import os
 import unittest
+from unittest import mock
 
-from cluster import free_addresses
+from cluster import BUILT, free_addresses
 from fixture import TIMEOUT_S, ClusterTest, wait_until, xce
 from xce import _settings
 
@@ -21,6 +23,25 @@ class ClientTest(ClusterTest):
         self.assertEqual(self.client.jobs("active", name="three"), [])
         wait_until("it is in the history", lambda: self.client.jobs(history=True, name="three"))
         self.assertEqual(self.client.output(job_id), "out\n")
+
+    def test_finds_jobs_by_part_of_the_name_by_account_and_by_date(self):
+        self.cluster.xce("account", "add", "lab")
+        self.addCleanup(self.cluster.end_jobs)
+        self.client.submit(["true"], name="Llama-base", hold=True)
+        job = self.client.job(
+            self.client.submit(["true"], name="my-llama", account="lab", hold=True)
+        )
+
+        def names(**filters):
+            return [job.name for job in self.client.jobs(name_contains="llama", **filters)]
+
+        today, day = job.submit_time.astimezone().date(), datetime.timedelta(days=1)
+        self.assertEqual(names(), ["Llama-base", "my-llama"])
+        self.assertEqual(names(account="lab"), ["my-llama"])
+        self.assertIn("my-llama", names(submitted_since=today, submitted_until=today + day))
+        self.assertNotIn("my-llama", names(submitted_until=job.submit_time))
+        self.assertEqual(names(submitted_since=today + day), [])
+        self.assertRaises(TypeError, names, submitted_since="today")
 
     def test_a_retry_finds_the_checkpoint(self):
         source = (
@@ -128,19 +149,27 @@ class ClientTest(ClusterTest):
 
 
 class SettingsTest(unittest.TestCase):
+    def setUp(self):
+        library = {"XCE_LIBRARY": str(BUILT / "libxce/abi/libxce.so.0")}
+        self.enterContext(mock.patch.dict(os.environ, library))
+
     def test_memory(self):
-        for value, mb in {512: 512, "300K": 1, "512M": 512, "1.5G": 1536, "2GiB": 2048}.items():
-            self.assertEqual(_settings.memory_mb(value), mb)
+        values = {512: 512, "300K": 1, "512M": 512, "1.5G": 1536, "2GiB": 2048, "2 gb": 2048}
+        for value, mb in (values | {0.5: 1, "1t": 1 << 20}).items():
+            self.assertEqual(_settings.merge({}, {"memory": value}), {"memory_mb": mb})
         for value in ["", "G", "2X", "512b", -1, True, float("inf"), "9" * 5000]:
-            self.assertRaisesRegex(ValueError, "invalid memory", _settings.memory_mb, value)
+            with self.subTest(value), self.assertRaisesRegex(ValueError, "invalid memory"):
+                _settings.merge({}, {"memory": value})
+        self.assertEqual(_settings.merge({"memory_mb": 5}, {"memory": 0}), {})
 
     def test_time(self):
         values = {90: 90, "1:30": 90, "1:00:00": 3600, "1-12": 129600, "1-00:01:01": 86461}
         values |= {"1h30m": 5400, "1.5h": 5400, datetime.timedelta(minutes=2): 120}
-        for value, seconds in values.items():
-            self.assertEqual(_settings.duration_s(value), seconds)
+        for value, seconds in (values | {90.5: 91, "1H": 3600, "90:00": 5400}).items():
+            self.assertEqual(_settings.merge({}, {"time": value}), {"time_limit_s": seconds})
         for value in ["", "h", "1w", "1h30", "5ms", 0, -1, True, float("nan"), "9" * 5000]:
-            self.assertRaisesRegex(ValueError, "invalid time", _settings.duration_s, value)
+            with self.subTest(value), self.assertRaisesRegex(ValueError, "invalid time"):
+                _settings.merge({}, {"time": value})
 
     def test_later_settings_replace_earlier_ones_under_either_name(self):
         base = _settings.merge({}, {"gpus": 1, "gres": {"disk": 1}, "memory": "1G", "time": 5})

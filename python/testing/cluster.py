@@ -29,6 +29,13 @@ def wait_until(what: str, done: Callable[[], object]) -> None:
         time.sleep(0.02)
 
 
+def wait_for_file(path: str | Path) -> str:
+    """For a job that must keep running until its test lets it end."""
+    while not os.path.exists(path):
+        time.sleep(0.01)
+    return "opened"
+
+
 def free_addresses(count: int) -> list[str]:
     with contextlib.ExitStack() as stack:
         sockets = [stack.enter_context(socket.socket()) for _ in range(count)]

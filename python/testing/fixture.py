@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import subprocess
 import sys
 import tempfile
+import textwrap
 import unittest
 from pathlib import Path
 from typing import Any
@@ -11,9 +13,9 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).absolute().parents[1]))
 
 import xce
-from cluster import TIMEOUT_S, Cluster, running, wait_until
+from cluster import TIMEOUT_S, Cluster, running, wait_for_file, wait_until
 
-__all__ = ["TIMEOUT_S", "ClusterTest", "wait_until", "xce"]
+__all__ = ["TIMEOUT_S", "ClusterTest", "wait_for_file", "wait_until", "xce"]
 
 
 class ClusterTest(unittest.TestCase):
@@ -48,6 +50,25 @@ class ClusterTest(unittest.TestCase):
         done = self.cluster.python(source, **env)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
+
+    def script(self, source: str, *arguments: object, **env: str) -> str:
+        """Runs a program from a file in `scratch`, which must succeed, and returns its output."""
+        self.write("main.py", source)
+        done = subprocess.run(
+            [sys.executable, "main.py", *map(str, arguments)],
+            env={**self.cluster.env, "XDG_CACHE_HOME": str(self.folder), **env},
+            cwd=self.scratch,
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_S,
+        )
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.stderr = done.stderr
+        return done.stdout
+
+    def write(self, name: str, source: str) -> None:
+        (self.scratch / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.scratch / name).write_text(textwrap.dedent(source))
 
     def stored(self) -> list[Path]:
         """Returns the files that hold arguments and results."""

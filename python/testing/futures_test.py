@@ -4,19 +4,12 @@
 import asyncio
 import concurrent.futures as cf
 import gc
-import os
 import sys
 import threading
 import time
 import unittest
 
-from fixture import TIMEOUT_S, ClusterTest, wait_until, xce
-
-
-def wait_for_file(path):
-    while not os.path.exists(path):
-        time.sleep(0.01)
-    return "opened"
+from fixture import TIMEOUT_S, ClusterTest, wait_for_file, wait_until, xce
 
 
 class SlowToLoad:
@@ -45,6 +38,7 @@ class FuturesTest(ClusterTest):
         self.assertEqual((job.running(), called), (False, [job]))
         self.assertEqual(cf.wait([job], timeout=0).done, {job})
         self.assertRaises(cf.CancelledError, job.result)
+        self.assertEqual(job.state, "KILLED")
         self.assertEqual(self.client.wait(job.id, TIMEOUT_S).state, "KILLED")
         wait_until("its files are deleted", lambda: not self.stored())
 
@@ -68,7 +62,7 @@ class FuturesTest(ClusterTest):
         (self.scratch / "gate").touch()
         self.assertEqual((running.cancelled(), waiting.cancelled()), (False, True))
         self.assertEqual(running.result(TIMEOUT_S), "opened")
-        self.assertEqual(self.client.job(waiting.id).state, "KILLED")
+        self.assertEqual((waiting.state, self.client.job(waiting.id).state), ("KILLED", "KILLED"))
 
     def test_nothing_is_submitted_after_shutdown(self):
         executor = self.executor()

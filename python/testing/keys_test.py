@@ -117,6 +117,53 @@ class KeysTest(ClusterTest):
         self.assertEqual(len(other.result()), 9)
         self.assertNotEqual(self.executor(key="other").submit(os.urandom, 8).id, jobs[0].id)
 
+    def test_calls_that_differ_in_directory_or_environment_are_different_calls(self):
+        source = """
+            import os, sys, xce
+            def where(): return os.path.basename(os.getcwd())
+            def hidden(): return os.environ["SE" + "ED"]
+            top = os.getcwd()
+            with xce.Executor(key="k") as executor:
+                jobs = []
+                for n in sys.argv[1:]:
+                    os.makedirs(n, exist_ok=True)
+                    jobs.append(executor.options(work_dir=n).submit(where))
+                    jobs.append(executor.options(env={"SEED": n}).submit(hidden))
+                    jobs.append(executor.options(env={**os.environ, "SEED": n}).submit(hidden))
+                    jobs.append(executor.run(["sh", "-c", "exit ${PWD##*/}"], work_dir=n))
+                    os.chdir(n); os.environ["SEED"] = n
+                    jobs += [executor.submit(where), executor.submit(hidden)]
+                    os.chdir(top); del os.environ["SEED"]
+            print(*(job.result() for job in jobs))
+            print(*(job.id for job in jobs[-12:]))
+        """
+        _, ids = self.script(source, 1, 2, SSH_TTY="a").splitlines()
+        again = self.script(source, 0, 1, 2, SSH_TTY="b").splitlines()
+        self.assertEqual(again, [" ".join("0" * 6 + "1" * 6 + "2" * 6), ids])
+        self.assertEqual(self.stderr, "")
+
+    def test_inherited_variable_counts_if_the_call_names_it_and_is_reported_otherwise(self):
+        source = """
+            import os, xce
+            OTHER = 5
+            with xce.Executor(key="k") as executor:
+                seed = executor.submit(lambda: [os.environ["SEED"], OTHER])
+                command = executor.run(["sh", "-c", "exit $SEED"])
+            print(seed.result()[0], command.result(), seed.id)
+        """
+        first = self.script(source, SEED="1", OTHER="a")
+        self.assertEqual(self.script(source, SEED="2", OTHER="a").split()[:2], ["2", "2"])
+        self.assertEqual(self.script(source, SEED="1", OTHER="b"), first)
+        self.assertIn("other values of OTHER", self.stderr)
+
+    def test_identical_calls_prefer_the_job_with_their_own_settings(self):
+        def run(*counts):
+            with self.executor(key="k") as executor:
+                jobs = [executor.options(cpus=n).submit(os.getenv, "XCE_CPUS") for n in counts]
+            return [job.result() for job in jobs]
+
+        self.assertEqual([run(1, 2), run(2, 1)], [["1", "2"], ["2", "1"]])
+
     def test_results_of_an_earlier_run_are_instances_of_this_runs_classes(self):
         source = textwrap.dedent("""
             import xce
@@ -161,9 +208,13 @@ class FingerprintTest(unittest.TestCase):
             x: int
             LIMITS = collections.namedtuple("Limits", "low high")(0, 10)
             def double(self): return self.x * 2
+            y = property(None, lambda self, value: exec('self.x = value'))
         def helper(n): return helper(n - 1) if n else SCALE
+        helper.depth = 3
+        @functools.lru_cache
+        def cached(n): return n + 1
         def outer(offset):
-            return lambda p, unit=1: helper(3) * math.sqrt(p.x) + offset + (p in {"a", "b", "c"})
+            return lambda p, unit=1: cached(helper(3)) * math.e + offset + (p in {"a", "b", "c"})
         def scaled(factor):
             return functools.wraps(functools.reduce)(lambda: factor)
         cycle = [{"red", "green", "blue"}]
@@ -193,6 +244,11 @@ class FingerprintTest(unittest.TestCase):
             ("(0, 10)", "(0, 11)"),
             ("scaled(4)", "scaled(5)"),
             ("green", "grey"),
+            ("RED = 1", "RED = 2"),
+            ("helper.depth = 3", "helper.depth = 4"),
+            ("return n + 1", "return n + 2"),
+            ("lambda p, unit=1", "lambda p, /, unit=1"),
+            ("self.x = value", "self.x = -value"),
         ]:
             with self.subTest(new):
                 self.assertFalse(original & set(self.fingerprints(self.SOURCE.replace(old, new))))

@@ -55,6 +55,31 @@ class UnsharedTest(ClusterTest):
         jobs = self.client.wait_all(sorted(ids))
         self.assertTrue(all(a.end_time <= b.start_time for a, b in zip(jobs, jobs[1:])))
 
+    def test_futures_as_arguments_and_afterok_survive_the_replacement_of_their_jobs(self):
+        with self.assertLogs("xce"):
+            executor = self.executor()
+            first = executor.submit(pow, 2, 5)
+            second = executor.submit(divmod, first, 5)
+            after = executor.options(afterok=first).submit(abs, -1)
+            mapped = executor.map(abs, [first, -2], chunksize=2, timeout=TIMEOUT_S)
+            self.assertEqual((second.result(TIMEOUT_S), after.result(TIMEOUT_S)), ((6, 2), 1))
+        self.assertEqual(list(mapped), [32, 2])
+        self.assertEqual(executor.submit(sum, second).result(TIMEOUT_S), 8)
+
+    def test_own_modules_travel_with_the_job(self):
+        self.scratch = self.folder  # which the host does not see
+        self.write("tools.py", "def triple(x): print('tripling'); return 3 * x")
+        said = self.script("""
+            import tools, xce
+            job = xce.Executor(work_dir="/").submit(tools.triple, 2)
+            print(job.result(), job.output(), end="")
+        """)
+        self.assertEqual(said, "6 tripling\n")
+
+    def test_max_workers_fails_with_advice(self):
+        job = self.executor(max_workers=1).submit(abs, 1)
+        self.assertRaisesRegex(xce.JobFailed, "needs a shared folder", job.result, TIMEOUT_S)
+
     def test_key_finds_the_result_again(self):
         results = []
         for _ in range(2):

@@ -5,8 +5,8 @@ from pathlib import Path
 from xce._client import Client
 from xce._errors import Error, JobFailed
 from xce._executor import Executor
+from xce._future import Job
 from xce._job_info import JobInfo, State
-from xce._tracker import Job
 
 __all__ = ["Client", "Error", "Executor", "Job", "JobFailed", "JobInfo", "State"]
 __version__ = Path(__file__).with_name("VERSION").read_text().strip()

@@ -3,76 +3,107 @@
 The directory appears complete, with the submit key in it, before the job is submitted. The job's
 ID is recorded afterwards. A program that restarts in between submits again with the same key, and
 the cluster returns the same job. If the key has expired by then, the job has recorded its ID.
+
+    manifest   the submit key, the number of calls per task, and what a key matches on
+    job        the ID of the job or array
+    shared     with several tasks, the records that they share (see _host_records.py)
+    I.calls    task I's calls, and I.inputs the futures among their arguments
+    I.result   its results
+    I.again, I.inline   the ID of a job that replaces it
 """
 
 from __future__ import annotations
 
 import json
+import os
 import threading
 import uuid
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-import cloudpickle
-
 from xce._connection import Connection
-from xce._runner import Calls
-from xce._workspace import Workspace, create, remove, replacing
+from xce._host_records import create
+from xce._workspace import Workspace, remove, replacing
+
+_FORMAT = 2  # the manifests of release 0.4 have no number
 
 
 class Batch:
-    """Thread-safe. Task `i` has the files `i.call` and `i.result`, which _runner.py describes."""
+    """Thread-safe."""
 
-    def __init__(self, directory: Path, keyed: bool) -> None:
-        manifest = json.loads((directory / "manifest").read_bytes())
+    def __init__(self, workspace: Workspace, directory: Path, manifest: dict[str, Any]) -> None:
+        self.workspace = workspace
         self.directory = directory
-        self.keyed = keyed
+        self.manifest = manifest
+        self.keyed = workspace.keyed
         self.submit_key: str = manifest["submit_key"]
         self.sizes: list[int] = manifest["sizes"]  # calls per task
-        self._lock = threading.Lock()
-        self._unreleased = len(self.sizes)
+        self.array_id: int | None = None  # if the tasks are one array
+        self._lock = threading.RLock()  # garbage collection releases results on any thread
+        self._unreleased = len(self.sizes) * (1 if self.keyed else 2)
+        if not self.keyed:
+            workspace.hold(self.submit_key)
 
     @staticmethod
     def find(workspace: Workspace, name: str) -> Batch | None:
         directory = workspace.calls / name
-        return Batch(directory, workspace.keyed) if directory.exists() else None
+        try:
+            manifest = json.loads((directory / "manifest").read_bytes())
+        except FileNotFoundError:
+            return None
+        return Batch(workspace, directory, manifest)
 
     @staticmethod
     def create(
         workspace: Workspace,
         name: str,
-        function: Callable[..., Any] | None = None,
-        chunks: Sequence[Calls] = (),
+        notes: Mapping[str, Any],
+        sizes: Sequence[int] = (),
+        write: Callable[[Path], None] = lambda _: None,
     ) -> Batch:
-        """Writes the files, unless another process with the same key does so first."""
+        """Has `write` fill the directory, unless another process with the same key is faster."""
         directory = workspace.calls / name
-        partial = workspace.calls / f"partial-{uuid.uuid4().hex}"
+        manifest = {"format": _FORMAT, "submit_key": workspace.new_submit_key(), **notes}
+        manifest["sizes"] = list(sizes)
+        partial = workspace.calls / f"partial-{uuid.uuid4().hex}" if workspace.keyed else directory
         partial.mkdir(mode=0o700)
         try:
-            if len(chunks) > 1:
-                _dump(function, partial / "function")
-            for index, chunk in enumerate(chunks):
-                _dump((function if len(chunks) == 1 else None, chunk), partial / f"{index}.call")
-            manifest = {"submit_key": workspace.new_submit_key(), "sizes": list(map(len, chunks))}
-            with (replacing if workspace.keyed else create)(partial / "manifest") as out:
-                out.write(json.dumps(manifest).encode())
-            try:
+            write(partial)
+            if workspace.keyed:
+                with replacing(partial / "manifest") as out:
+                    out.write(json.dumps(manifest).encode())
                 partial.rename(directory)
-            except OSError:
-                if not directory.exists():
-                    raise
-        except BaseException:
+        except BaseException as error:
             remove(partial)
+            if isinstance(error, OSError) and (other := Batch.find(workspace, name)):
+                return other
             raise
-        if partial.exists():
+        return Batch(workspace, directory, manifest)
+
+    def upgrade(self, write: Callable[[Path], None]) -> None:
+        """Adds today's files to a batch of release 0.4 that may still need to submit a job."""
+        tasks = range(len(self.sizes))
+        if "format" in self.manifest or not any(self.file(i, "call").exists() for i in tasks):
+            return
+        partial = self.directory / f"partial-{uuid.uuid4().hex}"
+        partial.mkdir(mode=0o700)
+        try:
+            write(partial)
+            for file in partial.iterdir():
+                file.replace(self.directory / file.name)
+        finally:
             remove(partial)
-        return Batch(directory, workspace.keyed)
+        self.manifest["format"] = _FORMAT
+        with replacing(self.directory / "manifest") as out:
+            out.write(json.dumps(self.manifest).encode())
 
     def file(self, index: int, kind: str) -> Path:
         return self.directory / f"{index}.{kind}"
 
     def recorded_id(self, record: str = "job") -> int | None:
+        if not self.keyed:
+            return None
         try:
             return int((self.directory / record).read_bytes())
         except (FileNotFoundError, ValueError):
@@ -88,23 +119,35 @@ class Batch:
                     out.write(str(job_id).encode())
         return job_id
 
-    def release(self, index: int, succeeded: bool) -> None:
-        """Deletes a finished task's files. A key keeps results, and failed calls for a requeue."""
+    def skip(self, index: int, position: int) -> None:
+        """Keeps a task from starting one of its calls."""
+        create(self.file(index, f"skip.{position}")).close()
+
+    def release_calls(self, index: int, succeeded: bool) -> None:
+        """Deletes a finished task's calls. A key keeps those that failed, for a requeue."""
         if self.keyed and not succeeded:
             return
-        self.file(index, "call").unlink(missing_ok=True)
-        if not self.keyed:
+        for kind in ("calls", "inputs", "call") if self.keyed else ("calls",):
+            self.file(index, kind).unlink(missing_ok=True)
+        self._count_release()
+
+    def release_result(self, index: int) -> None:
+        """Deletes a task's results, unless they belong to a key."""
+        if not self.keyed and os.getpid() == self.workspace.pid:
             self.file(index, "result").unlink(missing_ok=True)
+            self._count_release()
+
+    def discard(self) -> None:
+        remove(self.directory)
+        self.workspace.release(self.submit_key)
+
+    def _count_release(self) -> None:
         with self._lock:
             self._unreleased -= 1
-            if self._unreleased > 0:
+            if self._unreleased != 0:
                 return
         if self.keyed:
-            (self.directory / "function").unlink(missing_ok=True)
+            for name in ("shared", "function"):
+                (self.directory / name).unlink(missing_ok=True)
         else:
-            remove(self.directory)
-
-
-def _dump(value: object, path: Path) -> None:
-    with create(path) as out:
-        cloudpickle.dump(value, out)
+            self.discard()

@@ -20,12 +20,17 @@ def automatic_size(connection: Connection, calls: int, request: dict[str, Any]) 
     """Returns a chunk size for which the job may have the time limit of all its calls together."""
     if calls <= _MIN_JOBS:
         return 1
-    cpus = sum(host["cpus"] for host in connection.call("workerlist")["hosts"])
-    slots = cpus // (request.get("cpus", 1) * request.get("nodes", 1))
-    size = math.ceil(calls / min(max(_MIN_JOBS, _JOBS_PER_SLOT * slots), _MAX_AUTOMATIC_JOBS))
+    jobs = max(_MIN_JOBS, _JOBS_PER_SLOT * slots(connection, request))
+    size = math.ceil(calls / min(jobs, _MAX_AUTOMATIC_JOBS))
     if time_limit_s := request.get("time_limit_s"):
         size = min(size, _longest_job_s(connection, request) // time_limit_s)
     return max(size, math.ceil(calls / MAX_JOBS))
+
+
+def slots(connection: Connection, request: dict[str, Any]) -> int:
+    """Estimates how many such jobs the cluster can run at once."""
+    cpus = sum(host["cpus"] for host in connection.call("workerlist")["hosts"])
+    return int(cpus // max(1, request.get("cpus", 1) * request.get("nodes", 1)))
 
 
 def _longest_job_s(connection: Connection, request: dict[str, Any]) -> int:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import codecs
 import dataclasses
+import datetime
 import itertools
 import math
 import queue
@@ -13,7 +14,7 @@ import weakref
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Literal
 
-from xce import _settings
+from xce import _inputs, _settings
 from xce._connection import Connection, connect, is_transient
 from xce._errors import Error
 from xce._job_info import ENDED, RUNNING, JobInfo, State, job_info
@@ -56,7 +57,8 @@ class Client:
     def submit(self, command: _settings.Command, **settings: Any) -> int:
         """Submits a command with the settings of an Executor. Returns its job or array ID."""
         words = _settings.command_words(command)
-        request = _settings.submission(_settings.merge({"command": words}, settings))
+        fields = _settings.merge({"command": words}, settings)
+        request = _inputs.resolve(_settings.submission(fields))
         request.setdefault("submit_key", uuid.uuid4().hex)
         return int(self._connection.call("jobsub", self._timeout_s, **request)["id"])
 
@@ -67,15 +69,28 @@ class Client:
         queue: str | None = None,
         host: str | None = None,
         name: str | None = None,
+        name_contains: str | None = None,
+        account: str | None = None,
+        submitted_since: datetime.date | None = None,
+        submitted_until: datetime.date | None = None,
         array_id: int | None = None,
         history: bool = False,
         limit: int | None = None,
     ) -> list[JobInfo]:
         """Lists the active and recently finished jobs that match, by ID.
 
-        With `history`, lists all finished jobs instead, newest first.
+        With `history`, lists all finished jobs instead, newest first. `name_contains` ignores
+        case. A date means its first moment, and a time without a zone is local. A job that was
+        submitted exactly at `submitted_until` does not match.
         """
-        query = {"user": user, "queue": queue, "host": host, "name": name, "array_id": array_id}
+        filters = {
+            **{"user": user, "queue": queue, "host": host, "name": name, "array_id": array_id},
+            "name_contains": name_contains,
+            "account": account,
+            "submitted_since_time": _timestamp(submitted_since),
+            "submitted_until_time": _timestamp(submitted_until),
+        }
+        query = {key: value for key, value in filters.items() if value is not None}
         operation = "jobhist" if history else "joblist"
         rows = self._connection.rows(
             operation, self._timeout_s, states=states, descending=history, **query
@@ -251,6 +266,16 @@ class Client:
             for job_id in wanted:
                 self._watcher.unwatch(job_id, updates.put)
         return [found[job_id] for job_id in ids]
+
+
+def _timestamp(moment: datetime.date | None) -> str | None:
+    if moment is None:
+        return None
+    if not isinstance(moment, datetime.date):
+        raise TypeError(f"expected a datetime or a date, not {moment!r}")
+    if not isinstance(moment, datetime.datetime):
+        moment = datetime.datetime.combine(moment, datetime.time())
+    return moment.astimezone(datetime.timezone.utc).isoformat(timespec="milliseconds")
 
 
 def _array_meant(job: JobInfo, whole_array: bool | None) -> int | None:

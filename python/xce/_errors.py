@@ -34,3 +34,17 @@ class JobFailed(Exception):
     def __init__(self, message: str, job: JobInfo | None = None) -> None:
         super().__init__(message)
         self.job = job
+
+
+class JobExit(SystemExit, JobFailed):
+    """A function called sys.exit(). Handlers for either base class catch it."""
+
+    def __init__(self, raised: SystemExit, job: JobInfo | None = None) -> None:
+        SystemExit.__init__(self, *raised.args)
+        self.job = job
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return SystemExit, self.args
+
+
+JobExit.__name__ = JobExit.__qualname__ = "SystemExit"  # as other executors report it

@@ -2,109 +2,128 @@
 
 from __future__ import annotations
 
-import collections
-import threading
 import uuid
-from collections.abc import Callable
 from os import PathLike
 from typing import Any
 
-from xce import _chunks, _runner, _script, _workspace
+from xce import _chunks, _inputs, _pool, _workspace
 from xce._batch import Batch
+from xce._calls import Calls, Writer
 from xce._connection import connect
-from xce._fingerprint import fingerprint
+from xce._errors import Error
+from xce._future import Job
 from xce._inline import Inline
-from xce._tasks import ChunkTask, CommandTask, Submission
-from xce._tracker import Job, Tracker
+from xce._keys import Keys
+from xce._tasks import CallTask, ChunkTask, CommandTask, Submission
+from xce._tracker import Tracker
 
 
 class Session:
     """Thread-safe. It stops when its tracker has been closed and all its jobs have ended."""
 
-    def __init__(self, folder: str | PathLike[str] | None, key: str | None) -> None:
-        self._connection = connect()
+    def __init__(
+        self,
+        folder: str | PathLike[str] | None,
+        key: str | None,
+        snapshot: bool,
+        max_workers: int | None,
+    ) -> None:
+        self.connection = connect()
         try:
-            cluster_id = self._connection.call("clusterstatus")["cluster_id"]
+            cluster_id = self.connection.call("clusterstatus")["cluster_id"]
             self.workspace = _workspace.Workspace(_workspace.private_root(folder), cluster_id, key)
-            self.workspace.sweep(self._connection)
+            self.workspace.sweep(self.connection)
+            self._keys = None if key is None else Keys(self.workspace, self.connection)
         except BaseException:
-            self._connection.close()
+            self.connection.close()
             raise
-        self._inline = Inline(self._connection)
-        self._lock = threading.Lock()
-        self._seen: collections.Counter[str] = collections.Counter()
-        self.tracker = Tracker(self._connection, self._on_close)
+        self._snapshot = snapshot
+        self._inline = Inline(self.connection)
+        self.tracker = Tracker(self.connection, self._on_close)
+        self.pool: _pool.Pool | None = None
+        if max_workers is not None:
+            self.pool = _pool.Pool(max_workers, self.connection, self.workspace, self.tracker)
 
     def start_command(self, request: dict[str, Any]) -> Job[int]:
         with self.tracker.submitting():
-            if self.workspace.keyed and "submit_key" not in request:
-                name = self._batch_name(request["command"], request)
-                batch = Batch.find(self.workspace, name) or Batch.create(self.workspace, name)
-                job_id = batch.submit(self._connection, request)
+            resolved = _inputs.resolve(request)
+            if self._keys and "submit_key" not in request:
+                name, notes = self._keys.claim(request["command"], request, _inputs.Inputs())
+                batch = Batch.find(self.workspace, name) or Batch.create(
+                    self.workspace, name, notes
+                )
+                job_id = batch.submit(self.connection, resolved)
             else:
-                request = {"submit_key": uuid.uuid4().hex, **request}
-                job_id = self._connection.call("jobsub", **request)["id"]
+                resolved.setdefault("submit_key", uuid.uuid4().hex)
+                job_id = self.connection.call("jobsub", **resolved)["id"]
             return self.tracker.track([(job_id, CommandTask())])[0]
 
-    def start_calls(
-        self,
-        kind: type[ChunkTask],
-        function: Callable[..., Any],
-        calls: _runner.Calls,
-        chunksize: int | None,
-        request: dict[str, Any],
-    ) -> tuple[list[Job[Any]], list[int]]:
-        """Returns one future per chunk, and the number of calls in each."""
+    def start_pooled(self, calls: Calls, request: dict[str, Any]) -> Job[Any]:
+        assert self.pool is not None
         with self.tracker.submitting():
-            if not calls:
-                return [], []
-            name = self._batch_name((function, calls), request)
-            batch = Batch.find(self.workspace, name)
-            if batch is None:
-                size = chunksize or _chunks.automatic_size(self._connection, len(calls), request)
-                if len(calls) > size * _chunks.MAX_JOBS:
-                    raise ValueError(
-                        f"map() would submit more than {_chunks.MAX_JOBS} jobs; increase chunksize"
-                    )
-                chunks = [calls[start : start + size] for start in range(0, len(calls), size)]
-                batch = Batch.create(self.workspace, name, function, chunks)
+            inputs = _inputs.Inputs()
+            writer = Writer(calls, [1], request, inputs, self.workspace, self._snapshot)
+            batch = Batch.create(self.workspace, uuid.uuid4().hex, {}, [1], writer.write)
+            return self.pool.add(batch, request, inputs)
+
+    def start_calls(
+        self, calls: Calls, chunksize: int | None, request: dict[str, Any], unwrap: bool
+    ) -> list[Job[Any]]:
+        """Returns one future per chunk, whose result is a `Stored`.
+
+        With `unwrap`, the result of a chunk of one call is that call's value instead.
+        """
+        with self.tracker.submitting():
+            if not calls.arguments:
+                return []
+            inputs = _inputs.Inputs()
+            name, found = uuid.uuid4().hex, None
+            notes: dict[str, Any] = {}
+            if self._keys:
+                name, notes = self._keys.claim((calls.function, calls.arguments), request, inputs)
+                inputs.take_added()
+                found = Batch.find(self.workspace, name)
+            sizes = found.sizes if found else self._sizes(len(calls.arguments), chunksize, request)
+            writer = Writer(calls, sizes, request, inputs, self.workspace, self._snapshot)
+            batch = found or Batch.create(self.workspace, name, notes, sizes, writer.write)
+            batch.upgrade(writer.write)
             if chunksize is None and request.get("time_limit_s"):
                 request = {**request, "time_limit_s": request["time_limit_s"] * batch.sizes[0]}
+            submission = Submission(self.connection, self._inline, batch, request, inputs)
             try:
-                return self._start_batch(kind, batch, request), batch.sizes
-            except BaseException:
-                if not batch.keyed:
-                    _workspace.remove(batch.directory)
+                return self._start_batch(submission, unwrap)
+            except BaseException as error:
+                refused = isinstance(error, Error) and not error.outcome_unknown
+                if not batch.keyed or (refused and not found and batch.recorded_id() is None):
+                    batch.discard()
                 raise
 
-    def _start_batch(
-        self, kind: type[ChunkTask], batch: Batch, request: dict[str, Any]
-    ) -> list[Job[Any]]:
-        submission = Submission(self._connection, self._inline, batch, request, self.workspace.logs)
-        tasks = [kind(submission, index) for index in range(len(batch.sizes))]
+    def _sizes(self, calls: int, chunksize: int | None, request: dict[str, Any]) -> list[int]:
+        size = chunksize or _chunks.automatic_size(self.connection, calls, request)
+        if calls > size * _chunks.MAX_JOBS:
+            raise ValueError(
+                f"map() would submit more than {_chunks.MAX_JOBS} jobs; increase chunksize"
+            )
+        return [min(size, calls - start) for start in range(0, calls, size)]
+
+    def _start_batch(self, submission: Submission, unwrap: bool) -> list[Job[Any]]:
+        batch = submission.batch
+        tasks = [
+            (CallTask if unwrap and size == 1 else ChunkTask)(submission, index)
+            for index, size in enumerate(batch.sizes)
+        ]
         ids: dict[int, int] = {}
-        if self._inline.needed and not batch.keyed:  # a key must find its jobs in the same way
-            inline = ((index, task.submit_inline()) for index, task in enumerate(tasks))
+        # A key must find its jobs in the same way, and a script can carry only finished results.
+        if self._inline.needed and not batch.keyed and all(map(Job.done, submission.awaited())):
+            inline = ((i, task.submit_inline(replaces=False)) for i, task in enumerate(tasks))
             ids = {index: job_id for index, job_id in inline if job_id is not None}
         if indices := [index for index in range(len(tasks)) if index not in ids]:
-            folder = str(batch.directory)
-            script = _script.script(_runner.run_from_folder, folder=folder, keyed=batch.keyed)
-            request = {"stdout_path": self.workspace.output_pattern(), **request, "script": script}
-            if len(tasks) > 1:
-                request["array"] = indices
-            first_id = batch.submit(self._connection, request)
+            first_id = batch.recorded_id() or batch.submit(
+                self.connection, submission.from_folder(indices)
+            )
+            batch.array_id = None if ids or len(tasks) == 1 else first_id
             ids.update((index, job_id) for job_id, index in enumerate(indices, first_id))
         return self.tracker.track((ids[index], task) for index, task in enumerate(tasks))
-
-    def _batch_name(self, work: object, request: dict[str, Any]) -> str:
-        """With a key, the nth submission of the same work has the same name in every run."""
-        if not self.workspace.keyed:
-            return uuid.uuid4().hex
-        digest = fingerprint(work)[:40]
-        with self._lock:
-            if "submit_key" not in request:  # repeats under a submit key are one job
-                self._seen[digest] += 1
-            return f"{digest}.{self._seen[digest]}"
 
     def _on_close(self) -> None:
         self.workspace.close()

@@ -1,25 +1,39 @@
-"""What a job's end means for its future: the exit code of a command, or results of functions."""
+"""What a job's end means for its future: the exit code of a command, or results of functions.
+
+A job that could not make its calls is replaced. If it could not use the folder, the new job has
+the calls in its script. If a future among its arguments was not ready, because that future's own
+job was replaced, the same job is submitted again.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import dataclasses
+import functools
+import marshal
 import os
-import pickle
+import sys
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from xce import _runner
+from xce import _host_records as records
+from xce import _host_runner, _inputs, _script
 from xce._batch import Batch
 from xce._connection import Connection
 from xce._errors import Error, JobFailed, log
+from xce._future import Job, has_failed
 from xce._inline import Inline
 from xce._job_info import JobInfo
+from xce._stored import Stored
 from xce._tracker import Task
+from xce._workspace import replacing
 
 _TAIL_BYTES = 2000
 _TAIL_PATIENCE_S = 3
-_FOLDER_ADVICE = "set Executor(folder=...) to a directory that all hosts share"
+FOLDER_ADVICE = "set Executor(folder=...) to a directory that all hosts share"
+_NOT_FOUND_CODE = 127
+_NO_CALL_CODES = (_host_runner.NO_FILES_CODE, _host_runner.NO_INPUTS_CODE)
 
 
 class CommandTask(Task):
@@ -29,49 +43,133 @@ class CommandTask(Task):
         return job.exit_code
 
 
-@dataclasses.dataclass(frozen=True)
+@dataclasses.dataclass
 class Submission:
     """What the tasks of one `submit` or `map` share."""
 
     connection: Connection
     inline: Inline
     batch: Batch
-    request: dict[str, Any]  # without the script and the default output file
-    logs: Path
+    request: dict[str, Any]  # without the script and the default output file, and not resolved
+    inputs: _inputs.Inputs
+    warned: bool = False
+
+    def resolved(self) -> dict[str, Any]:
+        return _inputs.resolve(self.request, self.inputs.dependencies(self.batch.sizes == [1]))
+
+    def from_folder(self, indices: list[int]) -> dict[str, Any]:
+        """Returns the request for a job that reads these tasks from the batch's directory."""
+        batch, shared = self.batch, len(self.batch.sizes) > 1
+        runtime = batch.workspace.share(_script.compiled_runtime())
+        request = batch.workspace.with_output(self.resolved())
+        arguments = str(batch.directory), shared, batch.keyed
+        request["script"] = _script.from_folder(runtime, "run_from_folder", *arguments)
+        return {**request, "array": indices} if shared else request
+
+    def awaited(self) -> list[Job[Any]]:
+        """Returns the futures that the calls need, as arguments or through `afterok`."""
+        after = [job for job in self.request.get("afterok", ()) if isinstance(job, Job)]
+        return [*self.inputs.futures.values(), *after]
 
 
 class ChunkTask(Task):
-    """Its result is the values up to the first call that raised, and that exception or None."""
+    """Its result is the `Stored` outcomes of its calls."""
+
+    stored: Stored
 
     def __init__(self, submission: Submission, index: int) -> None:
+        self.stored = Stored(submission.batch, index)
         self._submission = submission
         self._batch = submission.batch
         self._index = index
-        self._record = f"{index}.inline"
-        self._is_inline = False
+        self._repeated = False
         self._succeeded = False
 
-    def submit_inline(self, without: tuple[str, ...] = ()) -> int | None:
+    def submit_inline(self, replaces: bool) -> int | None:
         """Submits the task with its calls in the script. Returns None if they do not fit."""
-        job_id = self._batch.recorded_id(self._record)
+        submission, record = self._submission, f"{self._index}.inline"
+        job_id = self._batch.recorded_id(record)
         if job_id is None:
-            base = {name: v for name, v in self._submission.request.items() if name not in without}
-            request = Inline.request(self._batch, self._index, base)
+            base = submission.resolved()
+            if replaces:
+                base = {name: v for name, v in base.items() if name not in ("hold", "dependencies")}
+            request = submission.inline.request(self._batch, self._index, base, self._inputs())
             if request is None:
                 return None
-            job_id = self._batch.submit(self._submission.connection, request, self._record)
-        self._is_inline = True
+            job_id = self._batch.submit(submission.connection, request, record)
+        self.stored.inline = True
         return job_id
 
+    def blockers(self, job: JobInfo) -> list[Job[Any]]:
+        if job.why not in ("never_dependency", "launch") and job.exit_code not in _NO_CALL_CODES:
+            return []
+        awaited = self._submission.awaited()
+        if job.why == "never_dependency" and any(map(has_failed, awaited)):
+            return []
+        return [future for future in awaited if not future.done()]
+
     def resubmit(self, job: JobInfo) -> int | None:
-        if self._is_inline or not self._missed_folder(job):
+        if job.state == "COMPLETED" or self.stored.inline:
             return None
-        job_id = self.submit_inline(without=("hold", "dependencies"))
+        if not self._repeated:
+            record = f"{self._index}.again"
+            if self._batch.recorded_id(record) or self._missed_inputs(job):
+                self._repeated = True
+                return self._batch.recorded_id(record) or self._submit_again(record)
+        if self._batch.recorded_id(f"{self._index}.inline") or self._missed_folder(job):
+            return self._replace_with_inline(job)
+        return None
+
+    def result(self, job: JobInfo) -> Any:
+        submission = self._submission
+        if job.why == "never_dependency" and self._batch.sizes == [1]:
+            if (error := submission.inputs.first_failure()) is not None:
+                raise error
+        if self.stored.inline:
+            submission.inline.fetch(job, self._batch, self._index)
+        contents = self.stored.collect(job, lambda: explain(job, self._tail_of(job)))
+        values = sum(kind == records.VALUE for kind, _, _ in contents.outcomes)
+        self._succeeded = values == self.stored.calls
+        if contents.note and not submission.warned:
+            submission.warned = True
+            log.warning(
+                "xce: a call in job %d changed %s, so the next call got a new interpreter. If the "
+                "calls may share such state, pass isolate=False to make the map faster.",
+                job.id,
+                contents.note,
+            )
+        return self.stored
+
+    def log_file(self, job: JobInfo) -> Path | None:
+        file = Path(job.fields.get("stdout_file") or "")
+        return file if file.parent == self._batch.workspace.logs else None
+
+    def release(self) -> None:
+        self.stored.release_unless_needed()
+        self._batch.release_calls(self._index, self._succeeded)
+
+    def _inputs(self) -> bytes:
+        """Describes the futures among this task's arguments, as they are now."""
+        inputs, file = self._submission.inputs, self._batch.file(self._index, "inputs")
+        return inputs.describe(marshal.loads(file.read_bytes()) if inputs.futures else ())
+
+    def _submit_again(self, record: str) -> int:
+        if self._submission.inputs.futures:
+            described = self._inputs()
+            with replacing(self._batch.file(self._index, "inputs")) as out:
+                out.write(described)
+        request = self._submission.from_folder([self._index])
+        request.pop("hold", None)
+        return self._batch.submit(self._submission.connection, request, record)
+
+    def _replace_with_inline(self, job: JobInfo) -> int:
+        job_id = self.submit_inline(replaces=True)
+        host = job.hosts[0] if job.hosts else "?"
         if job_id is None:
             raise JobFailed(
-                f"job {job.id} cannot read {self._batch.directory} on host {job.hosts[0]}, and the "
+                f"job {job.id} cannot read {self._batch.directory} on host {host}, and the "
                 "function's arguments are too large to send through the controllers instead "
-                f"(the limit is 750 KiB); {_FOLDER_ADVICE}",
+                f"(the limit is 750 KiB); {FOLDER_ADVICE}",
                 job,
             )
         if not self._submission.inline.needed:
@@ -79,64 +177,60 @@ class ChunkTask(Task):
             log.warning(
                 "xce: host %s cannot access %s, so function arguments and results are sent through "
                 "the controllers instead. To avoid this, %s.",
-                job.hosts[0],
+                host,
                 self._batch.directory.parents[2],
-                _FOLDER_ADVICE,
+                FOLDER_ADVICE,
             )
         return job_id
 
-    def result(self, job: JobInfo) -> Any:
-        if self._is_inline:
-            self._submission.inline.fetch(job, self._batch, self._index)
-        path = self._batch.file(self._index, "result")
-        if job.exit_code in (0, 1) and not path.exists():
-            os.listdir(path.parent)  # makes an NFS client refresh its view of the directory
-        if not path.exists():
-            raise JobFailed(f"{job.describe()}\n{self._output_tail(job)}".strip(), job)
-        with path.open("rb") as source:
-            values, failure = pickle.load(source)
-        self._succeeded = failure is None
-        return values, _exception(job, *failure) if failure else None
-
-    def release(self) -> None:
-        self._batch.release(self._index, self._succeeded)
+    def _missed_inputs(self, job: JobInfo) -> bool:
+        if job.why == "never_dependency":
+            awaited = self._submission.awaited()
+            return bool(awaited) and all(future.state == "COMPLETED" for future in awaited)
+        code, text = _host_runner.NO_INPUTS_CODE, _host_runner.NO_INPUTS_TEXT
+        return job.exit_code == code and self._made_no_call() and text in self._tail_of(job)()
 
     def _missed_folder(self, job: JobInfo) -> bool:
-        """Whether the job failed before it called anything, because it could not use the folder."""
-        if job.why == "launch":
-            return f"cannot write {self._submission.logs}" in job.reason
-        code = _runner.NO_FILES_CODE
-        return job.exit_code == code and _runner.NO_FILES_TEXT in self._output_tail(job)
+        logs = self._batch.workspace.logs
+        return missed_folder(job, logs, self._tail_of(job)) and self._made_no_call()
 
-    def _output_tail(self, job: JobInfo) -> str:
-        file, tail = job.fields.get("stdout_file"), b""
-        with contextlib.suppress(OSError, Error):
-            if file and Path(file).parent == self._submission.logs and os.path.exists(file):
-                with open(file, "rb") as output:
-                    output.seek(max(0, os.path.getsize(file) - _TAIL_BYTES))
-                    tail = output.read(_TAIL_BYTES)
-            elif file and job.state != "LOST":
-                for data in self._submission.connection.output(job.id, "stdout", _TAIL_PATIENCE_S):
-                    tail = (tail + data)[-_TAIL_BYTES:]
-        return tail.decode(errors="replace")
+    def _made_no_call(self) -> bool:
+        return not self._batch.file(self._index, "result").exists()
+
+    def _tail_of(self, job: JobInfo) -> Callable[[], str]:
+        return functools.partial(output_tail, self._submission.connection, job, self.log_file(job))
 
 
 class CallTask(ChunkTask):
     """A chunk of one call. Its result is that call's value."""
 
     def result(self, job: JobInfo) -> Any:
-        values, error = super().result(job)
-        if error is not None:
-            raise error
-        return values[0]
+        return super().result(job).outcome(0)
 
 
-def _exception(job: JobInfo, pickled: bytes, traceback: str) -> Exception:
-    """Returns the exception that a call raised, with the job's traceback as its cause."""
-    remote = JobFailed(f"in job {job.id}:\n{traceback}", job)
-    try:
-        error: Exception = pickle.loads(pickled)
-    except Exception:  # it could not be pickled, or its constructor needs other arguments
-        return remote
-    error.__cause__ = remote
-    return error
+def missed_folder(job: JobInfo, logs: Path, tail: Callable[[], str]) -> bool:
+    """Whether the job failed before it called anything, because it could not use the folder."""
+    if job.why == "launch":
+        return f"cannot write {logs}" in job.reason
+    return job.exit_code == _host_runner.NO_FILES_CODE and _host_runner.NO_FILES_TEXT in tail()
+
+
+def explain(job: JobInfo, tail: Callable[[], str]) -> str:
+    """Returns what to add to the description of a job that has left no result."""
+    if job.why == "launch" and job.exit_code == _NOT_FOUND_CODE:
+        return "Each host needs Python {}.{} at {}.".format(*sys.version_info[:2], sys.executable)
+    return tail()
+
+
+def output_tail(connection: Connection, job: JobInfo, file: Path | None) -> str:
+    """Returns the end of the job's output, from `file` if it exists and otherwise from its host."""
+    tail = b""
+    with contextlib.suppress(OSError, Error):
+        if file and file.exists():
+            with open(file, "rb") as output:
+                output.seek(max(0, os.path.getsize(file) - _TAIL_BYTES))
+                tail = output.read(_TAIL_BYTES)
+        elif job.fields.get("stdout_file") and job.state != "LOST":
+            for data in connection.output(job.id, "stdout", _TAIL_PATIENCE_S):
+                tail = (tail + data)[-_TAIL_BYTES:]
+    return tail.decode(errors="replace")

@@ -1,4 +1,4 @@
-"""Futures, and the thread that completes them when their jobs end.
+"""The thread that completes futures when their jobs end.
 
 `cancel()` must be able to stop a running job, so a future stays pending in the sense of
 concurrent.futures until its job has ended. The collector then claims it with
@@ -17,14 +17,17 @@ import os
 import queue
 import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Any, TypeVar
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 from xce._connection import Connection, is_transient
 from xce._errors import Error, log
+from xce._future import Job, Status
 from xce._job_info import ENDED, RUNNING, JobInfo
 from xce._watcher import Listener, Watcher
 
-T = TypeVar("T")
+if TYPE_CHECKING:
+    from xce._stored import Stored
 
 _PROMPT_S = 1.0  # how long cancelling may block its caller
 _CANCELLED_AT_ONCE = 500
@@ -32,6 +35,12 @@ _CANCELLED_AT_ONCE = 500
 
 class Task:
     """What the tracker needs to know about one job. The methods run on the collector's thread."""
+
+    stored: Stored | None = None
+
+    def blockers(self, job: JobInfo) -> list[Job[Any]]:
+        """Returns the futures that must be done before the finished job can be dealt with."""
+        return []
 
     def resubmit(self, job: JobInfo) -> int | None:
         """Returns the ID of a job that replaces this finished one, if it needs one."""
@@ -41,29 +50,12 @@ class Task:
         """Returns or raises the outcome of the finished job."""
         raise NotImplementedError
 
+    def log_file(self, job: JobInfo) -> Path | None:
+        """Returns the job's output file, if it is in a folder that the client shares."""
+        return None
+
     def release(self) -> None:
         """Deletes what the job no longer needs."""
-
-
-class Job(concurrent.futures.Future[T]):
-    """The future of a job."""
-
-    def __init__(self, tracker: Tracker, job_id: int) -> None:
-        super().__init__()
-        self.id = job_id  # as `xce jobs` shows it
-        self.state = "PENDING"  # as last seen
-        self._tracker = tracker
-
-    def __repr__(self) -> str:
-        return f"<xce.Job {self.id} {'cancelled' if self.cancelled() else self.state}>"
-
-    def running(self) -> bool:
-        return super().running() or (self.state in RUNNING and not self.done())
-
-    def cancel(self) -> bool:
-        """Kills the job, even if it is running. Returns False if it has ended."""
-        self._tracker.cancel([self])
-        return self.cancelled()
 
 
 @dataclasses.dataclass
@@ -71,6 +63,7 @@ class _Entry:
     task: Task
     listener: Listener
     started: bool = False
+    blocked: bool = False
 
 
 class Tracker:
@@ -96,16 +89,16 @@ class Tracker:
     @contextlib.contextmanager
     def submitting(self) -> Iterator[None]:
         """Keeps the tracker running while a job is submitted. Raises RuntimeError after `close`."""
-        with self._keep_running():
+        with self.keep_running():
             if not self._open:
                 raise RuntimeError("cannot schedule new futures after shutdown")
             yield
 
     def track(self, tasks: Iterable[tuple[int, Task]]) -> list[Job[Any]]:
-        """Returns the futures of jobs that were submitted. Call it within `submitting`."""
+        """Returns the futures of jobs that were submitted. Call it within `keep_running`."""
         added: dict[Job[Any], _Entry] = {}
         for job_id, task in tasks:
-            job: Job[Any] = Job(self, job_id)
+            job: Job[Any] = Job(self, Status(job_id), task.stored)
             added[job] = _Entry(task, functools.partial(self._on_update, job))
         with self._lock:
             self._entries.update(added)
@@ -114,12 +107,16 @@ class Tracker:
 
     def cancel(self, jobs: Iterable[Job[Any]], kill: bool = True) -> None:
         """Cancels futures and kills their jobs. During an outage, the kills are sent later."""
-        with self._keep_running():
+        with self.keep_running():
             cancelled = []
             for job in jobs:
                 if concurrent.futures.Future.cancel(job) and (entry := self._remove(job)):
                     job.set_running_or_notify_cancel()  # wakes wait() and as_completed()
-                    self._watcher.unwatch(job.id, entry.listener)
+                    if not (kill and entry.started):  # otherwise it may still end in another way
+                        self._watcher.unwatch(job.id, entry.listener)
+                    with self._lock:
+                        if kill and job.state not in ENDED:
+                            job._status.state = "KILLED"
                     cancelled.append((job.id, entry.task))
             if cancelled and kill:
                 self._kill([job_id for job_id, _ in cancelled])
@@ -128,7 +125,7 @@ class Tracker:
 
     def cancel_waiting(self, jobs: Sequence[Job[Any]] | None = None) -> None:
         """Cancels those of `jobs` (default: all) that have not started."""
-        with self._keep_running():
+        with self.keep_running():
             with self._lock:
                 entries = [(job, self._entries.get(job)) for job in jobs or list(self._entries)]
             waiting = [job for job, entry in entries if entry and not entry.started]
@@ -155,8 +152,22 @@ class Tracker:
         if threading.current_thread() is not self._thread and self in _live:
             self._finished.wait()
 
+    def is_open(self) -> bool:
+        return self._open
+
+    def has_pending(self, other_than: type[Task]) -> bool:
+        with self._lock:
+            others = (
+                job for job, each in self._entries.items() if type(each.task) is not other_than
+            )
+            return any(job.state == "PENDING" for job in others)
+
+    def defer(self, work: Callable[[], None]) -> None:
+        """Runs `work` on the collector's thread. Call it within `keep_running`."""
+        self._work.put(work)
+
     @contextlib.contextmanager
-    def _keep_running(self) -> Iterator[None]:
+    def keep_running(self) -> Iterator[None]:
         with self._lock:
             self._busy += 1
         try:
@@ -164,7 +175,8 @@ class Tracker:
         finally:
             with self._lock:
                 self._busy -= 1
-                self._work.put(_nothing)
+                if not self._open:
+                    self._work.put(_nothing)
 
     def _remove(self, job: Job[Any]) -> _Entry | None:
         with self._lock:
@@ -204,7 +216,10 @@ class Tracker:
         if isinstance(update, Exception) or update.ended:
             self._work.put(functools.partial(self._finish, job, update))
             return
-        job.state = update.state
+        with self._lock:
+            job._status.time_limit_s = update.fields.get("time_limit_s")
+            if not job.cancelled():
+                job._status.state = update.state
         if update.why == "no_host" and not self._warned:
             self._warned = True
             log.warning("xce: job %d is waiting for a suitable host: %s", job.id, update.reason)
@@ -229,15 +244,21 @@ class Tracker:
 
     def _finish(self, job: Job[Any], update: JobInfo | Exception) -> None:
         entry = self._entries.get(job)
+        if isinstance(update, JobInfo) and update.id != job.id:  # the job was replaced
+            return
         if entry is None:
+            if isinstance(update, JobInfo):
+                job._status.state = update.state
             return
         if isinstance(update, JobInfo):
+            if self._is_blocked(job, entry, update):
+                return
             try:
                 if (replacement := entry.task.resubmit(update)) is not None:
                     self._replace(job, entry, replacement)
                     return
             except Exception as error:
-                job.state, update = update.state, error
+                job._status.state, update = update.state, error
         if self._remove(job) is None:
             return
         if not job.set_running_or_notify_cancel():
@@ -246,7 +267,7 @@ class Tracker:
         try:
             if isinstance(update, Exception):
                 raise update
-            job.state = update.state
+            job._status.state, job._status.log = update.state, entry.task.log_file(update)
             complete = functools.partial(job.set_result, entry.task.result(update))
         except BaseException as error:
             complete = functools.partial(job.set_exception, error)
@@ -254,11 +275,22 @@ class Tracker:
             entry.task.release()
         complete()
 
+    def _is_blocked(self, job: Job[Any], entry: _Entry, update: JobInfo) -> bool:
+        """If the task waits for other futures, each of them has `_finish` try again."""
+        blockers = entry.task.blockers(update)
+        if blockers and not entry.blocked:
+            entry.blocked = True
+            again = functools.partial(self._finish, job, update)
+            for blocker in blockers:
+                blocker.add_done_callback(lambda _: self._work.put(again))
+        return bool(blockers)
+
     def _replace(self, job: Job[Any], entry: _Entry, job_id: int) -> None:
         with self._lock:
             tracked = job in self._entries
             if tracked:
-                job.id, job.state, entry.started = job_id, "PENDING", False
+                job._status.id, job._status.state = job_id, "PENDING"
+                entry.started = entry.blocked = False
                 self._watcher.watch([(job_id, entry.listener)])
         if not tracked:
             self._kill([job_id])

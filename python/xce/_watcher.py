@@ -33,6 +33,8 @@ _POLLED_PER_S = 5000
 _RETRY_S = 0.2
 # Jobs submitted in a loop share one new subscription. Its cost grows with its size.
 _PAUSE_PER_SUBSCRIBED_S = 0.0001
+_PAUSE_IN_A_LOOP_S = 0.02
+_LOOP_JOBS = 8
 
 
 class _Signal(enum.Enum):
@@ -170,7 +172,8 @@ class Watcher:
             self._poll_at = None
         elif poll or self._poll_at is None:
             self._poll_at = time.monotonic() + max(_POLL_S, watched / _POLLED_PER_S)
-        time.sleep(len(window) * _PAUSE_PER_SUBSCRIBED_S)
+        in_a_loop = len(window) >= _LOOP_JOBS
+        time.sleep(len(window) * _PAUSE_PER_SUBSCRIBED_S + in_a_loop * _PAUSE_IN_A_LOOP_S)
 
     def _read_all(self, ids: Sequence[int]) -> None:
         unknown = set(ids)
