@@ -1,0 +1,78 @@
+#!/usr/bin/python3 -B
+"""A keyed run that began with the package of release 0.4 resumes with today's."""
+
+import unittest
+
+from cluster import ROOT
+from fixture import ClusterTest
+
+OLD = {"PYTHONPATH": str(ROOT / "e2e/compat/0.4/python")}
+SWEEP = """
+    import os, sys, xce
+    class Square:
+        def __init__(self, x): self.value = x * x
+    def square(x):
+        with open("ran", "a") as ran:
+            print(x, file=ran)
+        return Square(1 // (x != 7) * x)
+    executor = xce.Executor(key="sweep")
+    done = executor.map(square, range(4), chunksize=2)
+    failing = executor.map(square, [6, 7, 8], chunksize=3)
+    command = executor.run(["sh", "-c", "echo 9 >> ran"])
+    held = executor.options(hold=True).submit(square, 5)
+    print([(each.value, type(each) is Square) for each in done], command.result(), held.id)
+    try:
+        print(next(failing).value, end=" "); next(failing)
+    except ZeroDivisionError:
+        print("raised")
+    if sys.argv[1:]:
+        after = executor.submit(getattr, held, "value")
+        os.system(f"xce release {held.id} >&2")
+        print(held.result().value, after.result())
+    executor.detach()
+"""
+
+
+class UpgradeTest(ClusterTest):
+    def ran(self):
+        return sorted(map(int, (self.scratch / "ran").read_text().split()))
+
+    def test_finished_failed_and_waiting_jobs_are_reused(self):
+        before = self.script(SWEEP, **OLD)
+        self.assertIn("(9, True)] 0 ", before)
+        self.assertEqual(self.script(SWEEP), before)
+        self.assertEqual(self.script(SWEEP, "release"), before + "25 25\n")
+        self.assertEqual(self.script(SWEEP), before)
+        self.assertEqual(self.ran(), [0, 1, 2, 3, 5, 6, 7, 8, 9])
+
+    def test_calls_are_told_apart_by_the_directory_and_environment_of_their_jobs(self):
+        source = """
+            import os, sys, xce
+            def seed(): return os.environ["SE" + "ED"]
+            with xce.Executor(key="seeds") as executor:
+                jobs = []
+                for n in sys.argv[1:]:
+                    os.makedirs(n, exist_ok=True)
+                    jobs.append(executor.options(env={**os.environ, "SEED": n}).submit(seed))
+                    jobs.append(executor.run(["sh", "-c", "exit ${PWD##*/}"], work_dir=n))
+            print(*(job.result() for job in jobs))
+            print(*sorted(job.id for job in jobs[-4:]))
+        """
+        _, ids = self.script(source, 1, 2, **OLD).splitlines()
+        self.assertEqual(self.script(source, 0, 2, 1).splitlines(), ["0 0 2 2 1 1", ids])
+
+    def test_calls_that_were_stored_but_never_submitted_run(self):
+        source = """
+            import sys, xce
+            try:
+                with xce.Executor(key="refused", queue=sys.argv[1]) as executor:
+                    print(*executor.map(abs, [-1, -2, -3], chunksize=2))
+            except xce.Error:
+                print("refused")
+        """
+        self.assertEqual(self.script(source, "none", **OLD), "refused\n")
+        self.assertEqual(self.script(source, "default"), "1 2 3\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
