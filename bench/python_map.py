@@ -1,15 +1,20 @@
 #!/usr/bin/python3 -B
-"""Compares `map` of the Python package with HyperQueue's Python API and with submitit on XCE.
+"""Compares the Python package with HyperQueue's Python API and with submitit on XCE.
 
 Each system runs abs(x) for every item, on all of this machine's CPUs. The time runs from the first
 submission to the last result; starting the cluster does not count. XCE has three controllers on
 this machine. HyperQueue writes nothing to disk, and its tasks return no values. HyperQueue and
 submitit are installed from PyPI into ~/.cache/xce on first use.
+
+The rows of separate calls submit each call on its own, and the others use one map. XCE gives each
+separate call a job, or with max_workers makes them in warm interpreters. The other systems run the
+same way in both rows. --separate runs only those rows, only with XCE, and installs nothing.
 """
 
 import argparse
 import contextlib
 import importlib
+import itertools
 import json
 import math
 import os
@@ -29,6 +34,9 @@ PACKAGES = ["hyperqueue==0.27.0", "submitit==1.5.4"]
 CPUS = len(os.sched_getaffinity(0))
 JOBS_OF_A_LARGE_MAP = 64  # what the package chooses for a small cluster
 
+# As sizes: one submission per call, without and with max_workers.
+SEPARATE, POOLED = 0, -1
+
 # Runs abs for the numbers below `calls`, with `size` calls per job.
 Map = Callable[[int, int], None]
 
@@ -41,10 +49,21 @@ def run_chunk(numbers: Sequence[int]) -> list[int]:
     return [abs(number) for number in numbers]
 
 
+def run_separately(executor: xce.Executor, calls: int) -> None:
+    jobs = [executor.submit(abs, number) for number in range(calls)]
+    assert [job.result() for job in jobs] == list(range(calls))
+
+
 @contextlib.contextmanager
 def with_xce() -> Iterator[Map]:
     def run(calls: int, size: int) -> None:
-        assert list(executor.map(abs, range(calls), chunksize=size)) == list(range(calls))
+        if size == SEPARATE:
+            run_separately(executor, calls)
+        elif size == POOLED:
+            with xce.Executor(max_workers=CPUS) as pool:  # a new one, so its start counts
+                run_separately(pool, calls)
+        else:
+            assert list(executor.map(abs, range(calls), chunksize=size)) == list(range(calls))
 
     with xce.Executor() as executor:
         yield run
@@ -53,7 +72,10 @@ def with_xce() -> Iterator[Map]:
 @contextlib.contextmanager
 def with_submitit() -> Iterator[Map]:
     def run(calls: int, size: int) -> None:
-        jobs = executor.map_array(run_chunk, [list(chunk) for chunk in chunks(calls, size)])
+        if size <= SEPARATE:
+            jobs = [executor.submit(run_chunk, [number]) for number in range(calls)]
+        else:
+            jobs = executor.map_array(run_chunk, [list(chunk) for chunk in chunks(calls, size)])
         assert [value for job in jobs for value in job.result()] == list(range(calls))
 
     commands = Path("slurm").absolute()
@@ -70,11 +92,12 @@ def with_submitit() -> Iterator[Map]:
 @contextlib.contextmanager
 def with_hyperqueue() -> Iterator[Map]:
     def run(calls: int, size: int) -> None:
-        job = hyperqueue.Job()
-        for chunk in chunks(calls, size):
+        jobs = [hyperqueue.Job() for _ in range(calls if size <= SEPARATE else 1)]
+        for job, chunk in zip(itertools.cycle(jobs), chunks(calls, max(size, 1))):
             job.function(run_chunk, args=(list(chunk),), stdout=None, stderr=None)
+        ids = tuple(client.submit(job).id for job in jobs)
         # The public wait_for_jobs draws a progress bar.
-        failed = client.connection.wait_for_jobs((client.submit(job).id,), lambda _: None)
+        failed = client.connection.wait_for_jobs(ids, lambda _: None)
         assert not failed
 
     hyperqueue = importlib.import_module("hyperqueue")
@@ -89,7 +112,9 @@ def with_hyperqueue() -> Iterator[Map]:
 SYSTEMS = {"XCE": with_xce, "HyperQueue": with_hyperqueue, "submitit on XCE": with_submitit}
 
 
-def measure(cases: list[tuple[int, int]], repeats: int) -> dict[str, list[float]]:
+def measure(
+    systems: Sequence[str], cases: list[tuple[int, int]], repeats: int
+) -> dict[str, list[float]]:
     """Returns each system's best time for each case, in seconds."""
 
     def seconds(run: Map, calls: int, size: int) -> float:
@@ -101,19 +126,15 @@ def measure(cases: list[tuple[int, int]], repeats: int) -> dict[str, list[float]
     with cluster.running(controllers=3) as running:
         del os.environ["PYTHONDONTWRITEBYTECODE"]
         running.start_worker("n1", "--cpus", str(CPUS))
-        for name, system in SYSTEMS.items():
+        for name in systems:
             print(f"bench: {name} ...", file=sys.stderr)
-            with system() as run:
+            with SYSTEMS[name]() as run:
                 times[name] = [min(seconds(run, *case) for _ in range(repeats)) for case in cases]
     return times
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(prog="./dev bench --python", description=__doc__)
-    parser.add_argument("--quick", action="store_true", help="fewer calls, and no repetitions")
-    parser.add_argument("--json", type=Path, help="also write the rows to this file")
-    options = parser.parse_args()
-
+def restart_with_competitors() -> None:
+    """Runs this program again in a virtual environment that has PACKAGES, unless it is in it."""
     try:
         programs = importlib.import_module("packages").python(PACKAGES)
     except importlib.import_module("cases").Skipped as error:
@@ -121,15 +142,32 @@ def main() -> None:
     if Path(sys.prefix) != programs.parent:
         os.execv(programs / "python", [str(programs / "python"), "-B", *sys.argv])
 
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="./dev bench --python", description=__doc__)
+    parser.add_argument("--quick", action="store_true", help="fewer calls, and no repetitions")
+    parser.add_argument("--separate", action="store_true", help="only XCE's separate calls")
+    parser.add_argument("--json", type=Path, help="also write the rows to this file")
+    options = parser.parse_args()
+
     small, large, jobs = (8, 1000, 4) if options.quick else (200, 100_000, JOBS_OF_A_LARGE_MAP)
-    cases = [(1, 1), (small, 1), (large, math.ceil(large / jobs))]
+    separate = [(small, SEPARATE), (small, POOLED)]
+    cases = [(1, 1), *separate, (small, 1), (large, math.ceil(large / jobs))]
+    systems = list(SYSTEMS)
+    if options.separate:
+        cases, systems = separate, ["XCE"]
+    else:
+        restart_with_competitors()
     with os.fdopen(os.dup(1), "w") as out:
         os.dup2(2, 1)  # HyperQueue's server prints a table
-        times = measure(cases, repeats=1 if options.quick else 3)
+        times = measure(systems, cases, repeats=1 if options.quick else 3)
         rows = []
         for i, (calls, size) in enumerate(cases):
             rows.append({"calls": calls, "chunksize": size, **{n: t[i] for n, t in times.items()}})
-            print(f"calls: {calls:,}; per job: {size:,}; CPUs: {CPUS}", file=out)
+            what = f"calls: {calls:,}; per job: {size:,}"
+            if size <= SEPARATE:
+                what = f"{calls} separate calls" + f", max_workers={CPUS}" * (size == POOLED)
+            print(f"{what}; CPUs: {CPUS}", file=out)
             for name, each in times.items():
                 ratio = each[i] / times["XCE"][i]
                 print(f"  {name:<16} {each[i]:8.3f} s {ratio:6.1f} x XCE's time", file=out)
