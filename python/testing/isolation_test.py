@@ -54,7 +54,24 @@ class IsolationTest(ClusterTest):
         with self.assertLogs("xce") as logs:
             executor.map(function, [b""] * 20_000, isolate=False)
             executor.map(function, [b""] * 20_000)
-        self.assertRegex("".join(logs.output), r"^[^.]* 1024 KiB [^.]*\.[^.]*isolate=False[^.]*\.$")
+        self.assertEqual(["isolate=False" in line for line in logs.output], [True])
+
+    def test_repeated_large_argument_is_stored_once_per_job_and_copied_for_each_call(self):
+        def work(n, buffer, numbers, other):
+            buffer[0] += 1
+            numbers.append(n)
+            return buffer[0], len(buffer), sum(numbers), other[-1]
+
+        buffer, numbers = bytearray(1 << 20), list(range(100_000))
+        others = [bytes([n // 10]) * 100_000 for n in range(20)]
+        executor = self.executor(hold=True)
+        jobs = executor.map_futures(
+            work, range(20), [buffer] * 20, [numbers] * 20, others, chunksize=20
+        )
+        self.assertLess(sum(file.stat().st_size for file in self.stored()), 4 << 20)
+        self.cluster.xce("release", jobs[0].id)
+        expected = [(1, 1 << 20, sum(numbers) + n, n // 10) for n in range(20)]
+        self.assertEqual([job.result(TIMEOUT_S) for job in jobs], expected)
 
     def test_each_call_has_its_own_script_and_process_settings(self):
         said = self.script("""

@@ -17,10 +17,15 @@ from xce._host_loader import Parts
 from xce._host_pickler import Dumper
 from xce._inputs import Inputs
 from xce._snapshot import Snapshots
+from xce._splice import CallFile
 from xce._stored import CLIENT
 from xce._workspace import Workspace
 
 _COSTLY_COPIES_BYTES = 10 << 30  # about ten seconds of CPU time
+_COSTLY_COPIES = (
+    "xce: each call of this map gets its own copy of the same large data. If the calls only read "
+    "it, bind it to the function with functools.partial and pass isolate=False, which is faster."
+)
 
 _snapshots = Snapshots()
 
@@ -56,20 +61,19 @@ class Writer:
             self._write_inputs(directory, [self.inputs.take_added()])
             return
         pickled = dumper.dump(function)
-        copies = len(arguments) - len(self.sizes) if self.calls.isolate else 0
-        if (size := sum(map(len, pickled))) * copies > _COSTLY_COPIES_BYTES:
-            log.warning(
-                "xce: each call gets its own copy of the function and the %d KiB of data that it "
-                "uses. If the calls do not change that data, pass isolate=False for a faster map.",
-                size >> 10,
-            )
-        common, keys, start = self.inputs.take_added(), [], 0
+        copied = sum(map(len, pickled)) * (len(arguments) - len(self.sizes)) * self.calls.isolate
+        common, keys, start, warned = self.inputs.take_added(), [], 0, False
         for index, size in enumerate(self.sizes):
             with records.create(directory / f"{index}.calls") as out:
+                file = CallFile(out)
                 for args, _ in arguments[start : start + size]:
-                    records.write(out, records.CALL, dumper.dump(args, list_classes=True))
+                    file.add(dumper.dump(args, list_classes=True))
             keys.append(common | self.inputs.take_added())
             start += size
+            copied += file.repeated_bytes
+            if copied > _COSTLY_COPIES_BYTES and not warned:
+                warned = True
+                log.warning(_COSTLY_COPIES)
         name = "shared" if len(self.sizes) > 1 else "0.calls"
         with records.create(directory / name, "ab") as out:
             self._write_shared(out, dumper, pickled)

@@ -30,17 +30,17 @@ class Task:
         self.skip_prefix = skip_prefix  # with a position, names a file that cancels that call
         self.setup: dict[str, Any] = {}
         self.function: int | None = None  # an offset in the first source
-        self.calls: list[int] = []  # offsets in the last source
+        self.calls: list[tuple[bytes, int, int]] = []  # records of the last source
         self.inputs: dict[str, Input] = {}
         self._indexes: dict[str | bytes, records.ResultIndex] = {}
         for source in sources:
             with records.open_source(source) as file:
                 for kind, offset, size in records.scan(file):
-                    if kind == records.CALL:
-                        self.calls.append(offset)
+                    if kind in (records.CALL, records.SPLICED):
+                        self.calls.append((kind, offset, size))
                     elif kind == records.FUNCTION:
                         self.function = offset
-                    else:
+                    elif kind == records.SETUP:
                         self.setup = marshal.loads(file.read(size))
 
     def snapshot(self) -> bytes:
@@ -150,8 +150,7 @@ class Caller:
             if task.function is not None and self._function is None:
                 self._files[0].seek(task.function)
                 self._function = loader.load(self._files[0])
-            self._files[-1].seek(task.calls[position])
-            loaded = loader.load(self._files[-1])
+            loaded = loader.load(records.open_call(self._files[-1], task.calls[position]))
         except _Unusable:
             raise
         except BaseException as error:

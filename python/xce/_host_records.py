@@ -24,6 +24,8 @@ if TYPE_CHECKING:
 SETUP = b"s"  # a marshalled dict
 FUNCTION = b"f"  # a pickle
 CALL = b"c"  # a pickle: the arguments, or without a FUNCTION record (function, args, kwargs)
+SPLICED = b"j"  # a CALL in pieces: a marshalled list of bytes, and of (distance back, size)
+PART = b"p"  # bytes to which a SPLICED record refers
 START = b"X"  # _MAGIC and random bytes that identify this attempt's file
 CLASSES = b"k"  # marshalled Classes
 VALUE = b"v"  # a pickle
@@ -33,8 +35,8 @@ NOTE = b"n"  # text: what made the next call need a new interpreter
 END = b"z"
 
 _MAGIC = b"xce5"
-_HEADER_BYTES = 9
-_IDENTITY_BYTES = _HEADER_BYTES + len(_MAGIC) + 8
+HEADER_BYTES = 9
+_IDENTITY_BYTES = HEADER_BYTES + len(_MAGIC) + 8
 
 
 def open_source(source: str | bytes) -> IO[bytes]:
@@ -50,9 +52,9 @@ def create(path: str | os.PathLike[str], mode: str = "wb") -> IO[bytes]:
 def write(out: IO[bytes], kind: bytes, parts: Sequence[Any] = ()) -> int:
     """Returns the number of bytes written."""
     size = sum(map(len, parts))
-    out.write(kind + size.to_bytes(_HEADER_BYTES - 1, "little"))
+    out.write(kind + size.to_bytes(HEADER_BYTES - 1, "little"))
     out.writelines(parts)
-    return _HEADER_BYTES + size
+    return HEADER_BYTES + size
 
 
 def write_start(out: IO[bytes]) -> int:
@@ -63,10 +65,10 @@ def scan(file: IO[bytes]) -> Iterator[tuple[bytes, int, int]]:
     """Yields the kind, offset and size of each whole record, with the file at its payload."""
     end = file.seek(0, os.SEEK_END)
     offset = 0
-    while offset + _HEADER_BYTES <= end:
+    while offset + HEADER_BYTES <= end:
         file.seek(offset)
-        header = file.read(_HEADER_BYTES)
-        offset += _HEADER_BYTES
+        header = file.read(HEADER_BYTES)
+        offset += HEADER_BYTES
         size = int.from_bytes(header[1:], "little")
         if offset + size > end or header[0] == 0:
             return
@@ -74,11 +76,27 @@ def scan(file: IO[bytes]) -> Iterator[tuple[bytes, int, int]]:
         offset += size
 
 
+def open_call(file: IO[bytes], record: tuple[bytes, int, int]) -> IO[bytes]:
+    """Returns a file that is at the pickle of a CALL or SPLICED record."""
+    kind, offset, size = record
+    file.seek(offset)
+    if kind == CALL:
+        return file
+    joined = io.BytesIO()
+    for piece in marshal.loads(file.read(size)):
+        if isinstance(piece, tuple):
+            file.seek(offset - piece[0])
+            piece = file.read(piece[1])
+        joined.write(piece)
+    joined.seek(0)
+    return joined
+
+
 def identity(file: IO[bytes]) -> bytes:
     """Returns what distinguishes this result file from others, or b"" if it is not one."""
     file.seek(0)
     start = file.read(_IDENTITY_BYTES)
-    return start if start[:1] == START and start[_HEADER_BYTES:].startswith(_MAGIC) else b""
+    return start if start[:1] == START and start[HEADER_BYTES:].startswith(_MAGIC) else b""
 
 
 class ResultIndex:

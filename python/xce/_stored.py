@@ -159,7 +159,7 @@ class Stored:
         except Exception:  # it could not be pickled, or its constructor needs other arguments
             return remote
         if not isinstance(error, Exception) and job.state in ("KILLED", "TIMEOUT", "LOST"):
-            return JobFailed(f"{job.describe()}\n{text}", job)  # it left when it was told to stop
+            return JobFailed(f"{job.describe()}\n{text}", job)  # its signal handler exited
         if type(error) is SystemExit:
             error = JobExit(error, job)
         error.__cause__ = remote
