@@ -70,6 +70,21 @@ class ScriptTest(ClusterTest):
         expected = ["([Point(x=2)], [55])"] * 3 + ["True True True", "23416728348467685"]
         self.assertEqual(said.splitlines(), [*expected, "[{'x': 4}, 8]"])
 
+    def test_the_scripts_objects_come_back_from_a_chain_of_jobs_as_themselves(self):
+        said = self.script("""
+            import functools, typing, xce
+            class Pair(typing.NamedTuple):
+                first: object
+                second: int = 2
+            @functools.cache
+            def cached(): pass
+            def same(value): return value
+            executor, values = xce.Executor(), [Pair, Pair(1), cached, same]
+            back = executor.submit(lambda x: x, executor.submit(list, values)).result()
+            print(back == values, executor.submit(lambda: Pair(1)._asdict()).result())
+        """)
+        self.assertEqual(said, "True {'first': 1, 'second': 2}\n")
+
     def test_waiting_job_runs_the_modules_as_they_were_submitted(self):
         self.write("tools/__init__.py", "from .core import answer")
         self.write("tools/data.txt", "beside")

@@ -45,7 +45,8 @@ class Scope:
         self.in_job = in_job
         self.classes: MutableMapping[str, type] = {}  # by token
         self.tokens: MutableMapping[type, str] = {}
-        self.names: dict[str, str] = {}  # in a job: each token's name in the client's script
+        # In a job: by ID, the classes and functions that have a name in the client's script.
+        self.names: dict[int, tuple[str, object]] = {}
         self.lock = _thread.RLock()
 
     def find(self, token: str, name: str) -> type | None:
@@ -101,9 +102,7 @@ class Loader:
             cls = make(*args)
             self._scope.add(token, cls)
             self._unfilled.add(id(cls))
-            if self._scope.in_job:
-                self._scope.names[token] = name
-                _define(name, cls)
+            self._name(name, cls, define=True)
         return cls
 
     def fill_class(self, cls: type, state: Any) -> None:
@@ -127,8 +126,7 @@ class Loader:
         cells = tuple(CellType() for _ in code.co_freevars)
         function = FunctionType(code, variables, None, None, cells)
         self._unfilled.add(id(function))
-        if self._read_input is not None:
-            _define(name, function)
+        self._name(name, function, define=self._read_input is not None)
         return function
 
     def fill_function(self, function: Any, state: Any) -> None:
@@ -148,8 +146,7 @@ class Loader:
         found = find_in_script(name)
         if found is None:
             found = wrap(*args)
-            if self._read_input is not None:
-                _define(name, found)
+            self._name(name, found, define=self._read_input is not None)
         return found
 
     def cached(self, function: Any, parameters: dict[str, Any]) -> Any:
@@ -162,15 +159,16 @@ class Loader:
         made.__module__ = "__main__"
         return made
 
+    def _name(self, name: str, made: object, define: bool) -> None:
+        if self._scope.in_job and name:
+            self._scope.names[id(made)] = name, made
+            if define and "." not in name:
+                vars(sys.modules["__main__"]).setdefault(name, made)
+
     def _claim(self, made: object) -> bool:
         unfilled = id(made) in self._unfilled
         self._unfilled.discard(id(made))
         return unfilled
-
-
-def _define(name: str, value: object) -> None:
-    if name and "." not in name:
-        vars(sys.modules["__main__"]).setdefault(name, value)
 
 
 class _Unpickler(Unpickler):

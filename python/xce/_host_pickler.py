@@ -65,7 +65,7 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             return (Loader.module, reduced[1]) if len(reduced[1]) == 1 else reduced
         if (key := self._dumper.input_key(value)) is not None:
             return Loader.input, (key,)
-        return _reduce_helper(value) or super().reducer_override(value)
+        return _reduce_helper(value, self._dumper.scope) or super().reducer_override(value)
 
     def _reduce_class(self, cls: type) -> Any:
         scope, classes = self._dumper.scope, self._dumper.classes
@@ -76,12 +76,14 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             return reduced
         token = scope.tokens.setdefault(cls, os.urandom(12).hex())
         scope.add(token, cls)
-        name = scope.names.get(token) or _name_in_script(cls)
+        name = _name_in_script(cls, scope)
         if self._list_classes:
             classes[token] = name, b"".join(self._dumper.dump(cls))
             return Loader.listed_class, (token,)
         make, args, members, _, _, fill = reduced
         args = (*args[:-2], None, args[-1])  # without an ID, cloudpickle makes a new class
+        if typing.NamedTuple in vars(cls).get("__orig_bases__", ()):  # cloudpickle 2 fails on it
+            args = (*args[:2], cls.__bases__, *args[3:])
         state = cls.__qualname__, fill, members
         return Loader.make_class, (token, name, make, args), state, None, None, Loader.fill_class
 
@@ -95,12 +97,14 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         del slots["__closure__"]
         variables, submodules = slots.pop("__globals__"), slots.pop("_cloudpickle_submodules")
         in_script = function.__globals__ is getattr(sys.modules.get("__main__"), "__dict__", None)
-        args = _name_in_script(function), marshal.dumps(code), reduced[1][1], in_script
+        args = _name_in_script(function, self._dumper.scope), marshal.dumps(code), reduced[1][1], in_script
         state = attributes, slots, variables, _cell_values(function), submodules
         return Loader.make_function, args, state, None, None, Loader.fill_function
 
 
-def _name_in_script(value: Any) -> str:
+def _name_in_script(value: Any, scope: Scope) -> str:
+    if id(value) in scope.names:
+        return scope.names[id(value)][0]
     name = str(getattr(value, "__qualname__", ""))
     return name if value.__module__ == "__main__" and find_in_script(name) is value else ""
 
@@ -115,17 +119,17 @@ def _cell_values(function: types.FunctionType) -> dict[int, object]:
     return values
 
 
-def _reduce_helper(value: Any) -> Any:
+def _reduce_helper(value: Any, scope: Scope) -> Any:
     """Handles what the standard library's decorators make, where cloudpickle does not."""
     kind = type(value)
     if kind is _CACHED and (
         value.__module__ == "__main__" or "<" in getattr(value, "__qualname__", "<")
     ):
         args = value.__wrapped__, value.cache_parameters()
-        return Loader.wrapper, (_name_in_script(value), Loader.cached, args)
+        return Loader.wrapper, (_name_in_script(value, scope), Loader.cached, args)
     if kind is typing.NewType and value.__module__ == "__main__":
         args = value.__name__, value.__supertype__
-        return Loader.wrapper, (_name_in_script(value), Loader.new_type, args)
+        return Loader.wrapper, (_name_in_script(value, scope), Loader.new_type, args)
     if kind is functools.cached_property:
         return kind, (value.func,), {"attrname": value.attrname}
     if kind.__module__ == "dataclasses":  # a copy of a sentinel would hide the class's fields
