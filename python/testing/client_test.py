@@ -157,7 +157,7 @@ class SettingsTest(unittest.TestCase):
         values = {512: 512, "300K": 1, "512M": 512, "1.5G": 1536, "2GiB": 2048, "2 gb": 2048}
         for value, mb in (values | {0.5: 1, "1t": 1 << 20}).items():
             self.assertEqual(_settings.merge({}, {"memory": value}), {"memory_mb": mb})
-        for value in ["", "G", "2X", "512b", -1, True, float("inf"), "9" * 5000]:
+        for value in ["", "G", "2X", "512b", -1, True, float("inf")]:
             with self.subTest(value), self.assertRaisesRegex(ValueError, "invalid memory"):
                 _settings.merge({}, {"memory": value})
         self.assertEqual(_settings.merge({"memory_mb": 5}, {"memory": 0}), {})
@@ -167,9 +167,13 @@ class SettingsTest(unittest.TestCase):
         values |= {"1h30m": 5400, "1.5h": 5400, datetime.timedelta(minutes=2): 120}
         for value, seconds in (values | {90.5: 91, "1H": 3600, "90:00": 5400}).items():
             self.assertEqual(_settings.merge({}, {"time": value}), {"time_limit_s": seconds})
-        for value in ["", "h", "1w", "1h30", "5ms", 0, -1, True, float("nan"), "9" * 5000]:
+        for value in ["", "h", "1w", "1h30", "5ms", 0, -1, True, float("nan")]:
             with self.subTest(value), self.assertRaisesRegex(ValueError, "invalid time"):
                 _settings.merge({}, {"time": value})
+
+    def test_huge_value_is_refused(self):
+        for name in ("memory", "time", "gpus"):
+            self.assertRaisesRegex(ValueError, "too long", _settings.merge, {}, {name: "9" * 5000})
 
     def test_later_settings_replace_earlier_ones_under_either_name(self):
         base = _settings.merge({}, {"gpus": 1, "gres": {"disk": 1}, "memory": "1G", "time": 5})

@@ -97,7 +97,12 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         del slots["__closure__"]
         variables, submodules = slots.pop("__globals__"), slots.pop("_cloudpickle_submodules")
         in_script = function.__globals__ is getattr(sys.modules.get("__main__"), "__dict__", None)
-        args = _name_in_script(function, self._dumper.scope), marshal.dumps(code), reduced[1][1], in_script
+        args = (
+            _name_in_script(function, self._dumper.scope),
+            marshal.dumps(code),
+            reduced[1][1],
+            in_script,
+        )
         state = attributes, slots, variables, _cell_values(function), submodules
         return Loader.make_function, args, state, None, None, Loader.fill_function
 
