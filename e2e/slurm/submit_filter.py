@@ -53,7 +53,7 @@ def requeues(folder: pathlib.Path) -> None:
     )
     expect_match(folder, "sbatch -H --wrap true", "closed today", code=1)
     for job in jobs:
-        expect_match(folder, f"xce requeue {job}", "closed today", code=5)
+        expect_match(folder, f"xce requeue {job}", "closed today", code=4)
     expect(folder, "squeue -h | wc -l", "0")
 
 
