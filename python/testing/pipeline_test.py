@@ -86,6 +86,16 @@ class PipelineTest(ClusterTest):
         self.cluster.xce("release", items[1].id, items[2].id)
         self.assertEqual(total.result(TIMEOUT_S), 6)
 
+    def test_call_can_take_thousands_of_items_of_a_map(self):
+        executor = self.executor()
+        items = executor.options(hold=True).map_futures(abs, range(2000))
+        self.cluster.xce("release", items[1].id)
+        items[1].result(TIMEOUT_S)
+        self.assertEqual(self.dependencies(executor.submit(sum, items)), [("afterok", items[0].id)])
+        most = executor.submit(sum, items[500:])
+        self.assertEqual(self.dependencies(most), [("afterany", items[0].id)])
+        executor.shutdown(cancel_futures=True)
+
     def test_item_is_usable_although_another_call_fails_its_job(self):
         executor = self.executor()
         good, bad = executor.options(hold=True).map_futures(int, ["1", "x"], chunksize=2)

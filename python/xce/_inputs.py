@@ -18,6 +18,7 @@ from xce._host_pickler import Dumper
 from xce._stored import CLIENT
 
 DEPENDENCY_KINDS = ("after", "afterok", "afternotok", "afterany", "aftercorr")
+_MAX_TASKS_OF_AN_ARRAY = 256  # a job has at most 1,024 dependencies; beyond this, one on the array
 
 
 class Inputs:
@@ -61,21 +62,25 @@ class Inputs:
         A job that makes other calls too must run even if one of the futures fails. So must a job
         whose argument may come from a job that fails only because of another call.
         """
-        batches: dict[Batch, dict[int, str]] = collections.defaultdict(dict)
+        batches: dict[Batch, list[Job[Any]]] = collections.defaultdict(list)
         for job in self.futures.values():
             assert job._stored is not None
             if job._status.pooled:  # the cluster does not know when it ends
                 concurrent.futures.wait([job])
-            elif not job.done() or has_failed(job):
-                kind = "afterok" if single_call and job._stored.calls == 1 else "afterany"
-                batches[job._stored.batch][job.id] = kind
-        found = []
-        for batch, kinds in batches.items():
-            first, size = batch.array_id, len(batch.sizes)
-            if first and kinds.keys() == set(range(first, first + size)):
-                found.append({"kind": min(kinds.values()), "job_id": first})
             else:
-                found += [_on_task(kind, job_id) for job_id, kind in kinds.items()]
+                batches[job._stored.batch].append(job)
+        found = []
+        for batch, jobs in batches.items():
+            kind = "afterok" if single_call and max(batch.sizes) == 1 else "afterany"
+            awaited = {job.id for job in jobs if not job.done() or has_failed(job)}
+            first = batch.array_id or 0
+            array = set(range(first, first + len(batch.sizes))) if first and awaited else set()
+            if {job.id for job in jobs} == array:
+                found.append(_on_job(kind, first))
+            elif len(awaited) > _MAX_TASKS_OF_AN_ARRAY and awaited <= array:
+                found.append(_on_job("afterany", first))
+            else:
+                found += [_on_task(kind, job_id) for job_id in sorted(awaited)]
         return found
 
 
