@@ -69,11 +69,11 @@ class Adapter(ClusterTest):
         return None
 
     def executor_type(self, max_workers, mp_context=None):
+        # That test needs its calls to run more slowly than they are submitted.
+        cpus = self.worker_count if self._testMethodName == "test_cancel_futures" else 1
         if not self.pooled and max_workers > 0:
-            # That test needs its calls to run more slowly than they are submitted.
-            slowly = self._testMethodName == "test_cancel_futures"
-            return ClusterTest.executor(self, cpus=self.worker_count if slowly else 1)
-        executor = ClusterTest.executor(self, max_workers=max_workers)
+            return ClusterTest.executor(self, cpus=cpus)
+        executor = ClusterTest.executor(self, cpus=cpus, max_workers=max_workers)
         executor.submit(int).result()  # a process pool has started by now, too
         return executor
 
