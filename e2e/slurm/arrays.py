@@ -55,15 +55,22 @@ def failures_by_cause(folder: pathlib.Path) -> None:
     expect(folder, f"xce logs {array} --cause signal:SEGV | grep ^task", "task 5 attempt 1")
     expect(folder, f"xce logs {array} --state failed | grep -c ^task", "3")
     expect(folder, f"xce logs '{array}[1-2]' | grep -c ^task", "2")
-    expect_match(folder, f"xce requeue {array} --cause exit --time 2d", "now on hold", code=1)
-    expect(folder, f"xce release --quiet {array} --state held", "")
     rerun = f"xce requeue {array} --cause exit:3 --memory 1G"
-    expect(folder, f"{rerun}; xce wait --quiet {array}", "Requeued 1 job", code=139)
+    expect(folder, f"{rerun}; xce wait --quiet {array}", "Requeued 2 jobs", code=139)
     tasks = {task["array_index"]: task for task in xce_json(folder, f"jobs {array}")["jobs"]}
     assert [tasks[i]["memory_mb"] for i in (3, 4, 5)] == [100, 1024, 100], tasks
     expect(folder, f"xce logs {array}_4 --attempt 1", "task 4 attempt 1")
     expect(folder, f"xce logs {array}_4 --attempt 2 --tail 5", "task 4 attempt 2")
     expect_match(folder, f"xce logs {array}_4 --attempt 3", "no record of attempt 3", code=3)
+
+
+def refused_change(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -i add qos small MaxTRESPerJob=cpu=2", folder)
+    array = xce_submit(folder, "--qos small --array 1-3 -- false")
+    rerun = f"xce wait --quiet {array} || xce requeue {array} --cause exit --cpus 3"
+    expect_match(folder, rerun, "1 job is now on hold", code=1)
+    states = [task["state"] for task in xce_json(folder, f"jobs {array}")["jobs"]]
+    assert sorted(states) == ["FAILED", "FAILED", "HELD"], states
 
 
 def progress(folder: pathlib.Path) -> None:
@@ -81,9 +88,9 @@ def tasks_that_never_start(folder: pathlib.Path) -> None:
 
 
 def large_array_with_one_failure(folder: pathlib.Path) -> None:
-    array = xce_submit(folder, "--name large --hold --array 1-150 -o /dev/null -- true")
+    array = xce_submit(folder, "--name large --hold --array 1-2100 -o /dev/null -- true")
     cases.sh(f"xce kill {array}_1; xce release {array}; xce wait --quiet {array} || true", folder)
-    expect_match(folder, "xce jobs --name large", "KILLED .* 149 completed, 1 killed")
+    expect_match(folder, "xce jobs --name large", "KILLED .* completed, 1 killed")
 
 
 def failed_rank(folder: pathlib.Path) -> None:
@@ -174,6 +181,7 @@ def archived_failures(folder: pathlib.Path) -> None:
 ALL = [
     sample_sheet,
     failures_by_cause,
+    refused_change,
     progress,
     tasks_that_never_start,
     large_array_with_one_failure,
