@@ -7,9 +7,9 @@
 namespace xce::state {
 namespace {
 
-class Charges : public testing::Test {
+class ChargedTime : public testing::Test {
  protected:
-  Charges() {
+  ChargedTime() {
     c.put_account("lab");
     c.put_account("lab", "alice");
   }
@@ -31,14 +31,14 @@ class Charges : public testing::Test {
   AttemptCluster c;
 };
 
-TEST_F(Charges, AJobThatNeverStartsPaysForItsHosts) {
+TEST_F(ChargedTime, AJobThatNeverStartsPaysForItsHosts) {
   const JobId id = place(8);
   c.pass(8000);
   c.end(id, JobState::kTimeout);
   EXPECT_EQ(used_s(), 8u);
 }
 
-TEST_F(Charges, StepsThatUseTheGracePeriodAreCharged) {
+TEST_F(ChargedTime, StepsThatUseTheGracePeriodAreCharged) {
   const JobId id = place(2, 100);
   report_start(id);
   const JobId step = c.start_step(id);
@@ -49,7 +49,7 @@ TEST_F(Charges, StepsThatUseTheGracePeriodAreCharged) {
   EXPECT_EQ(used_s(), 102u);
 }
 
-TEST_F(Charges, ALateReportCostsAtMostTheTimeLimitAndTheGracePeriod) {
+TEST_F(ChargedTime, ALateReportCostsAtMostTheTimeLimitAndTheGracePeriod) {
   const JobId id = place(10, 20);
   report_start(id);
   const Report finish = c.report("n1", NotifyKind::kFinish, id);
@@ -58,7 +58,7 @@ TEST_F(Charges, ALateReportCostsAtMostTheTimeLimitAndTheGracePeriod) {
   EXPECT_EQ(used_s(), 30u);
 }
 
-TEST_F(Charges, LoweringTheTimeLimitRefundsNothing) {
+TEST_F(ChargedTime, LoweringTheTimeLimitRefundsNothing) {
   const JobId id = place(1000);
   report_start(id);
   c.pass(500'000);
