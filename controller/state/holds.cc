@@ -37,12 +37,10 @@ void convert_running_job(ApplyContext& context, Job& job) {
   if (job.attempts->unfenced) note_unfenced_of_04(context, job);
   const bool killed = job.desired == Desired::kKill && was_killed_by_root(job) &&
                       !context.tables.requeue_wanted.contains(job.id);
-  if (!killed && !job.admin_hold && !is_hold(job.why)) return;
   job.admin_kill = killed;
   job.admin_suspend = job.admin_hold;
   job.admin_hold = job.why == Why::kHeldByAdmin;
   job.user_hold = is_hold(job.why) && !job.admin_hold;
-  context.touch(job);
 }
 
 }  // namespace
@@ -105,13 +103,13 @@ void end_waits(ApplyContext& context) {
   }
 }
 
+// The jobs mean the same as before, so they keep their modify_index and cause no events.
 void convert_holds_of_04(ApplyContext& context) {
   JobTable& jobs = context.tables.jobs;
   for (const JobId id : jobs.of_state(JobState::kHeld)) {
     Job& job = jobs.at(id);
     job.awaits_earlier_run = !jobs.steps_of(id).empty();
     job.user_hold = !job.admin_hold && (is_hold(job.why) || !job.awaits_earlier_run);
-    context.touch(job);
   }
   for (const JobState state : {JobState::kStarting, JobState::kRunning, JobState::kSuspended})
     for (const JobId id : jobs.of_state(state)) convert_running_job(context, jobs.at(id));
