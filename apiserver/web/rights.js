@@ -1,9 +1,11 @@
 // What the signed-in user may do, so that the page offers nothing that would be refused.
 
-/** @type {{ user: string, role: string } | null} */
+/** @typedef {{ user: string, role: string }} Person */
+
+/** @type {Person | null} */
 let who = null;
 
-/** @param {typeof who} person */
+/** @param {Person | null} person */
 export function setWho(person) {
   who = person;
 }
