@@ -59,7 +59,7 @@ func TestHistoryAndTheTimesOfEnds(t *testing.T) {
 	since, err := time.Parse(time.RFC3339, s.fake.queries[1].Since)
 	require.NoError(t, err)
 	require.InDelta(t, time.Now().Add(-24*time.Hour).UnixMilli(), since.UnixMilli(), 60000)
-	for _, bad := range []string{"yesterday", "-3h", "2026-01-31"} {
+	for _, bad := range []string{"yesterday", "-3h", "2026-02-31"} {
 		s.problem(s.do("GET", "/api/v1/history?ended_since="+bad, ""), 400)
 	}
 }

@@ -85,7 +85,7 @@ std::pair<size_t, size_t> delimiter_score(const TextRecords& records) {
 // A sheet whose header has no delimiter has one column, unless that header is really a title.
 absl::StatusOr<TextRecords> single_column(const std::string& text) {
   for (const char delimiter : {'\t', ';'}) {
-    const auto records = split_records(text, delimiter);
+    auto records = split_records(text, delimiter);
     if (records.ok() && usual_width(*records) > 1) return records;  // its rows are then refused
   }
   return split_records(text, ',');
