@@ -109,7 +109,7 @@ std::string foreign_entry(const std::vector<std::string>& entries) {
   };
   std::string foreign;
   for (const std::string& entry : entries) {
-    if (is_one_of(entry, {"cluster_id", "jobs", "outbox", "worker_id"})) return "";
+    if (is_one_of(entry, {"cluster_id", "jobs", "outbox", "worker_id", "data_dir_id"})) return "";
     if (!is_one_of(entry, {"lock", "lost+found", "events", "spare", "lease"})) foreign = entry;
   }
   return foreign;
@@ -296,6 +296,7 @@ ParsedOptions parse_options(int argc, char** argv) {
     o.memory_per_cpu_mb =
         std::max(kLeastMemoryMb, static_cast<int64_t>(o.memory_mb / std::max(o.cpus, 1u)));
   if (o.shepherd.empty()) o.shepherd = find_shepherd();
+  o.check_report = settings_check_report(app);
   parsed.run = true;
   return parsed;
 }

@@ -32,7 +32,8 @@ func sampled(t *testing.T) *server {
 var sampleBodies = map[string]string{
 	"submit-job": `{"command": ["true"], "array": "0-1"}`, "modify-job": `{"priority": 1}`, "modify-array": `{"priority": 1}`,
 	"add-controller": `{"id": 4, "host": "d", "port": 9990}`, "create-queue": `{"name": "q"}`, "change-queue": `{"priority": 1}`, "change-limits": `{"jobs": 5}`,
-	"put-accounts": `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
+	"parse-submission": `{"script": "#!/bin/sh\n#XCE -c 2", "options": {"memory": "1G"}}`,
+	"put-accounts":     `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
 }
 
 // pathOf fills a path's parameters with what the sampled server has.
@@ -107,6 +108,20 @@ func (s *server) conforms(d described, w *httptest.ResponseRecorder) {
 	require.Empty(s.t, result.Errors, what)
 }
 
+// huma parses a parameter as 64 bits, and truncates it to fit its field.
+func TestEveryNarrowParameterRefusesANumberThatDoesNotFit(t *testing.T) {
+	narrow := 0
+	for _, d := range sampled(t).operations() {
+		for _, p := range d.op.Parameters {
+			if p.Schema.Type == huma.TypeInteger && p.Schema.Format != "int64" {
+				narrow++
+				require.NotNil(t, p.Schema.Maximum, "%s of %s has no maximum", p.Name, d.path)
+			}
+		}
+	}
+	require.Greater(t, narrow, 3)
+}
+
 func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 	operations := sampled(t).operations()
 	require.Greater(t, len(operations), 28)
@@ -122,6 +137,9 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 			continue // does not end; see TestEventsStreamAndResume
 		}
 		s := sampled(t)
+		if d.op.OperationID == "controller-metrics" {
+			s.options.ControllerMetrics = fakeController(t, "xce_ready 1\n").Listener.Addr().String()
+		}
 		path, body := pathOf(d.path, d.op), sampleBodies[d.op.OperationID]
 		w := s.do(d.method, path, body)
 		require.Less(t, w.Code, 300, "%s %s %s", d.method, path, w.Body.String())
@@ -130,7 +148,7 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 		bare, _, _ := strings.Cut(path, "?")
 		s.conforms(d, s.do(d.method, bare+"?no_such_key=1", body))
 		if need := d.op.Metadata[accessKey].(access); need == anybody || d.op.OperationID == "metrics" || d.op.OperationID == "whoami" || d.op.OperationID == "list-samples" || d.op.OperationID == "list-estimates" ||
-			d.op.OperationID == "list-host-changes" {
+			d.op.OperationID == "list-host-changes" || d.op.OperationID == "parse-submission" || d.op.OperationID == "controller-metrics" {
 			continue
 		}
 		for _, status := range slices.AppendSeq([]int{model.StatusNotReady}, maps.Keys(httpStatus)) {
@@ -160,7 +178,7 @@ func TestTheDocumentIsServed(t *testing.T) {
 		require.Contains(t, document.Paths[d.path], strings.ToLower(d.method))
 	}
 	for _, path := range []string{"/api/v1/jobs/{id}", "/api/v1/arrays/{id}", "/api/v1/hosts/{name}", "/api/v1/queues/{name}/{action}", "/api/v1/cluster/transfer",
-		"/api/v1/events", "/livez", "/readyz", "/metrics"} {
+		"/api/v1/events", "/livez", "/readyz", "/metrics", "/metrics/controller"} {
 		require.Contains(t, document.Paths, path)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"xce.example/apiserver/events"
@@ -22,6 +23,8 @@ type Backend interface {
 	// Ask runs an operation of libxce that reads, Change one that writes: xcecli_json has their names, requests and answers.
 	Ask(ctx context.Context, operation string, request any) (json.RawMessage, error)
 	Change(ctx context.Context, operation string, request any) (json.RawMessage, error)
+	// ParseSubmission runs libxce's parse_submission, which needs no controller.
+	ParseSubmission(request any) (json.RawMessage, error)
 	Schemas() (json.RawMessage, error)   // of the values, by name; asks nobody, as do the next three
 	Connection() model.Connection        // to the controllers
 	Load() (running, waiting, slots int) // calls to the controllers
@@ -50,6 +53,10 @@ type Options struct {
 	AnswerWithin time.Duration
 	// Samples of the cluster over time; nil: none are kept.
 	Samples *samples.Store
+	// Workload adds the metrics about the cluster's work to /metrics; nil: there are none.
+	Workload prometheus.Collector
+	// ControllerMetrics is the host:port that /metrics/controller relays; "": none.
+	ControllerMetrics string
 	// AnyHost: requests may come under any name. Else only under loopback ones, because a page of another site could send them.
 	AnyHost bool
 }
@@ -163,6 +170,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerPolicies(api)
 	s.registerCluster(api)
 	s.registerRaw(api, mux)
+	s.registerControllerMetrics(api, mux)
 	if s.options.Verifier == nil {
 		withoutTokens(s.document)
 	}

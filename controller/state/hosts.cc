@@ -8,6 +8,7 @@
 #include "controller/state/lost_hosts.h"
 #include "controller/state/steps.h"
 #include "controller/state/tables.h"
+#include "controller/state/unfenced.h"
 #include "libxce/model/size.h"
 #include "xce/errnox.h"
 
@@ -83,6 +84,22 @@ void bring_up(ApplyContext& context, Host& host) {
   mark_jobs(context, host.attrs.name, /*lost=*/false);
   const IdSet jobs = context.tables.jobs.of_host(host.attrs.name);  // a copy: steps may join them
   for (const JobId id : jobs) start_steps(context, context.tables.jobs.at(id));
+}
+
+// A cluster below version 0.5 stores no such ID, so its logs replay as before.
+bool has_lost_its_data(const Host& host, const HostAttrs& joining) {
+  return host.attrs.data_dir_id != 0 && joining.data_dir_id != 0 &&
+         host.attrs.data_dir_id != joining.data_dir_id;
+}
+
+// The worker no longer knows which attempts it has launched, so none may be offered to it again. It
+// has killed their processes before joining, which makes this the same as an outage with fencing.
+void on_data_loss(ApplyContext& context, Host& host) {
+  if (!lost_sight_of(host)) {
+    host.state = HostState::kUnreachable;
+    host.unreachable_ms = context.now_ms;
+  }
+  give_up_host(context, host, HostAction::kFenced);
 }
 
 Result check_gres(const std::vector<Gres>& gres) {
@@ -268,11 +285,14 @@ Result join_host(ApplyContext& context, const Join& join) {
                   "free the name with 'xce host remove ",
                   name, lost_sight_of(*host) && host->running_jobs ? " --lost'" : "'");
   }
+  if (host && has_lost_its_data(*host, join.host)) on_data_loss(context, *host);
   if (!host) host = &hosts.add(join.host);
   const std::string& boot_id = host->attrs.boot_id;
   if (tracks_attempts(context.tables) && !boot_id.empty() && !join.host.boot_id.empty() &&
-      boot_id != join.host.boot_id)
+      boot_id != join.host.boot_id) {
     on_reboot(context, *host);
+    fence_host(context, *host);
+  }
   host->short_lease_ms = join.short_leases ? join.short_lease_ms : 0;
   host->drain_after = std::min(join.drain_after, kMaxDrainAfter);
   host->attrs = join.host;
@@ -293,7 +313,9 @@ Result join_host(ApplyContext& context, const Join& join) {
 }
 
 void hear_from(ApplyContext& context, Host& host) {
-  if (lost_sight_of(host)) bring_up(context, host);
+  if (!lost_sight_of(host)) return;
+  if (!host.unfenced.empty()) host.joined_ms = context.now_ms;  // kKillRemainsMs counts from here
+  bring_up(context, host);
 }
 
 Result control_host(ApplyContext& context, const Command& command, const HostControl& control) {
@@ -322,6 +344,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
                       lost_sight_of(*host)
                           ? "if the host will not return, remove it with --lost"
                           : "drain the host, and let the jobs finish or kill them");
+      fence_host(context, *host);
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
       return {};

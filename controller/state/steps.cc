@@ -12,10 +12,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controller/state/attempts.h"
+#include "controller/state/lost_hosts.h"
 #include "controller/state/recovery.h"
 #include "controller/state/step_room.h"
 #include "controller/state/submit.h"
+#include "controller/state/unfenced.h"
 #include "libxce/container/container_options.h"
+#include "libxce/sheet/sheet_rows.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -103,9 +106,12 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   body.script = spec.body->script;
   body.args = spec.body->args;
   const auto merge = context.tables.is_0_1() ? step_env_0_1 : merged;
+  const SharedTexts job_env = job.spec.options->sheet_columns.empty()
+                                  ? job.spec.body->env
+                                  : SharedTexts(with_own_row(job.spec.body->env, job.array_index));
   body.env = step.own_environment     ? spec.body->env
-             : spec.body->env.empty() ? job.spec.body->env
-                                      : SharedTexts(merge(job.spec.body->env, spec.body->env));
+             : spec.body->env.empty() ? job_env
+                                      : SharedTexts(merge(job_env, spec.body->env));
   JobSpec made = job.spec;
   const std::vector<uint32_t> step_tasks = step.tasks;
   made.step = std::make_shared<const Step>(std::move(step));
@@ -127,6 +133,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   options.login_environment = spec.options->login_environment;
   options.create_output_dirs = spec.options->create_output_dirs;
   options.command = spec.options->command;
+  options.rank_variables = spec.options->rank_variables || job.spec.options->rank_variables;
   options.slurm = spec.options->slurm || job.spec.options->slurm;
   if (has_container(spec.options)) {
     copy_container(spec.options, "", &options);
@@ -381,6 +388,7 @@ void kill_steps(ApplyContext& context, const Job& job) {
     step.desired = Desired::kKill;
     step.kill_signal = kSignalKill;
     step.reason = absl::StrCat("being killed: its job ", job.id, " does not run any more");
+    if (!is_reachable(context.tables, step.allocs.front().host)) note_unfenced(context, step);
     if (job.attempts->stop != StopCause::kNone && step.attempts->stop == StopCause::kNone)
       edit_attempts(step, [&job](AttemptLog& log) { log.stop = job.attempts->stop; });
     context.touch(step);
@@ -395,6 +403,12 @@ void step_ended(ApplyContext& context, Job& step) {
     step.reason = absl::StrCat("ended with its job ", step.spec.step->job);
   if (!alone) start_steps(context, *job);
   if (!alone && script_has_ended(*job)) context.unsettled.insert(job->id);
+  if (context.tables.version >= kVersion05) {
+    if (alone) context.awaited.insert(step.spec.step->job);
+    if (Host* host = step.allocs.empty() ? nullptr : context.tables.hosts.find(step.allocs[0].host))
+      fence_run(context, *host, step.id, step.attempt);
+    return;
+  }
   if (job == nullptr || job->state != JobState::kHeld || job->reason != kWaitsForSteps ||
       !context.tables.jobs.steps_of(job->id).empty())
     return;

@@ -7,13 +7,16 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <random>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/detached.h"
 #include "libxce/base/version.h"
 #include "libxce/client/client_log.h"
+#include "libxce/client/worker_search.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::client {
@@ -21,9 +24,10 @@ namespace {
 
 std::atomic<uint64_t> next_uid{1};
 
-FailoverConfig failover_config(xce_retry_config_t retry) {
+FailoverConfig failover_config(xce_retry_config_t retry, xce_host_role_t role) {
   const bool none = retry.max_retries == 0 && retry.initial_delay_ms == 0 &&
                     retry.max_delay_ms == 0 && retry.multiplier == 0;
+  if (none && role == HostRole_worker) return worker_retry();
   if (none) retry = XCE_RETRY_DEFAULTS;
   FailoverConfig out;
   out.max_retries = retry.max_retries;
@@ -31,6 +35,20 @@ FailoverConfig failover_config(xce_retry_config_t retry) {
   out.max_delay_ms = retry.max_delay_ms;
   out.multiplier = retry.multiplier < 1 ? 1 : retry.multiplier;
   return out;
+}
+
+template <typename Number>
+Number number_in_environment(const char* name) {
+  const char* const text = std::getenv(name);
+  Number number = 0;
+  return text != nullptr && absl::SimpleAtoi(text, &number) ? number : 0;
+}
+
+// Names the attempt of a job that this process runs in, if any: see controller/state/origin.h.
+void put_origin(wire::Request::Builder request) {
+  request.setOriginJob(number_in_environment<uint64_t>("XCE_JOB_ID"));
+  request.setOriginAttempt(number_in_environment<uint32_t>("XCE_ATTEMPT"));
+  request.setOriginClusterId(number_in_environment<uint64_t>("XCE_CLUSTER_ID"));
 }
 
 template <size_t N>
@@ -93,7 +111,7 @@ Engine::Settings Context::engine_settings() {
   Engine::Settings settings;
   for (int i = 0; i < config_.nmasters; ++i)
     settings.candidates.push_back({config_.masters[i], config_.master_ports[i]});
-  settings.retry = failover_config(config_.retry);
+  settings.retry = failover_config(config_.retry, config_.role);
   std::random_device device;
   const auto random64 = [&] { return (uint64_t{device()} << 32) ^ device(); };
   settings.random = [random = std::mt19937_64(random64())]() mutable {
@@ -244,6 +262,7 @@ void Context::encode(Operation* op, const CallOptions& options, capnp::MessageBu
     to.setGid(options.person.gid);
     to.setAdministrator(options.person.administrator);
   }
+  if (op->category == Category::kWrite && role() == HostRole_user) put_origin(request);
   op->encode(request.initOp());
   if (op->chosen) request.setOpHash(canonical_hash(request.getOp().asReader()));
 }

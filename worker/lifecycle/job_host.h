@@ -83,7 +83,11 @@ class JobHost {
   virtual std::string site_fault() = 0;
 
   // ---- the lease that the shepherds read
+  // Returns what an earlier worker process left. Before the next two.
   virtual std::optional<Lease> read_lease() = 0;
+  // Puts it into memory that the shepherds share. It never blocks. From any one thread at a time.
+  virtual void share_lease(const Lease& lease) = 0;
+  // Writes it to a file, for the shepherds of earlier releases and for the next worker process.
   virtual absl::Status write_lease(const Lease& lease) = 0;
 
   // ---- job directories (worker/shepherd/job_files.h)
@@ -91,6 +95,8 @@ class JobHost {
   // `job` is the attempt itself, or the job of a step.
   virtual Preparation prepare(const Launch& launch, Key job, HeldResources held,
                               uint64_t lease_epoch) = 0;
+  // For the environment of the jobs that are prepared from now on.
+  virtual void set_cluster_id(uint64_t /*id*/) {}
   // Undoes prepare(), except for the directory.
   virtual void release(Key key) = 0;
   virtual void remove(Key key) = 0;

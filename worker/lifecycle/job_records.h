@@ -17,6 +17,7 @@ namespace xce::worker {
 struct ShepherdSpec {
   Job job;  // without its body; its cpus and memory are what it may use on this host
   std::string host;
+  uint64_t cluster_id = 0;  // 0: not known
   bool has_script = false;
   std::vector<std::string> args;  // of the script, or the command and its arguments
   std::vector<std::string> env;
@@ -28,7 +29,9 @@ struct ShepherdSpec {
   std::string processors;            // that it is bound to, "0,8,1,9"; "": none in particular
   std::string job_processors;        // likewise of the whole job here
   uint64_t lease_epoch = 0;          // that it was launched in: lease.h
-  std::vector<uint32_t> gpus;        // that it was given, by their numbers on this host
+  int64_t lease_segment = 0;         // with the next: a SharedLease::Name
+  uint64_t lease_cookie = 0;
+  std::vector<uint32_t> gpus;  // that it was given, by their numbers on this host
   // Set by assign_gpus(): the device files of these GPUs and of all, and their UUIDs if they are
   // selected that way.
   std::vector<std::string> gpu_devices, host_gpu_devices, gpu_uuids;
@@ -56,6 +59,7 @@ struct ShepherdSpec {
 };
 #define XCE_SHEPHERD_SPEC_FIELDS(F) \
   F(host)                           \
+  F(cluster_id)                     \
   F(has_script)                     \
   F(args)                           \
   F(env)                            \
@@ -67,6 +71,8 @@ struct ShepherdSpec {
   F(processors)                     \
   F(job_processors)                 \
   F(lease_epoch)                    \
+  F(lease_segment)                  \
+  F(lease_cookie)                   \
   F(gpus)                           \
   F(gpu_devices)                    \
   F(host_gpu_devices)               \
@@ -93,6 +99,13 @@ struct StatusStarted {
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
   uint64_t earlier_cpu_ms = 0;  // that the shepherd and its earlier jobs had used
+  // The members of OutputStart.
+  bool output_start_known = false;
+  uint64_t stdout_start_bytes = 0, stderr_start_bytes = 0;
+
+  OutputStart output_start() const {
+    return {output_start_known, stdout_start_bytes, stderr_start_bytes};
+  }
 };
 #define XCE_STATUS_STARTED_FIELDS(F) \
   F(shepherd_pid)                    \
@@ -103,7 +116,10 @@ struct StatusStarted {
   F(time_ms)                         \
   F(stdout_file)                     \
   F(stderr_file)                     \
-  F(earlier_cpu_ms)
+  F(earlier_cpu_ms)                  \
+  F(output_start_known)              \
+  F(stdout_start_bytes)              \
+  F(stderr_start_bytes)
 
 struct StatusExit {
   int64_t time_ms = 0;

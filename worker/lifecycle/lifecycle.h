@@ -59,6 +59,7 @@ struct Observed {  // the controller's record of a job, from a push, a listing o
 struct Disowned {  // after a join: the controller does not count this attempt as running here
   Key key;
   std::string why;
+  bool superseded = false;  // another attempt may be running already
 };
 struct Found {  // at start: what lies on this host's disk of a job launched before
   Key key;
@@ -66,11 +67,13 @@ struct Found {  // at start: what lies on this host's disk of a job launched bef
   bool start_reported = false, suspend_reported = false;
   std::string stdout_file, stderr_file;
   Key part_of{};
+  OutputStart output_start = {};
 };
 struct Started {
   Key key;
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
+  OutputStart output_start = {};
 };
 struct Suspended {
   Key key;
@@ -166,6 +169,7 @@ struct LocalJob {
   uint64_t memory_mb = 0;  // a step holds what its job does
   Index modify_index = 0;  // of the controller's newest record seen
   std::string stdout_file, stderr_file;
+  OutputStart output_start;
   bool own_grace = false;  // it has a grace period other than the default
   StopCause cause = StopCause::kNone;
   std::string lost_host;
@@ -205,8 +209,9 @@ class Lifecycle {
   void observe_known(Key key, LocalJob* local, const Job& job, Actions* out);
   void take_in(const Job& job, LocalJob* local);
   void disown_older(const Job& job, Actions* out);
-  void orphan(Key key, LocalJob* local, const std::string& why, Actions* out);
+  void orphan(const Disowned& event, LocalJob* local, Actions* out);
   void abandon(Key key, LocalJob* local, Actions* out);
+  void abandon_steps(Key job, Actions* out);
   void end_steps(Key job, Actions* out);
   void stop_steps(Key job, Actions* out);
   void release(Key key, Key part_of, Actions* out);

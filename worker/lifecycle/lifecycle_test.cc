@@ -154,7 +154,7 @@ TEST_F(Story, ALowerAttemptIsIgnored) {
 
 TEST_F(Story, ANewAttemptReplacesTheOldOne) {
   run_to_running();
-  EXPECT_EQ(tell(Observed{job(JobState::kStarting, 2)}), "kill 0, launch 17.2");
+  EXPECT_EQ(tell(Observed{job(JobState::kStarting, 2)}), "kill 9, launch 17.2");
   EXPECT_EQ(exited(JobState::kKilled), "report finish KILLED");
   EXPECT_EQ(started({17, 2}), "report start");
   EXPECT_EQ(tell(FinalConfirmed{k17}), "remove");
@@ -278,6 +278,11 @@ TEST_F(Story, TheControllerEndedItMeanwhile) {
   EXPECT_EQ(tell(Observed{job(JobState::kLost)}), "kill 0");
 }
 
+TEST_F(Story, AnAttemptThatMayHaveASuccessorGetsOnlySigkill) {
+  run_to_running();
+  EXPECT_EQ(tell(Observed{job(JobState::kPending)}), "kill 9");
+}
+
 TEST_F(Story, JobsOfOtherHostsAreNotOurs) {
   EXPECT_EQ(tell(Observed{job(JobState::kStarting, 1, Desired::kRun, "n2")}), "");
   EXPECT_EQ(tell(Observed{job(JobState::kRunning, 1, Desired::kRun, "n2")}), "");
@@ -318,6 +323,14 @@ TEST_F(Story, FoundRunningAfterARestart) {
   EXPECT_EQ(tell(Found{k17, Phase::kRunning, true, false, "/o", "/e"}), "");
   EXPECT_EQ(exited(), "report finish COMPLETED");
   EXPECT_EQ(last_.stderr_file, "/e");
+}
+
+TEST_F(Story, TheStartReportSaysWhereTheAttemptsOutputBegins) {
+  tell(Found{k17, Phase::kRunning, false, false, "/o", "/e", {}, {true, 7, 8}});
+  EXPECT_EQ(last_.output_start->stdout_bytes, 7u);
+  tell(Observed{job(JobState::kStarting, 2)});
+  tell(Started{{17, 2}, 1, "/o", "/e", {true, 9, 10}});
+  EXPECT_EQ(last_.output_start->stderr_bytes, 10u);
 }
 
 TEST_F(Story, FoundRunningWithItsStartUnreported) {

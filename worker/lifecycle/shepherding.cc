@@ -13,9 +13,7 @@ namespace {
 constexpr int64_t kSweepMs = 20;       // between two rounds of SIGKILL
 constexpr int64_t kGiveUpMs = 30'000;  // of SIGKILL without effect: processes stuck in the kernel
 constexpr int64_t kCloseMs = 500;      // for closing the PAM session of a killed job
-constexpr int64_t kBriefMs = 5;        // a job that ends sooner is reported once, at its end
-constexpr int64_t kBriefUnderLoadMs = 100;
-constexpr int64_t kUnsyncedMs = 500;   // that the result of a brief job may stay without a sync
+constexpr int64_t kBriefMs = 100;      // after a job that ends sooner, the shepherd takes another
 constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;  // between two looks at a short lease that has expired
 constexpr int64_t kMaxWaitMs = 1'000'000;
@@ -45,6 +43,13 @@ StatusExit exit_of(const ShepherdedJob::StartFailure& failure, int64_t time_ms) 
   return exit;
 }
 
+// The worker does not wait for this sync, because it syncs its own copy before it reports it.
+void record_end(ShepherdedJob* job, const Status& records) {
+  job->append_status(records);
+  job->notify_worker();
+  job->sync_status();
+}
+
 Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* clocks)
     : spec_(std::move(spec)), job_(job), clocks_(clocks), start_ms_(now_ms()) {
   lease_.epoch = spec_.lease_epoch;
@@ -56,9 +61,12 @@ Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* cl
 bool Shepherding::run(bool reusable) {
   while (!done() && !course_.stuck) {
     const ShepherdedJob::Wakeup wakeup = job_->wait(timeout_ms());
+    // A job that has ended keeps its own result, whatever orders have arrived. A job whose lease
+    // has expired must not get the signals of other orders and timers.
     take_signals(wakeup);
-    if (wakeup.orders) read_orders();
     reap();
+    if (!done()) keep_leases();
+    if (wakeup.orders) read_orders();
     look_at_start();
     on_time();
   }
@@ -66,8 +74,8 @@ bool Shepherding::run(bool reusable) {
 }
 
 int64_t Shepherding::timeout_ms() const {
-  const int64_t deadline_ms = std::min({publish_at_, warn_at_, limit_at_, kill_at_, sweep_at_,
-                                        give_up_at_, measure_at_, lease_look_at_});
+  const int64_t deadline_ms = std::min(
+      {warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, measure_at_, lease_look_at_});
   return deadline_ms == kNever ? -1 : std::clamp<int64_t>(deadline_ms - now_ms(), 0, kMaxWaitMs);
 }
 
@@ -94,31 +102,22 @@ void Shepherding::look_at_start() {
   if (!terminating_) job_->allow_start();
 }
 
-// The time that the job took to start shows how busy the host is, and so how long a brief job may
-// have to wait for a CPU.
 void Shepherding::record_start() {
-  // A brief job can have ended before its start is seen.
-  const int64_t took_ms = (first_ended_ ? end_ms_ : now_ms()) - start_ms_;
-  start_ms_ += took_ms;
+  start_ms_ = first_ended_ ? end_ms_ : now_ms();
   set_limit(spec_.job.spec.time_limit_s);
-  publish_at_ = start_ms_ + std::min(kBriefMs + 4 * took_ms, kBriefUnderLoadMs);
-  started_wall_ms_ = clocks_->wall_ms();
-}
-
-// The job is not brief. Only now can it become RUNNING, and get steps or orders other than kill.
-void Shepherding::publish_start() {
-  publish_at_ = kNever;
-  if (!started_wall_ms_) return;  // it still opens its files
-  published_ = true;
   Status records;
-  records.started = job_->describe_start(/*alive=*/true);
-  records.started->time_ms = *started_wall_ms_;
-  publish(records);
+  records.started = job_->describe_start(/*alive=*/!first_ended_);
+  records.started->time_ms = clocks_->wall_ms();
+  if (done())
+    last_records_ = std::move(records);
+  else
+    publish(records);
 }
 
+// There is no sync, because the shepherd must not wait for a disk while its job runs. After a power
+// cut, the worker's journal shows that the attempt was launched.
 void Shepherding::publish(const Status& records) {
   job_->append_status(records);
-  job_->sync_status();
   job_->notify_worker();
 }
 
@@ -126,6 +125,8 @@ void Shepherding::reap() {
   const ShepherdedJob::Reaped reaped = job_->reap();
   none_left_ = reaped.none_left;
   if (reaped.first) {
+    // The guard may have enforced the lease first.
+    if (reaped.first->signal == kSigKill && spec_.leased() && lease_ran_out()) blame_lease();
     first_ended_ = true;
     course_.end = *reaped.first;
     end_ms_ = now_ms();
@@ -147,46 +148,26 @@ bool Shepherding::ended_before_kill() const {
 }
 
 bool Shepherding::finish(bool reusable) {
-  Status records;
-  if (started_wall_ms_ && !published_) {
-    records.started = job_->describe_start(/*alive=*/false);
-    records.started->time_ms = *started_wall_ms_;
-  }
   if (const auto failure = job_->start_failure(); failure && !terminating_) {
-    records.exit = exit_of(*failure, clocks_->wall_ms());
-    publish(records);
+    last_records_.exit = exit_of(*failure, clocks_->wall_ms());
+    record_end(job_, last_records_);
     return false;
   }
-  StatusExit& exit = records.exit.emplace();
+  StatusExit& exit = last_records_.exit.emplace();
   exit.time_ms = clocks_->wall_ms();
   if (!first_ended_) end_ms_ = now_ms();
   job_->describe_exit(spec_, course_, &exit);
   exit.wall_ms = static_cast<uint64_t>(end_ms_ - start_ms_);
-  // A leased job would run again if its result were lost, so that is always synced first.
-  if (!reusable || published_ || terminating_ || spec_.leased() ||
-      now_ms() - end_ms_ >= kBriefUnderLoadMs) {
-    publish(records);
-    return false;
-  }
-  job_->append_status(records);
-  job_->notify_worker();
-  job_->sync_status_within(kUnsyncedMs);
-  return true;
+  const bool brief = now_ms() - start_ms_ < kBriefMs;
+  record_end(job_, last_records_);
+  return reusable && brief && !terminating_ && !spec_.leased();
 }
 
 // ---- timers -------------------------------------------------------------------------------------
 
 void Shepherding::on_time() {
-  if (now_ms() >= publish_at_ && !done()) {
-    const int64_t latest_ms = start_ms_ + kBriefUnderLoadMs;
-    if (now_ms() < latest_ms && job_->waits_for_cpu(kBriefMs))
-      publish_at_ = std::min(latest_ms, 2 * now_ms() - start_ms_);
-    else
-      publish_start();
-  }
   const int64_t now = now_ms();
   keep_limits(now);
-  if (!done()) keep_leases();
   if (now_ms() >= kill_at_) start_sweep();
   if (now >= sweep_at_) {
     sweep_at_ = now + kSweepMs;
@@ -237,16 +218,19 @@ bool Shepherding::lease_ran_out() {
   return clocks_->boot_ms() >= lease_.until_ms;
 }
 
+void Shepherding::blame_lease() {
+  if (terminating_ || first_ended_) return;
+  course_.lost = kLeaseRanOut;
+  cause_ = StopCause::kHostLost;
+  lost_host_ = spec_.host;
+}
+
 // Stops the job when its lease expires, also during a grace period. Pauses it while its short lease
 // has expired.
 void Shepherding::keep_leases() {
   if (!spec_.leased() || abandoned_) return;
   if (lease_ran_out()) {
-    if (!terminating_ && !first_ended_) {
-      course_.lost = kLeaseRanOut;
-      cause_ = StopCause::kHostLost;
-      lost_host_ = spec_.host;
-    }
+    blame_lease();
     abandon();
     if (!terminating_) terminate();
     return;
@@ -269,14 +253,22 @@ void Shepherding::set_paused(bool paused) {
   if (paused || !suspended_ || terminating_) signal_all(paused ? kSigStop : kSigCont);
 }
 
-// Cuts the grace period to the margin that the controllers allow before the next attempt. An
-// expedited attempt has no such margin.
 void Shepherding::abandon() {
   abandoned_ = true;
   lease_look_at_ = kNever;
   if (spec_.short_lease_ms() != 0) set_paused(true);
-  if (kill_at_ != kNever)
-    kill_at_ = std::min(kill_at_, now_ms() + (paused_ ? 0 : spec_.kill_wait_ms));
+  if (kill_at_ != kNever) kill_at_ = std::min(kill_at_, now_ms() + grace_left_ms());
+}
+
+// An abandoned attempt gets only the margin that the controllers allow before the next attempt.
+// That margin counts from the lease's expiry, which is long past when a frozen host wakes. An
+// expedited attempt has no margin.
+int64_t Shepherding::grace_left_ms() {
+  if (!abandoned_) return spec_.grace_ms();
+  if (paused_) return 0;
+  if (!spec_.leased() || !lease_ran_out()) return spec_.kill_wait_ms;
+  return std::clamp<int64_t>(lease_.until_ms + spec_.kill_wait_ms - clocks_->boot_ms(), 0,
+                             spec_.kill_wait_ms);
 }
 
 // ---- orders and signals -------------------------------------------------------------------------
@@ -321,8 +313,8 @@ void Shepherding::kill_job(uint32_t signal) {
   if (signal == kSigKill) {
     course_.killed = course_.killed || !course_.timed_out;
     if (!terminating_) killed_outright_ = true;
-    if (cause_ != StopCause::kNone) announce();
     start_sweep();
+    if (cause_ != StopCause::kNone) announce();
   } else if (signal != 0) {
     course_.user_signal = signal;
     signal_all(signal);
@@ -345,7 +337,6 @@ void Shepherding::signal_part(uint32_t signal, SignalTo to) {
 
 void Shepherding::set_suspended(bool suspended) {
   if (terminating_ || suspended == suspended_) return;
-  if (!published_) publish_start();
   suspended_ = suspended;
   signal_all(suspended ? kSigStop : kSigCont);
   Status records;
@@ -359,10 +350,14 @@ void Shepherding::announce() {
 }
 
 void Shepherding::terminate() {
-  announce();
+  const int64_t grace_ms = grace_left_ms();
+  if (grace_ms == 0) {
+    start_sweep();
+    return announce();
+  }
   terminating_ = true;
-  const int64_t abandoned_ms = paused_ ? 0 : spec_.kill_wait_ms;
-  kill_at_ = now_ms() + (abandoned_ ? abandoned_ms : spec_.grace_ms());
+  kill_at_ = now_ms() + grace_ms;
+  announce();
   signal_all(kSigTerm);
   signal_all(kSigCont);  // a stopped process would not notice
 }

@@ -57,8 +57,6 @@ class ShepherdedJob {
   virtual void allow_start() = 0;
   virtual bool opened_files() const = 0;
   virtual std::optional<StartFailure> start_failure() const = 0;
-  // Whether the first process is runnable and has used less than `cpu_ms`.
-  virtual bool waits_for_cpu(int64_t cpu_ms) = 0;
 
   virtual Reaped reap() = 0;
   // Signals every process. With `spare_session`, SIGKILL spares those that close the PAM session.
@@ -79,13 +77,14 @@ class ShepherdedJob {
   // Appends the records to the status file, without a sync.
   virtual void append_status(const Status& records) = 0;
   virtual void sync_status() = 0;
-  // Has the status file synced within that time.
-  virtual void sync_status_within(int64_t ms) = 0;
   virtual void notify_worker() = 0;
 };
 
 // The record of an attempt that could not be started.
 StatusExit exit_of(const ShepherdedJob::StartFailure& failure, int64_t time_ms);
+
+// Appends the records that end an attempt, notifies the worker, and syncs them.
+void record_end(ShepherdedJob* job, const Status& records);
 
 class Shepherding {
  public:
@@ -107,16 +106,17 @@ class Shepherding {
   bool ended_before_kill() const;
   void look_at_start();
   void record_start();
-  void publish_start();
   void publish(const Status& records);
   void on_time();
   void keep_limits(int64_t now_ms);
   bool finish(bool reusable);
 
   bool lease_ran_out();
+  void blame_lease();
   void keep_leases();
   void set_paused(bool paused);
   void abandon();
+  int64_t grace_left_ms();
 
   void read_orders();
   void obey(const std::string& order);
@@ -136,9 +136,7 @@ class Shepherding {
   Course course_;
 
   int64_t start_ms_ = 0, end_ms_ = 0;
-  std::optional<int64_t> started_wall_ms_;
-  int64_t publish_at_ = kNever;  // when the worker learns of the start, unless the job ends first
-  bool published_ = false;
+  Status last_records_;  // has the start, if that was seen together with the end
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
   int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
@@ -147,7 +145,7 @@ class Shepherding {
   uint32_t signals_ = 0;          // the number of the last one
   Lease lease_;                   // of the job's epoch, as last read
   bool paused_ = false;           // its short lease has expired: nothing may continue it
-  bool abandoned_ = false;        // another attempt may start soon, so it gets no grace period
+  bool abandoned_ = false;        // another attempt may start soon, which shortens the grace period
   StopCause cause_ = StopCause::kNone;
   std::string lost_host_;
 };

@@ -84,12 +84,11 @@ class Shepherd final : private ShepherdedJob {
  private:
   Wakeup wait(int64_t timeout_ms) override;
   std::string read_orders() override;
-  std::optional<Lease> read_lease() override { return worker::read_lease(data_dir_); }
+  std::optional<Lease> read_lease() override { return lease_->read(); }
   Start look_at_start() override;
   void allow_start() override { start_->allow(); }
   bool opened_files() const override { return start_->opened(); }
   std::optional<StartFailure> start_failure() const override;
-  bool waits_for_cpu(int64_t cpu_ms) override { return worker::waits_for_cpu(pid_, cpu_ms); }
   Reaped reap() override;
   void signal_all(uint32_t signal, bool spare_session) override;
   void signal_script(uint32_t signal) override;
@@ -102,9 +101,6 @@ class Shepherd final : private ShepherdedJob {
   void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) override;
   void append_status(const Status& records) override;
   void sync_status() override { fdatasync(status_fd_); }
-  void sync_status_within(int64_t ms) override {
-    carryover_->add_result(job_dir_, clocks_.monotonic_ms() + ms);
-  }
   void notify_worker() override;
 
   bool fail(const StartFailure& failure);
@@ -122,6 +118,7 @@ class Shepherd final : private ShepherdedJob {
   ShepherdSpec spec_;
   std::unique_ptr<JobCgroup> cgroup_;
   std::unique_ptr<JobStart> start_;
+  std::optional<LeaseReader> lease_;  // of a job with a lease
   pid_t guard_ = 0;  // this process's parent, of a job with a lease
   UniqueFd control_, signal_fd_;
 
@@ -136,7 +133,8 @@ class Shepherd final : private ShepherdedJob {
 bool Shepherd::run(bool reusable) {
   const bool readable = decode_spec(read_small_file(job_dir_ + "/" + kSpecFile), &spec_);
   if (readable && spec_.leased()) {
-    guard_ = start_guarded(data_dir_, spec_);
+    lease_.emplace(data_dir_, SharedLease::Name{spec_.lease_segment, spec_.lease_cookie});
+    guard_ = start_guarded(*lease_, spec_);
     if (guard_ == 0) return fail({"the host cannot create any more processes", 1});
   }
   prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -175,9 +173,7 @@ std::string Shepherd::enter_cgroup() {
 bool Shepherd::fail(const StartFailure& failure) {
   Status records;
   records.exit = exit_of(failure, clocks_.wall_ms());
-  append_status(records);
-  sync_status();
-  notify_worker();
+  record_end(this, records);
   return false;
 }
 
@@ -191,14 +187,9 @@ void Shepherd::watch_signals() {
 }
 
 Shepherd::Wakeup Shepherd::wait(int64_t timeout_ms) {
-  if (const int64_t due_ms = carryover_->next_due_ms(); due_ms != INT64_MAX) {
-    const int64_t left_ms = std::max<int64_t>(due_ms - clocks_.monotonic_ms(), 0);
-    if (timeout_ms < 0 || left_ms < timeout_ms) timeout_ms = left_ms;
-  }
   // A negative descriptor is passed over.
   pollfd fds[3] = {{signal_fd_.get(), POLLIN, 0}, {control_.get(), POLLIN, 0}, start_->events()};
   poll(fds, 3, static_cast<int>(timeout_ms));
-  carryover_->sync_results(clocks_.monotonic_ms());
   Wakeup wakeup;
   wakeup.orders = fds[1].revents != 0;
   signalfd_siginfo info;
@@ -335,6 +326,10 @@ StatusStarted Shepherd::describe_start(bool alive) {
   started.stdout_file = start_->stdout_file();
   started.stderr_file = start_->stderr_file();
   started.earlier_cpu_ms = earlier_cpu_ms_;
+  const OutputStart& output = start_->output_start();
+  started.output_start_known = output.known;
+  started.stdout_start_bytes = output.stdout_bytes;
+  started.stderr_start_bytes = output.stderr_bytes;
   return started;
 }
 

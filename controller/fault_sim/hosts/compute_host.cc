@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "controller/fault_sim/hosts/shared_host.h"
 #include "controller/fault_sim/hosts/job_run.h"
+#include "controller/fault_sim/hosts/shared_host.h"
 #include "controller/fault_sim/hosts/worker_process.h"
 
 namespace xce::sim {
@@ -53,6 +53,7 @@ void ComputeHost::lose_power() {
   host.jobs.reset();
   for (const auto& [pid, run] : std::exchange(host.runs, {}))
     if (run->payload() != nullptr) run->payload()->lose_power();
+  host.lease = nullptr;
   host.disk.lose_power();
 }
 
@@ -65,7 +66,9 @@ void ComputeHost::start_worker() {
 }
 
 void ComputeHost::wipe_data_directory() {
-  if (impl_->worker == nullptr) impl_->host.disk.wipe();
+  if (impl_->worker != nullptr) return;
+  impl_->host.disk.wipe();
+  impl_->host.lease = nullptr;
 }
 
 void ComputeHost::kill_shepherd(uint64_t choice) {

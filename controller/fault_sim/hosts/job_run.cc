@@ -9,7 +9,6 @@ namespace {
 
 // A wait needs a timeout, or it would not return when the host loses power.
 constexpr int64_t kLongestWaitMs = 1'000'000;
-constexpr uint64_t kIdleShepherd = 100 * kMs;
 
 void wait_on(const void* address, int64_t timeout_ms) {
   Process::wait(address,
@@ -36,7 +35,8 @@ JobRun::JobRun(SharedHost* host, worker::Key key, int32_t pid,
       pid_(pid),
       directory_(std::move(directory)),
       spec_(directory_->spec.value_or(worker::ShepherdSpec())),
-      leased_(spec_.leased()) {}
+      leased_(spec_.leased()),
+      lease_(host->lease) {}
 
 void JobRun::process_exited(bool leader) {
   if (Process::current()->ending()) return;
@@ -76,10 +76,7 @@ void JobRun::run_shepherd() {
     });
     asked_ = !leased_ && !signals_.terminate;
     payload_->fork(/*asks=*/!asked_);
-    if (shepherding.run(/*reusable=*/true)) {
-      Process::sleep(kIdleShepherd);
-      sync_status();
-    }
+    shepherding.run(/*reusable=*/false);
   }
   directory_->listening = false;
   shepherd_exited_ = true;
@@ -101,7 +98,7 @@ JobRun::Wakeup JobRun::wait(int64_t timeout_ms) {
 
 std::string JobRun::read_orders() { return std::exchange(directory_->orders, {}); }
 
-std::optional<worker::Lease> JobRun::read_lease() { return host_->disk.data().lease; }
+std::optional<worker::Lease> JobRun::read_lease() { return *lease_; }
 
 JobRun::Start JobRun::look_at_start() {
   if (payload_->executed()) return std::exchange(start_seen_, true) ? Start::kNoNews : Start::kRuns;

@@ -14,7 +14,7 @@ namespace xce::sim {
 namespace {
 
 constexpr size_t kOutboxCompactBytes = 16 << 10;  // small, so that simulations reach it
-constexpr int kCallDeadlineMs = 10000;  // xcecd's default
+constexpr int kCallDeadlineMs = 10000;            // xcecd's default
 
 worker::Supervision::Settings settings_of(const SharedHost& host) {
   worker::Supervision::Settings settings;
@@ -46,6 +46,7 @@ HostAttrs WorkerProcess::attributes() const {
   attrs.version = kRelease;
   attrs.boot_id = host_->boot_id;
   attrs.worker_id = host_->options.fixed_worker_id ? host_->options.address : host_->disk.data().id;
+  attrs.data_dir_id = host_->disk.data().id;
   return attrs;
 }
 
