@@ -40,6 +40,8 @@ bool is_limited(const View& view, const ClassKey& key) {
   return limited;
 }
 
+}  // namespace
+
 // One host as it will be when evictions are through, less what was claimed of it in this pass.
 class Room {
  public:
@@ -86,6 +88,8 @@ class Room {
     claimed_whole_ = claimed_whole_ || need.exclusive;
   }
   void gone(JobId id) { gone_.insert(id); }
+  bool claimed() const { return !claims_.empty(); }
+  bool fits_beside_claims(const Need& need) const { return fits(need, {}); }
 
  private:
   struct Held {
@@ -130,14 +134,17 @@ class Room {
   bool claimed_whole_ = false;
 };
 
+namespace {
+
 class Chooser {
  public:
-  Chooser(View* view, int64_t now_ms, const RoundLimits& limits)
-      : view_(*view), now_ms_(now_ms), limits_(limits) {}
+  Chooser(const View& view, int64_t now_ms, const RoundLimits& limits)
+      : view_(view), now_ms_(now_ms), limits_(limits) {}
 
-  std::vector<Eviction> run() {
-    const int32_t lowest = lowest_preemptible(view_);
-    if (lowest == kNoQueue || view_.ready().size() == 0) return {};
+  std::map<std::string_view, Room> take_rooms() { return std::move(rooms_); }
+
+  // Makes room for the waiting jobs of queues above this priority.
+  std::vector<Eviction> run(int32_t lowest) {
     std::set<JobId> expedited;
     for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) {
       expedited.insert(job->id);
@@ -163,8 +170,6 @@ class Chooser {
       ++jobs;
       if (make_room(key, walk.id()) && !is_limited(view_, key)) walk.follow();
     }
-    for (const Eviction& eviction : evictions_)
-      view_.evict_locally(eviction.job, now_ms_ + limits_.eviction_ms);
     return std::move(evictions_);
   }
 
@@ -229,7 +234,7 @@ class Chooser {
     }
   }
 
-  View& view_;
+  const View& view_;
   const int64_t now_ms_;
   const RoundLimits& limits_;
   std::map<std::string_view, Room> rooms_;  // usable hosts, made when first needed
@@ -242,7 +247,37 @@ class Chooser {
 }  // namespace
 
 std::vector<Eviction> choose_evictions(View* view, int64_t now_ms, const RoundLimits& limits) {
-  return Chooser(view, now_ms, limits).run();
+  const int32_t lowest = lowest_preemptible(*view);
+  if (lowest == kNoQueue || view->ready().size() == 0) return {};
+  std::vector<Eviction> evictions = Chooser(*view, now_ms, limits).run(lowest);
+  for (const Eviction& eviction : evictions)
+    view->evict_locally(eviction.job, now_ms + limits.eviction_ms);
+  return evictions;
+}
+
+struct ClaimedRoom::Rooms {
+  std::map<std::string_view, Room> claimed;
+};
+
+ClaimedRoom::ClaimedRoom(const View& view, int64_t now_ms, const RoundLimits& limits,
+                         int32_t priority)
+    : priority_(priority), rooms_(std::make_unique<Rooms>()) {
+  Chooser chooser(view, now_ms, limits);
+  chooser.run(priority);
+  for (auto& [name, room] : chooser.take_rooms())
+    if (room.claimed()) rooms_->claimed.emplace(name, std::move(room));
+}
+
+ClaimedRoom::~ClaimedRoom() = default;
+
+bool ClaimedRoom::permits(const HostSlot& host, const Need& need) const {
+  const auto room = rooms_->claimed.find(host.name);
+  return room == rooms_->claimed.end() || room->second.fits_beside_claims(need);
+}
+
+void ClaimedRoom::use(const HostSlot& host, const Need& need) {
+  const auto room = rooms_->claimed.find(host.name);
+  if (room != rooms_->claimed.end()) room->second.claim(need);
 }
 
 }  // namespace xce::sched

@@ -10,6 +10,7 @@
 #define XCE_SCHEDULER_POLICY_PREEMPT_H_
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "scheduler/policy/round.h"
@@ -18,6 +19,26 @@ namespace xce::sched {
 
 // The evictions to ask for, already noted in the view.
 std::vector<Eviction> choose_evictions(View* view, int64_t now_ms, const RoundLimits& limits);
+
+// The room that waiting jobs of higher queues can get by preemption. A preemptible job must not
+// start in it: that job would be evicted at once, and might keep the room from ever being free.
+class ClaimedRoom {
+ public:
+  // For a job of a queue of this priority.
+  ClaimedRoom(const View& view, int64_t now_ms, const RoundLimits& limits, int32_t priority);
+  ~ClaimedRoom();
+
+  int32_t priority() const { return priority_; }
+  // Whether a job with this need fits on the host beside the claims.
+  bool permits(const HostSlot& host, const Need& need) const;
+  // The permitted job does start there.
+  void use(const HostSlot& host, const Need& need);
+
+ private:
+  struct Rooms;
+  const int32_t priority_;
+  const std::unique_ptr<Rooms> rooms_;
+};
 
 }  // namespace xce::sched
 

@@ -47,6 +47,42 @@ class Preempt : public testing::Test {
   std::string words;
 };
 
+TEST_F(Preempt, AVictimDoesNotReturnToTheRoomThatIsBeingMade) {
+  s.host("h1", 1);
+  s.host("h2", 1);
+  for (const JobId id : {1, 2}) {
+    add(id, "low");
+    s.jobs[id].spec.time_limit_s = 10;  // short enough for backfill
+  }
+  s.tell();
+  s.round();
+  add(3, "high");
+  s.jobs[3].spec.nodes = 2;
+  s.tell(3);
+  EXPECT_THAT(evicted(), ElementsAre(1, 2));
+  requeued(1);
+  for (const Backfill backfill : {Backfill::kEasy, Backfill::kConservative}) {
+    RoundLimits limits;
+    limits.backfill = backfill;
+    EXPECT_THAT(s.round(limits), IsEmpty());
+  }
+  requeued(2);
+  EXPECT_THAT(s.round(), ElementsAre(3));
+}
+
+TEST_F(Preempt, APreemptibleJobStillUsesWhatIsNotClaimed) {
+  s.host("h1", 4);
+  add(1, "low", 3);
+  s.tell();
+  s.round();
+  add(2, "high", 2);
+  s.tell(2);
+  EXPECT_THAT(evicted(), ElementsAre(1));
+  add(3, "low");
+  s.tell(3);
+  EXPECT_THAT(s.round(), ElementsAre(3));
+}
+
 TEST_F(Preempt, TheNewestOfTheLowestGivesWayOnce) {
   s.host("h1", 3);
   add(1, "low");

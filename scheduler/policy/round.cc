@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "scheduler/policy/expedite.h"
@@ -103,10 +104,13 @@ class Round {
       if (cls == nullptr) break;
       ++result_.tries;
       const size_t before = looks_;
-      if (consider(*cls))
+      if (consider(*cls)) {
         looks_of_starts += looks_ - before;
-      else
+      } else {
         ++failures;
+        if (const Queue* queue = view_.queue(cls->key->queue))
+          highest_waiting_ = std::max(highest_waiting_, queue->priority);
+      }
     }
     return std::move(result_);
   }
@@ -139,6 +143,17 @@ class Round {
                  : consider_promise(key, where, duration_ms);
   }
 
+  // Whether a job may use this part of a host, or would be preempted there for a job that waits.
+  bool is_unclaimed(const ClassKey& key, const HostSlot& host, const Need& need) {
+    const Queue* queue = view_.queue(key.queue);
+    if (queue == nullptr || !queue->preemptible || queue->priority >= highest_waiting_) return true;
+    if (!claimed_ || claimed_->priority() != queue->priority) {
+      looks_ += view_.hosts().hosts().size();
+      claimed_.emplace(view_, now_ms_, limits_, queue->priority);
+    }
+    return claimed_->permits(host, need);
+  }
+
   // The hosts that have room now. The plan or the promise may still be in the way.
   template <typename Permits>
   std::vector<Share> hosts_for(const ClassKey& key, const Where& where, int64_t duration_ms,
@@ -147,7 +162,7 @@ class Round {
     const int64_t until_ms = later(now_ms_, duration_ms);
     bool others_reason = false;  // room there is, but not for this one
     const auto may_use = [&](const HostSlot& host, const Need& need) {
-      const bool may = permits(host, need) &&
+      const bool may = permits(host, need) && is_unclaimed(key, host, need) &&
                        (host.kept.empty() || host.excludes(need, now_ms_, until_ms) == nullptr);
       others_reason = others_reason || !may;
       return may;
@@ -203,7 +218,11 @@ class Round {
     looks_ += (key.shape() == nullptr ? 1 : 3) * kLooksOfPlan * plan_->profiles().size();
     Plan::Slot slot = plan_->find(key, where, duration_ms);
     if (limit_on(view_, key, &slot.hosts)) return false;
-    if (slot.starts_ms == now_ms_ && may_start) {
+    const auto unclaimed = [&](const Share& share) {
+      return is_unclaimed(key, *share.host, key.of(share.tasks));
+    };
+    if (slot.starts_ms == now_ms_ && may_start &&
+        std::all_of(slot.hosts.begin(), slot.hosts.end(), unclaimed)) {
       plan_->reserve(slot, key, duration_ms);
       start(key, slot.hosts);
       return true;
@@ -234,6 +253,7 @@ class Round {
     for (const Share& share : hosts) {
       dispatch.allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
       cpus += dispatch.allocs.back().cpus;
+      if (claimed_) claimed_->use(*share.host, key.of(share.tasks));
     }
     walk_.charge(cpus);
     if (plan_ ? plan_->reservations() > result_.dispatches.size() + 1 : promise_.made())
@@ -258,6 +278,8 @@ class Round {
   std::vector<Blocked> blocked_;  // since the last start, while there is no promise
   Promise promise_;
   std::unique_ptr<Plan> plan_;  // of conservative backfill
+  int32_t highest_waiting_ = INT32_MIN;  // of the queues whose jobs could not start so far
+  std::optional<ClaimedRoom> claimed_;   // made when a preemptible job first finds room
   RoundResult result_;
   size_t looks_ = 0;
   bool closed_ = false;  // nobody else may start
