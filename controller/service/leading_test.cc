@@ -118,6 +118,23 @@ TEST_F(Leading, WhoeverIsConnectedLearnsOfNewMembers) {
   EXPECT_EQ(std::get<HelloBody>(answers(1).back().body).members.back().host, "c5");
 }
 
+// Two clocks are known, and they disagree.
+TEST_F(Leading, ARestartedLeaderContinuesTheTimeOfItsLog) {
+  constexpr int64_t kLogMs = 1'700'000'000'000;
+  add_controller(2);
+  add_controller(3);
+  replica_.statuses[1].clock_ms = kLogMs + 5000;
+  replica_.statuses[2].clock_ms = 1;
+  replica_.view = {NodeRole::kLeader, ++term_, 1, /*ready=*/false};
+  service_.role_changed(replica_.view);
+  Entry entry;
+  entry.time_ms = kLogMs;
+  replica_.propose(wire::encode_entry(entry), [](const consensus::ProposalResult&) {});
+  replica_.commit();
+  is(NodeRole::kLeader, 1);
+  EXPECT_EQ(service_.agreed_time_ms(), kLogMs);
+}
+
 TEST_F(Leading, ANewPrimaryOfASmallClusterAnnouncesNothing) {
   is(NodeRole::kFollower, 2);
   hello(1, Role::kWorker, "n1");

@@ -287,7 +287,8 @@ void Service::replay(Index index, std::string_view bytes) {
 
 void Service::record(Index index, Entry entry, size_t bytes, state::Applied* applied,
                      uint64_t begin_us) {
-  if (node_.role().role != NodeRole::kLeader) time_.follow(entry.time_ms, begin_us / 1000);
+  // A leader that does not serve yet applies entries of earlier primaries, perhaps after a restart.
+  if (!serving()) time_.follow(entry.time_ms, begin_us / 1000);
   auto results = std::make_shared<const std::vector<Result>>(std::move(applied->results));
   writer_.set_applied({index, results, time_.now_us() - begin_us});
   if (auditor_ != nullptr)
