@@ -390,7 +390,7 @@ void Machine::from_client(push::ConnId id, NetEvent event) {
 
 void Machine::filter(service::Request request) {
   work_after(random_.between(1, 30) * kMs, [this, request]() mutable {
-    request.filter = filter_(request);
+    request.filter = filter_(&request);
     post([this, request] { process_->inbound.emplace_back(request); });
   });
 }

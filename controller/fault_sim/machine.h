@@ -52,7 +52,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   }
 
   // The site's submit filter, for every later start.
-  using Filter = std::function<service::FilterVerdict(const service::Request&)>;
+  using Filter = std::function<service::FilterVerdict(service::Request*)>;
   void set_filter(Filter filter) { filter_ = std::move(filter); }
 
   // ---- life

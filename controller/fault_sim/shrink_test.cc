@@ -19,12 +19,16 @@ bool has(const std::vector<size_t>& events, size_t event) {
 }
 
 TEST(Shrink, KeepsOnlyTheEventsThatTheFailureNeeds) {
-  const auto fails = [](const auto& kept) { return has(kept, 0) && has(kept, 17) && has(kept, 58); };
+  const auto fails = [](const auto& kept) {
+    return has(kept, 0) && has(kept, 17) && has(kept, 58);
+  };
   EXPECT_EQ(shrink(first(60), fails, 1000), (std::vector<size_t>{0, 17, 58}));
 }
 
 TEST(Shrink, RemovesAnEventOnceAnotherOneIsGone) {
-  const auto fails = [](const auto& kept) { return has(kept, 1) && (has(kept, 2) || !has(kept, 0)); };
+  const auto fails = [](const auto& kept) {
+    return has(kept, 1) && (has(kept, 2) || !has(kept, 0));
+  };
   EXPECT_EQ(shrink(first(3), fails, 1000), std::vector<size_t>{1});
 }
 

@@ -32,16 +32,17 @@ Clients::Opened Clients::open(Process* process, HostId address, client::Settings
   opened.number = ++last_client_;
   config.client_id[0] = kIdHigh;
   config.client_id[1] = impersonated != 0 ? impersonated : opened.number;
-  const ClientDriver::Place place{
-      process, network_, address, std::make_shared<Identity>(who), observer_, &successors_followed_};
-  opened.context.reset(client::new_context(
-      config, [&](client::Engine::Settings engine, client::Driver::Callbacks callbacks) {
-        engine.candidates = candidates;
-        engine.first_op_seq = config.client_id[1] * kWritesPerClient;
-        auto driver = std::make_unique<ClientDriver>(place, std::move(engine), std::move(callbacks));
-        opened.driver = driver.get();
-        return driver;
-      }));
+  const ClientDriver::Place place{process,   network_,
+                                  address,   std::make_shared<Identity>(who),
+                                  observer_, &successors_followed_};
+  opened.context.reset(client::new_context(config, [&](client::Engine::Settings engine,
+                                                       client::Driver::Callbacks callbacks) {
+    engine.candidates = candidates;
+    engine.first_op_seq = config.client_id[1] * kWritesPerClient;
+    auto driver = std::make_unique<ClientDriver>(place, std::move(engine), std::move(callbacks));
+    opened.driver = driver.get();
+    return driver;
+  }));
   return opened;
 }
 

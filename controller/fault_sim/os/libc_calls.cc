@@ -23,10 +23,10 @@ Function* library_function(const char* name) {
 }
 
 // Calls the definition that this file hides.
-#define XCE_RETURN_FROM_LIBC(name, ...)                                \
-  do {                                                                 \
+#define XCE_RETURN_FROM_LIBC(name, ...)                               \
+  do {                                                                \
     static const auto real = library_function<decltype(name)>(#name); \
-    return real(__VA_ARGS__);                                          \
+    return real(__VA_ARGS__);                                         \
   } while (false)
 
 int64_t nanoseconds(const timespec& time) {

@@ -28,8 +28,8 @@ class UserClient {
   uint64_t number() const { return number_; }  // see Clients::client_of_write()
 
   // Sends a request for which libxce has no function, and waits for the outcome.
-  std::shared_ptr<client::Driver::Call> call(client::Category category,
-                                             const std::function<void(wire::Request::Builder)>& fill);
+  std::shared_ptr<client::Driver::Call> call(
+      client::Category category, const std::function<void(wire::Request::Builder)>& fill);
 
  private:
   const Identity who_;

@@ -67,9 +67,9 @@ std::string some_queue(Caller& caller) {
 
 AdminRequest change_queue_state(Caller& caller) {
   constexpr std::pair<QueueAction, const char*> kChoices[] = {
-      {QueueAction::kClose, "close"},   {QueueAction::kClose, "close"},
-      {QueueAction::kOpen, "open"},     {QueueAction::kStop, "stop"},
-      {QueueAction::kStart, "start"},   {QueueAction::kCreate, "add"},
+      {QueueAction::kClose, "close"},  {QueueAction::kClose, "close"},
+      {QueueAction::kOpen, "open"},    {QueueAction::kStop, "stop"},
+      {QueueAction::kStart, "start"},  {QueueAction::kCreate, "add"},
       {QueueAction::kRemove, "remove"}};
   const auto [action, verb] = one_of(caller.random, kChoices);
   const bool spare = action == QueueAction::kCreate || action == QueueAction::kRemove;
@@ -134,7 +134,8 @@ AdminRequest change_account(Caller& caller) {
       break;
     case 3:
       control = put_qos();
-      text = absl::StrCat("set QOS ", kQosName, " to ", limit_quota(random, &control.policy.qos.all));
+      text =
+          absl::StrCat("set QOS ", kQosName, " to ", limit_quota(random, &control.policy.qos.all));
       break;
     default:
       association.budgets = {{"cpu", few(random, 2)}};
@@ -159,8 +160,8 @@ AdminRequest change_reservation(Caller& caller) {
   window.users = {one_of(caller.random, kJobOwners)};
   const uint32_t length_s = few(caller.random, 30);
   window.end_ms = Process::current()->wall_ns() / 1'000'000 + int64_t{length_s} * 1000;
-  return {control,
-          absl::StrCat("reserve ", window.hosts[0], " for ", window.users[0], ", ", length_s, " s")};
+  return {control, absl::StrCat("reserve ", window.hosts[0], " for ", window.users[0], ", ",
+                                length_s, " s")};
 }
 
 AdminRequest control_host(Caller& caller) {
@@ -196,8 +197,9 @@ AdminRequest apply_configuration(Caller& caller) {
   change.put.queues[0].max_running = few(caller.random, 3);
   change.put.licenses = {{kLicenseName, few(caller.random, 3)}};
   change.check_only = caller.random.one_in(5);
-  return {change, absl::StrCat(change.check_only ? "check" : "apply", " a configuration with queue ",
-                               now.name, " at max-running=", change.put.queues[0].max_running)};
+  return {change,
+          absl::StrCat(change.check_only ? "check" : "apply", " a configuration with queue ",
+                       now.name, " at max-running=", change.put.queues[0].max_running)};
 }
 
 std::string maintain(Caller& caller) {

@@ -124,8 +124,9 @@ void check_budget(Scene& scene, const Job& job) {
       needed_s += cpus_of(other.record) * other.record.spec.time_limit_s;
   const uint64_t budget_s = account->association.budgets[0].minutes * 60;
   if (needed_s > budget_s)
-    scene.findings.broken(Rule::kBudget, "job ", job.id, " starts although its account may then use ",
-                          needed_s, " CPU seconds of a budget of ", budget_s);
+    scene.findings.broken(Rule::kBudget, "job ", job.id,
+                          " starts although its account may then use ", needed_s,
+                          " CPU seconds of a budget of ", budget_s);
 }
 
 // Whether only a lack of these hosts has kept the job waiting, for a while.
@@ -171,7 +172,8 @@ void check_precedence(Scene& scene, const JobFacts& job) {
 
 void check_admitted(Scene& scene, const Job& job, Decided decided) {
   if (const std::string why = obstacle_to(scene, job.spec, decided); !why.empty())
-    scene.findings.broken(Rule::kAdmission, "a request for job ", job.id, " was accepted, but ", why);
+    scene.findings.broken(Rule::kAdmission, "a request for job ", job.id, " was accepted, but ",
+                          why);
 }
 
 void check_placement(Scene& scene, JobFacts& job) {

@@ -12,7 +12,8 @@ void report_resources(Scene& scene) {
   client::Settings settings;
   settings.role = Role::kWorker;
   settings.name = "n1";
-  const client::ContextPtr context = scene.clients.connect(Process::current(), kLoginHost, settings);
+  const client::ContextPtr context =
+      scene.clients.connect(Process::current(), kLoginHost, settings);
   if (xcecli_start(context.get()) >= 0)
     client::write(context.get(), UpdateResvals{{{"gpu", kHostGpus}}});
 }
@@ -48,7 +49,7 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
   UserClient client(&scene.clients, &process, kLoginHost, identity_of(kAdministrator),
                     /*deadline_ms=*/60'000);
   Caller caller{scene, client, random};
-  if (scene.history.restricted) lift_restrictions(caller);
+  lift_restrictions(caller);
   report_resources(scene);
   for (; !process.ending(); Process::sleep(500 * kMs)) {
     std::vector<Op> requests;
@@ -75,7 +76,7 @@ std::optional<std::pair<Rule, std::string>> unfinished_business(const Scene& sce
   }
   for (const auto& [id, job] : scene.history.jobs)
     for (const auto& [number, attempt] : job.attempts)
-      if (const Execution* const left = attempt.any_alive())
+      if (const Execution* const left = attempt.any_alive(); left && dead.count(left->host) == 0)
         return {{Rule::kJobsEnd, absl::StrCat(attempt.name(), " has processes on ", left->host)}};
   for (const auto& [name, machine] : scene.hosts) {
     const auto host = scene.state.hosts().find(name);
@@ -83,7 +84,8 @@ std::optional<std::pair<Rule, std::string>> unfinished_business(const Scene& sce
     if (dead.count(name) == 0 &&
         (!known || host->second.state != HostState::kUp || !host->second.attrs.fault.empty()))
       return {{Rule::kResourcesFree, absl::StrCat("host ", name, " is not back in service")}};
-    if (known && host->second.used_cpus + host->second.used_memory_mb + host->second.running_jobs != 0)
+    if (known &&
+        host->second.used_cpus + host->second.used_memory_mb + host->second.running_jobs != 0)
       return {{Rule::kResourcesFree, absl::StrCat("host ", name, " is still in use")}};
   }
   for (const auto& [key, policy] : scene.state.policies())

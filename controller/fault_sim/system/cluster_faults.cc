@@ -91,7 +91,8 @@ std::string ClusterFaults::delay_disks(Random& random, uint64_t duration, bool h
     until(duration, [machine] { machine->set_disk_delay(50 * kUs, 2 * kMs); });
   }
   scene_.troubles.begin(Trouble::kControllers, "", duration + (hang ? 0 : 2 * sync));
-  if (!hang) return absl::StrCat("syncs of all controllers take ", sync / kMs, " ms", for_ms(duration));
+  if (!hang)
+    return absl::StrCat("syncs of all controllers take ", sync / kMs, " ms", for_ms(duration));
   disrupted_until_ = std::max(disrupted_until_, scene_.world.now() + duration);
   return absl::StrCat("the disk of node ", only + 1, " hangs", for_ms(duration));
 }
@@ -130,8 +131,9 @@ void ClusterFaults::watch() {
   }
   if (!no_primary_) no_primary_ = scene_.troubles.begin(Trouble::kControllers);
   if (now > std::max(scene_.troubles.at(*no_primary_).from, disrupted_until_) + kElectWithin)
-    scene_.findings.broken(Rule::kPrimary, "all controllers run and reach each other, but none has ",
-                           "served for ", kElectWithin / kSecond, " s");
+    scene_.findings.broken(Rule::kPrimary,
+                           "all controllers run and reach each other, but none has ", "served for ",
+                           kElectWithin / kSecond, " s");
 }
 
 }  // namespace xce::sim

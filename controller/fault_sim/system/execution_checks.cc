@@ -29,13 +29,15 @@ void ExecutionChecks::started(const AttemptFacts& attempt, const Execution& exec
         scene_.findings.broken(Rule::kOverlap, attempt.name(), " starts while attempt ", number,
                                " still runs on ", other.host);
   }
-  if (attempt.spec.options->calendar.empty()) return;
+  if (attempt.spec.options->calendar.empty() || scene_.history.jobs.at(attempt.job).released_early)
+    return;
   for (const auto& [id, job] : scene_.history.jobs) {
     if (id >= attempt.job || job.record.spec.name != attempt.spec.name) continue;
     for (const auto& [number, old] : job.attempts)
       if (const Execution* const other = old.any_alive(); other != nullptr && other->running())
-        scene_.findings.broken(Rule::kSuccessor, "job ", attempt.job, " starts while its previous run, ",
-                               "job ", id, ", still runs on ", other->host);
+        scene_.findings.broken(Rule::kSuccessor, "job ", attempt.job,
+                               " starts while its previous run, ", "job ", id, ", still runs on ",
+                               other->host);
   }
 }
 

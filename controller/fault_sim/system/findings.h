@@ -36,6 +36,7 @@ namespace xce::sim {
   F(kBudget, "budget")                  \
   F(kCharge, "charge")                  \
   F(kPrecedence, "precedence")          \
+  F(kPreemption, "preemption")          \
   F(kPrivacy, "privacy")                \
   F(kJobsEnd, "jobs-end")               \
   F(kResourcesFree, "resources-free")

@@ -65,6 +65,7 @@ struct JobFacts {
   uint64_t changed = 0;  // when it last became pending, or a request changed it
   // Orders that were accepted and have not been lifted.
   bool user_hold = false, admin_hold = false, admin_suspension = false, admin_kill = false;
+  bool released_early = false;    // by a user, while it waited for its previous run
   bool touched_by_admin = false;  // who is exempt from most rules of admission
 
   AttemptFacts* open_attempt() {
@@ -77,7 +78,6 @@ struct History {
   std::map<JobId, JobFacts> jobs;  // each task of an array; no steps
   // The job and attempt inside which a client runs, by Clients::client_of_write().
   std::map<uint64_t, std::pair<JobId, uint32_t>> clients_in_jobs;
-  bool restricted = false;  // an administrator has changed a rule or a host since the set-up
 };
 
 }  // namespace xce::sim

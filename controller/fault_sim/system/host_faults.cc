@@ -96,7 +96,8 @@ void HostFaults::apply_conditions(const std::string& name) {
   ComputeHost& host = *scene_.hosts.at(name);
   const std::array<int, kConditions>& holds = conditions_[name];
   for (HostId controller = 1; controller <= scene_.setup.controllers; ++controller) {
-    for (const auto& [from, to] : {std::pair(host.address(), controller), {controller, host.address()}}) {
+    for (const auto& [from, to] :
+         {std::pair(host.address(), controller), {controller, host.address()}}) {
       if (holds[kFrozen] + holds[kUnplugged] != 0)
         scene_.network.cut(from, to);
       else

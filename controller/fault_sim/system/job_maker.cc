@@ -14,7 +14,9 @@ struct Dice {
   const Setup& setup;
   Random& random;
 
-  bool uses(Feature feature, uint64_t one_in) { return setup.has(feature) && random.one_in(one_in); }
+  bool uses(Feature feature, uint64_t one_in) {
+    return setup.has(feature) && random.one_in(one_in);
+  }
   uint32_t between(uint32_t low, uint32_t high) {
     return static_cast<uint32_t>(random.between(low, high));
   }
@@ -45,7 +47,8 @@ void add_resources(Dice& dice, JobSpec* spec, JobOptions* options) {
   if (dice.uses(Feature::kWide, 2)) spec->nodes = dice.between(2, dice.setup.hosts);
   spec->cpus = dice.between(1, dice.setup.cpus);
   if (dice.uses(Feature::kResources, 3)) spec->memory_mb = dice.between(100, 600);
-  if (dice.uses(Feature::kResources, 4)) spec->gres = std::vector<Gres>{{"gpu", dice.between(1, 2)}};
+  if (dice.uses(Feature::kResources, 4))
+    spec->gres = std::vector<Gres>{{"gpu", dice.between(1, 2)}};
   if (dice.uses(Feature::kResources, 4)) options->licenses = {{kLicenseName, 1}};
   spec->exclusive = dice.uses(Feature::kResources, 8);
 }

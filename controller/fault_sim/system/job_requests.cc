@@ -101,7 +101,8 @@ std::string choose_report(Caller& caller, JobControl* control) {
   control->attempt = static_cast<uint32_t>(caller.random.between(1, newest));
   if (control->action == JobAction::kCheckpoint)
     control->checkpoint = "/saved/" + secret_of(caller.client.who().user);
-  if (control->action == JobAction::kCheckpoint && caller.is_admin()) control->checkpoint = "/saved";
+  if (control->action == JobAction::kCheckpoint && caller.is_admin())
+    control->checkpoint = "/saved";
   if (control->action == JobAction::kTaskFailed) control->failure = TaskFailure{"n1", 0, 0, 1, 0};
   return absl::StrCat(" for attempt ", control->attempt);
 }

@@ -99,7 +99,6 @@ void LogObserver::accepted(const Command& command, const Result& result) {
   } else if (by_user && is_one_of_ops<QueueControl, PolicyControl, ConfigChange, ReservationControl,
                                       HostControl, LimitControl>(op)) {
     changes_.rules = true;
-    scene_.history.restricted = scene_.history.restricted || !scene_.history.jobs.empty();
   }
 }
 
@@ -130,8 +129,8 @@ void LogObserver::accepted_control(const Identity& who, const JobControl& contro
     const bool moves = (control.modify_mask & bit_of(JobChange::queue)) != 0 &&
                        control.modify.queue != job.record.spec.queue;
     decided.queue = decided.queue || moves;
-    decided.time_limit = decided.time_limit || moves ||
-                         (control.modify_mask & bit_of(JobChange::time_limit_s)) != 0;
+    decided.time_limit =
+        decided.time_limit || moves || (control.modify_mask & bit_of(JobChange::time_limit_s)) != 0;
   }
 }
 
@@ -147,6 +146,7 @@ void LogObserver::accepted_order(JobFacts& job, const JobControl& control, bool 
       return;
     case JobAction::kHold: (admin ? job.admin_hold : job.user_hold) = true; return;
     case JobAction::kRelease:
+      job.released_early = job.released_early || job.record.awaits_earlier_run;
       job.user_hold = false;
       job.admin_hold = job.admin_hold && !admin;
       return;
@@ -250,8 +250,9 @@ void LogObserver::check_successor(const Job& record) {
     const Execution* const script =
         other.attempts.empty() ? nullptr : other.attempts.rbegin()->second.script();
     if (script != nullptr && script->running() && record.state == JobState::kPending)
-      scene_.findings.broken(Rule::kSuccessor, "job ", record.id, " may start while its previous run, ",
-                             "job ", id, ", still runs on ", script->host);
+      scene_.findings.broken(Rule::kSuccessor, "job ", record.id,
+                             " may start while its previous run, ", "job ", id, ", still runs on ",
+                             script->host);
   }
 }
 

@@ -44,8 +44,8 @@ bool may_lose(const Scene& scene, const AttemptFacts& attempt, const std::string
     if (!silence.by_host) return false;
     const bool short_lease_over = silence.length + kFastHeartbeat >= at_least(kShortLease);
     // Another job's short lease also makes the host count as unreachable.
-    const bool unreachable = setup.has(Feature::kExpedite) ? short_lease_over
-                                                           : length >= setup.host_grace_ms * kMs;
+    const bool unreachable =
+        setup.has(Feature::kExpedite) ? short_lease_over : length >= setup.host_grace_ms * kMs;
     return (attempt.spec.recovery->expedite && short_lease_over) || length >= timeout ||
            (script_failed(attempt) && unreachable);
   });
@@ -81,11 +81,13 @@ void check_result(Scene& scene, const AttemptFacts& attempt, const Attempt& reco
                           " with exit code ", recorded.exit_code, ", which its script never gave");
   if (recorded.state == JobState::kFailed && code == kPeerDiedExitCode &&
       recorded.stop == StopCause::kNone && !attempt.spec.recovery->no_kill)
-    scene.findings.broken(Rule::kResult, attempt.name(), " is FAILED, but one of its hosts was lost");
+    scene.findings.broken(Rule::kResult, attempt.name(),
+                          " is FAILED, but one of its hosts was lost");
 }
 
 // Why nobody should have stopped the attempt in this way, or "".
-std::string needless_stop(const Scene& scene, const AttemptFacts& attempt, const Attempt& recorded) {
+std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
+                          const Attempt& recorded) {
   const Execution* const script = attempt.script();
   const uint64_t now = scene.world.now();
   if (recorded.state == JobState::kLost)
@@ -122,7 +124,8 @@ void check_restart(Scene& scene, const AttemptFacts& attempt, const Attempt& rec
                    const Job& job) {
   if (attempt.requeued) return;
   const uint32_t retried = job.attempts->retried - std::min(job.attempts->retried, 1U);
-  const bool preempted = recorded.stop == StopCause::kPreempted && !attempt.spec.options->never_again;
+  const bool preempted =
+      recorded.stop == StopCause::kPreempted && !attempt.spec.options->never_again;
   if (!preempted && !wants_restart(attempt, recorded, retried))
     scene.findings.broken(Rule::kUnaskedRestart, attempt.name(), " is ", name_of(recorded.state),
                           ", and the job waits to run again although nobody asked for that");
@@ -131,6 +134,25 @@ void check_restart(Scene& scene, const AttemptFacts& attempt, const Attempt& rec
   if (recorded.state == JobState::kLost && !preempted && fruitless >= kMostFruitlessStarts)
     scene.findings.broken(Rule::kUnaskedRestart, "job ", job.id, " restarts after ", fruitless,
                           " starts without a checkpoint");
+}
+
+// Each preemption must let some job of a higher queue start, unless a fault or a request intervenes.
+void check_preemptions(Scene& scene, const Job& job) {
+  constexpr size_t kMostInVain = 12;
+  const auto& queues = scene.state.queues();
+  uint64_t last_start = 0;
+  for (const auto& [id, other] : scene.history.jobs)
+    if (!other.attempts.empty() &&
+        queues.at(other.record.spec.queue).priority > queues.at(job.spec.queue).priority)
+      last_start = std::max(last_start, other.attempts.rbegin()->second.placed);
+  const std::vector<Attempt>& recorded = job.attempts->earlier;
+  const auto& attempts = scene.history.jobs.at(job.id).attempts;
+  const size_t in_vain = std::count_if(recorded.begin(), recorded.end(), [&](const Attempt& each) {
+    return each.stop == StopCause::kPreempted && attempts.at(each.number).placed > last_start;
+  });
+  if (in_vain > kMostInVain)
+    scene.findings.broken(Rule::kPreemption, "job ", job.id, " was preempted ", in_vain,
+                          " times, and no job of a higher queue has started meanwhile");
 }
 
 void check_final_end(Scene& scene, const AttemptFacts& attempt, const Attempt& recorded,
@@ -150,8 +172,10 @@ void check_final_end(Scene& scene, const AttemptFacts& attempt, const Attempt& r
 
 void check_time_limit(Scene& scene, const AttemptFacts& attempt) {
   const Execution* const script = attempt.script();
-  if (script == nullptr || !script->running() || script->was_stopped || attempt.longest_limit_s == 0)
+  if (script == nullptr || !script->running() || script->was_stopped ||
+      attempt.longest_limit_s == 0)
     return;
+  if (scene.troubles.any(Trouble::kDamage, script->host, script->started)) return;
   // A shepherd enforces the limit by itself, but it learns of a new limit from its worker.
   const bool limit_changed = attempt.shortest_limit_s != attempt.longest_limit_s;
   if (limit_changed && !undisturbed(scene, attempt, attempt.placed)) return;
@@ -210,6 +234,7 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
   if (const std::string why = needless_stop(scene, attempt, recorded); !why.empty())
     scene.findings.broken(Rule::kHealthyJob, attempt.name(), " is ", name_of(recorded.state), " (",
                           recorded.reason, "), but ", why);
+  if (recorded.stop == StopCause::kPreempted) check_preemptions(scene, job);
   if (is_ended(job.state))
     check_final_end(scene, attempt, recorded, job);
   else

@@ -71,13 +71,12 @@ EventKind Setup::draw_kind(Random& random, bool requests_only) const {
 }
 
 std::string Setup::describe() const {
-  return absl::StrCat("controllers=", controllers, " schedulers=", schedulers, " hosts=", hosts,
-                      " cpus=", cpus, " lease=", lease_ms, "ms host-grace=", host_grace_ms,
-                      "ms host-timeout=", host_timeout_ms, "ms",
-                      spare_connections ? " spare-connections" : "", fencing ? " fencing" : "",
-                      filter ? " submit-filter" : "", prolog ? " prolog" : "",
-                      diskless ? " fixed-worker-ids" : "",
-                      has(Feature::kAccounts) ? " accounts" : "");
+  return absl::StrCat(
+      "controllers=", controllers, " schedulers=", schedulers, " hosts=", hosts, " cpus=", cpus,
+      " lease=", lease_ms, "ms host-grace=", host_grace_ms, "ms host-timeout=", host_timeout_ms,
+      "ms", spare_connections ? " spare-connections" : "", fencing ? " fencing" : "",
+      filter ? " submit-filter" : "", prolog ? " prolog" : "", diskless ? " fixed-worker-ids" : "",
+      has(Feature::kAccounts) ? " accounts" : "");
 }
 
 Plan make_plan(Random random) {

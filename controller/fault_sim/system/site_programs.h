@@ -9,6 +9,7 @@
 
 #include "controller/fault_sim/system/host_faults.h"
 #include "controller/fault_sim/system/scene.h"
+#include "controller/filter/judge.h"
 #include "controller/service/fencer.h"
 #include "controller/service/request.h"
 
@@ -41,17 +42,17 @@ class FencingProgram final : public service::Fencer {
 };
 
 // The submit filter rejects banned users, and jobs that ask for too much memory.
-inline service::FilterVerdict run_submit_filter(const Scene& scene,
-                                                const service::Request& request) {
-  const Op& op = std::get<Op>(request.what);
-  const auto* const control = std::get_if<JobControl>(&op);
-  const JobSpec& spec = control != nullptr ? control->modify : std::get<JobSpec>(op);
-  service::FilterVerdict verdict;
-  verdict.rejected = request.who->user != kAdministrator &&
-                     (scene.banned_since.count(request.who->user) != 0 ||
-                      spec.memory_mb > kFilterMemoryMb);
-  if (verdict.rejected) verdict.message = "rejected by the submit filter";
-  return verdict;
+inline service::FilterVerdict run_submit_filter(const Scene& scene, service::Request* request) {
+  const std::string user = request->who->user;
+  return service::judge_request(request, [&](const std::string& /*input*/, Op* op) {
+    const auto* const control = std::get_if<JobControl>(op);
+    const JobSpec& spec = control != nullptr ? control->modify : std::get<JobSpec>(*op);
+    service::FilterVerdict verdict;
+    verdict.rejected = user != kAdministrator &&
+                       (scene.banned_since.count(user) != 0 || spec.memory_mb > kFilterMemoryMb);
+    if (verdict.rejected) verdict.message = "rejected by the submit filter";
+    return verdict;
+  });
 }
 
 }  // namespace xce::sim

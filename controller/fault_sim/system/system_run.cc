@@ -29,10 +29,10 @@ class SystemRun {
     report_.planned_events = plan_.events;
     report_.story = {plan_.setup.describe()};
     world_.tell(report_.story[0]);
-    oracle_.set_observer([this](const auto& entry, const auto& applied) {
-      log_observer_.applied(entry, applied);
-    });
-    calls_.set_reader([this](const auto& who, const auto& message) { check_privacy(who, message); });
+    oracle_.set_observer(
+        [this](const auto& entry, const auto& applied) { log_observer_.applied(entry, applied); });
+    calls_.set_reader(
+        [this](const auto& who, const auto& message) { check_privacy(who, message); });
     scene_.on_moment = [this](Moment moment, JobId job) { director_.reached(moment, job); };
     Random random = world_.random().fork();
     add_controllers(random);
@@ -94,14 +94,15 @@ class SystemRun {
           std::make_unique<Machine>(&world_, &network_, &oracle_, &acks_, options, false));
       machine.set_service_options(service);
       if (setup.filter)
-        machine.set_filter([this](const auto& request) { return run_submit_filter(scene_, request); });
+        machine.set_filter([this](auto* request) { return run_submit_filter(scene_, request); });
     }
   }
 
   void add_schedulers() {
     for (int i = 1; i <= plan_.setup.schedulers; ++i) {
       SchedulerHost::Options options{absl::StrCat("s", i), kFirstSchedulerHost + i};
-      if (plan_.setup.conservative_backfill) options.round.backfill = sched::Backfill::kConservative;
+      if (plan_.setup.conservative_backfill)
+        options.round.backfill = sched::Backfill::kConservative;
       if (plan_.setup.fair_share) options.fair_share_half_life_ms = 60'000;
       schedulers_.push_back(std::make_unique<SchedulerHost>(&world_, &clients_, options));
     }
@@ -115,7 +116,8 @@ class SystemRun {
       options.attrs.memory_mb = kHostMemoryMb;
       options.attrs.gres = {{"gpu", kHostGpus}};
       options.address = kFirstComputeHost + i;
-      if (random.one_in(3)) options.clock_rate_percent = static_cast<int64_t>(random.between(91, 109));
+      if (random.one_in(3))
+        options.clock_rate_percent = static_cast<int64_t>(random.between(91, 109));
       options.fixed_worker_id = plan_.setup.diskless;
       options.prolog = plan_.setup.prolog;
       scene_.hosts[options.attrs.name] =
@@ -190,7 +192,8 @@ class SystemRun {
     report.wrong = world_.what_is_wrong();
     if (world_.is_wrong() && report.rule.empty())
       report.broken[report.rule = kConsensusRule] = report.wrong;
-    report.story.erase(std::remove(report.story.begin(), report.story.end(), ""), report.story.end());
+    report.story.erase(std::remove(report.story.begin(), report.story.end(), ""),
+                       report.story.end());
     report.hash = world_.hash();
     report.events = world_.events();
     report.writes = oracle_.writes();

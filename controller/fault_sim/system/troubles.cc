@@ -6,7 +6,7 @@ namespace xce::sim {
 namespace {
 
 constexpr uint64_t kRejoinTime = 1500 * kMs;
-constexpr uint64_t kToleratedDiskHang = 8 * kSecond;
+constexpr uint64_t kToleratedDiskHang = 17 * kSecond;  // 20 s by a fast clock, since the last turn
 constexpr uint64_t kCalmBeforeMassSilence = 15 * kSecond;
 
 }  // namespace

@@ -18,8 +18,8 @@ struct Trouble {
   enum Kind {
     kControllers,  // no primary answers promptly
     kScheduler,
-    kClock,     // a controller's clock is wrong
-    kSilent,    // the host's worker cannot reach the controllers
+    kClock,   // a controller's clock is wrong
+    kSilent,  // the host's worker cannot reach the controllers
     kSlowDisk,
     kHungDisk,
     kPowerOff,  // also silent
