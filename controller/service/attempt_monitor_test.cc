@@ -87,7 +87,7 @@ TEST_F(AttemptTimers, ANewPrimaryCountsFromItsElection) {
   silent = {"n2"};
   pass(2500);
   elect();
-  EXPECT_EQ(runs_for_ms(id, 10'000), 4000u) << "1,250 ms to find it, then 2,700 ms";
+  EXPECT_EQ(runs_for_ms(id, 10'000), 4200u) << "1,500 ms to find it, then 2,700 ms";
 }
 
 TEST_F(AttemptTimers, ANewPrimaryWaitsOutTheBackOffOfAWorkerOfRelease04) {
@@ -104,7 +104,7 @@ TEST_F(AttemptTimers, ANewPrimaryWaitsOutTheBackOffOfAWorkerOfRelease04) {
   silent = {"n2"};
   pass(kTickMs);
   elect();
-  EXPECT_EQ(runs_for_ms(id, 20'000), 13'500u);
+  EXPECT_EQ(runs_for_ms(id, 20'000), 13'700u);
 }
 
 TEST_F(AttemptTimers, AfterItsOwnStallAPrimaryWaitsAsAfterAnElection) {
@@ -112,7 +112,7 @@ TEST_F(AttemptTimers, AfterItsOwnStallAPrimaryWaitsAsAfterAnElection) {
   silent = {"n2"};
   now_ms += 3000;
   pass(kTickMs);
-  EXPECT_EQ(runs_for_ms(id, 10'000), 4000u);
+  EXPECT_EQ(runs_for_ms(id, 10'000), 4200u);
 }
 
 TEST_F(AttemptTimers, AnExpeditedJobSurvivesAMassSilence) {

@@ -8,13 +8,14 @@ namespace {
 
 constexpr int64_t kBackoffCapMs = 250;
 constexpr int64_t kRedialMs = 750;
+constexpr int64_t kStaggerMs = 250;  // plus a quarter of the spread; see engine_connections.cc
 constexpr int64_t kClientBackoffCapMs = FailoverConfig{}.max_delay_ms;
 
 // The worker may have asked the primary just too early. It then finishes its pass over the other
-// controllers, whose pauses add up to one back-off, and backs off once more. Two silent controllers
-// add a quarter of the spread each.
+// controllers, whose pauses add up to one back-off, and backs off once more. In both passes, two
+// silent controllers of five each delay the next dial by the engine's stagger.
 int64_t search_ms(int64_t backoff_cap_ms, int64_t spread_ms) {
-  return std::max(2 * backoff_cap_ms, spread_ms) + kRedialMs + spread_ms / 2;
+  return std::max(2 * backoff_cap_ms, spread_ms) + 4 * kStaggerMs + spread_ms;
 }
 
 }  // namespace
