@@ -308,7 +308,7 @@ class StoppingTest(SiteTest):
         self.reaches(again, "RUNNING")
         run("scontrol", "requeue", again)
         self.reaches(again, "COMPLETED", 2)
-        refusal = f"belongs to attempt 1 of job {again}, but the job's current attempt is 2"
+        refusal = f"comes from attempt 1 of job {again}, which has been replaced"
         self.assertEqual(output(again).count(refusal), 2, output(again))
         self.assertEqual(re.findall("^(stale|current)$", output(again), re.M), ["current"] * 2)
 
