@@ -81,7 +81,7 @@ TEST(CheckConfig, AcceptsEveryFlagOfAnotherDaemonInThatDaemonsTable) {
     const std::string section = help.substr(options, help.find("\n\n", options) - options);
     for (const absl::string_view line : absl::StrSplit(section, '\n'))
       if (absl::StartsWith(line, "  --"))
-        absl::StrAppend(&table, line.substr(4, line.find_first_of(" ,{", 4) - 4), " = 1\n");
+        absl::StrAppend(&table, line.substr(4, line.find_first_of(" ,{=", 4) - 4), " = 1\n");
     ASSERT_THAT(table, HasSubstr("log-format = 1"));
     for (const SettingsReader& reader : kReaders)
       if (&reader != &other) {
