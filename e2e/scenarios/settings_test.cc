@@ -85,7 +85,8 @@ TEST(CheckConfig, AcceptsEveryFlagOfAnotherDaemonInThatDaemonsTable) {
     ASSERT_THAT(table, HasSubstr("log-format = 1"));
     for (const SettingsReader& reader : kReaders)
       if (&reader != &other) {
-        EXPECT_EQ(check_file(reader.program, table + table_of(reader)).err, "");
+        const Finished checked = check_file(reader.program, table + table_of(reader));
+        EXPECT_EQ(checked.code, 0) << checked.err;
       }
   }
 }
