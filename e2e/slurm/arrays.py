@@ -159,6 +159,16 @@ def ignored_lines(folder: pathlib.Path) -> None:
     expect_match(folder, "scrontab table", "stray carriage return", code=1)
 
 
+def steps_in_tasks(folder: pathlib.Path) -> None:
+    (folder / "job.sh").write_text(
+        '#!/bin/sh -e\nxce run --quiet --job "$XCE_JOB_ID" -- echo step\n'
+        'xce run --quiet --job "$XCE_JOB_ID" --tasks 1 -- echo task\n'
+    )
+    array = xce_submit(folder, "--wait --array 1-2 job.sh")
+    for index in (1, 2):
+        expect(folder, f"xce logs {array}_{index}", "step\ntask")
+
+
 def archived_failures(folder: pathlib.Path) -> None:
     array = xce_submit(folder, "--hold --array 1-3 -- test -e repaired")
     cases.sh(f"xce release '{array}[1-2]'; xce wait '{array}[1-2]' || true", folder)
@@ -191,6 +201,7 @@ ALL = [
     searches,
     usage_errors,
     ignored_lines,
+    steps_in_tasks,
     archived_failures,
 ]
 

@@ -113,8 +113,9 @@ std::vector<std::string> hosts_of(const Job& job) {
 }
 
 std::string output_path(const Job& job, std::string_view pattern) {
-  if (pattern.empty()) pattern = job.array_id != 0 ? "xce-%A_%a.out" : "xce-%j.out";
   const Step* const step = job.spec.step.get();
+  // A step has its job's array ID and index, and must not share that job's file.
+  if (pattern.empty()) pattern = job.array_id != 0 && !step ? "xce-%A_%a.out" : "xce-%j.out";
   std::string path;
   for (size_t i = 0; i < pattern.size(); ++i) {
     if (pattern[i] != '%' || i + 1 == pattern.size()) {

@@ -116,10 +116,14 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
                               : printable(end.words)));
   };
   if (command.job) {
-    ASSIGN_OR_RETURN(const Resolved inside, resolve_one(*session, *command.job));
-    RETURN_IF_ERROR(job.set_step(command.options, inside.id, {}, true));
+    JobId inside = command.job->id;  // an array's own ID means its first task
+    if (command.job->indices.has_value()) {
+      ASSIGN_OR_RETURN(const Resolved task, resolve_one(*session, *command.job));
+      inside = task.id;
+    }
+    RETURN_IF_ERROR(job.set_step(command.options, inside, {}, true));
     ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
-    return run_tasks(*session, tasks_of(command, spec, inside.id), tell);
+    return run_tasks(*session, tasks_of(command, spec, inside), tell);
   }
   ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
   ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
