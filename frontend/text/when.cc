@@ -23,6 +23,13 @@ int64_t ms_of(tm parts, bool utc) {
   return int64_t{utc ? ::timegm(&parts) : ::mktime(&parts)} * 1000;
 }
 
+// strptime accepts the 31st of every month.
+bool is_real_day(const tm& parts) {
+  tm normalized = parts;
+  ::timegm(&normalized);
+  return normalized.tm_mon == parts.tm_mon;
+}
+
 // Whether all of the text is of that form; then these parts of *to are set.
 bool read(const std::string& text, const char* form, tm* to) {
   tm parts = *to;
@@ -56,7 +63,8 @@ absl::StatusOr<int64_t> parse_when(std::string_view text, int64_t now_ms) {
   for (const char* const form :
        {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
     tm parts{};
-    if (read(rest, form, &parts) && parts.tm_year >= 70) return ms_of(parts, utc);
+    if (read(rest, form, &parts) && parts.tm_year >= 70 && is_real_day(parts))
+      return ms_of(parts, utc);
   }
   return absl::InvalidArgumentError(
       absl::StrCat("'", std::string(text),

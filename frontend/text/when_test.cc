@@ -62,7 +62,7 @@ TEST_F(When, Ahead) {
 
 TEST_F(When, WhatIsNoTime) {
   for (const char* text : {"", "soon", "90", "25:00", "12:61", "2025-13-01", "2025-11-30x",
-                           "2025-11-30 1", "1:2:3:4", "xd"})
+                           "2025-11-30 1", "1:2:3:4", "xd", "2025-02-29", "2025-11-31 10:00"})
     EXPECT_EQ(when(text), -1) << text;
   EXPECT_EQ(parse_when("soon", kNow).status().message(),
             "'soon' is not a valid time; examples are 2h (two hours ago), today, yesterday, 14:30, "
