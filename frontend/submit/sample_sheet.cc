@@ -46,12 +46,19 @@ size_t usual_width(const TextRecords& records) {
 
 bool is_comment(const TextRecord& record) { return absl::StartsWith(record.cells[0], "#"); }
 
+// A comment as wide as a row needs a blank after its '#', because "#SampleID" is a column name and
+// "#12" a value.
+bool is_comment_among(const TextRecord& record, size_t width) {
+  return is_comment(record) &&
+         (record.written < width || (width > 1 && absl::StartsWith(record.cells[0], "# ")));
+}
+
 // Skips titles and comments. A title has one cell, and is padded with empty cells or set apart by a
 // blank line. Otherwise it could be the header of a sheet with one column.
 RecordIterator find_header(const TextRecords& records) {
   const size_t width = usual_width(records);
   const auto header = std::find_if(records.begin(), records.end(), [width](const TextRecord& one) {
-    return one.cells.size() > 1 && (!is_comment(one) || one.written >= width);
+    return one.cells.size() > 1 && !is_comment_among(one, width);
   });
   if (width < 2 || header == records.begin() || header == records.end()) return records.begin();
   const TextRecord& above = *std::prev(header);
@@ -192,7 +199,7 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   SampleSheet sheet;
   size_t width = header->cells.size();
   for (auto row = std::next(header); row != records.end(); ++row) {
-    if (row->written < header->written && is_comment(*row)) {
+    if (is_comment_among(*row, header->written)) {
       skipped.push_back(row->line);
       continue;
     }
@@ -209,6 +216,10 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   ASSIGN_OR_RETURN(sheet.columns, column_names(*header, width));
   for (std::vector<std::string>& row : sheet.rows) row.resize(width);
   warn_of_lines(name, skipped, "skipping a title or comment", warnings);
+  if (width > header->cells.size())
+    warn_of_lines(name, {header->line},
+                  "this header has no name for its last column; if it is a title, remove it",
+                  warnings);
   warn_of_lines(name, short_rows, "this row has fewer cells than the header; the others are empty",
                 warnings);
   return sheet;

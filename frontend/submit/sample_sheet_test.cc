@@ -50,6 +50,11 @@ TEST(SampleSheet, WarnsOfEveryGuess) {
   EXPECT_EQ(sheet_text("Run 7,\n,\na,b\n1,2\n"), "A,B/1|2[s.csv:1: skipping a title or comment]");
   EXPECT_EQ(sheet_text("Run 7\n\na;b\n1;2\n3;4\n"),
             "A,B/1|2/3|4[s.csv:1: skipping a title or comment]");
+  EXPECT_EQ(sheet_text("# by Ann, 2026\na,b\n1,2\n"),
+            "A,B/1|2[s.csv:1: skipping a title or comment]");
+  EXPECT_EQ(sheet_text("#id,b\n#1,2\n# 3,4\n"), "ID,B/#1|2[s.csv:3: skipping a title or comment]");
+  EXPECT_TRUE(absl::StartsWith(sheet_text("Run 5,May,\na,b,c\n"),
+                               "RUN_5,MAY,COLUMN_3/a|b|c[s.csv:1: this header has no name"));
   EXPECT_EQ(sheet_text("a,b\nJos\xe9,1\n"),
             "A,B/Jos\u00e9|1[s.csv is not in UTF-8; reading it as Windows-1252]");
   EXPECT_TRUE(absl::StartsWith(sheet_text("a,b\n1,2\n3\n"), "A,B/1|2/3|[s.csv:3: this row has"));
