@@ -159,6 +159,12 @@ def ignored_lines(folder: pathlib.Path) -> None:
     expect_match(folder, "scrontab table", "stray carriage return", code=1)
 
 
+def logs_of_waiting_tasks(folder: pathlib.Path) -> None:
+    array = xce_submit(folder, "--wait --array 1-2 -- echo once")
+    cases.sh(f"xce requeue --hold {array}_2", folder)
+    expect_match(folder, f"xce logs {array}", rf"{array}\[2\] waits to run again")
+
+
 def steps_in_tasks(folder: pathlib.Path) -> None:
     (folder / "job.sh").write_text(
         '#!/bin/sh -e\nxce run --quiet --job "$XCE_JOB_ID" -- echo step\n'
@@ -201,6 +207,7 @@ ALL = [
     searches,
     usage_errors,
     ignored_lines,
+    logs_of_waiting_tasks,
     steps_in_tasks,
     archived_failures,
 ]

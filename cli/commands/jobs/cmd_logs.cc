@@ -1,4 +1,6 @@
 // xce logs: a job's output, from wherever it runs.
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/jobs/attempt_output.h"
@@ -83,6 +85,10 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
   int code = kOk;
   bool any = false;
   for (const Job& task : tasks) {
+    if (is_waiting(task.state) && task.attempt >= std::max(options.attempt, 1U)) {
+      complain(absl::StrCat("job ", id_of(task), " waits to run again; the output of its earlier ",
+                            "attempts can be shown once it has started"));
+    }
     if (task.start_ms == 0 && !failed_to_start(task)) continue;
     if (task.attempt < options.attempt) continue;
     any = true;
