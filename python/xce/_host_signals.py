@@ -45,6 +45,8 @@ class Supervisor:
 def describe_crash(code: int) -> bytes:
     if code < 0:
         cause = f"was killed by signal {-code} ({signal.strsignal(-code)})"
+        if code == -signal.SIGKILL:
+            cause += "; the usual cause is that it exceeded the job's memory limit"
     else:
         cause = f"exited with code {code}"
     return f"the call's process {cause}\n".encode()
