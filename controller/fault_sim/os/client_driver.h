@@ -25,7 +25,7 @@ struct Message {  // a wire::Request or a wire::ServerMessage
   static Message of(std::string_view flat);
 };
 
-// Sees everything that clients are told.
+// Sees everything that clients receive.
 class ClientObserver {
  public:
   virtual ~ClientObserver() = default;

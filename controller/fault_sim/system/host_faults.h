@@ -1,4 +1,4 @@
-// Faults of compute hosts. Several may hold on one host at once, and each ends by itself.
+// Faults of compute hosts. Several may hold on one host at once, each for its own duration.
 #ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_HOST_FAULTS_H_
 #define XCE_CONTROLLER_FAULT_SIM_SYSTEM_HOST_FAULTS_H_
 

@@ -15,7 +15,7 @@ struct Behaviour {
   enum class Step { kNone, kForeground, kBackground };
 
   uint64_t work = 0;
-  uint32_t failing_attempts = 0;  // so many attempts exit with 1
+  uint32_t failing_attempts = 0;  // the number of attempts that exit with 1
   bool hangs = false;             // if something limits the job's time
   bool checkpoints = false, fails_with_peer = false;
   Step step = Step::kNone;

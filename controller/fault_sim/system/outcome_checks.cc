@@ -62,7 +62,7 @@ bool undisturbed(const Scene& scene, const AttemptFacts& attempt, uint64_t since
                       [&](const std::string& host) { return scene.troubles.any_on(host, since); });
 }
 
-// The script's exit code if it ended by itself, before the controllers decided to stop it.
+// The script's exit code if it ended unprompted, before the controllers decided to stop it.
 std::optional<int> own_exit_code(const AttemptFacts& attempt) {
   const Execution* const script = attempt.script();
   if (script == nullptr || script->alive() || script->signalled != 0 ||
@@ -176,7 +176,7 @@ void check_time_limit(Scene& scene, const AttemptFacts& attempt) {
       attempt.longest_limit_s == 0)
     return;
   if (scene.troubles.any(Trouble::kDamage, script->host, script->started)) return;
-  // A shepherd enforces the limit by itself, but it learns of a new limit from its worker.
+  // A shepherd enforces the limit alone, but it learns of a new limit from its worker.
   const bool limit_changed = attempt.shortest_limit_s != attempt.longest_limit_s;
   if (limit_changed && !undisturbed(scene, attempt, attempt.placed)) return;
   const uint64_t allowed = attempt.longest_limit_s * kSecond + grace_of(attempt.spec);
