@@ -245,11 +245,13 @@ void JobTable::set_state(Job& job, JobState state) {
 void JobTable::set_spec(Job& job, JobSpec spec) {
   count(job, job.state, -1);
   live_.remove(job);
-  drop(by_queue_, job.spec.queue, job.id);
+  if (spec.queue != job.spec.queue) {
+    drop(by_queue_, job.spec.queue, job.id);
+    by_queue_[spec.queue].insert(job.id);
+  }
   index_deadline(job, false);
   job.spec = std::move(spec);
   index_deadline(job, true);
-  by_queue_[job.spec.queue].insert(job.id);
   live_.add(job);
   count(job, job.state, 1);
 }
