@@ -49,8 +49,9 @@ std::string cron_variable(const std::string& line) {
 // Adds the line to `next`, which is complete once it has a command.
 absl::Status take_cron_line(const std::string& line, CronEntry* next) {
   if (absl::StartsWith(line, kCronOptions)) {
-    ASSIGN_OR_RETURN(const auto words,
-                     cli::split_words(cli::with_plain_blanks(line.substr(sizeof kCronOptions - 1))));
+    ASSIGN_OR_RETURN(
+        const auto words,
+        cli::split_words(cli::with_plain_blanks(line.substr(sizeof kCronOptions - 1))));
     next->options.insert(next->options.end(), words.begin(), words.end());
     return absl::OkStatus();
   }
