@@ -1,7 +1,7 @@
 #include "controller/state/failed_tasks.h"
 
 #include <algorithm>
-#include <csignal>
+#include <csignal>  // pure: only for the number of SIGTERM
 #include <string>
 #include <utility>
 #include <vector>

@@ -33,7 +33,7 @@ def zero_limits(folder: pathlib.Path) -> None:
 
 
 def seconds_with_hosts(folder: pathlib.Path, job: str) -> tuple[int, int]:
-    """Waits for the job. It released its hosts between its script's end and the end of this wait."""
+    """Waits for the job, which releases its hosts after its script ends and before this returns."""
     record = json.loads(cases.sh(f"xce wait --quiet {job} && xce job {job} --json", folder))
     placed, ended = (
         int(datetime.datetime.fromisoformat(record[key]).timestamp())
