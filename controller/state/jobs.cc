@@ -47,7 +47,7 @@ const Job* JobTable::find(JobId id) const {
   auto it = jobs_.upper_bound(id);
   if (it == jobs_.begin()) return nullptr;
   --it;
-  return it->second->stands_for(id) ? it->second.get() : nullptr;
+  return it->second->stands_for(id) ? it->second : nullptr;
 }
 
 void JobTable::count(const Job& job, JobState state, int sign) {
@@ -174,7 +174,7 @@ void JobTable::leave(const Job& job) {
 
 Job& JobTable::append(Job&& job) {
   const JobId id = job.id;
-  Job& kept = *jobs_.emplace_hint(jobs_.end(), id, std::make_unique<Job>(std::move(job)))->second;
+  Job& kept = *jobs_.emplace_hint(jobs_.end(), id, pool_.make(std::move(job)))->second;
   enter(kept);
   count(kept, kept.state, 1);
   return kept;
@@ -193,8 +193,8 @@ Job& JobTable::take_out(JobId first, uint32_t count) {
   const Job whole = std::move(record);
   const auto keep = [&](JobId from, JobId to) {
     if (from == to) return;
-    std::unique_ptr<Job>& part = jobs_[from];
-    if (part == nullptr) part = std::make_unique<Job>();
+    Job*& part = jobs_[from];
+    if (part == nullptr) part = pool_.make(Job());
     *part = part_of(whole, from, static_cast<uint32_t>(to - from));
     shrink_indices(*part);
     enter(*part);
@@ -208,6 +208,7 @@ Job& JobTable::take_out(JobId first, uint32_t count) {
 Job JobTable::remove(JobId id) {
   const auto it = jobs_.find(id);
   Job job = std::move(*it->second);
+  pool_.release(it->second);
   jobs_.erase(it);
   if (!to_notify_.empty()) to_notify_.erase(id);
   leave(job);

@@ -17,6 +17,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "controller/state/job_pool.h"
 #include "controller/state/limits.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
@@ -44,7 +45,7 @@ class JobTable {
   // The record that begins with this id, to be changed as a whole. There must be one.
   Job& at(JobId id) { return *jobs_.at(id); }
   // By their first ids. A record stays in its place in memory until it is removed.
-  using Records = absl::btree_map<JobId, std::unique_ptr<Job>>;
+  using Records = absl::btree_map<JobId, Job*>;
   const Records& all() const { return jobs_; }
   // Ids below this one have been given away, whether or not their jobs are still kept.
   JobId next_id() const { return next_id_; }
@@ -154,6 +155,7 @@ class JobTable {
   void index_step(const Job& step, JobState state, int sign);
 
   std::map<std::string, Queue>* queues_;
+  JobPool pool_;
   Records jobs_;
   JobId next_id_ = 1;
   std::array<IdSet, kJobStates> by_state_;

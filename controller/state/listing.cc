@@ -87,10 +87,10 @@ class Walk {
     const auto& all = jobs_.all();
     if (!descending_) {
       const auto it = all.upper_bound(after_);
-      return it == all.end() ? nullptr : it->second.get();
+      return it == all.end() ? nullptr : it->second;
     }
     const auto it = all.lower_bound(after_);
-    return it == all.begin() ? nullptr : std::prev(it)->second.get();
+    return it == all.begin() ? nullptr : std::prev(it)->second;
   }
 
   const JobTable& jobs_;
