@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 
+#include "libxce/failures/failures.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/wire/by_fields.h"
 #include "libxce/wire/testing/fill.h"
@@ -51,11 +52,11 @@ Json job_with(wire::Job::Reader from) {
 }
 
 TEST(Json, HasEveryFieldOfTheSchema) {
-  expect_every_field<wire::Job>({"indices"}, job_with);  // of one job
+  expect_every_field<wire::Job>({"indices", "version"}, job_with);  // of one job
   expect_every_field<wire::JobSpec>({"bodyHash"},
                                     [](auto from) { return json_of(wire::read_spec(from)); });
-  expect_every_field<wire::Host>({"instance", "outboxApplied"}, as_json<Host>);
-  expect_every_field<wire::HostAttrs>({"bootId", "workerId"}, [](auto from) {
+  expect_every_field<wire::Host>({"instance", "outboxApplied", "unfenced"}, as_json<Host>);
+  expect_every_field<wire::HostAttrs>({"bootId", "workerId", "dataDirId"}, [](auto from) {
     Host host;
     wire::read_fields(from, &host.attrs);
     return json_of(host);
@@ -117,8 +118,13 @@ TEST(Json, IsAsTheSchemasSay) {
   expect_described<wire::LimitUse>("LimitUse", as_json<LimitUse>);
   expect_described<wire::Job>("Array", [](auto from) {
     ArraySummary summary;
-    summary.add(wire::read_job(from));
-    return summary.json();
+    ArrayFailures failures;
+    const Job task = wire::read_job(from);
+    summary.add(task);
+    failures.add(task);
+    Json json = summary.json();
+    json["failures"] = failures.json<Json>();
+    return json;
   });
 }
 

@@ -1,16 +1,18 @@
 #!/usr/bin/python3 -B
 """The joblib backend, with the real joblib and scikit-learn."""
 
+import importlib
 import os
 import time
 import unittest
 
 import joblib
-import xce.joblib  # noqa: F401
 from fixture import ClusterTest, wait_until
 from sklearn.datasets import load_iris
 from sklearn.model_selection import GridSearchCV
 from sklearn.tree import DecisionTreeClassifier
+
+importlib.import_module("xce.joblib")  # after `fixture`, which makes the package importable
 
 
 class JoblibTest(ClusterTest):

@@ -52,10 +52,10 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
   lift_restrictions(caller);
   report_resources(scene);
   // A request of the plan may still be under way, and impose a restriction after this.
-  std::optional<uint64_t> lift_again = scene.world.now() + kCommandDeadlineMs * kMs;
+  uint64_t lift_again = scene.world.now() + kCommandDeadlineMs * kMs;
   for (; !process.ending(); Process::sleep(500 * kMs)) {
-    if (lift_again && scene.world.now() > *lift_again) {
-      lift_again.reset();
+    if (scene.world.now() > lift_again) {
+      lift_again = UINT64_MAX;
       lift_restrictions(caller);
     }
     std::vector<Op> requests;
