@@ -33,8 +33,7 @@ FilterVerdict judge_retries(const Request& request, JobId requeue_of, const RunF
 }
 
 FilterVerdict judge_job(const Request& request, JobId requeue_of, const RunFilter& run, Op* op) {
-  const FilterVerdict verdict =
-      run(submission_input(std::get<JobSpec>(*op), requeue_of, false), op);
+  FilterVerdict verdict = run(submission_input(std::get<JobSpec>(*op), requeue_of, false), op);
   JobSpec& spec = std::get<JobSpec>(*op);
   if (is_final(verdict) || spec.recovery->retry_memory_percent == 0) return verdict;
   const FilterVerdict on_retries = judge_retries(request, requeue_of, run, &spec);

@@ -35,7 +35,7 @@ class JobPool::Block {
 #ifdef __SANITIZE_ADDRESS__
   static constexpr size_t kSlots = 1;  // so that the sanitizer sees each use after a release
 #else
-  static constexpr size_t kSlots = 64;
+  static constexpr size_t kSlots = 16;  // one request may keep 32 KiB at most
 #endif
   union Slot {
     Slot() {}   // NOLINT(modernize-use-equals-default): that would be deleted

@@ -101,6 +101,7 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   if (limit_on(view_, key, &shares)) return;
   const JobId id = job.id;
   std::vector<Alloc> allocs;
+  allocs.reserve(shares.size());
   for (const Share& share : shares)
     allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
   view_.start_locally(id, std::move(allocs), now_ms_);
