@@ -119,7 +119,8 @@ TEST(Json, IsAsTheSchemasSay) {
   expect_described<wire::Job>("Array", [](auto from) {
     ArraySummary summary;
     ArrayFailures failures;
-    const Job task = wire::read_job(from);
+    Job task = wire::read_job(from);
+    task.tasks %= 100'001;  // no array is larger
     summary.add(task);
     failures.add(task);
     Json json = summary.json();
