@@ -6,6 +6,24 @@
 #include "absl/strings/str_join.h"
 
 namespace xce::sim {
+namespace {
+
+uint64_t known_data_dir(const Scene& scene, const std::string& host) {
+  const auto found = scene.state.hosts().find(host);
+  return found == scene.state.hosts().end() ? 0 : found->second.attrs.data_dir_id;
+}
+
+// The controllers go on placing jobs on a wiped host until its new worker has joined, which can take
+// until its old connection has timed out. They cannot know that these jobs did not start.
+void damage_until_rejoined(Scene& scene, const std::string& host, uint64_t wiped_dir) {
+  constexpr uint64_t kLookEvery = 200 * kMs;
+  if (wiped_dir == 0 || known_data_dir(scene, host) != wiped_dir) return;
+  scene.troubles.begin(Trouble::kDamage, host, kLookEvery);
+  scene.world.after(kLookEvery,
+                    [&scene, host, wiped_dir] { damage_until_rejoined(scene, host, wiped_dir); });
+}
+
+}  // namespace
 
 uint64_t fault_duration(const Setup& setup, Random& random) {
   const uint64_t most = setup.longest_fault >> (random.one_in(2) ? 0 : random.between(1, 3));
@@ -51,6 +69,10 @@ void HostFaults::hit(EventKind kind, const std::string& host, Random& random, ui
       // Without a fixed ID, the worker is now another machine to the controllers. They refuse it
       // until an administrator removes the host.
       scene_.troubles.begin(Trouble::kDamage, host, scene_.setup.diskless ? duration : kForever);
+      if (scene_.setup.diskless)
+        scene_.world.after(duration, [this, host, wiped_dir = known_data_dir(scene_, host)] {
+          damage_until_rejoined(scene_, host, wiped_dir);
+        });
       return machine.wipe_data_directory();
     case EventKind::kKillWorker: return hold(host, kWorkerDown, duration, most);
     case EventKind::kKillShepherd:
