@@ -358,6 +358,12 @@ class Sum {
     if (++told_ > kMaxRefusalsTold) return;
     absl::StrAppend(&result_.message, told_ > 1 ? "; " : "", verdict.message);
   }
+  // Counts a verdict like one that was added, unless its message is still needed.
+  bool add_repeated() {
+    if (told_ < kMaxRefusalsTold) return false;
+    ++told_;
+    return true;
+  }
   Result result() {
     if (told_ > kMaxRefusalsTold)
       absl::StrAppend(&result_.message, "; and ", told_ - kMaxRefusalsTold, " more");
@@ -413,15 +419,27 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
     else
       arrays.insert(array);
   }
+  // These leave all ended tasks alone, with the same status and a message.
+  const JobAction action = request.control.action;
+  const bool same_for_ended =
+      action == JobAction::kKill ||
+      (has_rules_of_05(request) && (action == JobAction::kHold || action == JobAction::kRelease));
   for (const JobId array : arrays) {
-    const IdSet records = jobs.of_array(array);  // a copy: they change
+    const IdSet& current = jobs.of_array(array);
+    std::vector<JobId> records;  // a copy: they change
+    records.reserve(current.size());
+    for (const JobId id : current) records.push_back(id);
     const Tasks first = all_of(jobs.at(*records.begin()));
     if (Verdict no = check_owner(request, first); no.status) {  // of all of them
       sum.add(std::move(no), first.count);
       continue;
     }
+    bool seen_ended = false;
     for (const JobId id : records) {
       const Tasks tasks = all_of(jobs.at(id));
+      if (same_for_ended && is_ended(tasks.job.state) && std::exchange(seen_ended, true) &&
+          sum.add_repeated())
+        continue;
       sum.add(control_one(request, tasks), tasks.count);
     }
   }
