@@ -420,7 +420,7 @@ void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::stri
     end_all();
 }
 
-// Reports the first task that fails, unless it was told to stop.
+// Reports the first task that fails, unless it was stopped.
 void TaskRunner::note_failure(uint32_t rank, int code, uint32_t signal) {
   const bool stopped = ending_ || interrupts_ != 0 || signal == SIGTERM || signal == SIGPIPE;
   if (code == 0 || stopped || std::exchange(failure_noted_, true)) return;

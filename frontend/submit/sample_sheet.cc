@@ -66,7 +66,7 @@ RecordIterator find_header(const TextRecords& records) {
   return is_title ? header : records.begin();
 }
 
-// Removes a first line such as "sep=;", with which Excel is told the delimiter, and returns that.
+// Removes a first line such as "sep=;", which gives Excel the delimiter, and returns that.
 std::optional<char> take_declared_delimiter(std::string* text) {
   const std::string first = text->substr(0, text->find('\n'));
   const size_t at = absl::StartsWith(first, "\"") ? 1 : 0;

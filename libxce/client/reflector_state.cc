@@ -101,7 +101,7 @@ int ReflectorState::rest_ms(int64_t now_ms) const {
   int interval_ms = hello_ms_ > 0 ? hello_ms_ : kDefaultIntervalMs;
   if (refused_) return kRefusedIntervals * interval_ms;
   if (hurried_ms_ != 0) interval_ms = std::min(interval_ms, hurried_ms_);
-  // The engine backs off by itself while it finds no primary.
+  // The engine backs off automatically while it finds no primary.
   if (failures_ > 0 && no_primary_) interval_ms = std::min(interval_ms, worker_backoff_cap_ms(0));
   if (failures_ > 0) return std::min(kFirstRetryMs << std::min(failures_ - 1, 16), interval_ms);
   return static_cast<int>(std::clamp<int64_t>(next_hello_ms_ - now_ms, 0, interval_ms));
