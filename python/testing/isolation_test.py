@@ -92,6 +92,28 @@ class IsolationTest(ClusterTest):
         """)
         self.assertEqual(said, "True (1, 1, None) (1, True)\n")
 
+    def test_call_that_wraps_or_closes_its_output_harms_no_call(self):
+        said = self.script("""
+            import io, sys, xce
+            def work(how):
+                print(how, end=" ")
+                if how == "wrap":
+                    sys.stdout = io.TextIOWrapper(sys.stdout.buffer, encoding="utf-8")
+                if how == "detach":
+                    sys.stdout = io.TextIOWrapper(sys.stdout.detach(), encoding="utf-8")
+                if how == "close":
+                    sys.stdout.close()
+                if how == "none":
+                    print("unfinished line", end="", file=sys.stderr)
+                return how
+            ways, pool = "wrap detach close none last".split(), xce.Executor(1)
+            print(*pool.map(work, ways, chunksize=5, return_exceptions=True))
+            jobs = [pool.submit(work, how) for how in ways]
+            print(*(job.exception() or job.output() for job in jobs), sep="|")
+        """)
+        outputs = "wrap |detach |close |none unfinished line|last "
+        self.assertEqual(said.splitlines(), ["wrap detach close none last", outputs])
+
     def test_call_that_changes_an_own_module_is_followed_by_a_new_interpreter(self):
         self.write("state.py", STATE)
         said = self.script("""

@@ -78,7 +78,6 @@ def _make_calls(runtime: dict[str, Module], folder: str, logs: str, stage: mmap.
             os.dup2(log.fileno(), 2)
         exited = _call(task, script, directory)
         changed = watch.reset()
-        sys.stdout.flush()
         stage[0] = _EXITED if exited else _WAITING
         if exited:  # if a signal made it exit, the job's own end is the call's outcome
             return

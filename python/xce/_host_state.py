@@ -37,10 +37,11 @@ class Watch:
         importer._find_and_load = self._import
 
     def reset(self) -> str:
-        """Prepares for the next call. Returns what has changed for good, or ""."""
+        """Flushes output and prepares for the next call. Returns any lasting change, or ""."""
+        _flush_streams()
         if self._process.changed() and not self._process.restore():
             return "the working directory"
-        return self._changed or self._variables.changed()
+        return _flush_streams() or self._changed or self._variables.changed()
 
     def _import(self, name: str, *args: Any, **kwargs: Any) -> Any:
         if self._importing or name in sys.modules or name.split(".")[0] in _HARMLESS_IMPORTS:
@@ -85,6 +86,20 @@ class _Process:
         except OSError:
             return False
         return True
+
+
+def _flush_streams() -> str:
+    """Returns the name of a standard stream that a call has closed or detached, or ""."""
+    broken = ""
+    for name in ("__stdout__", "__stderr__", "stdout", "stderr"):
+        try:
+            getattr(sys, name).flush()
+        except ValueError:
+            broken = f"sys.{name}"
+            setattr(sys, name, None)  # otherwise the interpreter's exit would report an error
+        except Exception:  # it is None or a call's own object, or the disk is full
+            continue
+    return broken
 
 
 def _simple_settings() -> tuple[str, int, int, Any, Any, Any]:
