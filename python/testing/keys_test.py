@@ -97,7 +97,7 @@ class KeysTest(ClusterTest):
         first.detach()
         [record] = self.folder.glob("*/calls/*/*/job")
         record.unlink()
-        with mock.patch.dict(os.environ, ANOTHER="environment"):
+        with mock.patch.dict(os.environ, {"inherited".upper(): "1"}):  # not named by the script
             second = self.executor(key="k")
             self.assertEqual(second.submit(os.getpid).id, job.id)
         second.detach()
@@ -121,7 +121,7 @@ class KeysTest(ClusterTest):
         source = """
             import os, sys, xce
             def where(): return os.path.basename(os.getcwd())
-            def hidden(): return os.environ["SE" + "ED"]
+            def hidden(): return os.environ["seed".upper()]
             top = os.getcwd()
             with xce.Executor(key="k") as executor:
                 jobs = []
@@ -141,6 +141,20 @@ class KeysTest(ClusterTest):
         again = self.script(source, 0, 1, 2, SSH_TTY="b").splitlines()
         self.assertEqual(again, [" ".join("0" * 6 + "1" * 6 + "2" * 6), ids])
         self.assertEqual(self.stderr, "")
+
+    def test_variable_that_the_script_sets_before_it_creates_the_executor_counts(self):
+        self.write("model.py", "import os\ndef train(): return os.environ['seed'.upper()]")
+        self.write("library.py", "import os; os.environ['SERVICE'] = str(os.getpid())")
+        source = """
+            import library, model, os, sys, xce
+            for seed in sys.argv[1:]:
+                os.environ.update(SEED=seed)
+                with xce.Executor(key="k") as executor:
+                    job = executor.submit(model.train)
+                print(job.result(), job.id)
+        """
+        first, again = self.script(source, 1, 2), self.script(source, 0, 1, 2)
+        self.assertEqual((again.split()[::2], again.split()[2:]), (["0", "1", "2"], first.split()))
 
     def test_inherited_variable_counts_if_the_call_names_it_and_is_reported_otherwise(self):
         source = """

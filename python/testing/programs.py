@@ -22,7 +22,7 @@ _OBJECT_STATEMENTS = [
     "seen.append([Color.BLUE, Color(1) is Color.RED, isinstance(x, Point)])",
     "seen.append(fibonacci(30))",
     "seen.append(pickle.loads(pickle.dumps(Point(x, fibonacci))).x)",
-    "seen.append((os.environ.get('FLA' + 'VOR'), os.path.basename(os.getcwd())))",
+    "seen.append((os.environ.get('flavor'.upper()), os.path.basename(os.getcwd())))",
     "seen.append(len(bytes(70_000)) if x != 1 else bytes(70_000))",
     "if x == 2: raise Odd(x, 'two')",
     "if x == 3: sys.exit(x - 3)",

@@ -70,6 +70,24 @@ class ScriptTest(ClusterTest):
         expected = ["([Point(x=2)], [55])"] * 3 + ["True True True", "23416728348467685"]
         self.assertEqual(said.splitlines(), [*expected, "[{'x': 4}, 8]"])
 
+    def test_generic_functions_of_the_script_dispatch_in_a_job(self):
+        source = """
+            import functools, sys, xce
+            class Point: pass
+            @functools.singledispatch
+            def show(value): return "other"
+            @show.register
+            def _(value: list): return [show(item) for item in value]
+            show.register(Point, lambda value, name=sys.argv[2]: name)
+            executor = xce.Executor(key=sys.argv[1] or None)
+            job, back = executor.submit(show, [1, [Point()]]), executor.submit(lambda: show)
+            print(job.result() == show([1, [Point()]]), back.result() is show)
+            print(job.id)
+        """
+        runs = [self.script(source, key, name) for key, name in zip(["", *"kkk"], "aaba")]
+        self.assertEqual({run.splitlines()[0] for run in runs}, {"True True"})
+        self.assertEqual(runs[1], runs[3])
+
     def test_the_scripts_objects_come_back_from_a_chain_of_jobs_as_themselves(self):
         said = self.script("""
             import functools, typing, xce
@@ -186,6 +204,30 @@ class ScriptTest(ClusterTest):
             self.assertEqual(
                 (error.code, job.state, error.job.exit_code), (code, "FAILED", exit_code)
             )
+
+    def test_process_that_exits_with_code_0_in_the_function_is_explained(self):
+        error = self.executor().submit(os._exit, 0).exception(TIMEOUT_S)
+        self.assertIsInstance(error, xce.JobFailed)
+        self.assertIn("exited with code 0 before the function returned", str(error))
+
+    def test_call_with_common_types_does_not_import_cloudpickle(self):
+        said = self.script("""
+            import atexit, collections, datetime, decimal, fractions, pathlib, sys, xce
+            def same(value):
+                atexit.register(lambda: print("cloudpickle" in sys.modules))
+                return value
+            common = [1j, range(2), collections.Counter("a"), collections.defaultdict(list, a=[])]
+            common += [datetime.datetime.now(datetime.timezone.utc), decimal.Decimal(1)]
+            common += [fractions.Fraction(1, 2), pathlib.Path("a")]
+            class Counter(collections.Counter): pass
+            executor = xce.Executor()
+            for value in (common, [Counter("a")]):
+                job = executor.submit(same, value)
+                types = [*map(type, job.result())] == [*map(type, value)]
+                print(job.result() == value and types, job.output(), end="")
+            print(executor.submit(same, collections.defaultdict(lambda: 7)).result()["new"])
+        """)
+        self.assertEqual(said, "True False\nTrue True\n7\n")
 
     def test_another_version_of_python_is_named(self):
         other = self.scratch / "python"

@@ -48,7 +48,7 @@ class UpgradeTest(ClusterTest):
     def test_calls_are_told_apart_by_the_directory_and_environment_of_their_jobs(self):
         source = """
             import os, sys, xce
-            def seed(): return os.environ["SE" + "ED"]
+            def seed(): return os.environ["seed".upper()]
             with xce.Executor(key="seeds") as executor:
                 jobs = []
                 for n in sys.argv[1:]:
@@ -60,6 +60,18 @@ class UpgradeTest(ClusterTest):
         """
         _, ids = self.script(source, 1, 2, **OLD).splitlines()
         self.assertEqual(self.script(source, 0, 2, 1).splitlines(), ["0 0 2 2 1 1", ids])
+
+    def test_result_is_reused_although_the_script_sets_a_variable_and_the_job_is_unknown(self):
+        source = """
+            import os, xce
+            os.environ["OMP_NUM_THREADS"] = "1"
+            with xce.Executor(key="threads") as executor:
+                print(executor.submit(os.urandom, 8).result())
+        """
+        before = self.script(source, **OLD)
+        [record] = self.folder.glob("**/job")
+        record.write_text("999999")
+        self.assertEqual(self.script(source), before)
 
     def test_calls_that_were_stored_but_never_submitted_run(self):
         source = """

@@ -19,6 +19,8 @@ from typing import Any
 
 import cloudpickle
 
+from xce._host_pickler import DISPATCHER_CODE
+
 _PLAIN = frozenset({type(None), bool, int, float, str, bytes, tuple, list, dict})
 # *args, **kwargs, generator, coroutine and asynchronous generator.
 _SIGNATURE_FLAGS = 0x04 | 0x08 | 0x20 | 0x80 | 0x200
@@ -104,7 +106,7 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         named = (type, types.FunctionType, *(() if rules.as_release_0_4 else (_CACHED,)))
         if isinstance(value, named) and not _is_sent_by_value(value):
             if isinstance(value, types.FunctionType):
-                constants = _strings(value.__code__)
+                constants = strings(value.__code__)
                 rules.mentioned.update(filter(rules.names.__contains__, constants))
             return f"{value.__module__}:{value.__qualname__}"
         if not isinstance(value, (*named, types.CodeType, set, frozenset)):
@@ -125,6 +127,9 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             enclosing = *self._enclosing, id(value)
             items = (_digest(item, enclosing, not self.fast, self._rules) for item in value)
             return digest(type(value), sorted(items))
+        if isinstance(value, types.FunctionType) and value.__code__ is DISPATCHER_CODE:
+            registry = list(vars(value)["registry"].items())
+            return _digest(registry, (*self._enclosing, id(value)), not self.fast, self._rules)
         if isinstance(value, _CACHED):
             return digest(value.__wrapped__, value.cache_parameters())
         # The name of a variable is not a mention of the environment variable of that name.
@@ -160,12 +165,15 @@ def _details(value: Any) -> tuple[object, ...]:
     return tuple(parts)
 
 
-def _strings(code: types.CodeType) -> Iterator[str]:
-    for constant in code.co_consts:
-        if isinstance(constant, types.CodeType):
-            yield from _strings(constant)
-        elif isinstance(constant, str):
-            yield constant
+def strings(constant: object) -> Iterator[str]:
+    """Yields the string constants of a code object, including those of its inner functions."""
+    if isinstance(constant, str):
+        yield constant
+    elif isinstance(constant, types.CodeType):
+        yield from strings(constant.co_consts)
+    elif isinstance(constant, (tuple, frozenset)):
+        for part in constant:
+            yield from strings(part)
 
 
 def _is_sent_by_value(value: Any) -> bool:

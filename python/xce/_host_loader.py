@@ -28,6 +28,15 @@ else:
     CellType = type((lambda value: lambda: value)(None).__closure__[0])
 
 PROTOCOL = 5
+# Types of the standard library that cloudpickle leaves to `pickle`, by module.
+_PLAIN_TYPES = {
+    "builtins": ("complex", "range", "slice", "int", "float", "str", "list", "dict", "set"),
+    "collections": ("Counter", "OrderedDict", "defaultdict", "deque"),
+    "datetime": ("date", "datetime", "time", "timedelta", "timezone"),
+    "decimal": ("Decimal",),
+    "fractions": ("Fraction",),
+    "pathlib": ("PosixPath", "PurePosixPath"),
+}
 
 
 def find_in_script(name: str) -> Any:
@@ -154,6 +163,12 @@ class Loader:
 
         return functools.lru_cache(**parameters)(function)
 
+    def dispatcher(self, function: Any, registry: dict[type, Any]) -> Any:
+        made = self.module("functools").singledispatch(function)
+        for cls, implementation in registry.items():
+            made.register(cls, implementation)
+        return made
+
     def new_type(self, name: str, supertype: Any) -> Any:
         made = self.module("typing").NewType(name, supertype)
         made.__module__ = "__main__"
@@ -193,11 +208,16 @@ class _NotPlain(Exception):
 
 class _PlainPickler(Pickler):
     def reducer_override(self, value: object) -> Any:
+        cls: Any = value if issubclass(type(value), type) else type(value)
+        module, name = str(getattr(cls, "__module__", "")).partition(".")[0], cls.__name__
+        listed = name in _PLAIN_TYPES.get(module, ())
+        if listed and getattr(sys.modules.get(module), name, None) is cls:
+            return NotImplemented
         raise _NotPlain
 
 
 def dump_plain(value: object) -> Parts | None:
-    """Pickles numbers, strings and built-in containers, which need no import of cloudpickle."""
+    """Pickles common types without cloudpickle, whose import takes longer than Python's start."""
     parts = Parts()
     try:
         _PlainPickler(parts, PROTOCOL).dump(value)

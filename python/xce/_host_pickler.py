@@ -22,6 +22,8 @@ if typing.TYPE_CHECKING:
     from ._host_records import Classes
 
 _CACHED = type(functools.lru_cache(id))
+# All functions that `singledispatch` makes share their code.
+DISPATCHER_CODE = typing.cast(types.FunctionType, functools.singledispatch(id)).__code__
 _DATACLASS_SENTINELS = ("MISSING", "KW_ONLY", "_FIELD", "_FIELD_CLASSVAR", "_FIELD_INITVAR")
 
 
@@ -92,6 +94,10 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if reduced is NotImplemented:
             return reduced
         code = function.__code__
+        if code is DISPATCHER_CODE:  # its cache cannot be pickled
+            name, variables = _name_in_script(function, self._dumper.scope), vars(function)
+            registered = variables["__wrapped__"], dict(variables["registry"])
+            return Loader.wrapper, (name, Loader.dispatcher, registered)
         self._dumper.codes[id(code)] = code
         attributes, slots = reduced[2]
         del slots["__closure__"]

@@ -13,8 +13,10 @@ import hashlib
 import json
 import os
 import re
+import sys
 import threading
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 from xce import _fingerprint, _inputs, _settings
@@ -44,6 +46,7 @@ class Keys:
         self._workspace = workspace
         self._connection = connection
         self._first_env = _settings.environment()
+        self._set_by_script = _set_by_script(self._first_env)
         self._lock = threading.Lock()
         self._warned = False
         self._highest: collections.Counter[str] = collections.Counter()
@@ -86,6 +89,7 @@ class Keys:
             name: value
             for name, value in env.items()
             if first.get(name) != value
+            or name in self._set_by_script
             or ((from_scratch or name in mentioned) and not _is_session(name))
         }
 
@@ -127,7 +131,8 @@ class Keys:
                 continue
             job = self._old_job(old)
             if job is None or not job.get("env"):  # the cluster no longer knows all of it
-                if not context["env"] and (job or context)["work_dir"] == context["work_dir"]:
+                for_all_calls = context["env"].items() <= self._set_by_script.items()
+                if for_all_calls and (job or context)["work_dir"] == context["work_dir"]:
                     ranked.append((0, position, None))
                 continue
             env = _as_dict(job["env"])
@@ -155,6 +160,27 @@ class Keys:
                     if error.name != "E_XCE_NOENT":
                         raise
         return self._old_jobs[name]
+
+
+def _set_by_script(env: Mapping[str, str]) -> dict[str, str]:
+    """Returns the variables that have changed since the program's start, if the script names them.
+
+    Libraries set variables too, and some of their values differ in every run.
+    """
+    at_start: set[bytes] = set()
+    with contextlib.suppress(OSError):
+        at_start.update(Path("/proc/self/environ").read_bytes().split(b"\0"))
+    named: set[str] = set()
+    frame = sys._current_frames().get(threading.main_thread().ident or 0)
+    while frame is not None:
+        if frame.f_globals.get("__name__") == "__main__":
+            named.update(_fingerprint.strings(frame.f_code))
+        frame = frame.f_back
+    return {
+        name: env[name]
+        for name in named & env.keys()
+        if f"{name}={env[name]}".encode() not in at_start and not _is_session(name)
+    }
 
 
 def _is_session(name: str) -> bool:

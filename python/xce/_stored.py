@@ -148,7 +148,9 @@ class Stored:
         assert contents is not None
         self._loaded += 1
         if position >= len(contents.outcomes):
-            return JobFailed(f"{job.describe()}\n{self._explanation}".strip(), job)
+            exited = job.state == "COMPLETED" and contents.identity
+            cause = ": its process exited with code 0 before the function returned" * bool(exited)
+            return JobFailed(f"{job.describe()}{cause}\n{self._explanation}".strip(), job)
         text, pickled = contents.failure(file, position)
         if contents.outcomes[position][0] == records.CRASH:
             where = job.describe() if job.ended else f"in job {job.id}:"
