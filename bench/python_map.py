@@ -6,9 +6,12 @@ submission to the last result; starting the cluster does not count. XCE has thre
 this machine. HyperQueue writes nothing to disk, and its tasks return no values. HyperQueue and
 submitit are installed from PyPI into ~/.cache/xce on first use.
 
-The rows of separate calls submit each call on its own, and the others use one map. XCE gives each
-separate call a job, or with max_workers makes them in warm interpreters. The other systems run the
-same way in both rows. --separate runs only those rows, only with XCE, and installs nothing.
+The rows of separate calls submit each call on its own, and the others use one map. By default, XCE
+gives each separate call a job and a new interpreter. With the option max_workers, the calls share
+jobs and warm interpreters. The other systems run the same way in both rows.
+--separate runs only those rows, only with XCE, and installs nothing.
+
+The last row is the lower bound for a job per call: starting the interpreters, without a scheduler.
 """
 
 import argparse
@@ -20,6 +23,7 @@ import math
 import os
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
@@ -133,6 +137,24 @@ def measure(
     return times
 
 
+def bare_starts(count: int) -> float:
+    """Returns the seconds that all CPUs need to run an empty Python script `count` times."""
+    command = ["xargs", "-n1", f"-P{CPUS}", sys.executable]
+    with tempfile.NamedTemporaryFile() as script:
+        start = time.monotonic()
+        scripts = f"{script.name}\n" * count
+        subprocess.run(command, input=scripts, text=True, env={"PATH": os.defpath}, check=True)
+        return time.monotonic() - start
+
+
+def label(calls: int, size: int) -> str:
+    if size == SEPARATE:
+        return f"{calls} separate calls, default Executor(): one job per call"
+    if size == POOLED:
+        return f"{calls} separate calls, opt-in Executor(max_workers={CPUS}): shared jobs"
+    return f"calls: {calls:,}; per job: {size:,}"
+
+
 def restart_with_competitors() -> None:
     """Runs this program again in a virtual environment that has PACKAGES, unless it is in it."""
     try:
@@ -160,17 +182,19 @@ def main() -> None:
         restart_with_competitors()
     with os.fdopen(os.dup(1), "w") as out:
         os.dup2(2, 1)  # HyperQueue's server prints a table
-        times = measure(systems, cases, repeats=1 if options.quick else 3)
+        repeats = 1 if options.quick else 3
+        times = measure(systems, cases, repeats)
         rows = []
         for i, (calls, size) in enumerate(cases):
             rows.append({"calls": calls, "chunksize": size, **{n: t[i] for n, t in times.items()}})
-            what = f"calls: {calls:,}; per job: {size:,}"
-            if size <= SEPARATE:
-                what = f"{calls} separate calls" + f", max_workers={CPUS}" * (size == POOLED)
-            print(f"{what}; CPUs: {CPUS}", file=out)
+            print(f"{label(calls, size)}; CPUs: {CPUS}", file=out)
             for name, each in times.items():
                 ratio = each[i] / times["XCE"][i]
                 print(f"  {name:<16} {each[i]:8.3f} s {ratio:6.1f} x XCE's time", file=out)
+        bare_s = min(bare_starts(small) for _ in range(repeats))
+        rows.append({"calls": small, "chunksize": SEPARATE, "Python alone": bare_s})
+        print(f"{small} starts of an empty script, without a scheduler; CPUs: {CPUS}", file=out)
+        print(f"  {'Python alone':<16} {bare_s:8.3f} s", file=out)
     if options.json:
         options.json.write_text(json.dumps(rows) + "\n")
 
