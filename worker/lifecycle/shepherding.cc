@@ -115,8 +115,10 @@ void Shepherding::record_start() {
 }
 
 // There is no sync, because the shepherd must not wait for a disk while its job runs. After a power
-// cut, the worker's journal shows that the attempt was launched.
+// cut, the worker's journal shows that the attempt was launched. A write can block too, so it gets
+// a thread if the shepherd has a deadline to keep.
 void Shepherding::publish(const Status& records) {
+  if (timeout_ms() >= 0) return job_->publish_in_background(records);
   job_->append_status(records);
   job_->notify_worker();
 }

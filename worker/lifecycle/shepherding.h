@@ -76,6 +76,8 @@ class ShepherdedJob {
   virtual void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) = 0;
   // Appends the records to the status file, without a sync.
   virtual void append_status(const Status& records) = 0;
+  // Appends the records and notifies the worker, but returns at once. Later writes follow this one.
+  virtual void publish_in_background(const Status& records) = 0;
   virtual void sync_status() = 0;
   virtual void notify_worker() = 0;
 };

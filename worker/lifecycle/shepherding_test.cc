@@ -62,6 +62,9 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
     if (!records.changes.empty()) absl::StrAppend(&files, "change@", now_ms, " ");
     if (records.exit) absl::StrAppend(&files, "exit@", now_ms, " ");
   }
+  void publish_in_background(const Status& /*records*/) override {
+    absl::StrAppend(&files, "background@", now_ms, " ");
+  }
   void sync_status() override { absl::StrAppend(&files, "sync@", now_ms, " "); }
   void notify_worker() override {}
 
@@ -178,6 +181,16 @@ TEST(Shepherding, DoesNotSyncWhileTheJobRuns) {
   job.script[2000] = [&] { job.orders = "kill 9\n"; };
   supervise({}, &job);
   EXPECT_EQ(job.files, "start@0 change@1000 exit@2000 sync@2000 ");
+}
+
+TEST(Shepherding, DoesNotWaitForAWriteWhileItKeepsATimeLimit) {
+  FakeJob job;
+  ShepherdSpec spec;
+  spec.job.spec.time_limit_s = 3;
+  job.script[1000] = [&] { job.orders = "suspend\n"; };
+  job.script[2000] = [&] { job.orders = "resume\n"; };
+  supervise(spec, &job);
+  EXPECT_EQ(job.files, "background@0 background@1000 background@2000 exit@8000 sync@8000 ");
 }
 
 TEST(Guarding, KillsTheJobOfAShepherdThatWaitsForADisk) {

@@ -33,6 +33,7 @@
 #include "worker/shepherd/outcome.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/start_job.h"
+#include "worker/shepherd/status_file.h"
 #include "worker/shepherd/stop_notice.h"
 #include "worker/shepherd/system_clocks.h"
 
@@ -73,7 +74,7 @@ class Shepherd final : private ShepherdedJob {
       : data_dir_(std::move(data_dir)),
         dir_name_(std::move(dir_name)),
         job_dir_(data_dir_ + "/jobs/" + dir_name_),
-        status_fd_(status_fd),
+        status_(status_fd, data_dir_, dir_name_),
         carryover_(carryover) {
     parse_dir_name(dir_name_, &name_.job, &name_.attempt);
   }
@@ -100,9 +101,13 @@ class Shepherd final : private ShepherdedJob {
   StatusStarted describe_start(bool alive) override;
   void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) override;
   void append_status(const Status& records) override;
-  void sync_status() override { fdatasync(status_fd_); }
-  void notify_worker() override;
+  void publish_in_background(const Status& records) override {
+    status_.publish_in_background(encoded(records));
+  }
+  void sync_status() override { status_.sync(); }
+  void notify_worker() override { status_.notify_worker(); }
 
+  std::string encoded(const Status& records) const;
   bool fail(const StartFailure& failure);
   void watch_signals();
   std::string enter_cgroup();
@@ -110,11 +115,10 @@ class Shepherd final : private ShepherdedJob {
   bool closes_session(pid_t pid) const;
 
   const std::string data_dir_, dir_name_, job_dir_;
-  const int status_fd_;
+  StatusFile status_;
   Carryover* const carryover_;
   const SystemClocks clocks_;
   AttemptName name_;
-  off_t status_end_ = 0;
   ShepherdSpec spec_;
   std::unique_ptr<JobCgroup> cgroup_;
   std::unique_ptr<JobStart> start_;
@@ -343,29 +347,16 @@ void Shepherd::describe_exit(const ShepherdSpec& spec, const Course& course, Sta
   exit->peak_memory_kb = std::max(peak_memory_kb_, cgroup_peak_kb_);
 }
 
-void Shepherd::append_status(const Status& records) {
-  if (records.exit) control_.reset();  // the FIFO may serve another job once this end is known
+std::string Shepherd::encoded(const Status& records) const {
   std::string bytes = records.started ? encode_started(name_, *records.started) : "";
   for (const StatusChange& change : records.changes) bytes += encode_change(name_, change);
   if (records.exit) bytes += encode_exit(name_, *records.exit);
-  size_t done = 0;
-  while (done < bytes.size()) {
-    const ssize_t n = pwrite(status_fd_, bytes.data() + done, bytes.size() - done,
-                             status_end_ + static_cast<off_t>(done));
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return;  // the disk is broken: the worker will see a shepherd without a result
-    done += static_cast<size_t>(n);
-  }
-  status_end_ += static_cast<off_t>(bytes.size());
+  return bytes;
 }
 
-void Shepherd::notify_worker() {
-  const int fd = open((data_dir_ + "/" + kEventsFifo).c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
-  if (fd < 0) return;  // no worker runs: it will look by itself when it comes back
-  const std::string line = dir_name_ + "\n";
-  const ssize_t n = write(fd, line.data(), line.size());
-  (void)n;  // a full pipe: the worker looks at all jobs once a second anyway
-  close(fd);
+void Shepherd::append_status(const Status& records) {
+  if (records.exit) control_.reset();  // the FIFO may serve another job once this end is known
+  status_.append(encoded(records));
 }
 
 }  // namespace

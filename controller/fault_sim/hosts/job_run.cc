@@ -133,7 +133,27 @@ void JobRun::describe_exit(const worker::ShepherdSpec& spec, const worker::Cours
 
 void JobRun::append_status(const worker::Status& records) {
   if (records.exit) directory_->listening = false;
+  wait_for_writes(writes_begun_);
+  write_status(records);
+}
+
+void JobRun::publish_in_background(const worker::Status& records) {
+  if (dead()) return;
+  host_->jobs->spawn([self = host_->runs.at(pid_), records, earlier = writes_begun_++] {
+    self->wait_for_writes(earlier);
+    self->write_status(records);
+    self->notify_worker();
+    ++self->writes_ended_;
+    Process::wake(&self->writes_ended_, /*all=*/true);
+  });
+}
+
+void JobRun::write_status(const worker::Status& records) {
   if (!dead() && host_->disk.write()) directory_->writes.push_back(records);
+}
+
+void JobRun::wait_for_writes(size_t count) {
+  while (writes_ended_ < count && !Process::current()->ending()) wait_on(&writes_ended_, -1);
 }
 
 void JobRun::sync_status() {

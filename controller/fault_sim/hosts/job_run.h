@@ -42,6 +42,9 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   void remove_if_over();
   bool dead() const { return killed_ || Process::current()->ending(); }
   void wake_shepherd();
+  void write_status(const worker::Status& records);
+  // Waits until this many of the background writes have ended.
+  void wait_for_writes(size_t count);
 
   Wakeup wait(int64_t timeout_ms) override;
   std::string read_orders() override;
@@ -62,6 +65,7 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   void describe_exit(const worker::ShepherdSpec& spec, const worker::Course& course,
                      worker::StatusExit* exit) override;
   void append_status(const worker::Status& records) override;
+  void publish_in_background(const worker::Status& records) override;
   void sync_status() override;
   void notify_worker() override;
 
@@ -84,6 +88,7 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   Wakeup signals_;
   bool news_ = false, asked_ = false, start_seen_ = false, reaped_ = false;
   bool killed_ = false, shepherd_exited_ = false;
+  size_t writes_begun_ = 0, writes_ended_ = 0;  // in the background
   // The guard waits on this object.
   bool guard_terminated_ = false, guard_exited_ = false;
 };
