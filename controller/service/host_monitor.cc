@@ -18,8 +18,12 @@ bool HostMonitor::admit(const Request& join, uint64_t now_ms) {
   if (holder == 0 || holder == join.conn) return true;
   const ConnectionInfo* const other = connections_->find(holder);
   if (other != nullptr && other->session != connections_->session_of(join) &&
-      now_ms - other->heard_ms < options_->host_grace_ms)
+      now_ms - other->heard_ms < options_->host_grace_ms) {
+    // Workers ignore this push. If the host has rebooted, it answers with a TCP reset, which closes
+    // the old connection before the new worker tries again.
+    hub_->send(holder, Wakeup{});
     return false;
+  }
   hub_->end(holder);
   return true;
 }

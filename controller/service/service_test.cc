@@ -344,6 +344,21 @@ TEST(Service, AHostHasOneWorker) {
   EXPECT_TRUE(joins(&second));
 }
 
+// Only traffic reveals that a connection did not survive a reboot.
+TEST(Service, ASecondWorkerMakesThePrimaryProbeTheFirst) {
+  Harness harness;
+  TestClient first(harness.port()), second(harness.port());
+  ASSERT_EQ(first.hello(Role::kWorker, "h1"), 0);
+  ASSERT_EQ(first.join(Role::kWorker)->reply().getStatus(), 0);
+  ASSERT_EQ(second.hello(Role::kWorker, "h1"), 0);
+  ASSERT_EQ(second.join(Role::kWorker)->reply().getStatus(), E_XCE_BUSY);
+  for (bool probed = false; !probed;) {
+    auto push = first.push();
+    ASSERT_NE(push, nullptr);
+    for (auto event : push->push().getEvents()) probed = probed || event.isWakeup();
+  }
+}
+
 TEST(Service, AWorkersOwnReconnectIsNoRival) {
   Harness harness;
   TestClient before(harness.port()), after(harness.port());
