@@ -103,6 +103,7 @@ void Shepherding::look_at_start() {
 }
 
 void Shepherding::record_start() {
+  started_ = true;
   start_ms_ = first_ended_ ? end_ms_ : now_ms();
   set_limit(spec_.job.spec.time_limit_s);
   Status records;
@@ -203,11 +204,13 @@ void Shepherding::keep_limits(int64_t now_ms) {
 
 // The limit counts from the job's start, also when it is changed later.
 void Shepherding::set_limit(uint32_t seconds) {
-  spec_.job.spec.time_limit_s = seconds;
+  const bool changed = std::exchange(spec_.job.spec.time_limit_s, seconds) != seconds;
   limit_at_ = warn_at_ = kNever;
   if (seconds == 0 || terminating_) return;
   limit_at_ = start_ms_ + int64_t{seconds} * 1000;
   if (spec_.job.spec.warn_signal == 0 || warned_) return;
+  // A program that starts inside the warning period would die before it could handle the signal.
+  if (seconds <= spec_.job.spec.warn_before_s && !(changed && started_)) return;
   warn_at_ = std::max(start_ms_, limit_at_ - int64_t{spec_.job.spec.warn_before_s} * 1000);
 }
 

@@ -142,7 +142,7 @@ class Shepherding {
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
   int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
-  bool warned_ = false, announced_ = false;
+  bool started_ = false, warned_ = false, announced_ = false;
   bool killed_outright_ = false;  // SIGKILL was ordered, and no SIGTERM before it
   uint32_t signals_ = 0;          // the number of the last one
   Lease lease_;                   // of the job's epoch, as last read

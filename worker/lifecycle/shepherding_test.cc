@@ -193,6 +193,28 @@ TEST(Shepherding, DoesNotWaitForAWriteWhileItKeepsATimeLimit) {
   EXPECT_EQ(job.files, "background@0 background@1000 background@2000 exit@8000 sync@8000 ");
 }
 
+ShepherdSpec warned_spec(uint32_t limit_s) {
+  ShepherdSpec spec;
+  spec.job.spec.time_limit_s = limit_s;
+  spec.job.spec.warn_signal = 12;
+  spec.job.spec.warn_before_s = 10;
+  return spec;
+}
+
+TEST(Shepherding, ProgramThatStartsInsideTheWarningPeriodGetsNoWarning) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = "limit 10\n"; };  // as a restarted worker repeats it
+  supervise(warned_spec(10), &job);
+  EXPECT_EQ(job.signals, "15@10000 9@15000 ");
+}
+
+TEST(Shepherding, ShortenedLimitWarnsAtOnce) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = "limit 10\n"; };
+  supervise(warned_spec(60), &job);
+  EXPECT_EQ(job.signals, "12@1000 15@10000 9@15000 ");
+}
+
 TEST(Guarding, KillsTheJobOfAShepherdThatWaitsForADisk) {
   FakeJob job;
   guard_shepherd(leased_spec(), &job, job);

@@ -54,10 +54,11 @@ class JobProgram final : public Program {
     execution_.stopped = stopped;
     execution_.was_stopped = true;
     process_.set_frozen(stopped);
-    if (stopped)
-      checks_.stopped(attempt_, execution_);
-    else
-      checks_.continued(attempt_, execution_);
+    if (stopped) return checks_.stopped(attempt_, execution_);
+    checks_.continued(attempt_, execution_);
+    // A thawed script cannot know whether it has been replaced.
+    if (!execution_.is_step && !execution_.hangs)
+      process_.spawn([this] { report(behaviour_.checkpoints); });
   }
 
   void killed(bool power_lost) override {
