@@ -124,7 +124,12 @@ class JobProgram final : public Program {
       if (execution_.is_step) continue;
       if (behaviour_.fails_with_peer && a_peer_died()) return finish(kPeerDiedExitCode);
       const bool checkpoint = behaviour_.checkpoints && done % (4 * kSlice) == 0;
-      if (checkpoint || reports) process_.spawn([this, checkpoint] { report(checkpoint); });
+      // An attempt on a silent host is the likeliest to be replaced while it still runs.
+      const bool at_risk =
+          !execution_.hangs && done % (4 * kSlice) == 0 &&
+          scene_.troubles.any(Trouble::kSilent, execution_.host, scene_.world.now());
+      if (checkpoint || reports || at_risk)
+        process_.spawn([this, checkpoint] { report(checkpoint); });
       if (scene_.peace) return;
     }
   }
