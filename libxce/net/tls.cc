@@ -50,13 +50,28 @@ bool starts_with(const std::string& text, const char* prefix) {
   return text.compare(0, std::strlen(prefix), prefix) == 0;
 }
 
-// The newest reason of OpenSSL's queue of this thread, which it empties.
+// The cause in this thread's queue of OpenSSL errors, which it empties: a failed system call, or
+// else the newest reason.
 std::string openssl_reason() {
-  const unsigned long code = ERR_peek_last_error();
-  const char* reason = ERR_reason_error_string(code);
-  std::string out = reason != nullptr ? reason : ERR_SYSTEM_ERROR(code) ? "cannot be read" : "?";
-  ERR_clear_error();
-  return out;
+  const char* reason = "?";
+  while (const unsigned long code = ERR_get_error()) {
+    if (ERR_SYSTEM_ERROR(code)) {
+      ERR_clear_error();
+      return std::strerror(ERR_GET_REASON(code));
+    }
+    if (const char* const text = ERR_reason_error_string(code)) reason = text;
+  }
+  return reason;
+}
+
+// The same for a file of certificates. OpenSSL reads a directory as an empty file.
+std::string certificates_reason(const std::string& path) {
+  const bool has_none = ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_PEM &&
+                        ERR_GET_REASON(ERR_peek_error()) == PEM_R_NO_START_LINE;
+  const std::string reason = openssl_reason();
+  struct stat st;
+  if (stat(path.c_str(), &st) == 0 && S_ISDIR(st.st_mode)) return std::strerror(EISDIR);
+  return has_none ? "no certificate in PEM format found" : reason;
 }
 
 bool is_proxy(X509* certificate) {
@@ -285,7 +300,7 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFile
   // A daemon cannot be asked for a password: an encrypted key is an error.
   SSL_CTX_set_default_passwd_cb(ctx, [](char*, int, int, void*) { return -1; });
   if (SSL_CTX_load_verify_file(ctx, files.ca.c_str()) != 1)
-    return InvalidArgumentError(StrCat("CA file ", files.ca, ": ", openssl_reason()));
+    return InvalidArgumentError(StrCat("CA file ", files.ca, ": ", certificates_reason(files.ca)));
   const absl::Status own = is_vouched(files)
                                ? out->load_vouched(files.cert.substr(sizeof kVouchers - 1))
                                : out->load_own(files);
@@ -299,7 +314,8 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFile
 absl::Status TlsContext::load_own(const TlsFiles& files) {
   SSL_CTX* ctx = ctx_of(ctx_);
   if (SSL_CTX_use_certificate_chain_file(ctx, files.cert.c_str()) != 1)
-    return InvalidArgumentError(StrCat("certificate file ", files.cert, ": ", openssl_reason()));
+    return InvalidArgumentError(
+        StrCat("certificate file ", files.cert, ": ", certificates_reason(files.cert)));
   if (absl::Status status = check_key_file(files.key); !status.ok()) return status;
   if (absl::Status status = use_key(ctx, files); !status.ok()) return status;
   auto own = parse_cert_uris(uris_of(SSL_CTX_get0_certificate(ctx)));

@@ -231,6 +231,21 @@ TEST_F(TlsTest, AServerWithoutTlsSaysSoInTls) {
   EXPECT_TRUE(absl::IsUnauthenticated(status)) << status;
 }
 
+TEST_F(TlsTest, AnErrorNamesTheFileAndTheCause) {
+  const TlsFiles good = issue(Role::kWorker, "host1");
+  std::ofstream(dir_ + "/text") << "no certificate";
+  for (const auto file : {&TlsFiles::ca, &TlsFiles::cert}) {
+    for (const auto& [name, cause] : {std::pair{"/nothing", ": No such file or directory"},
+                                      {"/.", ": Is a directory"},
+                                      {"/text", ": no certificate"}}) {
+      TlsFiles files = good;
+      files.*file = dir_ + name;
+      const absl::Status status = TlsContext::load(files).status();
+      EXPECT_TRUE(mentions(status, (files.*file + cause).c_str())) << status;
+    }
+  }
+}
+
 TEST_F(TlsTest, FilesAreChecked) {
   const TlsFiles good = issue(Role::kWorker, "host1");
   const TlsFiles other = issue(Role::kWorker, "host2");
