@@ -33,7 +33,7 @@ type listJobsInput struct {
 	ArrayID   uint64   `query:"array_id" doc:"only tasks of this array"`
 	StepOf    uint64   `query:"step_of" doc:"only the steps of this job"`
 	Steps     string   `query:"steps" enum:"all,none,only" doc:"'all' (the default) lists jobs and their steps, 'none' omits the steps, and 'only' lists just the steps"`
-	Since     string   `query:"ended_since" maxLength:"40" doc:"only jobs that ended at or after this time, given as an RFC 3339 time, a date in UTC or an age such as 24h" example:"24h"`
+	Since     string   `query:"ended_since" maxLength:"40" doc:"only jobs that ended at or after this time, given as an RFC 3339 time, a date in UTC or an age such as 24h or 7d" example:"24h"`
 	Until     string   `query:"ended_until" maxLength:"40" doc:"only jobs that ended before this time"`
 	Sort      string   `query:"sort" enum:"id,submit_time,start_time,end_time,name,user,queue,state,priority,cpus" default:"id" doc:"field to sort by. Sorting by id is fastest. When sorting by start_time or end_time, jobs that have no such time yet come last."`
 	Order     string   `query:"order" enum:"asc,desc" default:"asc"`
@@ -222,24 +222,6 @@ func (w write) signal(number uint32, to string) write {
 
 func modify(in *changeInput, wholeArray bool) write {
 	return write{"jobmodify", in.Body.with(object{"ids": []uint64{in.ID}, "whole_array": wholeArray}), said{ID: in.ID, Action: "modify"}, false}
-}
-
-// momentOf reads a time: RFC 3339, a date in UTC, or how long ago.
-func momentOf(name, text string) (string, error) {
-	if text == "" {
-		return "", nil
-	}
-	if at, err := time.Parse(time.RFC3339, text); err == nil && at.UnixMilli() > 0 {
-		return text, nil
-	}
-	if day, err := time.Parse(time.DateOnly, text); err == nil && day.UnixMilli() > 0 {
-		return day.Format(time.RFC3339), nil
-	}
-	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
-		return time.UnixMilli(max(1, time.Now().Add(-ago).UnixMilli())).UTC().Format(time.RFC3339Nano), nil
-	}
-	return "", model.Invalid("%s=%s: expected a time such as 2026-01-31T08:00:00Z, or an age "+
-		"such as 24h", name, text)
 }
 
 func (s *Server) list(ctx context.Context, in *listJobsInput, operation string) (*answer, error) {

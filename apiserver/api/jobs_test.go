@@ -59,7 +59,7 @@ func TestHistoryAndTheTimesOfEnds(t *testing.T) {
 	since, err := time.Parse(time.RFC3339, s.fake.queries[1].Since)
 	require.NoError(t, err)
 	require.InDelta(t, time.Now().Add(-24*time.Hour).UnixMilli(), since.UnixMilli(), 60000)
-	for _, bad := range []string{"yesterday", "-3h", "2026-02-31"} {
+	for _, bad := range []string{"lately", "-3h", "2026-02-31"} {
 		s.problem(s.do("GET", "/api/v1/history?ended_since="+bad, ""), 400)
 	}
 }
@@ -191,6 +191,29 @@ func TestJobsAreFoundByPartOfANameAccountAndDate(t *testing.T) {
 	query := s.fake.queries[0]
 	require.Equal(t, []string{"lla", "lab", "2026-01-31T00:00:00Z", "2026-02-01T08:00:00Z"}, []string{query.NamePart, query.Account, query.From, query.Before})
 	require.Equal(t, 400, s.do("GET", "/api/v1/jobs?submitted_since=01/02/2026", "").Code)
+}
+
+func TestTimesAreGivenAsOnTheCommandLine(t *testing.T) {
+	s := newServer(t)
+	for _, parameter := range []string{"submitted_since", "submitted_until", "ended_since", "ended_until"} {
+		require.Equal(t, 200, s.do("GET", "/api/v1/history?"+parameter+"=7d", "").Code, parameter)
+	}
+	now := time.Date(2026, 3, 10, 9, 30, 0, 0, time.UTC)
+	for text, want := range map[string]string{
+		"7d": "2026-03-03 09:30:00", "1d12h": "2026-03-08 21:30:00", "0.5d": "2026-03-09 21:30:00",
+		"90m": "2026-03-10 08:00:00", "now": "2026-03-10 09:30:00", "today": "2026-03-10 00:00:00",
+		"yesterday": "2026-03-09 00:00:00", "14:30": "2026-03-10 14:30:00",
+		"2026-01-31 14:30": "2026-01-31 14:30:00", "2026-01-31T14:30:05.5+01:00": "2026-01-31 13:30:05",
+		"99999d": "1970-01-01 00:00:00",
+	} {
+		at, ok := parseMoment(text, now)
+		require.True(t, ok, text)
+		require.Equal(t, want, at.UTC().Format(time.DateTime), text)
+	}
+	for _, text := range []string{"7", "d", "-1d", "1d-1h", "1w", "2026-02-31", "99999d2000000h"} {
+		_, ok := parseMoment(text, now)
+		require.False(t, ok, text)
+	}
 }
 
 func TestSelectedFieldsMatchTheDescription(t *testing.T) {
