@@ -42,6 +42,8 @@ bool is_control_character(char c) {
   return static_cast<unsigned char>(c) < ' ' && c != '\t' && c != '\n' && c != '\v';
 }
 
+bool is_blank_cell(const std::string& cell) { return after_blanks(cell).empty(); }
+
 // Reads the cells of a text one after the other.
 class CellReader {
  public:
@@ -142,7 +144,8 @@ absl::StatusOr<std::vector<TextRecord>> split_records(std::string_view text, cha
   std::vector<TextRecord> records;
   for (CellReader reader(text, delimiter); !reader.at_end();) {
     ASSIGN_OR_RETURN(TextRecord record, reader.next_record());
-    if (!record.cells.empty()) records.push_back(std::move(record));
+    if (!std::all_of(record.cells.begin(), record.cells.end(), is_blank_cell))
+      records.push_back(std::move(record));
   }
   return records;
 }

@@ -382,7 +382,7 @@ const std::vector<SubmitOption>& option_table() {
        "send the email and call the webhook only on failure"},
       {"--calendar", "TIMES", kOwn, value(&JobOptions::calendar, check_calendar),
        "repeat the job on a cron schedule, such as '0 3 * * mon-fri' or @daily"},
-      {"--account", "NAME", 0, text(&JobSpec::account), "account to charge the job to",
+      {"-A,--account", "NAME", 0, text(&JobSpec::account), "account to charge the job to",
        bit_of(JobChange::account)},
       {"--qos", "NAME", kOwn, text(&JobOptions::qos), "quality of service", bit_of(JobChange::qos)},
       {"--reservation", "NAME", kOwn, text(&JobOptions::reservation),

@@ -1,6 +1,7 @@
 #include "frontend/submit/sample_sheet.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -12,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "frontend/submit/delimited_text.h"
 #include "frontend/text/script.h"
 #include "frontend/text/words.h"
@@ -188,6 +190,52 @@ absl::Status check_row(const TextRecord& row, const TextRecord& header) {
   return absl::OkStatus();
 }
 
+// Whether the first cell that is not empty is a word such as "Total:".
+bool has_total_label(const std::vector<std::string>& row) {
+  constexpr const char* kLabels[] = {"TOTAL", "TOTALS", "GRAND_TOTAL", "SUBTOTAL", "SUM",
+                                     "SUMME", "GESAMT", "TOTALE",      "TOTAAL",   "AVERAGE"};
+  const auto first =
+      std::find_if(row.begin(), row.end(), [](const std::string& cell) { return !cell.empty(); });
+  return first != row.end() &&
+         std::count(std::begin(kLabels), std::end(kLabels), variable_name(*first, 0)) != 0;
+}
+
+std::optional<double> number_in(const std::string& cell) {
+  double number = 0;
+  if (!absl::SimpleAtod(absl::StrReplaceAll(cell, {{",", "."}}), &number)) return std::nullopt;
+  return number;
+}
+
+// Whether the last row has no first cell, and each of its cells is the sum of those above it.
+bool ends_with_sums(const std::vector<std::vector<std::string>>& rows) {
+  const std::vector<std::string>& last = rows.back();
+  if (rows.size() < 3 || !last[0].empty()) return false;
+  for (size_t column = 1; column < last.size(); ++column) {
+    if (last[column].empty()) continue;
+    double sum = 0;
+    double number = 0;
+    for (const std::vector<std::string>& row : rows) {
+      sum += std::exchange(number, 0);
+      if (row[column].empty()) continue;
+      const std::optional<double> value = number_in(row[column]);
+      if (!value) return false;
+      number = *value;
+    }
+    if (std::abs(sum - number) > 1e-6 * std::abs(number)) return false;
+  }
+  return true;
+}
+
+// Whether the first row has no first cell, and only text in columns that continue with a number.
+bool begins_with_units(const std::vector<std::vector<std::string>>& rows) {
+  if (rows.size() < 2 || !rows[0][0].empty()) return false;
+  for (size_t column = 1; column < rows[0].size(); ++column) {
+    const std::string& cell = rows[0][column];
+    if (!cell.empty() && (number_in(cell) || !number_in(rows[1][column]))) return false;
+  }
+  return true;
+}
+
 // Errors begin with a line number.
 absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const TextRecords& records,
                                              std::vector<std::string>* warnings) {
@@ -195,6 +243,8 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   const auto header = find_header(records);
   std::vector<int> skipped;
   std::vector<int> short_rows;
+  std::vector<int> totals;
+  std::vector<int> lines;  // of the rows
   for (auto title = records.begin(); title != header; ++title) skipped.push_back(title->line);
   SampleSheet sheet;
   size_t width = header->cells.size();
@@ -206,6 +256,8 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
     RETURN_IF_ERROR(check_row(*row, *header));
     if (row->written < header->cells.size()) short_rows.push_back(row->line);
     width = std::max(width, row->cells.size());
+    if (has_total_label(row->cells)) totals.push_back(row->line);
+    lines.push_back(row->line);
     sheet.rows.push_back(row->cells);
   }
   if (sheet.rows.empty()) return sheet_error(header->line, "the sheet has a header but no rows");
@@ -215,6 +267,13 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   }
   ASSIGN_OR_RETURN(sheet.columns, column_names(*header, width));
   for (std::vector<std::string>& row : sheet.rows) row.resize(width);
+  if (ends_with_sums(sheet.rows)) totals.push_back(lines.back());
+  if (begins_with_units(sheet.rows)) {
+    warn_of_lines(name, {lines[0]},
+                  "this row becomes a task, but looks like units; if so, remove it", warnings);
+  }
+  warn_of_lines(name, totals, "this row becomes a task, but looks like a total; if so, remove it",
+                warnings);
   warn_of_lines(name, skipped, "skipping a title or comment", warnings);
   if (width > header->cells.size())
     warn_of_lines(name, {header->line},

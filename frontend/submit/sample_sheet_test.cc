@@ -60,6 +60,20 @@ TEST(SampleSheet, WarnsOfEveryGuess) {
   EXPECT_TRUE(absl::StartsWith(sheet_text("a,b\n1,2\n3\n"), "A,B/1|2/3|[s.csv:3: this row has"));
 }
 
+TEST(SampleSheet, WarnsOfTotalsAndUnitsAndSkipsBlankRows) {
+  const std::string rows = "id;n;ml\na;1;0,5\nb;2;1,25\n";
+  for (const char* total : {"Total;3;1,75\n", "GRAND TOTAL:;;\n;;\n", ";Sum;9\n", ";3;1,75\n"}) {
+    EXPECT_TRUE(absl::StrContains(sheet_text(rows + total),
+                                  "[s.csv:4: this row becomes a task, but looks like a total"))
+        << total;
+  }
+  EXPECT_TRUE(absl::StrContains(sheet_text("id,n\n,(mg)\na,1\n"), "[s.csv:2: this row becomes a"));
+  for (const char* sample : {"Total RNA;4;1\n", "c;3;1,75\n", ";4;1,75\n"}) {
+    EXPECT_FALSE(absl::StrContains(sheet_text(rows + sample), "[")) << sample;
+  }
+  EXPECT_EQ(sheet_text(rows + "\" \";\"\";\u00a0\n \n"), sheet_text(rows));
+}
+
 TEST(SampleSheet, ErrorsNameTheLineAndTheCause) {
   for (const auto& [bytes, error] : std::vector<std::pair<std::string, std::string>>{
            {"", "s.csv:1: the sheet is empty"},
