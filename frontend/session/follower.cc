@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
@@ -24,6 +25,7 @@ constexpr uint32_t kLogWaitMs = 500;       // that a worker keeps a question; Ct
 constexpr int kLogPatienceMs = 10000;      // for a worker that looks for the new primary
 constexpr int kLogPatienceEndedMs = 2000;  // for the output of a job that has ended
 constexpr uint32_t kOutputChunkBytes = 256 * 1024;
+constexpr size_t kComparedBytes = 1024;  // to recognize an output file
 
 }  // namespace
 
@@ -32,9 +34,11 @@ absl::Status OutputReader::pump(Session& session, bool follow, uint32_t wait_ms)
   while (interrupted() == 0) {
     OutputChunk chunk;
     bool away = false;  // the worker, not the controllers: the job may end without it
+    const size_t overlap = fallback_offset_ ? last_bytes_.size() : 0;
+    const OutputRequest request{job_id_, stream_, offset_ - overlap, kOutputChunkBytes,
+                                overlap == 0 ? wait_ms : 0};
     const auto op = [&](xcecli_ctx_t ctx) {
-      const int rc =
-          client::output(ctx, {job_id_, stream_, offset_, kOutputChunkBytes, wait_ms}, &chunk);
+      const int rc = client::output(ctx, request, &chunk);
       away = rc == -E_XCE_BUSY;
       return away ? 0 : rc;
     };
@@ -45,15 +49,36 @@ absl::Status OutputReader::pump(Session& session, bool follow, uint32_t wait_ms)
           chunk.message.empty() ? xce_strerror(chunk.status) : printable(chunk.message);
       return absl::Status(code_of(chunk.status), absl::StrCat(what, ": ", detail));
     }
+    const std::optional<uint64_t> fallback = std::exchange(fallback_offset_, std::nullopt);
+    if (fallback && !absl::StartsWith(chunk.data, last_bytes_)) {
+      offset_ = *fallback;
+      last_bytes_.clear();
+      continue;
+    }
+    chunk.data.erase(0, overlap);
+    last_bytes_ += chunk.data;
+    last_bytes_.erase(0, last_bytes_.size() - std::min(last_bytes_.size(), kComparedBytes));
     if (fd_ == 1)
       print(chunk.data);
     else
       write_all(fd_, chunk.data);  // nobody reads our standard error: not worth dying of
     offset_ += chunk.data.size();
     // A short piece ends where the output ends now.
-    if (chunk.data.size() < kOutputChunkBytes || chunk.eof) return absl::OkStatus();
+    if (overlap + chunk.data.size() < kOutputChunkBytes || chunk.eof) return absl::OkStatus();
   }
   return absl::OkStatus();
+}
+
+// A later attempt appends to the same file, unless that was removed or its host has another one.
+// The last read may already have returned some of its output, so sizes alone do not show which.
+void OutputReader::continue_with(const Job& job, bool same_host) {
+  const OutputStart& start = job.attempts->output_start;
+  const uint64_t start_bytes = stream_ == Stream::kStderr ? start.stderr_bytes : start.stdout_bytes;
+  if (start.known && start_bytes == 0 && !same_host) {
+    offset_ = 0;
+    last_bytes_.clear();
+  }
+  fallback_offset_ = start_bytes;
 }
 
 namespace {
@@ -90,7 +115,8 @@ class Follower {
   FollowedJob job_;
   const FollowOptions options_;
   std::optional<Job> seen_;  // the job, as last read
-  uint32_t attempt_ = 0;
+  uint32_t attempt_ = 0;  // whose output is being read
+  std::string host_;      // of that attempt
   bool look_again_ = true, has_output_ = false, all_read_ = false;
   bool complained_ = false, told_stuck_ = false;
   long long failing_since_ = 0;  // 0: the output could be read
@@ -114,11 +140,14 @@ absl::Status Follower::look(Session& session) {
   seen_ = std::move(now);
   look_again_ = all_read_ = false;
   const Job& job = *seen_;
-  if (job.attempt != attempt_ && attempt_ != 0) {  // started anew: its output begins again
-    for (OutputReader& reader : job_.readers) reader.restart();
-  }
-  attempt_ = job.attempt;
   has_output_ = job.start_ms != 0 && !is_waiting(job.state) && job.state != JobState::kStarting;
+  if (has_output_ && job.attempt != attempt_) {
+    const std::string host = job.allocs.empty() ? "" : job.allocs.front().host;
+    if (attempt_ != 0)
+      for (OutputReader& reader : job_.readers) reader.continue_with(job, host == host_);
+    attempt_ = job.attempt;
+    host_ = host;
+  }
   if (options_.explain_waiting && !told_stuck_ && is_stuck(job)) {
     complain(stuck_words(job));
     told_stuck_ = true;

@@ -6,6 +6,8 @@
 #include <xce/types.h>
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -25,13 +27,18 @@ class OutputReader {
   // there, waits so long for some, or for the job's end.
   absl::Status pump(Session& session, bool follow, uint32_t wait_ms = 0);
   uint64_t offset() const { return offset_; }
-  void restart() { offset_ = 0; }
+  // Continues with the output of the job's new attempt, which has started. `same_host`: as that of
+  // the attempt that was being read.
+  void continue_with(const Job& job, bool same_host);
 
  private:
   const uint64_t job_id_;
   const Stream stream_;
   const int fd_;
   uint64_t offset_ = 0;
+  std::string last_bytes_;  // that were copied, up to offset_
+  // Set until the next read: where to continue if the file no longer has last_bytes_ there.
+  std::optional<uint64_t> fallback_offset_;
 };
 
 struct FollowedJob {
