@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
+#include "cli/commands/config/sizes.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 
@@ -35,7 +36,8 @@ std::string amount(const Field& field, uint64_t n) {
 // "12 of 10000".
 std::string use_words(const Field& field, const LimitUse& use) {
   const uint64_t limit = use.limits.*field.value;
-  const std::string most = limit == 0 ? "any" : amount(field, limit);
+  std::string most = is_bytes(field) ? exact_size_text(limit) : "";
+  if (most.empty()) most = limit == 0 ? "any" : amount(field, limit);
   if (field.value == &Limits::requests_per_s) return most;
   return absl::StrCat(amount(field, use.used.*field.value), " of ", most);
 }
@@ -74,8 +76,7 @@ absl::Status read_setting(const std::string& text, LimitControl* control) {
   if (value == "none") return absl::OkStatus();
   uint64_t& limit = control->limits.*field->value;
   if (is_bytes(*field)) {
-    ASSIGN_OR_RETURN(limit, parse_memory_mb(value));
-    limit <<= 20;
+    ASSIGN_OR_RETURN(limit, parse_size_bytes(value));
   } else {
     ASSIGN_OR_RETURN(limit, parse_number(value, 1, std::numeric_limits<int64_t>::max()));
   }

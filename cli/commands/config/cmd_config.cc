@@ -13,13 +13,11 @@
 #include "frontend/text/words.h"
 #include "libxce/base/files.h"
 #include "libxce/base/version.h"
-#include "libxce/model/size.h"
 
 namespace xce::cli {
 namespace {
 
 constexpr size_t kMaxConfigFileBytes = size_t{16} << 20;
-constexpr size_t kMaxConfigChangeBytes = size_t{3} << 20;  // fits one log entry
 constexpr int kMaxApplyAttempts = 10;
 
 struct ConfigOptions {
@@ -135,11 +133,7 @@ absl::StatusOr<int> run_config_diff(const Context& context, const ConfigOptions&
 
 // Aborted: the configuration has changed since the plan was made.
 absl::Status send_change(Session& session, const ConfigFile& file, const ConfigChange& change) {
-  if (const size_t bytes = encoded_bytes(change.put) + encoded_bytes(change.remove);
-      bytes > kMaxConfigChangeBytes)
-    return absl::InvalidArgumentError(absl::StrCat(
-        file.path, ": the changes take ", bytes, " bytes, but the limit is ", kMaxConfigChangeBytes,
-        "; make them in several steps, for example by applying a part of the file first"));
+  RETURN_IF_ERROR(check_change_size(file, change));
   uint32_t refused_item = 0;
   absl::Status status = session
                             .call("cannot apply the configuration",

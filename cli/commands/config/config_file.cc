@@ -12,6 +12,8 @@
 namespace xce::cli {
 namespace {
 
+constexpr char kUndefinedHeader[] = "[undefined]";
+
 const toml::table& as_table(const toml::node& node, const std::string& header) {
   if (const toml::table* const table = node.as_table()) return *table;
   throw TomlError(node, absl::StrCat("expected a table: write ", header, " on a line of its own"));
@@ -46,11 +48,13 @@ class ConfigReader {
         read_accounts(*node);
       else if (name == "limits")
         read_limits(*node);
+      else if (name == "undefined")
+        read_undefined(*node);
       else
-        throw TomlError(
-            *node, absl::StrCat("unknown table '", name,
-                                "'; the tables are queues, accounts, qos, licenses, limits and "
-                                "reservations"));
+        throw TomlError(*node,
+                        absl::StrCat("unknown table '", name,
+                                     "'; the tables are queues, accounts, qos, licenses, limits, "
+                                     "reservations and undefined"));
     }
   }
 
@@ -153,6 +157,11 @@ class ConfigReader {
     }
   }
 
+  void read_undefined(const toml::node& node) {
+    for (const auto& [name, value] : entries_of(as_table(node, kUndefinedHeader)))
+      read_key(keys_of(&file_->undefined), kUndefinedHeader, name, *value);
+  }
+
   ConfigFile* const file_;
 };
 
@@ -208,6 +217,9 @@ absl::StatusOr<std::string> write_config_file(const Configuration& configuration
     absl::StrAppend(&text, text.empty() ? "" : "\n", table);
   });
   if (!status.ok()) return status;
+  const WrittenKeys undefined = written_keys(undefined_names(configuration));
+  if (!undefined.empty()) absl::StrAppend(&text, "\n", kUndefinedHeader, "\n");
+  for (const auto& [key, value] : undefined) absl::StrAppend(&text, key, " = ", value, "\n");
   return text;
 }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "cli/commands/config/undefined_names.h"
 #include "libxce/model/command.h"
 
 namespace xce::cli {
@@ -25,6 +26,7 @@ struct ConfigFile {
   std::string path;
   Configuration configuration;         // each list in the order of the file
   std::map<std::string, Lines> lines;  // by record_key()
+  UndefinedNames undefined;
 };
 
 // Checks the syntax and each value, but not how the records relate. InvalidArgument begins with

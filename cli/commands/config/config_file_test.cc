@@ -56,6 +56,17 @@ TEST(ConfigFile, AcceptsShorthandsAndWritesOneForm) {
             "[reservations.r]\nhosts = \"n[8-10]\"\nend = 2031-01-01T00:00:00Z\n");
 }
 
+TEST(ConfigFile, SizesAreNeverRounded) {
+  for (const char* text :
+       {"[limits.each_user]\nbytes = \"1.5M\"\n", "[limits.each_user]\nbytes = \"300K\"\n",
+        "[limits.each_user]\nbytes = 1000001\n", "[queues.q]\nmemory_per_cpu = \"1332M\"\n",
+        "[queues.q]\nmemory_per_cpu = \"1.5G\"\n"})
+    EXPECT_EQ(write_config_file(read_config_file("f", text)->configuration).value(), text);
+  EXPECT_THAT(error_of("[queues.q]\nmemory_per_cpu = '1.5M'\n"),
+              HasSubstr("f:2: memory_per_cpu: the size must be a whole number of MiB"));
+  EXPECT_THAT(error_of("[qos.q]\nbudget.cpu = 0.001\n"), HasSubstr("whole number of minutes"));
+}
+
 TEST(ConfigFile, AUsersTableAloneDoesNotDefineTheAccount) {
   const auto records = [](const char* text) {
     return read_config_file("f", text)->configuration.associations.size();
@@ -77,6 +88,7 @@ TEST(ConfigFile, EachMistakeNamesItsLine) {
       {"[queues.a]\nmax_time = 'soon'\n", "f:2: max_time: 'soon' is not a valid duration"},
       {"[queues.a]\nmax_running = 0\n", "f:2: max_running: expected a whole number from 1"},
       {"[queues.a]\npriority = 4294967296\n", "f:2: priority: expected a whole number"},
+      {"[queues.a]\npriority = '1'\n", "without quotes"},
       {"[queues.a]\nrequeue = 'yes'\n", "f:2: requeue: expected true or false"},
       {"[queues.a]\nallow_users = 'ann'\n", "f:2: allow_users: expected a list"},
       {"[queues.a]\nallow_users = [\n'a',\n1]\n", "f:4: allow_users: expected a string"},

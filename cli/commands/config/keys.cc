@@ -110,6 +110,12 @@ std::vector<ConfigKey> keys_of(Reservation* reservation) {
           {"comment", text_value(&reservation->comment)}};
 }
 
+std::vector<ConfigKey> keys_of(UndefinedNames* names) {
+  return {{"accounts", names_value(&names->accounts)},
+          {"qos", names_value(&names->qos)},
+          {"queues", names_value(&names->queues)}};
+}
+
 std::string header_of(const Queue& queue) { return table_header("queues", queue.name); }
 std::string header_of(const Association& association) {
   if (association.user.empty()) return table_header("accounts", association.account);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/commands/config/undefined_names.h"
 #include "cli/commands/config/values.h"
 
 namespace xce::cli {
@@ -22,6 +23,7 @@ std::vector<ConfigKey> keys_of(Qos* qos);
 std::vector<ConfigKey> keys_of(License* license);
 std::vector<ConfigKey> keys_of(LimitControl* limits);
 std::vector<ConfigKey> keys_of(Reservation* reservation);
+std::vector<ConfigKey> keys_of(UndefinedNames* names);
 
 // The header of the record's table: "[queues.night]".
 std::string header_of(const Queue& queue);

@@ -1,15 +1,18 @@
 #include "cli/commands/config/plan.h"
 
 #include <algorithm>
+#include <cmath>
 #include <iterator>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/configuration/records.h"
+#include "libxce/model/size.h"
 
 namespace xce::cli {
 namespace {
@@ -57,6 +60,7 @@ class ConfigPlanner {
     RETURN_IF_ERROR(choose_default_accounts());
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
     RETURN_IF_ERROR(check_references());
+    RETURN_IF_ERROR(check_names());
     return std::move(plan_);
   }
 
@@ -218,6 +222,22 @@ class ConfigPlanner {
     return status;
   }
 
+  // A rule that already names something undefined in the cluster may continue to do so.
+  absl::Status check_names() const {
+    std::set<std::string> allowed;
+    for (const auto list :
+         {&UndefinedNames::accounts, &UndefinedNames::qos, &UndefinedNames::queues})
+      for (const std::string& name : file_.undefined.*list)
+        allowed.insert(key_for_name(list, name));
+    for (const UndefinedUse& use : undefined_uses(current_)) allowed.insert(use.missing);
+    for (const UndefinedUse& use : undefined_uses(wanted_))
+      if (allowed.count(use.missing) == 0)
+        return error(use.record, use.key, use.key, " names ", use.missing, ", which is ",
+                     prune_ ? "not in the file" : "neither in the file nor in the cluster",
+                     "; correct the name, define it, or list it in the table [undefined]");
+    return absl::OkStatus();
+  }
+
   const Configuration& cluster_;
   const ConfigFile& file_;
   const bool prune_;
@@ -239,6 +259,16 @@ Configuration exported_part(Configuration configuration, int64_t now_ms) {
 absl::StatusOr<ConfigPlan> plan_config_change(const ConfigPage& cluster, const ConfigFile& file,
                                               bool prune, int64_t now_ms) {
   return ConfigPlanner(cluster, file, prune, now_ms).run();
+}
+
+absl::Status check_change_size(const ConfigFile& file, const ConfigChange& change) {
+  constexpr size_t kMaxChangeMiB = 3;
+  const size_t bytes = encoded_bytes(change.put) + encoded_bytes(change.remove);
+  if (bytes <= kMaxChangeMiB << 20) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrFormat(
+      "%s: the changed records take %.1f MiB, but one apply is limited to %d MiB; nothing was "
+      "changed. Apply parts of the file without --prune first, and then the whole file",
+      file.path, std::ceil(10.0 * static_cast<double>(bytes) / (1 << 20)) / 10, kMaxChangeMiB));
 }
 
 std::string differences_text(const std::vector<ConfigDifference>& differences) {

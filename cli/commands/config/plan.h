@@ -35,6 +35,9 @@ Configuration exported_part(Configuration configuration, int64_t now_ms);
 absl::StatusOr<ConfigPlan> plan_config_change(const ConfigPage& cluster, const ConfigFile& file,
                                               bool prune, int64_t now_ms);
 
+// InvalidArgument if the change does not fit one log entry.
+absl::Status check_change_size(const ConfigFile& file, const ConfigChange& change);
+
 // The differences in the style of a unified diff.
 std::string differences_text(const std::vector<ConfigDifference>& differences);
 

@@ -74,6 +74,38 @@ TEST(ConfigPlan, NamesTheKeyThatNeedsAMissingRecord) {
             "f:3: account x needs account y, which is neither in the file nor in the cluster");
 }
 
+TEST(ConfigPlan, RulesNameOnlyWhatIsDefinedOrListedAsUndefined) {
+  const Configuration cluster = cluster_with("[accounts.lab]\n");
+  const std::string reservation = "[reservations.r]\nhosts = 'n1'\nend = 2031-01-01T00:00:00Z\n";
+  for (const auto& [file, error] : std::vector<std::pair<std::string, std::string>>{
+           {"[queues.a]\nallow_accounts = ['lab', 'x']\n", "f:2: allow_accounts names account x,"},
+           {"[queues.a]\ndeny_accounts = ['x']\n", "f:2: deny_accounts names account x,"},
+           {"[queues.a]\nallow_qos = ['x']\n", "f:2: allow_qos names qos x,"},
+           {"[queues.a]\ndeny_qos = ['x']\n", "f:2: deny_qos names qos x,"},
+           {"[accounts.lab.users.u]\nqueues = ['x']\n", "f:2: queues names queue x,"},
+           {reservation + "accounts = ['x']\n", "f:4: accounts names account x,"}}) {
+    EXPECT_EQ(plan_for(cluster, file).substr(0, error.size()), error);
+    const std::string listed = "[undefined]\naccounts = ['x']\nqos = ['x']\nqueues = ['x']\n";
+    EXPECT_NE(plan_for(cluster, file + listed).find("\n+"), std::string::npos) << file;
+  }
+  const std::string rule = "allow_accounts = ['lab']\n";
+  EXPECT_EQ(plan_for(cluster, "[queues.a]\n" + rule, /*prune=*/true).substr(0, 4), "f:2:");
+  EXPECT_EQ(plan_for(cluster_with(rule), "[queues.a]\n" + rule), "") << "the cluster has this rule";
+}
+
+TEST(ConfigPlan, AChangeThatIsTooLargeIsRefused) {
+  ConfigFile file;
+  file.path = "f";
+  ConfigChange change;
+  change.put.qos.resize(1);
+  change.put.qos[0].description.assign(3'000'000, 'x');
+  EXPECT_TRUE(check_change_size(file, change).ok());
+  change.remove = change.put;
+  EXPECT_NE(
+      check_change_size(file, change).message().find("5.8 MiB, but one apply is limited to 3"),
+      absl::string_view::npos);
+}
+
 TEST(ConfigPlan, ReservationsStayRepeatable) {
   const std::string table = "[reservations.r]\nhosts = 'n1'\nusers = ['u']\n";
   const std::string future = table + "end = 2031-01-01T00:00:00Z\n";

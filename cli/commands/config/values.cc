@@ -16,8 +16,8 @@
 #include "absl/strings/strip.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
+#include "cli/commands/config/sizes.h"
 #include "frontend/text/parse.h"
-#include "frontend/text/words.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/model/host_names.h"
 
@@ -53,7 +53,8 @@ std::vector<std::string> read_names(const toml::node& node) {
 int64_t read_number(const toml::node& node, int64_t min, int64_t max, const char* also = "") {
   const std::optional<int64_t> number = node.value_exact<int64_t>();
   if (!number || *number < min || *number > max)
-    throw TomlError(node, absl::StrCat("expected a whole number from ", min, " to ", max, also));
+    throw TomlError(node, absl::StrCat("expected a whole number from ", min, " to ", max,
+                                       node.is_string() ? " without quotes" : "", also));
   return *number;
 }
 
@@ -85,8 +86,11 @@ uint64_t read_budget_minutes(const toml::node& node) {
       hours && *hours >= 0 && *hours <= kMaxInt64 / 60)
     return static_cast<uint64_t>(*hours) * 60;
   if (const std::optional<double> hours = node.value_exact<double>();
-      hours && *hours >= 0 && *hours <= kMaxHours)
-    return static_cast<uint64_t>(std::llround(*hours * 60));
+      hours && *hours >= 0 && *hours <= kMaxHours) {
+    const double minutes = std::round(*hours * 60);
+    if (std::abs(*hours * 60 - minutes) < 1e-4) return static_cast<uint64_t>(minutes);
+    throw TomlError(node, R"(a budget must be a whole number of minutes, such as "20m")");
+  }
   const std::string text = node.value_exact<std::string>().value_or("");
   absl::string_view digits = text;
   const bool in_hours = absl::ConsumeSuffix(&digits, "h");
@@ -127,16 +131,15 @@ uint64_t read_user_limit(const toml::node& node, bool is_size) {
   // TOML's integers are signed, so the largest limits are strings.
   if (uint64_t large = 0; absl::SimpleAtoi(text, &large) && large > kMaxInt64) return large;
   if (is_size && !text.empty() && !absl::ascii_isdigit(static_cast<unsigned char>(text.back())))
-    return saturating_multiply(value_or_throw(node, parse_memory_mb(text)), uint64_t{1} << 20);
+    return value_or_throw(node, parse_size_bytes(text));
   return static_cast<uint64_t>(
       read_number(node, 1, kMaxInt64, is_size ? R"(, a size such as "256M", or "none")" : kOrNone));
 }
 
 std::string write_user_limit(uint64_t limit, bool is_size) {
-  constexpr uint64_t kMiB = uint64_t{1} << 20;
   if (limit == 0) return toml_string("none");
-  if (is_size && limit % kMiB == 0 && limit / kMiB <= kMaxUint32)
-    return toml_string(exact_memory_words(limit / kMiB));
+  if (const std::string size = exact_size_text(limit); is_size && !size.empty())
+    return toml_string(size);
   return limit > kMaxInt64 ? toml_string(absl::StrCat(limit)) : absl::StrCat(limit);
 }
 
@@ -243,10 +246,15 @@ ConfigValue duration_value(uint32_t* seconds) {
 }
 
 ConfigValue memory_value(uint32_t* mb) {
-  return {[mb] { return *mb == 0 ? "" : toml_string(exact_memory_words(*mb)); },
+  return {[mb] { return *mb == 0 ? "" : toml_string(exact_size_text(*mb * kBytesPerMiB)); },
           [mb](const toml::node& node) {
             if (!node.is_string() || is_none(node)) return limit_value(mb).read(node);
-            const uint64_t size = value_or_throw(node, parse_memory_mb(read_text(node)));
+            const uint64_t bytes = value_or_throw(node, parse_size_bytes(read_text(node)));
+            const uint64_t size = bytes / kBytesPerMiB;
+            if (bytes % kBytesPerMiB != 0)
+              throw TomlError(
+                  node, absl::StrCat("the size must be a whole number of MiB, such as \"", size + 1,
+                                     "M\""));
             if (size > kMaxUint32) throw TomlError(node, "the size must be below 4096T");
             *mb = static_cast<uint32_t>(size);
           }};
