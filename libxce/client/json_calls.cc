@@ -7,12 +7,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "frontend/submit/options.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "libxce/client/parse_submission.h"
 #include "libxce/client/sorted_jobs.h"
-#include "libxce/failures/failures.h"
 #include "libxce/client/workload_json.h"
+#include "libxce/json/array_description.h"
 #include "libxce/json/json.h"
 
 namespace xce::client {
@@ -109,21 +110,16 @@ int array_info(JsonCall* call) {
   JobQuery query;
   query.filter.array_id = read_id(call->request);
   if (call->ctx == nullptr) return 0;
-  ArraySummary summary;
-  ArrayFailures failures;
+  ArrayDescription array;
   do {
     JobPage page;
     if (const int rc = page_of(call, jobs, query, &page); rc < 0) return rc;
-    for (const Job& task : page.jobs) {
-      summary.add(task);
-      failures.add(task);
-    }
+    for (const Job& task : page.jobs) array.add(task);
     query.filter.after_id = page.next_after_id;
   } while (query.filter.after_id != 0);
-  if (summary.empty())
+  if (array.empty())
     return refuse(-E_XCE_NOENT, absl::StrCat("there is no array ", query.filter.array_id));
-  call->answer = summary.json();
-  call->answer["failures"] = failures.json<Json>();
+  call->answer = array.json();
   return 0;
 }
 
@@ -165,7 +161,11 @@ int workload_sums(JsonCall* call) {
 
 int submit(JsonCall* call) {
   std::vector<std::string> notices;
-  const JobSpec spec = read_job_to_submit(call->request, &notices);
+  JobSpec spec = read_job_to_submit(call->request, &notices);
+  // Defaults differ between releases, but a repeated request must have the same hash in all.
+  spec.body_hash = body_hash(spec);
+  if (call->request.value("create_output_dirs", JsonRequest()).is_null())
+    cli::create_output_dirs(&spec);
   if (call->ctx == nullptr) {
     call->answer = json_of(spec);
     return 0;

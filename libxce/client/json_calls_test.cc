@@ -78,6 +78,24 @@ TEST(JsonCalls, APageThatIsTooLargeHasFewerRows) {
   EXPECT_STREQ(error().message, "says the mock");
 }
 
+// Release 0.4 did not create output directories by default.
+TEST(JsonCalls, DefaultsDoNotChangeTheHashOfASubmission) {
+  MockMaster master([](const Seen&) { return Answer(); });
+  Client client({master.port()});
+  ASSERT_EQ(xcecli_start(client), 0) << error().message;
+  const auto hash_of = [&](const json& request) {
+    EXPECT_FALSE(ask(client, "jobsub", request).is_null()) << error().message;
+    return master.seen().back().body_hash;
+  };
+  json request = {{"command", {"true"}}, {"stdout_path", "logs/out"}, {"submit_key", "k"}};
+  EXPECT_EQ(ask(nullptr, "jobsub", request)["create_output_dirs"], true);
+  const uint64_t by_default = hash_of(request);
+  request["create_output_dirs"] = false;
+  EXPECT_EQ(hash_of(request), by_default);
+  request["create_output_dirs"] = true;
+  EXPECT_NE(hash_of(request), by_default);
+}
+
 TEST(JsonCalls, TheSameSubmissionUnderOneKeyIsOneJob) {
   for (const bool same : {true, false}) {
     MockMaster master([same](const Seen& seen) {

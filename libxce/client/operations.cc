@@ -32,7 +32,7 @@ int take_result(const Op& op, Reply reply, Result* out) {
        (!body.isDispatched() || body.getDispatched().size() != dispatches->items.size())))
     return kWrongAnswer;
   Result result;
-  if (body.isSubmitted()) result.message = wire::text(reply.getMessage());
+  if (body.isSubmitted() || body.isAffected()) result.message = wire::text(reply.getMessage());
   if (body.isJoined()) {
     const auto joined = body.getJoined();
     result.revision = joined.getRevision();
@@ -72,7 +72,8 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too
         -E_XCE_INVALID,
         absl::StrCat("the script is too large (", spec.body->script.size(), " bytes; the limit is ",
                      XCE_MAX_SCRIPT_BYTES, "); put the data in a file that the job reads"));
-  const uint64_t hash = body_hash(spec);
+  // A caller that adds defaults has hashed the request without them.
+  const uint64_t hash = spec.body_hash != 0 ? spec.body_hash : body_hash(spec);
   const uint32_t attempt = spec.step ? own_attempt_of(spec.step->job) : 0;
   Result made;
   Operation op;

@@ -243,7 +243,6 @@ Json parse_submission(const JsonRequest& request) {
 JobSpec read_job_to_submit(JsonRequest request, std::vector<std::string>* warnings) {
   const JsonRequest sheet = take_member(&request, "sheet", JsonRequest::value_t::string);
   JobSpec spec = read_submission(request);
-  if (request.value("create_output_dirs", JsonRequest()).is_null()) cli::create_output_dirs(&spec);
   if (sheet.is_null()) return spec;
   const auto& text = sheet.get_ref<const std::string&>();
   require_ok(

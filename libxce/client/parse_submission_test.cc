@@ -95,11 +95,10 @@ TEST(ParseSubmission, ConvertsAScriptWithoutReadingItsLines) {
 
 TEST(ParseSubmission, ASheetMakesAnArray) {
   std::vector<std::string> warnings;
-  const JobSpec spec = read_job_to_submit(
-      {{"command", {"true"}}, {"sheet", "id\na\nb\n"}, {"stdout_path", "logs/%a"}}, &warnings);
+  const JobSpec spec =
+      read_job_to_submit({{"command", {"true"}}, {"sheet", "id\na\nb\n"}}, &warnings);
   EXPECT_EQ(spec.array.size(), 2U);
   EXPECT_EQ(spec.options->sheet_columns, std::vector<std::string>{"XCE_ROW_ID"});
-  EXPECT_TRUE(spec.options->create_output_dirs);
 }
 
 }  // namespace

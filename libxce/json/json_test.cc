@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "libxce/failures/failures.h"
+#include "libxce/json/array_description.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/wire/by_fields.h"
 #include "libxce/wire/testing/fill.h"
@@ -117,15 +117,11 @@ TEST(Json, IsAsTheSchemasSay) {
   expect_described<wire::ClusterStatus>("Cluster", as_json<ClusterStatus>);
   expect_described<wire::LimitUse>("LimitUse", as_json<LimitUse>);
   expect_described<wire::Job>("Array", [](auto from) {
-    ArraySummary summary;
-    ArrayFailures failures;
+    ArrayDescription array;
     Job task = wire::read_job(from);
     task.tasks %= 100'001;  // no array is larger
-    summary.add(task);
-    failures.add(task);
-    Json json = summary.json();
-    json["failures"] = failures.json<Json>();
-    return json;
+    array.add(task);
+    return array.json();
   });
 }
 

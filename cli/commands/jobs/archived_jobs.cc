@@ -68,6 +68,7 @@ JobSpec copy_of(JobSpec spec, const JobControl& control) {
   if (changes(JobChange::cpus)) spec.cpus = to.cpus;
   spec.hold = control.action == JobAction::kRequeueHold;
   spec.dependencies.clear();
+  spec.body_hash = 0;
   options.admin_comment.clear();
   options.append = true;  // like a later attempt
   spec.options = std::move(options);

@@ -15,6 +15,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/json/array_description.h"
 
 namespace xce::cli {
 namespace {
@@ -82,21 +83,18 @@ std::string failures_table(JobId array, const ArrayFailures& failures) {
 absl::StatusOr<ArrayOutcome> read_outcome(Session& session, JobId array) {
   JobFilter filter;
   filter.array_id = array;
-  ArraySummary summary;
-  ArrayFailures failures;
+  ArrayDescription description;
   RETURN_IF_ERROR(session.follow_all_jobs(filter, 0, [&](const Job& record) {
-    summary.add(record);
-    failures.add(record);
+    description.add(record);
     return true;
   }));
-  Json json = summary.json();
-  json["failures"] = failures.json<Json>();
+  Json json = description.json();
   std::vector<std::string> counts;
   for (const auto& [state, tasks] : json["states"].items()) {
     counts.push_back(absl::StrCat(tasks.get<uint64_t>(), " ", absl::AsciiStrToLower(state)));
   }
   return ArrayOutcome{absl::StrCat("Array ", array, ": ", absl::StrJoin(counts, ", "), "\n",
-                                   failures_table(array, failures)),
+                                   failures_table(array, description.failures())),
                       std::move(json)};
 }
 

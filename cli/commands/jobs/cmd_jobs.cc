@@ -12,6 +12,7 @@
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/json/array_description.h"
 #include "libxce/sheet/sheet_rows.h"
 
 namespace xce::cli {
@@ -275,20 +276,17 @@ absl::StatusOr<Job> job_in_full(Session& session, JobId id) {
 absl::StatusOr<int> show_array(const Context& context, Session& session, const Job& first,
                                int64_t now_ms) {
   std::map<JobState, InState> states;
-  ArraySummary array;
-  ArrayFailures failures;
+  ArrayDescription array;
   JobFilter filter;
   filter.array_id = first.array_id;
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& row) {
     array.add(row);
-    failures.add(row);
     states[row.state].add(row);
     return true;
   }));
   Json json = array.json();
   if (context.json) {
     for (const auto& [state, all] : states) json["indices"][name_of(state)] = all.text();
-    json["failures"] = failures.json<Json>();
     json["first_task"] = json_of(first, true);
     // The keys of release 0.1. By value: inserting a key moves the others.
     for (const auto& [old_key, key] :
@@ -319,7 +317,7 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
   add_request(first.spec, &sheet);
   sheet.line("Runs", command_of(first.spec));
   sheet.line("In", printable(first.spec.work_dir));
-  const std::string table = failures_table(first.array_id, failures);
+  const std::string table = failures_table(first.array_id, array.failures());
   print(absl::StrCat(sheet.text(), table.empty() ? "" : "\n", table, "Show one task: xce job ", id_of(first),
                      "   List all: xce jobs ", first.array_id, "\n"));
   return kOk;

@@ -1,0 +1,33 @@
+// An array as `xce --json`, REST and xcecli_json show it: the schema "Array". PURE.
+#ifndef XCE_LIBXCE_JSON_ARRAY_DESCRIPTION_H_
+#define XCE_LIBXCE_JSON_ARRAY_DESCRIPTION_H_
+
+#include "libxce/failures/failures.h"
+#include "libxce/json/json.h"
+
+namespace xce {
+
+class ArrayDescription {
+ public:
+  // Records must be added in ascending order.
+  void add(const Job& record) {
+    summary_.add(record);
+    failures_.add(record);
+  }
+  bool empty() const { return summary_.empty(); }
+  const ArrayFailures& failures() const { return failures_; }
+
+  Json json() const {
+    Json json = summary_.json();
+    json["failures"] = failures_.json<Json>();
+    return json;
+  }
+
+ private:
+  ArraySummary summary_;
+  ArrayFailures failures_;
+};
+
+}  // namespace xce
+
+#endif  // XCE_LIBXCE_JSON_ARRAY_DESCRIPTION_H_
