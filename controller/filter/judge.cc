@@ -48,6 +48,10 @@ FilterVerdict judge_request(Request* request, const RunFilter& run) {
   const JobControl& control = std::get<JobControl>(op);
   if (control.action == JobAction::kModify)
     return run(modification_input(*request->who, control), &op);
+  if (control.modify_mask != 0) {  // a requeue with changes
+    FilterVerdict verdict = run(modification_input(*request->who, control), &op);
+    if (is_final(verdict)) return verdict;
+  }
   for (const Job& job : std::exchange(request->filter_jobs, {})) {
     Op copy = job.spec;
     FilterVerdict verdict = judge_job(*request, job.id, run, &copy);

@@ -37,6 +37,30 @@ TEST(Arrays, WhatIsDoneToAllCostsOneEvent) {
   EXPECT_EQ(c.run(alice(), a_job()).job, 100001u);
 }
 
+TEST(Arrays, RefusalsBeyondTheThirdAreCounted) {
+  Cluster c;
+  Entry upgrade;
+  upgrade.time_ms = c.time_ms;
+  upgrade.version = kVersion05;
+  c.state.apply(++c.index, upgrade);
+  c.run(alice(), array_of(9));
+  for (JobId id = 1; id <= 8; ++id) c.control(alice(), JobAction::kKill, {id});
+  for (const JobAction action :
+       {JobAction::kHold, JobAction::kRelease, JobAction::kModify, JobAction::kKill}) {
+    JobControl control;
+    control.ids = {1};
+    control.whole_array = true;
+    control.action = action;
+    if (action == JobAction::kModify) control.modify_mask = bit_of(JobChange::priority);
+    const Result result = c.run(alice(), control);
+    const std::string& message = result.message;
+    EXPECT_EQ(result.count, 1u) << message;
+    EXPECT_NE(message.find("job 1[20]"), std::string::npos) << message;
+    EXPECT_EQ(message.find("job 1[30]"), std::string::npos) << message;
+    EXPECT_EQ(message.substr(message.rfind(';') + 1), " and 5 more") << message;
+  }
+}
+
 TEST(Arrays, ATaskThatStartsLeavesTheOthersAsTheyWere) {
   Cluster c;
   c.join_scheduler("s", 1);

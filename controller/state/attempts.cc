@@ -279,6 +279,8 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
     log.outcome_why = step_ran_out ? Why::kMemory : end.why;
     log.outcome_ms = end.time_ms;
     log.outcome_reason = std::move(end.reason);
+    if (step_ran_out && log.outcome_reason.empty() && context.tables.version >= kVersion05)
+      log.outcome_reason = "a step ran out of memory; request more with --memory";
   });
   context.unsettled.insert(job.id);
   if (!unconfirmed && job.spec.recovery.empty()) return;  // as with most jobs: it is over
@@ -367,7 +369,7 @@ void add_step_usage(ApplyContext& context, const Job& step) {
     if (!job.attempts->usage_has_steps)
       edit_attempts(job, [](AttemptLog& log) { log.usage_has_steps = true; });
     if (step.why == Why::kMemory && has_hosts(job.state) &&
-        job.spec.recovery->retry_memory_percent != 0 &&
+        (job.spec.recovery->retry_memory_percent != 0 || context.tables.version >= kVersion05) &&
         (!script_has_ended(job) || job.attempts->unconfirmed))
       edit_attempts(job, [](AttemptLog& log) { log.outcome_why = Why::kMemory; });
   } else if (!job.attempts->earlier.empty()) {

@@ -266,6 +266,28 @@ Verdict modify(const Request& request, const Tasks& of) {
   return changed();
 }
 
+// From 0.5 on, a requeue can change what a finished job requests. A refusal changes nothing.
+Verdict requeue(const Request& request, const Tasks& of) {
+  constexpr uint32_t kResources = kMemory | kMemoryPerCpu | kTimeLimit | bit_of(JobChange::cpus);
+  const uint32_t mask = request.control.modify_mask;
+  if (mask == 0 || !has_rules_of_05(request)) return orders(request).requeue(request, of);
+  if (mask & ~kResources)
+    return {false, E_XCE_INVALID, "a requeue can change only the memory, time limit and CPUs"};
+  if (!is_ended(of.job.state))
+    return refused(of, ", but only a finished job can be requeued with other resources");
+  if (++*request.checked > kMaxChecked)
+    return {false, E_XCE_BUSY,
+            absl::StrCat("a request can requeue at most ", kMaxChecked, " jobs with changes")};
+  Job waiting = of.job;
+  waiting.state = JobState::kPending;
+  if (Verdict no = check_modify(request, {waiting, of.first, of.count}); no.status) return no;
+  Job modified = of.job;
+  modified.spec = merged(of.job.spec, request.control.modify, mask);
+  if (Result r = check_change(request.context.tables, modified.spec); r.status) return refused(r);
+  // This admits the request of `modified`, and then gives it to the stored job.
+  return orders(request).requeue(request, {modified, of.first, of.count});
+}
+
 // What is done to a running job is done to the commands that run in it.
 void control_steps(const Request& request, const Job& job) {
   if (!has_hosts(job.state)) return;
@@ -322,7 +344,7 @@ Verdict control_one(const Request& request, const Tasks& of) {
     case JobAction::kHold: return orders(request).hold(request, of);
     case JobAction::kRelease: return orders(request).release(request, of);
     case JobAction::kRequeue:
-    case JobAction::kRequeueHold: return orders(request).requeue(request, of);
+    case JobAction::kRequeueHold: return requeue(request, of);
     case JobAction::kModify: return modify(request, of);
     case JobAction::kNotified:
     case JobAction::kCheckpoint:

@@ -49,6 +49,43 @@ class FailedTasks : public testing::Test {
   AttemptCluster c;
 };
 
+TEST_F(FailedTasks, ARequeueWithChangesHappensWhollyOrNotAtAll) {
+  Queue limited;
+  limited.max_time_s = 600;
+  c.change_queue(bit_of(QueueChange::max_time_s), limited);
+  const JobId id = c.start(AttemptCluster::job_with(false, {}), {"n1"});
+  JobControl control;
+  control.ids = {id};
+  control.action = JobAction::kRequeue;
+  control.modify_mask = bit_of(JobChange::memory_mb) | bit_of(JobChange::time_limit_s);
+  control.modify.memory_mb = 700;
+  control.modify.time_limit_s = 60;
+  EXPECT_EQ(c.run(alice(), control).status, E_XCE_INVALID) << "it is running";
+  EXPECT_EQ(c.job(id).desired, Desired::kRun);
+  c.end(id, JobState::kFailed, 1);
+  const uint64_t old_mb = c.job(id).spec.memory_mb;
+  control.modify.time_limit_s = 601;
+  EXPECT_EQ(c.run(alice(), control).status, E_XCE_INVALID);
+  EXPECT_EQ(c.job(id).state, JobState::kFailed);
+  EXPECT_EQ(c.job(id).spec.memory_mb, old_mb);
+  control.modify.time_limit_s = 60;
+  EXPECT_EQ(c.run(alice(), control).count, 1U);
+  EXPECT_EQ(c.job(id).state, JobState::kPending);
+  EXPECT_EQ(c.job(id).spec.memory_mb, 700U);
+  EXPECT_EQ(attempts_of(c.job(id)).front().memory_mb, old_mb);
+  EXPECT_EQ(c.state.check_invariants(), std::vector<std::string>{});
+}
+
+TEST_F(FailedTasks, AJobThatFailsAfterAStepRanOutOfMemoryHasThatCause) {
+  for (const JobState outcome : {JobState::kFailed, JobState::kCompleted}) {
+    const JobId id = c.start(AttemptCluster::job_with(false, {}), {"n1"});
+    c.end(c.start_step(id), JobState::kFailed, 137, {}, Why::kMemory);
+    c.end(id, outcome, outcome == JobState::kFailed ? 1 : 0);
+    EXPECT_EQ(c.job(id).state, outcome);
+    EXPECT_EQ(c.job(id).why == Why::kMemory, outcome == JobState::kFailed);
+  }
+}
+
 TEST_F(FailedTasks, OnlyTheOwnersFirstReportCounts) {
   const JobId id = start({"n1", "n2"});
   const JobId step = c.start_step(id);

@@ -80,6 +80,10 @@ TEST_P(Replicas, AgreeAndKeepTheInvariants) {
     if (round > 5000 && round % 500 == 0) reload(second);
     for (uint64_t n = chaos.upto(4); n > 0; --n) entry.commands.push_back(chaos.command(first));
     for (Command& command : entry.commands) {
+      // A requeue refuses most random changes.
+      if (auto* control = std::get_if<JobControl>(&command.op);
+          control != nullptr && control->action != JobAction::kModify && round >= 5000)
+        control->modify_mask &= round % 3 == 0 ? bit_of(JobChange::time_limit_s) : 0;
       if (command.client == ClientId{}) command.client = {5, chaos.upto(3)};
       command.op_seq =
           answered.size() + static_cast<uint64_t>(&command - entry.commands.data()) + 1;
