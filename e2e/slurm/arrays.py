@@ -68,9 +68,56 @@ def refused_change(folder: pathlib.Path) -> None:
     cases.sh("sacctmgr -i add qos small MaxTRESPerJob=cpu=2", folder)
     array = xce_submit(folder, "--qos small --array 1-3 -- false")
     rerun = f"xce wait --quiet {array} || xce requeue {array} --cause exit --cpus 3"
-    expect_match(folder, rerun, "1 job is now on hold", code=1)
-    states = [task["state"] for task in xce_json(folder, f"jobs {array}")["jobs"]]
-    assert sorted(states) == ["FAILED", "FAILED", "HELD"], states
+    expect_match(folder, rerun, "^Requeued 0 jobs", code=1)
+    tasks = xce_json(folder, f"jobs {array}")["jobs"]
+    assert [(task["state"], task["cpus"]) for task in tasks] == [("FAILED", 1)] * 3, tasks
+    once = f"xce requeue {array}_1 --hold --cpus 2 --op-key rerun --quiet"
+    expect(folder, f"{once}; {once}; squeue -h -j {array}_1 -o '%T %C'", "PENDING 2")
+
+
+def partial_refusals(folder: pathlib.Path) -> None:
+    ended = xce_submit(folder, "--wait -- true")
+    job = xce_submit(folder, "--name partial --begin 1h -A lab -- true")
+    for command, done in {
+        "hold": "Held",
+        "release": "Released",
+        "modify -t 5m": "Modified",
+    }.items():
+        expect(folder, f"xce {command} {ended} {job} 2>err", f"{done} job {job}", code=1)
+        expect_match(folder, "cat err", f"job {ended} is COMPLETED")
+    expect(folder, "xce suspend --name partial", "Suspending 0 jobs")
+    array = xce_submit(folder, "--begin 1h --array 1-200 -- true")
+    cases.sh(f"xce kill {array}_7", folder)
+    expect(folder, f"xce hold {array}", f"Held job array {array}")
+    expect_match(folder, f"xce release '{array}[1-200]'", "only 199 of 200 jobs: .*KILLED", code=1)
+    cases.sh(f"xce kill {job} {array}", folder)
+
+
+def partial_refusals_of_another_user(folder: pathlib.Path) -> None:
+    folder.chmod(0o777)
+    cases.sh("sacctmgr -i add user nobody account=lab", folder)
+    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
+    submit = "xce submit --quiet --hold"
+    other = xce_submit(folder, "--hold -- true")
+    for command, code in {"xce kill": 4, "scancel": 1}.items():
+        own = cases.sh(f"{nobody} {submit} -- true", folder).strip()
+        expect_match(folder, f"{nobody} {command} {own} {other}", rf"job (id )?{other}:", code=code)
+        assert xce_json(folder, f"job {own}")["state"] == "KILLED"
+    array = cases.sh(f"{nobody} {submit} --begin 1h --array 1-3 -- true", folder).strip()
+    cases.sh(f"xce hold {array}_2", folder)
+    expect_match(folder, f"{nobody} xce release {array}", "only 2 of 3 tasks", code=1)
+    cases.sh(f"xce kill {other} {array}", folder)
+
+
+def following_a_requeued_job(folder: pathlib.Path) -> None:
+    (folder / "job.sh").write_text(
+        '#!/bin/sh\necho "attempt $XCE_ATTEMPT"\n[ "$XCE_ATTEMPT" = 2 ] || exec sleep 100\n'
+    )
+    for before_requeue in ("true", "rm out"):
+        job = xce_submit(folder, "--output out job.sh")
+        follow = f"xce logs -f {job} >seen & until grep -qs attempt seen; do sleep 0.1; done"
+        rerun = f"xce requeue --quiet {job}; wait; grep ^attempt seen; rm seen"
+        expect(folder, f"{follow}; {before_requeue}; {rerun}", "attempt 1\nattempt 2")
 
 
 def progress(folder: pathlib.Path) -> None:
@@ -198,6 +245,9 @@ ALL = [
     sample_sheet,
     failures_by_cause,
     refused_change,
+    partial_refusals,
+    partial_refusals_of_another_user,
+    following_a_requeued_job,
     progress,
     tasks_that_never_start,
     large_array_with_one_failure,

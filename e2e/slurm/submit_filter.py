@@ -41,6 +41,13 @@ def modifications(folder: pathlib.Path) -> None:
     job = submit(folder, "-H -t 5 --wrap true")
     expect_match(folder, f"scontrol update jobid={job} partition=short", "stay", code=1)
     cases.sh(f"scontrol update jobid={job} comment=fine", folder)
+    install(
+        """#!/bin/sh\nif grep -q '"modify".*"memory_mb":999'; then"""
+        """ echo '{"reject":true,"message":"too much"}'; fi\n"""
+    )
+    ended = submit(folder, "-H -t 5 --wrap true")
+    expect_match(folder, f"scancel {ended}; xce requeue {ended} --memory 999", "too much", code=4)
+    await_state(folder, ended, "CANCELLED")
 
 
 def requeues(folder: pathlib.Path) -> None:

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
@@ -23,14 +24,7 @@
 namespace xce::slurm {
 namespace {
 
-constexpr size_t kIdsACall = 1000;  // the controllers take no more than 2,000
-
-struct Target {
-  std::string text;  // as people write it: "17", "17_3", "17.2"
-  JobId id = 0;
-  bool array = false;  // all of it
-  JobState state = JobState::kPending;
-};
+using Target = cli::Resolved;  // with a text such as "17", "17_3" or "17.2"
 using Targets = std::vector<Target>;
 
 // Not meant to end a job: those that have not started get none.
@@ -115,7 +109,7 @@ class Canceller {
 
   // Gives the exit code.
   int run(const Targets& targets) {
-    Targets singles, arrays;
+    Targets chosen;
     for (const Target& target : targets) {
       const bool over = is_ended(target.state) && !target.array;
       if (given_.has("interactive") && over) {
@@ -131,11 +125,13 @@ class Canceller {
       else if (is_waiting(target.state) && is_signal(control_))
         nothing_to_end(target.text, "Job is pending execution");
       else
-        (target.array ? arrays : singles).push_back(target);
+        chosen.push_back(target);
     }
-    apply(singles, kIdsACall);
-    control_.whole_array = true;
-    apply(arrays, kIdsACall);
+    const auto on_error = [this](const Target& target, const absl::Status& error) {
+      complain_of(target.text, refusal_words(error, Why::kNone));
+      code_ = 1;
+    };
+    cli::control_jobs(session_, {control_, "cancel", "", on_error}, chosen);
     return code_;
   }
 
@@ -145,25 +141,6 @@ class Canceller {
   }
 
  private:
-  // Ends or signals them, `most` in one call; where that is refused each by itself.
-  void apply(const Targets& targets, size_t most) {
-    for (size_t at = 0; at < targets.size(); at += most) {
-      const auto begin = targets.begin() + static_cast<std::ptrdiff_t>(at);
-      const Targets some(begin,
-                         begin + static_cast<std::ptrdiff_t>(std::min(most, targets.size() - at)));
-      control_.ids.clear();
-      for (const Target& target : some) control_.ids.push_back(target.id);
-      const absl::Status status = session_.write("cannot cancel", control_).status();
-      if (status.ok()) continue;
-      if (some.size() > 1 && !absl::IsUnavailable(status) && !absl::IsUnknown(status)) {
-        apply(some, 1);
-        continue;
-      }
-      complain_of(some[0].text, refusal_words(status, Why::kNone));
-      code_ = 1;
-    }
-  }
-
   static void complain_of(const std::string& job, const std::string& why) {
     complain(absl::StrCat("Kill job error on job id ", job, ": ", why));
   }

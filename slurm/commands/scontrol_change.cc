@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/slurm_settings.h"
@@ -46,9 +47,8 @@ int unsupported(const Setting& setting, const std::string& why = "") {
   return 1;
 }
 
-// One write. Gives the exit code. call: as Slurm names it.
-int change(Session& session, const std::string& call, const Op& op) {
-  const absl::Status status = session.write("cannot change it", op).status();
+// Reports this thread's last write, if it failed. Returns the exit code. call: as Slurm names it.
+int report_write(const std::string& call, const Op& op, const absl::Status& status) {
   if (status.ok()) return 0;
   Why why = last_refusal();
   if (why == Why::kNone && absl::IsNotFound(status))
@@ -59,6 +59,22 @@ int change(Session& session, const std::string& call, const Op& op) {
   if (absl::IsPermissionDenied(status)) complain(std::string(status.message()));
   cli::write_all(2, absl::StrCat(call, " error: ", refusal_words(status, why), "\n"));
   return 1;
+}
+
+// One write. Returns the exit code.
+int change(Session& session, const std::string& call, const Op& op) {
+  return report_write(call, op, session.write("cannot change it", op).status());
+}
+
+// Applies the control to each of the jobs. Returns the exit code.
+int change_jobs(Session& session, const std::string& call, const JobControl& control,
+                const std::vector<cli::Resolved>& jobs) {
+  int code = 0;
+  const auto on_error = [&](const cli::Resolved&, const absl::Status& error) {
+    code = report_write(call, control, error);
+  };
+  cli::control_jobs(session, {control, "change", "", on_error}, jobs);
+  return code;
 }
 
 // Connects, and calls `run` with the session. Gives the exit code.
@@ -118,24 +134,15 @@ void wait_until_settled(Session& session, const cli::Resolved& job) {
 // Applies the control to the jobs that the filter selects and `wanted` accepts. Returns the exit
 // code.
 int control_all(Session& session, const std::string& call, const JobFilter& filter,
-                JobControl control, const std::function<bool(const Job&)>& wanted = nullptr) {
-  constexpr size_t kIdsPerRequest = 500;
-  std::vector<std::vector<JobId>> batches;
+                const JobControl& control,
+                const std::function<bool(const Job&)>& wanted = nullptr) {
+  std::vector<cli::Resolved> jobs;
   const absl::Status read = session.all_jobs(filter, [&](const Job& job) {
-    for (JobId id = job.id; id < job.id + job.tasks && (!wanted || wanted(job)); ++id) {
-      if (batches.empty() || batches.back().size() == kIdsPerRequest) batches.emplace_back();
-      batches.back().push_back(id);
-    }
+    for (JobId id = job.id; id < job.id + job.tasks && (!wanted || wanted(job)); ++id)
+      jobs.push_back({absl::StrCat(id), id, false, job.state});
     return true;
   });
-  if (!read.ok()) return complain(call, read);
-  int code = 0;
-  control.whole_array = false;
-  for (std::vector<JobId>& ids : batches) {
-    control.ids = std::move(ids);
-    code = std::max(code, change(session, call, control));
-  }
-  return code;
+  return read.ok() ? change_jobs(session, call, control, jobs) : complain(call, read);
 }
 
 // Adds the IDs of the pending and running jobs with this name: the caller's, or everyone's for root.
@@ -177,15 +184,13 @@ int control_jobs(const Words& words) {
     for (const std::string& name : names) RETURN_IF_ERROR(add_jobs_named(session, name, &lists));
     return each_job(session, lists, [&](const cli::Resolved& job) {
       JobControl control;
-      control.ids = {job.id};
       control.action = action;
-      control.whole_array = job.array;
       if (incomplete) {
         JobFilter filter = filter_of(job);
         filter.states = ~(bit_of(JobState::kCompleted) | kWaitingStates) & ((1U << kJobStates) - 1);
         return control_all(session, call, filter, control);
       }
-      const int code = change(session, call, control);
+      const int code = change_jobs(session, call, control, {job});
       if (code == 0 && (action == JobAction::kSuspend || action == JobAction::kResume))
         wait_until_settled(session, job);
       return code;
@@ -213,13 +218,12 @@ int update_jobs(const std::string& ids, const Settings& settings) {
                                   bit_of(JobChange::cpus) | bit_of(JobChange::tasks);
       if (!target.array && has_hosts(first.state) && (control.modify_mask & kSizes) != 0)
         return complain("resizing a running job is not supported; cancel it and submit it again");
-      control.ids = {target.id};
-      control.whole_array = target.array;
-      const int code = control.modify_mask == 0 ? 0 : change(session, kCall, control);
+      const int code =
+          control.modify_mask == 0 ? 0 : change_jobs(session, kCall, control, {target});
       if (!update->holds()) return code;
       control.action = JobAction::kHold;
       control.modify_mask = 0;
-      return std::max(code, change(session, kCall, control));
+      return std::max(code, change_jobs(session, kCall, control, {target}));
     });
   });
 }

@@ -8,9 +8,11 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/suggestions.h"
+#include "frontend/session/job_control.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/version.h"
 
 namespace xce::cli {
 namespace {
@@ -55,59 +57,10 @@ constexpr Verb kVerbs[] = {
      "  xce modify 17 --afterok none --gres none   remove its dependencies and GPUs"},
 };
 
-// Gives this thread's next write the operation id of the key and the job, so that a command that is
-// typed or run again changes nothing the second time. An empty key: none.
-void set_op_id(xcecli_ctx_t ctx, const std::string& key, const Resolved& job) {
-  xce_op_id_t id;
-  const std::string full = absl::StrCat(key, "/", job.text, job.array ? "[]" : "");
-  if (!key.empty() && xce_op_id_of_key(full.c_str(), &id) == 0) xcecli_set_op_id(ctx, &id);
-}
-
-// Controllers refuse more than 2,000 jobs in one request: everybody would wait for it.
-constexpr size_t kJobsACall = 1000;
-constexpr size_t kChangesACall = 500;  // of the resources that jobs request
 constexpr size_t kMaxArchivedFound = 1000;
 constexpr uint32_t kRequeueChanges = bit_of(JobChange::memory_mb) |
                                      bit_of(JobChange::memory_per_cpu_mb) |
                                      bit_of(JobChange::time_limit_s) | bit_of(JobChange::cpus);
-
-using Targets = std::vector<const Resolved*>;
-
-struct Changed {
-  Targets targets;
-  int jobs = 0;  // tasks of an array count each
-};
-
-// Controls the targets, `step` in one call; where that is refused, each by itself, so that each
-// gets its own answer. After an error it goes on, and returns the last one.
-absl::Status apply(Session& session, const Verb& verb, JobControl control, const Targets& targets,
-                   size_t step, const std::string& op_key, Changed* changed) {
-  absl::Status last;
-  for (size_t at = 0; at < targets.size(); at += step) {
-    const auto from = targets.begin() + static_cast<std::ptrdiff_t>(at);
-    const Targets some(from,
-                       from + static_cast<std::ptrdiff_t>(std::min(step, targets.size() - at)));
-    control.ids.clear();
-    for (const Resolved* target : some) control.ids.push_back(target->id);
-    const auto rc = session.call(
-        absl::StrCat("cannot ", verb.name, " ",
-                     some.size() == 1 ? "job " + some[0]->text : std::string("these jobs")),
-        [&](xcecli_ctx_t ctx) {
-          set_op_id(ctx, op_key, *some[0]);
-          return client::write(ctx, control);
-        });
-    if (rc.ok()) {
-      changed->targets.insert(changed->targets.end(), some.begin(), some.end());
-      changed->jobs += *rc;
-      continue;
-    }
-    absl::Status status = rc.status();
-    if (some.size() > 1 && !absl::IsUnavailable(status) && !absl::IsUnknown(status))
-      status = apply(session, verb, control, some, 1, op_key, changed);
-    if (!status.ok()) keep_failure(status, &last);
-  }
-  return last;
-}
 
 // What is to be changed, and into what.
 absl::Status read_changes(Session& session, const SubmitOptions& options, JobControl* control) {
@@ -164,6 +117,18 @@ absl::StatusOr<std::vector<Job>> search(Session& session, JobFilter filter, cons
   return records;
 }
 
+// False for the jobs that a filter without states leaves out, because they would be refused.
+bool applies_to(const JobControl& control, const Job& job) {
+  switch (control.action) {
+    case JobAction::kRelease: return is_waiting(job.state) || job.user_hold || job.admin_hold;
+    case JobAction::kSuspend:
+    case JobAction::kResume: return !is_waiting(job.state) && job.desired != Desired::kKill;
+    case JobAction::kRequeue: return !is_waiting(job.state);
+    case JobAction::kKill: return !is_waiting(job.state) || control.signal_to == SignalTo::kAll;
+    default: return true;
+  }
+}
+
 struct Selection {
   std::vector<Resolved> found;
   std::vector<Job> archived;  // which cannot be requeued
@@ -185,82 +150,44 @@ absl::StatusOr<Selection> select(Session& session, const Connection& connection,
   }
   if (!selects(options) && out.archived.empty() && changes_of(options.changes) == 0) return out;
   out.found.clear();
-  for (const Job& record : records)
+  for (const Job& record : records) {
+    if (selects(options) && options.filter.states == 0 && !applies_to(options.control, record))
+      continue;
     for (JobId id = record.id; record.stands_for(id); ++id)
       out.found.push_back(
           {record.tasks == 1 && !selects(options) ? id_of(record) : absl::StrCat(id), id, false,
            record.state});
+  }
   return out;
 }
 
-// Requeues finished jobs as held, changes them, and releases them. The first job goes alone, so that
-// a change that is refused leaves only that job held.
-absl::Status requeue_with_changes(Session& session, const Verb& verb, const JobControl& control,
-                                  const Targets& targets, const std::string& op_key,
-                                  Changed* changed) {
-  for (const Resolved* target : targets)
-    if (!is_ended(target->state))
+// Checks a requeue with changes before any job is requeued.
+absl::Status check_changed_requeue(Session& session, const ControlOptions& options,
+                                   const std::vector<Resolved>& targets) {
+  // With a key, this may be a repetition that finds the jobs requeued.
+  for (const Resolved& target : targets)
+    if (!is_ended(target.state) && options.op_key.empty())
       return absl::FailedPreconditionError(absl::StrCat(
-          "job ", target->text, " is ", name_of(target->state),
+          "job ", target.text, " is ", name_of(target.state),
           ", but only finished jobs can be requeued with other resources; select them with "
           "--state or --cause"));
-  const auto send = [&](JobAction action, const Targets& some, Changed* done) -> absl::Status {
-    JobControl request = action == JobAction::kModify ? control : JobControl();
-    request.action = action;
-    const std::string key = op_key.empty() ? "" : absl::StrCat(op_key, "/", bit_of(action));
-    RETURN_IF_ERROR(apply(session, verb, request, some, key.empty() ? some.size() : 1, key, done));
-    if (static_cast<size_t>(done->jobs) == some.size()) return absl::OkStatus();
-    return absl::FailedPreconditionError("the controllers refused the change for some jobs");
-  };
-  set_interrupt_note("\nxce: interrupted; see 'xce jobs --state held' for jobs left on hold\n");
-  for (size_t at = 0, size = 1; at < targets.size(); at += size, size = kChangesACall) {
-    const auto from = targets.begin() + static_cast<std::ptrdiff_t>(at);
-    const Targets some(from,
-                       from + static_cast<std::ptrdiff_t>(std::min(size, targets.size() - at)));
-    Changed held, modified, released;
-    absl::Status status = send(JobAction::kRequeueHold, some, &held);
-    if (status.ok()) status = send(JobAction::kModify, some, &modified);
-    if (status.ok() && control.action != JobAction::kRequeueHold)
-      status = send(JobAction::kRelease, some, &released);
-    if (!status.ok() && held.jobs != 0)
-      complain(absl::StrCat(count_words(held.jobs, "job is", "jobs are"),
-                            " now on hold, beginning with job ", held.targets[0]->text,
-                            "; continue with 'xce modify' and 'xce release', or 'xce kill'"));
-    RETURN_IF_ERROR(status);
-    changed->targets.insert(changed->targets.end(), some.begin(), some.end());
-    changed->jobs += held.jobs;
-  }
-  set_interrupt_note("");
-  return absl::OkStatus();
+  ASSIGN_OR_RETURN(
+      const auto status,
+      session.read<ClusterStatus>("cannot read the cluster version", client::cluster_status));
+  if (version_of(status.version + ".0") >= version_of("0.5.0")) return absl::OkStatus();
+  return absl::FailedPreconditionError(  // older rules would ignore the changes
+      "requeueing with other resources needs release 0.5 on all controllers; until then, use "
+      "'xce requeue --hold', 'xce modify' and 'xce release'");
 }
 
-// Applies the verb to all targets. `ended` gets those that need not be killed any more.
-absl::Status control_all(Session& session, const Verb& verb, JobControl control,
-                         const std::vector<Resolved>& found, const std::string& op_key,
-                         Changed* changed, Targets* ended) {
-  Targets singles, arrays;
-  for (const Resolved& target : found) {
-    const bool as_wanted = verb.action == JobAction::kKill && is_ended(target.state);
-    (target.array ? arrays : as_wanted ? *ended : singles).push_back(&target);
-  }
-  const bool requeues = verb.action == JobAction::kRequeue;
-  if (requeues && control.modify_mask != 0)
-    return requeue_with_changes(session, verb, control, singles, op_key, changed);
-  absl::Status status;
-  for (const Targets* targets : {&singles, &arrays}) {
-    control.whole_array = targets == &arrays;
-    const absl::Status one =
-        apply(session, verb, control, *targets, op_key.empty() ? kJobsACall : 1, op_key, changed);
-    if (!one.ok() && !status.ok()) complain(std::string(status.message()));
-    if (!one.ok()) status = one;
-  }
-  // A request succeeds if it changes any of its jobs.
-  const auto finished = std::count_if(singles.begin(), singles.end(),
-                                      [](const Resolved* one) { return is_ended(one->state); });
-  if (!status.ok() || !requeues || changed->jobs >= finished) return status;
-  return absl::FailedPreconditionError(
-      absl::StrCat(count_words(finished - changed->jobs, "finished job", "finished jobs"),
-                   " could not be requeued; run the command again to see why"));
+// Removes the jobs that need not be killed any more from `targets`, and returns them.
+std::vector<Resolved> take_ended(std::vector<Resolved>* targets) {
+  const auto first = std::stable_partition(targets->begin(), targets->end(), [](const auto& one) {
+    return one.array || !is_ended(one.state);
+  });
+  std::vector<Resolved> ended(first, targets->end());
+  targets->erase(first, targets->end());
+  return ended;
 }
 
 absl::Status rerun_archived(Session& session, const ControlOptions& options,
@@ -277,13 +204,13 @@ absl::Status rerun_archived(Session& session, const ControlOptions& options,
 }
 
 void report_changes(const Context& context, const Verb& verb, const ControlOptions& options,
-                    const Selection& selection, const Changed& changed, const Targets& ended,
-                    const std::vector<Resubmission>& copies) {
+                    const Selection& selection, const ControlOutcome& outcome,
+                    const std::vector<Resolved>& ended, const std::vector<Resubmission>& copies) {
   if (context.json) {
     Json jobs = Json::array();
-    for (const Resolved* target : changed.targets)
+    for (const Resolved* target : outcome.accepted)
       jobs.push_back(Json{{"id", target->id}, {"job", target->text}});
-    Json json{{"jobs", jobs}, {"changed", changed.jobs}, {"missing", selection.missing}};
+    Json json{{"jobs", jobs}, {"changed", outcome.changed}, {"missing", selection.missing}};
     for (const Job& record : selection.archived) json["archived"].push_back(id_of(record));
     for (const Resubmission& copy : copies)
       json["resubmitted"].push_back(Json{{"id", copy.id}, {"copy_of", copy.jobs}});
@@ -292,18 +219,19 @@ void report_changes(const Context& context, const Verb& verb, const ControlOptio
   if (options.quiet) return;
   std::string text;
   if (selects(options) || !selection.archived.empty()) {
-    text = absl::StrCat(verb.done, " ", count_words(changed.jobs, "job", "jobs"), "\n");
+    text = absl::StrCat(verb.done, " ", count_words(outcome.changed, "job", "jobs"), "\n");
   } else {
-    for (const Resolved* target : changed.targets)
+    for (const Resolved* target : outcome.accepted)
       absl::StrAppend(&text, verb.done, target->array ? " job array " : " job ", target->text,
                       "\n");
-    for (const Resolved* target : ended)
-      absl::StrAppend(&text, "Job ", target->text, " has already ended (", name_of(target->state),
+    for (const Resolved& target : ended)
+      absl::StrAppend(&text, "Job ", target.text, " has already ended (", name_of(target.state),
                       ")\n");
   }
   for (const Resubmission& copy : copies)
     absl::StrAppend(&text, "Resubmitted ", copy.jobs, " as job ", copy.id, "\n");
   print(text);
+  for (const std::string& notice : outcome.notices) complain(notice);
 }
 
 absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
@@ -322,16 +250,23 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   if (changes_of(options.changes) != 0) {
     RETURN_IF_ERROR(read_changes(*session, options.changes, &control));
   }
-  ASSIGN_OR_RETURN(const Selection selection, select(*session, context.connection, verb, options));
+  ASSIGN_OR_RETURN(Selection selection, select(*session, context.connection, verb, options));
   if (selection.found.empty()) warn_of_unknown_names(*session, options.filter);
-  Changed changed;
-  Targets ended;
-  absl::Status status =
-      control_all(*session, verb, control, selection.found, options.op_key, &changed, &ended);
+  if (verb.action == JobAction::kRequeue && control.modify_mask != 0) {
+    RETURN_IF_ERROR(check_changed_requeue(*session, options, selection.found));
+  }
+  std::vector<Resolved> ended;
+  if (verb.action == JobAction::kKill) ended = take_ended(&selection.found);
+  absl::Status status;
+  const auto on_error = [&status](const Resolved&, const absl::Status& error) {
+    keep_failure(error, &status);
+  };
+  const ControlOutcome outcome =
+      control_jobs(*session, {control, verb.name, options.op_key, on_error}, selection.found);
   std::vector<Resubmission> copies;
   const absl::Status rerun =
       rerun_archived(*session, options, control, selection.archived, &copies);
-  report_changes(context, verb, options, selection, changed, ended, copies);
+  report_changes(context, verb, options, selection, outcome, ended, copies);
   if (!rerun.ok()) keep_failure(rerun, &status);
   const std::vector<std::string>& missing = selection.missing;
   if (missing.empty()) return status.ok() ? absl::StatusOr<int>(kOk) : status;

@@ -1,0 +1,36 @@
+// Applies one control to many jobs, and finds out which of them were refused. The controllers accept
+// a request if they accept any of its jobs, and return only a count and a message. Main thread.
+#ifndef XCE_FRONTEND_SESSION_JOB_CONTROL_H_
+#define XCE_FRONTEND_SESSION_JOB_CONTROL_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "frontend/session/session.h"
+
+namespace xce::cli {
+
+struct ControlRequest {
+  JobControl control;  // without its jobs
+  std::string verb;    // for messages: "hold"
+  std::string op_key;  // unless it is empty, a repetition changes nothing
+  // Gets each error, with the job that it is about, or the first of them.
+  std::function<void(const Resolved& job, const absl::Status& error)> on_error;
+};
+
+struct ControlOutcome {
+  std::vector<const Resolved*> accepted;  // changed, or already as requested
+  int changed = 0;                        // each task of an array counts
+  std::vector<std::string> notices;       // about accepted jobs
+};
+
+// Continues after a refusal, but not once the controllers are unreachable. The outcome points into
+// `targets`. Tasks of a whole array are skipped if the control does not apply to their state.
+ControlOutcome control_jobs(Session& session, const ControlRequest& request,
+                            const std::vector<Resolved>& targets);
+
+}  // namespace xce::cli
+
+#endif  // XCE_FRONTEND_SESSION_JOB_CONTROL_H_
