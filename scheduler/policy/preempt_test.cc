@@ -70,6 +70,29 @@ TEST_F(Preempt, AVictimDoesNotReturnToTheRoomThatIsBeingMade) {
   EXPECT_THAT(s.round(), ElementsAre(3));
 }
 
+TEST_F(Preempt, AJobThatIsPreemptedAgainAndAgainWaitsEverLonger) {
+  s.host("h1", 1);
+  add(1, "low");
+  AttemptLog log;
+  for (const int64_t delay_s : {0, 0, 1, 2, 4, 8, 16, 32, 64, 64}) {
+    Attempt& attempt = log.earlier.emplace_back();
+    attempt.stop = StopCause::kPreempted;
+    attempt.start_ms = attempt.end_ms = s.now_ms;
+    s.jobs[1].attempts = log;
+    requeued(1);
+    if (delay_s != 0) {
+      s.now_ms += delay_s * 1000 - 1;
+      EXPECT_THAT(s.round(), IsEmpty()) << delay_s;
+      s.now_ms += 1;
+    }
+    EXPECT_THAT(s.round(), ElementsAre(1)) << delay_s;
+  }
+  log.earlier.back().end_ms = s.now_ms;  // this attempt ran for a minute
+  s.jobs[1].attempts = log;
+  requeued(1);
+  EXPECT_THAT(s.round(), ElementsAre(1));
+}
+
 TEST_F(Preempt, APreemptibleJobStillUsesWhatIsNotClaimed) {
   s.host("h1", 4);
   add(1, "low", 3);

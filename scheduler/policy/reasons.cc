@@ -412,7 +412,8 @@ Reason explain_unready(const View& view, const JobRecord& job) {
   }
   if (job.refusals == 0 && job.retry_ms > view.now_ms())
     return {Why::kBegin, absl::StrCat("starts at ", utc_words(job.retry_ms, view.now_ms()),
-                                      " or later, as requested")};
+                                      is_evicted(job) ? " or later, after being preempted"
+                                                      : " or later, as requested")};
   if (job.refusals < 3) return {};  // tried again at once: not worth a word
   return {Why::kResources, absl::StrCat("the controller refused ", job.refusals,
                                         " attempts to start this job; trying again")};

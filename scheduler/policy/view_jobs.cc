@@ -5,6 +5,7 @@
 
 #include "libxce/base/hash.h"
 #include "libxce/model/precedence.h"
+#include "scheduler/policy/restart_delay.h"
 #include "scheduler/policy/view.h"
 
 namespace xce::sched {
@@ -71,6 +72,8 @@ void View::fill(JobRecord* record, const Job& job) {
                   [](const Dependency& d) { return d.kind == DependencyKind::kSingleton; });
   record->modify_index = job.modify_index;
   record->retry_ms = spec.options->begin_ms > now_ms_ ? spec.options->begin_ms : 0;
+  if (is_waiting(job.state))
+    record->retry_ms = std::max(record->retry_ms, restart_time_ms(job.attempts->earlier, now_ms_));
   // The controllers may have ignored a reason that was meant for an earlier version.
   if (std::exchange(record->version, job.version) != job.version) record->reason_hash = 0;
   const uint64_t hash = job.reason.empty() ? 0 : fnv1a(job.reason);
