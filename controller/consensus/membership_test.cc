@@ -215,6 +215,22 @@ TEST_F(MembershipTest, AMemberThatWasAwayTakesAPrimaryThatJoinedMeanwhile) {
   EXPECT_TRUE(cluster_->node(4).leads());
 }
 
+// After its restart, node 4 no longer knows that the entry that added it is committed.
+TEST_F(MembershipTest, AMemberThatWasAwayElectsANewMemberAfterAFullRestart) {
+  start(3);
+  propose_some(3);
+  cluster_->node(3).kill();
+  cluster_->add_node();
+  ASSERT_TRUE(cluster_->start(4).ok());
+  ASSERT_TRUE(cluster_->change(cluster_->add(4)).ok());
+  ASSERT_TRUE(cluster_->change(TestCluster::remove(2)).ok());
+  ASSERT_TRUE(all_agree({1, 3, 4}));
+  for (const NodeId id : {1, 2, 4}) cluster_->node(id).kill();
+  ASSERT_TRUE(cluster_->start(3).ok());
+  ASSERT_TRUE(cluster_->start(4).ok());
+  EXPECT_TRUE(all_agree({1, 3, 4}));
+}
+
 // It knows the old data directory of the one that leads now.
 TEST_F(MembershipTest, AMemberThatWasAwayTakesAPrimaryThatWasReplacedMeanwhile) {
   start(3);

@@ -328,7 +328,8 @@ Hello Node::own_hello() {
   hello.boot = boot_;
   hello.advertise = registry_.own_address();
   hello.serving = raft_->running();
-  hello.conf_index = raft_->configurations().applied_index();
+  // After a restart, a node does not know which entries are committed until there is a primary.
+  hello.conf_index = raft_->configurations().newest_index();
   hello.history = state_machine_->stored_index();
   hello.skips = applier_.skips();
   hello.release = kRelease;

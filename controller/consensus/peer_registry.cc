@@ -103,7 +103,8 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   if (member == nullptr) {
     Greeting greeting;
     greeting.refused = absl::StrCat("controller ", hello.node, " is not a member of this cluster");
-    greeting.removed = configurations.applied_members().find(hello.node) == nullptr;
+    // The peer stops for good, so the configuration that this node's hello names must be committed.
+    greeting.removed = configurations.applied_index() == configurations.newest_index();
     return greeting;
   }
   histories_[hello.node] = hello.history;

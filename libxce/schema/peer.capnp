@@ -34,7 +34,7 @@ struct PeerHello {
   refused @7 :Text;          # not empty: why the other side's hello was refused
   retry @8 :Bool;            # refused only until the sender has reached the other side by itself: dial again soon
   removed @9 :Bool;          # refused as no member, by the committed configuration of confIndex
-  confIndex @10 :UInt64;     # the sender's newest committed configuration
+  confIndex @10 :UInt64;     # the newest configuration in the sender's log; before 0.5, the newest applied one
   historyIndex @11 :UInt64;   # the sender's history of ended jobs is on its disk up to this entry
   applied @12 :UInt64;       # the sender has applied, or skipped, every entry up to this one
   skipped @13 :List(UInt64); # entries that it skips: see docs/internals/consensus.md

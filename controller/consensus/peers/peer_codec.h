@@ -37,7 +37,7 @@ struct Hello {
   bool retry = false;
   // Of a refusal: by the committed configuration of conf_index the receiver is no member.
   bool removed = false;
-  uint64_t conf_index = 0;  // the sender's newest committed configuration
+  uint64_t conf_index = 0;  // the newest configuration in the sender's log
   uint64_t history = 0;     // see StateMachine::stored_index()
   SkipView skips;           // what the sender has applied, and what it skips
   std::string release;      // of the sender's program
