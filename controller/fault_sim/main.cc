@@ -16,6 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "controller/fault_sim/shrink.h"
 #include "controller/fault_sim/simulation.h"
+#include "controller/fault_sim/system/findings.h"
 
 namespace {
 
@@ -150,8 +151,11 @@ int main(int argc, char** argv) {
   app.add_flag("--trace", flags.run.print, "print what happens (for one seed)");
   app.add_flag("--keep-going", flags.keep_going, "continue after a seed that fails");
   app.add_flag("--no-shrink", flags.no_shrink, "do not reduce a failure to the events it needs");
+  std::vector<std::string> rules(std::begin(xce::sim::kRuleNames), std::end(xce::sim::kRuleNames));
+  rules.emplace_back(xce::sim::kConsensusRule);
   auto* const rule =
-      app.add_option("--rule", flags.run.stop_at_rule, "end a run only when it breaks this rule");
+      app.add_option("--rule", flags.run.stop_at_rule, "end a run only when it breaks this rule")
+          ->check(CLI::IsMember(rules));
   app.add_flag("--survey", flags.survey, "run each seed to its end, and count every broken rule")
       ->excludes(rule);
   app.add_option("--events", events, "run only these of the seed's planned events, or none")

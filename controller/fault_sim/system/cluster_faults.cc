@@ -120,7 +120,10 @@ void ClusterFaults::watch() {
   const uint64_t now = scene_.world.now();
   bool serves = false;
   for (const auto& machine : controllers_) {
-    serves = serves || (machine->serving() && !machine->paused());
+    if (machine->serving() && !machine->paused()) {
+      serves = true;
+      if (std::exchange(primary_, machine.get()) != machine.get()) scene_.primary_since = now;
+    }
     if (now <= disrupted_until_) continue;
     machine->look_after();
     machine->start();

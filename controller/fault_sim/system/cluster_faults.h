@@ -38,6 +38,7 @@ class ClusterFaults {
   std::vector<std::unique_ptr<Machine>>& controllers_;
   std::vector<std::unique_ptr<SchedulerHost>>& schedulers_;
   Faults faults_;
+  const Machine* primary_ = nullptr;  // the last one that served
   uint64_t end_time_ = 0;
   uint64_t disrupted_until_ = 0;      // a majority may be unable to work until then
   std::optional<size_t> no_primary_;  // the trouble, while it lasts

@@ -11,6 +11,7 @@ namespace {
 // The figures of docs/start/guarantees.md.
 constexpr uint64_t kShortLease = 2 * kSecond, kExpeditedWait = 2700 * kMs;
 constexpr uint64_t kFenceMargin = 10 * kSecond, kDefaultGrace = 5 * kSecond;
+constexpr uint64_t kFindNewPrimary = 2 * kSecond;
 constexpr uint32_t kMostFruitlessStarts = 10;
 // A silence is counted from the last heartbeat, which is up to this much older.
 constexpr uint64_t kHeartbeat = 1500 * kMs, kFastHeartbeat = 800 * kMs;
@@ -196,6 +197,7 @@ void check_recovery_time(Scene& scene, const AttemptFacts& attempt, const Job& j
       (place != attempt.hosts.begin() && attempt.spec.recovery->no_kill))
     return;
   const uint64_t from = std::max({off[0]->from, attempt.placed, attempt.cancelled});
+  const uint64_t failover = scene.primary_since > from ? scene.primary_since + kFindNewPrimary : 0;
   const uint64_t calm_since = earlier(off[0]->from, 3 * scene.setup.host_grace_ms * kMs);
   if (scene.troubles.any(Trouble::kControllers, "", earlier(from, kDelay))) return;
   for (const auto& [name, other] : scene.hosts)
@@ -207,7 +209,7 @@ void check_recovery_time(Scene& scene, const AttemptFacts& attempt, const Job& j
   // A script that was already being stopped may use its grace period.
   if (job.attempts->stop != StopCause::kHostLost && job.desired == Desired::kKill)
     wait += at_most(grace_of(attempt.spec));
-  if (now - from > wait + kDelay)
+  if (now > std::max(from, failover) + wait + kDelay)
     scene.findings.broken(Rule::kRecoveryTime, attempt.name(), " still holds its hosts ",
                           (now - off[0]->from) / kMs, " ms after ", host, " lost power");
 }
