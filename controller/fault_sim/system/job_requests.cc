@@ -125,7 +125,10 @@ std::string control_job(Caller& caller, EventKind kind) {
   control.ids = {caller.job};
   control.action = action_of(kind);
   std::string details;
-  if (kind == EventKind::kModify) details = choose_change(caller, &control);
+  const Job* const job = caller.scene.state.job(caller.job);
+  const bool reruns = kind == EventKind::kRequeue && job != nullptr && is_ended(job->state);
+  if (kind == EventKind::kModify || (reruns && caller.random.one_in(3)))
+    details = choose_change(caller, &control);
   if (kind == EventKind::kReport) details = choose_report(caller, &control);
   if (kind == EventKind::kSignal) control.signal = SIGUSR1;
   if (kind == EventKind::kKill && caller.random.one_in(4)) control.signal = SIGKILL;

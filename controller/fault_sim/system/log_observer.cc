@@ -121,7 +121,7 @@ void LogObserver::accepted_control(const Identity& who, const JobControl& contro
   if (is_requeue(control.action)) changes_.requeued.insert(id);
   if (admin) {
     changes_.by_admin.insert(id);
-    job.touched_by_admin = job.touched_by_admin || control.action == JobAction::kModify;
+    job.touched_by_admin = job.touched_by_admin || control.modify_mask != 0;
   } else if (is_requeue(control.action) && is_ended(job.record.state)) {
     changes_.admitted[id] = {true, true, true};
   } else if (control.action == JobAction::kModify && is_waiting(job.record.state)) {
