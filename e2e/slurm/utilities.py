@@ -85,6 +85,7 @@ def sbcast(folder: pathlib.Path) -> None:
     expect(folder, f"sacct -nP -j {job} -o jobname,nnodes | grep -c 'sbcast|3'", "4")
     too_large = f"truncate -s 5G sparse && sbcast -j {job} sparse copy"
     expect_match(folder, too_large, "the limit for a broadcast is 4 GiB", code=1)
+    expect_match(folder, f"sbcast -j {job} /proc/version copy", "is a special file", code=1)
 
 
 def stale_attempt(folder: pathlib.Path) -> None:
@@ -139,6 +140,21 @@ def scrontab(folder: pathlib.Path) -> None:
     expect_match(folder, "scrontab -l", "no crontab", code=1)
 
 
+def holds_of_an_administrator(folder: pathlib.Path) -> None:
+    folder.chmod(0o777)
+    cases.sh("sacctmgr -i add user nobody account=lab", folder)
+    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
+    (folder / "table").write_text("@yearly TOKEN=secret ./backup\n@yearly T='a secret' ./backup\n")
+    cases.sh(f"{nobody} scrontab table", folder)
+    expect(folder, "squeue -h -u nobody -o %j | LC_ALL=C sort | xargs", "./backup cron")
+    job = cases.sh("squeue -h -u nobody -n cron -o %i", folder).strip()
+    expect_match(folder, f"scontrol uhold {job}", "only on your own jobs", code=1)
+    cases.sh(f"{nobody} scontrol uhold {job}; {nobody} scontrol release {job}", folder)
+    cases.sh(f"scontrol hold {job}", folder)
+    expect_match(folder, f"{nobody} scrontab table", "held by an administrator", code=1)
+    cases.sh("scrontab -u nobody -r", folder)
+
+
 ALL = (
     sdiag,
     windows_scripts,
@@ -148,6 +164,7 @@ ALL = (
     sbcast,
     stale_attempt,
     scrontab,
+    holds_of_an_administrator,
 )
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/slurm_settings.h"
+#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
 #include "slurm/command.h"
@@ -161,7 +162,22 @@ absl::Status add_jobs_named(Session& session, const std::string& name, Words* id
   return found.empty() ? absl::NotFoundError("") : absl::OkStatus();
 }
 
-template <JobAction action>
+// A hold on another user's job is an administrator's hold, which is not what uhold asks for. Returns
+// the exit code.
+int check_user_hold(Session& session, const std::string& call, const cli::Resolved& target) {
+  std::string owner;
+  const absl::Status read = session.all_jobs(filter_of(target), [&owner](const Job& job) {
+    owner = job.spec.user;
+    return false;
+  });
+  if (!read.ok()) return complain(call, read);
+  if (owner.empty() || owner == user_name(::getuid())) return 0;
+  return complain(absl::StrCat("uhold works only on your own jobs, but job ", target.text,
+                               " belongs to ", cli::printable(owner), "; run it as that user, or use ",
+                               "'scontrol hold', which only an administrator can release"));
+}
+
+template <JobAction action, bool as_owner = false>
 int control_jobs(const Words& words) {
   const std::string call =
       action == JobAction::kSuspend || action == JobAction::kResume ? "slurm_suspend"
@@ -183,6 +199,7 @@ int control_jobs(const Words& words) {
   return with_cluster(call, [&](Session& session) -> absl::StatusOr<int> {
     for (const std::string& name : names) RETURN_IF_ERROR(add_jobs_named(session, name, &lists));
     return each_job(session, lists, [&](const cli::Resolved& job) {
+      if (as_owner && check_user_hold(session, call, job) != 0) return 1;
       JobControl control;
       control.action = action;
       if (incomplete) {
@@ -557,7 +574,7 @@ struct Verb {
 };
 constexpr Verb kVerbs[] = {
     {"hold", control_jobs<JobAction::kHold>},
-    {"uhold", control_jobs<JobAction::kHold>},
+    {"uhold", control_jobs<JobAction::kHold, /*as_owner=*/true>},
     {"release", control_jobs<JobAction::kRelease>},
     {"suspend", control_jobs<JobAction::kSuspend>},
     {"resume", control_jobs<JobAction::kResume>},

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/script.h"
 #include "libxce/base/status_macros.h"
@@ -29,7 +30,8 @@ constexpr char kEmptyCrontab[] =
 struct InstalledCrontab {
   std::string table;  // "": there is none
   std::vector<JobId> jobs;
-  JobId running = 0;  // one of them
+  JobId running = 0;        // one of them
+  JobId held_by_admin = 0;  // one of them
 };
 
 absl::StatusOr<InstalledCrontab> read_crontab(cli::Session& session, const std::string& user) {
@@ -56,10 +58,22 @@ absl::StatusOr<InstalledCrontab> read_crontab(cli::Session& session, const std::
     installed.table = stored->table;
     installed.jobs.push_back(id);
     if (has_hosts(page.jobs[0].state)) installed.running = id;
+    if (page.jobs[0].admin_hold) installed.held_by_admin = id;
     lines.insert(stored->line);
   }
   if (!lines.empty()) installed.table = with_disabled_entries(installed.table, lines);
   return installed;
+}
+
+// The command's first word after any assignments, which may hold secrets: job names are public.
+std::string cron_job_name(const std::string& command) {
+  for (const absl::string_view word :
+       absl::StrSplit(command, absl::ByAnyChar(" \t"), absl::SkipEmpty())) {
+    if (word.find('=') == word.npos) return std::string(word);
+    // After these characters, the next word may not be the command.
+    if (word.find_first_of("\"'`\\({;&|<>") != word.npos) break;
+  }
+  return "cron";
 }
 
 // As under cron, the job starts in the home directory and without the caller's environment.
@@ -75,7 +89,7 @@ absl::StatusOr<JobSpec> cron_job(const CronEntry& entry, const std::string& tabl
   around.environment.insert(around.environment.end(), entry.variables.begin(),
                             entry.variables.end());
   Program program;
-  program.name = entry.command.substr(0, entry.command.find_first_of(" \t"));
+  program.name = cron_job_name(entry.command);
   program.script = cron_script(entry, table);
   program.typed = entry.command;
   Why why = Why::kNone;
@@ -109,6 +123,10 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
     return absl::FailedPreconditionError(absl::StrCat(
         "job ", old.running,
         " from the current crontab is still running; wait for it to finish, or cancel it"));
+  if (old.held_by_admin != 0 && ::getuid() != 0)
+    return absl::PermissionDeniedError(
+        absl::StrCat("job ", old.held_by_admin,
+                     " from the current crontab is held by an administrator; ask for its release"));
   std::vector<JobId> made;
   for (const CronEntry& entry : entries) {
     const absl::StatusOr<JobSpec> job = cron_job(entry, table);

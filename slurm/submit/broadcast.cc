@@ -5,7 +5,9 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <cstdio>
 #include <cstring>
+#include <fstream>
 #include <memory>
 #include <utility>
 
@@ -26,7 +28,8 @@ constexpr char kRefuseExisting[] =
     "if [ -e \"$to\" ]; then echo \"sbcast: $to: File exists\" >&2; exit 1; fi";
 constexpr char kReceive[] =
     "part=$(mktemp \"$to.XXXXXX\") || exit 1; trap 'rm -f \"$part\"' EXIT; "
-    "head -c \"$(($3 + 1))\" >\"$part\" && [ \"$(wc -c <\"$part\")\" -eq \"$3\" ] && "
+    "head -c \"$(($3 + 1))\" >\"$part\" && { [ \"$(wc -c <\"$part\")\" -eq \"$3\" ] || "
+    "{ echo \"sbcast: $2 changed its size, or the transfer was interrupted\" >&2; false; }; } && "
     "chmod \"$4\" \"$part\" && "
     "{ [ -z \"$5\" ] || touch -d \"@$5\" \"$part\"; } && mv -f \"$part\" \"$to\"";
 
@@ -55,6 +58,13 @@ absl::Status on_each_host(cli::Session& session, const Broadcast& copy, const ch
   return absl::AbortedError(absl::StrCat("cannot write ", args[0], " on", failed));
 }
 
+// False for files such as those in /proc and /sys, whose reported size is not that of their content.
+bool has_size(const std::string& path, int64_t size) {
+  std::ifstream file(path, std::ios::binary);
+  if (size > 0 && file.seekg(size - 1).get() == EOF) return false;
+  return file.get() == EOF;
+}
+
 }  // namespace
 
 absl::Status broadcast(cli::Session& session, const Broadcast& copy) {
@@ -67,6 +77,10 @@ absl::Status broadcast(cli::Session& session, const Broadcast& copy) {
     return absl::InvalidArgumentError(
         absl::StrCat(source, " has ", info.st_size, " bytes, but the limit for a broadcast is ",
                      kMaxBroadcastBytes >> 30, " GiB; use a shared file system for this file"));
+  if (!has_size(source, info.st_size))
+    return absl::InvalidArgumentError(absl::StrCat(
+        source, " does not contain the ", info.st_size, " bytes that its size reports; ",
+        "if it is a special file or is still being written, broadcast a copy of it"));
   const std::vector<std::string> args = {
       copy.destination, source.substr(source.rfind('/') + 1), absl::StrCat(info.st_size),
       absl::StrFormat("%o", info.st_mode & 0777), copy.preserve ? absl::StrCat(info.st_mtime) : ""};
