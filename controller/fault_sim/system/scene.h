@@ -51,7 +51,7 @@ struct Scene {
   std::map<std::string, uint64_t> banned_since = {};  // users whom the submit filter rejects
   std::function<void(Moment, JobId)> on_moment = {};
   uint64_t primary_since = 0;  // when the present primary was first seen to serve
-  bool peace = false;  // all faults have ended
+  bool peace = false;          // all faults have ended
 };
 
 template <typename T, size_t kSize>
