@@ -151,8 +151,8 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 			d.op.OperationID == "list-host-changes" || d.op.OperationID == "parse-submission" || d.op.OperationID == "controller-metrics" {
 			continue
 		}
+		s = sampled(t)
 		for _, status := range slices.AppendSeq([]int{model.StatusNotReady}, maps.Keys(httpStatus)) {
-			s := sampled(t)
 			s.fake.err = &model.Error{Status: status, Code: "CODE", Message: "words"}
 			w := s.do(d.method, path, body)
 			require.GreaterOrEqual(t, w.Code, 400, "%s %s", d.method, path)

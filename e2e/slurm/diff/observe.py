@@ -37,6 +37,7 @@ COMMAND_LIMIT_S = 40 * PATIENCE
 STEP_LIMIT_S = 15 * PATIENCE
 # The reasons of a pending job that is about to start.
 PASSING = ("None", "Resources", "Priority", "Dependency", "JobArrayTaskLimit", "ReqNodeNotAvail")
+STUCK = "PD DependencyNeverSatisfied"
 
 
 def _probe(log: pathlib.Path) -> str:
@@ -96,7 +97,8 @@ def _wait_until_settled(passing: tuple[str, ...] = PASSING) -> bool:
     end = time.monotonic() + COMMAND_LIMIT_S + 20
     pause = 0.03
     while (rows := _squeue("-o", "%t %r")) and time.monotonic() < end:
-        if all(row.startswith("PD ") and not row[3:].startswith(passing) for row in rows):
+        others = (row for row in rows if row != STUCK)
+        if all(row.startswith("PD ") and not row[3:].startswith(passing) for row in others):
             break
         time.sleep(pause)
         pause = min(pause * 1.6, 0.6)
