@@ -117,6 +117,17 @@ TEST(StepLayout, TasksPerNodeGivesWayToUnevenCpus) {
   EXPECT_EQ(layout.warnings.size(), 1U);
 }
 
+TEST(StepLayout, OvercommitUsesEveryCpuBeforeItSharesOne) {
+  Request request;
+  request.overcommit = true;
+  Job job;
+  job.allocs = {{"n1", 16}, {"n2", 4}};
+  for (const Numbers& expected : {Numbers{6, 4}, Numbers{16, 4}, Numbers{21, 9}}) {
+    request.tasks = expected[0] + expected[1];
+    EXPECT_EQ(lay_out_step(request, request, job).value().step.tasks, expected);
+  }
+}
+
 TEST(StepLayout, OnlyAStepWithoutNamedHostsMayMove) {
   Request request;
   request.tasks = 1;

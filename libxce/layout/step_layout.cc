@@ -58,6 +58,11 @@ class StepSettler {
     return per_task == 0 ? room : std::min(room, gpus_on(host) / per_task);
   }
 
+  bool overcommits_freely() const {
+    return r_.overcommit && r_.tasks_per_node == 0 && count_of(r_.gpus_per_task) == 0 &&
+           r_.distribution.hosts != Distribution::kPlane;
+  }
+
   // Whether the step's own --gpus is its number of tasks times the job's --gpus-per-task.
   bool total_agrees_with_gpus_per_task() const {
     const uint32_t total = count_of(typed_.gpus), per_task = count_of(r_.gpus_per_task);
@@ -222,6 +227,9 @@ class StepSettler {
         continue;
       }
       hosts_ = std::move(chosen);
+      if (overcommits_freely()) {  // tasks share CPUs only after every CPU has one
+        for (size_t i = 0; i < room.size(); ++i) room[i] = hosts_[i]->cpus;
+      }
       out_.step.tasks = count_tasks(room, tasks, r_.distribution);
       r_.tasks = tasks;
       return absl::OkStatus();
