@@ -253,7 +253,9 @@ TEST_F(Budget, ReplayCostsTheSamePerJobInASmallAndALargeState) {
   submit(kClients, 750);
   const double large = allocations_per_replayed_job();
   ASSERT_EQ(controller_->state.stats().pending, kClients * 800);
+#ifndef __SANITIZE_ADDRESS__  // JobPool then allocates each job separately
   EXPECT_LE(small, 8.3);
+#endif
   EXPECT_LE(large, small);
 }
 

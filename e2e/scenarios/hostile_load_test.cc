@@ -6,6 +6,7 @@
 #include <thread>
 #include <vector>
 
+#include "e2e/cluster/sanitized.h"
 #include "e2e/scenarios/hostile.h"
 
 namespace xce::e2e {
@@ -57,6 +58,7 @@ class HostileLoad : public HostileTest {
     fprintf(stderr,
             "median wait %.1f ms without him, %.1f ms with him; controller's peak %ld MiB\n",
             without, with, static_cast<long>(memory_peak_mb()));
+    if (kSanitized) return;  // the bounds hold for the time and memory of a normal build
     EXPECT_LE(with, kFactor * without + kNoiseMs);
     EXPECT_LT(memory_peak_mb(), 700);
   }
