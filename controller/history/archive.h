@@ -14,6 +14,8 @@
 
 namespace xce::history {
 
+inline constexpr size_t kMaxJobsWithSteps = 10'000;  // in filter.steps_of
+
 struct Query {
   JobFilter filter;            // as for jobList; limit counts for nothing here. full: with bodies
   size_t max_jobs = 1000;      // a page

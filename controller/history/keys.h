@@ -1,4 +1,6 @@
 // The keys of the history's store. Numbers in them are 8 bytes, the highest first:
+//   e                    the log position that the time index covers (stored_times.h)
+//   e RANGE              the time index: the bounds of the times of a kBodyRange
 //   i ID                 the index: which user's job it is. A row without one is not shown
 //   u USER 0 ID          the row
 //   u USER 0 JOB ID      a step of JOB: its row is under its own id
@@ -19,8 +21,9 @@
 
 namespace xce::history {
 
-inline constexpr char kIndex = 'i', kShare = 'u';
-inline constexpr char kWrittenKey[] = "written";
+// kTimes comes before kIndex, because every release exports the keys from kIndex on.
+inline constexpr char kTimes = 'e', kIndex = 'i', kShare = 'u';
+inline constexpr char kTimesPositionKey[] = "e", kWrittenKey[] = "written";
 
 inline std::string with_id(std::string key, JobId id) {
   for (int shift = 56; shift >= 0; shift -= 8) key.push_back(static_cast<char>(id >> shift));
@@ -35,7 +38,7 @@ inline std::string share_key(std::string_view user, JobId id) {
 inline std::string step_key(std::string_view user, JobId job, JobId step) {
   return with_id(share_key(user, job), step);
 }
-inline JobId range_of(JobId id) { return id - id % kBodyRange; }
+inline std::string times_key(JobId id) { return with_id(std::string(1, kTimes), range_of(id)); }
 // The user is part of it: nobody can make a body that is taken for another's.
 inline std::string body_key(JobId id, std::string_view user, const BodyHash& hash) {
   return share_key(user, range_of(id)).append(reinterpret_cast<const char*>(&hash), sizeof hash);

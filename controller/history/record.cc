@@ -99,6 +99,15 @@ BodyHash body_of(std::string_view record) {
   return body;
 }
 
+std::optional<TimeBounds> times_of(std::string_view record) {
+  std::optional<TimeBounds> times;
+  read(record, sizeof(Index) + sizeof(BodyHash), [&](capnp::MessageReader& message) {
+    const auto job = message.getRoot<wire::Job>();
+    times = TimeBounds::of(job.getSubmitMs(), job.getEndMs());
+  }).IgnoreError();
+  return times;
+}
+
 absl::StatusOr<std::optional<Job>> read_if(std::string_view record, const JobFilter& filter) {
   std::optional<Job> job;
   const absl::Status status =

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "controller/history/time_index.h"
 #include "libxce/base/hash.h"
 #include "libxce/model/command.h"
 
@@ -17,6 +18,7 @@ namespace xce::history {
 
 // Ids whose equal bodies of one user are one row.
 inline constexpr JobId kBodyRange = 1024;
+inline JobId range_of(JobId id) { return id - id % kBodyRange; }
 
 using BodyHash = Hash128;  // 128 bits; both 0: no body
 
@@ -32,6 +34,8 @@ std::string encode_record(Index departed, const Job& job, const BodyHash& body);
 // The entry that it departed with; 0 if these are no record's bytes.
 Index departed_of(std::string_view record);
 BodyHash body_of(std::string_view record);
+// When the job was submitted and ended. Nothing if the record is damaged.
+std::optional<TimeBounds> times_of(std::string_view record);
 
 // The record, without its body, or nothing if it does not match the filter (see xce::matches),
 // which is told without reading all of it. DataLoss: these are no record's bytes.

@@ -6,6 +6,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/options.h>
 #include <rocksdb/rate_limiter.h>
+#include <rocksdb/sst_file_reader.h>
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table.h>
 #include <unistd.h>
@@ -24,8 +25,6 @@
 namespace xce::history {
 namespace {
 
-constexpr size_t kMaxSteps = 100000;   // of the jobs of one query
-constexpr size_t kMaxJobsWithSteps = 10000;  // in one query
 constexpr size_t kMaxLookUps = 5000;  // per page: keeps a page within tens of milliseconds
 constexpr size_t kMaxBatchBytes = size_t{4} << 20;
 constexpr size_t kMaxKnownBodies = 4096;
@@ -167,6 +166,16 @@ class IndexWalk {
     if (foreign()) return jump();
     down_ ? index_->Prev() : index_->Next();
   }
+  // Moves past the blocks of IDs whose times cannot match. False if no row remains.
+  bool skip_to_candidate(const StoredTimes& times, const JobFilter& filter) {
+    while (valid()) {
+      const JobId id = id_of(*index_);
+      const std::optional<JobId> candidate = times.next_candidate(id, filter);
+      if (!candidate || *candidate == id) return candidate.has_value();
+      seek(*candidate);
+    }
+    return false;
+  }
   absl::Status status() const {
     RETURN_IF_ERROR(status_of(*index_));
     return share_ == nullptr ? absl::OkStatus() : status_of(*share_);
@@ -221,6 +230,8 @@ absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory,
   if (!status.ok()) return store->failed("open", status.ToString());
   store->db_.reset(db);
   RETURN_IF_ERROR(store->load());
+  if (const absl::Status times = store->times_.open(db, store->written()); !times.ok())
+    return store->failed("index", std::string(times.message()));
   RETURN_IF_ERROR(store->convert());
   return store;
 }
@@ -279,12 +290,14 @@ absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
     batch.Put(share_key(job.spec.user, job.id), encode_record(row.departed, job, hash));
     if (job.spec.step != nullptr)
       batch.Put(step_key(job.spec.user, job.spec.step->job, job.id), number(row.departed));
+    times_.add(job);
     highest_ = std::max(highest_, job.id);
     if (batch.GetDataSize() < kMaxBatchBytes) continue;
     RETURN_IF_ERROR(put(&batch));
   }
   upto = std::max(upto, written_.load());
   batch.Put(kWrittenKey, number(upto));
+  StoredTimes::set_position(upto, &batch);
   RETURN_IF_ERROR(put(&batch));
   written_ = upto;
   absl::Status status = drop_beyond_max_jobs();
@@ -292,6 +305,7 @@ absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
 }
 
 absl::Status Store::put(rocksdb::WriteBatch* batch) {
+  times_.save(batch);
   const rocksdb::Status status = db_->Write(rocksdb::WriteOptions(), batch);
   if (!status.ok()) return failed("write", status.ToString());
   grown_ += batch->GetDataSize();
@@ -401,7 +415,9 @@ absl::StatusOr<uint64_t> Store::shorten(Share* share, uint64_t most,
 
 absl::Status Store::drop_shortened(const std::vector<Share>& shares, rocksdb::WriteBatch* batch) {
   std::vector<std::string> edges;
+  JobId lowest = kNoId;
   for (const Share& share : shares) {
+    lowest = std::min(lowest, share.first);
     if (!share.shortened) continue;
     edges.push_back(share_key(share.user, 0));
     edges.push_back(share_key(share.user, share.first));
@@ -412,6 +428,7 @@ absl::Status Store::drop_shortened(const std::vector<Share>& shares, rocksdb::Wr
     batch->DeleteRange(slices[i], slices[i + 1]);
     ranges.emplace_back(&slices[i], &slices[i + 1]);
   }
+  times_.remove_below(lowest, batch);
   RETURN_IF_ERROR(put(batch));
   bodies_.clear();
   // Whole files go at once, without a compaction; the few at the edge go with a later call.
@@ -434,12 +451,13 @@ absl::Status Store::sync() {
   return status.ok() ? absl::OkStatus() : failed("sync", status.ToString());
 }
 
-absl::StatusOr<std::vector<JobId>> Store::steps_of(const Query& query) const {
+absl::StatusOr<std::vector<JobId>> Store::steps_of(const Query& query, size_t most) const {
+  const bool down = query.filter.descending;
+  const JobId after = query.filter.after_id;
+  const auto before = [down](JobId a, JobId b) { return down ? a > b : a < b; };
+  std::set<JobId, decltype(before)> ids(before);
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
-  std::vector<JobId> ids;
-  size_t look_ups = 0;
   for (const JobId job : query.filter.steps_of) {
-    if (look_ups++ == kMaxJobsWithSteps) break;
     std::string user;
     if (const auto known = query.owners.find(job); known != query.owners.end()) {
       user = known->second;
@@ -449,13 +467,25 @@ absl::StatusOr<std::vector<JobId>> Store::steps_of(const Query& query) const {
       if (!in_index(*it) || id_of(*it) != job) continue;
       user = std::string(user_of(*it));
     }
-    const std::string first = step_key(user, job, 0), all = share_key(user, job);
-    for (it->Seek(first); it->Valid() && it->key().starts_with(all) && ids.size() < kMaxSteps;
-         it->Next())
-      if (it->key().size() == first.size()) ids.push_back(id_of(it->key().data() + all.size()));
+    const std::string all = share_key(user, job);
+    const std::string first = step_key(user, job, down && after == 0 ? kNoId : after);
+    for (down ? it->SeekForPrev(first) : it->Seek(first); it->Valid() && it->key().starts_with(all);
+         down ? it->Prev() : it->Next()) {
+      if (it->key().size() != first.size()) continue;
+      const JobId id = id_of(it->key().data() + all.size());
+      if (ids.size() == most && before(*ids.rbegin(), id)) break;
+      if (id != after) ids.insert(id);
+      if (ids.size() > most) ids.erase(std::prev(ids.end()));
+    }
     RETURN_IF_ERROR(status_of(*it));
   }
-  return ids;
+  return std::vector<JobId>(ids.begin(), ids.end());
+}
+
+absl::StatusOr<Page> Store::find_steps(const Query& query) const {
+  // With one step more than find_ids() looks up, it knows whether another page follows.
+  ASSIGN_OR_RETURN(std::vector<JobId> ids, steps_of(query, kMaxLookUps + 1));
+  return find_ids(query, std::move(ids));
 }
 
 absl::StatusOr<Page> Store::find_ids(const Query& query, std::vector<JobId> ids) const {
@@ -491,12 +521,8 @@ absl::StatusOr<Page> Store::find_ids(const Query& query, std::vector<JobId> ids)
 
 absl::StatusOr<Page> Store::find(const Query& query) const {
   const JobFilter& filter = query.filter;
-  const auto find_steps = [&]() -> absl::StatusOr<Page> {
-    ASSIGN_OR_RETURN(std::vector<JobId> ids, steps_of(query));
-    return find_ids(query, std::move(ids));
-  };
   auto page = !filter.ids.empty()        ? find_ids(query, filter.ids)
-              : !filter.steps_of.empty() ? find_steps()
+              : !filter.steps_of.empty() ? find_steps(query)
                                          : scan(query);
   if (!page.ok()) return failed("read", std::string(page.status().message()));
   return page;
@@ -523,6 +549,7 @@ absl::StatusOr<Page> Store::scan(const Query& query) const {
   size_t bytes = 0, visits = 0;
   JobId last = filter.after_id;
   for (; walk.valid(); walk.next()) {
+    if (TimeIndex::serves(filter) && !walk.skip_to_candidate(times_, filter)) break;
     const JobId id = id_of(walk.index());
     if (query.stop_at != 0 && (down ? id < query.stop_at : id > query.stop_at)) break;
     if (down && id < filter.array_id) break;
@@ -581,7 +608,24 @@ absl::Status Store::export_to(const std::string& path, Index after,
   return status;
 }
 
+absl::Status Store::index_times_of(const std::string& path) {
+  rocksdb::SstFileReader file(options_of(max_bytes_));
+  const rocksdb::Status opened = file.Open(path);
+  if (!opened.ok() && !opened.IsCorruption()) return failed("add to", opened.ToString());
+  absl::Status status = opened.ok() ? absl::OkStatus() : absl::DataLossError(opened.ToString());
+  if (status.ok()) {
+    const std::unique_ptr<rocksdb::Iterator> rows(file.NewIterator(scanning()));
+    status = times_.add_rows(rows.get());
+  }
+  if (!status.ok())
+    return absl::DataLossError(absl::StrCat(path, " is damaged: ", status.message()));
+  const std::lock_guard<std::mutex> lock(write_mutex_);
+  rocksdb::WriteBatch batch;
+  return put(&batch);
+}
+
 absl::Status Store::import_from(const std::string& path) {
+  RETURN_IF_ERROR(index_times_of(path));
   // What is here and the file's rows may only count together once both are safe.
   RETURN_IF_ERROR(sync());
   rocksdb::IngestExternalFileOptions options;
@@ -596,6 +640,9 @@ absl::Status Store::import_from(const std::string& path) {
   absl::Status status = load();
   if (!status.ok()) return status;
   if (written_ >= before) {
+    rocksdb::WriteBatch batch;
+    StoredTimes::set_position(written_, &batch);
+    RETURN_IF_ERROR(put(&batch));
     lock.unlock();
     return convert();  // the file may come from a backup of release 0.1
   }

@@ -26,6 +26,7 @@
 #include "absl/status/statusor.h"
 #include "controller/history/archive.h"
 #include "controller/history/record.h"
+#include "controller/history/stored_times.h"
 
 namespace rocksdb {
 class DB;
@@ -97,8 +98,12 @@ class Store {
   // Writes the batch, and drops what is to go.
   absl::Status drop_shortened(const std::vector<Share>& shares, rocksdb::WriteBatch* batch);
 
-  // The steps of filter.steps_of, by their ids.
-  absl::StatusOr<std::vector<JobId>> steps_of(const Query& query) const;
+  // Adds the rows of an exported file to the time index, before they become visible.
+  absl::Status index_times_of(const std::string& path);
+
+  // The IDs of the next `most` steps of filter.steps_of after filter.after_id, in the filter's order.
+  absl::StatusOr<std::vector<JobId>> steps_of(const Query& query, size_t most) const;
+  absl::StatusOr<Page> find_steps(const Query& query) const;
   // find() for a filter with ids, and for one without; errors say what is wrong with the files.
   absl::StatusOr<Page> find_ids(const Query& query, std::vector<JobId> ids) const;
   absl::StatusOr<Page> scan(const Query& query) const;
@@ -110,6 +115,7 @@ class Store {
   const std::string directory_;
   const uint64_t max_jobs_, max_bytes_;
   std::unique_ptr<rocksdb::DB> db_;
+  StoredTimes times_;
   std::mutex write_mutex_;  // of write() and import_from(): written_ never goes back
   std::atomic<Index> written_{0};
   JobId highest_ = 0;             // id of a row; guarded by write_mutex_

@@ -25,6 +25,13 @@ void ReadHandler::answer(const Request& request) {
     daemons_->ask_scheduler(request);
     return;
   }
+  if (const auto* const filter = std::get_if<JobFilter>(&request.what);
+      filter != nullptr && filter->steps_of.size() > history::kMaxJobsWithSteps) {
+    replies_->fail(request, E_XCE_INVALID,
+                   absl::StrCat("one request can list the steps of at most ",
+                                history::kMaxJobsWithSteps, " jobs; send several requests"));
+    return;
+  }
   if (has_archive_) {
     if (std::optional<StateRows> rows = rows_of_state(*state_, request)) {
       answer_with_archive(request, *std::move(rows));

@@ -18,7 +18,6 @@ namespace {
 constexpr size_t kMaxShownName = 64;       // in a message
 constexpr size_t kMaxRows = 1000;          // a page: bounds the time of one turn
 constexpr size_t kMaxPageBytes = 3 << 20;  // a page: fits a frame
-constexpr size_t kMaxOwners = 10'000;      // of jobs whose steps are asked for
 constexpr char kLast[] = "\xff";           // comes behind all names
 
 // Removes what was not asked for, and what the caller may not see.
@@ -195,7 +194,6 @@ std::optional<StateRows> rows_of_state(const state::State& state, const Request&
       half.query.filter.limit == 0 ? kMaxRows : std::min<size_t>(half.query.filter.limit, kMaxRows);
   half.query.max_bytes = kMaxPageBytes;
   for (const JobId id : half.query.filter.steps_of) {
-    if (half.query.owners.size() == kMaxOwners) break;
     if (const Job* const job = state.job(id)) half.query.owners.emplace(id, job->spec.user);
   }
   const auto found = state.jobs(half.query.filter, kMaxRows);
