@@ -34,27 +34,48 @@ std::string size_words(uint64_t bytes) {
                           : absl::StrCat(bytes >> 20, " MiB");
 }
 
+enum class Counted { kJobs, kSteps };
+
 // Refuses when there would be more than the limit of all users together, or of one.
-Result check(const LimitField& field, const std::string& user, uint64_t used, uint64_t more,
-             uint64_t limit) {
+Result check(const LimitField& field, Counted counted, const std::string& user, uint64_t used,
+             uint64_t more, uint64_t limit) {
   if (limit == 0 || used + more <= limit) return {};
   const bool all = user == kAllUsers;
   const std::string whose = all ? "all users together" : absl::StrCat("user ", user);
   const uint64_t enough = std::max(2 * limit, used + more);
+  const bool steps = counted == Counted::kSteps;
   std::string has, setting;
   if (field.value == &Limits::bytes) {
-    has = absl::StrCat("unfinished jobs of ", whose, " already take up ", size_words(used),
-                       ", and ", size_words(more), " more would exceed the limit of ",
+    has = absl::StrCat("unfinished ", steps ? "steps" : "jobs", " of ", whose, " already take up ",
+                       size_words(used), ", and ", size_words(more), " more would exceed the limit of ",
                        size_words(limit), ": wait until some have ended");
     setting = absl::StrCat((enough + (1 << 20) - 1) >> 20, "M");
   } else {
-    has = absl::StrCat(whose, all ? " have " : " has ", used, " queued or running jobs, so ", more,
-                       " more would be over the limit of ", limit, ": wait until some have ended",
-                       ", use one array instead of many jobs");
+    has = absl::StrCat(whose, all ? " have " : " has ", used,
+                       steps ? " unfinished steps (counted once per host)" : " queued or running jobs",
+                       ", so ", more, " more would be over the limit of ", limit,
+                       ": wait until some have ended",
+                       steps ? "" : ", use one array instead of many jobs");
     setting = absl::StrCat(enough);
   }
   return refuse(E_XCE_BUSY, has, ", or ask an administrator to raise it with 'xce limits set ",
                 all ? "--all" : "--user ", all ? "" : user, " ", field.name, "=", setting, "'");
+}
+
+Result check_use(const Tables& tables, const Identity& who, const std::string& user,
+                 Counted counted, const JobUse::Use& more) {
+  const auto both = [&](const std::string& name, const JobUse::Use& used, const Limits& limits) {
+    Result r = check(kLimitFields[0], counted, name, used.records, more.records, limits.jobs);
+    return r.status ? r
+                    : check(kLimitFields[1], counted, name, used.bytes, more.bytes, limits.bytes);
+  };
+  const JobUse& live = tables.jobs.live();
+  const bool steps = counted == Counted::kSteps;
+  if (!is_privileged(who)) {
+    const JobUse::Use used = steps ? live.steps_of(user) : live.of(user);
+    if (Result r = both(user, used, tables.limits.of(user)); r.status) return r;
+  }
+  return both(kAllUsers, steps ? live.all_steps() : live.all(), tables.limits.all());
 }
 
 LimitUse use_of(const Tables& tables, const std::string& user) {
@@ -103,6 +124,11 @@ JobUse::Use JobUse::of(const std::string& user) const {
   return it == users_.end() ? Use{} : it->second;
 }
 
+JobUse::Use JobUse::steps_of(const std::string& user) const {
+  const auto it = steps_.find(user);
+  return it == steps_.end() ? Use{} : it->second;
+}
+
 uint64_t JobUse::weight(const Job& record) const {
   const bool known = record.array_id != 0 && arrays_.count(record.array_id) != 0;
   return own_weight(record) + (known ? 0 : shared_weight(record));
@@ -118,26 +144,27 @@ void JobUse::count(const Job& record, int by) {
     array->second += by;
     if (array->second == 0) arrays_.erase(array);
   }
-  const auto user = users_.try_emplace(record.spec.user).first;
-  for (Use* use : {&user->second, &all_}) {
-    use->records += by;
-    use->bytes += by > 0 ? bytes : -bytes;
-  }
-  if (user->second.records == 0) users_.erase(user);
+  const auto count_in = [&](std::map<std::string, Use>& users, Use& all) {
+    const auto user = users.try_emplace(record.spec.user).first;
+    for (Use* use : {&user->second, &all}) {
+      use->records += by;
+      use->bytes += by > 0 ? bytes : -bytes;
+    }
+    if (user->second.records == 0) users.erase(user);
+  };
+  count_in(users_, all_);
+  if (record.spec.step != nullptr) count_in(steps_, all_steps_);
 }
 
 Result check_limits(const Tables& tables, const Identity& who, const std::string& user,
                     const JobUse::Use& more) {
-  if (tables.is_0_1()) return {};
-  const JobUse& live = tables.jobs.live();
-  const auto both = [&](const std::string& name, const JobUse::Use& used, const Limits& limits) {
-    Result r = check(kLimitFields[0], name, used.records, more.records, limits.jobs);
-    return r.status ? r : check(kLimitFields[1], name, used.bytes, more.bytes, limits.bytes);
-  };
-  if (!is_privileged(who)) {
-    if (Result r = both(user, live.of(user), tables.limits.of(user)); r.status) return r;
-  }
-  return both(kAllUsers, live.all(), tables.limits.all());
+  return tables.is_0_1() ? Result() : check_use(tables, who, user, Counted::kJobs, more);
+}
+
+Result check_step_limits(const Tables& tables, const Identity& who, const std::string& user,
+                         const JobUse::Use& more) {
+  if (tables.version < kVersion05) return check_limits(tables, who, user, more);
+  return check_use(tables, who, user, Counted::kSteps, more);
 }
 
 Result control_limits(ApplyContext& context, const Command& command, const LimitControl& control) {

@@ -83,19 +83,23 @@ class JobUse {
 
   Use of(const std::string& user) const;
   const Use& all() const { return all_; }
+  // The part of of() and all() that steps take.
+  Use steps_of(const std::string& user) const;
+  const Use& all_steps() const { return all_steps_; }
   const std::map<std::string, Use>& users() const { return users_; }
   // What this record would add.
   uint64_t weight(const Job& record) const;
 
   friend bool operator==(const JobUse& a, const JobUse& b) {
-    return a.all_ == b.all_ && a.users_ == b.users_ && a.arrays_ == b.arrays_;
+    return a.all_ == b.all_ && a.users_ == b.users_ && a.arrays_ == b.arrays_ &&
+           a.all_steps_ == b.all_steps_ && a.steps_ == b.steps_;
   }
 
  private:
   void count(const Job& record, int by);
 
-  Use all_;
-  std::map<std::string, Use> users_;
+  Use all_, all_steps_;
+  std::map<std::string, Use> users_, steps_;
   std::map<JobId, uint32_t> arrays_;  // how many records of each are counted
 };
 
@@ -103,6 +107,11 @@ class JobUse {
 // of all users together alone.
 Result check_limits(const Tables& tables, const Identity& who, const std::string& user,
                     const JobUse::Use& more);
+
+// The same for steps, which are compared with the limits on their own. Otherwise, a full queue would
+// make the jobs that already run fail.
+Result check_step_limits(const Tables& tables, const Identity& who, const std::string& user,
+                         const JobUse::Use& more);
 
 Result control_limits(ApplyContext& context, const Command& command, const LimitControl& control);
 

@@ -325,7 +325,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   if (Result r = check_size(job); r.status && !context.tables.is_0_1())
     return r;  // with its job's environment
   const JobUse::Use more{places.size(), places.size() * jobs.live().weight(job)};
-  if (Result r = check_limits(context.tables, who, job.spec.user, more); r.status) return r;
+  if (Result r = check_step_limits(context.tables, who, job.spec.user, more); r.status) return r;
   job.spec.body = context.tables.interner.share(std::move(job.spec.body));
   const bool waits = job.spec.step->share != StepShare::kNone;
   if (waits) {

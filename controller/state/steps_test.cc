@@ -52,6 +52,31 @@ TEST(Steps, StartAtOnceWhereTheirJobRuns) {
   EXPECT_EQ(c.reports("n2", NotifyKind::kFinish, 3), "ok: job 3 COMPLETED, outbox n2 2");
 }
 
+TEST(Steps, StartAlthoughTheQueueIsFullAndHaveTheirOwnLimit) {
+  for (const char* const whose : {"alice", "*"}) {
+    TwoHosts c;
+    Entry upgrade;
+    upgrade.time_ms = c.time_ms;
+    upgrade.version = kVersion05;
+    c.state.apply(++c.index, upgrade);
+    LimitControl three_jobs;
+    three_jobs.user = whose;
+    three_jobs.mask = 1;
+    three_jobs.limits.jobs = 3;
+    ASSERT_EQ(c.run(root(), three_jobs).status, 0);
+    ASSERT_EQ(c.run(alice(), a_job()).status, 0);
+    ASSERT_EQ(c.run(alice(), a_job()).status, 0);
+    ASSERT_EQ(c.run(alice(), a_job()).status, E_XCE_BUSY);
+
+    EXPECT_EQ(c.says(alice(), a_step(1, {"*"})), "ok: job 4 STARTING @n1, job 5 STARTING @n2");
+    EXPECT_EQ(c.run(alice(), a_step(1, {"*"})).status, E_XCE_BUSY);
+    EXPECT_NE(c.message().find(" 2 unfinished steps"), std::string::npos) << c.message();
+    c.reports("n1", NotifyKind::kStart, 4);
+    c.reports("n1", NotifyKind::kFinish, 4);
+    EXPECT_EQ(c.run(alice(), a_step(1, {"*"})).status, 0);
+  }
+}
+
 TEST(Steps, RunInTheirJobsContainerUnlessTheyNameOne) {
   const auto image = [](const char* name) {
     return [name](JobOptions& options) { options.container_image = name; };
