@@ -63,7 +63,8 @@ bool chooses(const Given& given) {
 absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
                        bool started, Targets* to) {
   JobFilter filter = choice.filter();
-  filter.states = cli::kAliveStates;
+  filter.states &= cli::kAliveStates;
+  if (filter.states == 0) filter.states = cli::kAliveStates;
   filter.steps = Steps::kNone;
   if (of != nullptr && of->array) filter.array_id = of->id;
   if (of != nullptr && !of->array) filter.ids = {of->id};

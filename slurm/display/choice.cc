@@ -26,6 +26,18 @@ constexpr State kStates[] = {
     {"SIGNALING", "SI"},  {"SPECIAL_EXIT", "SE"}, {"STAGE_OUT", "SO"},    {"STOPPED", "ST"},
 };
 
+constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<int>(state); }
+constexpr uint32_t kWaitingStates = bit_of(JobState::kPending) | bit_of(JobState::kHeld);
+
+// The states of the jobs that state_word() may show with this word.
+uint32_t states_shown_as(const std::string& word) {
+  if (word == "PENDING") return kWaitingStates;
+  if (word == "CONFIGURING") return bit_of(JobState::kStarting);
+  if (word == "RUNNING") return bit_of(JobState::kRunning);
+  if (word == "SUSPENDED") return bit_of(JobState::kSuspended);
+  return cli::kEndedStates;
+}
+
 bool has(const std::vector<std::string>& list, const std::string& value) {
   return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
 }
@@ -58,10 +70,14 @@ JobFilter Choice::filter() const {
   filter.queue = only(queues);
   filter.user = only(users);
   if (filter.user.find_first_not_of("0123456789") == std::string::npos) filter.user.clear();
-  for (const std::string& state : states) {
-    const bool alive =
-        state == "PENDING" || state == "RUNNING" || state == "SUSPENDED" || state == "CONFIGURING";
-    filter.states |= alive ? cli::kAliveStates : cli::kEndedStates;
+  for (const std::string& state : states) filter.states |= states_shown_as(state);
+  if (hosts.has_value()) {
+    const std::vector<std::string> names = hosts->expand(2);
+    if (names.size() == 1) filter.host = names[0];
+    // A job that waits has no hosts. The filter cannot say "no state", so then takes() decides.
+    const uint32_t placed = (filter.states == 0 ? cli::kAliveStates | cli::kEndedStates
+                                                : filter.states) & ~kWaitingStates;
+    if (placed != 0) filter.states = placed;
   }
   return filter;
 }

@@ -52,6 +52,28 @@ TEST(Choice, TheClusterSendsWhatItCanJudge) {
   EXPECT_NE(filter.states & (1u << static_cast<int>(JobState::kCompleted)), 0u);
 }
 
+TEST(Choice, TheClusterSendsEveryJobThatIsWantedAndNoOtherUnfinishedOne) {
+  for (const char* const words : {"R", "PD", "CF,S", "R,F", "CG", "all"}) {
+    for (const char* const hosts : {"", "n1", "n[1-2]", "n2"}) {
+      Choice choice;
+      choice.states = *parse_states(words);
+      if (*hosts != '\0') choice.hosts = *HostNames::parse(hosts);
+      for (int state = 0; state < kJobStates; ++state) {
+        Job job;
+        job.state = static_cast<JobState>(state);
+        if (!is_waiting(job.state)) job.allocs = {{"n1", 1, 0, {}}};
+        SCOPED_TRACE(testing::Message() << words << " on " << hosts << ": " << name_of(job.state));
+        const bool sent = matches(job, choice.filter());
+        if (choice.takes(job)) {
+          EXPECT_TRUE(sent);
+        } else if (!is_ended(job.state) && !(choice.hosts && std::string(words) == "PD")) {
+          EXPECT_FALSE(sent);
+        }
+      }
+    }
+  }
+}
+
 TEST(Window, AJobRanWhileItWasRunningThen) {
   Job job;
   job.submit_ms = 1000;
