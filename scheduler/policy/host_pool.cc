@@ -71,13 +71,27 @@ std::vector<Share> deal(std::vector<Offer> offers, const Shape& shape) {
   return shares;
 }
 
-void HostPool::set_kept(const std::vector<std::shared_ptr<const HostReservation>>& all) {
-  kept_.clear();
-  for (const auto& each : all)
-    for (const std::string& host : each->hosts) kept_[host].push_back(each);
-  for (auto& [name, slot] : hosts_) {
-    const auto of_host = kept_.find(name);
-    slot.kept = of_host == kept_.end() ? decltype(slot.kept){} : of_host->second;
+void HostPool::add_reservation(const std::shared_ptr<const HostReservation>& reservation) {
+  const auto add_to = [&reservation](auto& list) {
+    const auto by_name = [](const auto& a, const auto& b) { return a->name < b->name; };
+    list.insert(std::upper_bound(list.begin(), list.end(), reservation, by_name), reservation);
+  };
+  for (const std::string& host : reservation->hosts) {
+    add_to(kept_[host]);
+    if (const auto slot = hosts_.find(host); slot != hosts_.end()) add_to(slot->second.kept);
+  }
+  ++changes_;
+}
+
+void HostPool::remove_reservation(const HostReservation& reservation) {
+  const auto remove_from = [&reservation](auto& list) {
+    const auto same = [&reservation](const auto& each) { return each.get() == &reservation; };
+    list.erase(std::remove_if(list.begin(), list.end(), same), list.end());
+  };
+  for (const std::string& host : reservation.hosts) {
+    remove_from(kept_[host]);
+    if (kept_[host].empty()) kept_.erase(host);
+    if (const auto slot = hosts_.find(host); slot != hosts_.end()) remove_from(slot->second.kept);
   }
   ++changes_;
 }

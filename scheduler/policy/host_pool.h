@@ -127,8 +127,9 @@ class HostPool {
   void hold(JobId job, Hold hold);  // on hold.alloc.host; "": licences
   void release(const std::string& host, JobId job);
 
-  // What is kept of hosts for some, all of it.
-  void set_kept(const std::vector<std::shared_ptr<const HostReservation>>& all);
+  // Enters a reservation on its hosts, or removes it. Each host lists its reservations by name.
+  void add_reservation(const std::shared_ptr<const HostReservation>& reservation);
+  void remove_reservation(const HostReservation& reservation);
 
   // Licences are what a host without a name has. It is none of hosts().
   void set_licenses(std::vector<Gres> all);

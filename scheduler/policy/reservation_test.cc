@@ -92,6 +92,18 @@ TEST_F(ReservationTest, GoesWhenItIsTakenBackAndComesWithTheState) {
   EXPECT_THAT(s.round(), ElementsAre(2));
 }
 
+TEST_F(ReservationTest, ThatMovesFreesItsOldHosts) {
+  s.host("h1", 1);
+  reserve({"h1"}, 0, 200);
+  reserve({"h2"}, 0, 200);
+  s.host("h2", 1);
+  job(1, 1);
+  job(2, 1);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
+  EXPECT_EQ(s.host_of(1), "h1");
+}
+
 TEST_F(ReservationTest, OfCpusLeavesTheRestToOthers) {
   s.host("h1", 8);
   reserve({"h1"}, 0, 200, 5);

@@ -88,6 +88,7 @@ void View::end_retake() {
     it = it->second.seen == seen_ ? std::next(it) : queues_.erase(it);
   }
   for (auto it = reservations_.begin(); it != reservations_.end();) {
+    if (it->second->seen != seen_) hosts_.remove_reservation(*it->second);
     it = it->second->seen == seen_ ? std::next(it) : reservations_.erase(it);
   }
   std::vector<Policy> lost;
@@ -95,7 +96,6 @@ void View::end_retake() {
     if (record.seen != seen_) lost.push_back(record.policy);
   for (const Policy& policy : lost) remove_policy(policy, 0);
   gone_.clear();
-  reservations_changed();
   retaking_ = false;
   ended_.set_frozen(false);
 }

@@ -275,7 +275,6 @@ class View {
   void count_tasks(const JobRecord& record, int by);
   void ask_for_ends_again(JobId array_id);
   void sweep_arrays();
-  void reservations_changed();
   void licenses_changed();
   void count_again();
   std::shared_ptr<const Terms> terms_of(const JobSpec& spec, std::optional<Shape> shape);

@@ -11,6 +11,7 @@ void View::put_reservation(const Reservation& reservation) {
     kept->seen = seen_;
     return;
   }
+  if (kept) hosts_.remove_reservation(*kept);
   kept = std::make_shared<HostReservation>();  // another one may be looked at elsewhere: estimate.h
   kept->name = reservation.name;
   kept->cpus = reservation.cpus;
@@ -22,24 +23,18 @@ void View::put_reservation(const Reservation& reservation) {
   for (const std::string& of : reservation.accounts) kept->accounts.push_back(intern(of));
   kept->modify_index = reservation.modify_index;
   kept->seen = seen_;
-  reservations_changed();
+  hosts_.add_reservation(kept);
 }
 
 void View::remove_reservation(const std::string& name, Index revision) {
   if (retaking_) gone_["reservation " + name] = revision;
-  if (reservations_.erase(name) > 0) reservations_changed();
+  if (const auto removed = reservations_.extract(name)) hosts_.remove_reservation(*removed.mapped());
 }
 
 const HostReservation* View::reservation(const ClassKey& key) const {
   if (!key.terms || key.terms->reservation.empty()) return nullptr;
   const auto it = reservations_.find(key.terms->reservation);
   return it == reservations_.end() ? nullptr : it->second.get();
-}
-
-void View::reservations_changed() {
-  std::vector<std::shared_ptr<const HostReservation>> all;
-  for (const auto& [name, kept] : reservations_) all.push_back(kept);
-  hosts_.set_kept(all);
 }
 
 }  // namespace xce::sched
