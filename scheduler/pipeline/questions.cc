@@ -19,7 +19,10 @@ constexpr size_t kMostWaiting = 100;
 constexpr size_t kMostRows = 4000;  // of an answer, which has at most 1 MiB
 constexpr int kRest = 4;            // times what the last answer took
 constexpr auto kLongestRest = std::chrono::milliseconds(500);
-constexpr char kTry[] = "try ";
+constexpr size_t kMostShareBytes = 900 << 10;
+constexpr char kTry[] = "try ", kSharesAfter[] = "shares after ";
+
+std::string cursor_of(const ShareRow& row) { return json_text(Json::array({row.account, row.user})); }
 
 // What the controllers fill in when a job is submitted.
 void fill_in(const View& view, JobSpec* spec) {
@@ -74,7 +77,9 @@ void Questions::answer(const std::string& command, OutputChunk* reply) {
     else if (command == "statistics" && statistics_ != nullptr)
       reply->data = statistics_->json();
     else if (command == "shares")
-      reply->data = shares();
+      reply->data = shares("");
+    else if (absl::StartsWith(command, kSharesAfter))
+      reply->data = shares(command.substr(sizeof kSharesAfter - 1));
     else if (absl::StartsWith(command, kTry))
       reply->data = try_job(command.substr(sizeof kTry - 1));
     else
@@ -115,7 +120,7 @@ std::string Questions::priorities() {
   return json_text(Json{{"jobs", std::move(jobs)}, {"more", more}});
 }
 
-std::string Questions::shares() {
+std::string Questions::shares(const std::string& after) {
   const int64_t now_ms = now_ms_();
   std::vector<ShareRow> rows;
   std::map<std::pair<std::string, std::string>, double> fair;  // by user and account
@@ -126,8 +131,13 @@ std::string Questions::shares() {
     for (const auto& [who, share] : fair_shares(view, now_ms))
       fair[{view.name(who.user), view.name(who.account)}] = share;
   }
+  size_t i = 0, bytes = 0;
+  if (!after.empty()) {
+    while (i < rows.size() && cursor_of(rows[i]) != after) ++i;
+    if (i++ == rows.size()) throw BadRequest("the accounts changed while they were listed; try again");
+  }
   Json out = Json::array();
-  for (size_t i = 0; i < std::min(rows.size(), kMostRows); ++i) {
+  for (; i < rows.size() && out.size() < kMostRows && bytes < kMostShareBytes; ++i) {
     const ShareRow& row = rows[i];
     const auto share = fair.find({row.user, row.account});
     out.push_back(Json{{"account", row.account},
@@ -138,8 +148,11 @@ std::string Questions::shares() {
                        {"used_cpu_s", row.used_cpu_s},
                        {"used", row.used},
                        {"fair_share", share == fair.end() ? Json() : Json(share->second)}});
+    bytes += json_text(out.back()).size() + 1;
   }
-  return json_text(Json{{"shares", std::move(out)}, {"more", rows.size() > kMostRows}});
+  Json page{{"shares", std::move(out)}, {"more", i < rows.size()}};
+  if (i < rows.size()) page["next"] = cursor_of(rows[i - 1]);
+  return json_text(page);
 }
 
 std::string Questions::try_job(const std::string& text) {

@@ -37,7 +37,8 @@ class Questions {
  private:
   void answer(const std::string& command, OutputChunk* answer);
   std::string priorities();
-  std::string shares();
+  // The page that follows the row whose cursor is `after`; the first page if that is empty.
+  std::string shares(const std::string& after);
   std::string try_job(const std::string& text);
 
   client::Link* const link_;

@@ -5,6 +5,7 @@
 #include <xce/errnox.h>
 
 #include <chrono>
+#include <set>
 #include <thread>
 
 #include "libxce/json/json.h"
@@ -73,6 +74,28 @@ TEST_F(QuestionsTest, TheLineAndTheShares) {
   EXPECT_EQ(line["jobs"][0]["queue_priority"], 2);
   EXPECT_EQ(line["more"], false);
   EXPECT_EQ(answer("shares")["shares"].size(), 0u);  // nobody has used anything
+}
+
+TEST_F(QuestionsTest, SharesComeInPagesThatFitAReply) {
+  constexpr size_t kAccounts = 4500;
+  for (size_t i = 0; i < kAccounts; ++i) {
+    Policy policy;
+    policy.association.account = std::string(200, 'a') + std::to_string(i);
+    policy.modify_index = 10 + i;
+    shared_.view.put_policy(policy);
+  }
+  std::multiset<std::string> accounts;
+  for (std::string question = "shares";;) {
+    const std::string text = ask(question).data;
+    EXPECT_LT(text.size(), size_t{1} << 20);
+    const Json page = Json::parse(text);
+    for (const Json& row : page["shares"]) accounts.insert(row["account"].get<std::string>());
+    if (page["more"] == false) break;
+    question = "shares after " + page["next"].get<std::string>();
+  }
+  EXPECT_EQ(accounts.size(), kAccounts);
+  EXPECT_EQ(std::set<std::string>(accounts.begin(), accounts.end()).size(), kAccounts);
+  EXPECT_EQ(ask(R"(shares after ["removed",""])").status, E_XCE_INVALID);
 }
 
 TEST_F(QuestionsTest, WhenAJobWouldStart) {

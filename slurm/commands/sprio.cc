@@ -87,6 +87,9 @@ int run(const Given& given) {
     if ((refs->empty() || named) && has(users, row.text("user")) && has(queues, row.text("queue")))
       rows.push_back(row);
   }
+  if (answer->value("more", false) && (refs->empty() || rows.size() < refs->size()))
+    cli::complain(absl::StrCat("warning: only the first ", jobs.size(),
+                               " jobs in line are ranked; use 'squeue -t PD' to list all pending jobs"));
   if (rows.empty() && !(refs->empty() && users.empty())) {
     cli::print("Unable to find jobs matching user/id(s) specified\n");
     return 0;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "frontend/session/terminal.h"
 #include "libxce/accounting/inheritance.h"
+#include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/show.h"
@@ -61,6 +62,21 @@ constexpr Field<ShareRow> kFields[] = {
 };
 #undef TEXT
 
+absl::StatusOr<std::vector<Json>> read_shares(cli::Session& session) {
+  std::vector<Json> shares;
+  for (std::string question = "shares";;) {
+    ASSIGN_OR_RETURN(const Json page, ask_scheduler(session, question));
+    for (const Json& share : page.value("shares", Json::array())) shares.push_back(share);
+    if (!page.contains("next")) {
+      if (page.value("more", false))
+        cli::complain(absl::StrCat("warning: the scheduler sent only the first ", shares.size(),
+                                   " rows; upgrade the schedulers to see all"));
+      return shares;
+    }
+    question = "shares after " + page.value("next", std::string());
+  }
+}
+
 int run(const Given& given) {
   if (given.has("helpformat")) return cli::print(names_of(Fields<ShareRow>(kFields))), 0;
   if (!given.words.empty()) return complain("Unrecognized option: " + given.words[0]);
@@ -79,8 +95,8 @@ int run(const Given& given) {
 
   const auto session = connect();
   if (!session.ok()) return complain("slurm_associations_get_shares", session.status());
-  const auto answer = ask_scheduler(**session, "shares");
-  if (!answer.ok()) return complain("slurm_associations_get_shares", answer.status());
+  const auto shares = read_shares(**session);
+  if (!shares.ok()) return complain("slurm_associations_get_shares", shares.status());
   const auto policies =
       (*session)->read<std::vector<Policy>>("cannot list accounts", client::policies);
   if (!policies.ok()) return complain("slurm_associations_get_shares", policies.status());
@@ -95,7 +111,7 @@ int run(const Given& given) {
   };
   std::map<std::string, size_t> depths;  // of accounts
   std::vector<ShareRow> rows;
-  for (const Json& share : answer->value("shares", Json::array())) {
+  for (const Json& share : *shares) {
     ShareRow row{share, 0, share.value("account", std::string()),
                  share.value("user", std::string())};
     row.of = associations[association_key(row.account, row.user)];
