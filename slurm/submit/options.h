@@ -14,7 +14,7 @@ enum class Effect {
   kHarmless,  // accepted; it cannot change the result
   kRefused,   // it would change where, when or how much, and XCE cannot: `note` says what to use
   kOnlySome,  // the same, but `values`, which ask for what XCE does anyway, are accepted
-  kWarned,    // values other than `values` print a warning; Slurm needs a plugin for them
+  kWarned,    // values other than `values` print a warning and have no effect
   kSpelling,  // another name of the option that `note` names
 };
 

@@ -103,11 +103,6 @@ bool read_hint(const std::string& text, Draft&) {
   return is_list_of(text, {"compute_bound", "memory_bound", "multithread", "nomultithread"});
 }
 
-bool read_memory_binding(const std::string& text, Draft&) {
-  return is_list_of(
-      text, {"none", "no", "local", "prefer", "p", "quiet", "q", "verbose", "v", "sort", "nosort"});
-}
-
 bool read_licenses(const std::string& text, Draft& draft) {
   draft.options.licenses.clear();
   return read_resources(text, "", &draft.options.licenses);
@@ -290,7 +285,6 @@ constexpr Reader kReaders[] = {
     {"cores-per-socket", number<&JobOptions::min_cores>},
     {"threads-per-core", number<&JobOptions::min_threads>},
     {"hint", read_hint},
-    {"mem-bind", read_memory_binding},
     {"licenses", read_licenses},
     {"time-min", read_min_time},
     {"deadline", read_deadline},

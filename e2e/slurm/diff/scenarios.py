@@ -193,10 +193,16 @@ grep -c '^PartitionName=short .*MaxTime=00:10:00 Nodes=n.1-2. ' saved; grep ^Kil
         "Job cannot finish by its deadline",
     ),
     "an option that would change the job is refused by name": (
-        """for option in --mcs-label=a --extra=a --network=a --accel-bind=g --resv-ports=2; do
+        """for option in --extra=a --core-spec=1 --switches=1; do
   srun $option echo ran 2>&1 | cut -d' ' -f3
-done; srun --resv-ports=0 --core-spec=0 echo ran""",
-        "--mcs-label --extra --network --accel-bind --resv-ports ran",
+done; srun --resv-ports=0 --core-spec=0 --mem-bind=local --send-libs=no echo ran 2>&1""",
+        "--extra --core-spec --switches ran",
+    ),
+    "an option that release 0.3 accepted only prints a warning": (
+        """for option in mcs-label=a network=a accel-bind=g resv-ports mem-bind=map_mem:0 send-libs; do
+  srun --$option echo ran 2>&1 | cut -d' ' -f3
+done""",
+        "--mcs-label ran --network ran --accel-bind ran --resv-ports ran --mem-bind ran --send-libs ran",
     ),
     "unsupported changes are refused by name": (
         """{ salloc -Q -N2 sh -c 'scontrol update job $SLURM_JOB_ID numnodes=1'
