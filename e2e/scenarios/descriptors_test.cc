@@ -65,8 +65,18 @@ TEST_F(Descriptors, APrimaryWithoutAnySaysSoAndKeepsRoomForFilesAndPeers) {
   EXPECT_FALSE(absl::StrContains(refused.err, "no primary at")) << refused.err;
 
   // With one standby down, a write needs the other one, which must connect again.
-  cluster_->controller((primary + 1) % 3).terminate();
-  ASSERT_TRUE(cluster_->start_controller((primary + 1) % 3).ok());
+  const int restarted = (primary + 1) % 3;
+  const auto is_connected = [&] {
+    xce_cluster_status_t* status = nullptr;
+    if (xcecli_clusterstatus(clients.front()->ctx(), &status) < 0) return false;
+    const bool connected = status->nodes[restarted].connected;
+    xce_free_cluster_status(status);
+    return connected;
+  };
+  cluster_->controller(restarted).terminate();
+  ASSERT_TRUE(wait_until([&] { return !is_connected(); }, milliseconds(20000)));
+  ASSERT_TRUE(cluster_->start_controller(restarted).ok());
+  ASSERT_TRUE(wait_until(is_connected, milliseconds(20000)));
   cluster_->controller((primary + 2) % 3).terminate();
   EXPECT_GT(clients.front()->submit("true", "afterwards", "/tmp"), 0);
 }

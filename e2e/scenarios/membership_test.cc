@@ -271,7 +271,10 @@ TEST_F(Membership, WhoeverWasConnectedAllTheTimeFindsTheControllersThatMoved) {
                                   "waited for", cluster_->dir());
   ASSERT_GT(job, 0);
   Finished waited;
-  std::thread wait([&] { waited = xce({"wait", absl::StrCat(job)}); });
+  std::thread wait([&waited, job, founders = cluster_->masters()] {
+    waited = run("cli/xce", {"wait", absl::StrCat(job)}, {"XCE_MASTERS=" + founders}, "",
+                 milliseconds(130000));
+  });
   std::vector<int> moved;
   for (int founder = 0; founder < 3; ++founder) {
     if (founder == third) continue;

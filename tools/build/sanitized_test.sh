@@ -9,6 +9,8 @@ chmod 1777 "$reports" # jobs may run as other users
 for options in ASAN_OPTIONS TSAN_OPTIONS UBSAN_OPTIONS; do
   export "$options=${!options:-}:log_path=$reports/report"
 done
+# A forked child would report its parent's threads as leaked.
+TSAN_OPTIONS+=:report_thread_leaks=0:suppressions=$PWD/tools/build/tsan.supp
 
 "$@"
 code=$?
