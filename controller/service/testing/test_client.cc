@@ -33,7 +33,7 @@ Message::Message(std::vector<uint64_t> words) : words_(std::move(words)) {
 }
 
 TestClient::TestClient(uint16_t port, int receive_buffer) {
-  static std::mt19937_64 random(std::random_device{}());
+  thread_local std::mt19937_64 random(std::random_device{}());
   client_hi = random();
   client_lo = random();
   fd_ = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
