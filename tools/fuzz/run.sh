@@ -26,6 +26,13 @@ fi
 
 # Go's fuzzer runs the targets named Fuzz..., and saves a failing input in the package's testdata/.
 go_code=0
+bin=$(mktemp -d)
+trap 'rm -rf "$bin"' EXIT
+if [[ " ${targets[*]}" = *" Fuzz"* ]]; then # the API server calls libxce
+  bazel build //libxce/abi:libxce.so.0
+  cp bazel-bin/libxce/abi/libxce.so.0 "$bin/"
+  export CGO_CPPFLAGS=-I$PWD/libxce/include CGO_LDFLAGS="$bin/libxce.so.0 -Wl,-rpath,$bin"
+fi
 for name in "${targets[@]}"; do
   [[ $name = Fuzz* ]] || continue
   echo "fuzz: $name for $seconds s" >&2
@@ -37,8 +44,6 @@ mapfile -t targets < <(printf '%s_fuzzer\n' "${targets[@]}" | grep -v '^Fuzz')
 ((${#targets[@]})) || exit $go_code
 
 bazel build --config=fuzz "${targets[@]/#///fuzz:}" || { echo "fuzz: could not build them" >&2; exit 1; }
-bin=$(mktemp -d)
-trap 'rm -rf "$bin"' EXIT
 for name in "${targets[@]}"; do cp "bazel-bin/fuzz/$name" "$bin/"; done # another build may replace them
 
 export ASAN_OPTIONS=detect_stack_use_after_return=1:allocator_may_return_null=0 UBSAN_OPTIONS=print_stacktrace=1
