@@ -241,11 +241,16 @@ class Printer {
 
 absl::Status show(cli::Session& session, const Question& question, Printer* printer) {
   JobFilter filter = question.choice.filter();
+  if (question.attempts) {  // earlier attempts had their own hosts and states
+    filter.host.clear();
+    filter.states = 0;
+  }
   std::map<JobId, Job> alive;  // until their turn among those that have ended
   const auto keep = [&](const Job& job) { alive[job.id] = job; };
   if (!question.refs.empty()) {
     RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, keep));
   } else {
+    filter.submitted_until_ms = question.window.until_ms + 1;
     filter.states = cli::kAliveStates;
     RETURN_IF_ERROR(read_jobs(session, filter, {}, false, keep));
     filter.states = 0;

@@ -89,7 +89,7 @@ int run(const Given& given) {
   }
   if (answer->value("more", false) && (refs->empty() || rows.size() < refs->size()))
     cli::complain(absl::StrCat("warning: only the first ", jobs.size(),
-                               " jobs in line are ranked; use 'squeue -t PD' to list all pending jobs"));
+                               " jobs in line are ranked; 'squeue -t PD' lists all"));
   if (rows.empty() && !(refs->empty() && users.empty())) {
     cli::print("Unable to find jobs matching user/id(s) specified\n");
     return 0;

@@ -215,6 +215,7 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
     all.used += used;
   };
   JobFilter filter = choice.filter();
+  filter.submitted_until_ms = until_ms + 1;
   filter.states = cli::kAliveStates;
   RETURN_IF_ERROR(read_jobs(session, filter, {}, false, add));
   filter.states = 0;

@@ -199,10 +199,20 @@ done; srun --resv-ports=0 --core-spec=0 --mem-bind=local --send-libs=no echo ran
         "--extra --core-spec --switches ran",
     ),
     "an option that release 0.3 accepted only prints a warning": (
-        """for option in mcs-label=a network=a accel-bind=g resv-ports mem-bind=map_mem:0 send-libs; do
-  srun --$option echo ran 2>&1 | cut -d' ' -f3
+        """for o in mcs-label=a network=a accel-bind=g resv-ports mem-bind=map_mem:0 send-libs; do
+  srun --$o echo ran 2>&1 | cut -d' ' -f3
 done""",
-        "--mcs-label ran --network ran --accel-bind ran --resv-ports ran --mem-bind ran --send-libs ran",
+        "--mcs-label ran --network ran --accel-bind ran --resv-ports ran --mem-bind ran "
+        "--send-libs ran",
+    ),
+    "sacct finds an earlier attempt by its host": (
+        f"""{AWAIT}
+job=$(sbatch --parsable -w n1 --requeue --wrap 'touch began; sleep 60')
+await '[ -e began ]'; scontrol requeuehold $job
+await '[ -n "$(squeue -h -t PD -j $job)" ]'
+sacct -DXnP -N n1 -j $job -o state; sacct -DXnP -N n1 -o jobid,state | sed -n "s/^$job|//p"
+scancel $job""",
+        "REQUEUED REQUEUED",
     ),
     "unsupported changes are refused by name": (
         """{ salloc -Q -N2 sh -c 'scontrol update job $SLURM_JOB_ID numnodes=1'
