@@ -619,19 +619,19 @@ absl::Status Store::index_times_of(const std::string& path) {
   }
   if (!status.ok())
     return absl::DataLossError(absl::StrCat(path, " is damaged: ", status.message()));
-  const std::lock_guard<std::mutex> lock(write_mutex_);
   rocksdb::WriteBatch batch;
   return put(&batch);
 }
 
 absl::Status Store::import_from(const std::string& path) {
+  // From here on, or a write could drop the file's blocks from the time index.
+  std::unique_lock<std::mutex> lock(write_mutex_);
   RETURN_IF_ERROR(index_times_of(path));
   // What is here and the file's rows may only count together once both are safe.
   RETURN_IF_ERROR(sync());
   rocksdb::IngestExternalFileOptions options;
   options.move_files = true;
   options.verify_checksums_before_ingest = true;
-  std::unique_lock<std::mutex> lock(write_mutex_);
   const Index before = written_.load();
   const rocksdb::Status ingested = db_->IngestExternalFile({path}, options);
   if (ingested.IsCorruption())

@@ -101,7 +101,7 @@ class Store {
   // Adds the rows of an exported file to the time index, before they become visible.
   absl::Status index_times_of(const std::string& path);
 
-  // The IDs of the next `most` steps of filter.steps_of after filter.after_id, in the filter's order.
+  // The IDs of the next `most` steps of filter.steps_of, in the filter's order.
   absl::StatusOr<std::vector<JobId>> steps_of(const Query& query, size_t most) const;
   absl::StatusOr<Page> find_steps(const Query& query) const;
   // find() for a filter with ids, and for one without; errors say what is wrong with the files.

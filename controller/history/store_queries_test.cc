@@ -26,14 +26,17 @@ class StoreQueriesTest : public testing::Test {
       Job job = ended_job(id);
       job.spec.body = nullptr;
       job.submit_ms = static_cast<int64_t>(1000 * id);
-      job.end_ms = job.submit_ms + static_cast<int64_t>(id % 2500 == 0 ? 4'000'000 : random_() % 5000);
+      const uint64_t runs_ms = id % 2500 == 0 ? 4'000'000 : random_() % 5000;
+      job.end_ms = job.submit_ms + static_cast<int64_t>(runs_ms);
       jobs_.push_back(job);
       rows.push_back(row(id, std::move(job)));
     }
     std::shuffle(rows.begin(), rows.end(), random_);
     return rows;
   }
-  void put(JobId first, JobId last) { ASSERT_TRUE(store_->write(make_rows(first, last), last).ok()); }
+  void put(JobId first, JobId last) {
+    ASSERT_TRUE(store_->write(make_rows(first, last), last).ok());
+  }
 
   // Writes as release 0.4 does: without the time index.
   void put_as_0_4(JobId first, JobId last) {
@@ -77,7 +80,8 @@ class StoreQueriesTest : public testing::Test {
     for (int i = 0; i < 60; ++i) {
       const size_t edge = random_() % jobs_.size() / kBodyRange * kBodyRange + random_() % 8;
       const size_t from = std::clamp<size_t>(edge, 4, jobs_.size()) - 4;
-      const Job &first = jobs_[from], &last = jobs_[std::min(from + random_() % 9, jobs_.size() - 1)];
+      const Job& first = jobs_[from];
+      const Job& last = jobs_[std::min(from + random_() % 9, jobs_.size() - 1)];
       Query query;
       query.max_jobs = 1 + random_() % 5;
       query.filter.descending = random_() % 2 == 0;

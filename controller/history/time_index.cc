@@ -65,8 +65,8 @@ std::optional<JobId> TimeIndex::next_candidate(JobId id, const JobFilter& filter
     return may_hold_match(block.second, filter);
   };
   if (filter.descending) {
-    const auto block =
-        std::find_if(std::make_reverse_iterator(blocks_.upper_bound(id)), blocks_.rend(), may_match);
+    const auto first = std::make_reverse_iterator(blocks_.upper_bound(id));
+    const auto block = std::find_if(first, blocks_.rend(), may_match);
     if (block == blocks_.rend()) return std::nullopt;
     return std::min(id, block->first + kBodyRange - 1);
   }

@@ -47,12 +47,14 @@ Result check(const LimitField& field, Counted counted, const std::string& user, 
   std::string has, setting;
   if (field.value == &Limits::bytes) {
     has = absl::StrCat("unfinished ", steps ? "steps" : "jobs", " of ", whose, " already take up ",
-                       size_words(used), ", and ", size_words(more), " more would exceed the limit of ",
-                       size_words(limit), ": wait until some have ended");
+                       size_words(used), ", and ", size_words(more),
+                       " more would exceed the limit of ", size_words(limit),
+                       ": wait until some have ended");
     setting = absl::StrCat((enough + (1 << 20) - 1) >> 20, "M");
   } else {
     has = absl::StrCat(whose, all ? " have " : " has ", used,
-                       steps ? " unfinished steps (counted once per host)" : " queued or running jobs",
+                       steps ? " unfinished steps (counted once per host)"
+                             : " queued or running jobs",
                        ", so ", more, " more would be over the limit of ", limit,
                        ": wait until some have ended",
                        steps ? "" : ", use one array instead of many jobs");

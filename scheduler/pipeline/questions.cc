@@ -22,7 +22,9 @@ constexpr auto kLongestRest = std::chrono::milliseconds(500);
 constexpr size_t kMostShareBytes = 900 << 10;
 constexpr char kTry[] = "try ", kSharesAfter[] = "shares after ";
 
-std::string cursor_of(const ShareRow& row) { return json_text(Json::array({row.account, row.user})); }
+std::string cursor_of(const ShareRow& row) {
+  return json_text(Json::array({row.account, row.user}));
+}
 
 // What the controllers fill in when a job is submitted.
 void fill_in(const View& view, JobSpec* spec) {
@@ -134,7 +136,8 @@ std::string Questions::shares(const std::string& after) {
   size_t i = 0, bytes = 0;
   if (!after.empty()) {
     while (i < rows.size() && cursor_of(rows[i]) != after) ++i;
-    if (i++ == rows.size()) throw BadRequest("the accounts changed while they were listed; try again");
+    if (i++ == rows.size())
+      throw BadRequest("the accounts changed while they were listed; try again");
   }
   Json out = Json::array();
   for (; i < rows.size() && out.size() < kMostRows && bytes < kMostShareBytes; ++i) {

@@ -28,7 +28,8 @@ void View::put_reservation(const Reservation& reservation) {
 
 void View::remove_reservation(const std::string& name, Index revision) {
   if (retaking_) gone_["reservation " + name] = revision;
-  if (const auto removed = reservations_.extract(name)) hosts_.remove_reservation(*removed.mapped());
+  if (const auto removed = reservations_.extract(name))
+    hosts_.remove_reservation(*removed.mapped());
 }
 
 const HostReservation* View::reservation(const ClassKey& key) const {
