@@ -339,7 +339,7 @@ std::string size_text(const Facts& facts, uint64_t size, char unit) {
     for (; number >= 1024 && std::fmod(number, 512) == 0 && at + 1 < kUnits.size(); ++at)
       number /= 1024;
   }
-  return absl::StrFormat(number == std::floor(number) ? "%.0f%c" : "%.2f%c", number, kUnits[at]);
+  return absl::StrFormat("%.*f%c", number == std::floor(number) ? 0 : 2, number, kUnits[at]);
 }
 
 std::string or_null(const std::string& text) { return text.empty() ? "(null)" : text; }

@@ -43,7 +43,7 @@ done
 mapfile -t targets < <(printf '%s_fuzzer\n' "${targets[@]}" | grep -v '^Fuzz')
 ((${#targets[@]})) || exit $go_code
 
-bazel build --config=fuzz "${targets[@]/#///fuzz:}" || { echo "fuzz: could not build them" >&2; exit 1; }
+bazel build --keep_going --config=fuzz "${targets[@]/#///fuzz:}" || { echo "fuzz: could not build them" >&2; exit 1; }
 for name in "${targets[@]}"; do cp "bazel-bin/fuzz/$name" "$bin/"; done # another build may replace them
 
 export ASAN_OPTIONS=detect_stack_use_after_return=1:allocator_may_return_null=0 UBSAN_OPTIONS=print_stacktrace=1
