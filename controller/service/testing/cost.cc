@@ -33,6 +33,12 @@ void give_back(void* at) {
 
 void* operator new(size_t n) { return counted(n); }
 void* operator new[](size_t n) { return counted(n); }
+// A sanitizer has its own nothrow form, whose memory must not reach free().
+void* operator new(size_t n, const std::nothrow_t&) noexcept try {
+  return counted(n);
+} catch (const std::bad_alloc&) {
+  return nullptr;
+}
 void operator delete(void* at) noexcept { give_back(at); }
 void operator delete[](void* at) noexcept { give_back(at); }
 void operator delete(void* at, size_t) noexcept { give_back(at); }
