@@ -16,7 +16,7 @@
 namespace xce::cli {
 namespace {
 
-// Returns nothing if the bytes are invalid in that encoding.
+// Returns nothing if the bytes are invalid in that encoding. Uses the converters of glibc.
 std::optional<std::string> to_utf8(std::string bytes, const char* encoding) {
   iconv_t converter = iconv_open("UTF-8", encoding);
   if (reinterpret_cast<intptr_t>(converter) == -1) return std::nullopt;

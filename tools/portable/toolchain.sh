@@ -50,6 +50,7 @@ install_wrappers() {
   cp -rL /usr/include/{linux,asm-generic,$debian/asm,capnp,kj,CLI,munge.h,nlohmann,security,toml++} "$top/include"
   cp "/usr/include/$debian/bits/syscall.h" "$top/include/bits"
   python3 -B "$here/string_h.py" >"$top/include/string.h"
+  cp "$conda/$triple/sysroot/usr/include/iconv.h" "$top/include" # glibc's, not that of GNU libiconv
   # These two are only linked against: at run time, the system provides them.
   ln -sf "/usr/lib/$debian"/lib{pam,pmix}.so "$top/lib"
   ln -s "$("$conda/bin/$triple-g++" -print-file-name=libstdc++.a)" "$top/static"
