@@ -100,6 +100,8 @@ bool Waits::set(uint32_t place, DependencyVerdict verdict) {
     never_.insert(place);
   else if (verdict != DependencyVerdict::kMet)
     unmet_.insert(place);
+  if (!is_long() || !never_.contains(told_never_))
+    told_never_ = never_.empty() ? kNone : *never_.begin();
   return told_before == place || told_place() != told_before;
 }
 
@@ -108,7 +110,7 @@ uint32_t Waits::told_place() const {
     if (unmet_.size() + never_.size() < dependencies_.size()) return kNone;
     if (!unmet_.empty()) return *unmet_.begin();
   }
-  return !never_.empty() ? *never_.begin() : !unmet_.empty() ? *unmet_.begin() : kNone;
+  return !never_.empty() ? told_never_ : !unmet_.empty() ? *unmet_.begin() : kNone;
 }
 
 const Dependency* Waits::told() const {

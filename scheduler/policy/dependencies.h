@@ -68,10 +68,14 @@ class Waits {
   const std::vector<JobId>& partners() const { return partners_; }
   bool any() const { return any_; }
   bool delayed() const { return delayed_; }  // some have a delay
+  // Each new reason sends the job's whole record to all subscribers. So the reason of a job with a
+  // long list does not follow the progress of its dependencies.
+  bool is_long() const { return dependencies_.size() > kLongList; }
   // How the dependency at this place stands now. True when that changed what told() says.
   bool set(uint32_t place, DependencyVerdict verdict);
   // The one that decides, and that people are told of: the first that can never be met, else the
-  // first that is not met yet. Null: all are met.
+  // first that is not met yet. Null: all are met. In a long list, one that can never be met is not
+  // replaced by another.
   const Dependency* told() const;
   DependencyVerdict verdict() const;
 
@@ -79,6 +83,7 @@ class Waits {
 
  private:
   static constexpr uint32_t kNone = UINT32_MAX;
+  static constexpr size_t kLongList = 100;
   uint32_t told_place() const;
 
   const uint64_t number_;
@@ -88,6 +93,7 @@ class Waits {
   bool delayed_ = false;
   std::vector<DependencyVerdict> verdicts_;
   absl::btree_set<uint32_t> unmet_, never_;  // places
+  uint32_t told_never_ = kNone;              // one of never_
 };
 
 // A job that others wait for.

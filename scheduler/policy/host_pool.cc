@@ -134,7 +134,7 @@ void HostPool::put(const Host& host, uint32_t seen) {
   slot.total.gres = host.attrs.gres;
   slot.total.sockets = std::max(host.attrs.sockets, 1U);
   const auto chosen_by = [](const HostAttrs& a) {
-    return std::tie(a.features, a.tmp_mb, a.cpus, a.sockets, a.cores, a.threads);
+    return std::tie(a.features, a.tmp_mb, a.cpus, a.sockets, a.cores, a.threads, a.version);
   };
   if (slot.attrs == nullptr || chosen_by(*slot.attrs) != chosen_by(host.attrs)) {
     slot.attrs = std::make_shared<const HostAttrs>(host.attrs);

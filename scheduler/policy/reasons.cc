@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "libxce/base/hash.h"
+#include "libxce/base/version.h"
 #include "scheduler/policy/round.h"
 
 namespace xce::sched {
@@ -330,9 +331,8 @@ class Pass {
   std::vector<PendReason> items_;
 };
 
-}  // namespace
-
-Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line, size_t* looks) {
+Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_line,
+                         size_t* looks) {
   const int64_t now_ms = view.now_ms();
   if (const Limit limit = limit_of(view, key))
     return {limit.why, limit_words(view, key, limit, now_ms)};
@@ -383,6 +383,31 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
   return {};
 }
 
+// Adds to a reason that hosts are ruled out by the release of their workers.
+void mention_old_workers(const HostPool& pool, const WorkerRelease& needed, Reason* reason) {
+  size_t too_old = 0;
+  for (const auto& [name, host] : pool.hosts())
+    if (host.usable() && !needed.is_met_by(*host.attrs)) ++too_old;
+  if (too_old == 0) return;
+  const std::string release = version_text(needed.version);
+  if (too_old == pool.usable_hosts())
+    reason->words = absl::StrCat("no host has a worker of release ", release, " or later, which ",
+                                 needed.options, " need");
+  else
+    absl::StrAppend(&reason->words, "; ", needed.options, " need a worker of release ", release,
+                    " or later, which rules out ", plural(too_old, "host"));
+}
+
+}  // namespace
+
+Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line, size_t* looks) {
+  Reason reason = explain_placement(view, key, first_in_line, looks);
+  if (key.terms && key.terms->worker.version != 0 &&
+      (reason.why == Why::kNoHost || reason.why == Why::kResources))
+    mention_old_workers(view.hosts(), key.terms->worker, &reason);
+  return reason;
+}
+
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms) {
   Promise promise;
   if (!promise.make(view.hosts(), 1, key, view.where(key), now_ms, view.duration_ms(key)) ||
@@ -406,6 +431,12 @@ Reason explain_unready(const View& view, const JobRecord& job) {
   JobFate fate;
   const DependencyVerdict verdict = view.dependencies(job, &which, &fate);
   if (verdict == DependencyVerdict::kUnasked) return {};  // being asked for
+  if (verdict == DependencyVerdict::kWaits && which.kind != DependencyKind::kSingleton &&
+      job.waits->is_long()) {
+    const size_t count = job.waits->dependencies().size() + job.waits->partners().size();
+    return {Why::kDependency, absl::StrCat("waiting for ", job.waits->any() ? "one" : "all",
+                                           " of its ", count, " dependencies to be met")};
+  }
   if (verdict != DependencyVerdict::kMet) {
     const Why why = verdict == DependencyVerdict::kNever ? Why::kNeverDependency : Why::kDependency;
     return {why, dependency_words(which, verdict, fate), !fate.known};

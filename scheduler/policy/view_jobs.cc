@@ -27,7 +27,7 @@ ClassKey View::class_of(const JobSpec& spec, bool heard) {
   std::optional<Shape> shape;
   ClassKey key;
   static_cast<Demand&>(key) = demand_of(spec, &shape);
-  if (!spec.options.empty()) key.terms = terms_of(spec, std::move(shape));
+  if (!spec.options.empty() || !spec.recovery.empty()) key.terms = terms_of(spec, std::move(shape));
   key.queue = heard ? intern(spec.queue) : known(spec.queue);
   key.user = heard ? intern(spec.user) : known(spec.user);
   key.account = known(spec.account);  // others matter to nobody

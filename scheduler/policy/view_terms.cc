@@ -47,7 +47,9 @@ std::string words_of(const JobOptions& asked, const std::optional<Shape>& shape)
 
 std::shared_ptr<const Terms> View::terms_of(const JobSpec& spec, std::optional<Shape> shape) {
   const JobOptions& asked = spec.options.get();
-  const std::string words = words_of(asked, shape);
+  const WorkerRelease worker = worker_release_for(spec);
+  std::string words = words_of(asked, shape);
+  if (worker.version != 0) absl::StrAppend(&words, "worker for ", worker.options);
   if (words.empty()) return nullptr;
   std::weak_ptr<const Terms>& known = terms_[words];
   if (auto terms = known.lock()) return terms;
@@ -57,6 +59,7 @@ std::shared_ptr<const Terms> View::terms_of(const JobSpec& spec, std::optional<S
     auto choice = HostChoice::of(spec, Queue());
     if (choice.ok()) terms->choice = *std::move(choice);  // else refused when it was submitted
   }
+  terms->worker = worker;
   terms->reservation = asked.reservation;
   terms->licenses.cpus = 0;
   terms->licenses.gres = normal_gres(asked.licenses);
@@ -78,7 +81,8 @@ Where View::where(const ClassKey& key, size_t* looks) const {
 
 // Null: all hosts.
 const Judged* View::judge_hosts(const Terms* terms, size_t* looks) const {
-  if (terms == nullptr || (!terms->choice && terms->reservation.empty())) return nullptr;
+  if (terms == nullptr) return nullptr;
+  if (!terms->choice && terms->reservation.empty() && terms->worker.version == 0) return nullptr;
   Judged& judged = terms->judged;
   if (judged.when == hosts_.changes()) return &judged;
   judged.when = hosts_.changes();
@@ -87,7 +91,7 @@ const Judged* View::judge_hosts(const Terms* terms, size_t* looks) const {
   const size_t rows = judged.ways == 1 ? 1 : judged.ways + 1;
   auto verdicts = std::make_shared<std::vector<Verdict>>(rows * judged.row, Verdict::kRefused);
   for (const auto& [name, host] : hosts_.hosts()) {
-    if (host.attrs == nullptr) continue;
+    if (host.attrs == nullptr || !terms->worker.is_met_by(*host.attrs)) continue;
     const auto keeps = [&](const auto& kept) { return kept->name == terms->reservation; };
     if (!terms->reservation.empty() && std::none_of(host.kept.begin(), host.kept.end(), keeps))
       continue;
