@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controller/client_port/older_client.h"
 #include "controller/push/batch.h"
 #include "libxce/model/command.h"
 #include "libxce/net/frame.h"
@@ -110,6 +111,7 @@ class Connection {
   size_t in_flight = 0;  // requests handed on and not answered yet
   bool dirty = false;    // sent to since the last flush
   bool known = false;    // the consensus thread has heard of it
+  Recipient recipient;   // set by its hello
 
  private:
   static void on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buf);

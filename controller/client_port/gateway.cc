@@ -403,6 +403,7 @@ bool Gateway::take_hello(Connection* connection, Request* request, const Identit
     const bool first = who == nullptr;
     hello.address = connection->address();
     connection->open(std::make_shared<const Identity>(hello));
+    connection->recipient = {hello.role, request->release};
     if (first) greeted(connection);
     return true;
   }
@@ -458,27 +459,33 @@ void Gateway::take_answer(const Answer& answer) {
   if (connection == nullptr) return;
   if (answer.counted && connection->in_flight > 0) --connection->in_flight;
   if (answer.status == 0 && is_write(answer.ask)) crash_point("answer.before");
-  send(connection, encode_answer(answer));
+  send(connection, encode_answer(answer, connection->recipient));
 }
 
 void Gateway::take_delivery(const push::Delivery& delivery) {
   if (encoded_batch_ != delivery.batch) {
-    encoded_ = encode_push(*delivery.batch);
+    encoded_.clear();
+    encoded_for_older_.clear();
     encoded_batch_ = delivery.batch;
-  }
-  if (encoded_.size() > net::kMaxFrame) {
-    spdlog::error("an update of {} bytes exceeds the frame size limit; subscribers must resync",
-                  encoded_.size());
-    for (ConnId id : delivery.to)
-      if (Connection* connection = find(id)) connection->close();
-    return;
   }
   for (ConnId id : delivery.to) {
     Connection* connection = find(id);
     if (connection == nullptr) continue;
+    const Recipient& recipient = connection->recipient;
+    std::string& encoded = recipient.is_older() ? encoded_for_older_[recipient] : encoded_;
+    if (encoded.empty()) {
+      encoded = encode_push(*delivery.batch, recipient);
+      if (encoded.size() > net::kMaxFrame)
+        spdlog::error("an update of {} bytes exceeds the frame size limit; subscribers must resync",
+                      encoded.size());
+    }
+    if (encoded.size() > net::kMaxFrame) {
+      connection->close();
+      continue;
+    }
     connection->flow()->bytes -=
         delivery.batch->estimated_bytes;  // the hub's guess makes way for what it is
-    send(connection, encoded_);
+    send(connection, encoded);
   }
 }
 

@@ -141,7 +141,8 @@ class Gateway : private ConnectionOwner {
   int64_t unchecked_ = 0;         // bytes sent since close_greedy()
   // The newest batch encoded, as many connections get the same one.
   std::shared_ptr<const push::Batch> encoded_batch_;
-  std::string encoded_;
+  std::string encoded_;  // empty until it is needed, as are the next ones
+  std::map<Recipient, std::string> encoded_for_older_;
 };
 
 }  // namespace xce::service

@@ -63,6 +63,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kHello:
       out->hello = read_hello(op.getHello());
       out->is_release_0_1 = op.getHello().getVersion().startsWith("0.1.");
+      request.release = version_of(op.getHello().getVersion().cStr());
       break;
     case OpCode::kJobList: request.what = read<JobFilter>(op.getJobList()); break;
     case OpCode::kJobHist: request.what = read<JobFilter>(op.getJobHist()); break;
@@ -91,16 +92,23 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
 
 // ---- replies ------------------------------------------------------------------------------------
 
+void write_job_for(const Recipient& recipient, const Job& job, wire::Detail detail,
+                   wire::Job::Builder to) {
+  const std::optional<Job> older = job_for_older(job, recipient);
+  wire::write_job(older ? *older : job, detail, to);
+}
+
 struct BodyWriter {
   wire::Body::Builder to;
+  Recipient recipient;
 
   void operator()(std::monostate) {}
   void operator()(const JobPageBody& from) {
     auto page = to.initJobs();
     auto jobs = page.initJobs(from.jobs.size());
     for (size_t i = 0; i < from.jobs.size(); ++i)
-      wire::write_job(from.jobs[i], from.full ? wire::Detail::kFull : wire::Detail::kSummary,
-                      jobs[i]);
+      write_job_for(recipient, from.jobs[i],
+                    from.full ? wire::Detail::kFull : wire::Detail::kSummary, jobs[i]);
     page.setNextAfterId(from.next_after_id);
     page.setTotal(from.total);
   }
@@ -141,7 +149,7 @@ struct BodyWriter {
   }
 };
 
-std::string encode_reply(const Answer& answer) {
+std::string encode_reply(const Answer& answer, const Recipient& recipient) {
   SmallMessage message;
   auto reply = message.initRoot<wire::ServerMessage>().initReply();
   reply.setSeq(answer.seq);
@@ -156,7 +164,7 @@ std::string encode_reply(const Answer& answer) {
   reply.setClusterId(answer.cluster_id);
   reply.setSpreadMs(answer.spread_ms);
   if (!answer.next_after.empty()) reply.setNextAfter(answer.next_after);
-  std::visit(BodyWriter{reply.initBody()}, answer.body);
+  std::visit(BodyWriter{reply.initBody(), recipient}, answer.body);
   return wire::flatten(message);
 }
 
@@ -165,8 +173,14 @@ std::string encode_reply(const Answer& answer) {
 struct ItemWriter {
   wire::Detail detail;
   wire::Event::Builder to;
+  Recipient recipient;
 
-  void operator()(const push::EventPtr& event) { wire::write_event(*event, detail, to); }
+  void operator()(const push::EventPtr& event) {
+    if (const auto* const job = std::get_if<Job>(event.get()))
+      write_job_for(recipient, *job, detail, to.initJob());
+    else
+      wire::write_event(*event, detail, to);
+  }
   void operator()(const push::Gap& gap) { to.setGap(gap.revision); }
   void operator()(const push::Wakeup&) { to.setWakeup(); }
   void operator()(const OutputQuery& from) { wire::write_fields(from, to.initLogQuery()); }
@@ -206,8 +220,8 @@ absl::Status decode_request(const std::vector<uint64_t>& payload, Decoded* out) 
   }
 }
 
-std::string encode_answer(const Answer& answer) {
-  std::string bytes = encode_reply(answer);
+std::string encode_answer(const Answer& answer, const Recipient& recipient) {
+  std::string bytes = encode_reply(answer, recipient);
   if (bytes.size() <= net::kMaxFrame) return bytes;
   Answer failed;
   failed.seq = answer.seq;
@@ -218,17 +232,17 @@ std::string encode_answer(const Answer& answer) {
   failed.index = answer.index;
   failed.outcome = kNotApplied;
   failed.cluster_id = answer.cluster_id;
-  return encode_reply(failed);
+  return encode_reply(failed, recipient);
 }
 
-std::string encode_push(const push::Batch& batch) {
+std::string encode_push(const push::Batch& batch, const Recipient& recipient) {
   SmallMessage message;
   auto to = message.initRoot<wire::ServerMessage>().initPush();
   to.setRevision(batch.revision);
   auto events = to.initEvents(batch.items.size());
   const wire::Detail detail = batch.full ? wire::Detail::kFull : wire::Detail::kSummary;
   for (size_t i = 0; i < batch.items.size(); ++i)
-    std::visit(ItemWriter{detail, events[i]}, batch.items[i]);
+    std::visit(ItemWriter{detail, events[i], recipient}, batch.items[i]);
   return wire::flatten(message);
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "controller/client_port/older_client.h"
 #include "controller/push/batch.h"
 #include "controller/service/answer.h"
 #include "controller/service/request.h"
@@ -32,8 +33,8 @@ struct Decoded {
 absl::Status decode_request(const std::vector<uint64_t>& payload, Decoded* out);
 
 // The payload of a frame. An answer that does not fit a frame becomes E_XCE_INVALID that says so.
-std::string encode_answer(const Answer& answer);
-std::string encode_push(const push::Batch& batch);
+std::string encode_answer(const Answer& answer, const Recipient& recipient = {});
+std::string encode_push(const push::Batch& batch, const Recipient& recipient = {});
 
 }  // namespace xce::service
 

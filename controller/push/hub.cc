@@ -49,6 +49,12 @@ EventPtr for_viewer(const EventPtr& event, const std::string& viewer) {
   return std::make_shared<const Event>(std::move(visible));
 }
 
+Job for_launch(const Job& job) {
+  Job whole = without_other_rows(job);
+  whole.spec.dependencies.clear();
+  return whole;
+}
+
 EventPtr for_schedulers(const Event& event) {
   constexpr size_t kManyHosts = 16;
   const Job* const job = std::get_if<Job>(&event);
@@ -114,7 +120,7 @@ void Hub::to_workers(Index index, const Event& event, const std::vector<std::str
     if (conn == 0) continue;
     if (job == nullptr || !consumers_.at(conn).takes_digests || (place == 0 && may_launch(*job))) {
       if (whole == nullptr) {
-        whole = std::make_shared<const Event>(job == nullptr ? event : without_other_rows(*job));
+        whole = std::make_shared<const Event>(job == nullptr ? event : for_launch(*job));
         whole_bytes = bytes_of(*whole, true);
       }
       give(conn, {index, whole, whole_bytes});
@@ -182,12 +188,22 @@ void Hub::add(Index index, std::vector<Event> events) {
       ring_.back().has_private = true;
       private_end_[std::get<Job>(*shared).spec.user] = private_end_[kEveryUser] = end_position();
     }
+    ring_.back().memory += new_dependency_bytes(*shared);
     ring_memory_ += ring_.back().memory;
   }
   if (consumers_.empty())
     trim_ring(options_.ring_events, options_.ring_bytes, end_position());
   else
     trim_ring(options_.lag_events, options_.lag_bytes, end_position());
+}
+
+// Successive events of a job or array share one list, which counts once.
+int64_t Hub::new_dependency_bytes(const Event& event) {
+  const Job* const job = std::get_if<Job>(&event);
+  if (job == nullptr || job->spec.dependencies.empty()) return 0;
+  const std::vector<Dependency>& list = job->spec.dependencies;
+  if (std::exchange(counted_dependencies_, list.data()) == list.data()) return 0;
+  return static_cast<int64_t>(list.size() * sizeof(Dependency));
 }
 
 void Hub::trim_ring(size_t events, int64_t bytes, uint64_t until) {

@@ -117,6 +117,7 @@ class Hub {
 
   // Drops the oldest events, down to that many of so many bytes, but none from position `until` on.
   void trim_ring(size_t events, int64_t bytes, uint64_t until);
+  int64_t new_dependency_bytes(const Event& event);
   uint64_t end_position() const { return first_position_ + ring_.size(); }
   Consumer& put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
   void give(ConnId conn, Own own);
@@ -137,6 +138,7 @@ class Hub {
   uint64_t first_position_ = 0;  // of ring_.front(); positions count events ever added
   std::deque<Entry> ring_;
   int64_t ring_memory_ = 0;  // of its entries
+  const void* counted_dependencies_ = nullptr;  // the list that ring_memory_ counted last
   std::map<ConnId, Consumer> consumers_;
   // Those that flush() looks at: all that read the ring, and others while they have items. Thousands
   // of idle workers cost a turn nothing.

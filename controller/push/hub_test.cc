@@ -40,6 +40,25 @@ TEST(Hub, EverySubscriberGetsTheSameBatch) {
   EXPECT_TRUE(hub.flush().deliveries.empty());
 }
 
+TEST(Hub, WorkersGetNoDependencies) {
+  Hub hub;
+  hub.join(1, Role::kWorker, "n1", flow());
+  hub.join(2, Role::kWorker, "n2", flow());
+  hub.send_digests(2);
+  Job wide;
+  wide.id = 1;
+  wide.state = JobState::kStarting;
+  wide.allocs = {{"n1", 1, 0, {}}, {"n2", 1, 0, {}}};
+  wide.spec.dependencies = std::vector<Dependency>(2000);
+  hub.add(1, {wide});
+  const auto out = hub.flush();
+  ASSERT_EQ(out.deliveries.size(), 2u);
+  for (const Delivery& delivery : out.deliveries) {
+    const Event& event = *std::get<EventPtr>(delivery.batch->items.at(0));
+    EXPECT_TRUE(std::get<Job>(event).spec.dependencies.empty());
+  }
+}
+
 TEST(Hub, OnlyTheOwnerAndAdministratorsGetPrivateFields) {
   Hub hub;
   hub.join(1, Role::kApiserver, "", flow());

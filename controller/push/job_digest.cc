@@ -29,6 +29,7 @@ Job without_other_rows(Job job) {
 Job digest_of(Job job) {
   job.spec.body = nullptr;
   job.spec.options.clear();
+  job.spec.dependencies.clear();
   if (job.allocs.size() > 1) job.allocs = {job.allocs.front()};
   if (job.spec.step != nullptr) job = without_step_lists(std::move(job));
   if (!job.attempts->earlier.empty() || !job.attempts->kept_hosts.empty()) {

@@ -33,10 +33,15 @@ void Connections::open(const Request& hello) {
   connection.flow = hello.flow;
   connection.client = hello.client;
   connection.session = session;
+  if (hello.who->role == Role::kScheduler && hello.release != 0 && hello.release < own_version())
+    older_schedulers_[hello.conn] = {hello.who->name, hello.release, session};
 }
 
 void Connections::close(ConnId id) {
   hub_->remove(id);
+  if (auto older = older_schedulers_.extract(id);
+      older && older.mapped().session == state_->scheduler().client)
+    closed_scheduler_ = std::move(older.mapped());
   const auto it = connections_.find(id);
   if (it == connections_.end()) return;
   count_watches(&it->second, "", 0);
@@ -93,6 +98,15 @@ ConnId Connections::active_scheduler() const {
   for (const auto& [id, connection] : connections_)
     if (is_active_scheduler(connection)) return id;
   return 0;
+}
+
+const OlderScheduler* Connections::oldest_scheduler() const {
+  const OlderScheduler* oldest = nullptr;
+  if (closed_scheduler_ && closed_scheduler_->session == state_->scheduler().client)
+    oldest = &*closed_scheduler_;
+  for (const auto& [id, scheduler] : older_schedulers_)
+    if (oldest == nullptr || scheduler.release < oldest->release) oldest = &scheduler;
+  return oldest;
 }
 
 // ---- subscriptions ------------------------------------------------------------------------------

@@ -6,7 +6,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -34,6 +36,12 @@ struct ConnectionInfo {
   std::string watcher;          // the user whose limit its watched jobs count against
   size_t watches = 0;
   uint64_t heard_ms = 0;  // time of a worker's or scheduler's latest request
+};
+
+struct OlderScheduler {
+  std::string name;
+  ClusterVersion release = 0;
+  ClientId session;
 };
 
 class Connections {
@@ -65,6 +73,8 @@ class Connections {
   bool is_active_scheduler(ConnId id) const;
   // The connection of the active scheduler; 0 if it is not connected.
   ConnId active_scheduler() const;
+  // The oldest scheduler that is connected or active; null if none is older than this controller.
+  const OlderScheduler* oldest_scheduler() const;
 
   // Serve the requests of the same names.
   void subscribe(const Request& request);
@@ -95,6 +105,8 @@ class Connections {
   Replies* const replies_;
   std::unordered_map<ConnId, ConnectionInfo> connections_;
   std::unordered_map<std::string, uint64_t> watches_;  // watched jobs per user
+  std::map<ConnId, OlderScheduler> older_schedulers_;
+  std::optional<OlderScheduler> closed_scheduler_;  // it was active when its connection closed
   std::vector<HostPort> announced_members_;
   std::deque<std::pair<uint64_t, ConnId>> announcements_;  // by the time at which they are due
 };

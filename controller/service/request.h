@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "controller/push/batch.h"
+#include "libxce/base/version.h"
 #include "libxce/model/command.h"
 #include "libxce/model/push.h"
 #include "libxce/model/request.h"
@@ -127,6 +128,7 @@ struct Request {
   // For the submit filter: the jobs that the request would run again or change, as they are now.
   std::vector<Job> filter_jobs = {};
   uint64_t largest_memory_mb = 0;  // of any host
+  ClusterVersion release = 0;      // of a hello's sender; 0: it names none
 };
 
 struct Closed {  // the connection is gone; nothing can be sent to it any more

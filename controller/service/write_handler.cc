@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/dependency_limits.h"
 #include "controller/service/filter_request.h"
 #include "controller/service/release_0_1.h"
 #include "controller/service/rights.h"
+#include "controller/service/scheduler_release.h"
 #include "controller/service/work.h"
 #include "controller/state/queues.h"
 #include "controller/state/recovery.h"
@@ -132,6 +134,7 @@ void WriteHandler::add(Request request) {
     command.origin_attempt = request.origin_attempt;
   }
   if (!check_version(request, &command.op)) return;
+  if (!check_schedulers(request, command.op)) return;
   // A small message can expand to a large command: Cap'n Proto pointers may share their target.
   const size_t bytes = encoded_bytes(command);
   if (bytes > kMaxWriteBytes) {
@@ -158,6 +161,10 @@ bool WriteHandler::check_request(const Request& request) {
         request, E_XCE_INVALID,
         absl::StrCat(control->ids.size(), " jobs were specified, but the limit per request is ",
                      kMaxControlIds, "; specify fewer jobs at a time"));
+    return false;
+  }
+  if (std::string why = dependency_refusal(*state_, op); !why.empty()) {
+    replies_->fail(request, E_XCE_INVALID, std::move(why));
     return false;
   }
   if (std::max(request.who->user.size(), request.who->name.size()) > state::kMaxUserNameBytes) {
@@ -290,7 +297,8 @@ void WriteHandler::update_common_version() {
 // The version that an operation needs, if the cluster has not reached it; otherwise 0.
 ClusterVersion WriteHandler::missing_version(const Op& op) const {
   if (own_version() <= state_->version()) return 0;
-  const ClusterVersion needed = wire::version_needed(op);
+  ClusterVersion needed = wire::version_needed(op);
+  if (has_long_dependencies(op)) needed = std::max(needed, state::kVersion05);
   return needed > state_->version() ? needed : 0;
 }
 
@@ -313,10 +321,28 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     needed = missing_version(*op);
   }
   if (needed == 0) return true;
+  const std::string feature =
+      has_long_dependencies(*op)
+          ? absl::StrCat("a job with more than ", kMaxDependencies04, " dependencies")
+          : "this feature";
   replies_->fail(request, E_XCE_INVALID,
-                 absl::StrCat("this feature requires release ", version_text(needed),
+                 absl::StrCat(feature, " requires release ", version_text(needed),
                               ", but not every controller runs that release yet; upgrade all "
                               "controllers, then try again"));
+  return false;
+}
+
+bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
+  const OlderScheduler* const oldest = connections_->oldest_scheduler();
+  if (oldest == nullptr) return true;
+  const SchedulerRelease needed = scheduler_release_for(op);
+  if (needed.version <= oldest->release) return true;
+  // An earlier attempt of the same request may have been accepted before that scheduler connected.
+  replies_->fail(request, request.resent ? E_XCE_OUTCOME_UNKNOWN : E_XCE_INVALID,
+                 absl::StrCat("scheduler '", oldest->name, "' runs release ",
+                              version_text(oldest->release), ", which does not support ",
+                              needed.settings, "; upgrade it to release ",
+                              version_text(needed.version), " or later, then try again"));
   return false;
 }
 

@@ -31,7 +31,7 @@ inline constexpr unsigned kMostItems<xce::IndexRange> = 100000;
 template <>
 inline constexpr unsigned kMostItems<xce::Gres> = 1024;
 template <>
-inline constexpr unsigned kMostItems<xce::Dependency> = 1024;
+inline constexpr unsigned kMostItems<xce::Dependency> = 100000;
 
 template <typename List>
 unsigned bounded(const List& list, unsigned most, const char* name) {

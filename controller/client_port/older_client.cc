@@ -1,0 +1,42 @@
+#include "controller/client_port/older_client.h"
+
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "controller/service/dependency_limits.h"
+#include "controller/state/rules.h"
+
+namespace xce::service {
+namespace {
+
+void shorten_dependencies(Role role, Job* job) {
+  const Rare<std::vector<Dependency>> all = job->spec.dependencies;
+  if (role == Role::kScheduler || role == Role::kWorker) {
+    job->spec.dependencies.clear();
+    // A scheduler cannot know when the job may start, so the job waits for a newer scheduler.
+    if (role == Role::kScheduler && job->state == JobState::kPending) job->state = JobState::kHeld;
+    return;
+  }
+  job->spec.dependencies = std::vector<Dependency>(all.begin(), all.begin() + kMaxDependencies04);
+  absl::StrAppend(&job->reason, job->reason.empty() ? "" : "; ", "only the first ",
+                  kMaxDependencies04, " of ", all.size(),
+                  " dependencies are shown; upgrade this client to see all");
+}
+
+}  // namespace
+
+bool Recipient::is_older() const { return release != 0 && release < state::kVersion05; }
+
+std::optional<Job> job_for_older(const Job& job, const Recipient& recipient) {
+  if (!recipient.is_older()) return std::nullopt;
+  // Before 0.4, clients added the usage of the steps themselves.
+  const bool counts_twice = recipient.release < state::kVersion04 && job.attempts->usage_has_steps;
+  const bool cannot_decode = job.spec.dependencies.size() > kMaxDependencies04;
+  if (!counts_twice && !cannot_decode) return std::nullopt;
+  Job seen = job;
+  if (counts_twice) seen.usage = job.attempts->script_usage;
+  if (cannot_decode) shorten_dependencies(recipient.role, &seen);
+  return seen;
+}
+
+}  // namespace xce::service

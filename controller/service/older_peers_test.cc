@@ -1,0 +1,262 @@
+// What a controller refuses and sends while programs of earlier releases are connected.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controller/client_port/wire.h"
+#include "controller/service/dependency_limits.h"
+#include "controller/service/scheduler_release.h"
+#include "controller/service/testing/fake_replica.h"
+#include "controller/service/testing/test_client.h"
+#include "libxce/accounting/quota.h"
+#include "libxce/wire/codec.h"
+#include "xce/errnox.h"
+
+namespace xce::service::testing {
+namespace {
+
+using ::testing::HasSubstr;
+
+JobSpec waiting_for(size_t dependencies, DependencyKind kind = DependencyKind::kAfterOk) {
+  JobSpec spec;
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, {}});
+  spec.dependencies = std::vector<Dependency>(dependencies, Dependency{kind, 1});
+  return spec;
+}
+
+JobControl giving(JobId id, size_t dependencies) {
+  JobControl control;
+  control.ids = {id};
+  control.action = JobAction::kModify;
+  control.modify.dependencies = waiting_for(dependencies).dependencies;
+  control.modify_mask = bit_of(JobChange::dependencies);
+  return control;
+}
+
+JobSpec with_min_cpus() {
+  JobSpec spec = waiting_for(0);
+  JobOptions options;
+  options.min_cpus = 2;
+  spec.options = options;
+  return spec;
+}
+
+class OlderPeersTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    root_ = connect(Role::kUser, kRelease);
+    set_controllers("0.4.0");
+    ASSERT_EQ(write(waiting_for(0)), 0) << message_;
+  }
+
+  std::unique_ptr<TestClient> connect(Role role, const char* release) {
+    auto client = std::make_unique<TestClient>(harness_.port());
+    client->client_lo = ++clients_;
+    client->name = "s1";
+    client->send_preamble();
+    const auto answer = client->call([&](wire::Request::Builder request) {
+      auto hello = request.initOp().initHello();
+      hello.setRole(static_cast<wire::Role>(role));
+      hello.setName("s1");
+      hello.setUser("root");
+      hello.setVersion(release);
+    });
+    client->session_start_index = answer->reply().getBody().getHello().getApplied();
+    return client;
+  }
+
+  void set_controllers(const std::string& release) {
+    harness_.on_loop([&] {
+      harness_.replica().statuses[0].release = release;
+      harness_.service().tick();
+    });
+    ASSERT_TRUE(
+        harness_.eventually([&] { return harness_.state().version() == version_of(release); }));
+  }
+
+  int write(const Op& op) {
+    const auto answer = root_->call([&](wire::Request::Builder request) {
+      request.setOpSeq(++writes_);
+      request.setLowestUnanswered(writes_);
+      wire::write_op(op, request.initOp());
+    });
+    message_ = answer->reply().getMessage().cStr();
+    return answer->reply().getStatus();
+  }
+
+  Job job_seen_by(Role role, const char* release, JobId id) {
+    const auto answer = connect(role, release)->call([id](wire::Request::Builder request) {
+      request.initOp().setJobInfo(id);
+    });
+    return wire::read_job(answer->reply().getBody().getJobs().getJobs()[0]);
+  }
+
+  Harness harness_;
+  std::unique_ptr<TestClient> root_;
+  std::string message_;  // of the latest write
+  uint64_t clients_ = 0, writes_ = 0;
+};
+
+TEST_F(OlderPeersTest, LongDependencyListsNeedEveryControllerToDecodeThem) {
+  EXPECT_EQ(write(waiting_for(1024)), 0) << message_;
+  EXPECT_EQ(write(waiting_for(1025)), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("more than 1024 dependencies requires release 0.5"));
+  JobControl unused = giving(2, 1025);
+  unused.modify_mask = bit_of(JobChange::priority);
+  EXPECT_EQ(write(unused), E_XCE_INVALID);
+  set_controllers(kRelease);
+  EXPECT_EQ(write(giving(2, 1025)), 0) << message_;
+  EXPECT_EQ(write(waiting_for(100'000)), 0) << message_;
+  EXPECT_EQ(write(waiting_for(100'001)), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("at most 100000"));
+}
+
+TEST_F(OlderPeersTest, LongDependencyListsAreNotMultipliedWithoutBound) {
+  set_controllers(kRelease);
+  EXPECT_EQ(write(waiting_for(1025, DependencyKind::kAfterCorr)), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("1024 aftercorr"));
+  JobSpec array = waiting_for(50'000);
+  for (uint32_t index = 0; index < 201; ++index) array.array.push_back(index);
+  EXPECT_EQ(write(array), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("at most 200 jobs or array tasks"));
+  JobSpec large;
+  large.body =
+      std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n" + std::string(2'800'000, '#'), {}, {}});
+  ASSERT_EQ(write(large), 0) << message_;
+  EXPECT_EQ(write(giving(2, 100'000)), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("job 2 would be too large"));
+}
+
+TEST_F(OlderPeersTest, PagesOfJobsWithLongListsFitAFrame) {
+  set_controllers(kRelease);
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(write(waiting_for(100'000)), 0) << message_;
+  size_t jobs = 0;
+  JobId after = 0;
+  do {
+    const auto answer = root_->call([after](wire::Request::Builder request) {
+      request.initOp().initJobList().setAfterId(after);
+    });
+    ASSERT_EQ(answer->reply().getStatus(), 0);
+    const auto page = answer->reply().getBody().getJobs();
+    jobs += page.getJobs().size();
+    after = page.getNextAfterId();
+  } while (after != 0);
+  EXPECT_EQ(jobs, 4U);
+}
+
+TEST_F(OlderPeersTest, EachSubscriberGetsAListThatItCanDecode) {
+  set_controllers(kRelease);
+  std::vector<std::pair<std::unique_ptr<TestClient>, size_t>> subscribers;
+  subscribers.emplace_back(connect(Role::kUser, kRelease), 2000);
+  subscribers.emplace_back(connect(Role::kApiserver, "0.4.0"), 1024);
+  subscribers.emplace_back(connect(Role::kApiserver, kRelease), 2000);
+  for (const auto& [client, expected] : subscribers)
+    client->call([](wire::Request::Builder request) { request.initOp().initSubscribe(); });
+  ASSERT_EQ(write(waiting_for(2000)), 0) << message_;
+  for (const auto& [client, expected] : subscribers) {
+    const auto pushed = client->push();
+    ASSERT_NE(pushed, nullptr);
+    size_t got = 0;
+    for (const auto event : pushed->push().getEvents())
+      if (event.isJob()) got = event.getJob().getSpec().getDependencies().size();
+    EXPECT_EQ(got, expected);
+  }
+  const Job shortened = job_seen_by(Role::kUser, "0.3.0", 2);
+  EXPECT_EQ(shortened.spec.dependencies.size(), 1024U);
+  EXPECT_THAT(shortened.reason, HasSubstr("only the first 1024 of 2000 dependencies"));
+}
+
+TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithALongListAsHeld) {
+  set_controllers(kRelease);
+  ASSERT_EQ(write(waiting_for(2000)), 0) << message_;
+  EXPECT_EQ(job_seen_by(Role::kScheduler, kRelease, 2).state, JobState::kPending);
+  const Job seen = job_seen_by(Role::kScheduler, "0.4.0", 2);
+  EXPECT_EQ(seen.state, JobState::kHeld);
+  EXPECT_TRUE(seen.spec.dependencies.empty());
+}
+
+TEST_F(OlderPeersTest, RefusesWhatAConnectedSchedulerWouldIgnore) {
+  set_controllers(kRelease);
+  const auto of_04 = connect(Role::kScheduler, "0.4.0");
+  EXPECT_EQ(write(with_min_cpus()), 0) << message_;
+  EXPECT_EQ(write(waiting_for(1025)), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("scheduler 's1' runs release 0.4"));
+  const auto of_03 = connect(Role::kScheduler, "0.3.0");
+  EXPECT_EQ(write(with_min_cpus()), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.4"));
+  EXPECT_EQ(write(waiting_for(1)), 0) << message_;
+}
+
+TEST_F(OlderPeersTest, TheActiveSchedulerCountsUntilAnotherTakesOver) {
+  auto old = connect(Role::kScheduler, "0.3.0");
+  ASSERT_EQ(old->join(Role::kScheduler)->reply().getStatus(), 0);
+  old.reset();
+  ASSERT_TRUE(harness_.eventually(
+      [&] { return harness_.service().telemetry().cluster.scheduler.empty(); }));
+  const auto current = connect(Role::kScheduler, kRelease);
+  EXPECT_EQ(write(with_min_cpus()), E_XCE_INVALID);
+  ASSERT_EQ(current->join(Role::kScheduler)->reply().getStatus(), 0);
+  EXPECT_EQ(write(with_min_cpus()), 0) << message_;
+}
+
+TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
+  Job job;
+  job.usage = Usage{2030, 900, 5000};
+  AttemptLog log;
+  log.usage_has_steps = true;
+  log.script_usage = Usage{30, 100, 5000};
+  job.attempts = log;
+  Answer answer;
+  answer.body = JobPageBody{{job}};
+  const auto cpu_ms_for = [&answer](ClusterVersion release) {
+    uint64_t cpu_ms = 0;
+    const auto take = [&cpu_ms](capnp::MessageReader& message) {
+      const auto page = message.getRoot<wire::ServerMessage>().getReply().getBody().getJobs();
+      cpu_ms = page.getJobs()[0].getUsage().getCpuMs();
+    };
+    wire::read_message(encode_answer(answer, {Role::kUser, release}), take);
+    return cpu_ms;
+  };
+  EXPECT_EQ(cpu_ms_for(3), 30U);
+  EXPECT_EQ(cpu_ms_for(4), 2030U);
+  EXPECT_EQ(cpu_ms_for(0), 2030U);
+}
+
+TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {
+  JobSpec spec;
+  JobOptions options;
+  options.fill_hosts = options.create_output_dirs = true;
+  options.resource_limits = "STACK=8388608";
+  spec.options = options;
+  EXPECT_EQ(scheduler_release_for(spec).version, 0);
+
+  PolicyControl policy;
+  policy.complete = true;
+  Quota& quota = policy.policy.association.quota;
+  set_quota_limit(&quota, &Quota::max_submitted, 0);
+  set_quota_limit(&quota, &Quota::max_running, 1);
+  EXPECT_EQ(scheduler_release_for(policy).version, 0);
+  set_quota_limit(&quota, &Quota::max_running, 0);
+  EXPECT_EQ(scheduler_release_for(policy).version, 4);
+  policy.remove = true;
+  EXPECT_EQ(scheduler_release_for(policy).version, 0);
+
+  QueueControl queue;
+  queue.action = QueueAction::kUpdate;
+  queue.queue.limits_qos = "small";
+  queue.mask = bit_of(QueueChange::priority);
+  EXPECT_EQ(scheduler_release_for(queue).version, 0);
+  queue.mask = bit_of(QueueChange::limits_qos);
+  EXPECT_EQ(scheduler_release_for(queue).version, 4);
+
+  ConfigChange change;
+  change.put.qos.emplace_back().budgets = {{"cpu", 60}};
+  EXPECT_EQ(scheduler_release_for(change).version, 4);
+}
+
+}  // namespace
+}  // namespace xce::service::testing

@@ -1,0 +1,123 @@
+#include "controller/service/scheduler_release.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <variant>
+#include <vector>
+
+#include "controller/service/dependency_limits.h"
+#include "controller/state/rules.h"
+#include "libxce/accounting/quota.h"
+
+namespace xce::service {
+namespace {
+
+SchedulerRelease since_04(const char* settings) { return {state::kVersion04, settings}; }
+
+// The limits of a quota that schedulers enforce. The controllers alone enforce the others.
+constexpr QuotaField kScheduledLimits03[] = {
+    &Quota::max_running, &Quota::max_cpus, &Quota::max_gpus, &Quota::max_nodes, &Quota::max_time_s};
+constexpr QuotaField kScheduledLimits04[] = {&Quota::max_hosts, &Quota::max_memory_mb,
+                                             &Quota::max_job_cpus, &Quota::max_job_gpus,
+                                             &Quota::max_job_memory_mb};
+
+SchedulerRelease release_for_quota(const Quota& quota) {
+  for (const QuotaField field : kScheduledLimits03)
+    if (quota_limit(quota, field) == 0U) return since_04("limits of 0");
+  for (const QuotaField field : kScheduledLimits04)
+    if (quota_limit(quota, field)) return since_04("limits on hosts, memory or the size of a job");
+  return {};
+}
+
+SchedulerRelease release_for_association(const Association& association) {
+  if (!association.budgets.empty()) return since_04("budgets");
+  const Quota& defaults = association.user_defaults;
+  const auto has_default = [&defaults](QuotaField field) { return defaults.*field != 0; };
+  if (release_for_quota(defaults).version != 0 ||
+      std::any_of(std::begin(kScheduledLimits03), std::end(kScheduledLimits03), has_default))
+    return since_04("default limits for the users of an account");
+  return release_for_quota(association.quota);
+}
+
+SchedulerRelease release_for_qos(const Qos& qos) {
+  if (!qos.budgets.empty()) return since_04("budgets");
+  const SchedulerRelease for_all = release_for_quota(qos.all);
+  return for_all.version != 0 ? for_all : release_for_quota(qos.each_user);
+}
+
+SchedulerRelease release_for_queue(const Queue& queue, uint32_t mask) {
+  if ((mask & bit_of(QueueChange::limits_qos)) != 0 && !queue.limits_qos.empty())
+    return since_04("a queue's QOS limits");
+  if ((mask & bit_of(QueueChange::billing_weights)) != 0 && !queue.billing_weights.empty())
+    return since_04("billing weights");
+  return {};
+}
+
+SchedulerRelease release_for_dependencies(const std::vector<Dependency>& dependencies) {
+  if (dependencies.size() > kMaxDependencies04)
+    return {state::kVersion05, "more than 1024 dependencies"};
+  for (const Dependency& dependency : dependencies)
+    if (dependency.one_task) return since_04("a dependency on the first task of an array");
+  return {};
+}
+
+// fill_hosts is left out: clients set it for every job with several tasks, and a scheduler that
+// ignores it still places all of them.
+SchedulerRelease release_for_job(const JobSpec& spec) {
+  if (spec.step != nullptr) return {};  // no scheduler places it
+  if (const auto needed = release_for_dependencies(spec.dependencies); needed.version != 0)
+    return needed;
+  const JobOptions& options = spec.options;
+  if (options.min_cpus > spec.cpus) return since_04("a minimum of CPUs per host");
+  if (options.tasks_per_socket != 0) return since_04("a limit of tasks per socket");
+  if (options.min_tmp_mb != 0) return since_04("a minimum size of /tmp");
+  if (std::max({options.min_sockets, options.min_cores, options.min_threads}) > 1)
+    return since_04("a minimum of sockets, cores or threads");
+  if (!options.preferred_features.empty()) return since_04("preferred features");
+  if (options.contiguous) return since_04("contiguous hosts");
+  if (options.whole_hosts) return since_04("exclusive use of all resources of a host");
+  if (spec.recovery->expedite) return since_04("expedited restarts");
+  return {};
+}
+
+struct ReleaseForOp {
+  SchedulerRelease operator()(const JobSpec& spec) const { return release_for_job(spec); }
+  SchedulerRelease operator()(const JobControl& control) const {
+    if ((control.modify_mask & bit_of(JobChange::dependencies)) == 0) return {};
+    return release_for_dependencies(control.modify.dependencies);
+  }
+  SchedulerRelease operator()(const QueueControl& control) const {
+    if (control.action == QueueAction::kUpdate)
+      return release_for_queue(control.queue, control.mask);
+    if (control.action != QueueAction::kCreate) return {};
+    return release_for_queue(control.queue, kAllChanges<QueueChange>);
+  }
+  SchedulerRelease operator()(const PolicyControl& control) const {
+    const Policy& policy = control.policy;
+    if (control.remove || policy.kind == PolicyKind::kLicense) return {};
+    return policy.kind == PolicyKind::kQos ? release_for_qos(policy.qos)
+                                           : release_for_association(policy.association);
+  }
+  SchedulerRelease operator()(const ConfigChange& change) const {
+    SchedulerRelease newest;
+    const auto include = [&newest](const SchedulerRelease& needed) {
+      if (needed.version > newest.version) newest = needed;
+    };
+    for (const Queue& queue : change.put.queues)
+      include(release_for_queue(queue, kAllChanges<QueueChange>));
+    for (const Association& one : change.put.associations) include(release_for_association(one));
+    for (const Qos& qos : change.put.qos) include(release_for_qos(qos));
+    return newest;
+  }
+  template <typename Other>
+  SchedulerRelease operator()(const Other& /*op*/) const {
+    return {};
+  }
+};
+
+}  // namespace
+
+SchedulerRelease scheduler_release_for(const Op& op) { return std::visit(ReleaseForOp{}, op); }
+
+}  // namespace xce::service
