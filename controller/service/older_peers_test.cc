@@ -229,7 +229,7 @@ TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
 TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {
   JobSpec spec;
   JobOptions options;
-  options.fill_hosts = options.create_output_dirs = true;
+  options.fill_hosts = options.whole_hosts = options.create_output_dirs = true;
   options.resource_limits = "STACK=8388608";
   spec.options = options;
   EXPECT_EQ(scheduler_release_for(spec).version, 0);

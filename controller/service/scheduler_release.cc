@@ -62,8 +62,8 @@ SchedulerRelease release_for_dependencies(const std::vector<Dependency>& depende
   return {};
 }
 
-// fill_hosts is left out: clients set it for every job with several tasks, and a scheduler that
-// ignores it still places all of them.
+// fill_hosts and whole_hosts are left out: clients set them for options that release 0.3 had too
+// (libxce/client/implicit_fields.h), and its scheduler places such jobs as it always did.
 SchedulerRelease release_for_job(const JobSpec& spec) {
   if (spec.step != nullptr) return {};  // no scheduler places it
   if (const auto needed = release_for_dependencies(spec.dependencies); needed.version != 0)
@@ -76,7 +76,6 @@ SchedulerRelease release_for_job(const JobSpec& spec) {
     return since_04("a minimum of sockets, cores or threads");
   if (!options.preferred_features.empty()) return since_04("preferred features");
   if (options.contiguous) return since_04("contiguous hosts");
-  if (options.whole_hosts) return since_04("exclusive use of all resources of a host");
   if (spec.recovery->expedite) return since_04("expedited restarts");
   return {};
 }
