@@ -68,6 +68,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   void apply(uint64_t index, uint64_t term, std::string_view entry) override;
   void replay(uint64_t index, uint64_t term, std::string_view entry) override;
   void skip(uint64_t index, std::string_view entry) override;
+  std::optional<StateDigest> take_digest() override { return service_.take_digest(); }
   void check_version();  // the cluster's, which the next entry is for
   std::string describe(std::string_view entry) const override;
   absl::Status open(const std::string& data_dir) override;

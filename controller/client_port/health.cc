@@ -147,6 +147,12 @@ void put_work(const Telemetry& t, Page* page) {
       "xce_trouble",
       "1 if 'xce cluster status' reports a problem, such as failing snapshots or low memory",
       t.trouble.empty() ? 0 : 1);
+  page->counter("xce_state_mismatches_total",
+                "Log entries after which the digests of the controllers' states differed",
+                t.log.state_mismatches);
+  page->gauge("xce_state_diverged",
+              "1 while this controller's state differs from the majority's and is not repaired",
+              t.log.state_diverged ? 1 : 0);
   page->gauge("xce_disk_backlog_bytes",
               "Bytes of the Raft log that are waiting to be written to disk", t.disk.backlog_bytes);
 }
@@ -189,6 +195,7 @@ std::string unready_reason(const Telemetry& t, uint64_t now_us) {
   const ClusterStatus& c = t.cluster;
   if (t.stopping) return "stopping";
   if (c.disk != "ok") return StrCat("not serving: ", c.disk);
+  if (t.log.state_diverged) return "repairing its state, which differs from the majority's";
   if (c.role == "leader") return c.ready ? "" : "just elected as primary and still catching up";
   if (c.role == "candidate") return "electing a primary";
   if (c.role != "follower") return "starting";

@@ -57,7 +57,7 @@ absl::Status Applier::on_restored(const SnapshotMeta& snapshot) {
 // reach it.
 bool Applier::may_apply() const {
   return raft_->running() && raft_->applied() < std::min(raft_->commit(), raft_->log().stored()) &&
-         state_machine_->can_apply();
+         !raft_->diverged() && state_machine_->can_apply();
 }
 
 void Applier::apply() {

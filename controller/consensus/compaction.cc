@@ -22,7 +22,10 @@ constexpr size_t kMostTrailingBytes = 4;
 
 bool Compaction::due() const {
   const Options& options = env_.raft->options();
+  if (env_.raft->diverged()) return false;
   if (env_.backups->waiting()) return true;
+  if (wanted_ > env_.raft->log().memory().snapshot_index() && env_.raft->applied() >= wanted_)
+    return true;
   const uint64_t bytes = env_.applier->applied_bytes() - bytes_before_;
   if (options.snapshot_log_bytes == 0 || bytes < options.snapshot_log_bytes) return false;
   // Not on all nodes at once: a fork stops the loop for a moment.
@@ -110,6 +113,12 @@ void Compaction::on_installed() {
   bytes_before_ = env_.applier->applied_bytes();
 }
 
+void Compaction::on_repaired(const SnapshotMeta& meta) {
+  begun_ms_ = env_.raft->now_ms();
+  bytes_at_begin_ = env_.applier->applied_bytes();
+  on_taken(meta, /*keep_previous=*/false);  // earlier snapshots may hold the wrong state
+}
+
 void Compaction::on_failed(const absl::Status& status) {
   const Options& options = env_.raft->options();
   not_before_ms_ = env_.raft->now_ms() + options.snapshot_retry_ms;
@@ -125,7 +134,7 @@ void Compaction::on_failed(const absl::Status& status) {
 
 // ---- shortening the log -------------------------------------------------------------------------
 
-void Compaction::on_taken(const SnapshotMeta& meta) {
+void Compaction::on_taken(const SnapshotMeta& meta, bool keep_previous) {
   Raft* const raft = env_.raft;
   const MemoryLog& log = raft->log().memory();
   trouble_.clear();
@@ -151,7 +160,8 @@ void Compaction::on_taken(const SnapshotMeta& meta) {
       meta.index, raft->now_ms() - begun_ms_, log.first_index());
   crash_point("snapshot.before_shortening");
   // The one before stays if the log goes on from it: something to fall back on.
-  const uint64_t keep = before != 0 && before + 1 >= log.first_index() ? before : meta.index;
+  const uint64_t keep =
+      keep_previous && before != 0 && before + 1 >= log.first_index() ? before : meta.index;
   if (forget > 0)
     raft->log().writer()->enqueue_compaction(env_.registry->checkpoint(), std::min(forget, keep));
   env_.runtime->in_background([fs = raft->options().fs, directory = env_.directory, keep] {

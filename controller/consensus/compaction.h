@@ -40,6 +40,10 @@ class Compaction {
   void step();
   // Ends the one under way; a snapshot from the primary has taken the place of the state.
   void on_installed();
+  // A snapshot from the primary has replaced a wrong state, and the log has stayed.
+  void on_repaired(const SnapshotMeta& meta);
+  // Takes a snapshot as soon as this entry is applied, unless one has it already.
+  void want_snapshot(uint64_t index) { wanted_ = index; }
   void cancel();
   void stop();  // for good
 
@@ -51,7 +55,7 @@ class Compaction {
   bool busy() const { return unflushed_ || (taker_ != nullptr && taker_->busy()); }
   void look_after_taker();
   void on_failed(const absl::Status& status);
-  void on_taken(const SnapshotMeta& meta);
+  void on_taken(const SnapshotMeta& meta, bool keep_previous = true);
   uint64_t entries_to_keep(uint64_t index) const;
   uint64_t entries_within(uint64_t index, uint64_t entries, size_t bytes) const;
 
@@ -61,6 +65,7 @@ class Compaction {
   std::optional<SnapshotMeta> unflushed_;  // written, but the state machine's own files are not yet
   uint64_t begun_ms_ = 0;
   uint64_t not_before_ms_ = 0;
+  uint64_t wanted_ = 0;
   // Applier::applied_bytes() at the newest snapshot, and at the one under way.
   uint64_t bytes_before_ = 0, bytes_at_begin_ = 0;
   std::string trouble_;

@@ -59,7 +59,10 @@ Node::Node(std::unique_ptr<Runtime> runtime, Options options, StateMachine* stat
       member_changes_(raft_.get(), &registry_, &hand_over_),
       backups_(options_.fs, snapshots_directory(options_.data_dir), state_machine),
       compaction_({runtime_.get(), raft_.get(), state_machine, &applier_, &registry_, &sender_,
-                   &backups_, snapshots_directory(options_.data_dir), [this] { advance(); }}) {}
+                   &backups_, snapshots_directory(options_.data_dir), [this] { advance(); }}),
+      watch_(raft_.get()),
+      repair_({runtime_.get(), raft_.get(), state_machine, &applier_, &compaction_, &sender_,
+               &receiver_}) {}
 
 Node::~Node() { stop(); }
 
@@ -310,7 +313,9 @@ LogStatus Node::log() const {
   return {log.first_index(),     log.last_index(),
           raft_->commit(),       raft_->applied(),
           log.snapshot_index(),  compaction_.trouble(),
-          options_.heartbeat_ms, options_.election_timeout_ms};
+          options_.heartbeat_ms, options_.election_timeout_ms,
+          watch_.alarm(),        watch_.mismatches(),
+          raft_->diverged()};
 }
 
 DiskStatus Node::disk() const {
@@ -417,6 +422,14 @@ void Node::on_message(uint64_t from, PeerMessage& message) {
       report.applied_ms = now;
       advance();
       break;
+    case PeerMessage::kDigest:
+      watch_.on_digest(from, message.digest);
+      advance();
+      break;
+    case PeerMessage::kRepair:
+      repair_.on_request(from, message.repair);
+      advance();
+      break;
     case PeerMessage::kPing:
       report.clock_offset = message.clock_ms - static_cast<int64_t>(now);
       break;
@@ -436,6 +449,8 @@ void Node::on_snapshot_needed(NodeId follower) {
 void Node::install_received() {
   auto received = receiver_.check();
   if (!received || !raft_->running()) return;
+  if (raft_->diverged()) receiver_.confirm(received->source);
+  if (repair_.take(&received->result)) return;
   const SnapshotMeta& meta = received->result.meta;
   std::shared_ptr<StateMachine::Restored> state = std::move(received->result.state);
   const bool wanted = raft_->install(meta, received->source.from, received->source.term);
@@ -445,6 +460,7 @@ void Node::install_received() {
     raft_->replace_log(meta, registry_.checkpoint());
     spdlog::info("consensus: installed the snapshot up to entry {}", meta.index);
     state_machine_->restore(meta.index, state.get());
+    repair_.on_replaced(meta.index);
   } else if (meta.index != raft_->log().memory().snapshot_index()) {
     spdlog::info("consensus: the snapshot up to entry {} is no longer needed", meta.index);
     (void)options_.fs->unlink(snapshot_path(snapshots_directory(options_.data_dir), meta.index));
@@ -483,6 +499,8 @@ void Node::advance() {
     if (running() && applier_.take_skips_changed()) registry_.reconnect();
     if (running()) applier_.apply();
     if (running()) loop_hook_->set_busy(applier_.has_more());
+    if (running()) check_state();
+    if (running()) once_more_if(repair_.step());
     if (running()) update_role();
     if (running())
       reads_.answer(role(), raft_->applied(),
@@ -492,13 +510,22 @@ void Node::advance() {
     if (running()) once_more_if(takeover_.step());
     if (running() && applier_.has_more())
       once_more_if(hand_over_.leave_to_who_has_applied(reports_));
-    if (running() && !state_machine_->can_apply()) once_more_if(hand_over_.leave_until_loaded());
+    if (running() && (raft_->diverged() || !state_machine_->can_apply()))
+      once_more_if(hand_over_.leave_until_loaded());
     if (running() && backups_.waiting())
       backups_.answer(raft_->log().memory().snapshot_index(), dir_->cluster());
     if (running() && !receiver_.busy()) compaction_.step();
   } while (advancing_ == kOnceMore && running());
   advancing_ = kIdle;
   if (running()) timer_->start(std::min(raft_->timeout_at_ms(), takeover_.due_ms()));
+}
+
+void Node::check_state() {
+  if (const auto digest = state_machine_->take_digest()) watch_.on_own_digest(*digest);
+  if (!repair_.begin_if_outvoted(watch_.outvoted_at())) return;
+  update_role();
+  proposals_.give_up();  // this node will not apply them
+  backups_.refuse(absl::UnavailableError("this controller is repairing its state"));
 }
 
 void Node::update_role() {

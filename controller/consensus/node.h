@@ -12,6 +12,8 @@
 //   hand_over.h       giving the primary role away
 //   takeover.h        taking it over
 //   compaction.h      taking snapshots and shortening the log
+//   state_watch.h     comparing the state with the other nodes'
+//   state_repair.h    replacing a state that differs
 //   snapshots/        sending, receiving and installing them, and backups
 #ifndef XCE_CONTROLLER_CONSENSUS_NODE_H_
 #define XCE_CONTROLLER_CONSENSUS_NODE_H_
@@ -42,6 +44,8 @@
 #include "controller/consensus/snapshots/backups.h"
 #include "controller/consensus/snapshots/snapshot_receiver.h"
 #include "controller/consensus/snapshots/snapshot_sender.h"
+#include "controller/consensus/state_repair.h"
+#include "controller/consensus/state_watch.h"
 #include "controller/consensus/takeover.h"
 
 namespace xce::consensus {
@@ -107,6 +111,7 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   // Lets every part do what has become possible, and arms the timer. Ends every event.
   void advance();
   void update_role();
+  void check_state();
   void submit_soon();
   void submit_waiting();
   void install_received();
@@ -140,6 +145,8 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   MemberChanges member_changes_;
   Backups backups_;
   Compaction compaction_;
+  StateWatch watch_;
+  StateRepair repair_;
 };
 
 }  // namespace xce::consensus

@@ -353,7 +353,8 @@ void Raft::update_role() {
     submit({barrier_entry(now.term)});
     if (!running()) return;
   }
-  now.ready = now.role == NodeRole::kLeader && own_first_ != 0 && applied_ >= own_first_;
+  now.ready =
+      now.role == NodeRole::kLeader && own_first_ != 0 && applied_ >= own_first_ && !diverged_;
   role_ = now;
   if (commit_ != 0 && log_.memory().term_at(commit_) == now.term) pace_.on_settled();
 }

@@ -77,6 +77,9 @@ class Raft {
   bool leads() const { return xce_core_state(core()) == XCE_STATE_LEADER; }
   // How long the slowest vote took to store in the latest elections; see core/vote_pace.h.
   uint64_t slowest_vote_ms() const { return pace_.slowest_vote_ms(); }
+  // The state differs from the majority's: nothing is applied, and a leader is not ready.
+  bool diverged() const { return diverged_; }
+  void set_diverged(bool diverged) { diverged_ = diverged; }
   // Whether that is another voter, and connected.
   bool reaches_voter(NodeId id) const;
   // Whether these voters and this node are more than half.
@@ -120,6 +123,7 @@ class Raft {
   Events* const events_;
   std::unique_ptr<xce_core, void (*)(xce_core*)> core_{nullptr, xce_core_free};
   bool halted_ = false;
+  bool diverged_ = false;
   StoredLog log_;
   Outbox outbox_;
   TermFence fence_;

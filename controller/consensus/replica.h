@@ -46,6 +46,9 @@ struct LogStatus {
   std::string snapshot_trouble;  // why the last attempt at a snapshot failed; empty: it did not
   int heartbeat_ms = 0;
   int election_timeout_ms = 0;
+  std::string state_alarm = {};   // whose state has differed lately; empty: nobody's
+  uint64_t state_mismatches = 0;  // entries after which digests differed, since this process began
+  bool state_diverged = false;    // this node's state is wrong, and not repaired yet
 };
 
 // How the log's disk does.

@@ -106,7 +106,12 @@ class TestNode final : public StateMachine, public Listener {
       EXPECT_GT(index, applied.rbegin()->first);
     }
     applied[index] = {term, std::string(entry)};
+    if (!makes_digests) return;
+    digest_ = StateDigest{index, 0, 0};
+    for (const auto& [at, each] : applied)
+      digest_->sample = digest_->sample * 31 + std::hash<std::string>()(each.second);
   }
+  std::optional<StateDigest> take_digest() override { return std::exchange(digest_, std::nullopt); }
   // Its whole state, which is everything that was ever applied.
   bool save(const std::function<bool(std::string_view)>& write) const override {
     for (const auto& [index, entry] : applied) {
@@ -180,6 +185,7 @@ class TestNode final : public StateMachine, public Listener {
   absl::Status fatal;
   int restores = 0;  // states taken from a snapshot since the start
   bool accepting = true;
+  bool makes_digests = false;  // after each entry
 
   // What it keeps beside its snapshots. Until told otherwise, everything is kept at once.
   uint64_t kept_upto = UINT64_MAX, asked_to_keep = 0;
@@ -220,6 +226,7 @@ class TestNode final : public StateMachine, public Listener {
   int listen_fd_ = -1;
   uint16_t port_ = 0;
   uv_poll_t* poll_ = nullptr;
+  std::optional<StateDigest> digest_;
 };
 
 class TestCluster {

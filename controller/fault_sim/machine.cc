@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/client_port/wire.h"
 #include "controller/consensus/runtime.h"
+#include "controller/fault_sim/corruption.h"
 #include "controller/fault_sim/os/client_driver.h"
 #include "controller/fault_sim/sim_transport.h"
 #include "controller/saved_state/saved_check.h"
@@ -147,6 +148,14 @@ void Machine::wipe(std::vector<consensus::Peer> peers) {
   options_.peers = std::move(peers);
   options_.join = true;
   start();
+}
+
+void Machine::corrupt_state() {
+  post([this] {
+    world_->tell(absl::StrCat("the state of node ", id(), " is corrupted"));
+    oracle_->corrupted(id());
+    process_->state->swap(*copy_of(*process_->state, /*corrupt=*/true));
+  });
 }
 
 void Machine::pause() {

@@ -65,6 +65,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   void pause();
   void resume();
   bool paused() const { return paused_; }
+  void corrupt_state();  // see corruption.h
   void jump_wall_clock(int64_t by_ms) { wall_offset_ms_ += by_ms; }
   // Writes and syncs of the log take so long, in nanoseconds.
   void set_disk_delay(uint64_t low, uint64_t high);
@@ -161,6 +162,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
  public:
   // ---- what consensus calls
   void apply(uint64_t index, uint64_t term, std::string_view entry) override;
+  std::optional<StateDigest> take_digest() override { return process_->service->take_digest(); }
   bool save(const std::function<bool(std::string_view)>& write) const override;
   absl::Status check_saved(const std::function<size_t(char*, size_t)>& read) const override;
   absl::StatusOr<std::unique_ptr<Restored>> load(

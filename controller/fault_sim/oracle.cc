@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/fault_sim/corruption.h"
 #include "controller/fault_sim/mallory.h"
 #include "libxce/wire/codec.h"
 #include "xce/errnox.h"
@@ -106,10 +107,21 @@ void Oracle::check_result(const WriteId& write, const Result& result, Index inde
                                " than at entry ", it->second.second));
 }
 
+// Apart from the corruption that the run has caused.
+std::string Oracle::fingerprint_of(HostId node, const state::State& state) {
+  if (!is_corrupt(state) || (node != corrupted_ && !corruption_has_spread_))
+    return state.fingerprint();
+  return copy_of(state, /*corrupt=*/false)->fingerprint();
+}
+
+bool Oracle::awaits_repair(const state::State& state) const {
+  return is_corrupt(state) && !corruption_has_spread_;
+}
+
 void Oracle::compare(HostId node, uint64_t index, const state::State& state) {
   if (index % kCompareEvery != 0 || world_->is_wrong()) return;
   const auto known = fingerprints_.find(index);
-  if (known != fingerprints_.end() && known->second != state.fingerprint())
+  if (known != fingerprints_.end() && known->second != fingerprint_of(node, state))
     world_->wrong(absl::StrCat("the state of node ", node, " after entry ", index,
                                " differs from the others'"));
 }
@@ -122,6 +134,7 @@ void Oracle::restored(HostId node, uint64_t index, const state::State& state) {
     return;
   }
   nodes_[node] = at;
+  if (is_corrupt(state) && node != corrupted_) corruption_has_spread_ = true;
   compare(node, at, state);
 }
 
@@ -173,7 +186,8 @@ void Oracle::check_model() {
 }
 
 void Oracle::check_equal(HostId node, const state::State& state) {
-  if (state.applied() == model_.applied() && state.fingerprint() == model_.fingerprint()) return;
+  if (state.applied() == model_.applied() && fingerprint_of(node, state) == model_.fingerprint())
+    return;
   world_->wrong(absl::StrCat("in the end node ", node, " is at entry ", state.applied(),
                              ", and the newest is ", model_.applied(),
                              state.applied() == model_.applied() ? ", with another state" : ""));

@@ -69,11 +69,16 @@ class Oracle {
   Index last_index() const { return entries_.empty() ? 0 : entries_.rbegin()->first; }
   uint64_t writes() const { return results_.size(); }
   uint64_t terms() const { return leaders_.size(); }
+  // This node's state gets the fault of corruption.h. At most one node's does in a run.
+  void corrupted(HostId node) { corrupted_ = node; }
+  // Whether this state is corrupt, and the controllers can find that out.
+  bool awaits_repair(const state::State& state) const;
   // Everything once more, at the end.
   void check_model();
   void check_equal(HostId node, const state::State& state);
 
  private:
+  std::string fingerprint_of(HostId node, const state::State& state);
   void apply_to_model(uint64_t index, std::string_view bytes);
   void check_result(const WriteId& write, const Result& result, Index index);
 
@@ -90,6 +95,8 @@ class Oracle {
   std::map<std::string, JobId> names_;
   JobId last_job_ = 0;
   Index known_ = 0;
+  HostId corrupted_ = 0;
+  bool corruption_has_spread_ = false;  // with a snapshot, before it was found
 };
 
 }  // namespace xce::sim

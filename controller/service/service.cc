@@ -159,7 +159,8 @@ void Service::take_request(Request request) {
   if (auto* filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && request.who->role == Role::kWorker)
     filter->host = request.who->name;
-  if (request.stale_ok && is_read(request.ask) && node_.disk_ok() && !loading_) {
+  if (request.stale_ok && is_read(request.ask) && node_.disk_ok() && !loading_ &&
+      !replica_->log().state_diverged) {
     reader_.answer(request);
     return;
   }
@@ -267,6 +268,7 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (replayed_) tell_holders();
   const uint64_t begin_us = time_.now_us();
   state::Applied applied = state_->apply(index, *entry, skip);
+  if (applied.digest) digest_ = applied.digest;
   if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);
   hosts_.on_events(applied.events, time_.now_ms());
@@ -421,6 +423,7 @@ Telemetry Service::telemetry() const {
   out.writes_under_way_bytes = writer_.queue().under_way_bytes();
   out.reads_waiting = reads_.size() + queue_.size();
   out.disk = replica_->disk();
+  out.log = replica_->log();
   return out;
 }
 

@@ -81,6 +81,8 @@ class Service {
   // Applies an entry that this controller had applied before it restarted. It makes no events: a
   // subscriber that resumes from before it gets a GAP.
   void replay(Index index, std::string_view entry);
+  // See StateMachine::take_digest().
+  std::optional<StateDigest> take_digest() { return std::exchange(digest_, std::nullopt); }
   // The state was replaced by one from a snapshot: subscribers must take it anew, and what waits is
   // refused.
   void restored();
@@ -141,6 +143,7 @@ class Service {
   history::Archive* const archive_;
   Auditor* auditor_ = nullptr;
   push::Flow* outbox_ = nullptr;
+  std::optional<StateDigest> digest_;
   bool loading_ = false;
   bool replayed_ = false;  // and tell_holders() is still to be called
   FairQueue<Waiting> queue_;

@@ -64,8 +64,10 @@ ClusterStatus StatusReporter::cluster_status() const {
 }
 
 std::string StatusReporter::trouble() const {
-  std::string words = replica_->log().snapshot_trouble;
-  for (const std::string* const more : {&node_->shortage(), &time_->warning(), &reach_->warning()})
+  const consensus::LogStatus log = replica_->log();
+  std::string words = log.state_alarm;
+  for (const std::string* const more :
+       {&log.snapshot_trouble, &node_->shortage(), &time_->warning(), &reach_->warning()})
     if (!more->empty()) absl::StrAppend(&words, words.empty() ? "" : "; ", *more);
   return words;
 }

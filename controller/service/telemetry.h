@@ -31,6 +31,7 @@ struct Telemetry {
   uint64_t elections = 0;                                   // times that a leader became known
   Histogram proposal_commands;                              // commands of one entry proposed
   consensus::DiskStatus disk;
+  consensus::LogStatus log;
   // Queues of the consensus thread, and of the mailbox to it.
   uint64_t writes_under_way = 0;  // entries
   uint64_t writes_under_way_bytes = 0;

@@ -57,21 +57,19 @@ std::vector<QuotaHolder> earlier_holders(const Tables& tables, const JobSpec* be
 
 // The jobs that wait or run. Those of an account include its sub-accounts.
 uint64_t submitted_jobs(const Tables& tables, const QuotaHolder& holder) {
-  constexpr char kAccount[] = "account ";
-  const bool tree = holder.user.empty() && holder.why == Why::kAccountLimit;
+  const std::string account = "account ", queue = "queue ";
+  if (!holder.user.empty()) return tables.jobs.unfinished(holder.counted, holder.user);
+  if (holder.counted.rfind(queue, 0) == 0) {
+    const Queue& counted = tables.queues.at(holder.counted.substr(queue.size()));
+    return counted.pending + counted.running;
+  }
+  if (holder.why != Why::kAccountLimit) return tables.jobs.unfinished(holder.counted, "");
   uint64_t sum = 0;
-  tables.jobs.each_count(tree ? kAccount : holder.counted,
-                         [&](const std::string& counted, const std::string& user, uint64_t jobs) {
-                           if (user.empty() || (!holder.user.empty() && user != holder.user))
-                             return;
-                           if (!tree) {
-                             if (counted == holder.counted) sum += jobs;
-                             return;
-                           }
-                           for (const Association* const link : account_chain(
-                                    tables.policies.all(), counted.substr(sizeof kAccount - 1), ""))
-                             if (kAccount + link->account == holder.counted) sum += jobs;
-                         });
+  tables.jobs.each_total(account, [&](const std::string& counted, uint64_t jobs) {
+    for (const Association* const link :
+         account_chain(tables.policies.all(), counted.substr(account.size()), ""))
+      if (account + link->account == holder.counted) sum += jobs;
+  });
   return sum;
 }
 
@@ -79,7 +77,7 @@ Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t 
   const Quota& quota = holder.quota;
   const uint64_t waiting = tables.jobs.waiting(holder.counted, holder.user);
   // A job that is counted already is only stopped by a limit of 0.
-  const bool counted = tasks == 0 && tables.version >= kVersion05;
+  const bool counted = tasks == 0 && tables.follows(rule::kAdmitOnEveryRoute);
   if (exceeds(quota, &Quota::max_pending, counted ? 1 : waiting + tasks))
     return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", waiting,
                   " waiting jobs; the limit is ", quota.max_pending,
@@ -163,7 +161,7 @@ Result check_queue_lists(const Queue& queue, const AccountChain& chain, const Jo
 Result settle_account(const Tables& tables, const Identity& who, size_t tasks, JobSpec& spec,
                       bool default_time, const JobSpec* before) {
   const PolicyTable& policies = tables.policies;
-  const bool rules_of_04 = tables.version >= kVersion04;
+  const bool rules_of_04 = tables.follows(rule::kSlurmQuotaDefaults);
   // The apiserver speaks for the user that it names.
   const bool administrator = is_privileged(who) && who.role != Role::kApiserver;
   if (spec.account.empty()) spec.account = policies.default_account(spec.user);

@@ -120,7 +120,7 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
   const bool is_new = route == Route::kSubmit;
   const bool default_time = is_new && spec.time_limit_s == 0;
   // Before 0.5, control.cc checked the queue of a modified job.
-  if (is_new || tables.version >= kVersion05) {
+  if (is_new || tables.follows(rule::kAdmitOnEveryRoute)) {
     if (Result r = check_entry(tables, admission, queue, spec); r.status) return r;
     if (Result r = is_new ? settle_new_job(tables, queue, spec)
                           : settle_existing_job(admission, queue, spec);
@@ -131,7 +131,7 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
   const bool counts = is_new || route == Route::kRequeue || route == Route::kModify;
   if (Result r =
           settle_account(tables, admission.who, counts ? admission.tasks : 0, spec, default_time,
-                         tables.version >= kVersion05 ? admission.before : nullptr);
+                         tables.follows(rule::kAdmitOnEveryRoute) ? admission.before : nullptr);
       r.status)
     return r;
   if (Result r = check_licenses(tables.policies, spec); r.status) return r;
@@ -155,7 +155,7 @@ Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
                   "'; run 'xce queues' for the queue names");
   // An API server submits with the rights of the user that it names, but controls jobs with its own.
   if (admission.who.role != Role::kApiserver || admission.route == Route::kSubmit ||
-      tables.version < kVersion05)
+      !tables.follows(rule::kAdmitOnEveryRoute))
     return admit_to(tables, admission, queue->second, spec);
   Identity administrator;
   administrator.role = Role::kController;
@@ -174,7 +174,7 @@ Result admit_automatically(const Tables& tables, Route route, JobSpec& spec) {
 }
 
 void admit_or_hold(ApplyContext& context, Job& job, Route route) {
-  if (context.tables.version < kVersion05) return;
+  if (!context.tables.follows(rule::kAdmitOnEveryRoute)) return;
   JobSpec spec = job.spec;
   const Result result = admit_automatically(context.tables, route, spec);
   if (result.status == 0) return context.tables.jobs.set_spec(job, std::move(spec));

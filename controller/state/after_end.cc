@@ -56,7 +56,8 @@ void add_next(ApplyContext& context, const Job& ended) {
   job.spec.hold = false;
   wait_for_calendar(context.now_ms, job.spec);
   job.submit_ms = context.now_ms;
-  if (context.tables.version >= kVersion05) return add_successor(context, ended, std::move(job));
+  if (context.tables.follows(rule::kHoldFlags))
+    return add_successor(context, ended, std::move(job));
   if (const uint32_t most = queue->second.max_time_s;
       most != 0 && (job.spec.time_limit_s == 0 || job.spec.time_limit_s > most))
     job.spec.time_limit_s = most;

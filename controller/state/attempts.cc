@@ -101,7 +101,7 @@ void withdraw_stop(Tables& tables, Job& job) {
 
 // The job's AttemptLog::expedited_ms once the current attempt is over.
 uint64_t expedited_ms_after(const ApplyContext& context, const Job& job) {
-  if (context.tables.version < kVersion05 || !keeps_hosts(job)) return 0;
+  if (!context.tables.follows(rule::kBoundedPrecedence) || !keeps_hosts(job)) return 0;
   const int64_t since_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
   const int64_t held_ms = since_ms == 0 ? 0 : std::max<int64_t>(context.now_ms - since_ms, 0);
   return job.attempts->expedited_ms + static_cast<uint64_t>(held_ms);
@@ -148,6 +148,18 @@ uint64_t peak_memory_of_step_kb(const JobTable& jobs, const Job& step) {
   for (const JobId id : jobs.of_array(step.array_id))
     sum_kb += jobs.find(id)->usage->peak_memory_kb;
   return sum_kb;
+}
+
+// Release 0.3 did not add the usage of steps to their job. If one of an attempt's steps ended under
+// it, the job's usage stays that of its script, and clients add up the steps as they did then.
+bool lacks_earlier_steps(const Tables& tables, const Job& job, const Job* just_ended) {
+  if (!tables.follows(rule::kKeepUsageOf03) || job.placed_ms != 0 || job.attempts->usage_has_steps)
+    return false;
+  std::set<uint32_t> numbers;
+  if (just_ended != nullptr) numbers.insert(just_ended->spec.step->number);
+  for (const JobId id : tables.jobs.steps_of(job.id))
+    numbers.insert(tables.jobs.find(id)->spec.step->number);
+  return numbers.size() < job.steps;
 }
 
 Result store_checkpoint(ApplyContext& context, Job& job, const std::string& path) {
@@ -205,7 +217,7 @@ void inherit_attempt(const Job& job, Job& step) {
 }
 
 void record_attempt(const Tables& tables, Job& job) {
-  if (!tracks_attempts(tables) || job.allocs.empty()) return;
+  if (!tables.follows(rule::kAttempts) || job.allocs.empty()) return;
   Attempt attempt = current_attempt(job);
   edit_attempts(job, [&attempt](AttemptLog& log) {
     if (log.first_start_ms == 0) log.first_start_ms = attempt.start_ms;
@@ -234,7 +246,7 @@ void clear_attempt(Job& job) {
 }
 
 void stop_attempt(ApplyContext& context, Job& job, StopCause cause) {
-  if (!tracks_attempts(context.tables)) return;
+  if (!context.tables.follows(rule::kAttempts)) return;
   edit_attempts(job, [cause](AttemptLog& log) {
     if (cause == StopCause::kCancelled || log.stop != StopCause::kHostLost) log.stop = cause;
     log.unconfirmed = false;
@@ -266,7 +278,8 @@ void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (end.outcome == JobState::kLost) fail_attempt(context, job, job.allocs.front().host);
-  if (context.tables.version >= kVersion05 && ended_before_stop(context.tables, job, end.outcome))
+  if (context.tables.follows(rule::kOwnEndWins) &&
+      ended_before_stop(context.tables, job, end.outcome))
     withdraw_stop(context.tables, job);
   const StopCause stop = stop_cause(context.tables, job);
   const bool unconfirmed = stop == StopCause::kNone && may_hide_lost_host(job, end);
@@ -279,7 +292,8 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
     log.outcome_why = step_ran_out ? Why::kMemory : end.why;
     log.outcome_ms = end.time_ms;
     log.outcome_reason = std::move(end.reason);
-    if (step_ran_out && log.outcome_reason.empty() && context.tables.version >= kVersion05)
+    if (step_ran_out && log.outcome_reason.empty() &&
+        context.tables.follows(rule::kStepMemoryFailures))
       log.outcome_reason = "a step ran out of memory; request more with --memory";
   });
   context.unsettled.insert(job.id);
@@ -342,8 +356,8 @@ void settle_attempts(ApplyContext& context) {
   }
 }
 
-void add_script_usage(Job& job, const Usage& usage) {
-  if (job.steps != 0)
+void add_script_usage(const Tables& tables, Job& job, const Usage& usage) {
+  if (job.steps != 0 && !lacks_earlier_steps(tables, job, nullptr))
     edit_attempts(job, [&usage](AttemptLog& log) {
       log.usage_has_steps = true;
       log.script_usage = usage;
@@ -365,11 +379,14 @@ void add_step_usage(ApplyContext& context, const Job& step) {
     return usage;
   };
   if (!job.allocs.empty()) {
-    job.usage = with_step(job.usage);
-    if (!job.attempts->usage_has_steps)
-      edit_attempts(job, [](AttemptLog& log) { log.usage_has_steps = true; });
+    if (!lacks_earlier_steps(context.tables, job, &step)) {
+      job.usage = with_step(job.usage);
+      if (!job.attempts->usage_has_steps)
+        edit_attempts(job, [](AttemptLog& log) { log.usage_has_steps = true; });
+    }
     if (step.why == Why::kMemory && has_hosts(job.state) &&
-        (job.spec.recovery->retry_memory_percent != 0 || context.tables.version >= kVersion05) &&
+        (job.spec.recovery->retry_memory_percent != 0 ||
+         context.tables.follows(rule::kStepMemoryFailures)) &&
         (!script_has_ended(job) || job.attempts->unconfirmed))
       edit_attempts(job, [](AttemptLog& log) { log.outcome_why = Why::kMemory; });
   } else if (!job.attempts->earlier.empty()) {
@@ -389,7 +406,7 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
   const Identity& who = command.who;
   const bool internal =
       control.action == JobAction::kConfirmHosts || control.action == JobAction::kHung;
-  if (!tracks_attempts(context.tables))
+  if (!context.tables.follows(rule::kAttempts))
     return refuse(E_XCE_INVALID, "checkpoints need release 0.4: upgrade all controllers first");
   if (internal && who.role != Role::kController)
     return refuse(E_XCE_PERM,

@@ -18,8 +18,6 @@
 
 namespace xce::state {
 
-inline bool tracks_attempts(const Tables& tables) { return tables.version >= kVersion04; }
-
 // Changes a copy of the job's AttemptLog, which events share, and stores it.
 template <typename Edit>
 void edit_attempts(Job& job, const Edit& edit) {
@@ -64,7 +62,7 @@ void finish_attempt(ApplyContext& context, Job& job);
 void settle_attempts(ApplyContext& context);
 
 // Adds the usage of the script to that of the steps.
-void add_script_usage(Job& job, const Usage& usage);
+void add_script_usage(const Tables& tables, Job& job, const Usage& usage);
 // Adds the usage of a step that has just ended to its attempt.
 void add_step_usage(ApplyContext& context, const Job& step);
 

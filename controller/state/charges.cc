@@ -49,7 +49,7 @@ std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spe
 // With the outcome kRunning, `job` holds only the hosts that a continuing attempt gives up.
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms) {
   PolicyTable& policies = context.tables.policies;
-  if (context.tables.version < kVersion04 || job.spec.step || policies.all().empty()) return;
+  if (!context.tables.follows(rule::kBudgets) || job.spec.step || policies.all().empty()) return;
   const bool continues = outcome == JobState::kRunning;
   const int64_t seconds =
       charged_seconds(job, outcome == JobState::kLost || continues, end_ms, context.now_ms);

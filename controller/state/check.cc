@@ -58,7 +58,7 @@ void check_tasks(const Job& job, Faults& faults) {
 }
 
 void check_holds(const Tables& tables, const Job& job, Faults& faults) {
-  if (tables.version < kVersion05) {
+  if (!tables.follows(rule::kHoldFlags)) {
     faults.unless(!job.user_hold && !job.admin_suspend && !job.admin_kill &&
                       !job.awaits_earlier_run && job.version == 0 && job.placed_ms == 0,
                   "job ", job.id, " has fields of a later cluster version");
@@ -259,7 +259,7 @@ void check_sessions(const Sessions& sessions, Faults& faults) {
     faults.unless(session.owner->by_use.count({session.used_ms, client}),
                   "a session is missing in the order of use");
     size_t bytes = 0;
-    for (const auto& [seq, result] : session.results) bytes += encoded_bytes(result);
+    for (const auto& [seq, result] : session.results) bytes += sessions.bytes_of(result);
     faults.unless(session.bytes == bytes, "a session keeps ", bytes, " bytes, not ", session.bytes);
     places[std::string(session.owner->name)] += session.places();
     all += session.places();

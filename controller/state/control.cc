@@ -41,23 +41,21 @@ constexpr uint32_t kSignalKill = 9;
 constexpr size_t kMaxChecked = 500;
 constexpr size_t kMaxRefusalsTold = 3;
 
-bool has_rules_of_05(const Request& request) {
-  return request.context.tables.version >= kVersion05;
-}
 const Orders& orders(const Request& request) {
-  return has_rules_of_05(request) ? kOrders : kOrdersOf04;
+  return request.follows(rule::kHoldFlags) ? kOrders : kOrdersOf04;
 }
 
 // A user with an administrator's token can still requeue their own job without that token.
 bool kills_as_administrator(const Request& request, const Job& job) {
-  return has_rules_of_05(request) && is_administrator(request) &&
+  return request.follows(rule::kHoldFlags) && is_administrator(request) &&
          request.command.who.user != job.spec.user;
 }
 
 // Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
 bool is_event(const Request& request) {
   const JobControl& control = request.control;
-  return control.action == JobAction::kKill && control.signal != 0 && is_new(request) &&
+  return control.action == JobAction::kKill && control.signal != 0 &&
+         request.follows(rule::kSignalsAreEvents) &&
          (control.signal != kSignalKill || control.signal_to != SignalTo::kAll);
 }
 
@@ -127,7 +125,7 @@ Verdict kill(const Request& request, const Tasks& of) {
   const uint32_t signal = request.control.signal;
   Job& job = own(request, of);
   job.why = Why::kNone;
-  if (tracks_attempts(request.context.tables)) return cancel(request, job, dropped);
+  if (request.context.tables.follows(rule::kAttempts)) return cancel(request, job, dropped);
   // Nobody else can end a job whose host is gone for good. Should the host come back, its worker
   // finds that the job has ended and kills what still runs.
   if (signal == 0 && all_hosts_unreachable(request.context, job)) {
@@ -187,7 +185,7 @@ Verdict check_modify(const Request& request, const Tasks& of) {
     return {false, E_XCE_NOENT,
             absl::StrCat("there is no queue '", name, "'; run 'xce queues' for the queue names")};
   // From 0.5 on, admit() checks this.
-  const bool check_move = name != job.spec.queue && !has_rules_of_05(request);
+  const bool check_move = name != job.spec.queue && !request.follows(rule::kAdmitOnEveryRoute);
   if (check_move && !queue->second.open)
     return {false, E_XCE_INVALID,
             absl::StrCat("queue '", name,
@@ -225,8 +223,9 @@ Verdict check_modify(const Request& request, const Tasks& of) {
 
 bool needs_admission(const Request& request, const Job& job) {
   const uint32_t mask = request.control.modify_mask;
-  if (mask & ~kWhileRunning) return is_new(request);
-  return has_rules_of_05(request) && (mask & kTimeLimit) && is_waiting(job.state) && !job.spec.step;
+  if (mask & ~kWhileRunning) return request.follows(rule::kJobChangesOf03);
+  return request.follows(rule::kAdmitOnEveryRoute) && (mask & kTimeLimit) &&
+         is_waiting(job.state) && !job.spec.step;
 }
 
 Verdict modify(const Request& request, const Tasks& of) {
@@ -236,7 +235,7 @@ Verdict modify(const Request& request, const Tasks& of) {
   if (verdict.status) return verdict;
   JobSpec spec = merged(of.job.spec, to, mask);
   if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
-  if (is_new(request) && (mask & ~kWhileRunning)) {
+  if (request.follows(rule::kJobChangesOf03) && (mask & ~kWhileRunning)) {
     if (++*request.checked > kMaxChecked)
       return {false, E_XCE_BUSY,
               absl::StrCat("this kind of change is limited to ", kMaxChecked,
@@ -245,14 +244,14 @@ Verdict modify(const Request& request, const Tasks& of) {
     if (Result r = check_change(request.context.tables, spec); r.status) return refused(r);
   }
   if (needs_admission(request, of.job)) {
-    const bool counts = (mask & kHolders) || has_rules_of_05(request);
+    const bool counts = (mask & kHolders) || request.follows(rule::kAdmitOnEveryRoute);
     const Admission admission{Route::kModify, request.command.who, counts ? of.count : 0,
                               &of.job.spec};
     if (Result r = admit(request.context.tables, admission, spec); r.status) return refused(r);
   }
   Job& job = own(request, of);
   request.context.tables.jobs.set_spec(job, std::move(spec));
-  if (has_rules_of_05(request)) ++job.version;
+  if (request.follows(rule::kCheckDecisions)) ++job.version;
   if (mask & bit_of(JobChange::dependencies))
     job.eligible_ms = job.spec.dependencies.empty() && job.state == JobState::kPending
                           ? request.context.now_ms
@@ -270,7 +269,8 @@ Verdict modify(const Request& request, const Tasks& of) {
 Verdict requeue(const Request& request, const Tasks& of) {
   constexpr uint32_t kResources = kMemory | kMemoryPerCpu | kTimeLimit | bit_of(JobChange::cpus);
   const uint32_t mask = request.control.modify_mask;
-  if (mask == 0 || !has_rules_of_05(request)) return orders(request).requeue(request, of);
+  if (mask == 0 || !request.follows(rule::kRequeueWithChanges))
+    return orders(request).requeue(request, of);
   if (mask & ~kResources)
     return {false, E_XCE_INVALID, "a requeue can change only the memory, time limit and CPUs"};
   if (!is_ended(of.job.state))
@@ -444,8 +444,8 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
   // These leave all ended tasks alone, with the same status and a message.
   const JobAction action = request.control.action;
   const bool same_for_ended =
-      action == JobAction::kKill ||
-      (has_rules_of_05(request) && (action == JobAction::kHold || action == JobAction::kRelease));
+      action == JobAction::kKill || (request.follows(rule::kHoldFlags) &&
+                                     (action == JobAction::kHold || action == JobAction::kRelease));
   for (const JobId array : arrays) {
     const IdSet& current = jobs.of_array(array);
     std::vector<JobId> records;  // a copy: they change
@@ -483,9 +483,9 @@ Result apply_control(ApplyContext& context, const Command& command, const JobCon
   if (control.action == JobAction::kNotified) return take_notification(context, command, control);
   if (control.action == JobAction::kTaskFailed) return take_task_failure(context, command, control);
   if (is_about_attempt(control.action)) return control_attempt(context, command, control);
-  const uint32_t known = context.tables.version < kSlurmVersion ? kFirstChanges
-                         : context.tables.version < kVersion04  ? kChanges03
-                                                                : kAllChanges<JobChange>;
+  const uint32_t known = !context.tables.follows(rule::kJobChangesOf03)   ? kFirstChanges
+                         : !context.tables.follows(rule::kJobChangesOf04) ? kChanges03
+                                                                          : kAllChanges<JobChange>;
   if (control.action == JobAction::kModify &&
       ((control.modify_mask & ~known) || control.modify_mask == 0)) {
     return refuse(

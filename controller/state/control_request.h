@@ -58,16 +58,13 @@ struct Request {
   const std::string who;  // for messages
   const uint32_t ender;   // see Job::ended_by
   size_t* checked;        // jobs of which more than their record had to be looked at
+
+  bool follows(Rule rule) const { return context.tables.follows(rule); }
 };
 
 // The record of these tasks alone, to be changed.
 inline Job& own(const Request& request, const Tasks& of) {
   return take_out(request.context, of.first, of.count);
-}
-
-// The rules of release 0.3: see rules.h.
-inline bool is_new(const Request& request) {
-  return request.context.tables.version >= kSlurmVersion;
 }
 
 // Whether this caller gives orders that the owner cannot undo.

@@ -64,8 +64,8 @@ Result take_task_failure(ApplyContext& context, const Command& command, const Jo
   const Identity& who = command.who;
   const Job* const step =
       control.ids.size() == 1 ? context.tables.jobs.find(control.ids[0]) : nullptr;
-  if (context.tables.version < kVersion05 || step == nullptr || step->spec.step == nullptr ||
-      step->allocs.empty() || control.failure->exit_code == 0) {
+  if (!context.tables.follows(rule::kFailedTasks) || step == nullptr ||
+      step->spec.step == nullptr || step->allocs.empty() || control.failure->exit_code == 0) {
     return refuse(E_XCE_INVALID, "the request must name one started step and a nonzero exit code");
   }
   if (!is_privileged(who) && (who.role != Role::kUser || who.user != step->spec.user)) {
@@ -81,7 +81,7 @@ Result take_task_failure(ApplyContext& context, const Command& command, const Jo
 }
 
 void note_step_failure(ApplyContext& context, const Job& step) {
-  if (context.tables.version < kVersion05 || step.state != JobState::kFailed ||
+  if (!context.tables.follows(rule::kFailedTasks) || step.state != JobState::kFailed ||
       step.array_id == 0 || step.spec.options->launch != Launch::kProgram ||
       step.exit_signal == SIGTERM) {
     return;
@@ -92,7 +92,8 @@ void note_step_failure(ApplyContext& context, const Job& step) {
 void avoid_failed_hosts(ApplyContext& context, Job& job) {
   const Tables& tables = context.tables;
   const std::vector<Attempt>& earlier = job.attempts->earlier;
-  if (tables.version < kVersion05 || earlier.empty() || suspect_host(earlier.back()).empty())
+  if (!tables.follows(rule::kFailedTasks) || earlier.empty() ||
+      suspect_host(earlier.back()).empty())
     return;
   std::vector<std::string> excluded = unusable_hosts(tables, job.spec);
   std::vector<std::string> avoided;

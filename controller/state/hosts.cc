@@ -66,8 +66,14 @@ void mark_jobs(ApplyContext& context, const std::string& host, bool lost) {
   const std::string reason = no_news(host);
   for (const JobId id : context.tables.jobs.of_host(host)) {
     Job& job = context.tables.jobs.at(id);
-    if (!has_hosts(job.state) || (!lost && job.reason != reason)) continue;
-    if (lost && tracks_attempts(context.tables) && job.attempts->stop == StopCause::kHostLost)
+    if (!has_hosts(job.state)) continue;
+    if (!lost && job.reason != reason) {
+      // The wording of a reason must not decide which jobs get a new modify index.
+      if (context.tables.follows(rule::kWordingIsFree)) context.touch(job);
+      continue;
+    }
+    if (lost && context.tables.follows(rule::kAttempts) &&
+        job.attempts->stop == StopCause::kHostLost)
       continue;
     job.reason = lost ? reason : std::string();
     context.touch(job);
@@ -288,7 +294,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   if (host && has_lost_its_data(*host, join.host)) on_data_loss(context, *host);
   if (!host) host = &hosts.add(join.host);
   const std::string& boot_id = host->attrs.boot_id;
-  if (tracks_attempts(context.tables) && !boot_id.empty() && !join.host.boot_id.empty() &&
+  if (context.tables.follows(rule::kAttempts) && !boot_id.empty() && !join.host.boot_id.empty() &&
       boot_id != join.host.boot_id) {
     on_reboot(context, *host);
     fence_host(context, *host);
@@ -353,7 +359,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
         return refuse(E_XCE_BUSY, "host '", control.name, "' is ",
                       name_of(host->state),
                       ", not lost; drain the host and remove it once its jobs have ended");
-      if (tracks_attempts(context.tables))
+      if (context.tables.follows(rule::kAttempts))
         give_up_host(context, *host, control.action);
       else
         give_up_jobs(context, control.name, /*all=*/true);
@@ -365,7 +371,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       if (host->state != HostState::kUnreachable) return {};  // it was heard of meanwhile
       host->state = HostState::kGone;
       // A worker that knows no leases would not have ended its jobs.
-      if (tracks_attempts(context.tables))
+      if (context.tables.follows(rule::kAttempts))
         give_up_host(context, *host, control.action);
       else if (host->lease_ms != 0 && host->attrs.worker_id != 0)
         give_up_jobs(context, control.name, /*all=*/false);
@@ -374,7 +380,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
     case HostAction::kExpire:
     case HostAction::kOverdue:
     case HostAction::kTimeOut:
-      if (!tracks_attempts(context.tables))
+      if (!context.tables.follows(rule::kAttempts))
         return refuse(E_XCE_INVALID,
                       "this action needs release 0.4: upgrade all controllers first");
       if (!lost_sight_of(*host))
@@ -413,7 +419,7 @@ Result lose_host(ApplyContext& context, const Command& command, const HostLost& 
   host->state = HostState::kUnreachable;
   context.touch(*host);
   mark_jobs(context, lost.name, /*lost=*/true);
-  if (tracks_attempts(context.tables)) on_unreachable(context, *host);
+  if (context.tables.follows(rule::kAttempts)) on_unreachable(context, *host);
   return {};
 }
 

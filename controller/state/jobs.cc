@@ -102,6 +102,11 @@ uint64_t JobTable::waiting(const std::string& holder, const std::string& user) c
   return it == waiting_of_.end() ? 0 : it->second;
 }
 
+uint64_t JobTable::unfinished(const std::string& holder, const std::string& user) const {
+  const auto it = holding_of_.find({holder, user});
+  return waiting(holder, user) + (it == holding_of_.end() ? 0 : it->second);
+}
+
 size_t JobTable::bytes_of(const Job& job) {
   return encoded_bytes(job.spec, true) - sheet_bytes_of(job) + encoded_bytes(job.allocs);
 }

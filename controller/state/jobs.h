@@ -119,14 +119,16 @@ class JobTable {
   // Of a holder, "queue night", "account lab" or "qos high", and there of one user; "": of all.
   // Steps do not count. Of a queue's users only each for himself.
   uint64_t waiting(const std::string& holder, const std::string& user) const;
-  // Calls each(holder, user, jobs) for the waiting and for the started jobs of all holders whose
-  // names begin with `prefix`.
+  uint64_t unfinished(const std::string& holder, const std::string& user) const;  // the same
+  // Calls each(holder, jobs) for the waiting and for the started jobs of all accounts or QOS whose
+  // names begin with `prefix`. It does not visit their users.
   template <typename Each>
-  void each_count(const std::string& prefix, const Each& each) const {
+  void each_total(const std::string& prefix, const Each& each) const {
     for (const auto* const counts : {&waiting_of_, &holding_of_})
       for (auto it = counts->lower_bound({prefix, ""});
-           it != counts->end() && it->first.first.compare(0, prefix.size(), prefix) == 0; ++it)
-        each(it->first.first, it->first.second, it->second);
+           it != counts->end() && it->first.first.compare(0, prefix.size(), prefix) == 0;
+           it = counts->lower_bound({it->first.first + '\0', ""}))
+        each(it->first.first, it->second);
   }
   uint64_t holding() const { return holding_; }  // an allocation
   const std::array<uint64_t, kJobStates>& tasks_of_states() const { return tasks_; }

@@ -165,7 +165,7 @@ Result check_limits(const Tables& tables, const Identity& who, const std::string
 
 Result check_step_limits(const Tables& tables, const Identity& who, const std::string& user,
                          const JobUse::Use& more) {
-  if (tables.version < kVersion05) return check_limits(tables, who, user, more);
+  if (!tables.follows(rule::kOwnLimitsOfSteps)) return check_limits(tables, who, user, more);
   return check_use(tables, who, user, Counted::kSteps, more);
 }
 

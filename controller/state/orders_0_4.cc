@@ -54,7 +54,7 @@ Verdict hold(const Request& request, const Tasks& of) {
                   : admin                                           ? Why::kHeldByAdmin
                                                                     : Why::kHeld;
   if (!is_waiting(of.job.state)) {
-    if (!is_new(request) || of.job.spec.step)
+    if (!request.follows(rule::kHoldWhileRunning) || of.job.spec.step)
       return refused(of, ": it has started; suspend it instead");
     if (!of.job.spec.options->calendar.empty())
       return refused(of, " and is a recurring job; hold it after this run has finished");

@@ -8,7 +8,8 @@ namespace xce::state {
 
 Result check_origin(const Tables& tables, const Command& command) {
   const uint32_t attempt = command.origin_attempt;
-  if (attempt == 0 || tables.version < kVersion05 || command.who.role != Role::kUser) return {};
+  if (attempt == 0 || !tables.follows(rule::kCheckOrigin) || command.who.role != Role::kUser)
+    return {};
   const Job* const job = tables.jobs.find(command.origin_job);
   if (job == nullptr || job->spec.step || job->spec.user != command.who.user) return {};
   if (attempt > job->attempt || (attempt == job->attempt && has_hosts(job->state))) return {};

@@ -160,7 +160,7 @@ void choose_default_account(ApplyContext& context, const std::string& user) {
 
 Result remove(ApplyContext& context, const Policy& policy) {
   PolicyTable& policies = context.tables.policies;
-  const bool rules_of_04 = context.tables.version >= kVersion04;
+  const bool rules_of_04 = context.tables.follows(rule::kKeepDefaults);
   const Association& of = policy.association;
   if (policy.kind == PolicyKind::kAssociation && of.user.empty()) {
     const std::string user = user_of_account(policies, of.account);
@@ -294,7 +294,7 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   Association& of = wanted.association;
   if (!of.user.empty()) {  // each user has one default account
     const std::string old = policies.default_account(of.user);
-    if (old.empty() || (old == of.account && context.tables.version >= kVersion04))
+    if (old.empty() || (old == of.account && context.tables.follows(rule::kKeepDefaults)))
       of.is_default = true;
     if (of.is_default && !old.empty() && old != of.account) {
       Policy other = *policies.find(key_named(PolicyKind::kAssociation, old, of.user));

@@ -19,8 +19,8 @@ constexpr uint32_t kFirstFields = bit_of(QueueChange::allowed_users) - 1;
 
 // What requests may change: no more than the oldest controller knows.
 uint32_t known_changes(const Tables& tables) {
-  if (tables.version < kSlurmVersion) return bit_of(QueueChange::hosts) - 1;
-  if (tables.version < kVersion04) return (bit_of(QueueChange::allowed_qos) << 1) - 1;
+  if (!tables.follows(rule::kQueueChangesOf03)) return bit_of(QueueChange::hosts) - 1;
+  if (!tables.follows(rule::kQueueChangesOf04)) return (bit_of(QueueChange::allowed_qos) << 1) - 1;
   return kAllChanges<QueueChange>;
 }
 

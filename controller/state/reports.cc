@@ -54,7 +54,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   job.start_ms = time_of(context, report, job.submit_ms);
   if (!context.tables.is_0_1()) began_by(job, job.start_ms);
   ++job.starts;
-  if (context.tables.version >= kVersion05 && !report.output_start.empty())
+  if (context.tables.follows(rule::kOutputStart) && !report.output_start.empty())
     edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
   job.reason = message_of(context, report);
   job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
@@ -96,8 +96,8 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   }
   job.exit_code = report.exit_code;
   job.exit_signal = report.exit_signal;
-  if (tracks_attempts(context.tables))
-    add_script_usage(job, report.usage);
+  if (context.tables.follows(rule::kAttempts))
+    add_script_usage(context.tables, job, report.usage);
   else
     job.usage = report.usage;
   if (!report.stdout_file.empty())
@@ -108,7 +108,7 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   const int64_t end_ms = time_of(context, report, std::max(job.submit_ms, job.start_ms));
   if (job.start_ms > end_ms)
     began_by(job, end_ms - static_cast<int64_t>(std::min<uint64_t>(report.usage.wall_ms, end_ms)));
-  if (tracks_attempts(context.tables))
+  if (context.tables.follows(rule::kAttempts))
     return end_reported(
         context, job,
         {outcome, why_ended(report, outcome, job.why), end_ms, message_of(context, report)});

@@ -17,7 +17,7 @@ class Restorer final : public StateBuilder {
   void totals(const SavedTotals& from) override {
     SavedTotals totals = from;
     now_ms_ = from.now_ms;
-    has_hold_flags_ = from.version >= kVersion05;
+    has_hold_flags_ = rule::kHoldFlags.holds_at(from.version);
     totals.applied = how_.index;
     totals.next_job += kRestoreJobIds;
     totals.session_floor = how_.index;

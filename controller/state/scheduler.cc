@@ -11,6 +11,7 @@
 #include "controller/state/fitting.h"
 #include "controller/state/holds.h"
 #include "controller/state/unfenced.h"
+#include "libxce/model/worker_release.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -38,12 +39,13 @@ bool has_exact_resources(const Alloc& alloc, const JobSpec& spec) {
 
 // Whether the job has changed since the scheduler judged it. Older schedulers name no version.
 bool has_changed(const Tables& tables, const Job& job, uint32_t judged_version) {
-  return tables.version >= kVersion05 && judged_version != 0 && judged_version != job.version + 1;
+  return tables.follows(rule::kCheckDecisions) && judged_version != 0 &&
+         judged_version != job.version + 1;
 }
 
 // Whether the job's queue, accounts or QOS have changed since the scheduler judged it.
 bool has_newer_rules(const Tables& tables, const Job& job, const Dispatch& item) {
-  if (tables.version < kVersion05 || item.job_version == 0) return false;
+  if (!tables.follows(rule::kCheckDecisions) || item.job_version == 0) return false;
   const auto queue = tables.queues.find(job.spec.queue);
   if (queue != tables.queues.end() && queue->second.modify_index > item.rules_index) return true;
   if (tables.policies.all().empty()) return false;
@@ -71,6 +73,9 @@ int place_one(ApplyContext& context, const Dispatch& item) {
     if (!names.insert(alloc.host).second || !covers(alloc, job->spec)) return E_XCE_INVALID;
     if (context.tables.is_0_1() && !has_exact_resources(alloc, job->spec)) return E_XCE_INVALID;
     if (!context.tables.hosts.fits(alloc, job->spec.exclusive)) return E_XCE_STALE;
+    if (context.tables.follows(rule::kWorkerReleases) &&
+        !worker_release_for(job->spec).is_met_by(context.tables.hosts.find(alloc.host)->attrs))
+      return E_XCE_STALE;
   }
   if (!reservations_permit(context.tables, *job, item.allocs) ||
       !may_run_on(context.tables, job->spec, item.allocs) ||

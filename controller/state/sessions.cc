@@ -72,7 +72,7 @@ void Sessions::record(const Command& command, const Result& result, size_t most_
   Session& session = it->second;
   Result& kept = session.results[command.op_seq] = result;
   kept.op_hash = command.op_hash;
-  set_bytes(session, session.bytes + encoded_bytes(kept));
+  set_bytes(session, session.bytes + bytes_of(kept));
   while (session.results.size() > kWindow)
     forget_below(session, session.results.begin()->first + 1);
   if (is_0_1_) return;
@@ -95,6 +95,23 @@ void Sessions::expire(int64_t now_ms) {
   }
 }
 
+size_t Sessions::bytes_of(const Result& result) const {
+  constexpr size_t kMessageBytes = 256;  // half of the longest one
+  if (!has_fixed_message_size_ || result.message.empty()) return encoded_bytes(result);
+  Result without = result;
+  without.message.clear();
+  return encoded_bytes(without) + kMessageBytes;
+}
+
+void Sessions::use_fixed_message_size() {
+  has_fixed_message_size_ = true;
+  for (auto& [client, session] : sessions_) {
+    size_t bytes = 0;
+    for (const auto& [seq, result] : session.results) bytes += bytes_of(result);
+    set_bytes(session, bytes);
+  }
+}
+
 size_t Sessions::places_of(const std::string& owner) const {
   const auto it = owners_.find(owner);
   return it == owners_.end() ? 0 : it->second.places;
@@ -102,7 +119,7 @@ size_t Sessions::places_of(const std::string& owner) const {
 
 void Sessions::restore(const ClientId& client, const std::string& owner, Index owners_floor,
                        Session session) {
-  for (const auto& [seq, result] : session.results) session.bytes += encoded_bytes(result);
+  for (const auto& [seq, result] : session.results) session.bytes += bytes_of(result);
   add(client, owner, std::move(session)).second.owner->floor = owners_floor;
 }
 
@@ -120,7 +137,7 @@ void Sessions::forget_below(Session& session, uint64_t lowest) {
   session.lowest = lowest;
   const auto end = session.results.lower_bound(lowest);
   size_t bytes = session.bytes;
-  for (auto it = session.results.begin(); it != end; ++it) bytes -= encoded_bytes(it->second);
+  for (auto it = session.results.begin(); it != end; ++it) bytes -= bytes_of(it->second);
   session.results.erase(session.results.begin(), end);
   set_bytes(session, bytes);
 }

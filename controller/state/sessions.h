@@ -88,6 +88,10 @@ class Sessions {
   void restore_floor(Index floor) { floor_ = floor; }
   // All sessions have one owner and one common limit, as in release 0.1.
   void use_rules_of_0_1() { is_0_1_ = true; }
+  // From now on all messages count the same, so that rewording one cannot change which session is
+  // evicted. Counts the stored results anew.
+  void use_fixed_message_size();
+  size_t bytes_of(const Result& result) const;  // as it counts toward Session::bytes
 
  private:
   using Entry = std::map<ClientId, Session>::value_type;
@@ -106,6 +110,7 @@ class Sessions {
   size_t places_ = 0;
   Index floor_ = 0;
   bool is_0_1_ = false;
+  bool has_fixed_message_size_ = false;
 };
 
 }  // namespace xce::state

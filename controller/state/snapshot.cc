@@ -60,6 +60,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   has_totals_ = true;
   tables.version = totals.version;
   if (tables.is_0_1()) tables.use_rules_of_0_1();
+  if (tables.follows(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
   tables.applied = totals.applied;
   tables.now_ms = totals.now_ms;
   tables.served_ms = totals.served_ms;

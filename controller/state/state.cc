@@ -218,6 +218,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   Tables& tables = impl_->tables;
   if (index <= tables.applied) std::abort();  // applying twice would do acknowledged work twice
   tables.applied = index;
+  const int64_t second_before = tables.now_ms / 1000;
   tell_time(tables, entry.time_ms);
   ApplyContext context{tables, index, tables.now_ms};
   Applied applied;
@@ -240,12 +241,22 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
     remember(tables, command, applied.results.back());
   }
   follow_ends(context);
-  if (tables.version < kSlurmVersion)
+  if (!tables.follows(rule::kWhyCodes))
     for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
-  if (tables.version < kVersion05 && entry.version >= kVersion05) convert_holds_of_04(context);
+  const auto begins = [&](Rule rule) {
+    return !tables.follows(rule) && rule.holds_at(entry.version);
+  };
+  if (begins(rule::kHoldFlags)) convert_holds_of_04(context);
+  if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
   applied.limits_changed = context.limits_changed;
+  if (with_events && tables.version == own_version()) {
+    impl_->digester.add_entry(context, applied.results);
+    if (tables.now_ms / 1000 != second_before) applied.digest = impl_->digester.take(tables);
+  } else {
+    impl_->digester.miss_entry();
+  }
   tables.version = std::max(tables.version, entry.version);  // from the next entry on
   return applied;
 }

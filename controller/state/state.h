@@ -38,10 +38,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "controller/state/limits.h"
+#include "libxce/base/state_digest.h"
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
 #include "libxce/model/event.h"
@@ -84,6 +86,9 @@ struct Applied {
   bool limits_changed = false;  // limits() has
   // Commands of which an earlier entry had the result: they changed nothing now.
   std::vector<size_t> repeated;
+  // After the first entry in each second of the cluster's time, unless the entry is replayed or the
+  // cluster's version is not this release's.
+  std::optional<StateDigest> digest;
 };
 
 class State {

@@ -279,7 +279,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
     return refuse(E_XCE_INVALID, "job ", id, " is itself a step of job ", job->spec.step->job,
                   "; use that job instead");
   const uint32_t attempt = spec.step->attempt;
-  if (tables.version >= kVersion04 && attempt != 0 && attempt != job->attempt)
+  if (tables.follows(rule::kAttempts) && attempt != 0 && attempt != job->attempt)
     return refuse(E_XCE_STALE, "this command belongs to attempt ", attempt, " of job ", id,
                   ", but the job's current attempt is ", job->attempt);
   if (job->state != JobState::kRunning || job->desired != Desired::kRun) {
@@ -333,7 +333,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
     job.reason = absl::StrCat("waiting for free CPUs in job ", owner.id);
   }
   // Told with the job's next change: not each step is worth an event to all its hosts.
-  if (context.tables.version >= kSlurmVersion) ++owner.steps;
+  if (context.tables.follows(rule::kNumberedSteps)) ++owner.steps;
   const JobId first = jobs.next_id();
   const StepRoom whole_job(owner);
   for (const size_t place : places) {
@@ -403,7 +403,7 @@ void step_ended(ApplyContext& context, Job& step) {
     step.reason = absl::StrCat("ended with its job ", step.spec.step->job);
   if (!alone) start_steps(context, *job);
   if (!alone && script_has_ended(*job)) context.unsettled.insert(job->id);
-  if (context.tables.version >= kVersion05) {
+  if (context.tables.follows(rule::kHoldFlags)) {
     if (alone) context.awaited.insert(step.spec.step->job);
     if (Host* host = step.allocs.empty() ? nullptr : context.tables.hosts.find(step.allocs[0].host))
       fence_run(context, *host, step.id, step.attempt);

@@ -17,6 +17,7 @@
 #include "libxce/container/container_options.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/size.h"
+#include "libxce/model/worker_release.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -115,41 +116,30 @@ Result check_options(const Tables& tables, const JobSpec& spec) {
   if (options.begin_ms < 0)
     return refuse(E_XCE_INVALID, Why::kBadTime,
                   "the job's begin time is before 1970; set a later one");
-  if (Result r = check_after_end(spec, tables.version >= kVersion04); r.status) return r;
+  if (Result r = check_after_end(spec, tables.follows(rule::kStrictCalendars)); r.status) return r;
   if (Result r = check_gres(options.task_gres); r.status) return r;
   return check_gres(options.licenses);
 }
 
-Result check_container_job(const Tables& tables, const JobOptions& options) {
-  if (const absl::Status valid = check_container(options); !valid.ok())
-    return refuse(E_XCE_INVALID, std::string(valid.message()));
-  if (!has_container(options)) return {};
-  // An older worker would ignore the options and run the command on the host.
-  for (const auto& [name, host] : tables.hosts.all()) {
-    const ClusterVersion version = version_of(host.attrs.version);
-    if (version != 0 && version < kVersion04 && host.state != HostState::kGone)
-      return refuse(E_XCE_INVALID, "containers need release 0.4 on every host, but ", name,
-                    " runs ", host.attrs.version);
-  }
-  return {};
-}
-
-Result check_new_variables(const Tables& tables, const JobOptions& options) {
+Result check_sheet(const JobOptions& options) {
   constexpr size_t kMaxColumns = 256, kMaxColumnBytes = 100;
-  if (options.sheet_columns.empty() && !options.rank_variables) return {};
   if (options.sheet_columns.size() > kMaxColumns ||
       std::any_of(options.sheet_columns.begin(), options.sheet_columns.end(),
                   [](const std::string& name) { return name.size() > kMaxColumnBytes; }))
     return refuse(E_XCE_INVALID, "a sample sheet is limited to ", kMaxColumns,
                   " columns, with names of ", kMaxColumnBytes, " bytes");
-  // An older worker would run the job without the variables.
-  for (const auto& [name, host] : tables.hosts.all()) {
-    const ClusterVersion version = version_of(host.attrs.version);
-    if (version != 0 && version < kVersion05 && host.state != HostState::kGone)
-      return refuse(E_XCE_INVALID,
-                    "sample sheets and rank variables need release 0.5 on every host, but ", name,
-                    " runs ", host.attrs.version);
-  }
+  return {};
+}
+
+// The scheduler may be too old to avoid older hosts, so there must be none.
+Result check_worker_releases(const Tables& tables, const JobSpec& spec) {
+  const WorkerRelease needed = worker_release_for(spec);
+  const bool was_ignored = needed.version <= kVersion04 && !has_container(spec.options);
+  if (needed.version == 0 || (was_ignored && !tables.follows(rule::kWorkerReleases))) return {};
+  for (const auto& [name, host] : tables.hosts.all())
+    if (!needed.is_met_by(host.attrs) && host.state != HostState::kGone)
+      return refuse(E_XCE_INVALID, needed.options, " need release ", version_text(needed.version),
+                    " on every host, but ", name, " runs ", host.attrs.version);
   return {};
 }
 
@@ -164,9 +154,11 @@ Result check_resources(const Tables& tables, const JobSpec& spec) {
                   "): ", spec.nodes);
   if (!spec.options.empty()) {
     if (Result r = check_options(tables, spec); r.status) return r;
-    if (Result r = check_container_job(tables, spec.options); r.status) return r;
-    if (Result r = check_new_variables(tables, spec.options); r.status) return r;
+    if (const absl::Status valid = check_container(spec.options); !valid.ok())
+      return refuse(E_XCE_INVALID, std::string(valid.message()));
+    if (Result r = check_sheet(spec.options); r.status) return r;
   }
+  if (Result r = check_worker_releases(tables, spec); r.status) return r;
   return check_gres(spec.gres, /*bounded=*/!tables.is_0_1());
 }
 
@@ -237,7 +229,7 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   wait_for_calendar(context.now_ms, spec);
   const bool has_dependencies = !spec.dependencies.empty();
   job.state = spec.hold ? JobState::kHeld : JobState::kPending;
-  job.user_hold = spec.hold && context.tables.version >= kVersion05;
+  job.user_hold = spec.hold && context.tables.follows(rule::kHoldFlags);
   if (spec.hold) job.reason = "held at submission";
   job.why = spec.hold ? Why::kHeld : why_waits(spec, context.now_ms);
   job.submit_ms = context.now_ms;
@@ -299,7 +291,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   Job record;  // filled in place: a job is large, and each move of it slows a replay
   JobSpec& spec = record.spec = JobSpec(request);  // assigned strings would get spare capacity
   if (spec.body == nullptr) spec.body = std::make_shared<const JobBody>();
-  const bool for_ssh = tables.version >= kVersion04 && is_own_ssh_step(command.who, spec);
+  const bool for_ssh = tables.follows(rule::kSshSteps) && is_own_ssh_step(command.who, spec);
   if (Result r = for_ssh ? Result() : set_owner(command.who, spec); r.status) return r;
   if (spec.step && (for_ssh || is_privileged(command.who))) {
     if (const Job* job = tables.jobs.find(spec.step->job)) spec.user = job->spec.user;
@@ -332,7 +324,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
     return refuse(E_XCE_BUSY, "the cluster is limited to ", kMaxWaitingJobs01, " waiting jobs");
   if (Result r = check_dependencies(tables, spec); r.status) return r;
   if (Result r = admit(tables, {Route::kSubmit, command.who, tasks}, spec); r.status) return r;
-  const std::string warning = tables.version >= kVersion04 ? fit_warning(tables, spec) : "";
+  const std::string warning = tables.follows(rule::kFitWarnings) ? fit_warning(tables, spec) : "";
   Result added = add_jobs(context, command.who, std::move(record));
   if (added.status == 0 && !warning.empty()) added.message = warning;
   return added;

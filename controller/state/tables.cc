@@ -73,7 +73,7 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   jobs.set_allocs(job, std::move(allocs));
   jobs.set_state(job, JobState::kStarting);
   ++job.attempt;
-  if (context.tables.version >= kVersion05) job.placed_ms = context.now_ms;
+  if (context.tables.follows(rule::kChargeFromPlacement)) job.placed_ms = context.now_ms;
   job.desired = Desired::kRun;
   job.kill_signal = 0;
   job.reason.clear();
@@ -143,7 +143,7 @@ void give_back(ApplyContext& context, Job& job, std::string reason) {
 void wait_again(ApplyContext& context, Job& job, std::string reason) {
   JobTable& jobs = context.tables.jobs;
   jobs.set_end(job, 0);
-  if (context.tables.version >= kVersion05)
+  if (context.tables.follows(rule::kHoldFlags))
     apply_holds_after_attempt(context, job, std::move(reason));
   else
     apply_holds_of_04(context, job, std::move(reason));

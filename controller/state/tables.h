@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/digest.h"
 #include "controller/state/hosts.h"
 #include "controller/state/intern.h"
 #include "controller/state/jobs.h"
@@ -57,6 +58,7 @@ struct Tables {
   Index applied = 0;
   ClusterVersion version = kFirstVersion;  // by whose rules entries are applied (rules.h)
 
+  bool follows(Rule rule) const { return rule.holds_at(version); }
   // Whether the rules of release 0.1 apply (release_0_1.h).
   bool is_0_1() const { return version == kVersion01; }
   // Makes them apply, while the tables are still empty.
@@ -69,6 +71,7 @@ struct Tables {
 
 struct State::Impl {
   Tables tables;
+  Digester digester;
 };
 
 // One entry being applied. Operations change the tables and touch what they changed; the events are

@@ -50,7 +50,7 @@ void remove_runs(ApplyContext& context, Host& host, const HasStopped& has_stoppe
 }  // namespace
 
 void note_unfenced(ApplyContext& context, const Job& script_or_step) {
-  if (context.tables.version < kVersion05) return;
+  if (!context.tables.follows(rule::kUnfencedRuns)) return;
   Host* const host = context.tables.hosts.find(script_or_step.allocs.front().host);
   if (host == nullptr) return;
   const auto is_same = [&script_or_step](const UnfencedRun& run) {

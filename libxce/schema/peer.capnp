@@ -20,6 +20,8 @@ struct PeerMessage {
     stillLeading @11 :StillLeading;
     stillFollowing @12 :StillFollowing;
     cutOff @13 :CutOff;
+    digest @14 :PeerDigest;
+    repair @15 :RepairRequest;
   }
 }
 
@@ -117,6 +119,17 @@ struct StillFollowing {      # the answer, sent after the question has come
 struct CutOff {              # to the primary: "hosts reach me, and not you"
   term @0 :UInt64;
   hosts @1 :UInt32;
+}
+
+struct PeerDigest {          # of the sender's state; see libxce/base/state_digest.h
+  index @0 :UInt64;
+  sample @1 :UInt64;
+  changes @2 :UInt64;
+}
+
+struct RepairRequest {       # to the primary: "my state is wrong; send a snapshot"
+  applied @0 :UInt64;        # the snapshot must end after this entry
+  historyIndex @1 :UInt64;   # as in PeerHello
 }
 
 struct SnapshotPiece {       # of the primary's newest snapshot file, in order, to a node that is too far behind

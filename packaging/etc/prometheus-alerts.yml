@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} has failed or is full."
           description: "xce cluster status names the file and the way out."
+      - alert: XceStateDiffers
+        expr: increase(xce_state_mismatches_total[1h]) > 0
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has seen that the states of the controllers differ."
+          description: "xce cluster status names the controller."
       - alert: XceTrouble
         expr: xce_trouble == 1
         for: 10m

@@ -6,11 +6,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "libxce/base/state_digest.h"
 
 namespace xce::consensus {
 
@@ -46,6 +48,8 @@ class StateMachine {
   }
   // The same for an entry that an operator has skipped: nothing of it is to be done.
   virtual void skip(uint64_t index, std::string_view entry) { (void)index, (void)entry; }
+  // The newest digest of the state that this call has not returned before.
+  virtual std::optional<StateDigest> take_digest() { return std::nullopt; }
   // An entry in words for a person: what it asks for and whose it is.
   virtual std::string describe(std::string_view entry) const {
     return std::to_string(entry.size()) + " bytes";

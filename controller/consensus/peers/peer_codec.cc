@@ -182,6 +182,16 @@ absl::Status read_message(wire::PeerMessage::Reader in, PeerMessage* out) {
       out->cut_off = {m.getTerm(), m.getHosts()};
       return out->cut_off.term == 0 ? invalid("term 0") : absl::OkStatus();
     }
+    case wire::PeerMessage::DIGEST: {
+      const auto m = in.getDigest();
+      out->kind = PeerMessage::kDigest;
+      out->digest = {m.getIndex(), m.getSample(), m.getChanges()};
+      return absl::OkStatus();
+    }
+    case wire::PeerMessage::REPAIR:
+      out->kind = PeerMessage::kRepair;
+      out->repair = {in.getRepair().getApplied(), in.getRepair().getHistoryIndex()};
+      return absl::OkStatus();
     case wire::PeerMessage::PING:
       out->kind = PeerMessage::kPing;
       out->clock_ms = in.getPing();
@@ -250,6 +260,23 @@ void append_cut_off_frame(const CutOff& cut_off, std::string* out) {
   auto to = message.initRoot<wire::PeerMessage>().initCutOff();
   to.setTerm(cut_off.term);
   to.setHosts(cut_off.hosts);
+  append_frame_of(message, out);
+}
+
+void append_digest_frame(const StateDigest& digest, std::string* out) {
+  capnp::MallocMessageBuilder message;
+  auto to = message.initRoot<wire::PeerMessage>().initDigest();
+  to.setIndex(digest.index);
+  to.setSample(digest.sample);
+  to.setChanges(digest.changes);
+  append_frame_of(message, out);
+}
+
+void append_repair_frame(const RepairRequest& request, std::string* out) {
+  capnp::MallocMessageBuilder message;
+  auto to = message.initRoot<wire::PeerMessage>().initRepair();
+  to.setApplied(request.applied);
+  to.setHistoryIndex(request.history);
   append_frame_of(message, out);
 }
 

@@ -13,6 +13,7 @@
 #include "controller/consensus/core/core.h"
 #include "controller/consensus/log/log_format.h"
 #include "controller/consensus/log/skip_view.h"
+#include "libxce/base/state_digest.h"
 
 namespace xce::consensus {
 
@@ -64,6 +65,12 @@ struct CutOff {
   uint32_t hosts = 0;
 };
 
+// From a controller whose state differs from the majority's.
+struct RepairRequest {
+  uint64_t applied = 0;  // the snapshot must end after this entry
+  uint64_t history = 0;  // see StateMachine::stored_index()
+};
+
 struct SnapshotPiece {
   uint64_t transfer = 0;
   uint64_t term = 0;
@@ -93,6 +100,8 @@ struct PeerMessage {
     kStillLeading,
     kStillFollowing,
     kCutOff,
+    kDigest,
+    kRepair,
     kUnknown
   };
   Kind kind = kNone;
@@ -100,6 +109,8 @@ struct PeerMessage {
   Suspect suspect;
   LeaderQuestion question;  // kStillLeading, kStillFollowing
   CutOff cut_off;
+  StateDigest digest;
+  RepairRequest repair;
   int64_t clock_ms = 0;  // kPing: the sender's clock, since the epoch
   SnapshotPiece piece;
   SnapshotAck ack;
@@ -118,6 +129,8 @@ void append_suspect_frame(const Suspect& suspect, std::string* out);
 void append_still_leading_frame(const LeaderQuestion& question, std::string* out);
 void append_still_following_frame(const LeaderQuestion& answer, std::string* out);
 void append_cut_off_frame(const CutOff& cut_off, std::string* out);
+void append_digest_frame(const StateDigest& digest, std::string* out);
+void append_repair_frame(const RepairRequest& request, std::string* out);
 void append_ping_frame(int64_t clock_ms, std::string* out);
 void append_snapshot_piece_frame(const SnapshotPiece& piece, std::string* out);
 void append_snapshot_ack_frame(const SnapshotAck& ack, std::string* out);

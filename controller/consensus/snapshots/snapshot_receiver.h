@@ -35,6 +35,8 @@ class SnapshotReceiver {
   };
   std::optional<Loaded> check();
 
+  // Tells the sender that all of it has come. Otherwise it learns that from the progress of the log.
+  void confirm(const Source& source) { send(source.from, {source.transfer, source.total, ""}); }
   bool busy() const { return installer_ != nullptr; }
   void give_up();  // without waiting for the installer's thread
   void stop();     // waits for it

@@ -19,7 +19,8 @@ constexpr uint64_t kRefusedPauseMs = 2000;  // after it has refused
 
 }  // namespace
 
-void SnapshotSender::send(NodeId to, uint64_t index, uint64_t term, uint64_t history_after) {
+void SnapshotSender::send(NodeId to, uint64_t index, uint64_t term, uint64_t history_after,
+                          Purpose purpose) {
   const uint64_t now = env_.now_ms();
   if (transfers_.count(to) != 0) return;
   const auto pause = not_before_ms_.find(to);
@@ -42,6 +43,7 @@ void SnapshotSender::send(NodeId to, uint64_t index, uint64_t term, uint64_t his
   transfer.file_bytes = static_cast<uint64_t>(size);
   transfer.heard_ms = now;
   transfer.packing = true;
+  transfer.purpose = purpose;
   transfers_.emplace(to, transfer);
   env_.state_machine->pack(
       history_after, [this, to, id = transfer.id](const absl::StatusOr<std::string>& history) {
@@ -76,9 +78,12 @@ void SnapshotSender::on_packed(NodeId to, uint64_t id, const absl::StatusOr<std:
   transfer.total = transfer.file_bytes + static_cast<uint64_t>(size);
   transfer.heard_ms = env_.now_ms();
   spdlog::info(
-      "consensus: controller {} is too far behind to catch up from the log; sending it the "
-      "snapshot up to entry {} ({} bytes) and {} bytes of job history",
-      to, transfer.index, transfer.file_bytes, size);
+      "consensus: controller {} {}; sending it the snapshot up to entry {} ({} bytes) and {} bytes "
+      "of job history",
+      to,
+      transfer.purpose == Purpose::kRepair ? "needs to repair its state"
+                                           : "is too far behind to catch up from the log",
+      transfer.index, transfer.file_bytes, size);
   send_pieces(to, &transfer);
 }
 
@@ -146,7 +151,9 @@ void SnapshotSender::check(uint64_t term, const std::function<uint64_t(NodeId)>&
   const uint64_t now = env_.now_ms();
   std::vector<NodeId> ended;
   for (const auto& [to, transfer] : transfers_) {
-    const bool arrived = term != 0 && match(to) >= transfer.index;
+    const bool arrived = transfer.purpose == Purpose::kRepair
+                             ? !transfer.packing && transfer.acked == transfer.total
+                             : term != 0 && match(to) >= transfer.index;
     const bool lost = term != transfer.term || !env_.outbox->can_send(to) ||
                       (!transfer.packing && now - transfer.heard_ms > kTimeoutMs);
     if (!arrived && !lost) continue;

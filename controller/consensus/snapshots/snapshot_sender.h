@@ -19,6 +19,8 @@ namespace xce::consensus {
 
 class SnapshotSender {
  public:
+  enum class Purpose { kCatchUp, kRepair };  // kRepair: the follower's log is not behind
+
   struct Environment {
     FileSystem* fs = nullptr;
     std::string directory;  // of the snapshots
@@ -35,7 +37,8 @@ class SnapshotSender {
   // Begins to send the snapshot up to `index`, unless one is on its way to that node or failed just
   // now. term: in which this node leads. history_after: the node has the history of all entries up
   // to this one.
-  void send(NodeId to, uint64_t index, uint64_t term, uint64_t history_after);
+  void send(NodeId to, uint64_t index, uint64_t term, uint64_t history_after,
+            Purpose purpose = Purpose::kCatchUp);
   void on_ack(NodeId from, const SnapshotAck& ack);
   // Ends the transfers that have arrived or that nobody answers. term: in which this node leads; 0:
   // it does not. match: how far a follower's log agrees with ours.
@@ -60,6 +63,7 @@ class SnapshotSender {
     uint64_t sent = 0;
     uint64_t acked = 0;
     uint64_t heard_ms = 0;
+    Purpose purpose = Purpose::kCatchUp;
   };
   void on_packed(NodeId to, uint64_t id, const absl::StatusOr<std::string>& history);
   void send_pieces(NodeId to, Transfer* transfer);

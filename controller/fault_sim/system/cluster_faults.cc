@@ -34,6 +34,7 @@ std::string ClusterFaults::cause(EventKind kind, Random& random) {
     case EventKind::kOutage: return outage(random, std::max(duration, kSecond));
     case EventKind::kSlowDisks: return delay_disks(random, duration, /*hang=*/false);
     case EventKind::kHungDisk: return delay_disks(random, duration, /*hang=*/true);
+    case EventKind::kCorruptState: return corrupt_state(random);
     case EventKind::kFilterBan: {
       if (!scene_.setup.filter) return "";
       const std::string user = one_of(random, kJobOwners);
@@ -97,6 +98,15 @@ std::string ClusterFaults::delay_disks(Random& random, uint64_t duration, bool h
   return absl::StrCat("the disk of node ", only + 1, " hangs", for_ms(duration));
 }
 
+// Once in a run, so that the majority stays right.
+std::string ClusterFaults::corrupt_state(Random& random) {
+  Machine* const machine = controllers_[random.below(controllers_.size())].get();
+  if (has_corrupted_ || controllers_.size() < 3 || !machine->up()) return "";
+  has_corrupted_ = true;
+  machine->corrupt_state();
+  return absl::StrCat("the state of node ", machine->id(), " is corrupted");
+}
+
 std::string ClusterFaults::hit_scheduler(EventKind kind, Random& random, uint64_t duration) {
   SchedulerHost* const scheduler = schedulers_[random.below(schedulers_.size())].get();
   scene_.troubles.begin(Trouble::kScheduler, "", duration);
@@ -124,6 +134,9 @@ void ClusterFaults::watch() {
       serves = true;
       if (std::exchange(primary_, machine.get()) != machine.get()) scene_.primary_since = now;
     }
+    if (!has_corrupted_ && machine->up() && machine->consensus()->log().state_mismatches != 0)
+      scene_.findings.broken(Rule::kPrimary, "node ", machine->id(),
+                             " raises a false alarm: ", machine->consensus()->log().state_alarm);
     if (now <= disrupted_until_) continue;
     machine->look_after();
     machine->start();

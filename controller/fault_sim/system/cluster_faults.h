@@ -31,6 +31,7 @@ class ClusterFaults {
   std::string short_fault(Random& random);
   std::string outage(Random& random, uint64_t duration);
   std::string delay_disks(Random& random, uint64_t duration, bool hang);
+  std::string corrupt_state(Random& random);
   std::string hit_scheduler(EventKind kind, Random& random, uint64_t duration);
   void until(uint64_t duration, std::function<void()> end);
 
@@ -39,6 +40,7 @@ class ClusterFaults {
   std::vector<std::unique_ptr<SchedulerHost>>& schedulers_;
   Faults faults_;
   const Machine* primary_ = nullptr;  // the last one that served
+  bool has_corrupted_ = false;
   uint64_t end_time_ = 0;
   uint64_t disrupted_until_ = 0;      // a majority may be unable to work until then
   std::optional<size_t> no_primary_;  // the trouble, while it lasts

@@ -52,6 +52,7 @@ namespace xce::sim {
   F(kOutage, "outage", kClusterFault, 2)                    \
   F(kSlowDisks, "slow-disks", kClusterFault, 1)             \
   F(kHungDisk, "hung-disk", kClusterFault, 1)               \
+  F(kCorruptState, "corrupt-state", kClusterFault, 1)       \
   F(kKillScheduler, "kill-scheduler", kClusterFault, 1)     \
   F(kPauseScheduler, "pause-scheduler", kClusterFault, 1)   \
   F(kDelayScheduler, "delay-scheduler", kClusterFault, 2)   \

@@ -168,6 +168,9 @@ class SystemRun {
     for (const auto& machine : controllers_)
       if (machine->state() == nullptr || machine->state()->applied() != oracle_.last_index())
         return {{Rule::kPrimary, absl::StrCat("node ", machine->id(), " has not caught up")}};
+    for (const auto& machine : controllers_)
+      if (oracle_.awaits_repair(*machine->state()))
+        return {{Rule::kPrimary, absl::StrCat("node ", machine->id(), " has a corrupt state")}};
     return std::nullopt;
   }
 

@@ -1,61 +1,13 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/field_hash.h"
 #include "controller/state/tables.h"
-#include "libxce/model/fields.h"
 
 namespace xce::state {
 namespace {
 
-// Enough to find replicas that differ by mistake; not meant against an adversary.
-class Digest {
- public:
-  // A number, an enumeration, or a value with a list of fields.
-  template <typename T>
-  void add(const T& value) {
-    if constexpr (is_listed<T>::value)
-      each_field(value, [this](const char*, const auto& field) { add(field); });
-    else
-      hash_.add(static_cast<uint64_t>(value));
-  }
-  void add(const std::string& text) { hash_.add(std::string_view(text)); }
-  void add(const Hash128& hash) { all(hash.a, hash.b); }
-  void add(const ClientId& id) {
-    add(id.hi);
-    add(id.lo);
-  }
-  template <typename T>
-  void add(const std::shared_ptr<const T>& value) {
-    if (value != nullptr) add(*value);
-  }
-  void add(const SharedTexts& texts) { add(texts.list()); }
-  template <typename T>
-  void add(const Rare<T>& value) {
-    add(value.get());
-  }
-  template <typename T>
-  void add(const std::vector<T>& items) {
-    add(items.size());
-    for (const T& item : items) add(item);
-  }
-  template <typename... Values>
-  void all(const Values&... values) {
-    (add(values), ...);
-  }
-  std::string hex() const {
-    return absl::StrCat(absl::Hex(hash_.a, absl::kZeroPad16), absl::Hex(hash_.b, absl::kZeroPad16));
-  }
-
- private:
-  Hash128 hash_{1, 2};
-};
-
-void add_job(Digest& digest, const Job& job) {
-  digest.all(job, job.spec, job.spec.array, job.spec.body, job.tasks,
-             job.indices.get().part(job.indices_at, job.tasks, job.tasks));
-}
-
-void add_sessions(Digest& digest, const Sessions& sessions) {
+void add_sessions(FieldHash& digest, const Sessions& sessions) {
   digest.all(sessions.floor(), sessions.size());
   for (const auto& [name, owner] : sessions.owners()) digest.all(name, owner.floor);
   for (const auto& [client, session] : sessions.all()) {
@@ -72,10 +24,10 @@ void add_sessions(Digest& digest, const Sessions& sessions) {
 
 std::string State::fingerprint() const {
   const Tables& tables = impl_->tables;
-  Digest digest;
+  FieldHash digest(FieldHash::Sentences::kIncluded);
   digest.all(tables.version, tables.applied, tables.now_ms, tables.served_ms, tables.jobs.next_id(),
              tables.jobs.finished(), tables.jobs.all().size());
-  for (const auto& [id, job] : tables.jobs.all()) add_job(digest, *job);
+  for (const auto& [id, job] : tables.jobs.all()) digest.add_job(*job);
   for (const auto& [name, record] : tables.jobs.users()) {
     const User& user = record.user;
     digest.all(name, user.pending, user.running, user.finished, user.cpu_ms);
@@ -100,7 +52,8 @@ std::string State::fingerprint() const {
   for (const JobId id : tables.requeue_wanted) digest.add(id);
   for (const JobId id : tables.jobs.to_notify()) digest.add(id);
   digest.all(tables.scheduler.epoch, tables.scheduler.client, tables.scheduler.name);
-  return digest.hex();
+  const Hash128& hash = digest.hash();
+  return absl::StrCat(absl::Hex(hash.a, absl::kZeroPad16), absl::Hex(hash.b, absl::kZeroPad16));
 }
 
 }  // namespace xce::state
