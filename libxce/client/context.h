@@ -19,6 +19,8 @@
 #include <type_traits>
 #include <vector>
 
+#include "libxce/base/version.h"
+#include "libxce/client/implicit_fields.h"
 #include "libxce/client/loop.h"
 #include "libxce/net/digest.h"
 #include "libxce/schema/client.capnp.h"
@@ -95,6 +97,8 @@ class Context {
   // Runs a call of this context that goes by way of `other`: stopping this one stops both.
   int call_by(Context* other, const std::function<int()>& call);
 
+  void set_implicit(ImplicitField field, bool implicit);  // see implicit_fields.h
+
   uint64_t generation();
   int more_patience_ms();
   std::string current_master();
@@ -117,6 +121,9 @@ class Context {
   Engine::Settings engine_settings();
   Driver::Callbacks callbacks();
   void encode(Operation* op, const CallOptions& options, capnp::MessageBuilder* message);
+  std::shared_ptr<Loop::Call> new_call(const NewCall& what);
+  std::shared_ptr<Loop::Call> resend_to_older_cluster(std::shared_ptr<Loop::Call> refused);
+  ClusterVersion ask_cluster_version(const NewCall& within);
   int finish(Operation* op, const Loop::Call& call, xce_error_t* error);
   int take_answer(Operation* op, const Loop::Call& call);
   int fail(xce_error_t* error, int status, const std::string& message);
@@ -142,6 +149,7 @@ class Context {
   uint64_t client_id_[2];
   std::string user_;
   std::atomic<uint64_t> calls_{0}, failures_{0}, next_number_{1};
+  std::atomic<uint32_t> implicit_{kImplicitByDefault};
   std::shared_mutex calling_;  // shared by the threads in run()
 
   std::mutex mu_;  // guards what follows but loop_

@@ -102,6 +102,11 @@ void Engine::send(CallId id, ConnectionId connection) {
   Call& call = calls_.at(id);
   if (call.what.category == Category::kConnect) return end(id, 0);
   if (now_ms_ >= call.state.deadline_ms) return time_is_up(id);  // the hook took that long
+  if (link_.is_older && connection == link_.id && call.what.fit_to_older) {
+    ReplyHeader refusal;
+    refusal.message = call.what.fit_to_older(link_.release);
+    if (!refusal.message.empty()) return end(id, -E_XCE_INVALID, &refusal);
+  }
   Envelope envelope;
   envelope.seq = ++last_seq_;
   envelope.deadline_ms =

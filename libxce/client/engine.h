@@ -66,6 +66,9 @@ struct NewCall {
   // own. session_start_index: of that id; 0: unknown.
   bool own_id = false;
   uint64_t session_start_index = 0;
+  // Called before each sending to a primary that is older than this client, with its release.
+  // Returns why the request must not be sent to it, or "". Null: it is always sent.
+  std::function<std::string(const std::string& release)> fit_to_older = nullptr;
 };
 
 // What a request says beside its operation; the fields of client.capnp's Request.
@@ -89,6 +92,8 @@ struct ReplyHeader {
   std::vector<Address> members;
   int64_t spread_ms = 0;  // 0: not said
   uint64_t node = 0;      // of hello: the controller's id
+  std::string release = {};  // of hello: the controller's; "": it names none
+  bool is_older = false;     // that release, than this client's
 };
 
 struct CallResult {
@@ -175,6 +180,7 @@ class Engine {
 
   ConnectionId primary_connection() const { return link_.serving ? link_.id : 0; }
   std::string primary() const;  // "host:port", or "" without a connection
+  const std::string& primary_release() const { return link_.release; }  // "": not known
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
   bool is_spare(ConnectionId connection) const { return spares_.address_of(connection) != nullptr; }
@@ -205,6 +211,8 @@ class Engine {
     ConnectionId id = 0;
     Target target;
     uint64_t term = 0, node = 0;
+    std::string release;      // as in ReplyHeader
+    bool is_older = false;
     bool serving = false;     // false: the hook runs
     bool broken = false;      // while the hook ran
     bool due = false;         // a reply is, or the answer to a ping

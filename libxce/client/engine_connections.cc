@@ -101,6 +101,8 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
   link_.target = target;
   link_.term = reply.term;
   link_.node = reply.node;
+  link_.release = reply.release;
+  link_.is_older = reply.is_older;
   spares_.remove(id, /*refused=*/false, now_ms_);
   plan_spares();
   hook_call_ = *waiting_.begin();

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "libxce/base/standard_files.h"
+#include "libxce/base/version.h"
 #include "libxce/client/client_log.h"
 #include "libxce/wire/codec.h"
 
@@ -30,6 +31,10 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
     const auto hello = from.getBody().getHello();
     reply.node = hello.getNodeId();
     reply.applied = hello.getApplied();
+    if (const ClusterVersion version = version_of(hello.getVersion().cStr()); version != 0) {
+      reply.release = hello.getVersion().cStr();
+      reply.is_older = version < own_version();
+    }
     for (const auto node : hello.getMembers())
       if (node.getPort() != 0 && node.getHost().size() > 0)
         reply.members.push_back({node.getHost().cStr(), node.getPort()});

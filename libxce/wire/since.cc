@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/wire/codec.h"
 
@@ -32,6 +33,55 @@ ClusterVersion newest_of(const capnp::DynamicValue::Reader& value) {
   }
 }
 
+std::string feature_name(kj::StringPtr camel_case) {
+  std::string name;
+  for (const char c : camel_case) {
+    if (absl::ascii_isupper(c)) name += '_';
+    name += absl::ascii_tolower(c);
+  }
+  return name;
+}
+
+// `inherited`: the version of the field that holds the value. The members of a struct are as new as
+// the struct, and name the option more precisely.
+std::optional<NewerFeature> first_newer_in(const capnp::DynamicValue::Reader& value,
+                                           kj::StringPtr name, ClusterVersion inherited,
+                                           ClusterVersion version) {
+  switch (value.getType()) {
+    case capnp::DynamicValue::STRUCT: {
+      const auto message = value.as<capnp::DynamicStruct>();
+      for (const auto field : message.getSchema().getFields()) {
+        const auto proto = field.getProto();
+        const bool chosen = proto.getDiscriminantValue() != capnp::schema::Field::NO_DISCRIMINANT;
+        if (!message.has(field, chosen ? capnp::HasMode::NON_NULL : capnp::HasMode::NON_DEFAULT))
+          continue;
+        const ClusterVersion needed = std::max(inherited, version_in(proto.getAnnotations()));
+        if (chosen && needed > version) return NewerFeature{feature_name(proto.getName()), needed};
+        if (auto newer = first_newer_in(message.get(field), proto.getName(), needed, version))
+          return newer;
+      }
+      return std::nullopt;
+    }
+    case capnp::DynamicValue::LIST:
+      for (const auto item : value.as<capnp::DynamicList>())
+        if (auto newer = first_newer_in(item, name, inherited, version)) return newer;
+      return std::nullopt;
+    case capnp::DynamicValue::TEXT:
+      if (value.as<capnp::Text>().size() == 0) return std::nullopt;
+      break;
+    case capnp::DynamicValue::ENUM:
+      KJ_IF_MAYBE (enumerant, value.as<capnp::DynamicEnum>().getEnumerant()) {
+        const auto proto = enumerant->getProto();
+        if (const ClusterVersion needed = version_in(proto.getAnnotations()); needed > version)
+          return NewerFeature{feature_name(proto.getName()), needed};
+      }
+      break;
+    default: break;
+  }
+  if (inherited <= version) return std::nullopt;
+  return NewerFeature{feature_name(name), inherited};
+}
+
 }  // namespace
 
 std::string since(capnp::List<capnp::schema::Annotation>::Reader annotations) {
@@ -57,6 +107,21 @@ ClusterVersion version_needed(const xce::Op& op) {
   const auto root = message.initRoot<Op>();
   write_op(op, root);
   return newest_in(root.asReader());
+}
+
+std::optional<NewerFeature> first_newer(capnp::DynamicStruct::Reader message,
+                                        ClusterVersion version) {
+  return first_newer_in(message, "", 0, version);
+}
+
+bool clear_if_newer(capnp::DynamicStruct::Builder message, const char* name,
+                    ClusterVersion version) {
+  const auto field = message.getSchema().getFieldByName(name);
+  if (!message.has(field, capnp::HasMode::NON_DEFAULT) ||
+      version_in(field.getProto().getAnnotations()) <= version)
+    return false;
+  message.clear(field);
+  return true;
 }
 
 xce::Op without_newer(const xce::Op& op, ClusterVersion version) {

@@ -5,6 +5,7 @@
 
 #include <capnp/dynamic.h>
 
+#include <optional>
 #include <string>
 
 #include "libxce/base/version.h"
@@ -19,6 +20,18 @@ std::string since(capnp::List<capnp::schema::Annotation>::Reader annotations);
 ClusterVersion newest_in(capnp::DynamicStruct::Reader message);
 
 ClusterVersion version_needed(const xce::Op& op);
+
+struct NewerFeature {
+  std::string name;  // of the field, operation or value, as in JSON: "container_image"
+  ClusterVersion version = 0;
+};
+// The first field or value in use that is newer than `version`.
+std::optional<NewerFeature> first_newer(capnp::DynamicStruct::Reader message,
+                                        ClusterVersion version);
+
+// Clears the field of that name if it is set and newer than `version`. Returns whether it did.
+bool clear_if_newer(capnp::DynamicStruct::Builder message, const char* name,
+                    ClusterVersion version);
 
 // The same without the fields that are newer than `version`.
 xce::Op without_newer(const xce::Op& op, ClusterVersion version);

@@ -17,6 +17,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/implicit_fields.h"
 #include "slurm/commands.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/json.h"
@@ -250,6 +251,7 @@ absl::Status show(cli::Session& session, const Question& question, Printer* prin
   if (!question.refs.empty()) {
     RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, keep));
   } else {
+    client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
     filter.submitted_until_ms = question.window.until_ms + 1;
     filter.states = cli::kAliveStates;
     RETURN_IF_ERROR(read_jobs(session, filter, {}, false, keep));

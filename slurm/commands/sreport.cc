@@ -15,6 +15,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/implicit_fields.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"
 #include "slurm/submit/when.h"
@@ -215,6 +216,7 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
     all.used += used;
   };
   JobFilter filter = choice.filter();
+  client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
   filter.submitted_until_ms = until_ms + 1;
   filter.states = cli::kAliveStates;
   RETURN_IF_ERROR(read_jobs(session, filter, {}, false, add));

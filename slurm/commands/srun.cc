@@ -14,6 +14,7 @@
 #include "frontend/text/words.h"
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/implicit_fields.h"
 #include "libxce/model/host_names.h"
 #include "slurm/commands.h"
 #include "slurm/submit/broadcast.h"
@@ -91,6 +92,16 @@ void report_stopped_job(JobId id) {
                              job->reason.empty() ? "" : ": ", cli::printable(job->reason)));
 }
 
+// Older controllers may do without what the user did not ask of the step.
+void allow_older_controllers(xcecli_ctx_t ctx, const Given& given, bool own_job) {
+  bool asks_for_gpus = false;
+  for (const char* option : {"gres", "gpus", "gpus-per-node", "gpus-per-task", "tres-per-task"})
+    asks_for_gpus = asks_for_gpus || given.typed(option);
+  client::set_implicit(ctx, client::kImplicitStepGpus, own_job || !asks_for_gpus);
+  client::set_implicit(ctx, client::kImplicitEnvironment,
+                       own_job || exports_all(given.text("export")));
+}
+
 // Runs the tasks in the job. Returns the exit code.
 int run_in(cli::Session& session, const Job& job, const Given& given, const Surroundings& around,
            cli::TaskRun tasks) {
@@ -107,6 +118,7 @@ int run_in(cli::Session& session, const Job& job, const Given& given, const Surr
   if (given.has("bcast"))
     if (const absl::Status sent = send_program(session, given, &tasks); !sent.ok())
       return refuse(sent);
+  allow_older_controllers(session.ctx(), given, tasks.allocation != nullptr);
   run_here(given.text("prolog"), tasks);
   bool killed = false;
   const auto code = cli::run_tasks(session, tasks, [&killed](const cli::TaskEnd& end) {

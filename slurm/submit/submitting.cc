@@ -25,6 +25,7 @@
 #include "frontend/session/terminal.h"
 #include "libxce/base/resource_limits.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/implicit_fields.h"
 #include "libxce/json/json.h"
 #include "libxce/model/host_names.h"
 #include "slurm/command.h"
@@ -295,6 +296,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   absl::Status status = session.status();
   if (status.ok()) status = find_awaited(**session, asked->awaited, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
+  client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));
   const auto unknown = unknown_queue(**session, asked->queues);
   if (!unknown.ok()) return say_refused(call, job, unknown.status(), why);
   if (!unknown->empty()) asked->queues = {*unknown};

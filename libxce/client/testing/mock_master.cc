@@ -54,6 +54,7 @@ void fill_body(wire::Op::Which which, const Answer& a, wire::Body::Builder body)
       hello.setApplied(a.applied);
       hello.setServerMs(a.server_ms);
       hello.setJoined(a.joined);
+      if (!a.release.empty()) hello.setVersion(a.release);
       auto members = hello.initMembers(static_cast<unsigned>(a.members.size()));
       for (unsigned i = 0; i < members.size(); ++i) {
         members[i].setHost("127.0.0.1");
@@ -81,6 +82,7 @@ void fill_body(wire::Op::Which which, const Answer& a, wire::Body::Builder body)
     case wire::Op::CLUSTER_STATUS: {
       auto status = body.initCluster();
       status.setNodeId(a.node_id);
+      if (!a.cluster_version.empty()) status.setVersion(a.cluster_version);
       status.setRole("follower");
       break;
     }
@@ -256,6 +258,7 @@ bool MockMaster::handle(int fd, uint64_t connection, const std::vector<uint64_t>
   if (request.getOp().isJobSubmit()) {
     seen.submit_key = request.getOp().getJobSubmit().getSubmitKey().cStr();
     seen.body_hash = request.getOp().getJobSubmit().getBodyHash();
+    seen.has_resource_limits = request.getOp().getJobSubmit().getOptions().hasResourceLimits();
   }
   if (request.getOp().isJobList()) seen.limit = request.getOp().getJobList().getLimit();
   if (request.getOp().isNotify() && request.getOp().getNotify().getItems().size() > 0)

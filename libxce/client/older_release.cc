@@ -1,0 +1,48 @@
+#include "libxce/client/older_release.h"
+
+#include <capnp/dynamic.h>
+
+#include <initializer_list>
+
+#include "absl/strings/str_cat.h"
+#include "libxce/client/implicit_fields.h"
+#include "libxce/wire/since.h"
+
+namespace xce::client {
+
+bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion version) {
+  bool dropped = false;
+  const auto drop = [&](ImplicitField kind, capnp::DynamicStruct::Builder from,
+                        std::initializer_list<const char*> names) {
+    if ((implicit & kind) == 0) return;
+    for (const char* name : names) dropped = wire::clear_if_newer(from, name, version) || dropped;
+  };
+  if (op.isPolicyCtrl()) drop(kImplicitComplete, op.getPolicyCtrl(), {"complete"});
+  if (op.isJobList()) drop(kImplicitSubmitBound, op.getJobList(), {"submittedUntilMs"});
+  if (op.isJobHist()) drop(kImplicitSubmitBound, op.getJobHist(), {"submittedUntilMs"});
+  if (!op.isJobSubmit()) return dropped;
+  auto job = op.getJobSubmit();
+  if (job.hasStep()) {
+    drop(kImplicitLayout, job.getStep(), {"movable"});
+    drop(kImplicitEnvironment, job.getStep(), {"ownEnvironment"});
+    drop(kImplicitStepGpus, job.getStep(), {"gpus", "gpuType"});
+  }
+  if (!job.hasOptions()) return dropped;
+  auto options = job.getOptions();
+  drop(kImplicitOutputDirs, options, {"createOutputDirs"});
+  if (options.getSlurm()) drop(kImplicitLayout, options, {"fillHosts", "wholeHosts"});
+  if (options.getSlurm() || job.hasStep()) drop(kImplicitLimits, options, {"resourceLimits"});
+  return dropped;
+}
+
+std::string fit_to_primary(wire::Op::Builder op, uint32_t implicit, const std::string& release) {
+  const ClusterVersion version = version_of(release);
+  drop_implicit(op, implicit, version);
+  const auto newer = wire::first_newer(op.asReader(), version);
+  if (!newer) return "";
+  return absl::StrCat("'", newer->name, "' requires release ", version_text(newer->version),
+                      ", but the primary controller runs release ", release,
+                      "; upgrade all controllers, then try again");
+}
+
+}  // namespace xce::client
