@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/layout/step_layout.h"
 #include "libxce/model/host_names.h"
@@ -46,10 +47,15 @@ void read_output(const std::string& text, std::string* file, std::optional<uint3
 
 // The options of xce_step that do not depend on the layout.
 absl::Status read_step_options(const Given& given, const Surroundings& around, cli::TaskRun* run) {
-  ASSIGN_OR_RETURN(const std::string limits, select_limits(given, around.limits));
+  ASSIGN_OR_RETURN(std::string limits, select_limits(given, around.limits));
   ASSIGN_OR_RETURN(const std::string cpus, cpu_binding_of(given));
   RETURN_IF_ERROR(gpu_binding_of(given).status());
   run->bind = cpus != "none";
+  if (!given.has("propagate")) {  // older workers may do without them: see fit_to_workers
+    JobOptions inherited = run->step.options;
+    inherited.resource_limits = std::exchange(limits, "");
+    run->step.options = std::move(inherited);
+  }
   const std::pair<const char*, std::string> options[] = {{"--limits=", limits},
                                                          {"--cpu-bind=", run->bind ? cpus : ""},
                                                          {"--prolog=", given.text("task-prolog")},
@@ -138,7 +144,12 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   ASSIGN_OR_RETURN(layout::StepLayout placed, own_job ? layout::lay_out_only_step(all, job)
                                                       : layout::lay_out_step(all, typed, job));
   ASSIGN_OR_RETURN(std::string gpus, gpu_binding_of(given));
-  if (gpus.empty()) gpus = placed.gpu_binding;
+  // Every release of xce_step can give each task its own GPUs, if the host has enough for all.
+  absl::string_view count = placed.gpu_binding;
+  const bool per_task = gpus.empty() && placed.order.empty() &&
+                        absl::ConsumePrefix(&count, "per_task:") &&
+                        absl::SimpleAtoi(count, &run->gpus_per_task);
+  if (gpus.empty() && !per_task) gpus = placed.gpu_binding;
   if (!gpus.empty() && gpus != "none") run->step_options.push_back("--gpu-bind=" + gpus);
 
   std::vector<std::string> env =
