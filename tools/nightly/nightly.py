@@ -34,7 +34,7 @@ _MAX_BUDGET_MINUTES = 7 * 24 * 60
 _SHORTEST_SHARE = 0.25  # of a search's usual time
 _HUNG_FACTOR, _HUNG_EXTRA_MINUTES = 3, 60  # beyond a part's estimate; a first build takes an hour
 _COUNTS = re.compile(r"(\d+) passed, (\d+) failed")
-_KEPT_FOLDER = re.compile(r"soak: logs, .* are kept in (.+)")
+_KEPT_FOLDER = re.compile(r"(?:soak|upgrade): logs, .* are kept in (.+)")
 _LINES_SHOWN = 30
 
 

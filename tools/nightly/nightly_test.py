@@ -60,6 +60,7 @@ class Nightly(unittest.TestCase):
     def test_a_large_budget_runs_every_part(self):
         self.assertEqual(self.soak("--minutes 1000"), 0, self.output)
         expected = {"build", "--minutes", "sim", "test", "fuzz", "mutants", "test-host"}
+        expected.add("test-upgrade")
         if os.geteuid() == 0:
             expected |= {"soak", "slurm-diff", "test-portable"}
         else:
@@ -130,6 +131,16 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.again, ["./dev soak --minutes 0.5 --seed 6 --tls"])
         self.assertTrue((self.root / "e/seed-6").is_dir())
         self.assertEqual(self.total, "2 passed, 1 failed")
+
+    def test_upgrades_start_from_each_release_and_keep_the_logs_of_a_failure(self):
+        cases = """*2027013101) mkdir left; echo "upgrade: logs, and more are kept in left"
+          echo 14 passed, 2 failed; exit 1 ;;"""
+        self.assertEqual(self.soak("upgrade --minutes 22", cases), 1)
+        runs = ["--from 0.3 --seed 2027013100", "--from 0.4 --seed 2027013101"]
+        self.assertEqual(self.calls, [f"test-upgrade {flags}" for flags in runs])
+        self.assertEqual(self.again, [f"./dev test-upgrade {runs[1]}"])
+        self.assertTrue((self.root / "soak-evidence/upgrade-2027013101").is_dir())
+        self.assertEqual(self.total, "15 passed, 2 failed")
 
     def test_invalid_settings_are_refused(self):
         for arguments, variables, cause in [

@@ -8,6 +8,8 @@ _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
 _DIFF_SEEDS_PER_MINUTE = 20
 _MINUTES_PER_MUTANT = 2
+_UPGRADE_FROM = ("0.3", "0.4")
+_UPGRADE_SEEDS_PER_DAY = 100
 
 
 @dataclass(frozen=True)
@@ -114,6 +116,16 @@ def _test_host(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("host", "./dev test-host", each_failure=each)]]
 
 
+def _upgrade(settings: Settings, minutes: float) -> Stages:
+    first = day_number(settings.date) * _UPGRADE_SEEDS_PER_DAY
+    stages = []
+    for number in range(max(len(_UPGRADE_FROM), int(minutes))):  # a run takes about a minute
+        release, seed = _UPGRADE_FROM[number % len(_UPGRADE_FROM)], first + number
+        line = f"./dev test-upgrade --from {release} --seed {seed}"
+        stages.append([Command(f"upgrade-{seed}", line)])
+    return stages
+
+
 def _portable(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("portable", "./dev test-portable")]]
 
@@ -122,6 +134,7 @@ PARTS = [
     Part("soak", 2, 10, _soak),
     Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
     Part("sim", 2, 20, _sim),
+    Part("upgrade", 20, 8, _upgrade),
     Part("asan-e2e", 45, 0, _sanitized("asan", "e2e", "//e2e/...")),
     Part("asan-unit", 35, 0, _sanitized("asan", "unit", "//... -//e2e/...")),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
