@@ -58,12 +58,28 @@ absl::Status check_same_indices(cli::Session& session, JobId array,
   return absl::OkStatus();
 }
 
+// The jobs of a long list that exist, with one request for each page instead of each job.
+absl::StatusOr<std::set<JobId>> known_jobs(cli::Session& session,
+                                           const std::vector<Awaited>& awaited) {
+  constexpr size_t kLongList = 100;
+  std::vector<cli::JobRef> refs;
+  for (const Awaited& one : awaited)
+    if (one.kind != DependencyKind::kSingleton && !one.job.indices) refs.push_back(one.job);
+  std::set<JobId> known;
+  if (refs.size() < kLongList) return known;
+  std::vector<std::string> missing;
+  ASSIGN_OR_RETURN(const auto jobs, cli::resolve(session, refs, &missing));
+  for (const cli::Resolved& job : jobs) known.insert(job.id);
+  return known;
+}
+
 }  // namespace
 
 absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
                           JobSpec* job) {
   std::vector<Dependency> found;
   bool all = true;
+  ASSIGN_OR_RETURN(const std::set<JobId> known, known_jobs(session, awaited));
   for (const Awaited& one : awaited) {
     std::vector<JobId> ids;
     if (one.kind == DependencyKind::kSingleton) {
@@ -72,6 +88,8 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
       std::vector<std::string> missing;
       ASSIGN_OR_RETURN(const auto tasks, cli::resolve(session, {one.job}, &missing));
       for (const cli::Resolved& task : tasks) ids.push_back(task.id);
+    } else if (known.count(one.job.id) != 0) {
+      ids = {one.job.id};
     } else {
       const auto page =
           session.read<client::JobPage>("cannot look up a job listed in --dependency",
