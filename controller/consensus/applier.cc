@@ -26,6 +26,7 @@ absl::Status Applier::open(const SnapshotMeta& snapshot) {
   auto mark = ApplyMark::open(options.fs, absl::StrCat(options.data_dir, "/", kApplyMarkName));
   if (!mark.ok()) return mark.status();
   mark_ = *std::move(mark);
+  raft_->set_diverged(mark_->diverged());
   auto skipped = read_skipped(options.fs, options.data_dir);
   if (!skipped.ok()) return skipped.status();
   skipped_ = *std::move(skipped);

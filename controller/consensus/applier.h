@@ -32,6 +32,12 @@ class Applier {
   // Another snapshot's state has taken the place of the present one.
   absl::Status on_restored(const SnapshotMeta& snapshot);
 
+  // Sets Raft::diverged(), also for the next run of the process.
+  void set_diverged(bool diverged) {
+    mark_->set_diverged(diverged);
+    raft_->set_diverged(diverged);
+  }
+
   // Applies what is committed and on our own disk, until this turn's share is used up.
   void apply();
   // There is more, for the next turn.

@@ -440,6 +440,7 @@ void Node::on_message(uint64_t from, PeerMessage& message) {
 // ---- snapshots from the primary -----------------------------------------------------------------
 
 void Node::on_snapshot_needed(NodeId follower) {
+  if (raft_->diverged()) return;  // the next primary sends a good one
   sender_.send(follower, raft_->log().memory().snapshot_index(), xce_core_term(raft_->core()),
                registry_.history_of(follower));
 }

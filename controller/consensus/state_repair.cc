@@ -21,7 +21,7 @@ bool StateRepair::begin_if_outvoted(uint64_t index) {
   spdlog::critical(
       "consensus: this controller's state is wrong. It serves nothing until it has loaded a "
       "snapshot from the primary");
-  env_.raft->set_diverged(true);
+  env_.applier->set_diverged(true);
   env_.compaction->cancel();
   env_.sender->end_all();
   return true;
@@ -36,7 +36,7 @@ void StateRepair::ask() {
   }
   next_request_ms_ = raft.now_ms() + kRequestAgainMs;
   std::string frame;
-  append_repair_frame({raft.applied(), env_.state_machine->stored_index()}, &frame);
+  append_repair_frame({raft.applied()}, &frame);
   raft.outbox().send(primary, std::move(frame));
 }
 
@@ -71,7 +71,7 @@ void StateRepair::on_replaced(uint64_t index) {
   replaced_at_ = index;
   received_.reset();
   if (!env_.raft->diverged()) return;
-  env_.raft->set_diverged(false);
+  env_.applier->set_diverged(false);
   spdlog::warn("consensus: the state was repaired from the snapshot up to entry {}", index);
 }
 
@@ -109,7 +109,8 @@ bool StateRepair::serve() {
   for (auto it = requests_.begin(); it != requests_.end();) {
     const auto& [node, request] = *it;
     if (log.snapshot_index() > request.applied) {
-      env_.sender->send(node, log.snapshot_index(), raft.role().term, request.history,
+      // With the whole history: the wrong state may have archived other jobs.
+      env_.sender->send(node, log.snapshot_index(), raft.role().term, /*history_after=*/0,
                         SnapshotSender::Purpose::kRepair);
       it = requests_.erase(it);
       continue;

@@ -61,6 +61,18 @@ TEST_F(WrongState, AStandbyIsRepairedAndStaysSoAfterARestart) {
   EXPECT_EQ(status(wrong).state_mismatches, 0U);
 }
 
+TEST_F(WrongState, ARestartDoesNotEndTheRepair) {
+  TestNode& wrong = standby();
+  corrupt(wrong);
+  write("second");
+  ASSERT_TRUE(cluster_.run_until([&] { return status(wrong).state_diverged; }));
+  wrong.kill();
+  ASSERT_TRUE(cluster_.start(wrong.id()).ok());
+  EXPECT_TRUE(status(wrong).state_diverged);
+  EXPECT_TRUE(cluster_.run_until([&] { return !status(wrong).state_diverged; }));
+  EXPECT_TRUE(cluster_.wait_until_equal());
+}
+
 TEST_F(WrongState, ThePrimaryGivesUpItsRoleAndIsRepaired) {
   TestNode& wrong = *cluster_.leader();
   corrupt(wrong);

@@ -229,6 +229,17 @@ TEST_F(Leading, APrimaryWhoseHostsAreGoneStays) {
   EXPECT_TRUE(replica_.transfers.empty());
 }
 
+TEST_F(Leading, AFormerPrimaryDoesNotCountItsOwnHostsAsCutOff) {
+  add_controller(2);
+  is(NodeRole::kLeader, 1);
+  pass(10, {"n1", "n2"});
+  is(NodeRole::kFollower, 2);
+  pass(1);
+  EXPECT_TRUE(replica_.told_cut_off.empty());
+  is(NodeRole::kLeader, 1);
+  EXPECT_EQ(service_.telemetry().trouble, "");
+}
+
 TEST_F(Leading, AStandbyTellsThePrimaryOfHostsThatCannotReachIt) {
   add_controller(2);
   is(NodeRole::kFollower, 2);

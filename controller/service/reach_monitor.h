@@ -27,7 +27,11 @@ class ReachMonitor {
     reach_.came(state_->hosts(), host, now_ms);
   }
   void on_became_primary(uint64_t now_ms);
-  void on_stepped_down() { warning_.clear(); }
+  // The hosts that came while it was the primary were not cut off from another one.
+  void on_stepped_down() {
+    warning_.clear();
+    reach_ = Reach();
+  }
   // Reports to the primary, or hands the role over. Visits every host.
   void check(uint64_t now_ms);
 

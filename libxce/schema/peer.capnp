@@ -129,7 +129,6 @@ struct PeerDigest {          # of the sender's state; see libxce/base/state_dige
 
 struct RepairRequest {       # to the primary: "my state is wrong; send a snapshot"
   applied @0 :UInt64;        # the snapshot must end after this entry
-  historyIndex @1 :UInt64;   # as in PeerHello
 }
 
 struct SnapshotPiece {       # of the primary's newest snapshot file, in order, to a node that is too far behind

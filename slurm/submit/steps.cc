@@ -80,6 +80,20 @@ void add_job_variables(const Job& job, const Surroundings& around, bool own_job,
     put_variable("SLURM_JOB_RESERVATION=" + job.spec.options->reservation, env);
 }
 
+// How many GPUs each task has for itself; 0 if tasks share them or are bound in another way. Every
+// release of xce_step can do this kind of binding.
+uint32_t own_gpus_per_task(const layout::StepLayout& placed) {
+  const Step& step = placed.step;
+  absl::string_view text = placed.gpu_binding;
+  uint32_t count = 0;
+  if (!placed.order.empty() || !absl::ConsumePrefix(&text, "per_task:") ||
+      !absl::SimpleAtoi(text, &count) || step.gpus.size() != step.tasks.size())
+    return 0;
+  for (size_t i = 0; i < step.gpus.size(); ++i)
+    if (step.gpus[i] < uint64_t{step.tasks[i]} * count) return 0;
+  return count;
+}
+
 // "pmi2" and "pmix_v4" are kinds of what XCE has. False: it has no such thing.
 bool read_mpi(const std::string& text, std::string* to) {
   for (const char* known : {"none", "pmix", "pmi"})
@@ -144,12 +158,8 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   ASSIGN_OR_RETURN(layout::StepLayout placed, own_job ? layout::lay_out_only_step(all, job)
                                                       : layout::lay_out_step(all, typed, job));
   ASSIGN_OR_RETURN(std::string gpus, gpu_binding_of(given));
-  // Every release of xce_step can give each task its own GPUs, if the host has enough for all.
-  absl::string_view count = placed.gpu_binding;
-  const bool per_task = gpus.empty() && placed.order.empty() &&
-                        absl::ConsumePrefix(&count, "per_task:") &&
-                        absl::SimpleAtoi(count, &run->gpus_per_task);
-  if (gpus.empty() && !per_task) gpus = placed.gpu_binding;
+  if (gpus.empty()) run->gpus_per_task = own_gpus_per_task(placed);
+  if (gpus.empty() && run->gpus_per_task == 0) gpus = placed.gpu_binding;
   if (!gpus.empty() && gpus != "none") run->step_options.push_back("--gpu-bind=" + gpus);
 
   std::vector<std::string> env =

@@ -64,7 +64,7 @@ absl::StatusOr<std::unique_ptr<ApplyMark>> ApplyMark::open(FileSystem* fs,
   watch(static_cast<char*>(mapped));
   Page* const page = mark->page_ = static_cast<Page*>(mapped);
   if (page->magic != kMagic) {
-    page->applying = page->applied = page->ended = page->times = 0;
+    page->applying = page->applied = page->ended = page->times = page->diverged = 0;
     page->magic = kMagic;
   }
   const uint64_t applying = page->applying.exchange(0);

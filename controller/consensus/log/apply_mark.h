@@ -51,10 +51,14 @@ class ApplyMark {
   uint64_t applied() const { return page_->applied.load(std::memory_order_relaxed); }
   void set_applied(uint64_t index) { page_->applied.store(index, std::memory_order_relaxed); }
 
+  // The state is known to be wrong, and so may be the snapshots that a restart would load.
+  bool diverged() const { return page_->diverged.load(std::memory_order_relaxed) != 0; }
+  void set_diverged(bool is) { page_->diverged.store(is ? 1 : 0, std::memory_order_relaxed); }
+
  private:
   struct Page {
     uint64_t magic;
-    std::atomic<uint64_t> applying, applied, ended, times;
+    std::atomic<uint64_t> applying, applied, ended, times, diverged;
   };
 
   explicit ApplyMark(void* mapped) : mapped_(mapped) {}

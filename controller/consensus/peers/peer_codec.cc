@@ -190,7 +190,7 @@ absl::Status read_message(wire::PeerMessage::Reader in, PeerMessage* out) {
     }
     case wire::PeerMessage::REPAIR:
       out->kind = PeerMessage::kRepair;
-      out->repair = {in.getRepair().getApplied(), in.getRepair().getHistoryIndex()};
+      out->repair = {in.getRepair().getApplied()};
       return absl::OkStatus();
     case wire::PeerMessage::PING:
       out->kind = PeerMessage::kPing;
@@ -276,7 +276,6 @@ void append_repair_frame(const RepairRequest& request, std::string* out) {
   capnp::MallocMessageBuilder message;
   auto to = message.initRoot<wire::PeerMessage>().initRepair();
   to.setApplied(request.applied);
-  to.setHistoryIndex(request.history);
   append_frame_of(message, out);
 }
 

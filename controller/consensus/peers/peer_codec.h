@@ -68,7 +68,6 @@ struct CutOff {
 // From a controller whose state differs from the majority's.
 struct RepairRequest {
   uint64_t applied = 0;  // the snapshot must end after this entry
-  uint64_t history = 0;  // see StateMachine::stored_index()
 };
 
 struct SnapshotPiece {
