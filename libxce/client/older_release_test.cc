@@ -41,6 +41,7 @@ JobSpec plain_sbatch_job(const char* image = "") {
 TEST(OlderRelease, RefusesAnOptionThatThePrimaryWouldIgnore) {
   MockMaster primary(primary_of_release("0.3.1"));
   Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(write(client, plain_sbatch_job("/a.sif")), -E_XCE_INVALID);
   EXPECT_EQ(error().outcome, XCE_NOT_APPLIED);
   EXPECT_STREQ(error().message,
@@ -52,6 +53,7 @@ TEST(OlderRelease, RefusesAnOptionThatThePrimaryWouldIgnore) {
 TEST(OlderRelease, RefusesReadsThatAreTooNew) {
   MockMaster primary(primary_of_release("0.4.0"));
   Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0);
   WorkloadPage sums;
   EXPECT_EQ(workload(client, &sums), -E_XCE_INVALID);
   JobFilter filter;
@@ -66,6 +68,7 @@ TEST(OlderRelease, SendsEverythingToAPrimaryThatKnowsItOrNamesNoRelease) {
   for (const char* release : {"0.4.0", "", "test"}) {
     MockMaster primary(primary_of_release(release));
     Client client({primary.port()});
+    ASSERT_EQ(xcecli_start(client), 0);
     ASSERT_EQ(write(client, plain_sbatch_job("/a.sif")), 0) << release;
     EXPECT_TRUE(primary.seen().back().has_resource_limits) << release;
   }
@@ -74,6 +77,7 @@ TEST(OlderRelease, SendsEverythingToAPrimaryThatKnowsItOrNamesNoRelease) {
 TEST(OlderRelease, LeavesOutImplicitFieldsUnlessTheyWereRequested) {
   MockMaster primary(primary_of_release("0.3.0"));
   Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0);
   ASSERT_EQ(write(client, plain_sbatch_job()), 0) << error().message;
   EXPECT_FALSE(primary.seen().back().has_resource_limits);
   set_implicit(client, kImplicitLimits, false);
@@ -89,6 +93,7 @@ TEST(OlderRelease, KeepsTheOutcomeOpenWhenAnEarlierPrimaryGotTheWrite) {
     return answer;
   });
   Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(write(client, plain_sbatch_job("/a.sif")), -E_XCE_INVALID);
   EXPECT_EQ(error().outcome, XCE_OUTCOME_MAYBE);
   EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 1U);
@@ -97,6 +102,7 @@ TEST(OlderRelease, KeepsTheOutcomeOpenWhenAnEarlierPrimaryGotTheWrite) {
 TEST(OlderRelease, ResendsWithoutImplicitFieldsWhileTheClusterVersionIsOlder) {
   MockMaster primary(refusing_primary_of_cluster("0.3"));
   Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(write(client, plain_sbatch_job()), 0) << error().message;
   EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 2U);
 }
@@ -104,6 +110,7 @@ TEST(OlderRelease, ResendsWithoutImplicitFieldsWhileTheClusterVersionIsOlder) {
 TEST(OlderRelease, DoesNotResendWhenTheClusterKnowsTheFields) {
   MockMaster primary(refusing_primary_of_cluster("0.4"));
   Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(write(client, plain_sbatch_job()), -E_XCE_INVALID);
   EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 1U);
 }

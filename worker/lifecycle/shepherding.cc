@@ -267,13 +267,13 @@ void Shepherding::abandon() {
 
 // An abandoned attempt gets only the margin that the controllers allow before the next attempt.
 // That margin counts from the lease's expiry, which is long past when a frozen host wakes. An
-// expedited attempt has no margin.
+// expedited attempt has no margin. A shorter grace period holds, or the job could outlast its limit.
 int64_t Shepherding::grace_left_ms() {
   if (!abandoned_) return spec_.grace_ms();
   if (paused_) return 0;
-  if (!spec_.leased() || !lease_ran_out()) return spec_.kill_wait_ms;
-  return std::clamp<int64_t>(lease_.until_ms + spec_.kill_wait_ms - clocks_->boot_ms(), 0,
-                             spec_.kill_wait_ms);
+  const int64_t most_ms = std::min<int64_t>(spec_.kill_wait_ms, spec_.grace_ms());
+  if (!spec_.leased() || !lease_ran_out()) return most_ms;
+  return std::clamp<int64_t>(lease_.until_ms + spec_.kill_wait_ms - clocks_->boot_ms(), 0, most_ms);
 }
 
 // ---- orders and signals -------------------------------------------------------------------------

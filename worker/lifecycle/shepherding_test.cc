@@ -121,6 +121,16 @@ TEST(Shepherding, ExpiredLeaseGivesFiveSecondsOfGrace) {
   EXPECT_EQ(job.outcome, "LOST");
 }
 
+TEST(Shepherding, ExpiredLeaseDoesNotLengthenAShortGracePeriod) {
+  FakeJob job;
+  auto spec = leased_spec();
+  Recovery recovery;
+  recovery.grace_s = 1;
+  spec.job.spec.recovery = recovery;
+  supervise(spec, &job);
+  EXPECT_EQ(job.signals, "15@30000 9@31000 ");
+}
+
 TEST(Shepherding, GraceCountsFromTheExpiry) {
   FakeJob job;
   freeze_until(kExpiryMs + 3000, &job);
