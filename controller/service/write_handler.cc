@@ -338,11 +338,11 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
   const SchedulerRelease needed = scheduler_release_for(op);
   if (needed.version <= oldest->release) return true;
   // An earlier attempt of the same request may have been accepted before that scheduler connected.
-  replies_->fail(request, request.resent ? E_XCE_OUTCOME_UNKNOWN : E_XCE_INVALID,
-                 absl::StrCat("scheduler '", oldest->name, "' runs release ",
-                              version_text(oldest->release), ", which does not support ",
-                              needed.settings, "; upgrade it to release ",
-                              version_text(needed.version), " or later, then try again"));
+  replies_->fail(
+      request, request.resent ? E_XCE_OUTCOME_UNKNOWN : E_XCE_INVALID,
+      absl::StrCat("scheduler '", oldest->name, "' runs release ", version_text(oldest->release),
+                   ", which does not support ", needed.settings, "; upgrade it to release ",
+                   version_text(needed.version), " or later, then try again"));
   return false;
 }
 

@@ -410,6 +410,11 @@ absl::StatusOr<int> tell_start(cli::Session& session, JobSpec job) {
   job.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n", {}, {}});  // any will do
   Json question = json_of(job);
   if (job.array.empty()) question.erase("array");
+  // An older scheduler refuses keys that it does not know, so only what matters is sent.
+  const Json defaults = json_of(JobSpec());
+  for (const auto& [key, value] : defaults.items())
+    if (question.contains(key) && question[key] == value) question.erase(key);
+  for (const char* key : {"resource_limits", "create_output_dirs"}) question.erase(key);
   question["user"] = user_name(::getuid());
   const absl::StatusOr<Json> answer = ask_scheduler(session, "try " + json_text(question));
   if (absl::IsInvalidArgument(answer.status()) || absl::IsFailedPrecondition(answer.status())) {
