@@ -17,7 +17,7 @@ namespace xce::state {
 struct ApplyContext;
 struct Tables;
 
-// Not part of the replicated state: a controller that has just loaded its state starts anew.
+// Not part of the replicated state: loading a snapshot resets it.
 class Digester {
  public:
   // Notes what an entry has changed and answered.

@@ -32,7 +32,7 @@ namespace rule {
 
 // Jobs and refusals have a Why, and a killed job names who killed it.
 inline constexpr Rule kWhyCodes{kSlurmVersion};
-// A signal other than KILL ends nothing by itself.
+// A signal other than KILL is only delivered; the job may keep running.
 inline constexpr Rule kSignalsAreEvents{kSlurmVersion};
 // A running job can be held for the time when it waits again.
 inline constexpr Rule kHoldWhileRunning{kSlurmVersion};

@@ -89,7 +89,7 @@ class Sessions {
   // All sessions have one owner and one common limit, as in release 0.1.
   void use_rules_of_0_1() { is_0_1_ = true; }
   // From now on all messages count the same, so that rewording one cannot change which session is
-  // evicted. Counts the stored results anew.
+  // evicted. Recounts the stored results.
   void use_fixed_message_size();
   size_t bytes_of(const Result& result) const;  // as it counts toward Session::bytes
 

@@ -1,5 +1,5 @@
 // One controller starts from a snapshot whose checksums are right and whose content is wrong. The
-// others notice, the operator is told, and the controller repairs itself.
+// others notice, an alarm is raised, and the controller repairs itself.
 
 #include <memory>
 #include <optional>
