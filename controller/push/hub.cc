@@ -29,6 +29,8 @@ int64_t memory_of(const Event& event) {
   const auto add_text = [&n](const char*, const auto& field) {
     if constexpr (std::is_same_v<std::decay_t<decltype(plain(field))>, std::string>)
       if (plain(field).capacity() > 15) n += static_cast<int64_t>(plain(field).capacity()) + 16;
+    if constexpr (std::is_same_v<std::decay_t<decltype(field)>, CodedText>)
+      n += 2 * static_cast<int64_t>(field.text().size());  // with its arguments
   };
   each_field(*job, add_text);
   each_field(job->spec, add_text);

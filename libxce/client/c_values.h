@@ -57,6 +57,8 @@ template <typename From, typename To>
 void to_c(const From& from, To* to, Arena* arena) {
   if constexpr (std::is_same_v<From, std::string>) {
     *to = from.empty() ? "" : arena->text(from.data(), from.size());
+  } else if constexpr (std::is_same_v<From, CodedText>) {
+    to_c(from.text(), to, arena);
   } else if constexpr (std::is_same_v<From, std::shared_ptr<const Step>>) {
     if (from != nullptr) fields_to_c(*from, to, arena);
   } else if constexpr (is_listed<From>::value) {
@@ -93,7 +95,7 @@ XCE_LISTED_STRUCTS(XCE_STRUCT_FROM_C)
 
 template <typename From, typename To>
 void from_c(const From& from, To* to) {
-  if constexpr (std::is_same_v<To, std::string>) {
+  if constexpr (std::is_same_v<To, std::string> || std::is_same_v<To, CodedText>) {
     *to = from == nullptr ? "" : from;
   } else if constexpr (is_rare<To>::value) {
     std::decay_t<decltype(to->get())> value;

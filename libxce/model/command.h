@@ -254,7 +254,7 @@ struct Dispatch {
 struct Eviction {
   JobId job = 0;
   uint32_t attempt = 0;
-  std::string reason;
+  CodedText reason;
 };
 #define XCE_EVICTION_FIELDS(F) F(job, JobId) F(attempt, Attempt) F(reason, Reason)
 
@@ -267,7 +267,7 @@ struct Dispatches {
 
 struct PendReason {
   JobId job = 0;
-  std::string reason;
+  CodedText reason;
   bool hopeless = false;  // the job is ended for this reason
   Why why = Why::kNone;
   uint32_t tasks = 0;  // of its record, from `job` on; 0: all
@@ -296,7 +296,7 @@ struct Report {  // of a worker: see client.capnp
   uint32_t exit_signal = 0;
   JobState outcome = JobState::kCompleted;
   Usage usage;
-  std::string message;
+  CodedText message;
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
   Why why = Why::kNone;
@@ -371,7 +371,7 @@ struct Entry {
 // What a command came to. Replicated, and kept for replays.
 struct Result {
   int32_t status = 0;     // 0 or a positive E_XCE_ value of xce/errnox.h
-  std::string message;    // for people: what is wrong and what to do
+  CodedText message;      // for people: what is wrong and what to do
   JobId job = 0;          // of a submission: the (first) job
   uint32_t count = 0;     // of a submission: tasks; of a control: jobs changed
   bool existing = false;  // of a submission: the job was there already (submit key)

@@ -73,7 +73,7 @@ struct Host {
   HostAttrs attrs;
   HostState state = HostState::kUp;
   bool drained = false;  // wish of an operator; the state says kDrained while it is also reachable
-  std::string drain_reason;
+  CodedText drain_reason;
   uint32_t used_cpus = 0;
   uint64_t used_memory_mb = 0;
   std::vector<Gres> used_gres;

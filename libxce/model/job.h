@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/model/coded_text.h"
 #include "libxce/model/rare.h"
 #include "libxce/model/shared_texts.h"
 #include "libxce/model/task_indices.h"
@@ -63,22 +64,25 @@ struct Step {
   std::vector<uint32_t> gpus = {}, memory_mb = {};
   std::string gpu_type = {};
   bool movable = false, own_environment = false;
+  Rare<std::string> packed_hosts = {}, packed_counts = {};  // instead of the lists: packed_step.h
 };
-#define XCE_STEP_FIELDS(F)   \
-  F(job, JobId)              \
-  F(hosts, Hosts)            \
-  F(attempt, Attempt)        \
-  F(array_id, ArrayId)       \
-  F(array_index, ArrayIndex) \
-  F(number, Number)          \
-  F(tasks, Tasks)            \
-  F(share, Share)            \
-  F(cyclic, Cyclic)          \
-  F(gpus, Gpus)              \
-  F(gpu_type, GpuType)       \
-  F(memory_mb, MemoryMb)     \
-  F(movable, Movable)        \
-  F(own_environment, OwnEnvironment)
+#define XCE_STEP_FIELDS(F)           \
+  F(job, JobId)                      \
+  F(hosts, Hosts)                    \
+  F(attempt, Attempt)                \
+  F(array_id, ArrayId)               \
+  F(array_index, ArrayIndex)         \
+  F(number, Number)                  \
+  F(tasks, Tasks)                    \
+  F(share, Share)                    \
+  F(cyclic, Cyclic)                  \
+  F(gpus, Gpus)                      \
+  F(gpu_type, GpuType)               \
+  F(memory_mb, MemoryMb)             \
+  F(movable, Movable)                \
+  F(own_environment, OwnEnvironment) \
+  F(packed_hosts, PackedHosts)       \
+  F(packed_counts, PackedCounts)
 
 // What few jobs ask for: one field a property of client.capnp's JobOptions, which documents them.
 struct JobOptions {
@@ -311,7 +315,8 @@ struct Attempt {
   JobState state = JobState::kPending;
   Why why = Why::kNone;
   StopCause stop = StopCause::kNone;
-  std::string reason, lost_host;
+  CodedText reason;
+  std::string lost_host;
   int32_t exit_code = 0;
   uint32_t exit_signal = 0, steps = 0;
   Usage usage;
@@ -361,7 +366,7 @@ struct AttemptLog {
   bool unfenced = false;
   JobState outcome = JobState::kPending;
   Why outcome_why = Why::kNone;
-  std::string outcome_reason;
+  CodedText outcome_reason;
   int64_t outcome_ms = 0;
   bool unconfirmed = false;
   bool usage_has_steps = false;
@@ -437,12 +442,12 @@ struct Job {
   Desired desired = Desired::kRun;
   Why why = Why::kNone;       // it waits, or ended as it did
   bool admin_hold = false;    // held by an administrator: its owner cannot release it
-  // From cluster version 0.5; controller/state/holds.h has the rules.
+  // From cluster version 0.5; controller/state/operations/jobs/holds.h has the rules.
   bool user_hold = false, admin_suspend = false, admin_kill = false, awaits_earlier_run = false;
   uint32_t version = 0;       // rises with each change that invalidates a scheduler's decision
   int64_t placed_ms = 0;      // when its newest attempt was given hosts; 0: not known
   std::vector<Alloc> allocs;  // while has_hosts(state); kept afterwards for the record
-  std::string reason;
+  CodedText reason;
   int64_t submit_ms = 0, eligible_ms = 0, start_ms = 0,
           end_ms = 0;  // primary's wall clock since the epoch
   Rare<Usage> usage;

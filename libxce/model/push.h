@@ -44,7 +44,7 @@ struct OutputChunk {  // the answer to either of them
   std::string data;
   uint64_t offset = 0;
   bool eof = false;
-  std::string message;
+  CodedText message;
 };
 #define XCE_OUTPUT_CHUNK_FIELDS(F) \
   F(query_id, QueryId)             \

@@ -36,6 +36,7 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>   ? 3
 template <typename T>
 constexpr size_t kFields04 = std::is_same_v<T, JobOptions> ? 51
                              : std::is_same_v<T, Job>      ? 29
+                             : std::is_same_v<T, Step>     ? 14
                              : std::is_same_v<T, Host>     ? 17
                                                            : SIZE_MAX;
 
@@ -70,6 +71,13 @@ class Size {
   }
   void add(const std::string& text) {
     pointed_ += kWord + (text.empty() ? 0 : kWord + whole_words(text.size() + 1));
+  }
+  void add(const CodedText& value) {
+    add(value.text());
+    if (value.code().empty()) return;
+    pointed_ += 2 * kWord;
+    add(value.code());
+    add(value.arguments());
   }
   void add(const SharedTexts& texts) { add(texts.list()); }
   void add(const std::shared_ptr<const Step>& step) {

@@ -144,7 +144,7 @@ enum Stream {
   usage @2 $since("0.3");      # what the job uses now, as one line: cpu_ms, memory_kb, peak_memory_kb, processes
   samples @3 $since("0.3");    # what it has used over time, a line each: time_ms, cpu_ms, memory_kb, gpu_percent (-1: not known)
 }
-struct LogChunk { queryId @0 :UInt64; status @1 :Int32; data @2 :Data; offset @3 :UInt64; eof @4 :Bool; message @5 :Text; }
+struct LogChunk { queryId @0 :UInt64; status @1 :Int32; data @2 :Data; offset @3 :UInt64; eof @4 :Bool; message @5 :Text; messageCode @6 :Code $since("0.5"); }
 
 struct Gres {
   name @0 :Text $public;      # "gpu", or with a type "gpu:h100"; who asks for "gpu" gets any type
@@ -258,6 +258,9 @@ struct OutputStart {
 # Hosts on which earlier attempts failed. A retry does not start on them before untilMs.
 struct AvoidedHosts { hosts @0 :Text $public; untilMs @1 :Int64 $public; }
 
+# What a text stands for, as defined in libxce/codes. Earlier releases send only the text.
+struct Code { name @0 :Text $public; arguments @1 :List(Text) $public; }
+
 # One run of a job.
 struct Attempt {
   number @0 :UInt32 $public;
@@ -280,6 +283,7 @@ struct Attempt {
   checkpointMs @17 :Int64 $public;  # its last checkpoint; 0: none
   firstFailure @18 :TaskFailure $since("0.5") $public;
   outputStart @19 :OutputStart $since("0.5") $public;
+  reasonCode @20 :Code $since("0.5") $public;
 }
 enum StopCause { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
 
@@ -312,6 +316,7 @@ struct AttemptLog {
   avoided @23 :AvoidedHosts $since("0.5") $public;  # of a job that waits for a retry
   expeditedMs @24 :UInt64 $since("0.5") $public;  # how long it has held hosts since it last waited for its turn in the queue
   predecessor @25 :UInt64 $since("0.5") $public;  # the job whose unfenced run it waits or waited for; 0: none
+  outcomeReasonCode @26 :Code $since("0.5") $public;
 }
 
 # What few jobs ask for.
@@ -400,6 +405,9 @@ struct Step {
   memoryMb @11 :List(UInt32) $since("0.4") $public;  # memory that it reserves on each host, in MiB, ordered like `tasks`; empty: none
   movable @12 :Bool $since("0.4") $public;  # while it waits, it may be moved to other hosts of the job that have room
   ownEnvironment @13 :Bool $since("0.4") $public;  # its environment replaces that of the job instead of adding to it
+  # Instead of hosts, and of tasks, gpus and memoryMb, if the job has many hosts (libxce/model/packed_step.h). The controllers' to fill in
+  packedHosts @14 :Text $since("0.5") $public;
+  packedCounts @15 :Text $since("0.5") $public;
 }
 enum StepShare {              # of the job's processors on its host
   none @0;                    # it shares them with all other steps, and starts at once
@@ -474,6 +482,7 @@ struct Job {
   adminKill @35 :Bool $since("0.5") $public;  # killed by an administrator: its owner cannot requeue it
   awaitsEarlierRun @36 :Bool $since("0.5") $public;  # HELD until the steps of its last attempt, or an unfenced predecessor, have ended
   placedMs @37 :Int64 $since("0.5") $public;  # when its newest attempt was given hosts; 0: not known
+  reasonCode @38 :Code $since("0.5") $public;
 }
 
 # Why a job waits, why it ended, or why a request was refused.
@@ -520,6 +529,7 @@ struct Host {
   unreachableMs @15 :Int64 $since("0.4");       # when it became unreachable; 0: it is reachable
   losses @16 :List(HostLoss) $since("0.4");     # recent outages that ended an attempt, oldest first
   unfenced @17 :List(UnfencedRun) $since("0.5");  # what the controllers have given up there, and may still be running
+  drainReasonCode @18 :Code $since("0.5");
 }
 
 struct Queue {
@@ -757,7 +767,7 @@ struct Dispatch {
   jobVersion @3 :UInt32 $since("0.5");  # Job.version as the scheduler judged it, plus 1; 0: not checked
   rulesIndex @4 :UInt64 $since("0.5");  # with jobVersion: the highest modifyIndex of the queues and policies that it knew
 }
-struct Eviction { jobId @0 :UInt64; attempt @1 :UInt32; reason @2 :Text; }   # a running job is stopped and waits again
+struct Eviction { jobId @0 :UInt64; attempt @1 :UInt32; reason @2 :Text; reasonCode @3 :Code $since("0.5"); }   # a running job is stopped and waits again
 struct Dispatches { epoch @0 :UInt64; items @1 :List(Dispatch); evictions @2 :List(Eviction); }
 # hopeless: a dependency can never be met, so the job is ended (KILLED) with that reason.
 struct PendReason {
@@ -767,6 +777,7 @@ struct PendReason {
   why @3 :Why $since("0.3");
   tasks @4 :UInt32 $since("0.3");   # so many of the record's, from jobId on; 0: all
   jobVersion @5 :UInt32 $since("0.5");  # with hopeless: as in Dispatch
+  reasonCode @6 :Code $since("0.5");
 }
 struct PendReasons { epoch @0 :UInt64; items @1 :List(PendReason); }
 struct Estimate { jobId @0 :UInt64; startMs @1 :Int64; }   # 0: no longer known
@@ -796,6 +807,7 @@ struct Report {
   stderrFile @11 :Text;
   why @12 :Why $since("0.3");
   outputStart @13 :OutputStart $since("0.5");   # of start
+  messageCode @14 :Code $since("0.5");
 }
 
 struct BackupRead { id @0 :UInt64; offset @1 :UInt64; }
@@ -819,6 +831,7 @@ struct Reply {
   nextAfter @10 :Text;       # the list goes on: ask for what is behind this name; "": that was all
   why @11 :Why $since("0.3");   # of a refusal
   spreadMs @12 :UInt32 $since("0.3");   # to a worker of a large cluster: when it loses this connection, it waits a random part of this
+  messageCode @13 :Code $since("0.5");
 }
 
 struct Body {

@@ -77,6 +77,7 @@ struct SavedResult {
   itemStatus @10 :List(Int32);
   opHash @11 :UInt64;
   why @12 :Client.Why $Client.since("0.3");
+  messageCode @13 :Client.Code $Client.since("0.5");
 }
 
 struct SavedKey { name @0 :Data; job @1 :UInt64; count @2 :UInt32; kept @3 :UInt32; bodyHash @4 :UInt64; }

@@ -70,6 +70,9 @@ struct Number {  // as the field wants it: an enumeration, or a number that may 
       if (!value.empty()) write_list(value, to.init##Name(static_cast<unsigned>(value.size()))); \
     } else if constexpr (std::is_same_v<Value, std::string>) {                                   \
       if (!value.empty()) to.set##Name(Bytes{value});                                            \
+    } else if constexpr (std::is_same_v<Value, CodedText>) {                                     \
+      if (!value.text().empty()) to.set##Name(Bytes{value.text()});                              \
+      if (!value.code().empty()) write_code(value, to.init##Name##Code());                       \
     } else if constexpr (std::is_same_v<Value, std::shared_ptr<const xce::Step>>) {              \
       if (value != nullptr) write_fields(*value, to.init##Name());                               \
     } else if constexpr (is_listed<Value>::value) {                                              \
@@ -104,7 +107,11 @@ XCE_LISTED_STRUCTS(XCE_DEFINE_WRITER)
 
 // ---- wire to model ------------------------------------------------------------------------------
 
-#define XCE_READ_FIELD(member, Name) read_value(from.get##Name(), &to->member, #member);
+#define XCE_READ_FIELD(member, Name)                                         \
+  if constexpr (std::is_same_v<decltype(to->member), CodedText>)             \
+    to->member = read_coded_text(from.get##Name(), from.get##Name##Code());  \
+  else                                                                       \
+    read_value(from.get##Name(), &to->member, #member);
 #define XCE_DECLARE_READER(Struct, FIELDS) \
   template <typename From, typename To>    \
   std::enable_if_t<std::is_same_v<To, xce::Struct>> read_fields(const From& from, To* to);

@@ -93,6 +93,21 @@ std::string text(capnp::Text::Reader from) {
   return std::string(from.begin(), from.size());
 }
 
+void write_code(const CodedText& from, Code::Builder to) {
+  to.setName(Bytes{from.code()});
+  if (from.arguments().empty()) return;
+  write_list(from.arguments(), to.initArguments(static_cast<unsigned>(from.arguments().size())));
+}
+
+CodedText read_coded_text(capnp::Text::Reader words, Code::Reader code) {
+  if (code.getName().size() == 0) return words.size() == 0 ? CodedText() : CodedText(text(words));
+  bounded(code.getName(), kMaxCodeBytes, "a code");
+  bounded(code.getArguments(), kMaxCodeArguments, "the list of a code's arguments");
+  std::vector<std::string> arguments;
+  read_value(code.getArguments(), &arguments, "arguments");
+  return {text(words), text(code.getName()), std::move(arguments)};
+}
+
 void write_spec(const xce::JobSpec& from, Detail detail, JobSpec::Builder to) {
   write_fields(from, to);
   if (detail == Detail::kSummary) return;

@@ -29,6 +29,10 @@ class CodecError : public std::runtime_error {
 // texts, would end there, and the log would not hold what was checked.
 std::string text(capnp::Text::Reader from);
 
+// A text has its code in a second field, such as `reason` and `reasonCode`.
+void write_code(const CodedText& from, Code::Builder to);
+CodedText read_coded_text(capnp::Text::Reader words, Code::Reader code);
+
 // While one lives, its thread reads an enumeration's value that it does not know as the last one
 // that it does, instead of throwing: for clients, whose controllers may be newer.
 class NewerPeer {

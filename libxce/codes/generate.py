@@ -1,0 +1,116 @@
+"""Turns the table of codes into C++: generate.py OUTPUT_FOLDER PART.toml...
+
+Writes PART.h for each part, and rows.cc. A header holds only names, so rewording a text recompiles only rows.cc.
+"""
+
+import json
+import re
+import sys
+import tomllib
+from dataclasses import dataclass, field
+from pathlib import Path
+
+# By a row's status: its C constant, retry class, HTTP status, and the exit code of xce.
+STATUSES = {
+    "": ("0", "never", 200, 0),
+    "redirect": ("E_XCE_REDIRECT", "soon", 503, 5),
+    "nomaster": ("E_XCE_NOMASTER", "soon", 503, 5),
+    "standby": ("E_XCE_STANDBY", "soon", 503, 5),
+    "not_ready": ("E_XCE_NOT_READY", "soon", 503, 5),
+    "outcome_unknown": ("E_XCE_OUTCOME_UNKNOWN", "check", 504, 6),
+    "dup_job": ("E_XCE_DUP_JOB", "never", 409, 1),
+    "auth": ("E_XCE_AUTH", "never", 401, 4),
+    "perm": ("E_XCE_PERM", "never", 403, 4),
+    "invalid": ("E_XCE_INVALID", "never", 400, 1),
+    "noent": ("E_XCE_NOENT", "never", 404, 3),
+    "stale": ("E_XCE_STALE", "later", 409, 1),
+    "busy": ("E_XCE_BUSY", "later", 429, 1),
+    "forked": ("E_XCE_FORKED", "never", 500, 1),
+    "einval": ("EINVAL", "never", 400, 1),
+    "e2big": ("E2BIG", "never", 413, 1),
+    "emsgsize": ("EMSGSIZE", "never", 413, 1),
+    "ecanceled": ("ECANCELED", "later", 503, 130),
+    "etimedout": ("ETIMEDOUT", "later", 503, 5),
+    "econnrefused": ("ECONNREFUSED", "later", 503, 5),
+    "eio": ("EIO", "never", 500, 1),
+}
+RETRY_CLASSES = ("never", "soon", "later", "check")
+NAME = re.compile(r"[a-z][a-z0-9_]{0,63}")
+PLACEHOLDER = re.compile(r"\{([a-z][a-z0-9_]*)\}")
+MAX_ARGUMENTS = 16
+
+
+@dataclass
+class Row:
+    name: str
+    text: str
+    arguments: list[str] = field(default_factory=list)
+    status: str = ""
+    why: str = "none"
+    retry: str = ""
+    slurm: str = ""
+
+
+def camel(name: str) -> str:
+    return "k" + "".join(word.capitalize() for word in name.split("_"))
+
+
+def fault_of(row: Row) -> str:
+    if not all(NAME.fullmatch(name) for name in [row.name, *row.arguments]):
+        return "names must have 1 to 64 lower-case letters, digits and underscores"
+    if len(row.arguments) > MAX_ARGUMENTS or len(set(row.arguments)) != len(row.arguments):
+        return f"it needs at most {MAX_ARGUMENTS} arguments, with different names"
+    if unknown := set(PLACEHOLDER.findall(row.text)) - set(row.arguments):
+        return f"the text uses {sorted(unknown)}, which are not among its arguments"
+    if row.status not in STATUSES:
+        return f"unknown status '{row.status}'"
+    if row.retry and row.retry not in RETRY_CLASSES:
+        return f"unknown retry class '{row.retry}'"
+    return ""
+
+
+def read_part(path: Path) -> list[Row]:
+    rows = []
+    for name, keys in tomllib.loads(path.read_text(encoding="utf-8")).items():
+        try:
+            rows.append(Row(name, **keys))
+        except TypeError as error:
+            sys.exit(f"{path}: {name}: {error}")
+        if fault := fault_of(rows[-1]):
+            sys.exit(f"{path}: {name}: {fault}")
+    return rows
+
+
+def header(rows: list[Row]) -> str:
+    constants = [f'inline constexpr Code<{len(row.arguments)}> {camel(row.name)}{{"{row.name}"}};' for row in rows]
+    return "\n".join(["#pragma once", '#include "libxce/codes/code.h"', "namespace xce::code {", *constants, "}", ""])
+
+
+def initializer(row: Row) -> str:
+    status, retry, http_status, exit_code = STATUSES[row.status]
+    name, arguments, text, slurm = (
+        json.dumps(text, ensure_ascii=False) for text in (row.name, " ".join(row.arguments), row.text, row.slurm)
+    )
+    classes = f"{status}, Why::{camel(row.why)}, Retry::{camel(row.retry or retry)}, {http_status}, {exit_code}"
+    return f"    {{{name}, {arguments}, {text}, {classes}, {slurm}}},"
+
+
+def source(rows: list[Row]) -> str:
+    includes = ["#include <cerrno>", '#include "libxce/codes/code.h"', '#include "xce/errnox.h"']
+    start = ["absl::Span<const xce::CodeRow> xce::code_rows() {", "  static constexpr CodeRow kRows[] = {"]
+    return "\n".join([*includes, *start, *map(initializer, rows), "  };", "  return kRows;", "}", ""])
+
+
+def main() -> None:
+    folder, table = Path(sys.argv[1]), dict[str, Row]()
+    for path in map(Path, sys.argv[2:]):
+        rows = read_part(path)
+        for row in rows:
+            if table.setdefault(row.name, row) is not row:
+                sys.exit(f"{path}: {row.name} is also defined in another part")
+        (folder / f"{path.stem}.h").write_text(header(rows), encoding="utf-8")
+    (folder / "rows.cc").write_text(source([table[name] for name in sorted(table)]), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()
