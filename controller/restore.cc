@@ -10,9 +10,9 @@
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/history/store.h"
 #include "controller/saved_state/state_codec.h"
-#include "controller/state/release_0_1.h"
 #include "controller/state/restore.h"
 #include "controller/state/salvage.h"
+#include "controller/state/upgrade_0_1.h"
 #include "spdlog/spdlog.h"
 
 namespace xce {

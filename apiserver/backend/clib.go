@@ -296,7 +296,7 @@ func (c *Client) actFor(ctx context.Context) C.int {
 	return C.xcecli_act_for(c.ctx, name, C.uint32_t(uid), C.uint32_t(gid), C.bool(person.Role == model.Admin))
 }
 
-// What the controllers say when an operation id was used for another request (controller/state/sessions.cc).
+// What the controllers say when an operation id was used for another request (controller/state/tables/sessions.cc).
 const reusedWords = "this operation id was used for another request"
 
 // write makes one libxce call that writes, under the context's key if it has one: the same request under it gets the first answer, by

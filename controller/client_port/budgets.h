@@ -1,6 +1,6 @@
 // What each user's connections may ask of this controller: how many there are, and how many
 // requests come in a second. Administrators are exempt. PURE: the caller gives the time. The limits
-// are part of the replicated state (controller/state/limits.h).
+// are part of the replicated state (controller/state/tables/limit_table.h).
 #ifndef XCE_CONTROLLER_CLIENT_PORT_BUDGETS_H_
 #define XCE_CONTROLLER_CLIENT_PORT_BUDGETS_H_
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/dependency_limits.h"
-#include "controller/state/rules.h"
+#include "controller/state/compat/rules.h"
 
 namespace xce::service {
 namespace {

@@ -6,7 +6,7 @@
 //   equal after it.
 // - A write is done once: its result is the same each time that the log holds it, and no two jobs
 //   have one name (each submission gives another).
-// - Job ids rise; what is allocated equals what runs (controller/state/check.h).
+// - Job ids rise; what is allocated equals what runs (controller/state/queries/check.h).
 // - A submission makes a job of its sender's.
 // - An acknowledged write is in the log, with the result that was answered. One that its caller was
 //   told is not applied is not, then and later.

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/filter/protocol.h"
-#include "controller/state/recovery.h"
+#include "controller/state/operations/jobs/recovery.h"
 
 namespace xce::service {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/saved_state/release_0_1.h"
-#include "controller/state/release_0_1.h"
+#include "controller/state/compat/release_0_1.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/size.h"
 #include "libxce/schema/snapshot.capnp.h"

@@ -12,7 +12,7 @@
 #include "controller/saved_state/saved_check.h"
 #include "controller/state/chaos_testutil.h"
 #include "controller/state/state_testutil.h"
-#include "controller/state/submit_keys.h"
+#include "controller/state/tables/submit_keys.h"
 #include "libxce/schema/snapshot.capnp.h"
 #include "libxce/wire/codec.h"
 

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "controller/state/rules.h"
+#include "controller/state/compat/rules.h"
 #include "libxce/client/worker_search.h"
 #include "spdlog/spdlog.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "controller/service/dependency_limits.h"
-#include "controller/state/rules.h"
+#include "controller/state/compat/rules.h"
 #include "libxce/accounting/quota.h"
 
 namespace xce::service {

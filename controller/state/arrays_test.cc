@@ -2,9 +2,9 @@
 // and how single tasks leave it.
 #include <cstdint>
 
+#include "controller/state/operations/commands/submit.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state_testutil.h"
-#include "controller/state/submit.h"
 
 namespace xce::state {
 namespace {

@@ -1,4 +1,4 @@
-#include "controller/state/failed_tasks.h"
+#include "controller/state/operations/jobs/failed_tasks.h"
 
 #include <string>
 #include <vector>

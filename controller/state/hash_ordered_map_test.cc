@@ -1,4 +1,4 @@
-#include "controller/state/hash_ordered_map.h"
+#include "controller/state/tables/hash_ordered_map.h"
 
 #include <map>
 #include <string>

@@ -1,5 +1,5 @@
 // Equal bodies and environments become one.
-#include "controller/state/intern.h"
+#include "controller/state/tables/intern.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "controller/state/job_pool.h"
+#include "controller/state/tables/job_pool.h"
 
 #include <gtest/gtest.h>
 

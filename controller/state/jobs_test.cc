@@ -1,7 +1,7 @@
 // A job's life, from submission to its end, and what people may do to it on the way.
 #include "controller/state/state_testutil.h"
-#include "controller/state/submit_keys.h"
-#include "controller/state/tables.h"
+#include "controller/state/tables/submit_keys.h"
+#include "controller/state/tables/tables.h"
 
 namespace xce::state {
 namespace {

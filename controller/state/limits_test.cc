@@ -1,13 +1,14 @@
 // What one user may have, and that what he has done costs nobody else anything.
-#include "controller/state/limits.h"
+#include "controller/state/operations/site/limits.h"
 
 #include <algorithm>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "controller/state/hosts.h"
+#include "controller/state/operations/commands/hosts.h"
 #include "controller/state/state_testutil.h"
-#include "controller/state/submit_keys.h"
+#include "controller/state/tables/limit_table.h"
+#include "controller/state/tables/submit_keys.h"
 #include "libxce/model/size.h"
 
 namespace xce::state {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/rules.h"
+#include "controller/state/compat/rules.h"
 #include "controller/state/snapshot.h"
 
 namespace xce::state {

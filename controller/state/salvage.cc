@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/queues.h"
-#include "controller/state/release_0_1.h"
+#include "controller/state/compat/release_0_1.h"
+#include "controller/state/operations/site/queues.h"
 #include "controller/state/snapshot.h"
 
 namespace xce::state {

@@ -1,10 +1,10 @@
 // Exactly once: each write of a client has its effect once, however often and in whatever order it
 // arrives.
-#include "controller/state/sessions.h"
+#include "controller/state/tables/sessions.h"
 
-#include "controller/state/limits.h"
-#include "controller/state/release_0_1.h"
+#include "controller/state/compat/release_0_1.h"
 #include "controller/state/state_testutil.h"
+#include "controller/state/tables/limit_table.h"
 
 namespace xce::state {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/tables.h"
+#include "controller/state/state_impl.h"
 
 namespace xce::state {
 
@@ -59,7 +59,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   Tables& tables = state_->impl_->tables;
   has_totals_ = true;
   tables.version = totals.version;
-  if (tables.is_0_1()) tables.use_rules_of_0_1();
+  if (tables.version == kVersion01) tables.use_rules_of_0_1();
   if (tables.follows(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
   tables.applied = totals.applied;
   tables.now_ms = totals.now_ms;
@@ -122,7 +122,8 @@ void StateBuilder::session(const SavedSession& session) {
   kept.lowest = session.lowest;
   if (session.results != nullptr) kept.results = *session.results;
   Tables& tables = state_->impl_->tables;
-  tables.sessions.restore(session.client, tables.is_0_1() ? kSessionOwner01 : session.owner,
+  tables.sessions.restore(session.client,
+                          tables.version == kVersion01 ? kSessionOwner01 : session.owner,
                           session.owners_floor, std::move(kept));
 }
 

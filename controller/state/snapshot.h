@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "controller/state/state.h"
-#include "controller/state/submit_keys.h"
+#include "controller/state/tables/submit_keys.h"
 
 namespace xce::state {
 

@@ -5,24 +5,29 @@
 #include <limits>
 #include <utility>
 
-#include "controller/state/after_end.h"
-#include "controller/state/attempts.h"
-#include "controller/state/check.h"
-#include "controller/state/config_change.h"
-#include "controller/state/control.h"
-#include "controller/state/deadlines.h"
-#include "controller/state/holds.h"
-#include "controller/state/listing.h"
-#include "controller/state/origin.h"
-#include "controller/state/policies.h"
-#include "controller/state/queues.h"
-#include "controller/state/reports.h"
-#include "controller/state/reservations.h"
-#include "controller/state/rules.h"
-#include "controller/state/scheduler.h"
-#include "controller/state/submit.h"
-#include "controller/state/tables.h"
-#include "controller/state/unfenced.h"
+#include "controller/state/compat/rules.h"
+#include "controller/state/operations/commands/control.h"
+#include "controller/state/operations/commands/hosts.h"
+#include "controller/state/operations/commands/origin.h"
+#include "controller/state/operations/commands/reports.h"
+#include "controller/state/operations/commands/scheduler.h"
+#include "controller/state/operations/commands/submit.h"
+#include "controller/state/operations/jobs/after_end.h"
+#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/deadlines.h"
+#include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/config_change.h"
+#include "controller/state/operations/site/limits.h"
+#include "controller/state/operations/site/policies.h"
+#include "controller/state/operations/site/queues.h"
+#include "controller/state/operations/site/reservations.h"
+#include "controller/state/queries/check.h"
+#include "controller/state/queries/config_read.h"
+#include "controller/state/queries/listing.h"
+#include "controller/state/state_impl.h"
+#include "controller/state/tables/tables.h"
+#include "controller/state/upgrade_0_1.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -114,7 +119,7 @@ std::vector<Job> depart(ApplyContext& context) {
   const size_t most = max_ended_jobs(context.tables.version);
   const size_t max_jobs = std::max(kMaxDepartures, above(jobs.ended().size(), most) / 8);
   constexpr size_t kAny = std::numeric_limits<size_t>::max();
-  const bool by_bytes = !context.tables.is_0_1();
+  const bool by_bytes = context.tables.follows(rule::kArchiveBySize);
   const size_t most_bytes = by_bytes ? kMaxEndedBytes : kAny;
   const size_t max_bytes =
       by_bytes ? std::max(kMaxDepartureBytes, above(bytes, kMaxEndedBytes) / 8) : kAny;
@@ -195,7 +200,7 @@ void remember(Tables& tables, const Command& command, const Result& result) {
 
 }  // namespace
 
-State::State() : impl_(std::make_unique<Impl>()) {
+State::State() : impl_(std::make_unique<StateImpl>()) {
   Queue queue = first_queue();
   impl_->tables.queues.emplace(queue.name, queue);
 }
@@ -318,6 +323,14 @@ std::vector<User> State::users() const {
 const LimitTable& State::limits() const { return impl_->tables.limits; }
 std::vector<LimitUse> State::limit_use(const std::string& user) const {
   return list_limits(impl_->tables, user);
+}
+
+ConfigPage State::configuration(const std::string& after, std::string* next_after) const {
+  return read_configuration(impl_->tables, after, next_after);
+}
+
+std::vector<WorkloadRow> State::workload(JobId after, JobId* next_after) const {
+  return sum_workload(impl_->tables, after, next_after);
 }
 
 State::Stats State::stats() const {

@@ -3,21 +3,15 @@
 // containers only. Every controller applies the same entries in the same order and so holds the
 // same state; that is what makes a standby a primary in no time.
 //
-// Split by noun; start at state.cc, which hands each command to one of:
-//   sessions  exactly once: which writes were applied already, and what came of them
-//   submit    a submission becomes jobs: validation, arrays, submit keys
-//   control   people's wishes about jobs: kill, suspend, resume, hold, release, requeue, modify
-//   scheduler who schedules, its dispatches and pending reasons
-//   reports   what workers say became of jobs
-//   attempts  how an attempt ends; lost_hosts and recovery have the causes and the restarts
-//   hosts, queues   joining, draining, capacity; queue definitions
-//   reservations    hosts kept for some users and queues for a time
-//   policies  accounts with their users, qualities of service, licences
-//   limits    what one user may have, and all together
-//   config_change   many of those records in one command; config_read lists them
-//   jobs      the job table with its indexes; listing.cc answers queries from them
-//   check     invariants and the fingerprint that replicas are compared by
-//   snapshot  the whole state as a row of parts, out and in
+// Start at state.cc, which hands each command to an operation. Each folder is a library that
+// depends only on those below it:
+//   .                     State; snapshot, restore and salvage take a state apart and rebuild it
+//   operations/commands/  the commands about jobs and hosts: submit, control, scheduler, reports
+//   operations/jobs/      a job's life: admission, holds, attempts, steps, recovery, lost hosts
+//   operations/site/      the configuration: queues, accounts, limits, reservations
+//   queries/              reading: listings, the workload, invariants, digests
+//   tables/               the data and its indexes; Tables and ApplyContext
+//   compat/               the rules that differ between releases
 //
 // Thread: none of its own. One thread applies; queries belong on that thread or between two
 // applies. Pointers that queries return stay valid until the next apply.
@@ -42,7 +36,13 @@
 #include <string>
 #include <vector>
 
-#include "controller/state/limits.h"
+#include "controller/state/queries/listing.h"
+#include "controller/state/queries/workload.h"
+#include "controller/state/tables/active_scheduler.h"
+#include "controller/state/tables/cluster_time.h"
+#include "controller/state/tables/identity.h"
+#include "controller/state/tables/job_facts.h"
+#include "controller/state/tables/limit_table.h"
 #include "libxce/base/state_digest.h"
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
@@ -52,28 +52,7 @@
 namespace xce::state {
 
 class StateSink;
-
-inline constexpr int64_t kMaxStandstillMs = 60'000;
-// What is kept for a while (sessions, submit keys) ages by no more than this from one entry to the
-// next, so that no leap of the time makes the cluster forget it. Ticks come more often.
-inline constexpr int64_t kMaxServedMs = 300'000;
-
-// Whether this caller may do an administrator's work: root, the primary itself, the apiserver, the
-// scheduler.
-bool is_privileged(const Identity& who);
-// Whether a user's limits of connections, watches and requests bind this caller: a person who is no
-// administrator.
-bool is_limited(const Identity& who);
-
-// Whether the host stops this job or step when its lease expires.
-bool has_lease(const Job& job, const Host& host);
-// Whether this is the first host of a running job, and should have stopped it for its time limit.
-bool is_overdue(const Job& job, const std::string& host, int64_t now_ms);
-
-// When the job's current wait began: its submission, release, requeue or begin time.
-int64_t waiting_since_ms(const Job& job);
-// Longer names, which only a cluster without accounts accepts, are shortened in WorkloadRow.
-inline constexpr size_t kMaxWorkloadAccountBytes = 64;
+struct StateImpl;
 
 // What an entry came to. Events carry the state after the whole entry, one per changed thing,
 // removals first.
@@ -111,16 +90,7 @@ class State {
   // Ids below this one have been given to jobs.
   JobId next_job() const;
 
-  struct JobPage {
-    std::vector<const Job*> jobs;  // records
-    std::vector<JobId> tasks;  // of filter.ids: which task of its record each row is; else empty
-    JobId next_after_id = 0;   // ask again with this after_id; 0: last page. A page may be short,
-                               // even empty, and yet not the last.
-    uint64_t total = 0;  // matching records on all pages. Exact for at most one criterion (states,
-                         // user, queue, host, array); with more than one, and for ids, counted
-                         // among the first 5,000 candidates.
-    Job row(size_t i) const;  // a copy: the record, or of filter.ids that task alone
-  };
+  using JobPage = state::JobPage;
   // Records by rising id (descending: by falling id) after filter.after_id, at most
   // min(filter.limit, max_rows); limit 0: max_rows. Visits at most 20,000 a call. Answers from the
   // smallest index that fits: states, user, queue, host, array or ids. host matches the jobs that
@@ -161,11 +131,7 @@ class State {
   };
   Stats stats() const;
 
-  struct Scheduler {  // the active one; epoch 0: there never was one
-    uint64_t epoch = 0;
-    ClientId client;
-    std::string name;
-  };
+  using Scheduler = ActiveScheduler;
   const Scheduler& scheduler() const;
 
   // The cluster's time, since the epoch: that of the newest entry. Where that would go back by no
@@ -195,17 +161,10 @@ class State {
 
  private:
   friend class StateBuilder;
-  struct Impl;
   Applied apply(Index index, const Entry& entry, bool skip, bool with_events);
 
-  std::unique_ptr<Impl> impl_;
+  std::unique_ptr<StateImpl> impl_;
 };
-
-// Whether the job has requirements that a submission checks against the hosts.
-inline bool may_not_fit(const JobSpec& spec) {
-  return spec.cpus > 1 || spec.nodes > 1 || spec.memory_mb != 0 || !spec.gres.empty() ||
-         !spec.options.empty();
-}
 
 }  // namespace xce::state
 

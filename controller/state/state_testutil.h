@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/rules.h"
+#include "controller/state/compat/rules.h"
 #include "controller/state/state.h"
 #include "gtest/gtest.h"
 #include "xce/errnox.h"

@@ -1,6 +1,6 @@
 // Commands that run inside running jobs.
+#include "controller/state/operations/commands/submit.h"
 #include "controller/state/state_testutil.h"
-#include "controller/state/submit.h"
 
 namespace xce::state {
 namespace {

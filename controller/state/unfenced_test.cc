@@ -1,4 +1,4 @@
-#include "controller/state/unfenced.h"
+#include "controller/state/operations/jobs/unfenced.h"
 
 #include <functional>
 #include <string>

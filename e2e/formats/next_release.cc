@@ -2,7 +2,7 @@
 // definitions then take no part. Its name is made of the file VERSION.
 #include <variant>
 
-#include "controller/state/rules.h"
+#include "controller/state/compat/rules.h"
 #include "libxce/base/version.h"
 #include "libxce/wire/since.h"
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "controller/saved_state/state_codec.h"
-#include "controller/state/release_0_1.h"
+#include "controller/state/compat/release_0_1.h"
 #include "controller/state/state_testutil.h"
 #include "e2e/cluster/run.h"
 #include "libxce/wire/codec.h"

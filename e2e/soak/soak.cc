@@ -46,8 +46,8 @@ constexpr double kPhaseS = 7;  // of the hostile user's work, and of his rest
 // With more processes a processor that want to run, waits tell of the machine, not of the cluster.
 constexpr double kBusy = 4;
 
-// A controller keeps up to 64 MiB of what ended last (kMaxEndedBytes in controller/state/tables.h),
-// and the hostile user sees to it that it does.
+// A controller keeps up to 64 MiB of what ended last (kMaxEndedBytes in
+// controller/state/tables/bounds.h), and the hostile user sees to it that it does.
 constexpr FlatBounds kControllerBounds{(24 + 80) * 1024};
 
 class Soak {

@@ -45,7 +45,8 @@ Number number_in_environment(const char* name) {
   return text != nullptr && absl::SimpleAtoi(text, &number) ? number : 0;
 }
 
-// Names the attempt of a job that this process runs in, if any: see controller/state/origin.h.
+// Names the attempt of a job that this process runs in, if any: see
+// controller/state/operations/commands/origin.h.
 void put_origin(wire::Request::Builder request) {
   request.setOriginJob(number_in_environment<uint64_t>("XCE_JOB_ID"));
   request.setOriginAttempt(number_in_environment<uint32_t>("XCE_ATTEMPT"));

@@ -155,7 +155,7 @@ class World {
       carry_out();
     });
   }
-  // As controller/state/sessions.h has it.
+  // As controller/state/tables/sessions.h has it.
   int apply(CallId client, const Envelope& write) {
     uint64_t& lowest = lowest_[client];
     lowest = std::max(lowest, std::min(write.lowest_unanswered, write.op_seq));

@@ -1,5 +1,5 @@
 // Who this worker is: a number that belongs to its data directory. The controllers give a host's
-// name to one worker only (controller/state/hosts.h). I/O.
+// name to one worker only (controller/state/operations/commands/hosts.h). I/O.
 #ifndef XCE_WORKER_AGENT_IDENTITY_H_
 #define XCE_WORKER_AGENT_IDENTITY_H_
 

@@ -1,8 +1,9 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/field_hash.h"
-#include "controller/state/tables.h"
+#include "controller/state/queries/field_hash.h"
+#include "controller/state/state.h"
+#include "controller/state/state_impl.h"
 
 namespace xce::state {
 namespace {

@@ -1,0 +1,137 @@
+// Rules of the state machine that differ between releases. Controllers of several releases must apply
+// an entry alike, so a new rule names the version of the cluster from which on it holds
+// (docs/internals/storage.md). PURE.
+#ifndef XCE_CONTROLLER_STATE_COMPAT_RULES_H_
+#define XCE_CONTROLLER_STATE_COMPAT_RULES_H_
+
+#include <cstddef>
+
+#include "libxce/base/version.h"
+#include "libxce/model/command.h"
+
+namespace xce::state {
+
+// Records of ended jobs that are kept; those that ended first depart, into the history. Enough for
+// what is asked of jobs that have just ended (listing, requeue) and for daemons that were away for a
+// moment.
+inline constexpr size_t kMaxEndedJobs = 10000;
+size_t max_ended_jobs(ClusterVersion version);
+
+inline constexpr ClusterVersion kVersion02 = 2;
+inline constexpr ClusterVersion kSlurmVersion = 3;
+inline constexpr ClusterVersion kVersion04 = 4;
+inline constexpr ClusterVersion kVersion05 = 5;
+
+// Operations ask Tables::follows() for a rule by its name, and never compare versions themselves.
+struct Rule {
+  ClusterVersion since;
+  constexpr bool holds_at(ClusterVersion version) const { return version >= since; }
+};
+
+namespace rule {
+
+// Names, texts, jobs, hosts and reservations have a maximum size, and hosts a maximum number.
+inline constexpr Rule kBoundedSizes{kVersion02};
+// limit_table.h. Before, only the waiting jobs of the whole cluster were limited.
+inline constexpr Rule kUserLimits{kVersion02};
+// Only an administrator can give a job a priority above 0.
+inline constexpr Rule kPrivilegedPriority{kVersion02};
+// The owner of a job cannot undo an administrator's orders.
+inline constexpr Rule kAdminOrders{kVersion02};
+// Waiting tasks of an array share a record, and a control request is not applied ID by ID.
+inline constexpr Rule kArrayRecords{kVersion02};
+// The cluster's time can go back, and sessions and submit keys age by Tables::served_ms.
+inline constexpr Rule kTimeCanGoBack{kVersion02};
+// Ended jobs are archived by their total size as well as by their number.
+inline constexpr Rule kArchiveBySize{kVersion02};
+// An allocation can meet a request for a generic resource with any type of that resource.
+inline constexpr Rule kTypedResources{kVersion02};
+// A pending reason is stored if only its code has changed.
+inline constexpr Rule kPendingCodes{kVersion02};
+// A start report corrects the job's earlier timestamps that lie after the start.
+inline constexpr Rule kOrderedTimes{kVersion02};
+// The hosts of a step are checked and counted after their names are resolved.
+inline constexpr Rule kResolvedStepHosts{kVersion02};
+// A step's environment is merged by variable name, unlike in step_env_0_1().
+inline constexpr Rule kStepEnvByName{kVersion02};
+
+// Jobs and refusals have a Why, and a killed job names who killed it.
+inline constexpr Rule kWhyCodes{kSlurmVersion};
+// A signal other than KILL is only delivered; the job may keep running.
+inline constexpr Rule kSignalsAreEvents{kSlurmVersion};
+// A running job can be held for the time when it waits again.
+inline constexpr Rule kHoldWhileRunning{kSlurmVersion};
+// Steps are numbered within their job, which can have 10,000 of them at a time.
+inline constexpr Rule kNumberedSteps{kSlurmVersion};
+// The bits of JobChange and QueueChange that each release added.
+inline constexpr Rule kJobChangesOf03{kSlurmVersion}, kJobChangesOf04{kVersion04};
+inline constexpr Rule kQueueChangesOf03{kSlurmVersion}, kQueueChangesOf04{kVersion04};
+
+// attempts.h and lost_hosts.h.
+inline constexpr Rule kAttempts{kVersion04};
+// charges.h.
+inline constexpr Rule kBudgets{kVersion04};
+// Slurm jobs get the QOS "normal", and a default time limit is lowered to the quotas.
+inline constexpr Rule kSlurmQuotaDefaults{kVersion04};
+// A user always has a default account, and a default QOS cannot be removed.
+inline constexpr Rule kKeepDefaults{kVersion04};
+// Calendars are parsed without the leniency of 0.3.
+inline constexpr Rule kStrictCalendars{kVersion04};
+// A worker can add the step that holds a job's ssh logins.
+inline constexpr Rule kSshSteps{kVersion04};
+// A submission that fits no host gets a warning.
+inline constexpr Rule kFitWarnings{kVersion04};
+
+// admission.h.
+inline constexpr Rule kAdmitOnEveryRoute{kVersion05};
+// holds.h.
+inline constexpr Rule kHoldFlags{kVersion05};
+// unfenced.h.
+inline constexpr Rule kUnfencedRuns{kVersion05};
+// origin.h.
+inline constexpr Rule kCheckOrigin{kVersion05};
+// failed_tasks.h.
+inline constexpr Rule kFailedTasks{kVersion05};
+// A scheduler's decision is stale if the job or its limits have changed since.
+inline constexpr Rule kCheckDecisions{kVersion05};
+// A script that ended before the order to stop it arrived keeps its own result.
+inline constexpr Rule kOwnEndWins{kVersion05};
+// The time for which an expedited job goes first is counted.
+inline constexpr Rule kBoundedPrecedence{kVersion05};
+// An attempt is charged from its placement, not from its start report.
+inline constexpr Rule kChargeFromPlacement{kVersion05};
+// A job fails for lack of memory if one of its steps did.
+inline constexpr Rule kStepMemoryFailures{kVersion05};
+// A requeue can change the resources of a finished job.
+inline constexpr Rule kRequeueWithChanges{kVersion05};
+// An attempt records where its output begins.
+inline constexpr Rule kOutputStart{kVersion05};
+// Steps are compared with the limits apart from jobs.
+inline constexpr Rule kOwnLimitsOfSteps{kVersion05};
+// No job gets a host whose worker would ignore its options (libxce/model/worker_release.h).
+inline constexpr Rule kWorkerReleases{kVersion05};
+// An attempt with a step that ended under 0.3 does not add its steps to its usage.
+inline constexpr Rule kKeepUsageOf03{kVersion05};
+// The length of a message and the text of a reason affect nothing but texts.
+inline constexpr Rule kWordingIsFree{kVersion05};
+
+}  // namespace rule
+
+// Of one job, that run or wait.
+constexpr size_t max_steps(ClusterVersion version) {
+  return rule::kNumberedSteps.holds_at(version) ? 10'000 : 1000;
+}
+
+// Takes out what an older controller would not have put there.
+inline void keep_to(ClusterVersion version, Job* job) {
+  if (rule::kWhyCodes.holds_at(version)) return;
+  job->why = Why::kNone;
+  job->ended_by = 0;
+}
+inline void keep_to(ClusterVersion version, Result* result) {
+  if (!rule::kWhyCodes.holds_at(version)) result->why = Why::kNone;
+}
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_COMPAT_RULES_H_

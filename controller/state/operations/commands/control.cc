@@ -1,0 +1,547 @@
+#include "controller/state/operations/commands/control.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "controller/state/operations/commands/control_request.h"
+#include "controller/state/operations/commands/orders.h"
+#include "controller/state/operations/commands/submit.h"
+#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/after_end.h"
+#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/failed_tasks.h"
+#include "controller/state/operations/jobs/lost_hosts.h"
+#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/site/limits.h"
+#include "controller/state/operations/site/queues.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace controls {
+namespace {
+
+constexpr uint32_t kPriority = bit_of(JobChange::priority);
+constexpr uint32_t kTimeLimit = bit_of(JobChange::time_limit_s);
+constexpr uint32_t kName = bit_of(JobChange::name);
+constexpr uint32_t kQueue = bit_of(JobChange::queue);
+constexpr uint32_t kMemory = bit_of(JobChange::memory_mb);
+constexpr uint32_t kMemoryPerCpu = bit_of(JobChange::memory_per_cpu_mb);
+constexpr uint32_t kHolders = bit_of(JobChange::account) | bit_of(JobChange::qos);
+constexpr uint32_t kFirstChanges = kPriority | kTimeLimit | kName | kQueue;  // of release 0.2
+constexpr uint32_t kChanges03 = (bit_of(JobChange::max_nodes) << 1) - 1;
+// What else of a job can be changed while it runs.
+constexpr uint32_t kWhileRunning = kPriority | kTimeLimit | kName | bit_of(JobChange::comment) |
+                                   bit_of(JobChange::array_limit) |
+                                   bit_of(JobChange::admin_comment);
+constexpr uint32_t kSignalKill = 9;
+constexpr size_t kMaxChecked = 500;
+constexpr size_t kMaxRefusalsTold = 3;
+
+const Orders& orders(const Request& request) {
+  return request.follows(rule::kHoldFlags) ? kOrders : kOrdersOf04;
+}
+
+// A user with an administrator's token can still requeue their own job without that token.
+bool kills_as_administrator(const Request& request, const Job& job) {
+  return request.follows(rule::kHoldFlags) && is_administrator(request) &&
+         request.command.who.user != job.spec.user;
+}
+
+// Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
+bool is_event(const Request& request) {
+  const JobControl& control = request.control;
+  return control.action == JobAction::kKill && control.signal != 0 &&
+         request.follows(rule::kSignalsAreEvents) &&
+         (control.signal != kSignalKill || control.signal_to != SignalTo::kAll);
+}
+
+// Of the person who asks; see Job::ended_by.
+uint32_t ender(const Identity& who) {
+  return who.role == Role::kUser || !who.user.empty() ? who.uid + 1 : 0;
+}
+
+bool all_hosts_unreachable(const ApplyContext& context, const Job& job) {
+  return std::all_of(job.allocs.begin(), job.allocs.end(), [&](const Alloc& alloc) {
+    const Host* host = context.tables.hosts.find(alloc.host);
+    return host == nullptr || host->state >= HostState::kUnreachable;
+  });
+}
+
+Verdict signal(const Request& request, const Tasks& of) {
+  if (is_waiting(of.job.state)) return refused(of, ", so it cannot be signalled until it starts");
+  if (Verdict no = check_admin_suspend(request, of); no.status) return no;  // think of SIGCONT
+  const bool has_steps = !request.context.tables.jobs.steps_of(of.first).empty();
+  const SignalTo to = request.control.signal_to;
+  // Steps are told by control_steps; tasks without a script are what steps are elsewhere.
+  if (to == SignalTo::kSteps && !of.job.spec.step && of.job.spec.options->launch != Launch::kTasks)
+    return has_steps ? changed() : unchanged(absl::StrCat(label(of), " has no steps now"));
+  Job& job = own(request, of);
+  ++job.signals;
+  job.signal = static_cast<uint8_t>(request.control.signal);
+  job.signal_to = to == SignalTo::kScript ? to : SignalTo::kAll;
+  request.context.touch(job);
+  return changed();
+}
+
+// Stops a running job or step. What runs on unreachable hosts ends at once.
+Verdict cancel(const Request& request, Job& job, bool requeue_dropped) {
+  const bool admin = kills_as_administrator(request, job);
+  // The owner cannot give a job a grace period that an administrator's order has denied it.
+  const bool denied = job.admin_suspend || (job.admin_kill && job.kill_signal == kSignalKill);
+  const uint32_t signal = denied && !admin ? kSignalKill : request.control.signal;
+  if (job.attempts->stop == StopCause::kCancelled && job.kill_signal == signal &&
+      !requeue_dropped && (!admin || job.admin_kill))
+    return unchanged();
+  job.admin_kill = job.admin_kill || admin;
+  job.desired = Desired::kKill;
+  job.ended_by = request.ender;
+  job.kill_signal = signal;
+  job.reason = absl::StrCat("being killed by ", request.who);
+  stop_attempt(request.context, job, StopCause::kCancelled);
+  abandon_cancelled(request.context, job);
+  return changed();
+}
+
+Verdict kill(const Request& request, const Tasks& of) {
+  if (is_ended(of.job.state))
+    return unchanged(absl::StrCat(label(of), " has ended already (", name_of(of.job.state), ")"));
+  // One that has not started has nobody to catch it.
+  if (is_event(request) &&
+      !(is_waiting(of.job.state) && request.control.signal_to == SignalTo::kAll))
+    return signal(request, of);
+  if (is_waiting(of.job.state)) {  // why it waited, it keeps
+    Job& job = own(request, of);
+    job.ended_by = request.ender;
+    job.admin_kill = kills_as_administrator(request, job);
+    end_job(request.context, job, JobState::kKilled, request.context.now_ms,
+            absl::StrCat("killed by ", request.who, " before it started"));
+    return changed();
+  }
+  const bool dropped = request.context.tables.requeue_wanted.erase(of.first) != 0;
+  const uint32_t signal = request.control.signal;
+  Job& job = own(request, of);
+  job.why = Why::kNone;
+  if (request.context.tables.follows(rule::kAttempts)) return cancel(request, job, dropped);
+  // Nobody else can end a job whose host is gone for good. Should the host come back, its worker
+  // finds that the job has ended and kills what still runs.
+  if (signal == 0 && all_hosts_unreachable(request.context, job)) {
+    const std::string host = job.allocs.front().host;
+    job.desired = Desired::kKill;
+    job.ended_by = request.ender;
+    end_job(request.context, job, JobState::kKilled, request.context.now_ms,
+            absl::StrCat("killed by ", request.who, " while its host ", host,
+                         " was unreachable; it may run there until the host comes back"));
+    return changed();
+  }
+  if (job.desired == Desired::kKill && job.kill_signal == signal && !dropped) return unchanged();
+  job.desired = Desired::kKill;
+  job.ended_by = request.ender;
+  job.kill_signal = signal;
+  job.reason = absl::StrCat("being killed by ", request.who);
+  request.context.touch(job);
+  return changed();
+}
+
+// The job's requests with those that the mask names taken from `to`.
+JobSpec merged(const JobSpec& spec, const JobSpec& to, uint32_t mask) {
+  JobSpec out = spec;
+  JobOptions options = spec.options;
+#define XCE_TAKE(member) \
+  if (mask & bit_of(JobChange::member)) out.member = to.member;
+#define XCE_TAKE_OPTION(member) \
+  if (mask & bit_of(JobChange::member)) options.member = to.options->member;
+  XCE_JOB_CHANGES(XCE_TAKE, XCE_TAKE_OPTION)
+#undef XCE_TAKE
+#undef XCE_TAKE_OPTION
+  if (mask & (kMemory | kMemoryPerCpu)) options.all_memory = false;
+  if ((mask & kMemory) && !(mask & kMemoryPerCpu)) options.memory_per_cpu_mb = 0;
+  out.options = std::move(options);
+  return out;
+}
+
+// Whether every asked for modification is right for the job; nothing is changed unless all are.
+Verdict check_modify(const Request& request, const Tasks& of) {
+  const Job& job = of.job;
+  const uint32_t mask = request.control.modify_mask;
+  const JobSpec& to = request.control.modify;
+  if (is_ended(job.state)) return refused(of, " and cannot be modified; requeue it first");
+  if ((mask & bit_of(JobChange::array_limit)) &&
+      (job.array_id == 0 || !request.control.whole_array))
+    return {false, E_XCE_INVALID,
+            "the limit on running tasks can be changed only for a whole job array"};
+  if ((mask & bit_of(JobChange::admin_comment)) && !is_privileged(request.command.who))
+    return {false, E_XCE_PERM, "only an administrator may change the admin comment"};
+  if ((mask & kQueue) && !is_waiting(job.state))
+    return refused(of, "; the queue cannot change after a job starts");
+  if ((mask & ~kWhileRunning) && (!is_waiting(job.state) || job.spec.step))
+    return refused(of, ": only its priority, time limit, name and comment can be changed now");
+  const std::string& name = mask & kQueue ? to.queue : job.spec.queue;
+  const auto queue = request.context.tables.queues.find(name);
+  if (queue == request.context.tables.queues.end())
+    return {false, E_XCE_NOENT,
+            absl::StrCat("there is no queue '", name, "'; run 'xce queues' for the queue names")};
+  // From 0.5 on, admit() checks this.
+  const bool check_move = name != job.spec.queue && !request.follows(rule::kAdmitOnEveryRoute);
+  if (check_move && !queue->second.open)
+    return {false, E_XCE_INVALID,
+            absl::StrCat("queue '", name,
+                         "' is closed: use another queue, or wait until it is opened")};
+  if (check_move) {
+    if (Result r = check_grace(queue->second, job.spec); r.status)
+      return {false, r.status, r.message};
+    if (Result r = check_access(queue->second, request.command.who, job.spec.user); r.status)
+      return {false, r.status, r.message};
+    if (Result r = check_pending(request.context.tables, queue->second, job.spec.user, of.count);
+        r.status)
+      return {false, r.status, r.message};
+  }
+  const uint32_t max_s = queue->second.max_time_s;
+  const uint32_t time_s = mask & kTimeLimit ? to.time_limit_s : job.spec.time_limit_s;
+  if ((mask & (kTimeLimit | kQueue)) && max_s && (time_s == 0 || time_s > max_s) &&
+      !is_privileged(request.command.who)) {
+    return {false, E_XCE_INVALID,
+            absl::StrCat("queue '", name, "' limits jobs to ", max_s, " s, but ", label(of),
+                         " asks for ", time_s ? absl::StrCat(time_s, " s") : "no limit",
+                         "; use less time")};
+  }
+  const uint32_t old_s = job.spec.time_limit_s;
+  const bool more = old_s != 0 && (time_s == 0 || time_s > old_s);
+  if ((mask & kTimeLimit) && more && !is_waiting(job.state) && !is_privileged(request.command.who))
+    return {false, E_XCE_PERM,
+            absl::StrCat(label(of), " has started: only an administrator may give it more time")};
+  if ((mask & kPriority) && to.priority > std::max(0, job.spec.priority) &&
+      !is_privileged(request.command.who) && request.follows(rule::kPrivilegedPriority))
+    return {false, E_XCE_PERM,
+            absl::StrCat("a priority of ", to.priority, " needs admin rights; set ", label(of),
+                         " to 0 or lower")};
+  return {};
+}
+
+bool needs_admission(const Request& request, const Job& job) {
+  const uint32_t mask = request.control.modify_mask;
+  if (mask & ~kWhileRunning) return request.follows(rule::kJobChangesOf03);
+  return request.follows(rule::kAdmitOnEveryRoute) && (mask & kTimeLimit) &&
+         is_waiting(job.state) && !job.spec.step;
+}
+
+Verdict modify(const Request& request, const Tasks& of) {
+  const uint32_t mask = request.control.modify_mask;
+  const JobSpec& to = request.control.modify;
+  Verdict verdict = check_modify(request, of);
+  if (verdict.status) return verdict;
+  JobSpec spec = merged(of.job.spec, to, mask);
+  if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
+  if (request.follows(rule::kJobChangesOf03) && (mask & ~kWhileRunning)) {
+    if (++*request.checked > kMaxChecked)
+      return {false, E_XCE_BUSY,
+              absl::StrCat("this kind of change is limited to ", kMaxChecked,
+                           " jobs per request; send another request for ", label(of),
+                           " and the jobs after it")};
+    if (Result r = check_change(request.context.tables, spec); r.status) return refused(r);
+  }
+  if (needs_admission(request, of.job)) {
+    const bool counts = (mask & kHolders) || request.follows(rule::kAdmitOnEveryRoute);
+    const Admission admission{Route::kModify, request.command.who, counts ? of.count : 0,
+                              &of.job.spec};
+    if (Result r = admit(request.context.tables, admission, spec); r.status) return refused(r);
+  }
+  Job& job = own(request, of);
+  request.context.tables.jobs.set_spec(job, std::move(spec));
+  if (request.follows(rule::kCheckDecisions)) ++job.version;
+  if (mask & bit_of(JobChange::dependencies))
+    job.eligible_ms = job.spec.dependencies.empty() && job.state == JobState::kPending
+                          ? request.context.now_ms
+                          : 0;
+  if ((mask & ~kFirstChanges) && job.state == JobState::kPending) {  // the scheduler tells anew
+    job.why = why_waits(job.spec, request.context.now_ms);
+    job.reason.clear();
+  }
+  if ((mask & kTimeLimit) && has_hosts(job.state)) limit_steps(request.context, job);
+  request.context.touch(job);
+  return changed();
+}
+
+// From 0.5 on, a requeue can change what a finished job requests. A refusal changes nothing.
+Verdict requeue(const Request& request, const Tasks& of) {
+  constexpr uint32_t kResources = kMemory | kMemoryPerCpu | kTimeLimit | bit_of(JobChange::cpus);
+  const uint32_t mask = request.control.modify_mask;
+  if (mask == 0 || !request.follows(rule::kRequeueWithChanges))
+    return orders(request).requeue(request, of);
+  if (mask & ~kResources)
+    return {false, E_XCE_INVALID, "a requeue can change only the memory, time limit and CPUs"};
+  if (!is_ended(of.job.state))
+    return refused(of, ", but only a finished job can be requeued with other resources");
+  if (++*request.checked > kMaxChecked)
+    return {false, E_XCE_BUSY,
+            absl::StrCat("a request can requeue at most ", kMaxChecked, " jobs with changes")};
+  Job waiting = of.job;
+  waiting.state = JobState::kPending;
+  if (Verdict no = check_modify(request, {waiting, of.first, of.count}); no.status) return no;
+  Job modified = of.job;
+  modified.spec = merged(of.job.spec, request.control.modify, mask);
+  if (Result r = check_change(request.context.tables, modified.spec); r.status) return refused(r);
+  // This admits the request of `modified`, and then gives it to the stored job.
+  return orders(request).requeue(request, {modified, of.first, of.count});
+}
+
+// What is done to a running job is done to the commands that run in it.
+void control_steps(const Request& request, const Job& job) {
+  if (!has_hosts(job.state)) return;
+  const IdSet steps = request.context.tables.jobs.steps_of(job.id);  // a copy: some may end here
+  for (const JobId id : steps) {
+    const Tasks step = all_of(request.context.tables.jobs.at(id));
+    switch (request.control.action) {
+      case JobAction::kKill:
+        if (is_event(request)
+                ? request.control.signal_to != SignalTo::kScript && has_hosts(step.job.state)
+                : request.control.signal == 0)
+          kill(request, step);
+        break;
+      case JobAction::kSuspend: orders(request).suspend(request, step); break;
+      case JobAction::kResume: orders(request).resume(request, step); break;
+      default: break;
+    }
+  }
+}
+
+Verdict check_owner(const Request& request, const Tasks& of) {
+  const Identity& who = request.command.who;
+  const bool own = who.role == Role::kUser && who.user == of.job.spec.user;
+  if (own || is_privileged(who)) return {};
+  return {false, E_XCE_PERM,
+          absl::StrCat(label(of), " belongs to ", of.job.spec.user,
+                       ": only its owner or an administrator may control it")};
+}
+
+// Tasks that are taken out of an array are records of their own, and what is left on either side of
+// them. What waits anew counts anew.
+Verdict check_room(const Request& request, const Tasks& of) {
+  const Job& job = of.job;
+  const JobAction action = request.control.action;
+  uint64_t more = (of.first > job.id) + (of.first + of.count < job.id + job.tasks);
+  if (is_ended(job.state))
+    more = action == JobAction::kRequeue || action == JobAction::kRequeueHold;
+  else if (more > 0 && action == JobAction::kKill)
+    --more;
+  if (more == 0) return {};
+  const Tables& tables = request.context.tables;
+  const Result r = check_limits(tables, request.command.who, job.spec.user,
+                                {more, more * tables.jobs.live().weight(job)});
+  return {false, r.status, r.message};
+}
+
+Verdict control_one(const Request& request, const Tasks& of) {
+  if (Verdict no = check_room(request, of); no.status) return no;
+  control_steps(request, of.job);
+  switch (request.control.action) {
+    case JobAction::kKill: return kill(request, of);
+    case JobAction::kSuspend: return orders(request).suspend(request, of);
+    case JobAction::kResume: return orders(request).resume(request, of);
+    case JobAction::kHold: return orders(request).hold(request, of);
+    case JobAction::kRelease: return orders(request).release(request, of);
+    case JobAction::kRequeue:
+    case JobAction::kRequeueHold: return requeue(request, of);
+    case JobAction::kModify: return modify(request, of);
+    case JobAction::kNotified:
+    case JobAction::kCheckpoint:
+    case JobAction::kProgress:
+    case JobAction::kConfirmHosts:
+    case JobAction::kHung:
+    case JobAction::kTaskFailed: break;
+  }
+  return {false, E_XCE_INVALID, "unrecognized job action"};
+}
+
+// On an id without a job in the state.
+Verdict of_none(JobAction action, JobId id, JobId next_id) {
+  if (id == 0 || id >= next_id) return {false, E_XCE_NOENT, absl::StrCat("there is no job ", id)};
+  const std::string ended = absl::StrCat("job ", id, " ended long ago");
+  if (action == JobAction::kKill) return unchanged(ended);
+  return {false, E_XCE_NOENT,
+          absl::StrCat(ended, " and has been archived (see 'xce history ", id, "'); resubmit it")};
+}
+
+// Gathers the verdicts on several jobs into one result.
+class Sum {
+ public:
+  void add(Verdict verdict, uint32_t tasks) {
+    if (verdict.changed) result_.count += tasks;
+    if (verdict.status == 0) {
+      good_ = true;
+    } else if (first_status_ == 0) {
+      first_status_ = verdict.status;
+      first_why_ = verdict.why;
+    }
+    if (verdict.message.empty()) return;
+    if (++told_ > kMaxRefusalsTold) return;
+    absl::StrAppend(&result_.message, told_ > 1 ? "; " : "", verdict.message);
+  }
+  // Counts a verdict like one that was added, unless its message is still needed.
+  bool add_repeated() {
+    if (told_ < kMaxRefusalsTold) return false;
+    ++told_;
+    return true;
+  }
+  Result result() {
+    if (told_ > kMaxRefusalsTold)
+      absl::StrAppend(&result_.message, "; and ", told_ - kMaxRefusalsTold, " more");
+    if (!good_) result_.status = first_status_;
+    if (!good_) result_.why = first_why_;
+    return std::move(result_);
+  }
+
+ private:
+  Result result_;
+  bool good_ = false;
+  int first_status_ = 0;
+  Why first_why_ = Why::kNone;
+  size_t told_ = 0;
+};
+
+void control_tasks(const Request& request, const std::vector<JobId>& ids, Sum& sum) {
+  const JobTable& jobs = request.context.tables.jobs;
+  for (size_t i = 0; i < ids.size();) {
+    const Job* job = jobs.find(ids[i]);
+    if (job == nullptr) {
+      sum.add(of_none(request.control.action, ids[i++], jobs.next_id()), 0);
+      continue;
+    }
+    Tasks tasks{*job, ids[i++], 1};
+    while (i < ids.size() && ids[i] == tasks.first + tasks.count && job->stands_for(ids[i])) {
+      ++tasks.count;
+      ++i;
+    }
+    Verdict no = check_owner(request, tasks);
+    sum.add(no.status ? std::move(no) : control_one(request, tasks), tasks.count);
+  }
+}
+
+// The array that an id belongs to, or the id itself. Its task may have departed: ids of an array
+// are consecutive, from its own on.
+JobId array_of(const JobTable& jobs, JobId id) {
+  if (const Job* job = jobs.find(id)) return job->array_id != 0 ? job->array_id : id;
+  const auto next = jobs.all().upper_bound(id);
+  const JobId array = next == jobs.all().end() ? 0 : next->second->array_id;
+  return array != 0 && array < id ? array : id;
+}
+
+// All kept tasks of the arrays that the ids belong to; an id of no array stands for itself.
+void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& sum) {
+  JobTable& jobs = request.context.tables.jobs;
+  std::set<JobId> arrays;
+  std::vector<JobId> others;
+  for (const JobId id : ids) {
+    const JobId array = array_of(jobs, id);
+    if (jobs.of_array(array).empty())
+      others.push_back(id);
+    else
+      arrays.insert(array);
+  }
+  // These leave all ended tasks alone, with the same status and a message.
+  const JobAction action = request.control.action;
+  const bool same_for_ended =
+      action == JobAction::kKill || (request.follows(rule::kHoldFlags) &&
+                                     (action == JobAction::kHold || action == JobAction::kRelease));
+  for (const JobId array : arrays) {
+    const IdSet& current = jobs.of_array(array);
+    std::vector<JobId> records;  // a copy: they change
+    records.reserve(current.size());
+    for (const JobId id : current) records.push_back(id);
+    const Tasks first = all_of(jobs.at(*records.begin()));
+    if (Verdict no = check_owner(request, first); no.status) {  // of all of them
+      sum.add(std::move(no), first.count);
+      continue;
+    }
+    bool seen_ended = false;
+    for (const JobId id : records) {
+      const Tasks tasks = all_of(jobs.at(id));
+      if (same_for_ended && is_ended(tasks.job.state) && std::exchange(seen_ended, true) &&
+          sum.add_repeated())
+        continue;
+      sum.add(control_one(request, tasks), tasks.count);
+    }
+  }
+  control_tasks(request, others, sum);
+}
+
+// The jobs that one id of a control request named: itself, or the unarchived tasks of its array.
+std::vector<JobId> named_jobs_0_1(const JobTable& jobs, JobId id, bool whole_array) {
+  if (!whole_array) return {id};
+  const Job* const job = jobs.find(id);
+  const JobId array = job != nullptr && job->array_id != 0 ? job->array_id : id;
+  std::vector<JobId> ids;
+  for (auto it = jobs.all().lower_bound(array);
+       it != jobs.all().end() && it->second->array_id == array; ++it)
+    ids.push_back(it->first);
+  if (ids.empty()) ids.push_back(id);
+  return ids;
+}
+
+// Release 0.1 took the ids one by one, in their order and as often as they were given.
+void control_in_order(const Request& request, Sum& sum) {
+  const JobTable& jobs = request.context.tables.jobs;
+  for (const JobId named : request.control.ids)
+    for (const JobId id : named_jobs_0_1(jobs, named, request.control.whole_array))
+      control_tasks(request, {id}, sum);
+}
+
+Result apply_control(ApplyContext& context, const Command& command, const JobControl& control) {
+  if (control.ids.empty())
+    return refuse(E_XCE_INVALID, "no job specified; specify at least one ID");
+  if (command.filter_rejected) return refuse(E_XCE_PERM, command.filter_message);
+  if (control.action == JobAction::kNotified) return take_notification(context, command, control);
+  if (control.action == JobAction::kTaskFailed) return take_task_failure(context, command, control);
+  if (is_about_attempt(control.action)) return control_attempt(context, command, control);
+  const uint32_t known = !context.tables.follows(rule::kJobChangesOf03)   ? kFirstChanges
+                         : !context.tables.follows(rule::kJobChangesOf04) ? kChanges03
+                                                                          : kAllChanges<JobChange>;
+  if (control.action == JobAction::kModify &&
+      ((control.modify_mask & ~known) || control.modify_mask == 0)) {
+    return refuse(
+        E_XCE_INVALID,
+        known == kFirstChanges
+            ? "only a job's priority, time limit, name and queue can be changed; choose one of them"
+            : "the request has no change that this version supports; specify a job field, or "
+              "upgrade the controllers");
+  }
+  const bool bounded = context.tables.follows(rule::kBoundedSizes);
+  const size_t name_bytes = bounded ? kMaxNameBytes : kMaxTextBytes;
+  if (control.action == JobAction::kModify && control.modify.name.size() > name_bytes)
+    return refuse(E_XCE_INVALID, "the name is longer than ", name_bytes, " bytes: shorten it");
+  if (std::max(control.modify.comment.size(), control.modify.options->admin_comment.size()) >
+          kMaxTextBytes &&
+      bounded)
+    return refuse(E_XCE_INVALID, "the comment is longer than ", kMaxTextBytes,
+                  " bytes: shorten it");
+  if (control.signal > 64) return refuse(E_XCE_INVALID, "there is no signal ", control.signal);
+  std::vector<JobId> ids = control.ids;
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  Sum sum;
+  size_t checked = 0;
+  const Request request{
+      context, command, control, words_for(command.who, /*whole=*/!bounded), ender(command.who),
+      &checked};
+  if (!request.follows(rule::kArrayRecords))
+    control_in_order(request, sum);
+  else if (control.whole_array)
+    control_arrays(request, ids, sum);
+  else
+    control_tasks(request, ids, sum);
+  return sum.result();
+}
+
+}  // namespace
+}  // namespace controls
+
+Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
+  return controls::apply_control(context, command, control);
+}
+
+}  // namespace xce::state

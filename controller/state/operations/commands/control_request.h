@@ -1,0 +1,77 @@
+// What the job controls share: the request, the tasks that it is about, and the verdict on them.
+// Internal to control.cc and the orders that it calls. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_CONTROL_REQUEST_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_CONTROL_REQUEST_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "controller/state/tables/tables.h"
+#include "xce/errnox.h"
+
+namespace xce::state::controls {
+
+// What became of one job: changed, needed no change, or refused.
+struct Verdict {
+  bool changed = false;
+  int status = 0;
+  std::string message;
+  Why why = Why::kNone;  // of a refusal
+};
+inline Verdict changed() { return {true, 0, ""}; }
+inline Verdict unchanged(std::string message = "") { return {false, 0, std::move(message)}; }
+inline Verdict refused(const Result& result) {
+  return {false, result.status, result.message, result.why};
+}
+
+// The tasks of one record that a request is about: all of them, or some. Their record is only divided
+// when something changes.
+struct Tasks {
+  const Job& job;  // the record that stands for them
+  JobId first = 0;
+  uint32_t count = 0;
+};
+inline Tasks all_of(const Job& job) { return {job, job.id, job.tasks}; }
+
+// "job 7", "job 7[3]", "job 7[0-99]".
+inline std::string label(const Tasks& of) {
+  constexpr size_t kRangesTold = 4;
+  const Job& job = of.job;
+  if (job.array_id == 0) return absl::StrCat("job ", job.id);
+  if (job.indices.empty()) return absl::StrCat("job ", job.array_id, "[", job.array_index, "]");
+  const uint32_t place = job.indices_at + static_cast<uint32_t>(of.first - job.id);
+  return absl::StrCat("job ", job.array_id, "[",
+                      text_of(job.indices.get().part(place, of.count, kRangesTold), of.count), "]");
+}
+
+inline Verdict refused(const Tasks& of, const std::string& why) {
+  return {false, E_XCE_INVALID, absl::StrCat(label(of), " is ", name_of(of.job.state), why)};
+}
+
+struct Request {
+  ApplyContext& context;
+  const Command& command;
+  const JobControl& control;
+  const std::string who;  // for messages
+  const uint32_t ender;   // see Job::ended_by
+  size_t* checked;        // jobs of which more than their record had to be looked at
+
+  bool follows(Rule rule) const { return context.tables.follows(rule); }
+};
+
+// The record of these tasks alone, to be changed.
+inline Job& own(const Request& request, const Tasks& of) {
+  return take_out(request.context, of.first, of.count);
+}
+
+// Whether this caller gives orders that the owner cannot undo.
+inline bool is_administrator(const Request& request) {
+  return is_privileged(request.command.who) && request.follows(rule::kAdminOrders);
+}
+
+}  // namespace xce::state::controls
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_CONTROL_REQUEST_H_

@@ -1,0 +1,279 @@
+#include "controller/state/operations/commands/hosts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "controller/state/operations/jobs/lost_hosts.h"
+#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/tables/tables.h"
+#include "libxce/model/size.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+std::string no_news(const std::string& host) {
+  return absl::StrCat("host ", host, " is unreachable: waiting for news of the job");
+}
+
+bool lost_sight_of(const Host& host) { return host.state >= HostState::kUnreachable; }
+
+// An operator's wish to drain goes before the worker's own word that it can start nothing.
+void settle_state(Host& host) {
+  if (!host.drained) host.drain_reason = host.attrs.fault;
+  if (lost_sight_of(host)) return;
+  host.state = host.drained || !host.attrs.fault.empty() ? HostState::kDrained : HostState::kUp;
+}
+
+// Gives up the jobs that hold something on a host that does not answer. Those that ask for it wait
+// again; the others end as LOST if `all`, else they stay.
+void give_up_jobs(ApplyContext& context, const std::string& host, bool all) {
+  const IdSet& held = context.tables.jobs.of_host(host);
+  const std::vector<JobId> ids(held.begin(), held.end());
+  for (const JobId id : ids) {
+    Job& job = context.tables.jobs.at(id);
+    if (!has_hosts(job.state)) continue;
+    // A job of many hosts runs, and has its lease, on its first one.
+    if (!all && (!job.spec.requeue || job.allocs.front().host != host)) continue;
+    lose_job(context, job, context.now_ms, absl::StrCat("host ", host, " was lost"));
+  }
+}
+
+// Jobs and steps that have not ended there.
+size_t jobs_there(const ApplyContext& context, const std::string& host) {
+  size_t n = 0;
+  for (const JobId id : context.tables.jobs.of_host(host))
+    n += has_hosts(context.tables.jobs.at(id).state);
+  return n;
+}
+
+// Tells the host's jobs that it is lost, or takes that back.
+void mark_jobs(ApplyContext& context, const std::string& host, bool lost) {
+  const std::string reason = no_news(host);
+  for (const JobId id : context.tables.jobs.of_host(host)) {
+    Job& job = context.tables.jobs.at(id);
+    if (!has_hosts(job.state)) continue;
+    if (!lost && job.reason != reason) {
+      // The wording of a reason must not decide which jobs get a new modify index.
+      if (context.tables.follows(rule::kWordingIsFree)) context.touch(job);
+      continue;
+    }
+    if (lost && context.tables.follows(rule::kAttempts) &&
+        job.attempts->stop == StopCause::kHostLost)
+      continue;
+    job.reason = lost ? reason : std::string();
+    context.touch(job);
+  }
+}
+
+void bring_up(ApplyContext& context, Host& host) {
+  const bool was_lost = lost_sight_of(host);
+  host.state = HostState::kUp;
+  host.unreachable_ms = 0;
+  settle_state(host);
+  context.touch(host);
+  if (!was_lost) return;
+  mark_jobs(context, host.attrs.name, /*lost=*/false);
+  const IdSet jobs = context.tables.jobs.of_host(host.attrs.name);  // a copy: steps may join them
+  for (const JobId id : jobs) start_steps(context, context.tables.jobs.at(id));
+}
+
+// A cluster below version 0.5 stores no such ID, so its logs replay as before.
+bool has_lost_its_data(const Host& host, const HostAttrs& joining) {
+  return host.attrs.data_dir_id != 0 && joining.data_dir_id != 0 &&
+         host.attrs.data_dir_id != joining.data_dir_id;
+}
+
+// The worker no longer knows which attempts it has launched, so none may be offered to it again. It
+// has killed their processes before joining, which makes this the same as an outage with fencing.
+void on_data_loss(ApplyContext& context, Host& host) {
+  if (!lost_sight_of(host)) {
+    host.state = HostState::kUnreachable;
+    host.unreachable_ms = context.now_ms;
+  }
+  give_up_host(context, host, HostAction::kFenced);
+}
+
+Result check_gres(const std::vector<Gres>& gres) {
+  std::set<std::string> names;
+  for (const Gres& item : gres) {
+    if (item.name.empty() || !names.insert(item.name).second)
+      return refuse(E_XCE_INVALID, "the host lists a duplicate or empty generic resource: '",
+                    item.name, "'");
+    if (!item.indices.empty() && item.indices.size() != item.count)
+      return refuse(E_XCE_INVALID, "the host has ", item.count, " ", item.name, " but ",
+                    item.indices.size(), " device indices; the two counts must be equal");
+  }
+  return {};
+}
+
+// Anybody with a worker's certificate may say what he likes of his host, and all controllers keep
+// it.
+Result check_size(const HostAttrs& attrs) {
+  Host host;
+  host.attrs = attrs;
+  const size_t bytes = encoded_bytes(host);
+  if (bytes <= kMaxHostBytes) return {};
+  return refuse(E_XCE_INVALID, "a host's resource list is limited to ", kMaxHostBytes,
+                " bytes; this one has ", bytes, "; use fewer or shorter names");
+}
+
+}  // namespace
+
+Result join_host(ApplyContext& context, const Join& join) {
+  const std::string& name = join.host.name;
+  if (name.empty()) return refuse(E_XCE_INVALID, "this worker has an empty host name; use --name");
+  if (join.host.cpus == 0)
+    return refuse(E_XCE_INVALID, "host '", name, "' has no CPUs: it needs at least one");
+  if (Result r = check_gres(join.host.gres); r.status) return r;
+  if (Result r = check_size(join.host); r.status && context.tables.follows(rule::kBoundedSizes))
+    return r;
+  HostTable& hosts = context.tables.hosts;
+  Host* host = hosts.find(name);
+  if (!host && hosts.all().size() >= kMaxHosts && context.tables.follows(rule::kBoundedSizes))
+    return refuse(E_XCE_BUSY, "there are ", kMaxHosts,
+                  " hosts already (the maximum); remove an unused one");
+  if (host && host->attrs.worker_id != 0 && host->attrs.worker_id != join.host.worker_id) {
+    return refuse(E_XCE_PERM, "the name '", name,
+                  "' belongs to a worker with a different data directory: give this one another "
+                  "--name. If that worker is gone for good, or if its data directory was wiped, "
+                  "free the name with 'xce host remove ",
+                  name, lost_sight_of(*host) && host->running_jobs ? " --lost'" : "'");
+  }
+  if (host && has_lost_its_data(*host, join.host)) on_data_loss(context, *host);
+  if (!host) host = &hosts.add(join.host);
+  const std::string& boot_id = host->attrs.boot_id;
+  if (context.tables.follows(rule::kAttempts) && !boot_id.empty() && !join.host.boot_id.empty() &&
+      boot_id != join.host.boot_id) {
+    on_reboot(context, *host);
+    fence_host(context, *host);
+  }
+  host->short_lease_ms = join.short_leases ? join.short_lease_ms : 0;
+  host->drain_after = std::min(join.drain_after, kMaxDrainAfter);
+  host->attrs = join.host;
+  host->attrs.fault.resize(std::min<size_t>(host->attrs.fault.size(), kMaxReasonBytes));
+  // A lease that was given may not be counted shorter than it is; one without end neither.
+  if (host->running_jobs == 0)
+    host->lease_ms = join.lease_ms;
+  else if (host->lease_ms != 0)
+    host->lease_ms = join.lease_ms == 0 ? 0 : std::max(host->lease_ms, join.lease_ms);
+  hosts.note_size(*host);
+  host->instance = join.instance;
+  host->joined_ms = context.now_ms;
+  bring_up(context, *host);
+  Result result;
+  result.revision = context.index;
+  result.outbox_applied = host->outbox_applied;
+  return result;
+}
+
+void hear_from(ApplyContext& context, Host& host) {
+  if (!lost_sight_of(host)) return;
+  if (!host.unfenced.empty()) host.joined_ms = context.now_ms;  // kKillRemainsMs counts from here
+  bring_up(context, host);
+}
+
+Result control_host(ApplyContext& context, const Command& command, const HostControl& control) {
+  const bool internal =
+      control.action >= HostAction::kGiveUp && control.action != HostAction::kFenced;
+  if (!is_privileged(command.who) || (internal && command.who.role != Role::kController))
+    return refuse(E_XCE_PERM, "changing hosts requires administrator privileges");
+  Host* host = context.tables.hosts.find(control.name);
+  if (!host)
+    return refuse(E_XCE_NOENT, "there is no host '", control.name,
+                  "'; run 'xce hosts' for a list of hosts");
+  switch (control.action) {
+    case HostAction::kDrain:
+      host->drained = true;
+      host->drain_reason = control.reason.substr(0, kMaxReasonBytes);
+      settle_state(*host);
+      break;
+    case HostAction::kResume:
+      host->drained = false;
+      host->losses.clear();
+      settle_state(*host);
+      break;
+    case HostAction::kRemove:
+      if (const size_t running = jobs_there(context, control.name))
+        return refuse(E_XCE_BUSY, "host '", control.name, "' still runs ", running, " jobs: ",
+                      lost_sight_of(*host)
+                          ? "if the host will not return, remove it with --lost"
+                          : "drain the host, and let the jobs finish or kill them");
+      fence_host(context, *host);
+      context.hosts_removed.insert(control.name);
+      context.tables.hosts.remove(control.name);
+      return {};
+    case HostAction::kRemoveLost:
+      if (!lost_sight_of(*host))
+        return refuse(E_XCE_BUSY, "host '", control.name, "' is ",
+                      name_of(host->state),
+                      ", not lost; drain the host and remove it once its jobs have ended");
+      if (context.tables.follows(rule::kAttempts))
+        give_up_host(context, *host, control.action);
+      else
+        give_up_jobs(context, control.name, /*all=*/true);
+      context.hosts.erase(control.name);
+      context.hosts_removed.insert(control.name);
+      context.tables.hosts.remove(control.name);
+      return {};
+    case HostAction::kGiveUp:
+      if (host->state != HostState::kUnreachable) return {};  // it was heard of meanwhile
+      host->state = HostState::kGone;
+      // A worker that knows no leases would not have ended its jobs.
+      if (context.tables.follows(rule::kAttempts))
+        give_up_host(context, *host, control.action);
+      else if (host->lease_ms != 0 && host->attrs.worker_id != 0)
+        give_up_jobs(context, control.name, /*all=*/false);
+      break;
+    case HostAction::kFenced:
+    case HostAction::kExpire:
+    case HostAction::kOverdue:
+    case HostAction::kTimeOut:
+      if (!context.tables.follows(rule::kAttempts))
+        return refuse(E_XCE_INVALID,
+                      "this action needs release 0.4: upgrade all controllers first");
+      if (!lost_sight_of(*host))
+        return refuse(E_XCE_BUSY, "host '", control.name, "' is ", name_of(host->state),
+                      ": only an unreachable host can be declared dead");
+      give_up_host(context, *host, control.action);
+      return {};
+    default: return refuse(E_XCE_INVALID, "unknown host action; choose drain, resume, or remove");
+  }
+  context.touch(*host);
+  return {};
+}
+
+Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update) {
+  if (command.who.role != Role::kWorker)
+    return refuse(E_XCE_PERM, "only a host's worker may send its resources");
+  Host* host = context.tables.hosts.find(command.who.name);
+  if (!host) return refuse(E_XCE_NOENT, "host '", command.who.name, "' has not joined the cluster");
+  if (Result r = check_gres(update.gres); r.status) return r;
+  if (host->attrs.gres == update.gres) return {};
+  HostAttrs attrs = host->attrs;
+  attrs.gres = update.gres;
+  if (Result r = check_size(attrs); r.status && context.tables.follows(rule::kBoundedSizes))
+    return r;
+  host->attrs = std::move(attrs);
+  context.tables.hosts.note_size(*host);
+  context.touch(*host);
+  return {};
+}
+
+Result lose_host(ApplyContext& context, const Command& command, const HostLost& lost) {
+  if (command.who.role != Role::kController)
+    return refuse(E_XCE_PERM, "only the primary may report a host as lost");
+  Host* host = context.tables.hosts.find(lost.name);
+  if (!host) return refuse(E_XCE_NOENT, "there is no host '", lost.name, "'");
+  if (lost_sight_of(*host)) return {};
+  host->state = HostState::kUnreachable;
+  context.touch(*host);
+  mark_jobs(context, lost.name, /*lost=*/true);
+  if (context.tables.follows(rule::kAttempts)) on_unreachable(context, *host);
+  return {};
+}
+
+}  // namespace xce::state

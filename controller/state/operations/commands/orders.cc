@@ -1,0 +1,184 @@
+#include "controller/state/operations/commands/orders.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/moves.h"
+
+namespace xce::state::controls {
+namespace {
+
+Verdict refuse_undo(const Tasks& of, const char* order) {
+  return {false, E_XCE_PERM,
+          absl::StrCat(label(of), " was ", order,
+                       " by an administrator, so only an administrator can undo that")};
+}
+
+Verdict suspend(const Request& request, const Tasks& of) {
+  if (is_waiting(of.job.state)) return refused(of, ": it has not started; hold it instead");
+  if (is_ended(of.job.state)) return refused(of, ": it has ended");
+  if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
+  const bool admin = is_administrator(request);
+  if (of.job.desired == Desired::kSuspend && (!admin || of.job.admin_suspend)) return unchanged();
+  Job& job = own(request, of);
+  job.desired = Desired::kSuspend;
+  job.admin_suspend = admin;
+  job.reason = absl::StrCat("suspended by ", request.who);
+  request.context.touch(job);
+  return changed();
+}
+
+Verdict resume(const Request& request, const Tasks& of) {
+  if (is_waiting(of.job.state))
+    return refused(of, ", so it cannot be resumed; if held, release it");
+  if (is_ended(of.job.state)) return refused(of, ": it has ended; requeue it to run it again");
+  if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
+  if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
+  if (Verdict no = check_admin_suspend(request, of); no.status) return no;
+  Job& job = own(request, of);
+  job.desired = Desired::kRun;
+  job.admin_suspend = false;
+  job.reason.clear();
+  request.context.touch(job);
+  return changed();
+}
+
+bool is_held_by_caller(const Request& request, const Job& job) {
+  return is_administrator(request) ? job.admin_hold : is_held(job);
+}
+
+void set_hold(const Request& request, Job& job) {
+  (is_administrator(request) ? job.admin_hold : job.user_hold) = true;
+  job.why = request.control.action == JobAction::kRequeueHold ? Why::kRequeuedHeld
+            : job.admin_hold                                  ? Why::kHeldByAdmin
+                                                              : Why::kHeld;
+}
+
+Verdict hold(const Request& request, const Tasks& of) {
+  if (is_ended(of.job.state)) return refused(of, ": it has ended");
+  const bool waits = is_waiting(of.job.state);
+  if (of.job.spec.step)
+    return refused(of, waits ? ", but a job step cannot be held, only killed"
+                             : ": it has started; suspend it instead");
+  if (!waits && !of.job.spec.options->calendar.empty())
+    return refused(of, " and is a recurring job; hold it after this run has finished");
+  if (is_held_by_caller(request, of.job)) return unchanged();
+  Job& job = own(request, of);
+  set_hold(request, job);
+  if (!waits) {
+    request.context.touch(job);
+    return {true, 0,
+            absl::StrCat(label(of), " keeps running and will be held only if requeued; suspend ",
+                         "it instead")};
+  }
+  job.reason = absl::StrCat("held by ", request.who);
+  apply_holds(request.context, job);
+  return changed();
+}
+
+// An administrator's release also lifts the owner's hold. A job without a hold is released from the
+// wait for its predecessor, but never from the wait for its own steps.
+Verdict release(const Request& request, const Tasks& of) {
+  const Tables& tables = request.context.tables;
+  if (of.job.state == JobState::kPending) return unchanged();
+  const bool held = is_held(of.job), waits = is_waiting(of.job.state);
+  if (is_ended(of.job.state) || (!waits && !held))
+    return refused(of, ": only a held job can be released");
+  if (of.job.admin_hold && !is_administrator(request)) return refuse_undo(of, "held");
+  if (!held && !tables.jobs.steps_of(of.first).empty())
+    return refused(of, ": the steps of its last attempt are still ending");
+  JobSpec spec = of.job.spec;
+  if (waits)
+    if (Result r = admit(tables, {Route::kRelease, request.command.who}, spec); r.status)
+      return refused(r);
+  Job& job = own(request, of);
+  job.user_hold = job.admin_hold = false;
+  if (!waits) {
+    if (is_hold(job.why)) job.why = Why::kNone;
+    request.context.touch(job);
+    return changed();
+  }
+  if (!held) job.awaits_earlier_run = false;
+  request.context.tables.jobs.set_spec(job, std::move(spec));
+  apply_holds(request.context, job);
+  if (job.state == JobState::kPending) return changed();
+  return {true, 0, absl::StrCat("job ", job.id, " stays held: ", job.reason)};
+}
+
+Verdict requeue_ended(const Request& request, const Tasks& of) {
+  Tables& tables = request.context.tables;
+  if (!of.job.spec.options->calendar.empty())
+    return refused(of, " and is a recurring job, which cannot be requeued; submit again");
+  if (tables.queues.count(of.job.spec.queue) == 0)
+    return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
+                                    "' no longer exists; resubmit the job"));
+  JobSpec spec = of.job.spec;
+  if (Result r = admit(tables, {Route::kRequeue, request.command.who, of.count}, spec); r.status)
+    return refused(r);
+  Job& job = own(request, of);
+  record_attempt(tables, job);
+  job.why = Why::kNone;
+  job.user_hold = false;
+  if (is_administrator(request)) job.admin_hold = job.admin_suspend = false;
+  if (request.control.action == JobAction::kRequeueHold) set_hold(request, job);
+  wait_again(request.context, job, absl::StrCat("requeued by ", request.who));
+  tables.jobs.set_spec(job, std::move(spec));
+  return changed();
+}
+
+// The job is admitted now so that a refusal leaves it running, and again when it has stopped.
+Verdict requeue_running(const Request& request, const Tasks& of) {
+  Tables& tables = request.context.tables;
+  if (Verdict no = check_admin_suspend(request, of); no.status) return no;
+  const bool admin = is_administrator(request);
+  const bool holds = request.control.action == JobAction::kRequeueHold;
+  const bool stopping = tables.requeue_wanted.contains(of.first);
+  if (stopping && of.job.attempts->stop != StopCause::kPreempted && !of.job.admin_suspend &&
+      (!holds || is_held_by_caller(request, of.job)))
+    return unchanged();
+  if (JobSpec spec = of.job.spec; !admin)
+    if (Result r = admit(tables, {Route::kRepeat, request.command.who}, spec); r.status)
+      return refused(r);
+  tables.requeue_wanted.insert(of.first);
+  Job& job = own(request, of);
+  job.admin_suspend = job.admin_kill = false;
+  if (job.why == Why::kPreempted) job.why = Why::kNone;
+  if (holds) set_hold(request, job);
+  job.desired = Desired::kKill;
+  if (!stopping) job.kill_signal = 0;
+  job.reason = absl::StrCat("being requeued by ", request.who);
+  stop_attempt(request.context, job, StopCause::kRequeued);
+  return changed();
+}
+
+Verdict requeue(const Request& request, const Tasks& of) {
+  const Job& job = of.job;
+  if (job.spec.step) {
+    const JobId inside = job.spec.step->job;
+    return refused(of, absl::StrCat(" but is a step of job ", inside,
+                                    "; to run the step again, use 'xce run --job ", inside, "'"));
+  }
+  if (is_waiting(job.state))
+    return request.control.action == JobAction::kRequeueHold ? hold(request, of)
+                                                             : refused(of, " and still waiting");
+  if (job.spec.options->never_again)
+    return refused(of, " but was submitted with an option that prohibits requeueing; resubmit it");
+  // The record of a job that ended before 0.5 only says who killed it.
+  const bool killed = job.admin_kill || (is_ended(job.state) && was_killed_by_root(job));
+  if (killed && !is_administrator(request)) return refuse_undo(of, "killed");
+  return is_ended(job.state) ? requeue_ended(request, of) : requeue_running(request, of);
+}
+
+}  // namespace
+
+const Orders kOrders = {suspend, resume, hold, release, requeue};
+
+Verdict check_admin_suspend(const Request& request, const Tasks& of) {
+  if (!of.job.admin_suspend || is_administrator(request)) return {};
+  return refuse_undo(of, "suspended");
+}
+
+}  // namespace xce::state::controls

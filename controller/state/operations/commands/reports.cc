@@ -1,0 +1,173 @@
+#include "controller/state/operations/commands/reports.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/failed_tasks.h"
+#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/jobs/unfenced.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+// When it happened: as the worker says, since a report may come late, but not before floor_ms nor
+// in the future.
+int64_t time_of(const ApplyContext& context, const Report& report, int64_t floor_ms) {
+  if (report.time_ms <= 0) return context.now_ms;
+  return std::min(context.now_ms, std::max(report.time_ms, floor_ms));
+}
+
+// What began while a clock that was ahead led has not begun later than this.
+void began_by(Job& job, int64_t latest_ms) {
+  for (int64_t* const time_ms : {&job.submit_ms, &job.eligible_ms, &job.start_ms})
+    *time_ms = std::min(*time_ms, latest_ms);
+}
+
+// A worker's words, at the length that everybody keeps.
+std::string cut(const ApplyContext& context, const std::string& text, size_t max_bytes) {
+  return context.tables.follows(rule::kBoundedSizes) ? text.substr(0, max_bytes) : text;
+}
+std::string message_of(const ApplyContext& context, const Report& report) {
+  return cut(context, report.message, kMaxReasonBytes);
+}
+
+// Of a job that a worker says has ended.
+Why why_ended(const Report& report, JobState outcome, Why before) {
+  if (report.why != Why::kNone) return report.why;
+  switch (outcome) {
+    case JobState::kTimeout: return Why::kTimeLimit;
+    case JobState::kKilled: return before == Why::kPreempted ? before : Why::kNone;
+    case JobState::kFailed:
+      return report.exit_signal != 0 ? Why::kSignal
+             : report.exit_code != 0 ? Why::kExitCode
+                                     : Why::kLaunch;
+    default: return Why::kNone;
+  }
+}
+
+void started(ApplyContext& context, Job& job, const Report& report) {
+  if (job.state != JobState::kStarting) return;
+  context.tables.jobs.set_state(job, JobState::kRunning);
+  job.start_ms = time_of(context, report, job.submit_ms);
+  if (context.tables.follows(rule::kOrderedTimes)) began_by(job, job.start_ms);
+  ++job.starts;
+  if (context.tables.follows(rule::kOutputStart) && !report.output_start.empty())
+    edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
+  job.reason = message_of(context, report);
+  job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
+  job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
+  context.touch(job);
+}
+
+void end_reported(ApplyContext& context, Job& job, ScriptEnd end) {
+  if (!job.spec.step) return end_script(context, job, std::move(end));
+  Job* const owner = running_owner(context.tables, job);
+  const bool lost = end.outcome == JobState::kLost;
+  if (lost && owner != nullptr && !owner->spec.recovery->no_kill)
+    fail_attempt(context, *owner, job.allocs.front().host);
+  if (lost && job.attempts->stop == StopCause::kCancelled)
+    end = {JobState::kKilled, Why::kNone, end.time_ms, end.reason};
+  else if (lost)
+    end.why = Why::kHostLost;
+  end_job(context, job, end.outcome, end.time_ms, std::move(end.reason));
+  job.why = end.why;
+  add_step_usage(context, job);
+  note_step_failure(context, job);
+}
+
+void ended(ApplyContext& context, Job& job, const Report& report) {
+  // The host could not start it, through no fault of the job's.
+  const bool never_started = report.kind == NotifyKind::kFail &&
+                             report.outcome == JobState::kPending &&
+                             job.state == JobState::kStarting;
+  const bool killed = job.desired == Desired::kKill;
+  if (never_started && !killed && !job.spec.step)
+    return give_back(context, job, message_of(context, report));
+  JobState outcome = !never_started ? report.outcome
+                     : killed       ? JobState::kKilled
+                                    : JobState::kFailed;
+  const bool failed = report.kind == NotifyKind::kFail;
+  if (!is_ended(outcome) || (failed && outcome == JobState::kCompleted)) {
+    outcome = failed || report.exit_code != 0 || report.exit_signal != 0 ? JobState::kFailed
+                                                                         : JobState::kCompleted;
+  }
+  job.exit_code = report.exit_code;
+  job.exit_signal = report.exit_signal;
+  if (context.tables.follows(rule::kAttempts))
+    add_script_usage(context.tables, job, report.usage);
+  else
+    job.usage = report.usage;
+  if (!report.stdout_file.empty())
+    job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
+  if (!report.stderr_file.empty())
+    job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
+  context.tables.jobs.add_cpu(job, report.usage.cpu_ms);
+  const int64_t end_ms = time_of(context, report, std::max(job.submit_ms, job.start_ms));
+  if (job.start_ms > end_ms)
+    began_by(job, end_ms - static_cast<int64_t>(std::min<uint64_t>(report.usage.wall_ms, end_ms)));
+  if (context.tables.follows(rule::kAttempts))
+    return end_reported(
+        context, job,
+        {outcome, why_ended(report, outcome, job.why), end_ms, message_of(context, report)});
+  if (outcome == JobState::kLost)
+    return lose_job(context, job, end_ms, message_of(context, report));
+  end_job(context, job, outcome, end_ms, message_of(context, report));
+  if (context.tables.requeue_wanted.erase(job.id)) return wait_again(context, job, "requeued");
+  job.why = why_ended(report, outcome, job.why);
+}
+
+void apply_report(ApplyContext& context, const std::string& host, const Report& report) {
+  const Job* about = context.tables.jobs.find(report.job);
+  if (!about || !has_hosts(about->state) || report.attempt != about->attempt ||
+      about->allocs.front().host != host || script_has_ended(*about))
+    return;
+  Job& job = context.tables.jobs.at(report.job);
+  switch (report.kind) {
+    case NotifyKind::kStart: return started(context, job, report);
+    case NotifyKind::kFinish:
+    case NotifyKind::kFail: return ended(context, job, report);
+    case NotifyKind::kStop:
+    case NotifyKind::kResumed: {
+      const bool stopped = report.kind == NotifyKind::kStop;
+      const JobState from = stopped ? JobState::kRunning : JobState::kSuspended;
+      if (job.state != from) return;
+      context.tables.jobs.set_state(job, stopped ? JobState::kSuspended : JobState::kRunning);
+      job.reason = message_of(context, report);
+      context.touch(job);
+      return start_steps(context, job);
+    }
+    case NotifyKind::kChkpt: job.usage = report.usage; return context.touch(job);
+  }
+}
+
+}  // namespace
+
+Result notify(ApplyContext& context, const Command& command, const Notify& notify) {
+  if (command.who.role != Role::kWorker || command.who.name != notify.host)
+    return refuse(E_XCE_PERM, "only the worker of host '", notify.host, "' may report for it");
+  Host* host = context.tables.hosts.find(notify.host);
+  if (!host)
+    return refuse(E_XCE_NOENT, "host '", notify.host, "' must join the cluster before it reports");
+  if (notify.instance != 0 && notify.instance != host->instance)
+    return refuse(E_XCE_STALE, "a newer worker has joined as host '", notify.host,
+                  "'; this older worker must join again or be stopped");
+  hear_from(context, *host);
+  for (const Report& report : notify.items) {
+    if (report.outbox_seq <= host->outbox_applied) continue;
+    if (report.outbox_seq != host->outbox_applied + 1) break;
+    host->outbox_applied = report.outbox_seq;
+    if (report.kind == NotifyKind::kFinish || report.kind == NotifyKind::kFail)
+      fence_run(context, *host, report.job, report.attempt);
+    apply_report(context, notify.host, report);
+  }
+  context.outboxes[notify.host] = host->outbox_applied;
+  Result result;
+  result.outbox_applied = host->outbox_applied;
+  return result;
+}
+
+}  // namespace xce::state

@@ -1,0 +1,172 @@
+#include "controller/state/operations/commands/scheduler.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/deadlines.h"
+#include "controller/state/operations/jobs/fitting.h"
+#include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/charges.h"
+#include "controller/state/operations/site/reservations.h"
+#include "libxce/model/worker_release.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+constexpr int64_t kSlackMs = 10'000;  // so much may the scheduler's clock be ahead
+
+Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch) {
+  if (command.who.role != Role::kScheduler && command.who.role != Role::kController)
+    return refuse(E_XCE_PERM, "role ", name_of(command.who.role),
+                  " cannot start jobs; only the scheduler can do so");
+  if (epoch != tables.scheduler.epoch || epoch == 0)
+    return refuse(E_XCE_STALE, "epoch ", epoch, " is stale; the active scheduler is '",
+                  tables.scheduler.name, "' (epoch ", tables.scheduler.epoch,
+                  "); join to take over");
+  return {};
+}
+
+// In release 0.1 "gpu:h100" was not a kind of "gpu".
+bool has_exact_resources(const Alloc& alloc, const JobSpec& spec) {
+  return std::all_of(spec.gres.begin(), spec.gres.end(), [&alloc](const Gres& gres) {
+    return count_of(alloc.gres, gres.name) >= gres.count;
+  });
+}
+
+// Whether the job has changed since the scheduler judged it. Older schedulers name no version.
+bool has_changed(const Tables& tables, const Job& job, uint32_t judged_version) {
+  return tables.follows(rule::kCheckDecisions) && judged_version != 0 &&
+         judged_version != job.version + 1;
+}
+
+// Whether the job's queue, accounts or QOS have changed since the scheduler judged it.
+bool has_newer_rules(const Tables& tables, const Job& job, const Dispatch& item) {
+  if (!tables.follows(rule::kCheckDecisions) || item.job_version == 0) return false;
+  const auto queue = tables.queues.find(job.spec.queue);
+  if (queue != tables.queues.end() && queue->second.modify_index > item.rules_index) return true;
+  if (tables.policies.all().empty()) return false;
+  const std::vector<std::string> keys = policy_keys_of(tables, job.spec);
+  return std::any_of(keys.begin(), keys.end(), [&](const std::string& key) {
+    const Policy* const policy = tables.policies.find(key);
+    return policy != nullptr && policy->modify_index > item.rules_index;
+  });
+}
+
+int place_one(ApplyContext& context, const Dispatch& item) {
+  const Job* job = context.tables.jobs.find(item.job);
+  if (!job) return E_XCE_NOENT;
+  if (item.attempt == job->attempt && !is_waiting(job->state) && item.allocs == job->allocs)
+    return 0;
+  if (job->state != JobState::kPending || item.attempt != job->attempt + 1) return E_XCE_STALE;
+  if (has_changed(context.tables, *job, item.job_version) ||
+      has_newer_rules(context.tables, *job, item))
+    return E_XCE_STALE;
+  if (job->spec.step || !has_shape(item.allocs, job->spec)) return E_XCE_INVALID;
+  const auto queue = context.tables.queues.find(job->spec.queue);
+  if (queue != context.tables.queues.end() && !queue->second.active) return E_XCE_STALE;
+  std::set<std::string> names;
+  for (const Alloc& alloc : item.allocs) {
+    if (!names.insert(alloc.host).second || !covers(alloc, job->spec)) return E_XCE_INVALID;
+    if (!context.tables.follows(rule::kTypedResources) && !has_exact_resources(alloc, job->spec))
+      return E_XCE_INVALID;
+    if (!context.tables.hosts.fits(alloc, job->spec.exclusive)) return E_XCE_STALE;
+    if (context.tables.follows(rule::kWorkerReleases) &&
+        !worker_release_for(job->spec).is_met_by(context.tables.hosts.find(alloc.host)->attrs))
+      return E_XCE_STALE;
+  }
+  if (!reservations_permit(context.tables, *job, item.allocs) ||
+      !may_run_on(context.tables, job->spec, item.allocs) ||
+      !context.tables.policies.licenses_free(job->spec) ||
+      job->spec.options->begin_ms > context.now_ms + kSlackMs)
+    return E_XCE_STALE;
+  if (end_if_overdue(context, item.job)) return E_XCE_STALE;
+  Job& placed = take_out(context, item.job, 1);
+  if (const JobId namesake = unfenced_namesake(context.tables, placed); namesake != 0) {
+    await_predecessor(context, placed, namesake);
+    return E_XCE_STALE;
+  }
+  place(context, placed, item.allocs);
+  limit_to_deadline(context, placed);
+  return 0;
+}
+
+// Stops a running job so that it waits again. One that has moved on meanwhile is left alone.
+void evict(ApplyContext& context, const Eviction& eviction) {
+  const Job* runs = context.tables.jobs.find(eviction.job);
+  if (!runs || runs->attempt != eviction.attempt || !has_hosts(runs->state) || runs->spec.step)
+    return;
+  if (runs->desired == Desired::kKill) return;
+  const auto queue = context.tables.queues.find(runs->spec.queue);
+  if (queue == context.tables.queues.end() || !queue->second.preemptible) return;
+  Job& job = context.tables.jobs.at(eviction.job);
+  if (!job.spec.options->never_again) context.tables.requeue_wanted.insert(job.id);
+  if (!is_hold(job.why)) job.why = Why::kPreempted;
+  job.desired = Desired::kKill;
+  job.kill_signal = 0;
+  job.reason = eviction.reason.substr(0, kMaxReasonBytes);
+  context.touch(job);
+  stop_attempt(context, job, StopCause::kPreempted);
+}
+
+}  // namespace
+
+Result join_scheduler(ApplyContext& context, const Command& command) {
+  ActiveScheduler& active = context.tables.scheduler;
+  if (active.epoch == 0 || active.client != command.client || active.name != command.who.name) {
+    if (active.epoch == 0 || active.client != command.client) ++active.epoch;
+    active.client = command.client;
+    active.name = command.who.name;
+    context.scheduler_changed = true;
+  }
+  Result result;
+  result.revision = context.index;
+  result.epoch = active.epoch;
+  result.active = true;
+  return result;
+}
+
+Result dispatch(ApplyContext& context, const Command& command, const Dispatches& dispatches) {
+  Result result = check_epoch(context.tables, command, dispatches.epoch);
+  if (result.status) return result;
+  for (const Eviction& eviction : dispatches.evictions) evict(context, eviction);
+  for (const Dispatch& item : dispatches.items) {
+    result.item_status.push_back(place_one(context, item));
+    if (result.item_status.back() == 0) ++result.count;
+  }
+  return result;
+}
+
+Result set_pend_reasons(ApplyContext& context, const Command& command, const PendReasons& reasons) {
+  Result result = check_epoch(context.tables, command, reasons.epoch);
+  if (result.status) return result;
+  for (const PendReason& item : reasons.items) {
+    const Job* waits = context.tables.jobs.find(item.job);
+    if (!waits || waits->state != JobState::kPending || waits->spec.step)
+      continue;  // a held job's reason tells who held it
+    if (has_changed(context.tables, *waits, item.job_version)) continue;
+    std::string reason = item.reason.substr(0, kMaxReasonBytes);
+    const bool ends = item.hopeless && !waits->spec.dependencies.empty();
+    const bool same_why = waits->why == item.why || !context.tables.follows(rule::kPendingCodes);
+    if (!ends && waits->reason == reason && same_why) continue;
+    const uint32_t behind = waits->tasks - static_cast<uint32_t>(item.job - waits->id);
+    Job& record = item.tasks == 0 ? context.tables.jobs.at(waits->id)
+                                  : take_out(context, item.job, std::min(item.tasks, behind));
+    result.count += record.tasks;
+    record.why = item.why;
+    if (ends) {
+      end_job(context, record, JobState::kKilled, context.now_ms, std::move(reason));
+      continue;
+    }
+    record.reason = std::move(reason);
+    context.touch(record);
+  }
+  return result;
+}
+
+}  // namespace xce::state

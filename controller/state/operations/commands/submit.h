@@ -1,0 +1,19 @@
+// A submission becomes a job, or the tasks of an array under consecutive ids, which are one record
+// while they wait. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_SUBMIT_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_SUBMIT_H_
+
+#include "controller/state/tables/tables.h"
+
+namespace xce::state {
+
+// Adds the jobs, or refuses with E_XCE_PERM, E_XCE_INVALID, E_XCE_NOENT (queue), E_XCE_BUSY, or
+// E_XCE_DUP_JOB (submit key).
+Result submit(ApplyContext& context, const Command& command, const JobSpec& spec);
+
+// Whether the modified request of a waiting job is well-formed. E_XCE_INVALID.
+Result check_change(const Tables& tables, const JobSpec& spec);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_SUBMIT_H_

@@ -1,0 +1,60 @@
+// Admission: the rules of queues, accounts and QOS that a job must meet each time it starts to wait.
+// Every route into PENDING passes admit(). Before cluster version 0.5, only submissions and some
+// modifications did. PURE.
+//
+//   route      closed queue   job counts   time limit above the queue's   if not admitted
+//   kSubmit    refuses        count        refuses                        refused
+//   kRequeue   refuses        count        refuses (*)                    refused
+//   kRelease   refuses (*)    -            refuses (*)                    refused; stays held
+//   kModify    if it moves    where new    see control.cc                 refused
+//   kRepeat    refuses        -            is lowered                     held, or refused
+//   kRestart   -              -            is lowered                     held
+//
+// (*) Unless an administrator asks. Access rules and the limits on a job's size apply to all routes.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "libxce/model/command.h"
+
+namespace xce::state {
+
+struct ApplyContext;
+struct Tables;
+
+enum class Route : uint8_t {
+  kSubmit,
+  kRequeue,  // of a job that has ended
+  kRelease,
+  kModify,
+  kRepeat,  // the job asks for another run: a retry, a hang, a recurring job, a requeue while it runs
+  kRestart,  // the cluster interrupted the job: a lost host, a preemption, an administrator
+};
+
+struct Admission {
+  Route route = Route::kSubmit;
+  const Identity& who;
+  size_t tasks = 1;
+  const JobSpec* before = nullptr;  // of kModify: the job's current request
+};
+
+// Checks the job, and fills in the defaults of its queue and account. After a refusal `spec` is
+// unspecified. E_XCE_PERM, E_XCE_INVALID, E_XCE_NOENT (queue) or E_XCE_BUSY, with Result.why.
+Result admit(const Tables& tables, const Admission& admission, JobSpec& spec);
+
+// admit() for a job that starts to wait without a request, with its owner's rights. The owner's
+// groups are unknown here, so a queue that admits any group admits the job.
+Result admit_automatically(const Tables& tables, Route route, JobSpec& spec);
+
+// Holds a job that has just started to wait without a request, unless it is admitted. Its owner can
+// release it once it would be. Does nothing before cluster version 0.5.
+void admit_or_hold(ApplyContext& context, Job& job, Route route);
+
+// Whether the job, which has no hosts yet, can always be read back: E_XCE_INVALID.
+Result check_size(const Job& job);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_

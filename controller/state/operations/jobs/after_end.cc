@@ -1,0 +1,130 @@
+#include "controller/state/operations/jobs/after_end.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/site/account_rules.h"
+#include "controller/state/operations/site/queues.h"
+#include "libxce/calendar/calendar.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+constexpr size_t kMaxTargetBytes = 1024;
+constexpr int kMaxAddresses = 5;
+constexpr int64_t kMinuteMs = 60'000;
+
+bool is_made_of(const std::string& text, std::string_view signs) {
+  return text.size() <= kMaxTargetBytes && std::all_of(text.begin(), text.end(), [&](char c) {
+           return absl::ascii_isalnum(c) || signs.find(c) != signs.npos;
+         });
+}
+
+// Before 0.5: why the user could not submit this now; "": they could.
+std::string obstacle_of_04(const Tables& tables, const Queue& queue, JobSpec& spec) {
+  if (!queue.open) return absl::StrCat("queue '", queue.name, "' was closed");
+  Identity owner;
+  owner.role = Role::kUser;
+  owner.user = spec.user;
+  owner.uid = spec.uid;
+  owner.groups = queue.allowed_groups;
+  if (Result r = check_access(queue, owner, spec.user); r.status) return r.message;
+  return settle_account(tables, owner, /*tasks=*/0, spec).message;
+}
+
+void add_successor(ApplyContext& context, const Job& ended, Job next) {
+  next.admin_hold = ended.admin_suspend || ended.admin_hold;
+  if (next.admin_hold)
+    next.reason = absl::StrCat("held because an administrator had stopped job ", ended.id);
+  Job& job = context.tables.jobs.add(std::move(next));
+  apply_holds(context, job);
+  admit_or_hold(context, job, Route::kRepeat);
+  if (may_still_run(context.tables, ended.id)) await_predecessor(context, job, ended.id);
+}
+
+// It takes the place of the one that has ended, so its user's limits hold as before.
+void add_next(ApplyContext& context, const Job& ended) {
+  const auto queue = context.tables.queues.find(ended.spec.queue);
+  if (queue == context.tables.queues.end()) return;
+  Job job;
+  job.spec = ended.spec;
+  job.spec.submit_key.clear();
+  job.spec.hold = false;
+  wait_for_calendar(context.now_ms, job.spec);
+  job.submit_ms = context.now_ms;
+  if (context.tables.follows(rule::kHoldFlags))
+    return add_successor(context, ended, std::move(job));
+  if (const uint32_t most = queue->second.max_time_s;
+      most != 0 && (job.spec.time_limit_s == 0 || job.spec.time_limit_s > most))
+    job.spec.time_limit_s = most;
+  job.reason = obstacle_of_04(context.tables, queue->second, job.spec).substr(0, kMaxReasonBytes);
+  job.admin_hold = !job.reason.empty();
+  job.state = job.admin_hold ? JobState::kHeld : JobState::kPending;
+  job.why = job.admin_hold ? Why::kHeldByAdmin : Why::kBegin;
+  job.eligible_ms = job.admin_hold ? 0 : context.now_ms;
+  context.touch(context.tables.jobs.add(std::move(job)));
+}
+
+}  // namespace
+
+Result check_after_end(const JobSpec& spec, bool rules_of_04) {
+  const JobOptions& options = spec.options;
+  if (!is_made_of(options.mail, "@.-_+=,") ||
+      std::count(options.mail.begin(), options.mail.end(), ',') >= kMaxAddresses)
+    return refuse(E_XCE_INVALID, "invalid mail recipients: list up to ", kMaxAddresses,
+                  " addresses, like ann@example.org,bob");
+  if (!is_made_of(options.webhook, "-._~:/?[]@!$&()*+,;=%"))
+    return refuse(E_XCE_INVALID, "invalid webhook: use a name or a URL of at most ",
+                  kMaxTargetBytes, " bytes; write special characters as %XX");
+  if (options.calendar.empty()) return {};
+  if (spec.step || !spec.array.empty() || !spec.dependencies.empty() ||
+      options.launch != Launch::kProgram)
+    return refuse(E_XCE_INVALID,
+                  "a recurring job must be a single script or command, with no array or "
+                  "dependencies; submit those from its script");
+  const absl::Status status = Calendar::parse(options.calendar, !rules_of_04).status();
+  return status.ok() ? Result{} : refuse(E_XCE_INVALID, Why::kBadTime, status.message());
+}
+
+void wait_for_calendar(int64_t now_ms, JobSpec& spec) {
+  if (spec.options->calendar.empty()) return;
+  JobOptions options = spec.options;
+  options.begin_ms = std::max(options.begin_ms, (now_ms / kMinuteMs + 1) * kMinuteMs);
+  spec.options = std::move(options);
+}
+
+void follow_ends(ApplyContext& context) {
+  JobTable& jobs = context.tables.jobs;
+  std::set<JobId> arrays;  // each has one notification
+  for (const JobId id : context.followed) {
+    const Job& job = jobs.at(id);
+    if (!is_ended(job.state)) continue;
+    if (job.spec.options->notifies() && (job.array_id == 0 || (!jobs.notifies_later(job.array_id) &&
+                                                               arrays.insert(job.array_id).second)))
+      jobs.to_notify().insert(id);
+    if (!job.spec.options->calendar.empty() && job.ended_by == 0 && !job.admin_kill &&
+        (job.state != JobState::kKilled || job.why == Why::kPreempted))
+      add_next(context, job);
+  }
+}
+
+Result take_notification(ApplyContext& context, const Command& command, const JobControl& control) {
+  if (command.who.role != Role::kScheduler)
+    return refuse(E_XCE_PERM, "only a scheduler may deliver job notifications");
+  JobTable& jobs = context.tables.jobs;
+  const JobId id = control.ids.front();
+  Result result;
+  result.count = static_cast<uint32_t>(jobs.to_notify().erase(id));
+  if (!control.modify.comment.empty() && jobs.all().count(id) != 0 && is_ended(jobs.at(id).state)) {
+    std::string& reason = jobs.at(id).reason;  // not touched: its place among the ended ones stays
+    reason = absl::StrCat(reason, reason.empty() ? "" : "; ", control.modify.comment.get())
+                 .substr(0, kMaxReasonBytes);
+  }
+  return result;
+}
+
+}  // namespace xce::state

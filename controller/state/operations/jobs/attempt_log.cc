@@ -1,0 +1,59 @@
+#include "controller/state/operations/jobs/attempt_log.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "libxce/model/precedence.h"
+
+namespace xce::state {
+
+Job* running_owner(Tables& tables, const Job& step) {
+  const Job* const job = tables.jobs.find(step.spec.step->job);
+  if (job == nullptr || !has_hosts(job->state) || job->attempt != step.spec.step->attempt)
+    return nullptr;
+  return &tables.jobs.at(job->id);
+}
+
+void begin_attempt(ApplyContext& context, Job& job) {
+  if (!job.attempts->avoided.empty()) context.tables.jobs.set_avoided(job, {});
+  if (!is_expedited(job.spec)) return;
+  uint32_t lease_ms = 0;
+  for (const Alloc& alloc : job.allocs) {
+    const uint32_t offered_ms = context.tables.hosts.find(alloc.host)->short_lease_ms;
+    lease_ms = offered_ms == 0 ? 0 : std::max(lease_ms, offered_ms);
+    if (lease_ms == 0) break;
+  }
+  const bool waited_for_turn = has_used_up_precedence(job);
+  edit_attempts(job, [lease_ms, waited_for_turn](AttemptLog& log) {
+    if (waited_for_turn) log.expedited_ms = 0;
+    log.lease_ms = lease_ms;
+    log.kept_hosts.clear();
+  });
+}
+
+void inherit_attempt(const Job& job, Job& step) {
+  if (job.attempts.empty()) return;
+  edit_attempts(step, [&job](AttemptLog& log) {
+    log.lease_ms = job.attempts->lease_ms;
+    log.checkpoint = job.attempts->checkpoint;
+  });
+}
+
+void clear_attempt(Job& job) {
+  if (job.attempts.empty()) return;
+  edit_attempts(job, [](AttemptLog& log) {
+    log.progress_ms = log.outcome_ms = 0;
+    log.lease_ms = 0;
+    log.stop = StopCause::kNone;
+    log.lost_host.clear();
+    log.unfenced = log.unconfirmed = log.usage_has_steps = false;
+    log.script_usage = {};
+    log.first_failure.clear();
+    log.output_start.clear();
+    log.outcome = JobState::kPending;
+    log.outcome_why = Why::kNone;
+    log.outcome_reason.clear();
+  });
+}
+
+}  // namespace xce::state

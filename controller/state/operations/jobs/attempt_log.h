@@ -1,0 +1,31 @@
+// Edits of a job's AttemptLog that have no effect on other jobs or on hosts. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPT_LOG_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPT_LOG_H_
+
+#include <utility>
+
+#include "controller/state/tables/tables.h"
+
+namespace xce::state {
+
+// Changes a copy of the job's AttemptLog, which events share, and stores it.
+template <typename Edit>
+void edit_attempts(Job& job, const Edit& edit) {
+  AttemptLog log = job.attempts;
+  edit(log);
+  job.attempts = std::move(log);
+}
+
+// The job of a step, if the step's attempt still has its hosts; otherwise null.
+Job* running_owner(Tables& tables, const Job& step);
+
+// The job has just been given hosts.
+void begin_attempt(ApplyContext& context, Job& job);
+// What a step takes over from its job's attempt.
+void inherit_attempt(const Job& job, Job& step);
+// Clears the fields that describe the current attempt.
+void clear_attempt(Job& job);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPT_LOG_H_

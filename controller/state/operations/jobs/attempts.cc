@@ -1,0 +1,404 @@
+#include "controller/state/operations/jobs/attempts.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/failed_tasks.h"
+#include "controller/state/operations/jobs/lost_hosts.h"
+#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/recovery.h"
+#include "libxce/model/attempts.h"
+#include "libxce/model/host_names.h"
+#include "libxce/model/precedence.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+constexpr uint8_t kSigkill = 9;
+
+// Tells the steps of a job to stop, with the job's signal and cause.
+void stop_steps(ApplyContext& context, const Job& job) {
+  const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
+  for (const JobId id : steps) {
+    Job& step = context.tables.jobs.at(id);
+    if (is_waiting(step.state)) {
+      end_job(context, step, JobState::kKilled, context.now_ms,
+              absl::StrCat("job ", job.id, " ended before this step could start"));
+      continue;
+    }
+    const bool stopping = step.desired == Desired::kKill;
+    if (stopping && (step.kill_signal == kSigkill || job.kill_signal != kSigkill)) continue;
+    step.desired = Desired::kKill;
+    step.kill_signal = job.kill_signal;
+    step.reason = absl::StrCat("being killed with its job ", job.id);
+    edit_attempts(step, [&job](AttemptLog& log) {
+      if (log.stop == StopCause::kNone) log.stop = job.attempts->stop;
+      log.lost_host = job.attempts->lost_host;
+    });
+    context.touch(step);
+  }
+}
+
+bool grants_grace(const Job& job) {
+  return job.spec.recovery->grace_s != 0 && job.desired == Desired::kKill && job.kill_signal == 0;
+}
+
+// Whether a lost host could have caused this end of a script.
+bool may_hide_lost_host(const Job& job, const ScriptEnd& end) {
+  return end.outcome == JobState::kFailed && job.allocs.size() > 1 && !job.spec.recovery->no_kill &&
+         (end.why == Why::kExitCode || end.why == Why::kSignal);
+}
+
+bool waits_for_steps(const Tables& tables, const Job& job) {
+  const IdSet& steps = tables.jobs.steps_of(job.id);
+  if (steps.empty()) return false;
+  if (keeps_hosts(job)) return true;
+  return grants_grace(job) && std::any_of(steps.begin(), steps.end(), [&tables](JobId id) {
+           const Job& step = *tables.jobs.find(id);
+           return has_hosts(step.state) && is_reachable(tables, step.allocs.front().host);
+         });
+}
+
+// Whether the order to stop the job may have killed one of its steps.
+bool stop_reached_a_step(const JobTable& jobs, const Job& job) {
+  const IdSet& steps = jobs.all_steps_of(job.id);
+  return std::any_of(steps.begin(), steps.end(), [&](JobId id) {
+    const Job& step = *jobs.find(id);
+    return step.spec.step->attempt == job.attempt && step.attempts->stop == job.attempts->stop &&
+           (step.state == JobState::kKilled || has_hosts(step.state));
+  });
+}
+
+// Whether the script ended on its own before the controllers' order to stop it arrived. A worker
+// reports a script that it has stopped as KILLED.
+bool ended_before_stop(const Tables& tables, const Job& job, JobState outcome) {
+  const StopCause stop = job.attempts->stop;
+  // A lost host makes scripts fail, so only a success is certainly the script's own.
+  if (stop == StopCause::kHostLost) return outcome == JobState::kCompleted;
+  if (stop != StopCause::kPreempted && stop != StopCause::kHung) return false;
+  return outcome == JobState::kCompleted || outcome == JobState::kTimeout ||
+         (outcome == JobState::kFailed && !stop_reached_a_step(tables.jobs, job));
+}
+
+// Takes back the controllers' own order to stop a job. A user's request to requeue it stays.
+void withdraw_stop(Tables& tables, Job& job) {
+  if (job.attempts->stop == StopCause::kPreempted) tables.requeue_wanted.erase(job.id);
+  const bool requested = tables.requeue_wanted.contains(job.id);
+  edit_attempts(job, [requested](AttemptLog& log) {
+    log.stop = requested ? StopCause::kRequeued : StopCause::kNone;
+  });
+  if (job.why == Why::kPreempted) job.why = Why::kNone;
+  if (requested) return;
+  job.desired = Desired::kRun;
+  job.kill_signal = 0;
+}
+
+// The job's AttemptLog::expedited_ms once the current attempt is over.
+uint64_t expedited_ms_after(const ApplyContext& context, const Job& job) {
+  if (!context.tables.follows(rule::kBoundedPrecedence) || !keeps_hosts(job)) return 0;
+  const int64_t since_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
+  const int64_t held_ms = since_ms == 0 ? 0 : std::max<int64_t>(context.now_ms - since_ms, 0);
+  return job.attempts->expedited_ms + static_cast<uint64_t>(held_ms);
+}
+
+// How the attempt ends: as its script did, unless the controllers stopped it for a fault.
+ScriptEnd verdict_on(const Job& job) {
+  const AttemptLog& log = job.attempts;
+  ScriptEnd end{log.outcome, log.outcome_why, log.outcome_ms, log.outcome_reason};
+  if (log.stop == StopCause::kHostLost && end.outcome != JobState::kLost) {
+    end.outcome = JobState::kLost;
+    end.reason = lost_words(log.lost_host);
+  } else if (log.stop == StopCause::kHung && end.outcome != JobState::kCompleted) {
+    end.outcome = JobState::kTimeout;
+    end.why = Why::kHung;
+    end.reason = absl::StrCat("no progress for ", job.spec.recovery->progress_timeout_s, " s");
+  } else if (log.stop == StopCause::kCancelled && end.outcome == JobState::kLost) {
+    end.outcome = JobState::kKilled;
+    end.why = Why::kNone;
+  } else if (log.stop == StopCause::kPreempted &&
+             (end.outcome == JobState::kKilled || end.outcome == JobState::kLost)) {
+    end.outcome = JobState::kKilled;
+    end.why = Why::kPreempted;
+  }
+  if (end.outcome == JobState::kLost) end.why = Why::kHostLost;
+  return end;
+}
+
+std::string healthy_hosts(const Job& job) {
+  std::vector<std::string> hosts;
+  for (const Alloc& alloc : job.allocs)
+    if (alloc.host != job.attempts->lost_host) hosts.push_back(alloc.host);
+  return fold(hosts);
+}
+
+// The peak memory of a step on all its hosts, once the last of its records has ended.
+uint64_t peak_memory_of_step_kb(const JobTable& jobs, const Job& step) {
+  if (step.array_id == 0) return step.usage->peak_memory_kb;
+  const IdSet& alive = jobs.steps_of(step.spec.step->job);
+  const auto next = alive.lower_bound(step.array_id);
+  if (next != alive.end() && jobs.find(*next)->array_id == step.array_id)
+    return step.usage->peak_memory_kb;
+  uint64_t sum_kb = 0;
+  for (const JobId id : jobs.of_array(step.array_id))
+    sum_kb += jobs.find(id)->usage->peak_memory_kb;
+  return sum_kb;
+}
+
+// Release 0.3 did not add the usage of steps to their job. If one of an attempt's steps ended under
+// it, the job's usage stays that of its script, and clients add up the steps as they did then.
+bool lacks_earlier_steps(const Tables& tables, const Job& job, const Job* just_ended) {
+  if (!tables.follows(rule::kKeepUsageOf03) || job.placed_ms != 0 || job.attempts->usage_has_steps)
+    return false;
+  std::set<uint32_t> numbers;
+  if (just_ended != nullptr) numbers.insert(just_ended->spec.step->number);
+  for (const JobId id : tables.jobs.steps_of(job.id))
+    numbers.insert(tables.jobs.find(id)->spec.step->number);
+  return numbers.size() < job.steps;
+}
+
+Result store_checkpoint(ApplyContext& context, Job& job, const std::string& path) {
+  if (path.empty() || path.size() > kMaxCheckpointBytes || path.find('\0') != std::string::npos)
+    return refuse(E_XCE_INVALID, "invalid checkpoint path: it must be 1 to ", kMaxCheckpointBytes,
+                  " bytes long and contain no NUL byte");
+  edit_attempts(job, [&](AttemptLog& log) {
+    log.checkpoint = path;
+    log.checkpoint_attempt = job.attempt;
+    log.checkpoint_ms = log.progress_ms = context.now_ms;
+  });
+  context.touch(job);
+  return {};
+}
+
+}  // namespace
+
+StopCause stop_cause(const Tables& tables, const Job& job) {
+  if (job.attempts->stop != StopCause::kNone) return job.attempts->stop;
+  if (job.desired != Desired::kKill || script_has_ended(job)) return StopCause::kNone;
+  if (job.why == Why::kPreempted) return StopCause::kPreempted;
+  return tables.requeue_wanted.contains(job.id) ? StopCause::kRequeued : StopCause::kCancelled;
+}
+
+void record_attempt(const Tables& tables, Job& job) {
+  if (!tables.follows(rule::kAttempts) || job.allocs.empty()) return;
+  Attempt attempt = current_attempt(job);
+  edit_attempts(job, [&attempt](AttemptLog& log) {
+    if (log.first_start_ms == 0) log.first_start_ms = attempt.start_ms;
+    log.useful_ms += useful_ms(attempt);
+    log.earlier_cpu_ms += attempt.usage.cpu_ms;
+    if (log.earlier.size() >= kMaxEarlierAttempts) log.earlier.erase(log.earlier.begin());
+    log.earlier.push_back(std::move(attempt));
+  });
+}
+
+void stop_attempt(ApplyContext& context, Job& job, StopCause cause) {
+  if (!context.tables.follows(rule::kAttempts)) return;
+  edit_attempts(job, [cause](AttemptLog& log) {
+    if (cause == StopCause::kCancelled || log.stop != StopCause::kHostLost) log.stop = cause;
+    log.unconfirmed = false;
+  });
+  if (job.attempts->stop == StopCause::kHostLost) job.kill_signal = kSigkill;
+  context.touch(job);
+  if (job.spec.step) return;
+  if (job.spec.recovery->grace_s != 0) stop_steps(context, job);
+  context.unsettled.insert(job.id);
+}
+
+void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
+  if (script_has_ended(job) && !job.attempts->unconfirmed) return;
+  const StopCause before = stop_cause(context.tables, job);
+  if (before == StopCause::kHostLost) return;
+  edit_attempts(job, [&](AttemptLog& log) {
+    log.stop = before == StopCause::kNone ? StopCause::kHostLost : before;
+    if (before == StopCause::kNone || log.lost_host.empty()) log.lost_host = host;
+    log.unconfirmed = false;
+  });
+  context.touch(job);
+  context.unsettled.insert(job.id);
+  if (before != StopCause::kNone) return;
+  job.desired = Desired::kKill;
+  job.kill_signal = kSigkill;
+  job.reason = absl::StrCat("being killed: ", lost_words(host));
+  stop_steps(context, job);
+}
+
+void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
+  if (end.outcome == JobState::kLost) fail_attempt(context, job, job.allocs.front().host);
+  if (context.tables.follows(rule::kOwnEndWins) &&
+      ended_before_stop(context.tables, job, end.outcome))
+    withdraw_stop(context.tables, job);
+  const StopCause stop = stop_cause(context.tables, job);
+  const bool unconfirmed = stop == StopCause::kNone && may_hide_lost_host(job, end);
+  const bool timed_out = stop == StopCause::kNone && end.outcome == JobState::kTimeout;
+  edit_attempts(job, [&](AttemptLog& log) {
+    log.stop = timed_out ? StopCause::kTimeLimit : stop;
+    log.unconfirmed = unconfirmed;
+    log.outcome = end.outcome;
+    const bool step_ran_out = log.outcome_why == Why::kMemory && end.outcome == JobState::kFailed;
+    log.outcome_why = step_ran_out ? Why::kMemory : end.why;
+    log.outcome_ms = end.time_ms;
+    log.outcome_reason = std::move(end.reason);
+    if (step_ran_out && log.outcome_reason.empty() &&
+        context.tables.follows(rule::kStepMemoryFailures))
+      log.outcome_reason = "a step ran out of memory; request more with --memory";
+  });
+  context.unsettled.insert(job.id);
+  if (!unconfirmed && job.spec.recovery.empty()) return;  // as with most jobs: it is over
+  if (stop == StopCause::kNone) {
+    job.desired = Desired::kKill;
+    job.kill_signal = timed_out ? 0 : kSigkill;
+    job.reason = unconfirmed ? "the script failed; checking whether a host was lost"
+                             : "the script has ended; waiting for the job's steps to end";
+  }
+  if (!grants_grace(job)) job.kill_signal = kSigkill;
+  context.touch(job);
+  stop_steps(context, job);
+  if (unconfirmed) blame_unreachable_host(context, job);
+}
+
+void finish_attempt(ApplyContext& context, Job& job) {
+  ScriptEnd end = verdict_on(job);
+  const bool requested = context.tables.requeue_wanted.erase(job.id) != 0;
+  const Restart restart = decide_restart(job, end.outcome, end.why, requested);
+  const Why hold = is_hold(job.why) ? job.why : Why::kNone;
+  const std::string kept_hosts = restart.wanted && keeps_hosts(job) ? healthy_hosts(job) : "";
+  const uint64_t expedited_ms = expedited_ms_after(context, job);
+  if (job.attempts->stop == StopCause::kNone) {
+    job.desired = Desired::kRun;  // nobody asked to stop it
+    job.kill_signal = 0;
+  }
+  edit_attempts(job, [](AttemptLog& log) {
+    log.unconfirmed = false;
+    log.outcome = JobState::kPending;
+    log.outcome_why = Why::kNone;
+    log.outcome_ms = 0;
+    log.outcome_reason.clear();
+  });
+  if (!restart.refusal.empty())
+    absl::StrAppend(&end.reason, end.reason.empty() ? "" : "; ", "not requeued: ", restart.refusal);
+  end_job(context, job, end.outcome, end.time_ms, end.reason);
+  job.why = end.why;
+  if (!restart.wanted) return;
+  record_attempt(context.tables, job);
+  job.why = hold;
+  wait_again(context, job, restart.reason.empty() ? "requeued: " + end.reason : restart.reason);
+  edit_attempts(job, [&](AttemptLog& log) {
+    log.kept_hosts = kept_hosts;
+    log.expedited_ms = expedited_ms;
+  });
+  if (restart.retry) prepare_retry(context, job, end.why);
+  if (restart.retry) avoid_failed_hosts(context, job);
+  const bool repeats = restart.retry || end.why == Why::kHung;
+  admit_or_hold(context, job, repeats && !requested ? Route::kRepeat : Route::kRestart);
+}
+
+void settle_attempts(ApplyContext& context) {
+  while (!context.unsettled.empty()) {
+    const JobId id = context.unsettled.extract(context.unsettled.begin()).value();
+    Job& job = context.tables.jobs.at(id);
+    if (has_hosts(job.state) && script_has_ended(job) && !job.attempts->unconfirmed &&
+        !waits_for_steps(context.tables, job))
+      finish_attempt(context, job);
+  }
+}
+
+void add_script_usage(const Tables& tables, Job& job, const Usage& usage) {
+  if (job.steps != 0 && !lacks_earlier_steps(tables, job, nullptr))
+    edit_attempts(job, [&usage](AttemptLog& log) {
+      log.usage_has_steps = true;
+      log.script_usage = usage;
+    });
+  job.usage = Usage{job.usage->cpu_ms + usage.cpu_ms,
+                    std::max(job.usage->peak_memory_kb, usage.peak_memory_kb), usage.wall_ms};
+}
+
+// The job is not touched: an event for each step would go to all of its hosts.
+void add_step_usage(ApplyContext& context, const Job& step) {
+  JobTable& jobs = context.tables.jobs;
+  const Job* const owner = jobs.find(step.spec.step->job);
+  if (owner == nullptr || owner->attempt != step.spec.step->attempt) return;
+  Job& job = jobs.at(owner->id);
+  const uint64_t peak_kb = peak_memory_of_step_kb(jobs, step);
+  const auto with_step = [&](Usage usage) {
+    usage.cpu_ms += step.usage->cpu_ms;
+    usage.peak_memory_kb = std::max(usage.peak_memory_kb, peak_kb);
+    return usage;
+  };
+  if (!job.allocs.empty()) {
+    if (!lacks_earlier_steps(context.tables, job, &step)) {
+      job.usage = with_step(job.usage);
+      if (!job.attempts->usage_has_steps)
+        edit_attempts(job, [](AttemptLog& log) { log.usage_has_steps = true; });
+    }
+    if (step.why == Why::kMemory && has_hosts(job.state) &&
+        (job.spec.recovery->retry_memory_percent != 0 ||
+         context.tables.follows(rule::kStepMemoryFailures)) &&
+        (!script_has_ended(job) || job.attempts->unconfirmed))
+      edit_attempts(job, [](AttemptLog& log) { log.outcome_why = Why::kMemory; });
+  } else if (!job.attempts->earlier.empty()) {
+    edit_attempts(job, [&](AttemptLog& log) {
+      log.earlier.back().usage = with_step(log.earlier.back().usage);
+      log.earlier_cpu_ms += step.usage->cpu_ms;
+    });
+  }
+}
+
+bool is_about_attempt(JobAction action) {
+  return action == JobAction::kCheckpoint || action == JobAction::kProgress ||
+         action == JobAction::kConfirmHosts || action == JobAction::kHung;
+}
+
+Result control_attempt(ApplyContext& context, const Command& command, const JobControl& control) {
+  const Identity& who = command.who;
+  const bool internal =
+      control.action == JobAction::kConfirmHosts || control.action == JobAction::kHung;
+  if (!context.tables.follows(rule::kAttempts))
+    return refuse(E_XCE_INVALID, "checkpoints need release 0.4: upgrade all controllers first");
+  if (internal && who.role != Role::kController)
+    return refuse(E_XCE_PERM,
+                  "only the primary controller may confirm a job's hosts or stop a hung job");
+  if (control.ids.size() != 1 || control.attempt == 0)
+    return refuse(E_XCE_INVALID, "the request must specify exactly one job and its attempt number");
+  const JobId id = control.ids.front();
+  const Job* const found = context.tables.jobs.find(id);
+  if (found == nullptr)
+    return id != 0 && id < context.tables.jobs.next_id()
+               ? refuse(E_XCE_STALE, "job ", id, " has ended")
+               : refuse(E_XCE_NOENT, "there is no job ", id);
+  if (!is_privileged(who) && (who.role != Role::kUser || who.user != found->spec.user))
+    return refuse(E_XCE_PERM, "job ", id, " belongs to ", found->spec.user,
+                  ": only its owner or an administrator may report its checkpoints and progress");
+  if (found->spec.step)
+    return refuse(E_XCE_INVALID, "job ", id, " is a step; use the ID of its parent job, ",
+                  found->spec.step->job);
+  if (!has_hosts(found->state) || found->attempt != control.attempt)
+    return refuse(E_XCE_STALE, "attempt ", control.attempt, " of job ", id,
+                  " is not running; the job is ", name_of(found->state),
+                  " and its current attempt is ", found->attempt);
+  Job& job = context.tables.jobs.at(id);
+  if (control.action == JobAction::kCheckpoint) {
+    if (Result r = store_checkpoint(context, job, control.checkpoint); r.status) return r;
+  } else if (control.action == JobAction::kProgress) {  // too frequent for an event
+    edit_attempts(job, [&context](AttemptLog& log) { log.progress_ms = context.now_ms; });
+  } else if (control.action == JobAction::kConfirmHosts) {
+    edit_attempts(job, [](AttemptLog& log) { log.unconfirmed = false; });
+    context.unsettled.insert(id);
+  } else if (job.desired == Desired::kRun) {
+    job.desired = Desired::kKill;
+    job.kill_signal = 0;
+    job.reason = "being killed because it has stopped making progress";
+    stop_attempt(context, job, StopCause::kHung);
+  }
+  Result result;
+  result.count = 1;
+  return result;
+}
+
+}  // namespace xce::state

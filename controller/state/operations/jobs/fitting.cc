@@ -1,0 +1,224 @@
+#include "controller/state/operations/jobs/fitting.h"
+
+#include <algorithm>
+#include <functional>
+#include <queue>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "controller/state/tables/tables.h"
+#include "libxce/model/host_choice.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+// Of any type, where none is asked for.
+uint64_t count_of_kind(const std::vector<Gres>& has, const std::string& asked) {
+  uint64_t count = 0;
+  for (const Gres& gres : has)
+    if (is_kind_of(gres.name, asked)) count += gres.count;
+  return count;
+}
+
+const Queue& queue_of(const Tables& tables, const JobSpec& spec) {
+  static const Queue* const none = new Queue;
+  const auto queue = tables.queues.find(spec.queue);
+  return queue == tables.queues.end() ? *none : queue->second;
+}
+
+Result check_wanted(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
+  const std::vector<std::string> wanted = choice.wanted().expand(kMaxNodes + 1);
+  if (wanted.size() > most_hosts(spec))
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job lists ", wanted.size(),
+                  " required hosts but asks for at most ", most_hosts(spec),
+                  "; ask for more, or list fewer");
+  for (const std::string& name : wanted) {
+    const Host* const host = tables.hosts.find(name);
+    if (host == nullptr || !choice.allows(host->attrs))
+      return refuse(E_XCE_INVALID, Why::kBadHost,
+                    host == nullptr ? "there is no host '" : "this job cannot use host '", name,
+                    host == nullptr ? "'" : "' (features or queue mismatch)",
+                    "; see 'xce hosts' for host names");
+  }
+  return {};
+}
+
+// Looks at hosts until enough of them could run it.
+Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
+  if (Result r = check_wanted(tables, choice, spec); r.status) return r;
+  const size_t nodes = std::max(1U, spec.nodes), most = most_hosts(spec);
+  const uint64_t tasks = std::max<uint64_t>(spec.options->tasks, nodes);
+  const JobOptions& options = spec.options;
+  const size_t names = options.features.size() + options.wanted_hosts.size() +
+                       options.refused_hosts.size() + queue_of(tables, spec).hosts.size();
+  const size_t most_looks = kMaxLooks / (1 + names / 32);
+  size_t looks = 0, allowed = 0;
+  for (size_t way = 0; way < choice.ways(); ++way) {
+    size_t hosts = 0;
+    uint64_t sum = 0;
+    // The room on the best hosts so far, the least on top.
+    std::priority_queue<uint64_t, std::vector<uint64_t>, std::greater<>> rooms;
+    for (const auto& [name, host] : tables.hosts.all()) {
+      if (looks++ == most_looks) return {};
+      if (!choice.allows(host.attrs, way)) continue;
+      allowed = std::max(allowed, ++hosts);
+      const uint64_t room = room_for_tasks(host.attrs, spec);
+      if (room == 0) continue;
+      rooms.push(room);
+      sum += room;
+      if (rooms.size() > most) {
+        sum -= rooms.top();
+        rooms.pop();
+      }
+      if (rooms.size() >= nodes && sum >= tasks) return {};
+    }
+  }
+  if (allowed == 0 && !options.features.empty())
+    return refuse(E_XCE_INVALID, Why::kBadFeature, "no host has the features '", options.features,
+                  "'; see: xce hosts");
+  const bool by_size = (options.min_tmp_mb | options.min_sockets | options.min_cores |
+                        options.min_threads) != 0;
+  if (allowed < nodes && !by_size)
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job asks for ", nodes, " hosts, but only ",
+                  allowed, " are eligible; ask for a lower number");
+  return refuse(E_XCE_INVALID, Why::kBadResources,
+                "no hosts in this cluster have the CPUs, memory and other resources the job asks "
+                "for; reduce the request (see 'xce hosts')");
+}
+
+// What the hosts lack for a job that does not fit: "no host has enough memory".
+std::string shortage_words(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  std::vector<const HostAttrs*> eligible;
+  for (const auto& [name, host] : tables.hosts.all())
+    if (choice.allows(host.attrs)) eligible.push_back(&host.attrs);
+  if (eligible.empty()) return "no host matches the requested features, hosts and queue";
+  const auto none = [&](const auto& has) {
+    return std::none_of(eligible.begin(), eligible.end(), has);
+  };
+  const std::string no_host =
+      eligible.size() == tables.hosts.all().size() ? "no host has " : "no eligible host has ";
+  const uint64_t cpus = std::max({1U, spec.cpus, options.min_cpus});
+  if (none([&](const HostAttrs* host) { return host->cpus >= cpus; }))
+    return absl::StrCat(no_host, cpus, " CPUs");
+  const uint64_t memory_mb = std::max<uint64_t>(spec.memory_mb, cpus * options.memory_per_cpu_mb);
+  if (!options.all_memory &&
+      none([&](const HostAttrs* host) { return host->memory_mb >= memory_mb; }))
+    return no_host + "enough memory";
+  for (const std::vector<Gres>* list : {&spec.gres.get(), &options.task_gres})
+    for (const Gres& gres : *list)
+      if (none([&](const HostAttrs* host) {
+            return count_of_kind(host->gres, gres.name) >= gres.count;
+          }))
+        return absl::StrCat(no_host, "the resource ", gres.name, ":", gres.count);
+  if (none([&](const HostAttrs* host) { return room_for_tasks(*host, spec) != 0; }))
+    return no_host + "all of the requested resources";
+  if (options.tasks > spec.nodes)
+    return absl::StrCat("too few hosts are suitable for ", options.tasks, " tasks");
+  return absl::StrCat("fewer than ", spec.nodes, " hosts are suitable");
+}
+
+}  // namespace
+
+uint32_t most_hosts(const JobSpec& spec) {
+  const uint32_t nodes = std::max(1U, spec.nodes);
+  if (spec.options->max_nodes != 0) return std::max(nodes, spec.options->max_nodes);
+  return spec.options->tasks == 0 ? nodes : std::min(spec.options->tasks, kMaxNodes);
+}
+
+uint64_t room_for_tasks(const HostAttrs& host, const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  const uint64_t cpus = std::max(1U, spec.cpus);
+  uint64_t room = host.cpus / cpus;
+  if (host.cpus < options.min_cpus ||
+      (!options.all_memory &&
+       uint64_t{options.min_cpus} * options.memory_per_cpu_mb > host.memory_mb))
+    return 0;
+  if (options.tasks_per_socket != 0)
+    room = std::min(room, uint64_t{options.tasks_per_socket} * std::max(1U, host.sockets));
+  if (!options.all_memory && options.memory_per_cpu_mb != 0)
+    room = std::min(room, host.memory_mb / (cpus * options.memory_per_cpu_mb));
+  else if (!options.all_memory && spec.memory_mb > host.memory_mb)
+    return 0;
+  for (const Gres& gres : spec.gres)
+    if (count_of_kind(host.gres, gres.name) < gres.count) return 0;
+  for (const Gres& gres : options.task_gres)
+    room = std::min(room, count_of_kind(host.gres, gres.name) / std::max(1U, gres.count));
+  if (options.tasks == 0) return std::min<uint64_t>(room, 1);
+  return options.tasks_per_host == 0 ? room : std::min<uint64_t>(room, options.tasks_per_host);
+}
+
+bool covers(const Alloc& alloc, const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  const uint64_t tasks = std::max(1U, alloc.tasks);
+  const uint64_t cpus = std::max<uint64_t>(tasks * spec.cpus, options.min_cpus);
+  const uint64_t memory_mb = options.all_memory               ? 0
+                             : options.memory_per_cpu_mb != 0 ? cpus * options.memory_per_cpu_mb
+                                                              : spec.memory_mb;
+  const auto has = [&](uint64_t times) {
+    return [&alloc, times](const Gres& gres) {
+      return count_of_kind(alloc.gres, gres.name) >= times * gres.count;
+    };
+  };
+  return alloc.cpus >= cpus && alloc.memory_mb >= memory_mb &&
+         std::all_of(spec.gres.begin(), spec.gres.end(), has(1)) &&
+         std::all_of(options.task_gres.begin(), options.task_gres.end(), has(tasks));
+}
+
+bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  if (allocs.size() < std::max(1U, spec.nodes) || allocs.size() > most_hosts(spec)) return false;
+  const uint32_t most = options.tasks == 0            ? 1
+                        : options.tasks_per_host != 0 ? options.tasks_per_host
+                                                      : options.tasks;
+  uint64_t tasks = 0;
+  for (const Alloc& alloc : allocs) {
+    if (alloc.tasks > most) return false;
+    tasks += std::max(1U, alloc.tasks);
+  }
+  return options.tasks == 0 || tasks == options.tasks;
+}
+
+bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<Alloc>& allocs) {
+  const Queue& queue = queue_of(tables, spec);
+  if (spec.options.empty() && queue.hosts.empty()) return true;
+  const absl::StatusOr<HostChoice> choice = HostChoice::of(spec, queue);
+  if (!choice.ok()) return false;
+  for (const std::string& name : choice->wanted().expand(allocs.size() + 1))
+    if (std::none_of(allocs.begin(), allocs.end(),
+                     [&](const Alloc& alloc) { return alloc.host == name; }))
+      return false;
+  for (size_t way = 0; way < choice->ways(); ++way)
+    if (std::all_of(allocs.begin(), allocs.end(), [&](const Alloc& alloc) {
+          const Host* const host = tables.hosts.find(alloc.host);
+          return host != nullptr && choice->allows(host->attrs, way);
+        }))
+      return true;
+  return false;
+}
+
+std::string fit_warning(const Tables& tables, const JobSpec& spec) {
+  if (spec.options->must_fit || !may_not_fit(spec) || tables.hosts.all().empty()) return "";
+  const absl::StatusOr<HostChoice> choice = HostChoice::of(spec, queue_of(tables, spec));
+  if (!choice.ok() || check_fit(tables, *choice, spec).status == 0) return "";
+  const Result wanted = check_wanted(tables, *choice, spec);
+  const std::string cause = wanted.status != 0 ? wanted.message.substr(0, wanted.message.rfind(';'))
+                                               : shortage_words(tables, *choice, spec);
+  return absl::StrCat("warning: ", cause,
+                      ", so the job will wait until suitable hosts join; see 'xce hosts'");
+}
+
+Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit) {
+  if (spec.options.empty()) return {};
+  const absl::StatusOr<HostChoice> choice = HostChoice::of(spec, queue_of(tables, spec));
+  if (!choice.ok()) {
+    const std::string what(choice.status().message());
+    return refuse(E_XCE_INVALID,
+                  absl::StartsWith(what, "features") ? Why::kBadFeature : Why::kBadHost, what);
+  }
+  return must_fit ? check_fit(tables, *choice, spec) : Result();
+}
+
+}  // namespace xce::state

@@ -1,0 +1,39 @@
+// What a job asks of its hosts, and whether allocations, or the cluster, give it that. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_FITTING_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_FITTING_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "libxce/model/command.h"
+#include "libxce/model/host.h"
+
+namespace xce::state {
+
+struct Tables;
+
+// Hosts that one submission with must_fit looks at, fewer with long lists of names; beyond that it is
+// believed.
+inline constexpr size_t kMaxLooks = 10'000;
+
+uint32_t most_hosts(const JobSpec& spec);
+// How many of the job's tasks would find room on the host if nothing else ran there.
+uint64_t room_for_tasks(const HostAttrs& host, const JobSpec& spec);
+// Whether these are as many hosts and tasks as the job asks for.
+bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec);
+// Whether what is given on one host is enough for the tasks there.
+bool covers(const Alloc& alloc, const JobSpec& spec);
+// Whether the job may run on these hosts together: features, wanted and refused hosts, its queue's.
+bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<Alloc>& allocs);
+
+// Whether what the job says of hosts can be understood; and if it must fit, whether any hosts of the
+// cluster could ever run it. E_XCE_INVALID, with Result.why.
+Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit);
+
+// A warning for an accepted job that the current hosts could never run; otherwise empty.
+std::string fit_warning(const Tables& tables, const JobSpec& spec);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_FITTING_H_

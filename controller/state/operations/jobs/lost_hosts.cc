@@ -1,0 +1,268 @@
+#include "controller/state/operations/jobs/lost_hosts.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/charges.h"
+
+namespace xce::state {
+namespace {
+
+// Jobs and steps that have a part of the host. Steps come first.
+std::vector<JobId> live_ids_on(const JobTable& jobs, const std::string& host) {
+  std::vector<JobId> ids;
+  const IdSet& all = jobs.of_host(host);
+  for (auto id = all.rbegin(); id != all.rend(); ++id)
+    if (has_hosts(jobs.find(*id)->state)) ids.push_back(*id);
+  return ids;
+}
+
+// At most a tenth of the hosts is drained like this, because a common cause is not their fault.
+bool may_drain_another(const HostTable& hosts) {
+  const auto& all = hosts.all();
+  const size_t drained =
+      std::count_if(all.begin(), all.end(), [](const auto& each) { return each.second.drained; });
+  return all.size() > 1 && drained < std::max<size_t>(1, all.size() / 10);
+}
+
+// Counts an outage of the host once, however many attempts it ends.
+void count_loss(ApplyContext& context, Host& host, const Job& job) {
+  std::vector<HostLoss>& losses = host.losses;
+  if (!losses.empty() && host.unreachable_ms != 0 && losses.back().time_ms >= host.unreachable_ms)
+    return;
+  losses.push_back({std::max(context.now_ms, host.unreachable_ms), job.id, job.attempt});
+  while (losses.size() > kMaxDrainAfter || losses.front().time_ms < context.now_ms - kLossWindowMs)
+    losses.erase(losses.begin());
+  context.touch(host);
+  if (host.drained || host.drain_after == 0 || losses.size() < host.drain_after ||
+      !may_drain_another(context.tables.hosts))
+    return;
+  host.drained = true;
+  host.drain_reason = absl::StrCat("lost ", losses.size(), " times in 24 hours, interrupting");
+  for (const HostLoss& loss : losses)
+    absl::StrAppend(&host.drain_reason, &loss == &losses.front() ? "" : ",", " job ", loss.job,
+                    " attempt ", loss.attempt);
+}
+
+// Frees one host's share of a job that continues, and charges it until now.
+void release_share(ApplyContext& context, const Job& job, const Alloc& alloc) {
+  Job share;
+  share.spec = job.spec;
+  share.start_ms = job.start_ms;
+  share.placed_ms = job.placed_ms;
+  share.allocs = {alloc};
+  charge_attempt(context, share, JobState::kRunning, context.now_ms);
+  context.tables.hosts.release(alloc, job.id);
+}
+
+// Takes a host other than the first out of a job's allocation.
+void drop_host(ApplyContext& context, Job& job, Host& host) {
+  JobTable& jobs = context.tables.jobs;
+  const IdSet waiting = jobs.waiting_steps_of(job.id);  // they refer to hosts by position
+  std::vector<Alloc> allocs;
+  for (const Alloc& alloc : job.allocs) {
+    if (alloc.host == host.attrs.name)
+      release_share(context, job, alloc);
+    else
+      allocs.push_back(alloc);
+  }
+  const Desired desired = std::exchange(job.desired, Desired::kKill);  // none starts meanwhile
+  for (const JobId id : waiting)
+    end_job(context, jobs.at(id), JobState::kKilled, context.now_ms,
+            absl::StrCat("the step's job ", job.id, " lost host ", host.attrs.name));
+  job.desired = desired;
+  jobs.set_allocs(job, std::move(allocs));
+  edit_attempts(job, [&host](AttemptLog& log) {
+    if (log.lost_host.empty()) log.lost_host = host.attrs.name;
+  });
+  if (desired != Desired::kKill)
+    job.reason = absl::StrCat("continues without host ", host.attrs.name, ", which was lost");
+  context.touch(job);
+  context.touch(host);
+}
+
+void mark_unfenced(Job& job) {
+  edit_attempts(job, [](AttemptLog& log) { log.unfenced = true; });
+}
+
+// The job's script is about to be ended, although it may still be running.
+void abandon_script(ApplyContext& context, Job& job) {
+  mark_unfenced(job);
+  note_unfenced(context, job);
+}
+
+// Ends a step that may still be running, so that its job cannot restart.
+void abandon_step(ApplyContext& context, Job& step, JobState outcome, std::string reason) {
+  JobTable& jobs = context.tables.jobs;
+  const Job* const owner = jobs.find(step.spec.step->job);
+  if (Job* const job = running_owner(context.tables, step)) {
+    mark_unfenced(*job);
+  } else if (owner != nullptr && is_waiting(owner->state)) {
+    Job& waiting = jobs.at(owner->id);
+    end_job(context, waiting, JobState::kLost, context.now_ms,
+            absl::StrCat(lost_words(step.allocs.front().host),
+                         "; not requeued: it may still run on an unreachable host"));
+    waiting.why = Why::kHostLost;
+  }
+  end_job(context, step, outcome, context.now_ms, std::move(reason));
+  note_unfenced(context, step);
+}
+
+std::string abandoned_words(const Job& job) {
+  absl::string_view killed = job.reason;
+  if (!absl::ConsumePrefix(&killed, "being ")) killed = "killed";  // else it names the user
+  return absl::StrCat(killed, " while its host ", job.allocs.front().host,
+                      " was unreachable; it may run there until the host comes back");
+}
+
+// Ends a cancelled script or step on an unreachable host.
+void abandon(ApplyContext& context, Job& job) {
+  if (is_reachable(context.tables, job.allocs.front().host)) return;
+  if (job.spec.step) return abandon_step(context, job, JobState::kKilled, abandoned_words(job));
+  if (script_has_ended(job)) return;
+  abandon_script(context, job);
+  end_script(context, job, {JobState::kKilled, Why::kNone, context.now_ms, abandoned_words(job)});
+}
+
+// A step with a lease waits for it to expire, unless its job will never run again.
+bool may_abandon(Tables& tables, const Job& job) {
+  if (!job.spec.step) return stop_cause(tables, job) == StopCause::kCancelled;
+  const Job* const owner = tables.jobs.find(job.spec.step->job);
+  if (owner != nullptr && owner->attempts->stop == StopCause::kCancelled) return true;
+  return job.attempts->stop == StopCause::kCancelled && !job.spec.requeue;
+}
+
+// Whether the evidence is about this job or step.
+bool is_covered(const ApplyContext& context, const Host& host, const Job& job,
+                HostAction evidence) {
+  const bool leased = has_lease(job, host);
+  switch (evidence) {
+    case HostAction::kExpire: return job.attempts->lease_ms != 0 && host.short_lease_ms != 0;
+    case HostAction::kGiveUp: return leased;
+    case HostAction::kTimeOut: return !leased;
+    case HostAction::kOverdue: return is_overdue(job, host.attrs.name, context.now_ms);
+    default: return true;
+  }
+}
+
+void lose_step(ApplyContext& context, Job& step, const std::string& host, bool proven) {
+  const JobState outcome =
+      step.attempts->stop == StopCause::kCancelled ? JobState::kKilled : JobState::kLost;
+  if (proven)
+    end_job(context, step, outcome, context.now_ms, lost_words(host));
+  else
+    abandon_step(context, step, outcome, lost_words(host));
+  step.why = outcome == JobState::kLost ? Why::kHostLost : Why::kNone;
+}
+
+void lose_part(ApplyContext& context, Job& job, Host& host, bool proven) {
+  const std::string& name = host.attrs.name;
+  count_loss(context, host, job);
+  if (job.allocs.front().host != name)
+    return job.spec.recovery->no_kill ? drop_host(context, job, host)
+                                      : fail_attempt(context, job, name);
+  if (script_has_ended(job)) return;
+  if (!proven) abandon_script(context, job);
+  end_script(context, job, {JobState::kLost, Why::kHostLost, context.now_ms, lost_words(name)});
+}
+
+void end_overdue(ApplyContext& context, Job& job) {
+  const std::string host = job.allocs.front().host;
+  const std::string reason =
+      absl::StrCat("its time limit passed while host ", host, " was unreachable");
+  const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
+  for (const JobId id : steps) {
+    Job& step = context.tables.jobs.at(id);
+    if (has_hosts(step.state) && step.allocs.front().host == host)
+      abandon_step(context, step, JobState::kTimeout, reason);
+  }
+  abandon_script(context, job);
+  end_script(context, job, {JobState::kTimeout, Why::kTimeLimit, context.now_ms, reason});
+}
+
+}  // namespace
+
+std::string lost_words(const std::string& host) { return absl::StrCat("host ", host, " was lost"); }
+
+void on_unreachable(ApplyContext& context, Host& host) {
+  host.unreachable_ms = context.now_ms;
+  for (const JobId id : live_ids_on(context.tables.jobs, host.attrs.name)) {
+    Job& job = context.tables.jobs.at(id);
+    if (!has_hosts(job.state)) continue;
+    if (may_abandon(context.tables, job)) abandon(context, job);
+    if (job.spec.step) continue;
+    if (job.attempts->unconfirmed) blame_unreachable_host(context, job);
+    context.unsettled.insert(id);
+  }
+}
+
+void on_reboot(ApplyContext& context, Host& host) {
+  bool counted = false;
+  for (const JobId id : live_ids_on(context.tables.jobs, host.attrs.name)) {
+    Job& job = context.tables.jobs.at(id);
+    if (job.spec.step || job.state == JobState::kStarting) continue;
+    if (!std::exchange(counted, true)) count_loss(context, host, job);
+    if (job.allocs.front().host != host.attrs.name && !job.spec.recovery->no_kill)
+      fail_attempt(context, job, host.attrs.name);
+  }
+}
+
+void give_up_host(ApplyContext& context, Host& host, HostAction evidence) {
+  JobTable& jobs = context.tables.jobs;
+  const std::string& name = host.attrs.name;
+  const bool proven = evidence != HostAction::kTimeOut;
+  for (const JobId id : live_ids_on(jobs, name)) {
+    Job& job = jobs.at(id);
+    if (!has_hosts(job.state) || !is_covered(context, host, job, evidence)) continue;
+    if (evidence == HostAction::kOverdue)
+      end_overdue(context, job);
+    else if (job.spec.step)
+      lose_step(context, job, name, proven);
+    else
+      lose_part(context, job, host, proven);
+  }
+  if (evidence == HostAction::kGiveUp) fence_leased_runs(context, host);
+  if (evidence == HostAction::kFenced) fence_host(context, host);
+  if (evidence != HostAction::kRemoveLost) return;
+  fence_host(context, host);
+  settle_fenced_jobs(context);
+  for (const JobId id : live_ids_on(jobs, name)) {
+    Job& job = jobs.at(id);
+    if (job.allocs.front().host == name)
+      finish_attempt(context, job);
+    else
+      drop_host(context, job, host);
+  }
+  fence_host(context, host);  // it is about to be removed
+}
+
+void blame_unreachable_host(ApplyContext& context, Job& job) {
+  const auto silent = std::find_if(job.allocs.begin() + 1, job.allocs.end(), [&](const Alloc& on) {
+    return !is_reachable(context.tables, on.host);
+  });
+  if (silent == job.allocs.end()) return;
+  Host& host = *context.tables.hosts.find(silent->host);
+  count_loss(context, host, job);
+  fail_attempt(context, job, host.attrs.name);
+}
+
+void abandon_cancelled(ApplyContext& context, Job& job) {
+  if (!may_abandon(context.tables, job)) return;
+  const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
+  for (const JobId id : steps) {
+    Job& step = context.tables.jobs.at(id);
+    if (has_hosts(step.state)) abandon(context, step);
+  }
+  abandon(context, job);
+}
+
+}  // namespace xce::state

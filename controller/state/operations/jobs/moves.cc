@@ -1,0 +1,122 @@
+#include "controller/state/operations/jobs/moves.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/site/charges.h"
+
+namespace xce::state {
+namespace {
+
+void apply_holds_of_04(ApplyContext& context, Job& job, std::string reason) {
+  JobTable& jobs = context.tables.jobs;
+  const bool steps = !jobs.steps_of(job.id).empty(), held = is_hold(job.why);
+  jobs.set_state(job, steps || held ? JobState::kHeld : JobState::kPending);
+  job.admin_hold = job.why == Why::kHeldByAdmin;
+  if (!held) job.why = Why::kNone;
+  job.reason = steps ? kWaitsForSteps : std::move(reason);
+  job.eligible_ms = steps || held ? 0 : context.now_ms;
+}
+
+}  // namespace
+
+void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
+  JobTable& jobs = context.tables.jobs;
+  for (Alloc& alloc : allocs) context.tables.hosts.choose_indices(&alloc);
+  jobs.set_allocs(job, std::move(allocs));
+  jobs.set_state(job, JobState::kStarting);
+  ++job.attempt;
+  if (context.tables.follows(rule::kChargeFromPlacement)) job.placed_ms = context.now_ms;
+  job.desired = Desired::kRun;
+  job.kill_signal = 0;
+  job.reason.clear();
+  job.why = Why::kNone;
+  job.ended_by = job.steps = 0;
+  job.signals = job.signal = 0;
+  job.signal_to = SignalTo::kAll;
+  begin_attempt(context, job);
+  context.tables.policies.use_licenses(job.spec, 1);
+  for (const Alloc& alloc : job.allocs) {
+    context.tables.hosts.allocate(alloc, job.id, job.spec.exclusive);
+    context.touch(*context.tables.hosts.find(alloc.host));
+  }
+  context.touch(job);
+}
+
+void release_hosts(ApplyContext& context, Job& job) {
+  if (job.spec.step) return;  // what it used is its job's
+  context.tables.policies.use_licenses(job.spec, -1);
+  for (const Alloc& alloc : job.allocs) {
+    context.tables.hosts.release(alloc, job.id);
+    if (Host* host = context.tables.hosts.find(alloc.host)) context.touch(*host);
+  }
+}
+
+void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms,
+             std::string reason) {
+  if (has_hosts(job.state)) charge_attempt(context, job, outcome, end_ms);
+  if (has_hosts(job.state)) release_hosts(context, job);
+  context.tables.jobs.set_state(job, outcome);
+  context.touch(job);
+  context.tables.jobs.set_end(job, end_ms);
+  job.reason = std::move(reason);
+  job.awaits_earlier_run = false;
+  if (job.spec.step) return step_ended(context, job);
+  kill_steps(context, job);
+  if (job.spec.options.empty()) return;  // as with most jobs
+  if (job.spec.options->notifies() || !job.spec.options->calendar.empty())
+    context.followed.insert(job.id);
+}
+
+void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const std::string& reason) {
+  const bool wanted = context.tables.requeue_wanted.erase(job.id) != 0;  // by a person
+  const bool killed = job.desired == Desired::kKill && !wanted;
+  const bool again =
+      !killed && (wanted || job.spec.requeue) && !job.spec.step && !job.spec.options->never_again;
+  const bool too_often = again && !wanted && job.starts >= kMaxLostStarts;
+  const bool preempted = job.why == Why::kPreempted;
+  end_job(context, job, killed ? JobState::kKilled : JobState::kLost, end_ms,
+          too_often ? absl::StrCat(reason, "; not requeued: it has already been started ",
+                                   job.starts, " times")
+                    : reason);
+  if (again && !too_often) return wait_again(context, job, absl::StrCat("requeued: ", reason));
+  job.why = !killed ? Why::kHostLost : preempted ? Why::kPreempted : Why::kNone;
+}
+
+void give_back(ApplyContext& context, Job& job, std::string reason) {
+  const int64_t eligible_ms = job.eligible_ms;
+  context.tables.requeue_wanted.erase(job.id);
+  if (job.placed_ms != 0) charge_attempt(context, job, JobState::kLost, context.now_ms);
+  release_hosts(context, job);
+  wait_again(context, job, std::move(reason));
+  admit_or_hold(context, job, Route::kRestart);
+  if (job.state == JobState::kPending) job.eligible_ms = eligible_ms;  // it keeps its place
+}
+
+void wait_again(ApplyContext& context, Job& job, std::string reason) {
+  JobTable& jobs = context.tables.jobs;
+  jobs.set_end(job, 0);
+  if (context.tables.follows(rule::kHoldFlags))
+    apply_holds_after_attempt(context, job, std::move(reason));
+  else
+    apply_holds_of_04(context, job, std::move(reason));
+  jobs.to_notify().erase(job.id);
+  jobs.set_allocs(job, {});
+  job.desired = Desired::kRun;
+  job.kill_signal = 0;
+  job.ended_by = 0;
+  job.start_ms = job.placed_ms = 0;
+  job.exit_code = 0;
+  job.exit_signal = 0;
+  job.usage = Usage{};
+  job.stdout_file.clear();
+  job.stderr_file.clear();
+  clear_attempt(job);
+  context.touch(job);
+}
+
+}  // namespace xce::state

@@ -1,0 +1,437 @@
+#include "controller/state/operations/jobs/steps.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/step_room.h"
+#include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/limits.h"
+#include "libxce/container/container_options.h"
+#include "libxce/sheet/sheet_rows.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+constexpr char kAllHosts[] = "*";
+constexpr uint32_t kSignalKill = 9;
+constexpr size_t kMaxWaitingLooks = 100;  // at steps that wait, whenever one has ended
+
+std::vector<std::string> hosts_of(const Job& job) {
+  std::vector<std::string> hosts;
+  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
+  return hosts;
+}
+
+// Where the step is to run, as places among the job's hosts. *foreign: a host that is none of them.
+std::vector<size_t> places_of(const Step& step, const Job& job, std::string* foreign) {
+  if (step.hosts.empty()) return {0};
+  std::set<std::string_view> wanted(step.hosts.begin(), step.hosts.end());
+  const bool all = wanted.size() == 1 && wanted.count(kAllHosts) != 0;
+  std::vector<size_t> places;
+  for (size_t i = 0; i < job.allocs.size(); ++i)
+    if (all || wanted.erase(job.allocs[i].host) != 0) places.push_back(i);
+  if (!all && !wanted.empty()) *foreign = std::string(*wanted.begin());
+  return places;
+}
+
+// A list of the request, which follows its hosts, as one entry per host of the job. `missing` is
+// for hosts of the step that the list leaves out.
+std::vector<uint32_t> by_place(const std::vector<uint32_t>& list, uint32_t missing,
+                               const Step& step, const Job& job,
+                               const std::vector<size_t>& places) {
+  std::map<std::string_view, size_t> named;  // "*" and none have them in the job's order
+  for (const std::string& host : step.hosts) named.emplace(host, named.size());
+  std::vector<uint32_t> out(job.allocs.size());
+  for (size_t i = 0; i < places.size(); ++i) {
+    const auto it = named.find(job.allocs[places[i]].host);
+    const size_t at = it == named.end() ? i : it->second;
+    out[places[i]] = at < list.size() ? list[at] : missing;
+  }
+  return out;
+}
+
+// The request with its lists by place. Step::tasks stays empty if it names no tasks.
+Step placed_step(const Step& asked, const Job& job, const std::vector<size_t>& places) {
+  Step step = asked;
+  if (!asked.tasks.empty() || asked.share != StepShare::kNone)
+    step.tasks = by_place(asked.tasks, 1, asked, job, places);
+  for (const auto list : {&Step::gpus, &Step::memory_mb})
+    if (!(asked.*list).empty()) step.*list = by_place(asked.*list, 0, asked, job, places);
+  return step;
+}
+
+// The job's environment with what the command changes of it. The last of equal names counts.
+std::vector<std::string> merged(const SharedTexts& env, const SharedTexts& changes) {
+  const auto name_of = [](std::string_view entry) { return entry.substr(0, entry.find('=')); };
+  std::map<std::string_view, const std::string*> last;
+  for (const std::string& entry : changes) last[name_of(entry)] = &entry;
+  std::vector<std::string> out;
+  for (const std::string& entry : env)
+    if (last.count(name_of(entry)) == 0) out.push_back(entry);
+  for (const std::string& entry : changes)
+    if (last[name_of(entry)] == &entry) out.push_back(entry);
+  return out;
+}
+
+// What is left of the job's time limit; 0: it has none.
+uint32_t time_left_s(const Job& job, int64_t now_ms) {
+  if (job.spec.time_limit_s == 0) return 0;
+  const int64_t ran_s = std::max<int64_t>(0, now_ms - job.start_ms) / 1000;
+  return static_cast<uint32_t>(std::max<int64_t>(1, int64_t{job.spec.time_limit_s} - ran_s));
+}
+
+// The request becomes what its job is, but for what it may choose itself.
+void fill_from(const ApplyContext& context, const Job& job, const std::vector<size_t>& places,
+               JobSpec& spec) {
+  Step step = placed_step(*spec.step, job, places);
+  step.number = job.steps;
+  step.job = job.id;
+  step.hosts = hosts_of(job);
+  step.attempt = job.attempt;
+  step.array_id = job.array_id;
+  step.array_index = job.array_index;
+  JobBody body;
+  body.script = spec.body->script;
+  body.args = spec.body->args;
+  const auto merge = context.tables.follows(rule::kStepEnvByName) ? merged : step_env_0_1;
+  const SharedTexts job_env = job.spec.options->sheet_columns.empty()
+                                  ? job.spec.body->env
+                                  : SharedTexts(with_own_row(job.spec.body->env, job.array_index));
+  body.env = step.own_environment     ? spec.body->env
+             : spec.body->env.empty() ? job_env
+                                      : SharedTexts(merge(job_env, spec.body->env));
+  JobSpec made = job.spec;
+  const std::vector<uint32_t> step_tasks = step.tasks;
+  made.step = std::make_shared<const Step>(std::move(step));
+  made.body = std::make_shared<const JobBody>(std::move(body));
+  made.name = spec.name;
+  made.submit_key = spec.submit_key;
+  made.body_hash = spec.body_hash;
+  made.comment = std::move(spec.comment);
+  if (!spec.work_dir.empty()) made.work_dir = spec.work_dir;
+  made.stdin_path = std::move(spec.stdin_path);
+  made.stdout_path = std::move(spec.stdout_path);
+  made.stderr_path = std::move(spec.stderr_path);
+  if (made.step->own_environment && spec.umask != 0) made.umask = spec.umask;
+  if (!step_tasks.empty()) made.cpus = spec.cpus;
+  JobOptions options;
+  options.launch = spec.options->launch;
+  options.append = spec.options->append;
+  options.resource_limits = spec.options->resource_limits;
+  options.login_environment = spec.options->login_environment;
+  options.create_output_dirs = spec.options->create_output_dirs;
+  options.command = spec.options->command;
+  options.rank_variables = spec.options->rank_variables || job.spec.options->rank_variables;
+  options.slurm = spec.options->slurm || job.spec.options->slurm;
+  if (has_container(spec.options)) {
+    copy_container(spec.options, "", &options);
+  } else if (options.launch != Launch::kHold) {
+    copy_container(job.spec.options, job.spec.work_dir, &options);
+  }
+  made.options = std::move(options);
+  made.recovery = recovery_of_steps(job.spec);
+  made.gres.clear();
+  made.dependencies.clear();
+  made.nodes = 1;
+  made.exclusive = made.hold = false;
+  made.array_limit = 0;
+  const uint32_t left_s = time_left_s(job, context.now_ms);
+  made.time_limit_s = spec.time_limit_s && left_s ? std::min(spec.time_limit_s, left_s)
+                                                  : std::max(spec.time_limit_s, left_s);
+  const bool takes_over = spec.warn_signal == 0 && job.spec.options->warn_to == SignalTo::kSteps;
+  const JobSpec& warned = takes_over ? job.spec : spec;
+  made.warn_signal = warned.warn_signal;
+  made.warn_before_s = warned.warn_before_s;
+  spec = std::move(made);
+}
+
+// Where among the job's hosts the step's record is that waits.
+size_t place_of(const Job& step) {
+  if (step.array_id != 0) return step.array_index;
+  const std::vector<uint32_t>& tasks = step.spec.step->tasks;
+  return static_cast<size_t>(
+      std::find_if(tasks.begin(), tasks.end(), [](uint32_t n) { return n != 0; }) - tasks.begin());
+}
+
+// The allocation names GPUs so that the worker knows which ones. They remain the job's.
+void begin(ApplyContext& context, Job& step, const Job& job, Alloc alloc) {
+  if (const uint32_t left_s = time_left_s(job, context.now_ms))
+    step.spec.time_limit_s = std::min(step.spec.time_limit_s, left_s);
+  step.attempt = 1;
+  inherit_attempt(job, step);
+  step.why = Why::kNone;
+  step.reason.clear();
+  context.tables.jobs.set_allocs(step, {std::move(alloc)});
+  context.tables.jobs.set_state(step, JobState::kStarting);
+  context.touch(step);
+}
+
+// Whether what a step asks for can ever be free in the job.
+Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t>& places) {
+  const Step& step = *spec.step;
+  if (!step.tasks.empty() && step.tasks.size() != places.size())
+    return refuse(E_XCE_INVALID, Why::kBadNodes, "found ", step.tasks.size(),
+                  " task counts, but the step has ", places.size(),
+                  " hosts; set one count per host");
+  for (const auto list : {&Step::gpus, &Step::memory_mb})
+    if (!(step.*list).empty() && (step.*list).size() != places.size())
+      return refuse(E_XCE_INVALID, Why::kBadNodes, "the step has ", places.size(),
+                    " hosts, so its GPU and memory lists need one entry per host");
+  if (step.gpu_type.size() > kMaxHostName)
+    return refuse(E_XCE_INVALID, "the GPU type is too long: the limit is ", kMaxHostName, " bytes");
+  JobSpec placed = spec;
+  placed.step = std::make_shared<const Step>(placed_step(step, job, places));
+  const std::vector<uint32_t>& tasks = placed.step->tasks;
+  for (const size_t place : places) {
+    if (tasks.empty()) break;
+    const Alloc& has = job.allocs[place];
+    if (tasks[place] == 0 || tasks[place] > kMaxTasksThere)
+      return refuse(E_XCE_INVALID, Why::kBadNodes, "tasks per host must be 1 to ",
+                    kMaxTasksThere, ", but got ", tasks[place]);
+    const uint64_t cpus = uint64_t{tasks[place]} * spec.cpus;
+    if (step.share == StepShare::kExact && cpus > has.cpus)
+      return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for ", cpus, " CPUs on host ",
+                    has.host, ", but its job has at most ", has.cpus, ": place fewer tasks there");
+  }
+  const StepRoom room(job);
+  for (const size_t place : places)
+    if (!room.offer(placed, place, place))
+      return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for more GPUs or memory on ",
+                    job.allocs[place].host, " than its job has there");
+  return {};
+}
+
+// Starts a waiting step, given as its records, if there is room. A movable step that does not fit
+// where it asked to run takes the first hosts that have room, in the job's order.
+void start_step(ApplyContext& context, const Job& job, const std::vector<JobId>& ids,
+                StepRoom& room) {
+  JobTable& jobs = context.tables.jobs;
+  const JobSpec& spec = jobs.at(ids.front()).spec;
+  const auto offer = [&](size_t from, size_t to) -> std::optional<Alloc> {
+    const Host* const host = context.tables.hosts.find(job.allocs[to].host);
+    if (host == nullptr || host->state >= HostState::kUnreachable) return std::nullopt;
+    return room.offer(spec, from, to);
+  };
+  std::vector<size_t> from, to;
+  std::vector<Alloc> allocs;
+  for (const JobId id : ids) from.push_back(place_of(jobs.at(id)));
+  for (const size_t place : from) {
+    std::optional<Alloc> alloc = offer(place, place);
+    if (!alloc) break;
+    allocs.push_back(*std::move(alloc));
+  }
+  if (allocs.size() < ids.size()) {
+    if (!spec.step->movable) return;
+    allocs.clear();
+    for (size_t place = 0; place < job.allocs.size() && to.size() < ids.size(); ++place) {
+      std::optional<Alloc> alloc = offer(from[to.size()], place);
+      if (!alloc) continue;
+      allocs.push_back(*std::move(alloc));
+      to.push_back(place);
+    }
+    if (to.size() < ids.size()) return;
+  }
+  const auto moved =
+      to.empty() ? spec.step : std::make_shared<const Step>(moved_step(*spec.step, from, to));
+  for (size_t i = 0; i < ids.size(); ++i) {
+    Job& step = jobs.at(ids[i]);
+    if (!to.empty()) step.spec.step = moved;  // of the same size
+    if (!to.empty() && step.array_id != 0) step.array_index = static_cast<uint32_t>(to[i]);
+    begin(context, step, job, std::move(allocs[i]));
+    room.take(step);
+  }
+}
+
+}  // namespace
+
+bool is_own_ssh_step(const Identity& who, const JobSpec& spec) {
+  return who.role == Role::kWorker && spec.step != nullptr && who.name != kAllHosts &&
+         spec.step->hosts == std::vector<std::string>{who.name} &&
+         spec.step->share == StepShare::kNone && spec.options->launch == Launch::kHold;
+}
+
+Result find_owner(const Tables& tables, const Command& command, const JobSpec& spec) {
+  const JobId id = spec.step->job;
+  const Job* job = tables.jobs.find(id);
+  if (!job) {
+    const bool ever = id < tables.jobs.next_id();
+    return refuse(E_XCE_NOENT, ever ? "job " : "there is no job ", id,
+                  ever ? " ended long ago" : "", "; commands run only in running jobs");
+  }
+  const Identity& who = command.who;
+  if (!is_privileged(who) && !is_own_ssh_step(who, spec) &&
+      (who.role != Role::kUser || who.user != job->spec.user))
+    return refuse(E_XCE_PERM, "job ", id, " belongs to ", job->spec.user,
+                  ": only its owner or an administrator may run a command in it");
+  if (job->spec.step)
+    return refuse(E_XCE_INVALID, "job ", id, " is itself a step of job ", job->spec.step->job,
+                  "; use that job instead");
+  const uint32_t attempt = spec.step->attempt;
+  if (tables.follows(rule::kAttempts) && attempt != 0 && attempt != job->attempt)
+    return refuse(E_XCE_STALE, "this command belongs to attempt ", attempt, " of job ", id,
+                  ", but the job's current attempt is ", job->attempt);
+  if (job->state != JobState::kRunning || job->desired != Desired::kRun) {
+    const bool leaving = job->state == JobState::kRunning;
+    return refuse(E_XCE_INVALID, "job ", id, " is ",
+                  !leaving                         ? name_of(job->state)
+                  : job->desired == Desired::kKill ? "being killed"
+                                                   : "being suspended",
+                  ": commands can be started only within RUNNING jobs");
+  }
+  std::string foreign;
+  const std::vector<size_t> places = places_of(*spec.step, *job, &foreign);
+  const std::vector<std::string>& named = spec.step->hosts;
+  if (!tables.follows(rule::kResolvedStepHosts) && named.size() > 1 && named.front() == kAllHosts)
+    foreign = kAllHosts;
+  if (!foreign.empty())
+    return refuse(E_XCE_INVALID, "job ", id, " does not run on host '", foreign, "', but on ",
+                  absl::StrJoin(hosts_of(*job), ", "));
+  for (const size_t place : places) {
+    const std::string& name = job->allocs[place].host;
+    const Host* host = tables.hosts.find(name);
+    if (host == nullptr || host->state >= HostState::kUnreachable)
+      return refuse(E_XCE_BUSY, "host ", name, " of job ", id,
+                    " does not answer now: try again later");
+  }
+  if (Result r = check_tasks(spec, *job, places); r.status) return r;
+  const size_t most = max_steps(tables.version);
+  const size_t more =
+      tables.follows(rule::kResolvedStepHosts) ? places.size() : std::max<size_t>(1, named.size());
+  if (tables.jobs.steps_of(id).size() + more > most)
+    return refuse(E_XCE_BUSY, "job ", id, " runs ", most,
+                  " steps and cannot start more; wait until one finishes");
+  return {};
+}
+
+Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
+  JobTable& jobs = context.tables.jobs;
+  Job& owner = jobs.at(spec.step->job);
+  std::string foreign;  // find_owner has looked
+  const std::vector<size_t> places = places_of(*spec.step, owner, &foreign);
+  fill_from(context, owner, places, spec);
+  Job job;
+  job.submit_ms = job.eligible_ms = context.now_ms;
+  job.spec = std::move(spec);
+  if (Result r = check_size(job); r.status && context.tables.follows(rule::kBoundedSizes))
+    return r;  // with its job's environment
+  const JobUse::Use more{places.size(), places.size() * jobs.live().weight(job)};
+  if (Result r = check_step_limits(context.tables, who, job.spec.user, more); r.status) return r;
+  job.spec.body = context.tables.interner.share(std::move(job.spec.body));
+  const bool waits = job.spec.step->share != StepShare::kNone;
+  if (waits) {
+    job.why = Why::kResources;
+    job.reason = absl::StrCat("waiting for free CPUs in job ", owner.id);
+  }
+  // Told with the job's next change: not each step is worth an event to all its hosts.
+  if (context.tables.follows(rule::kNumberedSteps)) ++owner.steps;
+  const JobId first = jobs.next_id();
+  const StepRoom whole_job(owner);
+  for (const size_t place : places) {
+    if (places.size() > 1) {
+      job.array_id = first;
+      job.array_index = static_cast<uint32_t>(place);
+    }
+    // What it may use of the host is its job's; nothing is taken twice.
+    if (job.spec.step->tasks.empty()) job.spec.cpus = owner.allocs[place].cpus;
+    Job& added = jobs.add(Job(job));
+    context.touch(added);
+    if (!waits) begin(context, added, owner, *whole_job.offer(added.spec, place, place));
+  }
+  if (waits) start_steps(context, owner);
+  context.tables.keys.add(job.spec, first, static_cast<uint32_t>(places.size()));
+  Result result;
+  result.job = first;
+  result.count = static_cast<uint32_t>(places.size());
+  return result;
+}
+
+void start_steps(ApplyContext& context, const Job& job) {
+  JobTable& jobs = context.tables.jobs;
+  const IdSet& all = jobs.waiting_steps_of(job.id);
+  if (all.empty() || job.state != JobState::kRunning || job.desired != Desired::kRun) return;
+  StepRoom room(job);
+  for (const JobId id : jobs.sharing_steps_of(job.id)) room.take(jobs.at(id));
+  std::vector<std::vector<JobId>> steps;  // the oldest, each with its records on all hosts
+  JobId last = 0;
+  for (const JobId id : all) {  // a copy: they start
+    const JobId array = jobs.at(id).array_id;
+    if (array == 0 || array != last) {
+      if (steps.size() == kMaxWaitingLooks) break;
+      steps.emplace_back();
+    }
+    steps.back().push_back(id);
+    last = array;
+  }
+  for (const std::vector<JobId>& ids : steps) start_step(context, job, ids, room);
+}
+
+void kill_steps(ApplyContext& context, const Job& job) {
+  if (job.attempt == 0 || context.tables.jobs.steps_of(job.id).empty()) return;  // as with most
+  const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some may end here
+  for (const JobId id : steps) {
+    Job& step = context.tables.jobs.at(id);
+    if (is_waiting(step.state)) {
+      end_job(context, step, JobState::kKilled, context.now_ms,
+              absl::StrCat("job ", job.id, " ended before this step could start"));
+      continue;
+    }
+    step.desired = Desired::kKill;
+    step.kill_signal = kSignalKill;
+    step.reason = absl::StrCat("being killed: its job ", job.id, " does not run any more");
+    if (!is_reachable(context.tables, step.allocs.front().host)) note_unfenced(context, step);
+    if (job.attempts->stop != StopCause::kNone && step.attempts->stop == StopCause::kNone)
+      edit_attempts(step, [&job](AttemptLog& log) { log.stop = job.attempts->stop; });
+    context.touch(step);
+  }
+}
+
+void step_ended(ApplyContext& context, Job& step) {
+  const Job* job = context.tables.jobs.find(step.spec.step->job);
+  const bool alone =
+      job == nullptr || !has_hosts(job->state) || job->attempt != step.spec.step->attempt;
+  if (step.state == JobState::kKilled && alone && step.reason.empty())
+    step.reason = absl::StrCat("ended with its job ", step.spec.step->job);
+  if (!alone) start_steps(context, *job);
+  if (!alone && script_has_ended(*job)) context.unsettled.insert(job->id);
+  if (context.tables.follows(rule::kHoldFlags)) {
+    if (alone) context.awaited.insert(step.spec.step->job);
+    if (Host* host = step.allocs.empty() ? nullptr : context.tables.hosts.find(step.allocs[0].host))
+      fence_run(context, *host, step.id, step.attempt);
+    return;
+  }
+  if (job == nullptr || job->state != JobState::kHeld || job->reason != kWaitsForSteps ||
+      !context.tables.jobs.steps_of(job->id).empty())
+    return;
+  Job& waits = context.tables.jobs.at(job->id);
+  if (is_hold(waits.why)) {
+    waits.reason = "held because a hold was requested while it was running";
+    return context.touch(waits);
+  }
+  context.tables.jobs.set_state(waits, JobState::kPending);
+  waits.reason.clear();
+  waits.eligible_ms = context.now_ms;
+  context.touch(waits);
+}
+
+void limit_steps(ApplyContext& context, const Job& job) {
+  for (const JobId id : context.tables.jobs.steps_of(job.id)) {
+    Job& step = context.tables.jobs.at(id);
+    step.spec.time_limit_s = time_left_s(job, step.submit_ms);
+    context.touch(step);
+  }
+}
+
+}  // namespace xce::state

@@ -1,0 +1,217 @@
+#include "controller/state/operations/site/account_rules.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "controller/state/operations/site/queues.h"
+#include "controller/state/tables/tables.h"
+#include "libxce/accounting/budget.h"
+#include "libxce/accounting/inheritance.h"
+#include "libxce/accounting/quota.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+// One set of limits that applies to a job.
+struct QuotaHolder {
+  std::string name;  // for messages: "user ann in account lab"
+  Why why;
+  Quota quota;
+  const std::vector<TimeBudget>* budgets;  // may be null
+  std::string counted, user;               // the arguments of JobTable::waiting()
+};
+
+std::vector<QuotaHolder> holders_of(const Tables& tables, const AccountChain& chain,
+                                    const Queue& queue, const JobSpec& spec) {
+  std::vector<QuotaHolder> holders;
+  for (const Association* const link : chain) {
+    const std::string account = absl::StrCat("account ", link->account);
+    const bool own = !link->user.empty();
+    holders.push_back({own ? absl::StrCat("user ", link->user, " in ", account) : account,
+                       Why::kAccountLimit, own ? user_quota(chain) : link->quota, &link->budgets,
+                       account, link->user});
+  }
+  const auto add_qos = [&](const std::string& name, const char* kind, const std::string& counted) {
+    const Qos* const qos = name.empty() ? nullptr : tables.policies.qos(name);
+    if (qos == nullptr) return;
+    holders.push_back({"qos " + name, Why::kQosLimit, qos->all, &qos->budgets, kind + counted, ""});
+    holders.push_back({absl::StrCat("user ", spec.user, " in qos ", name), Why::kQosLimit,
+                       qos->each_user, nullptr, kind + counted, spec.user});
+  };
+  add_qos(spec.options->qos, "qos ", spec.options->qos);
+  add_qos(queue.limits_qos, "queue ", queue.name);
+  return holders;
+}
+
+std::vector<QuotaHolder> earlier_holders(const Tables& tables, const JobSpec* before) {
+  if (before == nullptr) return {};
+  return holders_of(tables, account_chain(tables.policies.all(), before->account, before->user),
+                    tables.queues.at(before->queue), *before);
+}
+
+// The jobs that wait or run. Those of an account include its sub-accounts.
+uint64_t submitted_jobs(const Tables& tables, const QuotaHolder& holder) {
+  const std::string account = "account ", queue = "queue ";
+  if (!holder.user.empty()) return tables.jobs.unfinished(holder.counted, holder.user);
+  if (holder.counted.rfind(queue, 0) == 0) {
+    const Queue& counted = tables.queues.at(holder.counted.substr(queue.size()));
+    return counted.pending + counted.running;
+  }
+  if (holder.why != Why::kAccountLimit) return tables.jobs.unfinished(holder.counted, "");
+  uint64_t sum = 0;
+  tables.jobs.each_total(account, [&](const std::string& counted, uint64_t jobs) {
+    for (const Association* const link :
+         account_chain(tables.policies.all(), counted.substr(account.size()), ""))
+      if (account + link->account == holder.counted) sum += jobs;
+  });
+  return sum;
+}
+
+Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t tasks) {
+  const Quota& quota = holder.quota;
+  const uint64_t waiting = tables.jobs.waiting(holder.counted, holder.user);
+  // A job that is counted already is only stopped by a limit of 0.
+  const bool counted = tasks == 0 && tables.follows(rule::kAdmitOnEveryRoute);
+  if (exceeds(quota, &Quota::max_pending, counted ? 1 : waiting + tasks))
+    return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", waiting,
+                  " waiting jobs; the limit is ", quota.max_pending,
+                  "; wait for some jobs to start");
+  if (!quota_limit(quota, &Quota::max_submitted)) return {};
+  if (quota.max_submitted == 0)
+    return refuse(E_XCE_PERM, holder.why, holder.name,
+                  " may not submit jobs, because the job limit is 0");
+  const uint64_t submitted = tasks == 0 ? 0 : submitted_jobs(tables, holder);
+  if (submitted + tasks <= quota.max_submitted) return {};
+  return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", submitted,
+                " pending or running jobs, and the limit is ", quota.max_submitted);
+}
+
+Result check_job_size(const QuotaHolder& holder, const Resources& asked, const JobSpec& spec) {
+  const Quota& quota = holder.quota;
+  if (exceeds(quota, &Quota::max_nodes, asked[Resources::kNode]))
+    return refuse(E_XCE_INVALID, holder.why, holder.name, " may use ", quota.max_nodes,
+                  " hosts per job; this job asks for ", spec.nodes);
+  constexpr struct {
+    QuotaField field;
+    Resources::Kind kind;
+    const char* unit;
+  } kPerJob[] = {{&Quota::max_job_cpus, Resources::kCpu, " CPUs"},
+                 {&Quota::max_job_gpus, Resources::kGpu, " GPUs"},
+                 {&Quota::max_job_memory_mb, Resources::kMemory, " MiB of memory"}};
+  for (const auto& limit : kPerJob)
+    if (exceeds(quota, limit.field, asked[limit.kind]))
+      return refuse(E_XCE_INVALID, holder.why, holder.name, " is limited to ", quota.*limit.field,
+                    limit.unit, " per job, but this job asks for ", asked[limit.kind]);
+  return {};
+}
+
+// lower: the user did not ask for the job's time limit.
+Result settle_time(const QuotaHolder& holder, bool lower, JobSpec& spec) {
+  const std::optional<uint32_t> most_s = quota_limit(holder.quota, &Quota::max_time_s);
+  if (!most_s) return {};
+  if (*most_s != 0 && (spec.time_limit_s == 0 || (lower && spec.time_limit_s > *most_s)))
+    spec.time_limit_s = *most_s;
+  if (*most_s != 0 && spec.time_limit_s <= *most_s) return {};
+  return refuse(E_XCE_INVALID, holder.why, holder.name, " has a time limit of ", *most_s,
+                " s, but the job asks for ", spec.time_limit_s, " s");
+}
+
+// A budget can only be kept if the cost of each job has a bound.
+Result check_bounded(const QuotaHolder& holder, const Resources& asked, const JobSpec& spec) {
+  if (holder.budgets == nullptr || spec.time_limit_s != 0) return {};
+  for (const TimeBudget& budget : *holder.budgets)
+    if (const auto kind = Resources::kind_named(budget.resource); kind && asked[*kind] != 0)
+      return refuse(E_XCE_INVALID, holder.why, holder.name, " has a ", budget.resource,
+                    " budget, so its jobs need a time limit; set one with --time");
+  return {};
+}
+
+Result check_queue_lists(const Queue& queue, const AccountChain& chain, const JobSpec& spec,
+                         const std::string& qos) {
+  const std::string& account = spec.account;
+  bool allowed = queue.allowed_accounts.empty() || is_one_of(queue.allowed_accounts, account);
+  std::vector<std::string> accounts = {account};
+  for (const Association* const link : chain) accounts.push_back(link->account);
+  for (const std::string& name : accounts)
+    allowed = allowed || (queue.allow_sub_accounts && is_one_of(queue.allowed_accounts, name));
+  for (const std::string& denied : queue.denied_accounts)
+    for (const std::string& name : accounts)
+      allowed = allowed && !absl::EqualsIgnoreCase(name, denied);
+  if (!allowed)
+    return refuse(E_XCE_PERM, Why::kBadAccount, "queue '", queue.name,
+                  "' does not accept account '", account, "'; pick another queue or account");
+  if ((!queue.allowed_qos.empty() && !is_one_of(queue.allowed_qos, qos)) ||
+      is_one_of(queue.denied_qos, qos.empty() ? kNormalQos : qos))
+    return refuse(E_XCE_PERM, Why::kBadQos, "queue '", queue.name, "' does not accept QOS '", qos,
+                  "'; pick another queue or QOS");
+  if (!chain.empty() && !chain[0]->queues.empty() && !is_one_of(chain[0]->queues, queue.name))
+    return refuse(E_XCE_PERM, Why::kBadAccount, "user ", spec.user, " may use account '", account,
+                  "' only in these queues: ", absl::StrJoin(chain[0]->queues, ", "));
+  return {};
+}
+
+}  // namespace
+
+Result settle_account(const Tables& tables, const Identity& who, size_t tasks, JobSpec& spec,
+                      bool default_time, const JobSpec* before) {
+  const PolicyTable& policies = tables.policies;
+  const bool rules_of_04 = tables.follows(rule::kSlurmQuotaDefaults);
+  // The apiserver speaks for the user that it names.
+  const bool administrator = is_privileged(who) && who.role != Role::kApiserver;
+  if (spec.account.empty()) spec.account = policies.default_account(spec.user);
+  const std::string account = spec.account;
+  if (policies.has(PolicyKind::kAssociation) && !administrator &&
+      policies.member(account, spec.user) == nullptr)
+    return refuse(E_XCE_PERM, Why::kBadAccount,
+                  account.empty() ? absl::StrCat("user ", spec.user, " is in no account: ask ",
+                                                 "an administrator to add the user to one")
+                                  : absl::StrCat("user ", spec.user, " may not use account '",
+                                                 account, "': use one the user belongs to"));
+  const AccountChain chain = account_chain(policies.all(), account, spec.user);
+  // In Slurm every job has a QOS.
+  const bool implicit_qos = rules_of_04 && spec.options->slurm;
+  std::string qos = spec.options->qos.empty() ? default_qos(chain) : spec.options->qos;
+  if (qos.empty() && implicit_qos && policies.qos(kNormalQos) != nullptr) qos = kNormalQos;
+  if (qos != spec.options->qos) {
+    JobOptions options = spec.options;
+    options.qos = qos;
+    spec.options = std::move(options);
+  }
+  if (!qos.empty() && policies.has(PolicyKind::kQos)) {
+    const bool exists = policies.qos(qos) != nullptr;
+    const std::vector<std::string> allowed = allowed_qos(chain);
+    if (!exists || (!administrator && !allowed.empty() && !is_one_of(allowed, qos)))
+      return refuse(E_XCE_INVALID, Why::kBadQos,
+                    exists ? "this job may not have QOS '" : "there is no QOS '", qos,
+                    "': choose another QOS, or leave it out");
+  }
+  const Queue& queue = tables.queues.at(spec.queue);
+  if (qos.empty() && implicit_qos) qos = kNormalQos;
+  if (!administrator)
+    if (Result r = check_queue_lists(queue, chain, spec, qos); r.status) return r;
+
+  const std::vector<QuotaHolder> holders = holders_of(tables, chain, queue, spec);
+  if (holders.empty()) return {};
+  const Resources asked =
+      BillingWeights::parse(queue.billing_weights).value_or(BillingWeights()).of(spec);
+  const std::vector<QuotaHolder> earlier = earlier_holders(tables, before);
+  for (const QuotaHolder& holder : holders) {
+    const bool counted = std::any_of(earlier.begin(), earlier.end(), [&](const QuotaHolder& old) {
+      return old.counted == holder.counted && old.user == holder.user;
+    });
+    if (Result r = check_job_counts(tables, holder, counted ? 0 : tasks); r.status) return r;
+    if (Result r = check_job_size(holder, asked, spec); r.status) return r;
+    if (Result r = settle_time(holder, default_time && rules_of_04, spec); r.status) return r;
+  }
+  for (const QuotaHolder& holder : holders)
+    if (Result r = check_bounded(holder, asked, spec); r.status) return r;
+  return {};
+}
+
+}  // namespace xce::state

@@ -1,0 +1,30 @@
+// Records what accounts, users and QOS have used of their budgets. Each attempt is charged once, by
+// the log entry that ends it, so every controller has the same sums after any failover. The
+// scheduler enforces the budgets (scheduler/policy/quotas.h). PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_CHARGES_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_SITE_CHARGES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "libxce/model/job.h"
+
+namespace xce::state {
+
+struct ApplyContext;
+struct Tables;
+
+// The keys of the associations and QOS whose limits and budgets apply to the job. Some may not exist.
+std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spec);
+
+// Charges the attempt of a job that ends now. The job must still have its times and hosts.
+void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms);
+
+// Clears the usage of the policy with this key and of everything below it, and subtracts it from
+// the accounts above.
+void reset_used(ApplyContext& context, const std::string& key);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_SITE_CHARGES_H_

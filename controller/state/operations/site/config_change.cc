@@ -1,0 +1,83 @@
+#include "controller/state/operations/site/config_change.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controller/state/operations/site/config_check.h"
+#include "controller/state/queries/config_read.h"
+#include "libxce/accounting/budget.h"
+#include "libxce/configuration/records.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+void store_record(ApplyContext& context, const Queue& given) {
+  Queue& queue = context.tables.queues[given.name];
+  Queue next = given;
+  next.pending = queue.pending;
+  next.running = queue.running;
+  context.touch(queue = std::move(next));
+}
+
+void store_record(ApplyContext& context, const Reservation& given) {
+  Reservation& reservation = context.tables.reservations[given.name] = given;
+  std::vector<std::string>& hosts = reservation.hosts;
+  std::sort(hosts.begin(), hosts.end());
+  hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
+  context.touch(reservation);
+}
+
+void erase_record(ApplyContext& context, const LimitControl& limits) {
+  context.tables.limits.set({limits.user, {}, 0});
+  context.limits_changed = true;
+}
+
+void store_record(ApplyContext& context, const LimitControl& given) {
+  erase_record(context, given);
+  context.tables.limits.set(given);
+}
+
+template <typename PolicyRecord>
+void store_record(ApplyContext& context, const PolicyRecord& given) {
+  PolicyTable& policies = context.tables.policies;
+  Policy policy = policy_with(given);
+  const Policy* const old = policies.find(record_key(given));
+  used_of(policy) = old == nullptr ? std::vector<TimeUsed>() : used_of(*old);
+  context.touch(policies.put(std::move(policy)));
+}
+
+void erase_record(ApplyContext& context, const Queue& queue) {
+  context.queues_removed.insert(queue.name);
+  context.tables.queues.erase(queue.name);
+}
+
+void erase_record(ApplyContext& context, const Reservation& reservation) {
+  context.reservations_removed.insert(reservation.name);
+  context.tables.reservations.erase(reservation.name);
+}
+
+template <typename PolicyRecord>
+void erase_record(ApplyContext& context, const PolicyRecord& record) {
+  const std::string key = record_key(record);
+  context.policies_removed[key] = policy_with(record);
+  context.tables.policies.remove(key);
+}
+
+}  // namespace
+
+Result change_config(ApplyContext& context, const Command& command, const ConfigChange& change) {
+  if (!is_privileged(command.who))
+    return refuse(E_XCE_PERM, "changing the configuration requires administrator privileges");
+  if (change.base_digest != 0 && change.base_digest != config_digest(context.tables))
+    return refuse(E_XCE_STALE, "the configuration changed after it was read; try again");
+  Result result = check_config_change(context.tables, change);
+  if (result.status != 0 || change.check_only) return result;
+  each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
+  each_record(change.put, [&context](const auto& record) { store_record(context, record); });
+  return result;
+}
+
+}  // namespace xce::state

@@ -1,0 +1,283 @@
+#include "controller/state/operations/site/config_check.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "controller/state/operations/site/policies.h"
+#include "controller/state/operations/site/queues.h"
+#include "controller/state/operations/site/reservations.h"
+#include "libxce/configuration/records.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+class ChangeCheck {
+ public:
+  ChangeCheck(const Tables& tables, const ConfigChange& change)
+      : tables_(tables), change_(change) {}
+
+  Result run() {
+    index_change();
+    check_counts();
+    if (failed()) return refusal_;
+    collect_accounts_and_qos();
+    each_record(change_.put, [this](const auto& record) {
+      if (!failed()) fail(record_key(record), check(record));
+    });
+    if (failed()) return refusal_;
+    check_removals();
+    check_default_queue();
+    check_default_accounts();
+    check_overlaps();
+    return refusal_;
+  }
+
+ private:
+  bool failed() const { return refusal_.status != 0; }
+  // Keeps the first refusal.
+  void fail(const std::string& key, Result result) {
+    if (failed() || result.status == 0) return;
+    refusal_ = std::move(result);
+    const auto position = positions_.find(key);
+    refusal_.count = position == positions_.end() ? 0 : position->second;
+  }
+
+  // Whether a stored record stays as it is.
+  bool keeps(const std::string& key) const {
+    return positions_.count(key) == 0 && removed_.count(key) == 0;
+  }
+  bool will_have_queue(const std::string& name) const {
+    Queue queue;
+    queue.name = name;
+    const std::string key = record_key(queue);
+    return positions_.count(key) != 0 || (tables_.queues.count(name) != 0 && keeps(key));
+  }
+
+  void index_change() {
+    uint32_t position = 0;
+    each_record(change_.put, [&](const auto& record) {
+      const std::string key = record_key(record);
+      if (!positions_.emplace(key, ++position).second)
+        fail(key, refuse(E_XCE_INVALID, key, " is defined twice"));
+    });
+    each_record(change_.remove, [&](const auto& record) {
+      const std::string key = record_key(record);
+      if (positions_.count(key) != 0 || !removed_.insert(key).second)
+        fail(key, refuse(E_XCE_INVALID, key, " appears twice in this change"));
+      if (!is_stored(record)) fail(key, refuse(E_XCE_NOENT, "there is no ", key, " to remove"));
+    });
+  }
+
+  bool is_stored(const Queue& queue) const { return tables_.queues.count(queue.name) != 0; }
+  bool is_stored(const Reservation& one) const { return tables_.reservations.count(one.name) != 0; }
+  bool is_stored(const LimitControl& limits) const {
+    return limits.user.empty() || limits.user == kAllUsers ||
+           tables_.limits.own().count(limits.user) != 0;
+  }
+  template <typename PolicyRecord>
+  bool is_stored(const PolicyRecord& record) const {
+    return tables_.policies.find(record_key(record)) != nullptr;
+  }
+
+  // By how many records a list grows.
+  template <typename Record>
+  int64_t growth(std::vector<Record> Configuration::*list) const {
+    const auto& put = change_.put.*list;
+    return std::count_if(put.begin(), put.end(), [&](const Record& r) { return !is_stored(r); }) -
+           static_cast<int64_t>((change_.remove.*list).size());
+  }
+
+  void check_counts() {
+    const auto limit = [this](size_t stored, int64_t more, size_t most, const char* what) {
+      if (more > 0 && stored + static_cast<size_t>(more) > most)
+        fail("", refuse(E_XCE_BUSY, "the cluster would have ", stored + static_cast<size_t>(more),
+                        " ", what, ", but the limit is ", most));
+    };
+    limit(tables_.queues.size(), growth(&Configuration::queues), kMaxQueues, "queues");
+    limit(tables_.reservations.size(), growth(&Configuration::reservations), kMaxReservations,
+          "reservations");
+    limit(tables_.limits.own().size(), growth(&Configuration::limits), kMaxLimitedUsers,
+          "users with their own limits");
+    limit(tables_.policies.all().size(),
+          growth(&Configuration::associations) + growth(&Configuration::qos) +
+              growth(&Configuration::licenses),
+          kMaxPolicies, "accounts, users, QOS and licenses");
+  }
+
+  // Nothing refers to a user, and users are most of the records, so they are not copied.
+  void collect_accounts_and_qos() {
+    for (const auto& [key, policy] : tables_.policies.all())
+      if (policy.association.user.empty() && keeps(key)) accounts_and_qos_.put(policy);
+    for (const Association& association : change_.put.associations)
+      if (association.user.empty()) accounts_and_qos_.put(policy_with(association));
+    for (const Qos& qos : change_.put.qos) accounts_and_qos_.put(policy_with(qos));
+  }
+
+  // ---- one record
+
+  template <typename PolicyRecord>
+  Result check(const PolicyRecord& record) const {
+    return check_policy(accounts_and_qos_, policy_with(record));
+  }
+
+  Result check(const Queue& queue) const {
+    if (!is_good_name(queue.name)) return invalid_name("queue");
+    if (!queue.limits_qos.empty() && accounts_and_qos_.qos(queue.limits_qos) == nullptr)
+      return refuse(E_XCE_NOENT, "there is no QOS '", queue.limits_qos, "'");
+    return check_queue_settings(queue);
+  }
+
+  static Result check(const LimitControl& limits) {
+    if ((limits.mask & ~kAllLimits) != 0) return refuse(E_XCE_INVALID, "unknown kind of limit");
+    if (limits.user.size() > kMaxUserNameBytes)
+      return refuse(E_XCE_INVALID, "a user name must not exceed ", kMaxUserNameBytes, " bytes");
+    return {};
+  }
+
+  Result check(const Reservation& reservation) const {
+    if (!is_good_name(reservation.name)) return invalid_name("reservation");
+    if (Result r = check_reservation_terms(tables_, reservation); r.status != 0) return r;
+    if (reservation.comment.size() > kMaxReservationCommentBytes)
+      return refuse(E_XCE_INVALID, "the comment is too long: the limit is ",
+                    kMaxReservationCommentBytes, " bytes");
+    for (const std::string& queue : reservation.queues)
+      if (!will_have_queue(queue)) return refuse(E_XCE_NOENT, "there is no queue '", queue, "'");
+    // A new cluster can be configured before its first worker joins.
+    const bool no_hosts_yet = tables_.hosts.all().empty();
+    return no_hosts_yet ? check_reserved_host_count(reservation)
+                        : check_reserved_hosts(tables_, reservation);
+  }
+
+  static Result invalid_name(const char* kind) {
+    return refuse(E_XCE_INVALID, "invalid ", kind,
+                  " name: use 1 to 64 letters, digits, '-', '_' or '.' characters");
+  }
+
+  // ---- several records
+
+  void check_removals() {
+    if (removed_.empty()) return;
+    for (const Queue& queue : change_.remove.queues)
+      fail("", check_queue_is_unused(tables_, tables_.queues.at(queue.name)));
+    const auto check_references = [this](const auto& record) {
+      for (const Reference& reference : references_of(record))
+        if (removed_.count(reference.key) != 0 && keeps(record_key(record)))
+          fail("", refuse(E_XCE_BUSY, "cannot remove ", reference.key, ", because ",
+                          record_key(record), " needs it"));
+    };
+    for (const auto& [name, queue] : tables_.queues) check_references(queue);
+    for (const auto& [key, policy] : tables_.policies.all()) check_references(policy.association);
+    for (const auto& [name, reservation] : tables_.reservations)
+      if (reservation.end_ms > tables_.now_ms) check_references(reservation);
+  }
+
+  void check_default_queue() {
+    const Queue* found = nullptr;
+    for (const auto& [name, queue] : tables_.queues)
+      if (queue.is_default && keeps(record_key(queue))) found = &queue;
+    for (const Queue& queue : change_.put.queues) {
+      if (!queue.is_default) continue;
+      if (found != nullptr)
+        fail(record_key(queue), refuse(E_XCE_INVALID, "queues '", found->name, "' and '",
+                                       queue.name, "' cannot both be the default"));
+      found = &queue;
+    }
+    if (found == nullptr) fail("", refuse(E_XCE_INVALID, "one queue must be the default"));
+  }
+
+  // Each user whom the change affects must have exactly one default account, or no account.
+  void check_default_accounts() {
+    struct Accounts {
+      const Association* last = nullptr;
+      size_t defaults = 0;
+    };
+    std::map<std::string, Accounts> users;
+    for (const Configuration* part : {&change_.put, &change_.remove})
+      for (const Association& association : part->associations)
+        if (!association.user.empty()) users[association.user];
+    const auto count = [&users](const Association& association) {
+      Accounts& accounts = users.at(association.user);
+      accounts.last = &association;
+      accounts.defaults += association.is_default ? 1 : 0;
+    };
+    for (const auto& [key, policy] : tables_.policies.all())
+      if (users.count(policy.association.user) != 0 && keeps(key)) count(policy.association);
+    for (const Association& association : change_.put.associations)
+      if (!association.user.empty()) count(association);
+    for (const auto& [user, accounts] : users)
+      if (accounts.last != nullptr && accounts.defaults != 1)
+        fail(record_key(*accounts.last),
+             refuse(E_XCE_INVALID, "user ", user, " must have exactly one default account, not ",
+                    accounts.defaults));
+  }
+
+  void check_overlaps() {
+    std::map<std::string, std::vector<const Reservation*>> by_host;
+    for (const Reservation& reservation : change_.put.reservations)
+      for (const std::string& host : reservation.hosts) {
+        auto& list = by_host[host];
+        if (list.empty() || list.back() != &reservation) list.push_back(&reservation);
+      }
+    if (by_host.empty()) return;
+    for (const auto& [name, reservation] : tables_.reservations) {
+      if (reservation.end_ms <= tables_.now_ms || !keeps(record_key(reservation))) continue;
+      for (const std::string& host : reservation.hosts)
+        if (const auto list = by_host.find(host); list != by_host.end())
+          list->second.push_back(&reservation);
+    }
+    for (auto& [host, list] : by_host) {
+      std::sort(list.begin(), list.end(), [](const Reservation* a, const Reservation* b) {
+        return std::tie(a->start_ms, a->name) < std::tie(b->start_ms, b->name);
+      });
+      for (size_t i = 1; i < list.size() && !failed(); ++i)
+        if (list[i]->start_ms < list[i - 1]->end_ms) fail_overlap(host, *list[i - 1], *list[i]);
+    }
+  }
+
+  void fail_overlap(const std::string& host, const Reservation& first, const Reservation& second) {
+    fail(record_key(keeps(record_key(second)) ? first : second),
+         refuse(E_XCE_BUSY, "reservations '", first.name, "' and '", second.name,
+                "' both hold host '", host, "' at the same time"));
+  }
+
+  const Tables& tables_;
+  const ConfigChange& change_;
+  std::map<std::string, uint32_t> positions_;  // in change_.put, by key
+  std::set<std::string> removed_;
+  PolicyTable accounts_and_qos_;  // as they will be
+  Result refusal_;
+};
+
+}  // namespace
+
+Policy policy_with(const Association& association) {
+  Policy policy;
+  policy.association = association;
+  return policy;
+}
+
+Policy policy_with(const Qos& qos) {
+  Policy policy;
+  policy.kind = PolicyKind::kQos;
+  policy.qos = qos;
+  return policy;
+}
+
+Policy policy_with(const License& license) {
+  Policy policy;
+  policy.kind = PolicyKind::kLicense;
+  policy.license = license;
+  return policy;
+}
+
+Result check_config_change(const Tables& tables, const ConfigChange& change) {
+  return ChangeCheck(tables, change).run();
+}
+
+}  // namespace xce::state

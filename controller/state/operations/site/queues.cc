@@ -1,0 +1,207 @@
+#include "controller/state/operations/site/queues.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/accounting/budget.h"
+#include "libxce/model/host_names.h"
+#include "xce/errnox.h"
+
+namespace xce::state {
+namespace {
+
+// What a change without a mask sets: the fields before allowed_users.
+constexpr uint32_t kFirstFields = bit_of(QueueChange::allowed_users) - 1;
+
+// What requests may change: no more than the oldest controller knows.
+uint32_t known_changes(const Tables& tables) {
+  if (!tables.follows(rule::kQueueChangesOf03)) return bit_of(QueueChange::hosts) - 1;
+  if (!tables.follows(rule::kQueueChangesOf04)) return (bit_of(QueueChange::allowed_qos) << 1) - 1;
+  return kAllChanges<QueueChange>;
+}
+
+Result check_names(const std::vector<std::string>& names) {
+  if (names.size() > kMaxAllowedNames)
+    return refuse(E_XCE_INVALID, "too many users or groups: a queue can list up to ",
+                  kMaxAllowedNames, " of each; use a larger group");
+  for (const std::string& name : names) {
+    if (name.empty() || name.size() > 256)
+      return refuse(E_XCE_INVALID, "a queue's user and group names must have 1 to 256 bytes");
+  }
+  return {};
+}
+
+// What the queue would be like after the change.
+Result check(const Queue& queue) {
+  if (queue.max_time_s && queue.default_time_s > queue.max_time_s)
+    return refuse(E_XCE_INVALID, "the default time of ", queue.default_time_s,
+                  " s is longer than the maximum time of ", queue.max_time_s,
+                  " s; change one of the two");
+  if (queue.grace_s > kMaxGraceS)
+    return refuse(E_XCE_INVALID, "the grace period is too long: the limit is ", kMaxGraceS, " s");
+  if (queue.hosts.size() > kMaxTextBytes)
+    return refuse(E_XCE_INVALID, "the list of hosts is longer than ", kMaxTextBytes,
+                  " bytes: shorten it, as in n[1-100]");
+  if (const auto hosts = HostNames::parse(queue.hosts); !hosts.ok())
+    return refuse(E_XCE_INVALID, std::string(hosts.status().message()));
+  if (const auto weights = BillingWeights::parse(queue.billing_weights); !weights.ok())
+    return refuse(E_XCE_INVALID, std::string(weights.status().message()));
+  for (const auto* names : {&queue.allowed_users, &queue.allowed_accounts, &queue.allowed_qos,
+                            &queue.denied_accounts, &queue.denied_qos})
+    if (Result r = check_names(*names); r.status) return r;
+  return check_names(queue.allowed_groups);
+}
+
+Result check_limits_qos(const Tables& tables, const Queue& queue) {
+  if (queue.limits_qos.empty() || tables.policies.qos(queue.limits_qos) != nullptr) return {};
+  return refuse(E_XCE_NOENT, Why::kBadQos, "there is no QOS '", queue.limits_qos,
+                "': add it first");
+}
+
+// The queue with what the mask names of `given`; is_default is settled by make_default.
+Queue merged(const Queue& queue, const Queue& given, uint32_t mask) {
+  Queue to = queue;
+#define XCE_TAKE(member) \
+  if (mask & bit_of(QueueChange::member)) to.member = given.member;
+  XCE_QUEUE_CHANGES(XCE_TAKE)
+#undef XCE_TAKE
+  to.is_default = queue.is_default;
+  return to;
+}
+
+void make_default(ApplyContext& context, Queue& queue) {
+  if (queue.is_default) return;
+  for (auto& [name, other] : context.tables.queues) {
+    if (!other.is_default) continue;
+    other.is_default = false;
+    context.touch(other);
+  }
+  queue.is_default = true;
+}
+
+Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t mask) {
+  if (mask & ~known_changes(context.tables))
+    return refuse(E_XCE_INVALID,
+                  "the change sets a queue setting that this version does not support; upgrade the "
+                  "controllers first");
+  if (mask == 0) mask = kFirstFields;
+  Queue to = merged(queue, given, mask);
+  if (Result r = check(to); r.status) return r;
+  if (Result r = check_limits_qos(context.tables, to); r.status) return r;
+  queue = std::move(to);
+  if ((mask & bit_of(QueueChange::is_default)) && given.is_default) make_default(context, queue);
+  context.touch(queue);
+  return {};
+}
+
+Result create(ApplyContext& context, const Queue& given) {
+  if (!is_good_name(given.name))
+    return refuse(E_XCE_INVALID,
+                  "invalid queue name: use 1 to 64 letters, digits, '-', '_' or '.' characters");
+  if (context.tables.queues.count(given.name))
+    return refuse(E_XCE_INVALID, "queue '", given.name,
+                  "' already exists; update it, or choose another name");
+  if (context.tables.queues.size() >= kMaxQueues)
+    return refuse(E_XCE_BUSY, "there are ", kMaxQueues, " queues already; remove one first");
+  Queue queue;
+  queue.name = given.name;
+  const uint32_t all = known_changes(context.tables);
+  if (Result r = check(merged(queue, given, all)); r.status) return r;
+  if (Result r = check_limits_qos(context.tables, merged(queue, given, all)); r.status) return r;
+  return update(context, context.tables.queues[given.name] = queue, given, all);
+}
+
+Result remove(ApplyContext& context, const Queue& queue) {
+  if (queue.is_default)
+    return refuse(E_XCE_INVALID, "queue '", queue.name,
+                  "' is the default queue; pick a new default first");
+  if (Result r = check_queue_is_unused(context.tables, queue); r.status) return r;
+  context.queues_removed.insert(queue.name);
+  context.tables.queues.erase(std::string(queue.name));
+  return {};
+}
+
+}  // namespace
+
+bool is_good_name(const std::string& name) {
+  return !name.empty() && name.size() <= 64 &&
+         std::all_of(name.begin(), name.end(), [](unsigned char c) {
+           return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
+         });
+}
+
+bool is_one_of(const std::vector<std::string>& names, const std::string& name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+Queue first_queue() {
+  Queue queue;
+  queue.name = "default";
+  queue.is_default = true;
+  return queue;
+}
+
+Result check_access(const Queue& queue, const Identity& who, const std::string& user) {
+  if (queue.allowed_users.empty() && queue.allowed_groups.empty()) return {};
+  // The apiserver speaks for the user that it names.
+  const bool administrator = is_privileged(who) && who.role != Role::kApiserver;
+  if (administrator || is_one_of(queue.allowed_users, user)) return {};
+  for (const std::string& group : who.groups)
+    if (is_one_of(queue.allowed_groups, group)) return {};
+  return refuse(E_XCE_PERM, Why::kBadQueue, "user ", user, " may not use queue '", queue.name,
+                "': use another queue, or ask an administrator");
+}
+
+Result check_pending(const Tables& tables, const Queue& queue, const std::string& user,
+                     size_t more) {
+  const uint32_t most = queue.max_pending_per_user;
+  if (most == 0) return {};
+  const uint32_t waiting = tables.jobs.waiting("queue " + queue.name, user);
+  if (waiting + more <= most) return {};
+  return refuse(E_XCE_BUSY, Why::kQueueLimit, "user ", user, " has ", waiting,
+                " waiting jobs in queue '", queue.name, "', where the limit is ", most,
+                " per user; wait for some of them to start, or use another queue");
+}
+
+Result check_queue_settings(const Queue& queue) { return check(queue); }
+
+Result check_queue_is_unused(const Tables& tables, const Queue& queue) {
+  if (queue.pending || queue.running)
+    return refuse(E_XCE_BUSY, "queue '", queue.name, "' has ", queue.pending, " pending and ",
+                  queue.running,
+                  " running jobs; close the queue, and remove it after all its jobs have ended");
+  for (const JobId id : tables.jobs.of_queue(queue.name))
+    if (!is_ended(tables.jobs.find(id)->state))
+      return refuse(E_XCE_BUSY, "queue '", queue.name, "' still has step ", id,
+                    "; wait until the step has ended, then remove the queue");
+  return {};
+}
+
+Result control_queue(ApplyContext& context, const Command& command, const QueueControl& control) {
+  if (!is_privileged(command.who))
+    return refuse(E_XCE_PERM, "changing queues requires administrator privileges");
+  if (control.action == QueueAction::kCreate) return create(context, control.queue);
+  const auto it = context.tables.queues.find(control.queue.name);
+  if (it == context.tables.queues.end())
+    return refuse(E_XCE_NOENT, "there is no queue '", control.queue.name,
+                  "'; see 'xce queues' to list them");
+  Queue& queue = it->second;
+  switch (control.action) {
+    case QueueAction::kUpdate: return update(context, queue, control.queue, control.mask);
+    case QueueAction::kRemove: return remove(context, queue);
+    case QueueAction::kOpen:
+    case QueueAction::kClose: queue.open = control.action == QueueAction::kOpen; break;
+    case QueueAction::kStart:
+    case QueueAction::kStop: queue.active = control.action == QueueAction::kStart; break;
+    default:
+      return refuse(
+          E_XCE_INVALID,
+          "unknown queue action; choose create, update, remove, open, close, start, or stop");
+  }
+  context.touch(queue);
+  return {};
+}
+
+}  // namespace xce::state

@@ -1,0 +1,183 @@
+#include "controller/state/queries/listing.h"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "controller/state/tables/job_table.h"
+
+namespace xce::state {
+namespace {
+
+constexpr size_t kMaxVisits = 20000;  // a page
+constexpr size_t kMaxCounted =
+    5000;  // candidates looked at for the total of a filter with several criteria
+
+// A walk over candidate records in order: those of disjoint sets at once, or all.
+class Walk {
+ public:
+  Walk(const JobTable& jobs, const JobFilter& filter)
+      : jobs_(jobs), descending_(filter.descending), size_(jobs.all().size()) {
+    choose(filter);
+    seek(0);
+  }
+
+  // How many candidates there are; exact for what one criterion gives.
+  size_t size() const { return size_; }
+
+  // Places the walk behind after_id; 0: at the beginning.
+  void seek(JobId after_id) {
+    after_ = after_id == 0 && descending_ ? std::numeric_limits<JobId>::max() : after_id;
+  }
+
+  // The next candidate, or null at the end.
+  const Job* next() {
+    const Job* job = sets_.empty() ? next_of_all() : jobs_.find(next_of_sets());
+    if (job) after_ = job->id;
+    return job;
+  }
+
+ private:
+  void choose(const JobFilter& filter) {
+    if (filter.to_notify) return offer({&jobs_.to_notify()});
+    if (filter.array_id) offer({&jobs_.of_array(filter.array_id)});
+    if (!filter.user.empty()) offer({&jobs_.of_user(filter.user)});
+    if (!filter.queue.empty()) offer({&jobs_.of_queue(filter.queue)});
+    if (!filter.host.empty()) offer({&jobs_.of_host(filter.host)});
+    if (!filter.steps_of.empty()) {
+      for (size_t i = 0; i < filter.steps_of.size() && i < kMaxVisits; ++i) {
+        const IdSet& steps = jobs_.all_steps_of(filter.steps_of[i]);
+        steps_.insert(steps.begin(), steps.end());
+      }
+      offer({&steps_});
+    }
+    if (filter.states) {
+      std::vector<const IdSet*> sets;
+      for (int state = 0; state < kJobStates; ++state) {
+        if (filter.states & (1u << state))
+          sets.push_back(&jobs_.of_state(static_cast<JobState>(state)));
+      }
+      static const IdSet* empty = new IdSet;
+      if (sets.empty()) sets.push_back(empty);  // only bits that mean nothing
+      offer(std::move(sets));
+    }
+  }
+
+  void offer(std::vector<const IdSet*> sets) {
+    size_t size = 0;
+    for (const IdSet* set : sets) size += set->size();
+    if (!sets_.empty() && size >= size_) return;
+    sets_ = std::move(sets);
+    size_ = size;
+  }
+
+  // 0 at the end, which is no job's id. The sets are B-trees of few levels: seeking anew for each
+  // id is cheap.
+  JobId next_of_sets() const {
+    JobId best = 0;
+    for (const IdSet* set : sets_) {
+      if (descending_) {
+        auto it = set->lower_bound(after_);
+        if (it != set->begin() && *--it > best) best = *it;
+      } else {
+        const auto it = set->upper_bound(after_);
+        if (it != set->end() && (best == 0 || *it < best)) best = *it;
+      }
+    }
+    return best;
+  }
+
+  const Job* next_of_all() const {
+    const auto& all = jobs_.all();
+    if (!descending_) {
+      const auto it = all.upper_bound(after_);
+      return it == all.end() ? nullptr : it->second;
+    }
+    const auto it = all.lower_bound(after_);
+    return it == all.begin() ? nullptr : std::prev(it)->second;
+  }
+
+  const JobTable& jobs_;
+  const bool descending_;
+  IdSet steps_;                     // of filter.steps_of
+  std::vector<const IdSet*> sets_;  // empty: all jobs
+  size_t size_;
+  JobId after_ = 0;
+};
+
+int criteria(const JobFilter& filter) {
+  return (filter.states != 0) + filter.to_notify + !filter.user.empty() + !filter.queue.empty() +
+         !filter.host.empty() + (filter.array_id != 0) + !filter.steps_of.empty() +
+         2 * (!filter.name.empty() || filter.since_ms || filter.until_ms ||
+              !filter.name_contains.empty() || filter.submitted_since_ms ||
+              filter.submitted_until_ms ||
+              !filter.account.empty() || filter.steps != Steps::kAll);  // these have no index
+}
+
+JobPage list_ids(const JobTable& jobs, const JobFilter& filter, size_t rows) {
+  std::vector<JobId> ids = filter.ids;
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  JobPage page;
+  for (size_t i = 0; i < ids.size() && i < kMaxCounted; ++i) {
+    const Job* job = jobs.find(ids[i]);
+    page.total += job && matches(*job, filter);
+  }
+  const JobId after = filter.after_id;
+  if (filter.descending) {
+    if (after) ids.erase(std::lower_bound(ids.begin(), ids.end(), after), ids.end());
+    std::reverse(ids.begin(), ids.end());
+  } else {
+    ids.erase(ids.begin(), std::upper_bound(ids.begin(), ids.end(), after));
+  }
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (page.jobs.size() == rows || i == kMaxVisits) {
+      page.next_after_id = ids[i - 1];
+      return page;
+    }
+    const Job* job = jobs.find(ids[i]);
+    if (!job || !matches(*job, filter)) continue;
+    page.jobs.push_back(job);
+    page.tasks.push_back(ids[i]);
+  }
+  return page;
+}
+
+}  // namespace
+
+Job JobPage::row(size_t i) const {
+  return tasks.empty() ? *jobs[i] : part_of(*jobs[i], tasks[i], 1);
+}
+
+JobPage list_jobs(const JobTable& jobs, const JobFilter& filter, size_t max_rows) {
+  const size_t rows =
+      std::max<size_t>(1, filter.limit ? std::min<size_t>(filter.limit, max_rows) : max_rows);
+  if (!filter.ids.empty()) return list_ids(jobs, filter, rows);
+  JobPage page;
+  Walk walk(jobs, filter);
+  if (criteria(filter) <= 1) {
+    page.total = walk.size();
+  } else {
+    for (size_t i = 0; i < kMaxCounted; ++i) {
+      const Job* job = walk.next();
+      if (!job) break;
+      page.total += matches(*job, filter);
+    }
+  }
+  walk.seek(filter.after_id);
+  JobId last = 0;
+  for (size_t visits = 0;; ++visits) {
+    const Job* job = walk.next();
+    if (!job) return page;
+    if (page.jobs.size() == rows || visits == kMaxVisits) {
+      page.next_after_id = last;
+      return page;
+    }
+    last = job->id;
+    if (matches(*job, filter)) page.jobs.push_back(job);
+  }
+}
+
+}  // namespace xce::state

@@ -1,7 +1,0 @@
-#include "controller/state/rules.h"
-
-namespace xce::state {
-
-size_t max_ended_jobs(ClusterVersion) { return kMaxEndedJobs; }
-
-}  // namespace xce::state

@@ -1,0 +1,17 @@
+// The contents of a State, for the files that define its methods. PURE.
+#ifndef XCE_CONTROLLER_STATE_STATE_IMPL_H_
+#define XCE_CONTROLLER_STATE_STATE_IMPL_H_
+
+#include "controller/state/queries/digest.h"
+#include "controller/state/tables/tables.h"
+
+namespace xce::state {
+
+struct StateImpl {
+  Tables tables;
+  Digester digester;
+};
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_STATE_IMPL_H_

@@ -1,0 +1,37 @@
+// Fixed bounds on the size of the state, shared by several operations. PURE.
+#ifndef XCE_CONTROLLER_STATE_TABLES_BOUNDS_H_
+#define XCE_CONTROLLER_STATE_TABLES_BOUNDS_H_
+
+#include <cstddef>
+#include <cstdint>
+
+
+namespace xce::state {
+
+// Of the ended jobs that are kept (max_ended_jobs() in rules.h); those that ended first depart.
+inline constexpr size_t kMaxEndedBytes = size_t{64} << 20;
+// At most so many depart with one entry, or an eighth of what is too much: an entry that ends a
+// hundred thousand jobs must not cost its followers a pause.
+inline constexpr size_t kMaxDepartures = 1000;
+inline constexpr size_t kMaxDepartureBytes = size_t{8} << 20;
+// So many stay beyond their turn to depart, because their notifications are still to be sent.
+inline constexpr size_t kMaxKeptToNotify = 1000;
+inline constexpr uint32_t kMaxLostStarts = 10;   // a job that was lost so often is not requeued
+inline constexpr size_t kMaxReasonBytes = 1024;  // of a job, a host; longer ones are cut
+
+inline constexpr size_t kMaxArrayTasks = 100000;
+inline constexpr uint32_t kMaxNodes = 10000;
+inline constexpr uint32_t kMaxTasks = 1'000'000;
+inline constexpr size_t kMaxNameBytes = 256;   // of a job's name
+inline constexpr size_t kMaxTextBytes = 4096;  // of a path, a comment, a submit key
+inline constexpr size_t kMaxResources = 32;    // kinds of generic resources, of a job or a host
+inline constexpr size_t kMaxHostName = 64;     // as Linux has it; of a resource, too
+inline constexpr size_t kMaxTexts = 100000;    // arguments; variables of the environment
+// With all that a job may become, such as its hosts: it fits into a frame of the wire.
+inline constexpr size_t kMaxJobBytes = size_t{7} << 19;
+
+inline constexpr uint32_t kMaxGraceS = 3600;        // of a queue
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_TABLES_BOUNDS_H_

@@ -1,0 +1,159 @@
+#include "controller/state/tables/host_table.h"
+
+#include <algorithm>
+
+namespace xce::state {
+namespace {
+
+void change(std::vector<Gres>& gres, const std::vector<Gres>& by, int sign) {
+  for (const Gres& item : by) {
+    auto it =
+        std::find_if(gres.begin(), gres.end(), [&](const Gres& g) { return g.name == item.name; });
+    if (it == gres.end()) it = gres.insert(gres.end(), Gres{item.name, 0});
+    it->count += sign * item.count;
+    if (it->count == 0) gres.erase(it);
+  }
+  std::sort(gres.begin(), gres.end(), [](const Gres& a, const Gres& b) { return a.name < b.name; });
+}
+
+}  // namespace
+
+uint32_t count_of(const std::vector<Gres>& gres, const std::string& name) {
+  for (const Gres& item : gres) {
+    if (item.name == name) return item.count;
+  }
+  return 0;
+}
+
+Host* HostTable::find(const std::string& name) {
+  const auto it = hosts_.find(name);
+  return it == hosts_.end() ? nullptr : &it->second;
+}
+
+const Host* HostTable::find(const std::string& name) const {
+  const auto it = hosts_.find(name);
+  return it == hosts_.end() ? nullptr : &it->second;
+}
+
+Host& HostTable::add(const HostAttrs& attrs) {
+  Host& host = hosts_[attrs.name];
+  host.attrs = attrs;
+  const auto removed = removed_outboxes_.find(attrs.name);
+  if (removed != removed_outboxes_.end()) {
+    host.outbox_applied = removed->second;
+    removed_outboxes_.erase(removed);
+  }
+  return host;
+}
+
+void HostTable::restore(const Host& host, bool shrunk, JobId holder) {
+  hosts_[host.attrs.name] = host;
+  if (shrunk) shrunk_.insert(host.attrs.name);
+  if (holder != 0) exclusive_[host.attrs.name] = holder;
+}
+
+void HostTable::remove(const std::string& name) {
+  const auto it = hosts_.find(name);
+  if (it == hosts_.end()) return;
+  if (it->second.outbox_applied) removed_outboxes_[name] = it->second.outbox_applied;
+  shrunk_.erase(name);
+  indices_.erase(name);
+  hosts_.erase(it);
+}
+
+void HostTable::note_size(const Host& host) {
+  const HostAttrs& has = host.attrs;
+  const bool fits =
+      host.used_cpus <= has.cpus && host.used_memory_mb <= has.memory_mb &&
+      std::all_of(host.used_gres.begin(), host.used_gres.end(),
+                  [&](const Gres& gres) { return gres.count <= count_of(has.gres, gres.name); });
+  if (fits) {
+    shrunk_.erase(has.name);
+  } else {
+    shrunk_.insert(has.name);
+  }
+}
+
+bool HostTable::fits(const Alloc& alloc, bool exclusive) const {
+  const Host* host = find(alloc.host);
+  if (!host || host->state != HostState::kUp || host->drained) return false;
+  if (exclusive_.count(alloc.host) || (exclusive && host->running_jobs != 0)) return false;
+  // Sums in 64 bits: what is asked for comes from outside.
+  if (uint64_t{host->used_cpus} + alloc.cpus > host->attrs.cpus) return false;
+  const uint64_t memory_mb = host->attrs.memory_mb;
+  if (host->used_memory_mb > memory_mb || alloc.memory_mb > memory_mb - host->used_memory_mb)
+    return false;
+  if (host->used_gres.size() + alloc.gres.size() > kMaxKindsInUse) return false;
+  std::set<std::string> names;
+  return std::all_of(alloc.gres.begin(), alloc.gres.end(), [&](const Gres& gres) {
+    const uint64_t used = count_of(host->used_gres, gres.name);
+    return names.insert(gres.name).second &&
+           used + gres.count <= count_of(host->attrs.gres, gres.name);
+  });
+}
+
+void HostTable::choose_indices(Alloc* alloc) const {
+  const Host* host = find(alloc->host);
+  const auto taken = indices_.find(alloc->host);
+  for (Gres& gres : alloc->gres) {
+    gres.indices.clear();
+    const auto has = std::find_if(host->attrs.gres.begin(), host->attrs.gres.end(),
+                                  [&](const Gres& each) { return each.name == gres.name; });
+    if (has == host->attrs.gres.end() || has->count > kMaxIndexed) continue;
+    const std::set<uint32_t>* in_use = nullptr;
+    if (taken != indices_.end()) {
+      const auto of_name = taken->second.find(gres.name);
+      if (of_name != taken->second.end()) in_use = &of_name->second;
+    }
+    for (uint32_t i = 0; i < has->count && gres.indices.size() < gres.count; ++i) {
+      const uint32_t index = has->indices.empty() ? i : has->indices[i];
+      if (in_use == nullptr || in_use->count(index) == 0) gres.indices.push_back(index);
+    }
+  }
+}
+
+void HostTable::take_indices(const Alloc& alloc) {
+  for (const Gres& gres : alloc.gres) {
+    if (gres.indices.empty()) continue;
+    indices_[alloc.host][gres.name].insert(gres.indices.begin(), gres.indices.end());
+  }
+}
+
+void HostTable::allocate(const Alloc& alloc, JobId job, bool exclusive) {
+  take_indices(alloc);
+  Host* host = find(alloc.host);
+  host->used_cpus += alloc.cpus;
+  host->used_memory_mb += alloc.memory_mb;
+  change(host->used_gres, alloc.gres, 1);
+  ++host->running_jobs;
+  if (exclusive) exclusive_[alloc.host] = job;
+}
+
+void HostTable::release(const Alloc& alloc, JobId job) {
+  Host* host = find(alloc.host);
+  if (!host) return;
+  host->used_cpus -= alloc.cpus;
+  host->used_memory_mb -= alloc.memory_mb;
+  change(host->used_gres, alloc.gres, -1);
+  --host->running_jobs;
+  const auto taken = indices_.find(alloc.host);
+  for (const Gres& gres : alloc.gres)
+    for (const uint32_t index : gres.indices)
+      if (taken != indices_.end()) taken->second[gres.name].erase(index);
+  if (has_shrunk(alloc.host)) note_size(*host);
+  const auto it = exclusive_.find(alloc.host);
+  if (it != exclusive_.end() && it->second == job) exclusive_.erase(it);
+}
+
+uint64_t HostTable::outbox_applied(const std::string& name) const {
+  if (const Host* host = find(name)) return host->outbox_applied;
+  const auto removed = removed_outboxes_.find(name);
+  return removed == removed_outboxes_.end() ? 0 : removed->second;
+}
+
+JobId HostTable::exclusive_holder(const std::string& name) const {
+  const auto it = exclusive_.find(name);
+  return it == exclusive_.end() ? 0 : it->second;
+}
+
+}  // namespace xce::state

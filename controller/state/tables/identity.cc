@@ -1,0 +1,39 @@
+#include "controller/state/tables/identity.h"
+
+#include <cstddef>
+
+#include "absl/strings/str_cat.h"
+
+namespace xce::state {
+namespace {
+
+constexpr size_t kMaxShownName = 64;
+
+}  // namespace
+
+bool is_privileged(const Identity& who) {
+  switch (who.role) {
+    case Role::kUser: return who.uid == 0 && who.user == "root";
+    case Role::kScheduler:
+    case Role::kApiserver:
+    case Role::kController: return true;
+    default: return false;
+  }
+}
+
+bool is_limited(const Identity& who) { return who.role == Role::kUser && !is_privileged(who); }
+
+std::string words_for(const Identity& who, bool whole) {
+  if (who.role == Role::kScheduler) return "the scheduler";
+  if (who.role == Role::kController) return "the controller";
+  if (who.user.empty()) return "an administrator";
+  return whole ? who.user : who.user.substr(0, kMaxShownName);
+}
+
+std::string owner_of(const Identity& who) {
+  const bool person =
+      who.role == Role::kUser || (who.role == Role::kApiserver && !who.user.empty());
+  return person ? who.user : absl::StrCat(name_of(who.role), ":", who.name);
+}
+
+}  // namespace xce::state

@@ -1,0 +1,89 @@
+#include "controller/state/tables/limit_table.h"
+
+#include <iterator>
+
+#include "libxce/model/size.h"
+
+namespace xce::state {
+namespace {
+
+constexpr size_t kRangeBytes = 16;  // of IndexRange
+
+// Of one record. Nothing of it changes while the record is counted (JobTable sees to that).
+uint64_t own_weight(const Job& record) {
+  const size_t ranges = record.indices.get().ranges(record.indices_at, record.tasks);
+  return ranges * kRangeBytes + encoded_bytes(record.spec, false);
+}
+
+// What all records of an array have in common.
+uint64_t shared_weight(const Job& record) {
+  return record.spec.body ? encoded_bytes(*record.spec.body) : 0;
+}
+
+void merge(const Limits& from, uint32_t mask, Limits* to) {
+  for (size_t i = 0; i < std::size(kLimitFields); ++i)
+    if (mask & 1u << i) to->*kLimitFields[i].value = from.*kLimitFields[i].value;
+}
+
+}  // namespace
+
+Limits LimitTable::of(const std::string& user) const {
+  Limits limits = each_;
+  const auto own = own_.find(user);
+  if (own != own_.end()) merge(own->second.limits, own->second.mask, &limits);
+  return limits;
+}
+
+void LimitTable::set(const LimitControl& control) {
+  const bool reset = control.mask == 0;
+  if (control.user.empty()) {
+    merge(reset ? kFirstLimits : control.limits, reset ? kAllLimits : control.mask, &each_);
+  } else if (control.user == kAllUsers) {
+    merge(reset ? kFirstLimitsOfAll : control.limits, reset ? kAllLimits : control.mask, &all_);
+  } else if (reset) {
+    own_.erase(control.user);
+  } else {
+    Own& own = own_[control.user];
+    merge(control.limits, control.mask, &own.limits);
+    own.mask |= control.mask;
+  }
+}
+
+JobUse::Use JobUse::of(const std::string& user) const {
+  const auto it = users_.find(user);
+  return it == users_.end() ? Use{} : it->second;
+}
+
+JobUse::Use JobUse::steps_of(const std::string& user) const {
+  const auto it = steps_.find(user);
+  return it == steps_.end() ? Use{} : it->second;
+}
+
+uint64_t JobUse::weight(const Job& record) const {
+  const bool known = record.array_id != 0 && arrays_.count(record.array_id) != 0;
+  return own_weight(record) + (known ? 0 : shared_weight(record));
+}
+
+void JobUse::count(const Job& record, int by) {
+  uint64_t bytes = own_weight(record);
+  if (record.array_id == 0) {
+    bytes += shared_weight(record);
+  } else {
+    const auto array = arrays_.try_emplace(record.array_id, 0).first;
+    if (array->second == (by > 0 ? 0 : 1)) bytes += shared_weight(record);
+    array->second += by;
+    if (array->second == 0) arrays_.erase(array);
+  }
+  const auto count_in = [&](std::map<std::string, Use>& users, Use& all) {
+    const auto user = users.try_emplace(record.spec.user).first;
+    for (Use* use : {&user->second, &all}) {
+      use->records += by;
+      use->bytes += by > 0 ? bytes : -bytes;
+    }
+    if (user->second.records == 0) users.erase(user);
+  };
+  count_in(users_, all_);
+  if (record.spec.step != nullptr) count_in(steps_, all_steps_);
+}
+
+}  // namespace xce::state

@@ -1,0 +1,81 @@
+#include "controller/state/tables/policy_table.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace xce::state {
+
+std::string key_named(PolicyKind kind, const std::string& name, const std::string& user) {
+  Policy policy;
+  policy.kind = kind;
+  policy.association.account = policy.qos.name = policy.license.name = name;
+  policy.association.user = user;
+  return key_of(policy);
+}
+
+Policy* PolicyTable::find(const std::string& key) {
+  const auto it = all_.find(key);
+  return it == all_.end() ? nullptr : &it->second;
+}
+const Policy* PolicyTable::find(const std::string& key) const {
+  const auto it = all_.find(key);
+  return it == all_.end() ? nullptr : &it->second;
+}
+
+const Association* PolicyTable::account(const std::string& name) const { return member(name, ""); }
+const Association* PolicyTable::member(const std::string& account, const std::string& user) const {
+  const Policy* const policy = find(key_named(PolicyKind::kAssociation, account, user));
+  return policy == nullptr ? nullptr : &policy->association;
+}
+const Qos* PolicyTable::qos(const std::string& name) const {
+  const Policy* const found = find(key_named(PolicyKind::kQos, name));
+  return found == nullptr ? nullptr : &found->qos;
+}
+const License* PolicyTable::license(const std::string& name) const {
+  const Policy* const found = find(key_named(PolicyKind::kLicense, name));
+  return found == nullptr ? nullptr : &found->license;
+}
+std::string PolicyTable::default_account(const std::string& user) const {
+  const auto it = defaults_.find(user);
+  return it == defaults_.end() ? "" : it->second;
+}
+
+Policy& PolicyTable::put(Policy policy) {
+  const std::string key = key_of(policy);
+  remove(key);
+  const Association& of = policy.association;
+  ++counts_[static_cast<size_t>(policy.kind)];
+  if (of.is_default && !of.user.empty()) defaults_[of.user] = of.account;
+  const auto used = used_.find(policy.license.name);
+  policy.license.used = used == used_.end() ? 0 : static_cast<uint32_t>(used->second);
+  return all_[key] = std::move(policy);
+}
+
+void PolicyTable::remove(const std::string& key) {
+  const auto it = all_.find(key);
+  if (it == all_.end()) return;
+  const Association& of = it->second.association;
+  --counts_[static_cast<size_t>(it->second.kind)];
+  if (of.is_default && default_account(of.user) == of.account) defaults_.erase(of.user);
+  all_.erase(it);
+}
+
+void PolicyTable::use_licenses(const JobSpec& spec, int sign) {
+  for (const Gres& license : spec.options->licenses) {
+    uint64_t& used = used_[license.name];
+    used += int64_t{sign} * license.count;
+    if (Policy* const policy = find(key_named(PolicyKind::kLicense, license.name)))
+      policy->license.used = static_cast<uint32_t>(used);
+    if (used == 0) used_.erase(license.name);
+  }
+}
+
+bool PolicyTable::licenses_free(const JobSpec& spec) const {
+  return std::all_of(
+      spec.options->licenses.begin(), spec.options->licenses.end(), [this](const Gres& wanted) {
+        const License* const has = license(wanted.name);
+        return has != nullptr && uint64_t{has->used} + has->elsewhere + wanted.count <= has->total;
+      });
+}
+
+}  // namespace xce::state

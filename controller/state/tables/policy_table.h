@@ -1,0 +1,48 @@
+// The table of accounts, their users, qualities of service and licenses. PURE.
+#ifndef XCE_CONTROLLER_STATE_TABLES_POLICY_TABLE_H_
+#define XCE_CONTROLLER_STATE_TABLES_POLICY_TABLE_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "libxce/model/command.h"
+
+namespace xce::state {
+
+// key_of() for the record with these names.
+std::string key_named(PolicyKind kind, const std::string& name, const std::string& user = "");
+
+class PolicyTable {
+ public:
+  const std::map<std::string, Policy>& all() const { return all_; }  // by key_of
+  Policy* find(const std::string& key);
+  const Policy* find(const std::string& key) const;
+  // Null: there is none.
+  const Association* account(const std::string& name) const;
+  const Association* member(const std::string& account, const std::string& user) const;
+  const Qos* qos(const std::string& name) const;
+  const License* license(const std::string& name) const;
+  // Of a user's jobs that name none; "": he has none.
+  std::string default_account(const std::string& user) const;
+  bool has(PolicyKind kind) const { return counts_[static_cast<size_t>(kind)] > 0; }
+
+  // A job that starts takes its licences (1), and gives them back at its end (-1).
+  void use_licenses(const JobSpec& spec, int sign);
+  bool licenses_free(const JobSpec& spec) const;
+
+  Policy& put(Policy policy);  // in the place of the one there
+  void remove(const std::string& key);
+
+ private:
+  std::map<std::string, Policy> all_;
+  std::map<std::string, std::string> defaults_;  // of users
+  std::map<std::string, uint64_t> used_;         // licences, also of those that are not told of
+  std::array<size_t, 3> counts_{};               // of each kind
+};
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_TABLES_POLICY_TABLE_H_

@@ -1,0 +1,141 @@
+// What all parts of the state machine work on: the tables, and the context, which is the applying
+// of one entry. Internal. PURE.
+#ifndef XCE_CONTROLLER_STATE_TABLES_TABLES_H_
+#define XCE_CONTROLLER_STATE_TABLES_TABLES_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "controller/state/compat/release_0_1.h"
+#include "controller/state/compat/rules.h"
+#include "controller/state/tables/active_scheduler.h"
+#include "controller/state/tables/bounds.h"
+#include "controller/state/tables/cluster_time.h"
+#include "controller/state/tables/host_table.h"
+#include "controller/state/tables/identity.h"
+#include "controller/state/tables/intern.h"
+#include "controller/state/tables/job_facts.h"
+#include "controller/state/tables/job_table.h"
+#include "controller/state/tables/limit_table.h"
+#include "controller/state/tables/policy_table.h"
+#include "controller/state/tables/sessions.h"
+#include "controller/state/tables/submit_keys.h"
+#include "controller/state/tables/unfenced_index.h"
+
+namespace xce::state {
+
+struct Tables {
+  std::map<std::string, Queue> queues;
+  std::map<std::string, Reservation> reservations;
+  PolicyTable policies;
+  JobTable jobs{&queues};
+  HostTable hosts;
+  Sessions sessions;
+  LimitTable limits;
+  SubmitKeys keys;
+  Interner interner;
+  ActiveScheduler scheduler;
+  UnfencedIndex unfenced;
+  // Predecessors and the jobs that wait for them (holds.h). Derived; some may no longer wait.
+  std::set<std::pair<JobId, JobId>> successors;
+  IdSet requeue_wanted;   // jobs being killed that shall then wait again
+  int64_t now_ms = 0;     // since the epoch; may go back, see tell_time()
+  int64_t served_ms = 0;  // time that entries have let pass: what is kept for a while is kept by it
+  Index applied = 0;
+  ClusterVersion version = kFirstVersion;  // by whose rules entries are applied (rules.h)
+
+  bool follows(Rule rule) const { return rule.holds_at(version); }
+  // Makes the rules of release 0.1 apply (release_0_1.h), while the tables are still empty.
+  void use_rules_of_0_1() {
+    version = kVersion01;
+    sessions.use_rules_of_0_1();
+    keys.use_rules_of_0_1();
+  }
+};
+
+// One entry being applied. Operations change the tables and touch what they changed; the events are
+// made of the touched at the end, so that a thing that changed twice is told once.
+struct ApplyContext {
+  Tables& tables;
+  Index index;
+  int64_t now_ms;
+
+  std::set<JobId> jobs;                    // records, by their first ids
+  std::map<JobId, uint32_t> jobs_removed;  // tasks, by their first ids
+  std::set<JobId> followed;                // have ended, and asked for what after_end.h does
+  std::set<JobId> unsettled;               // whose attempts may be over: see attempts.h
+  std::set<JobId> awaited;                 // of which a part has stopped: see holds.h
+  std::set<JobId> fenced;                  // that have one unfenced run fewer: see unfenced.h
+  std::set<std::string> hosts, hosts_removed, queues, queues_removed;
+  std::set<std::string> reservations, reservations_removed;
+  std::set<std::string> policies;                  // by key_of
+  std::map<std::string, Policy> policies_removed;  // kind and names
+  std::map<std::string, uint64_t> outboxes;
+  bool scheduler_changed = false, limits_changed = false;
+
+  void touch(Job& job) {
+    job.modify_index = index;
+    jobs.insert(jobs.end(), job.id);  // mostly the highest
+  }
+  void touch(Host& host) {
+    host.modify_index = index;
+    hosts.insert(host.attrs.name);
+  }
+  void touch(Queue& queue) {
+    queue.modify_index = index;
+    queues.insert(queue.name);
+  }
+  void touch(Policy& policy) {
+    policy.modify_index = index;
+    policies.insert(key_of(policy));
+  }
+  void touch(Reservation& reservation) {
+    reservation.modify_index = index;
+    reservations.insert(reservation.name);
+  }
+};
+
+// A result that refuses. message: what is wrong, and what to do, in parts as for absl::StrCat; why:
+// the same for programs.
+template <typename... Parts>
+Result refuse(int status, Why why, const Parts&... message) {
+  static_assert((!std::is_same_v<Parts, Why> && ...), "why comes before the message");
+  Result result;
+  result.status = status;
+  result.why = why;
+  result.message = absl::StrCat(message...);
+  return result;
+}
+template <typename... Parts>
+Result refuse(int status, const Parts&... message) {
+  return refuse(status, Why::kNone, message...);
+}
+
+// How holds were stored before 0.5 (holds.h). A running job is held when it waits again.
+constexpr bool is_hold(Why why) {
+  return why == Why::kHeld || why == Why::kHeldByAdmin || why == Why::kRequeuedHeld;
+}
+
+// The reason of a job that is to run again and is held until the steps of its last attempt, if any
+// are left, have ended: two attempts of a job never run at once.
+inline constexpr char kWaitsForSteps[] =
+    "waits until what its last attempt started in it (xce run --job) has ended";
+
+// As JobTable::take_out. What this entry has changed already is told of all parts.
+Job& take_out(ApplyContext& context, JobId first, uint32_t count);
+
+// Takes over the time of an entry, as State::now_ms() says.
+void tell_time(Tables& tables, int64_t time_ms);
+
+// Whether the host exists and is neither unreachable nor gone.
+bool is_reachable(const Tables& tables, const std::string& host);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_TABLES_TABLES_H_
