@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "bench/rows_growth.h"
 #include "libxce/client/operations.h"
 
 namespace xce::bench {
@@ -136,7 +137,7 @@ static void measure(Run* run) {
     suspicions(run);
   } else {
     for (auto* part : {durable_writes, etcd_beside, slurm_beside, failovers, whole_jobs, many_jobs,
-                       large_history, recoveries})
+                       large_history, recoveries, growth::measure_all})
       part(run);
   }
   e2e::kill_descendants();
@@ -177,12 +178,15 @@ int main(int argc, char** argv) {
   app.add_option("--only", only,
                  "run only these benchmarks (comma-separated): durable-write submissions kill stop "
                  "cut term transfer running end-to-end array memory listing kill-big history "
-                 "recovery etcd slurm")
+                 "recovery etcd slurm; 'growth' selects all of these: " +
+                     absl::StrJoin(xce::bench::growth::kRows, " "))
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);
   using xce::bench::Size;
   settings.size = quick ? Size::kQuick : full ? Size::kFull : Size::kNormal;
   settings.only.insert(only.begin(), only.end());
+  if (settings.only.count("growth") != 0)
+    for (const char* row : xce::bench::growth::kRows) settings.only.insert(row);
   if (settings.hosts != 0) {
     for (const std::string& row : only)
       if (!absl::c_linear_search(xce::bench::kHostRows, row))
@@ -201,7 +205,7 @@ int main(int argc, char** argv) {
     settings.tls = with_tls;
     xce::bench::Run run(settings);
     xce::bench::measure(&run);
-    if (run.report.empty()) {
+    if (run.report.empty() && run.errors == 0) {
       fprintf(stderr, "bench: nothing was measured; see --help for the list of benchmarks\n");
       return 2;
     }

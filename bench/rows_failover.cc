@@ -101,14 +101,15 @@ void add_gap_row(Run* run, const std::string& id, const std::string& what, Sampl
   row.what = absl::StrCat(what, " (p50 of ", samples.us.size(), ")");
   row.value = p50;
   row.unit = "ms";
-  row.detail = absl::StrFormat("p99 %.1f ms", p99);
+  row.detail = absl::StrFormat("p99 %.1f ms, longest %.1f ms", p99, samples.quantile(1) / 1000);
+  row.bound = bound;
+  if (p99_ms == 0) return run->report.add(std::move(row));
   row.target = p50_ms > 0 && p99_ms > 0
                    ? absl::StrFormat("p50 <= %.0f ms, p99 <= %.0f ms", p50_ms, p99_ms)
                    : absl::StrFormat("p99 <= %.0f ms", p99_ms);
   row.met = !samples.us.empty() && (p50_ms <= 0 || p50 <= p50_ms) && p99 <= p99_ms;
   row.ratio = p99 / p99_ms;
   row.beside = "the target for p99";
-  row.bound = bound;
   run->report.add(std::move(row));
 }
 

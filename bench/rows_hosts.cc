@@ -7,19 +7,15 @@
 #include <unistd.h>
 
 #include <cstdlib>
-#include <filesystem>
-#include <list>
-#include <sstream>
 #include <thread>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "bench/bench.h"
+#include "bench/simulated_hosts.h"
 #include "libxce/client/operations.h"
-#include "libxce/net/pki.h"
 
 namespace xce::bench {
 namespace {
@@ -27,7 +23,6 @@ namespace {
 using absl::StrCat;
 using absl::StrFormat;
 
-constexpr int kHostsAProcess = 5000;  // each may need three descriptors
 // Ten jobs of two processors leave one free on each host.
 constexpr int kRunningAHost = 10, kJobCpus = 2, kHostCpus = kRunningAHost * kJobCpus + 1;
 constexpr int kHostsWithSpares = 102;  // or more: see reconnect_spread_ms()
@@ -66,7 +61,11 @@ bool run_to_exit(const std::vector<std::string>& args, const std::vector<std::st
 class Scale {
  public:
   Scale(Run* run, Cluster* cluster, int hosts)
-      : run_(run), cluster_(cluster), hosts_(hosts), client_(run->client(cluster, 120000)) {}
+      : run_(run),
+        cluster_(cluster),
+        hosts_(hosts),
+        client_(run->client(cluster, 120000)),
+        simulated_(cluster, run->settings.tls) {}
 
   void measure() {
     if (!start_hosts() || !start_jobs()) return;
@@ -81,9 +80,7 @@ class Scale {
   }
 
  private:
-  struct Counts {  // as xce_hollow prints them
-    int in_step = 0, joins = 0, connections = 0, spares = 0, renewals = 0, lost_leases = 0;
-  };
+  using Counts = SimulatedHosts::Counts;
 
   // most: the target; 0: there is none.
   void add(const std::string& id, const std::string& what, double value, const char* unit,
@@ -110,17 +107,7 @@ class Scale {
     return false;
   }
 
-  Counts counts() const {
-    Counts sum;
-    for (size_t i = 0; i < hollow_.size(); ++i) {
-      const std::string lines = cluster_->log(StrCat("hollow", i));
-      std::istringstream last(lines.substr(lines.rfind('\n', lines.size() - 2) + 1));
-      for (int* const total : {&sum.in_step, &sum.joins, &sum.connections, &sum.spares,
-                               &sum.renewals, &sum.lost_leases})
-        if (int one = 0; last >> one) *total += one;
-    }
-    return sum;
-  }
+  Counts counts() const { return simulated_.counts(); }
 
   ClusterStatus status() {
     ClusterStatus status;
@@ -136,47 +123,11 @@ class Scale {
     return result.job;
   }
 
-  // Makes one directory under `root` for each process, named after its first host.
-  bool issue_certificates(const std::string& root) {
-    std::vector<std::thread> threads;
-    for (int first = 0; first < hosts_; first += kHostsAProcess) {
-      const std::string dir = StrCat(root, "/", first);
-      std::filesystem::copy(cluster_->dir() + "/pki", dir);
-      threads.emplace_back([this, dir, first] {
-        for (int i = first; i < std::min(hosts_, first + kHostsAProcess); ++i)
-          if (const auto files = net::pki_issue(dir, {Role::kWorker, StrCat("hollow", i)});
-              !files.ok())
-            return run_->failed(files.status().ToString());
-      });
-    }
-    for (std::thread& thread : threads) thread.join();
-    return run_->errors == 0;
-  }
-
   bool start_hosts() {
-    const bool tls = run_->settings.tls;
     note(StrCat("starting ", hosts_, " hosts"));
-    // Issuing a certificate takes several syncs, so these are kept in memory until they are loaded.
-    std::string pki = "/dev/shm/xce-bench.XXXXXX";
-    if (tls && mkdtemp(pki.data()) == nullptr)
-      return run_->failed("cannot create a directory in /dev/shm"), false;
-    const absl::Cleanup remove_pki = [&] { e2e::remove_tree(pki); };
-    if (tls && !issue_certificates(pki)) return false;
-    for (int first = 0; first < hosts_; first += kHostsAProcess) {
-      std::vector<std::string> argv = {e2e::find_program("bench/hollow/xce_hollow"),
-                                       cluster_->masters(),
-                                       StrCat(first),
-                                       StrCat(std::min(kHostsAProcess, hosts_ - first)),
-                                       StrCat(kHostCpus),
-                                       StrCat(1000 + hosts_ * (tls ? 5 : 1))};
-      if (tls) argv.push_back(StrCat(pki, "/", first));
-      const std::string log = StrCat(cluster_->dir(), "/logs/hollow", hollow_.size(), ".log");
-      // One thread does the handshakes of thousands of machines. They offer OpenSSL's default key
-      // exchange, also where this machine prefers a costlier one.
-      if (!hollow_.emplace_back().start(argv, log, {"OPENSSL_CONF=/dev/null"}).ok())
-        run_->failed("xce_hollow does not start");
-    }
-    return until("all hosts have joined", [&] { return counts().in_step == hosts_; });
+    const absl::Status started = simulated_.start(hosts_, kHostCpus);
+    if (!started.ok()) run_->failed(started.ToString());
+    return started.ok();
   }
 
   // The steady state of a large cluster, in which each host has a connection to every controller.
@@ -373,7 +324,7 @@ class Scale {
   Cluster* const cluster_;
   const int hosts_;
   const std::unique_ptr<Client> client_;
-  std::list<e2e::Process> hollow_;
+  SimulatedHosts simulated_;
 };
 
 }  // namespace

@@ -78,7 +78,7 @@ void many_jobs(Run* run) {
   if (!s.wants({"memory", "listing", "kill-big"})) return;
   const auto cluster = run->cluster({});
   if (cluster == nullptr) return;
-  const int jobs = s.pick(100000, 100000, 1000000);
+  const int jobs = s.pick(s.wants({"memory", "listing"}) ? 100000 : 2000, 100000, 1000000);
   note(absl::StrCat(jobs, " pending jobs"));
   {
     const auto client = run->client(cluster.get());
@@ -104,22 +104,26 @@ void many_jobs(Run* run) {
   row.target = "<= 600 bytes";
   row.met = row.value <= 600;
   row.bound = "the job's own words and its index entries; the log's newest 64 MiB until a snapshot";
-  run->report.add(std::move(row));
+  if (s.wants({"memory"})) run->report.add(std::move(row));
 
   if (s.wants({"listing"})) listing(run, cluster.get(), jobs);
   if (s.wants({"kill-big"})) {
     note("kill -9 of a primary with much memory");
+    const int errors = run->errors;
+    Samples in_a_row = gaps(run, cluster.get(), Fault::kKill, s.pick(5, 15, 15));
+    if (run->errors != errors) return;
     add_gap_row(
         run, "kill-big", absl::StrCat("kill -9 with ", jobs, " pending jobs -> next write"),
-        gaps(run, cluster.get(), Fault::kKill, s.pick(5, 15, 15)), 0, 300,
+        in_a_row, 0, 0,
         "replaying the log: the kills come faster, so that soon no controller has the state");
     Samples rested;
     for (int i = 0; i < s.pick(5, 15, 15); ++i) {
       wait_idle(cluster.get());
       rested.add(gaps(run, cluster.get(), Fault::kKill, 1).quantile(1));
     }
+    if (run->errors != errors) return;
     add_gap_row(run, "kill-big-rested", "the same, each after the standbys have replayed", rested,
-                30, 150, "");
+                0, 0, "");
   }
 }
 

@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include "absl/strings/match.h"
+#include "libxce/base/version.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::bench {
@@ -32,6 +34,12 @@ Job read_essentials(wire::Job::Reader from) {
   for (const auto arg : from.getSpec().getArgs()) body->args.push_back(wire::text(arg));
   job.spec.body = std::move(body);
   return job;
+}
+
+// In a step of srun, options for the worker precede the command.
+int64_t run_time_ms(const std::vector<std::string>& args) {
+  const bool sleeps = args.size() >= 2 && absl::EndsWith(args[args.size() - 2], "sleep");
+  return sleeps ? 1000 * std::atoll(args.back().c_str()) : 0;
 }
 
 }  // namespace
@@ -96,6 +104,7 @@ void HollowHost::count(int64_t now_ms) {
 void HollowHost::fill_hello(wire::Op::Builder op) const {
   op.initHello().setRole(wire::Role::WORKER);
   op.getHello().setName(attrs_.name);
+  op.getHello().setVersion(kRelease);
 }
 
 // As for a real worker, the lease counts from before the hello was sent.
@@ -160,10 +169,8 @@ void HollowHost::observe(const Job& job) {
       outbox_.back().outcome = JobState::kLost;
       return;
     }
-    const std::vector<std::string>& args = job.spec.body->args;
     report(NotifyKind::kStart, job.id);
-    ends_.emplace(steady_ms() + (args.size() == 2 ? 1000 * std::atoll(args[1].c_str()) : 0),
-                  job.id);
+    ends_.emplace(steady_ms() + run_time_ms(job.spec.body->args), job.id);
   } else if (job.desired == Desired::kKill) {
     report(NotifyKind::kFinish, job.id);
     outbox_.back().outcome = JobState::kKilled;

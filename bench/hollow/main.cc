@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/hollow/host.h"
+#include "libxce/base/version.h"
 
 namespace {
 
@@ -65,6 +66,7 @@ int main(int argc, char** argv) {
   for (int i = 0; i < count; ++i) {
     xce::HostAttrs attrs;
     attrs.name = absl::StrCat("hollow", first + i);
+    attrs.version = xce::kRelease;
     attrs.boot_id = absl::StrCat(getpid());  // a new process is a reboot
     attrs.cpus = std::atoi(argv[4]);
     attrs.memory_mb = uint64_t{4096} * attrs.cpus;
