@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 
-
 namespace xce::state {
 
 // Of the ended jobs that are kept (max_ended_jobs() in rules.h); those that ended first depart.
@@ -30,7 +29,7 @@ inline constexpr size_t kMaxTexts = 100000;    // arguments; variables of the en
 // With all that a job may become, such as its hosts: it fits into a frame of the wire.
 inline constexpr size_t kMaxJobBytes = size_t{7} << 19;
 
-inline constexpr uint32_t kMaxGraceS = 3600;        // of a queue
+inline constexpr uint32_t kMaxGraceS = 3600;  // of a queue
 
 }  // namespace xce::state
 
