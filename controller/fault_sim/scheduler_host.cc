@@ -28,6 +28,10 @@ void SchedulerHost::set_paused(bool paused) {
   if (process_ != nullptr) process_->set_frozen(paused);
 }
 
+uint64_t SchedulerHost::resumes() const {
+  return earlier_resumes_ + (pipeline_ == nullptr ? 0 : pipeline_->resumes());
+}
+
 void SchedulerHost::run_daemon() {
   if (process_->ending()) return;
   client::Settings settings;
@@ -46,6 +50,7 @@ void SchedulerHost::run_daemon() {
       });
   pipeline_ = &pipeline;
   pipeline.run();
+  earlier_resumes_ = resumes();
   pipeline_ = nullptr;
   context.reset();  // its pushes go to the pipeline
 }

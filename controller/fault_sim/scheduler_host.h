@@ -34,6 +34,8 @@ class SchedulerHost {
   void kill();
   void set_paused(bool paused);
 
+  // How often a scheduler on this machine resumed its events without loading the state again.
+  uint64_t resumes() const;
   const std::string& name() const { return options_.name; }
   HostId address() const { return options_.address; }
 
@@ -46,6 +48,7 @@ class SchedulerHost {
   const Clock clock_;
   std::unique_ptr<Process> process_;
   sched::Pipeline* pipeline_ = nullptr;  // while it runs
+  uint64_t earlier_resumes_ = 0;         // of processes that have ended
 };
 
 }  // namespace xce::sim

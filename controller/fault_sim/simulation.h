@@ -42,6 +42,7 @@ struct RunReport {
   uint64_t writes = 0;            // that the log holds
   uint64_t reads_and_writes = 0;  // answered
   uint64_t terms = 0;
+  uint64_t scheduler_resumes = 0;
   uint64_t member_changes = 0;  // requests that came to an end
   // Answers to a snapshot of an old term that reached its sender after a re-election.
   uint64_t stale_snapshot_answers = 0;

@@ -43,6 +43,8 @@ class ContextLink : public Link {
     if (xce_op_id_of_key(key.c_str(), &id) == 0) xcecli_set_op_id(ctx_, &id);
   }
   int write(const Op& op, Result* out) override { return client::write(ctx_, op, out); }
+  int subscribe(Index from) override { return xcecli_subscribe(ctx_, from); }
+  int unsubscribe() override { return xcecli_unsubscribe(ctx_); }
   int jobs(const JobFilter& filter, JobPage* out) override {
     return client::jobs(ctx_, filter, out);
   }

@@ -44,6 +44,10 @@ class Link {
   // This thread's next write is done once for this key, however often it is made (xce_op_id_of_key).
   virtual void set_op_key(const std::string&) {}
   virtual int write(const Op&, Result* = nullptr) { return -ENOSYS; }
+  // As xcecli_subscribe and xcecli_unsubscribe. When a call returns, the reflector has received
+  // every push that was sent before its reply.
+  virtual int subscribe(Index /*from*/) { return -ENOSYS; }
+  virtual int unsubscribe() { return -ENOSYS; }
   virtual int jobs(const JobFilter&, JobPage*) { return -ENOSYS; }
   virtual int history(const JobFilter&, JobPage*) { return -ENOSYS; }
   virtual int job(JobId, JobPage*) { return -ENOSYS; }

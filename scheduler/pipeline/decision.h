@@ -33,6 +33,13 @@ struct SharedView {
   // Events, gaps and answers carry the number at which they came or were asked for: what is older
   // than a retake is in the state that it reads, or over.
   std::atomic<uint64_t> retake{0};
+  // The view holds everything that schedulers did before this epoch began.
+  std::atomic<uint64_t> epoch{0};
+
+  // Call with the view locked.
+  void reach_epoch(uint64_t reached) {
+    if (reached > epoch) epoch = reached;
+  }
 
   // Calls put() with the view locked, unless a retake has begun since that one. False: it has.
   template <typename Put>

@@ -78,8 +78,49 @@ class FakePort : public client::Link {
       Lock lock(mutex_);
       to = reflector_;
       revision = revision_;
+      const auto* const event = std::get_if<Event>(&push);
+      if (keeps_events_ && event != nullptr) {
+        events_.emplace_back(revision, *event);
+        if (!subscribed_) return;
+      }
     }
     if (to != nullptr) to->push(revision, std::move(push));
+  }
+  // From now on, events reach only a subscribed connection and are kept for subscribe(), and a join
+  // has its own revision. Without this, every subscription gets a gap.
+  void keep_events() {
+    Lock lock(mutex_);
+    keeps_events_ = true;
+  }
+  // As a restarted controller does.
+  void forget_events() {
+    Lock lock(mutex_);
+    events_.clear();
+    gone_ = revision_;
+  }
+  // Events are no longer delivered, but the scheduler has not noticed yet.
+  void lose_connection() {
+    Lock lock(mutex_);
+    subscribed_ = false;
+  }
+  // subscribe() delivers nothing; deliver() does, up to a revision.
+  void delay_events() {
+    Lock lock(mutex_);
+    delays_events_ = true;
+  }
+  void deliver(Index until = UINT64_MAX) {
+    Lock lock(mutex_);
+    while (next_event_ < events_.size() && events_[next_event_].first <= until) {
+      const std::pair<Index, Event> event = events_[next_event_++];
+      lock.unlock();
+      reflector_->push(event.first, event.second);
+      lock.lock();
+    }
+    subscribed_ = next_event_ == events_.size();
+  }
+  void fail_subscriptions(int n) {
+    Lock lock(mutex_);
+    subscription_failures_ = n;
   }
   void put_silently(Job job) {
     Lock lock(mutex_);
@@ -152,6 +193,7 @@ class FakePort : public client::Link {
     {
       Lock lock(mutex_);
       ++generation_;
+      subscribed_ = false;
       to = reflector_;
     }
     if (hook && to != nullptr) to->connected();
@@ -215,8 +257,10 @@ class FakePort : public client::Link {
 
   JoinAnswer answer{1, 7, true};
   std::function<void()> during_join;    // called once
+  std::function<void()> after_join;     // called once
   std::function<void()> before_answer;  // to a question for single jobs; called once
   std::string active = "me";
+  std::atomic<uint64_t> cluster_id{1};
 
   // ---- the scheduler's side
   void attach(client::Reflector* reflector) override {
@@ -225,6 +269,31 @@ class FakePort : public client::Link {
   }
   int hello(xce_hello_t* out, int) override {
     out->joined = joined_generation_ == generation_;
+    out->cluster_id = cluster_id;
+    return 0;
+  }
+  int unsubscribe() override {
+    lose_connection();
+    return 0;
+  }
+  int subscribe(Index from) override {
+    Lock lock(mutex_);
+    if (subscription_failures_ > 0) {
+      --subscription_failures_;
+      return -E_XCE_NOT_READY;
+    }
+    if (!keeps_events_ || from < gone_) {
+      subscribed_ = true;
+      const Gap gap{revision_};
+      lock.unlock();
+      push(gap);
+      return 0;
+    }
+    next_event_ = 0;
+    while (next_event_ < events_.size() && events_[next_event_].first <= from) ++next_event_;
+    if (delays_events_) return 0;
+    lock.unlock();
+    deliver();
     return 0;
   }
   int write(const Op& op, Result* result) override {
@@ -257,6 +326,13 @@ class FakePort : public client::Link {
     out->revision = answer.revision;
     out->epoch = answer.epoch;
     out->active = answer.active;
+    if (!keeps_events_) return 0;
+    out->revision = ++revision_;
+    if (std::exchange(epoch_, answer.epoch) != answer.epoch)
+      events_.emplace_back(revision_, SchedulerChanged{epoch_, "me"});
+    subscribed_ = true;
+    lock.unlock();
+    if (after_join) std::exchange(after_join, nullptr)();
     return 0;
   }
   int dispatch(uint64_t epoch, const std::vector<Dispatch>& items, std::vector<int>* item_status) {
@@ -455,6 +531,12 @@ class FakePort : public client::Link {
   size_t most_rows_ = SIZE_MAX, most_items_ = SIZE_MAX;
   JobId unreadable_ = 0;
   bool open_ = true;
+  std::vector<std::pair<Index, Event>> events_;
+  size_t next_event_ = 0;  // for deliver()
+  Index gone_ = 0;         // events up to here are forgotten
+  uint64_t epoch_ = 0;
+  int subscription_failures_ = 0;
+  bool keeps_events_ = false, delays_events_ = false, subscribed_ = false;
 };
 
 }  // namespace xce::sched

@@ -140,7 +140,11 @@ std::string Pipeline::status() {
 void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>& events) {
   bool unasked = false;
   shared_.update(retake, [&] {
-    for (const auto& [revision, event] : events) std::visit(Apply{&shared_.view, revision}, event);
+    for (const auto& [revision, event] : events) {
+      std::visit(Apply{&shared_.view, revision}, event);
+      if (const auto* changed = std::get_if<SchedulerChanged>(&event))
+        shared_.reach_epoch(changed->epoch);
+    }
     unasked = shared_.view.has_unasked();
   });
   if (unasked) decisions_.poke();

@@ -70,6 +70,7 @@ class Pipeline {
   // Any thread. The link's owner must also end a call in flight.
   void stop();
   bool ready() const { return session_.ready(); }
+  int resumes() const { return session_.resumes(); }
   // One line of counters.
   std::string stats() const;
   uint64_t rounds_picked() const { return rounds_picked_; }

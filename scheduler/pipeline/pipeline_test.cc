@@ -332,6 +332,67 @@ TEST_F(PipelineTest, AGapMakesItTakeTheStateAnew) {
   EXPECT_EQ(port.joins(), 1);
 }
 
+TEST_F(PipelineTest, StartsJobsAfterAFailoverWithoutListingThem) {
+  port.keep_events();
+  port.add_host("h1", 1);
+  port.submit(1);
+  port.submit(2);
+  start();
+  ASSERT_TRUE(until([&] { return port.get(1).attempt == 1; }));
+  port.lose_connection();
+  port.end(1);
+  port.reconnect();
+  ASSERT_TRUE(until([&] { return port.dispatched().size() == 2; }));
+  EXPECT_THAT(port.dispatched(), ElementsAre(1, 2));
+  EXPECT_EQ(port.states_taken(), 1);
+}
+
+TEST_F(PipelineTest, ADispatchInFlightSurvivesAResume) {
+  port.keep_events();
+  port.add_host("h1", 1);
+  port.submit(1);
+  port.submit(2);
+  port.set_gate(false);
+  start();
+  ASSERT_TRUE(until([&] { return port.waiting_at_gate() == 1; }));
+  port.fail_after({-E_XCE_OUTCOME_UNKNOWN});
+  port.reconnect();
+  ASSERT_TRUE(until([&] { return pipeline->resumes() == 1; }));
+  port.set_gate(true);
+  ASSERT_TRUE(until([&] { return port.reasons().count(2) == 1; }));
+  EXPECT_THAT(port.dispatched(), ElementsAre(1));
+  EXPECT_EQ(port.states_taken(), 1);
+}
+
+// While this scheduler was away, another one started job 2, which uses up the queue's limit.
+TEST_F(PipelineTest, InANewEpochItDecidesOnlyAfterTheEventsBeforeItsJoin) {
+  port.keep_events();
+  Queue queue;
+  queue.name = "default";
+  queue.max_running = 1;
+  port.add_queue(queue);
+  port.add_host("h1", 4);
+  start();
+  port.lose_connection();
+  port.submit(1);
+  port.submit(2);
+  const Index both_pending = port.get(2).modify_index;
+  std::vector<int> status;
+  ASSERT_EQ(port.dispatch(8, {Dispatch{2, 1, {{"h1", 1, 0, {}}}}}, &status), 0);
+  port.delay_events();
+  port.answer.epoch = 9;
+  port.reconnect();
+  ASSERT_TRUE(until([&] { return pipeline->resumes() == 1; }));
+  port.deliver(both_pending);
+  EXPECT_EQ(settled([&] { return port.calls().size(); }), 1u);
+  port.deliver();
+  ASSERT_TRUE(until([&] { return port.reasons().count(1) == 1; }));
+  EXPECT_THAT(port.dispatched(), ElementsAre(2));
+  port.end(2);
+  ASSERT_TRUE(until([&] { return port.dispatched().size() == 2; }));
+  EXPECT_EQ(port.states_taken(), 1);
+}
+
 TEST_F(PipelineTest, AStaleEpochMeansJoinAgain) {
   port.add_host("h1", 1);
   port.submit(1);

@@ -62,7 +62,10 @@ void SchedulerSession::scheduler_is(const SchedulerChanged& changed) {
 
 std::optional<uint64_t> SchedulerSession::deciding_epoch() const {
   Lock lock(mutex_);
-  return active_ && current_ ? std::make_optional(epoch_) : std::nullopt;
+  // Limits on running jobs need every start of earlier schedulers. The starts of this epoch are in
+  // the view from the moment they are decided.
+  if (!active_ || !current_ || shared_->epoch < epoch_) return std::nullopt;
+  return epoch_;
 }
 
 bool SchedulerSession::may_publish(uint64_t epoch) const {
@@ -96,6 +99,7 @@ int SchedulerSession::hello(bool* joined) {
   xce_hello_t hello = {};
   const int rc = link_->hello(&hello, kHelloDeadlineMs);
   *joined = hello.joined;
+  if (rc >= 0) cluster_id_ = hello.cluster_id;
   if (rc < 0 || !standing_by()) return rc;
   ClusterStatus cluster;
   if (link_->cluster_status(&cluster) >= 0 && cluster.scheduler.empty()) {
@@ -106,12 +110,15 @@ int SchedulerSession::hello(bool* joined) {
 }
 
 int SchedulerSession::join(Index* revision) {
+  bool can_resume;
   {
     Lock lock(mutex_);
     current_ = rejoin_ = false;
+    can_resume = cursor_.can_resume();
   }
   Result answer;
-  const int rc = link_->write(Join{Role::kScheduler, {}, 0, 0}, &answer);
+  int rc = can_resume ? pause_events() : 0;  // a join skips to the newest event
+  if (rc >= 0) rc = link_->write(Join{Role::kScheduler, {}, 0, 0}, &answer);
   Lock lock(mutex_);
   if (rc < 0) {
     rejoin_ = true;
@@ -119,6 +126,7 @@ int SchedulerSession::join(Index* revision) {
   }
   ++joins_;
   *revision = answer.revision;
+  cursor_.joined(answer.revision);
   const bool as_before = active_ && epoch_ == answer.epoch;
   epoch_ = answer.epoch;
   active_ = answer.active && newest_epoch_ <= answer.epoch;
@@ -129,7 +137,61 @@ int SchedulerSession::join(Index* revision) {
 }
 
 int SchedulerSession::take_state(Index) {
+  bool can_resume;
+  {
+    Lock lock(mutex_);
+    if (cursor_.following()) return 0;  // the last load began after the gap
+    can_resume = cursor_.can_resume();
+  }
+  if (!can_resume) return load_state();
+  const uint64_t generation = link_->generation();
+  if (const int rc = resume_events(); rc < 0) return rc;
+  // On a new connection, the reflector joins and calls this again.
+  if (link_->generation() != generation) return 0;
+  std::unique_lock<std::mutex> lock(mutex_);
+  const bool resumed = cursor_.following();
+  lock.unlock();
+  if (!resumed) return load_state();
+  ++resumes_;
+  log_(XCE_LOG_INFO, "resumed following the cluster's events; no reload is needed");
+  return 0;
+}
+
+int SchedulerSession::pause_events() {
+  if (const int rc = link_->unsubscribe(); rc < 0) return rc;
+  Lock lock(mutex_);
+  cursor_.pause();
+  return 0;
+}
+
+// Subscribes from the cursor's position. A primary that lacks those events answers with a gap.
+int SchedulerSession::resume_events() {
+  if (const int rc = link_->unsubscribe(); rc < 0) return rc;
+  Index from;
+  {
+    Lock lock(mutex_);
+    cursor_.resume();
+    from = cursor_.position();
+  }
+  int rc = link_->subscribe(from);
+  // The gap follows the reply to the subscription, so wait for one more reply.
+  xce_hello_t hello = {};
+  if (rc >= 0) rc = link_->hello(&hello, kHelloDeadlineMs);
+  if (rc < 0) return rc;
+  cluster_id_ = hello.cluster_id;
+  Lock lock(mutex_);
+  cursor_.confirm(cluster_id_);
+  return 0;
+}
+
+int SchedulerSession::load_state() {
   const int64_t began_ms = now_ms_();
+  uint64_t epoch;
+  {
+    Lock lock(mutex_);
+    cursor_.begin_load(cluster_id_);
+    epoch = epoch_;
+  }
   {
     Lock lock(shared_->mutex);
     ++shared_->retake;
@@ -173,6 +235,11 @@ int SchedulerSession::take_state(Index) {
     Lock lock(shared_->mutex);
     for (const Policy& policy : policies) shared_->view.put_policy(policy);
     shared_->view.end_retake();
+    shared_->reach_epoch(epoch);
+  }
+  {
+    Lock lock(mutex_);
+    cursor_.end_load();
   }
   take_past();
   log_(XCE_LOG_INFO,
@@ -205,7 +272,7 @@ void SchedulerSession::take_past() {
 void SchedulerSession::in_step(Index) {
   {
     Lock lock(mutex_);
-    current_ = gap_in_ != shared_->retake;  // else the state is taken anew at once
+    current_ = cursor_.following();  // else take_state() is called again at once
   }
   ready_ = true;
   handlers_.replan();
@@ -213,13 +280,20 @@ void SchedulerSession::in_step(Index) {
 
 void SchedulerSession::event(Index revision, Push push) {
   if (auto* event = std::get_if<Event>(&push)) {
-    if (const auto* changed = std::get_if<SchedulerChanged>(event)) return scheduler_is(*changed);
+    if (const auto* changed = std::get_if<SchedulerChanged>(event)) {
+      scheduler_is(*changed);
+      if (changed->name.empty()) return;  // not from the log, so it may overtake other events
+    }
+    {
+      Lock lock(mutex_);
+      if (!cursor_.accept(revision)) return;
+    }
     if (auto* job = std::get_if<Job>(event)) begin_by_calendar(job);
     handlers_.event(revision, std::move(*event));
-  } else if (std::holds_alternative<Gap>(push)) {
+  } else if (const auto* gap = std::get_if<Gap>(&push)) {
     Lock lock(mutex_);
     current_ = false;
-    gap_in_ = shared_->retake;
+    cursor_.gap(gap->revision);
   } else if (auto* question = std::get_if<SchedAdmin>(&push)) {
     handlers_.question(std::move(*question));
   } else {

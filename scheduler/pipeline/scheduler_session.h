@@ -1,8 +1,9 @@
 // This scheduler as a member of the cluster: keeps the view in step with the controllers' state,
 // and knows whether this scheduler is the active one.
 //
-// One thread runs it, any may ask it. The reflector joins and takes the state again after a
-// failover; the epoch, standing by and taking over are this class's own.
+// One thread runs it, any may ask it. After a failover the reflector joins again. The session then
+// resumes the events where they stopped (event_cursor.h), and loads the state only if the primary
+// no longer has them. The epoch, standing by and taking over are this class's own.
 #ifndef XCE_SCHEDULER_PIPELINE_SCHEDULER_SESSION_H_
 #define XCE_SCHEDULER_PIPELINE_SCHEDULER_SESSION_H_
 
@@ -17,6 +18,7 @@
 #include "libxce/client/link.h"
 #include "libxce/client/reflector.h"
 #include "scheduler/pipeline/decision.h"
+#include "scheduler/pipeline/event_cursor.h"
 
 namespace xce::sched {
 
@@ -49,7 +51,10 @@ class SchedulerSession : public client::Reflector::Member {
   // True once the state was taken for the first time.
   bool ready() const { return ready_; }
   int joins() const { return joins_; }
-  // The epoch to decide in; nothing while standing by and until the state is taken after a join.
+  // How often the view was kept instead of being loaded again.
+  int resumes() const { return resumes_; }
+  // The epoch to decide in. Nothing while standing by, and after a join until events flow without a
+  // gap and the view has reached the start of the epoch.
   std::optional<uint64_t> deciding_epoch() const;
   // Whether a decision of this epoch may still be published.
   bool may_publish(uint64_t epoch) const;
@@ -69,6 +74,9 @@ class SchedulerSession : public client::Reflector::Member {
 
  private:
   void scheduler_is(const SchedulerChanged& changed);
+  int pause_events();
+  int resume_events();
+  int load_state();
   void take_past();
 
   client::Link* const link_;
@@ -79,16 +87,17 @@ class SchedulerSession : public client::Reflector::Member {
   const LogFn log_;
   client::Reflector reflector_;
   bool past_taken_ = false;
+  uint64_t cluster_id_ = 0;  // of the latest hello
   std::atomic<bool> ready_{false};
-  std::atomic<int> joins_{0};
+  std::atomic<int> joins_{0}, resumes_{0};
 
   mutable std::mutex mutex_;  // guards the rest
   uint64_t epoch_ = 0;
   uint64_t newest_epoch_ = 0;  // heard of
   bool active_ = false;
   bool current_ = false;  // the view is that of the connection that joined
-  uint64_t gap_in_ = 0;   // SharedView::retake when the last gap came
   bool rejoin_ = false;   // joins again, not only because nobody is active
+  EventCursor cursor_;
 };
 
 }  // namespace xce::sched

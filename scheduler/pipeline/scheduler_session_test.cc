@@ -1,5 +1,6 @@
 #include "scheduler/pipeline/scheduler_session.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "scheduler/pipeline/fake_port_testutil.h"
@@ -134,6 +135,101 @@ TEST_F(SchedulerSessionTest, AnAnswerFromBeforeTheStateWasTakenIsAskedForAgain) 
   EXPECT_EQ(shared_.view.find(1), nullptr);
   EXPECT_EQ(shared_.view.hosts().hosts().at("h1").free.cpus, 4u);
   EXPECT_FALSE(shared_.view.has_blocked());
+}
+
+// Drives a session through a reflector that is attached to the port, on the test's thread.
+class ResumeTest : public testing::Test {
+ protected:
+  ResumeTest() {
+    port_.keep_events();
+    port_.attach(&reflector_);
+    EXPECT_EQ(reflector_.sync(), 0);
+    port_.submit(1);
+  }
+  void note(Index, const Event& event) {
+    if (const auto* job = std::get_if<Job>(&event)) received_.push_back(job->id);
+  }
+  void fail_over_and_miss_job(JobId id) {
+    port_.reconnect();
+    port_.submit(id);
+  }
+
+  FakePort port_;
+  SharedView shared_;
+  std::vector<JobId> received_;
+  SchedulerSession session_{&port_,
+                            &shared_,
+                            SessionOptions{60'000, 100, 0},
+                            [] { return 0; },
+                            {[this](Index revision, Event event) { note(revision, event); }, [] {}},
+                            [](xce_log_level_t, const std::string&) {}};
+  client::Reflector reflector_{&port_, &session_, 60'000};
+};
+
+TEST_F(ResumeTest, ReceivesEachEventOnceAndInOrder) {
+  fail_over_and_miss_job(2);
+  port_.after_join = [&] { port_.submit(3); };
+  ASSERT_EQ(reflector_.sync(), 0);
+  port_.submit(4);
+  EXPECT_THAT(received_, testing::ElementsAre(1, 2, 3, 4));
+  EXPECT_EQ(session_.deciding_epoch(), 7u);
+  EXPECT_EQ(port_.states_taken(), 1);
+}
+
+TEST_F(ResumeTest, ResumesAfterTheGapOfAPrimaryThatStepsDown) {
+  port_.lose_connection();
+  port_.submit(2);
+  port_.push(Gap{});
+  fail_over_and_miss_job(3);
+  ASSERT_EQ(reflector_.sync(), 0);
+  EXPECT_THAT(received_, testing::ElementsAre(1, 2, 3));
+  EXPECT_EQ(port_.states_taken(), 1);
+}
+
+TEST_F(ResumeTest, ReloadsOnceWhenThePrimaryLacksEvents) {
+  fail_over_and_miss_job(2);
+  port_.forget_events();
+  ASSERT_EQ(reflector_.sync(), 0);
+  EXPECT_NE(shared_.view.find(2), nullptr);
+  EXPECT_EQ(session_.deciding_epoch(), 7u);
+  EXPECT_EQ(port_.states_taken(), 2);
+  fail_over_and_miss_job(3);
+  ASSERT_EQ(reflector_.sync(), 0);
+  EXPECT_THAT(received_, testing::ElementsAre(1, 3));
+  EXPECT_EQ(port_.states_taken(), 2);
+}
+
+TEST_F(ResumeTest, ReloadsFromAnotherCluster) {
+  fail_over_and_miss_job(2);
+  port_.cluster_id = 2;
+  ASSERT_EQ(reflector_.sync(), 0);
+  EXPECT_EQ(port_.states_taken(), 2);
+}
+
+TEST_F(ResumeTest, ReloadsWhenThePrimaryIsBehindTheScheduler) {
+  reflector_.push(1000, Event(HostRemoved{"h1"}));
+  fail_over_and_miss_job(2);
+  ASSERT_EQ(reflector_.sync(), 0);
+  EXPECT_EQ(port_.states_taken(), 2);
+}
+
+TEST_F(ResumeTest, RepeatsAFailedSubscription) {
+  fail_over_and_miss_job(2);
+  port_.fail_subscriptions(1);
+  ASSERT_LT(reflector_.sync(), 0);
+  EXPECT_FALSE(session_.deciding_epoch().has_value());
+  ASSERT_EQ(reflector_.sync(), 0);
+  EXPECT_THAT(received_, testing::ElementsAre(1, 2));
+  EXPECT_EQ(port_.states_taken(), 1);
+}
+
+TEST_F(ResumeTest, ANoticeOfAVacancyDoesNotAdvanceThePosition) {
+  port_.lose_connection();
+  port_.submit(2);
+  reflector_.push(port_.get(2).modify_index, Event(SchedulerChanged{7, ""}));
+  port_.reconnect();
+  ASSERT_EQ(reflector_.sync(), 0);
+  EXPECT_THAT(received_, testing::ElementsAre(1, 2));
 }
 
 }  // namespace

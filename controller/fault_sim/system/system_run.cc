@@ -201,6 +201,7 @@ class SystemRun {
     report.events = world_.events();
     report.writes = oracle_.writes();
     report.terms = oracle_.terms();
+    for (const auto& scheduler : schedulers_) report.scheduler_resumes += scheduler->resumes();
     report.simulated_s = static_cast<double>(world_.now()) / 1e9;
     return report;
   }
