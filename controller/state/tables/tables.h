@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -24,6 +23,7 @@
 #include "controller/state/tables/job_table.h"
 #include "controller/state/tables/limit_table.h"
 #include "controller/state/tables/policy_table.h"
+#include "controller/state/tables/refusal.h"
 #include "controller/state/tables/sessions.h"
 #include "controller/state/tables/submit_keys.h"
 #include "controller/state/tables/unfenced_index.h"
@@ -71,6 +71,7 @@ struct ApplyContext {
   std::set<JobId> followed;                // have ended, and asked for what after_end.h does
   std::set<JobId> unsettled;               // whose attempts may be over: see attempts.h
   std::set<JobId> awaited;                 // of which a part has stopped: see holds.h
+  std::set<JobId> freed;                   // in which a step has ended: see steps.h
   std::set<JobId> fenced;                  // that have one unfenced run fewer: see unfenced.h
   std::set<std::string> hosts, hosts_removed, queues, queues_removed;
   std::set<std::string> reservations, reservations_removed;
@@ -100,22 +101,6 @@ struct ApplyContext {
     reservations.insert(reservation.name);
   }
 };
-
-// A result that refuses. message: what is wrong, and what to do, in parts as for absl::StrCat; why:
-// the same for programs.
-template <typename... Parts>
-Result refuse(int status, Why why, const Parts&... message) {
-  static_assert((!std::is_same_v<Parts, Why> && ...), "why comes before the message");
-  Result result;
-  result.status = status;
-  result.why = why;
-  result.message = absl::StrCat(message...);
-  return result;
-}
-template <typename... Parts>
-Result refuse(int status, const Parts&... message) {
-  return refuse(status, Why::kNone, message...);
-}
 
 // How holds were stored before 0.5 (holds.h). A running job is held when it waits again.
 constexpr bool is_hold(Why why) {
