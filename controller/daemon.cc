@@ -284,8 +284,16 @@ void Daemon::load_more() {
   replica_.resume();
 }
 
+double Daemon::loaded_share() const {
+  constexpr double kAlmostAll = 0.999;  // the file may be read, but not yet decoded
+  if (loading_ == nullptr) return 1;
+  return loading_->file.ok() ? kAlmostAll * (*loading_->file)->share_read() : 0;
+}
+
 void Daemon::on_role(const consensus::RoleInfo& role) {
-  service_.role_changed(loading_ == nullptr ? role : consensus::RoleInfo());
+  // A leader that is still loading is not ready, so it holds requests as it does during a replay.
+  const bool known = loading_ == nullptr || role.role == consensus::NodeRole::kLeader;
+  service_.role_changed(known ? role : consensus::RoleInfo());
   if (started_) publish();
 }
 

@@ -73,6 +73,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   std::string describe(std::string_view entry) const override;
   absl::Status open(const std::string& data_dir) override;
   bool can_apply() const override { return loading_ == nullptr && !history_.full(); }
+  double loaded_share() const override;
   void flush_to(uint64_t index) override {
     history_.flush_to(index);
     audit_.flush_to(index);

@@ -61,6 +61,12 @@ bool Applier::may_apply() const {
          !raft_->diverged() && state_machine_->can_apply();
 }
 
+uint64_t Applier::progress() const {
+  const double share = state_machine_->loaded_share();
+  if (share >= 1) return raft_->applied();
+  return static_cast<uint64_t>(share * static_cast<double>(raft_->applied()));
+}
+
 void Applier::apply() {
   if (has_more_) return;  // or each event of this turn would take a share of its own
   const uint64_t begin = raft_->now_ns();

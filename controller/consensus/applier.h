@@ -44,6 +44,9 @@ class Applier {
   bool has_more() const { return has_more_; }
   void begin_turn() { has_more_ = false; }
 
+  // How close this node is to serving, as a log index to compare with other nodes: the applied
+  // index, or a proportional part of it while the snapshot is being loaded.
+  uint64_t progress() const;
   // Bytes of the log that were ever applied by this object.
   uint64_t applied_bytes() const { return applied_bytes_; }
   // The skipped entries up to `index`.

@@ -35,11 +35,26 @@ bool Compaction::due() const {
   return bytes >= due;
 }
 
+// Loading a snapshot is about twice as fast as replaying a log of the same size. Requiring more log
+// than the last snapshot has bytes keeps a large state from being written more often.
+bool Compaction::shortens_restart() const {
+  const Options& options = env_.raft->options();
+  if (options.snapshot_log_bytes == 0 || env_.raft->diverged()) return false;
+  const uint64_t bytes = env_.applier->applied_bytes() - bytes_before_;
+  if (bytes < std::max(options.min_early_snapshot_bytes, options.snapshot_log_bytes / 4))
+    return false;
+  const uint64_t last = env_.raft->log().memory().snapshot_index();
+  if (last == 0) return true;
+  const auto file = SnapshotReader::open(options.fs, snapshot_path(env_.directory, last));
+  return file.ok() && bytes >= (*file)->file_bytes();
+}
+
 void Compaction::step() {
   Raft* const raft = env_.raft;
   const MemoryLog& log = raft->log().memory();
   const Configurations& configurations = raft->configurations();
-  if (!due() || busy()) return;
+  const bool quiet = quiet_.observe(env_.applier->applied_bytes(), raft->now_ms());
+  if (busy() || !(due() || (quiet && shortens_restart()))) return;
   // Only automatic snapshots pause after a failure. A backup gets an attempt of its own at once.
   if (raft->now_ms() < not_before_ms_ && !env_.backups->waiting()) return;
   // The log after a snapshot that is on its way must stay until it has arrived.

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "controller/consensus/applier.h"
 #include "controller/consensus/peer_registry.h"
+#include "controller/consensus/quiet_log.h"
 #include "controller/consensus/raft.h"
 #include "controller/consensus/runtime.h"
 #include "controller/consensus/snapshots/backups.h"
@@ -52,6 +53,7 @@ class Compaction {
 
  private:
   bool due() const;
+  bool shortens_restart() const;
   bool busy() const { return unflushed_ || (taker_ != nullptr && taker_->busy()); }
   void look_after_taker();
   void on_failed(const absl::Status& status);
@@ -69,6 +71,7 @@ class Compaction {
   // Applier::applied_bytes() at the newest snapshot, and at the one under way.
   uint64_t bytes_before_ = 0, bytes_at_begin_ = 0;
   std::string trouble_;
+  QuietLog quiet_;
 };
 
 }  // namespace xce::consensus

@@ -107,12 +107,19 @@ void HandOver::leave_to_a_faster_disk() {
   begin(0, log_failure);
 }
 
-bool HandOver::leave_until_loaded() {
+bool HandOver::leave_until_loaded(const PeerReports& reports, uint64_t progress) {
   if (!raft_->leads() || raft_->role().ready || transfer_ || raft_->now_ms() < next_offer_ms_)
     return false;
+  const bool loading = progress < raft_->applied();
+  const auto is_behind = [&](NodeId id) {
+    const auto report = reports.find(id);
+    return loading && report != reports.end() && report->second.applied_ms != 0 &&
+           report->second.applied <= progress &&
+           raft_->now_ms() - report->second.applied_ms <= kSuspicionLifetimeMs;
+  };
   std::vector<NodeId> others;
   for (const Member& peer : raft_->configurations().members().all)
-    if (raft_->reaches_voter(peer.id)) others.push_back(peer.id);
+    if (raft_->reaches_voter(peer.id) && !is_behind(peer.id)) others.push_back(peer.id);
   if (others.empty()) return false;
   next_offer_ms_ = raft_->now_ms() + kOfferAgainMs;
   begin(others[offers_++ % others.size()], log_failure);

@@ -34,8 +34,9 @@ class HandOver {
   // was applied. Whether it has begun to.
   bool leave_to_who_has_applied(const PeerReports& reports);
   // A newly elected primary that cannot apply entries, as while it loads its state, offers the role
-  // to the other voters in turn. Whether it has begun to.
-  bool leave_until_loaded();
+  // to the other voters in turn. While it loads, it skips those that have just reported no more
+  // `progress` (Applier::progress()) than its own. Returns whether it has begun a hand-over.
+  bool leave_until_loaded(const PeerReports& reports, uint64_t progress);
 
  private:
   struct Transfer {

@@ -55,7 +55,7 @@ Node::Node(std::unique_ptr<Runtime> runtime, Options options, StateMachine* stat
                  }}),
       registry_(raft_.get(), &sender_),
       hand_over_(raft_.get()),
-      takeover_(raft_.get()),
+      takeover_(raft_.get(), &applier_),
       member_changes_(raft_.get(), &registry_, &hand_over_),
       backups_(options_.fs, snapshots_directory(options_.data_dir), state_machine),
       compaction_({runtime_.get(), raft_.get(), state_machine, &applier_, &registry_, &sender_,
@@ -512,7 +512,7 @@ void Node::advance() {
     if (running() && applier_.has_more())
       once_more_if(hand_over_.leave_to_who_has_applied(reports_));
     if (running() && (raft_->diverged() || !state_machine_->can_apply()))
-      once_more_if(hand_over_.leave_until_loaded());
+      once_more_if(hand_over_.leave_until_loaded(reports_, applier_.progress()));
     if (running() && backups_.waiting())
       backups_.answer(raft_->log().memory().snapshot_index(), dir_->cluster());
     if (running() && !receiver_.busy()) compaction_.step();

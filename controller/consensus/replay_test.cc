@@ -23,8 +23,10 @@ class Slow final : public StateMachine {
   explicit Slow(Hand* hand) : hand_(hand) {}
   void apply(uint64_t, uint64_t, std::string_view) override { hand_->clock_ns += kEntryNs; }
   bool can_apply() const override { return !loading; }
+  double loaded_share() const override { return share; }
 
   bool loading = false;
+  double share = 1;
 
  private:
   Hand* const hand_;
@@ -188,6 +190,38 @@ TEST_F(Replay, ElectedWhileItLoadsItsStateItHandsOver) {
     hand_.deliver(peer, stored);
   }
   EXPECT_TRUE(hand_.last_sent(1, XCE_MSG_TIMEOUT_NOW) || hand_.last_sent(2, XCE_MSG_TIMEOUT_NOW));
+}
+
+TEST_F(Replay, WhileItLoadsItReportsOnlyTheLoadedShareAsApplied) {
+  machine_.loading = true;
+  machine_.share = 0.5;
+  suspected(kLast, node_->log().applied);
+  EXPECT_EQ(node_->role().role, NodeRole::kFollower);
+  ASSERT_FALSE(hand_.sent.empty());
+  const PeerMessage& told = hand_.sent.back().second;
+  ASSERT_EQ(told.kind, PeerMessage::kSuspect);
+  EXPECT_EQ(told.suspect.applied, node_->log().applied / 2);
+}
+
+TEST_F(Replay, WhileItLoadsItDoesNotHandOverToNodesThatAreFurtherBehind) {
+  machine_.loading = true;
+  machine_.share = 0.9;
+  std::string frame;
+  append_suspect_frame({1, 1, 1, kLast - 1, 1}, &frame);
+  hand_.deliver(1, frame);
+  suspected(kLast - 1, 1);
+  elect();
+  hand_.finish_writes();
+  xce_core_message stored{};
+  stored.type = XCE_MSG_APPEND_ENTRIES_RESULT;
+  stored.term = 2;
+  stored.last_log_index = node_->log().last_index;
+  for (const NodeId peer : {1, 2}) {
+    hand_.answer_fence(peer, 2);
+    hand_.deliver(peer, stored);
+    EXPECT_EQ(hand_.last_sent(peer, XCE_MSG_TIMEOUT_NOW), nullptr);
+  }
+  EXPECT_EQ(node_->role().role, NodeRole::kLeader);
 }
 
 // Release 0.3 sends such an acknowledgement in answer to a snapshot of an old term.

@@ -19,7 +19,7 @@ bool Takeover::suspect(const char* why) {
   if (failover_.suspecting()) return false;
   failover_.set_suspecting(true);
   if (!failover_.suspecting()) return false;
-  applied_at_suspicion_ = raft_->applied();
+  applied_at_suspicion_ = applier_->progress();
   spdlog::warn("consensus: the primary (node {}) is {}; asking the other nodes to confirm",
                failover_.primary(), why);
   tell_suspicion();

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 
+#include "controller/consensus/applier.h"
 #include "controller/consensus/core/failover.h"
 #include "controller/consensus/raft.h"
 
@@ -12,8 +13,9 @@ namespace xce::consensus {
 
 class Takeover {
  public:
-  explicit Takeover(Raft* raft)
+  Takeover(Raft* raft, const Applier* applier)
       : raft_(raft),
+        applier_(applier),
         failover_(raft->options().self, raft->options().heartbeat_ms,
                   raft->options().election_timeout_ms) {}
 
@@ -45,6 +47,7 @@ class Takeover {
   void tell_suspicion();
 
   Raft* const raft_;
+  const Applier* const applier_;
   Failover failover_;
   uint64_t applied_at_suspicion_ = 0;
   uint64_t told_ms_ = 0;               // when the others were last told of it

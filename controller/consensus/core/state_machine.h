@@ -99,6 +99,8 @@ class StateMachine {
   }
   // False: apply() should not be called now; Node::resume() tells when it may be again.
   virtual bool can_apply() const { return true; }
+  // The share of the restored state that is in memory, from 0 to 1. Below 1, can_apply() is false.
+  virtual double loaded_share() const { return 1; }
   // Begins to sync what it keeps of entries up to `index`, which are applied; and how far that has
   // come.
   virtual void flush_to(uint64_t index) { (void)index; }

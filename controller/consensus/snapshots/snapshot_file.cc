@@ -82,6 +82,16 @@ absl::StatusOr<std::unique_ptr<SnapshotReader>> SnapshotReader::open(FileSystem*
 
 SnapshotReader::~SnapshotReader() { fs_->close(fd_); }
 
+uint64_t SnapshotReader::file_bytes() const {
+  const int64_t size = fs_->size(fd_);
+  return size < 0 ? 0 : static_cast<uint64_t>(size);
+}
+
+double SnapshotReader::share_read() const {
+  const uint64_t size = file_bytes();
+  return size == 0 ? 0 : static_cast<double>(offset_) / static_cast<double>(size);
+}
+
 absl::Status SnapshotReader::damaged(std::string_view what) const {
   return absl::DataLossError(absl::StrCat("snapshot ", path_, " is damaged near offset ", offset_,
                                           ": ", std::string(what)));

@@ -37,6 +37,10 @@ class SnapshotReader {
   SnapshotReader& operator=(const SnapshotReader&) = delete;
 
   const SnapshotMeta& meta() const { return meta_; }
+  // Of the whole file; 0 if the size is unknown.
+  uint64_t file_bytes() const;
+  // The share of the file that has been read, from 0 to 1.
+  double share_read() const;
   // From now on chunks whose checksum is wrong are read all the same.
   void tolerate_damage() { tolerant_ = true; }
   // Whether one of them held some of the state's bytes from `from` to `to`, read by now.
