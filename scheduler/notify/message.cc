@@ -87,6 +87,7 @@ Message compose(const Job& job, Contents contents) {
 
 Message job_message(const Job& job) {
   std::string details = job.reason.empty() ? "" : detail("Reason:    ", job.reason);
+  if (!job.reason.code().empty()) details += detail("Code:      ", job.reason.code());
   if (job.start_ms != 0 && !job.allocs.empty()) {
     const absl::Duration run_time = absl::Seconds((job.end_ms - job.start_ms) / 1000);
     absl::StrAppend(&details, detail("Exit code: ", StrCat(job.exit_code)),

@@ -30,6 +30,14 @@ TEST(Message, KeepsUserTextOnItsLineOfTheMail) {
   EXPECT_TRUE(absl::StrContains(mail, "\nOutput:    /a  b\n")) << mail;
 }
 
+TEST(Message, ShowsTheCodeBesideTheReason) {
+  Job job = failed_job();
+  job.reason = CodedText("too slow", "ended_at_time_limit", {"60"});
+  const Message message = job_message(job);
+  EXPECT_TRUE(absl::StrContains(message.mail, "too slow\nCode:      ended_at_time_limit\n"));
+  EXPECT_TRUE(absl::StrContains(message.webhook_body, R"("reason_code":"ended_at_time_limit")"));
+}
+
 TEST(Message, FoldsALongListOfRecipients) {
   const std::string address(250, 'a');
   const Job job = failed_job(address + "," + address + "," + address + "," + address);

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/clock.h"
 #include "libxce/json/json.h"
@@ -223,8 +222,9 @@ std::optional<int64_t> Notifier::acknowledge(Delivery* delivery) {
   std::optional<Job> job = read_job(link_, delivery->job);
   if (job && is_same_end(*job, *delivery)) {
     JobControl control{{delivery->job}, JobAction::kNotified};
-    // An earlier write whose answer was lost may have recorded the failures already.
-    if (!absl::StrContains(job->reason, delivery->failures)) {
+    // If the reason has changed, an earlier write whose answer was lost has recorded the failures.
+    if (!delivery->acknowledging) delivery->reason_before = job->reason.text();
+    if (!delivery->failures.empty() && job->reason == delivery->reason_before) {
       control.modify.comment = delivery->failures;
       control.modify_mask = bit_of(JobChange::comment);
     }

@@ -45,7 +45,7 @@ class NotifierTest : public ::testing::Test, public client::Link {
     const std::lock_guard<std::mutex> lock(mutex_);
     const int status = on_write_ ? on_write_() : 0;
     due_ = false;
-    job_.reason += std::get<JobControl>(op).modify.comment.get();
+    job_.reason = job_.reason.text() + std::get<JobControl>(op).modify.comment.get();
     ++writes_;
     written_.notify_all();
     return status;
@@ -117,7 +117,8 @@ TEST_F(NotifierTest, DeliversASecondEndThatItsAcknowledgementRemoved) {
 TEST_F(NotifierTest, RecordsThatTheUserIsOverTheHourlyLimit) {
   options_.most_an_hour = 0;
   EXPECT_EQ(run(0), Ids{});
-  EXPECT_EQ(job_.reason.rfind("no notification was sent: the limit is 0", 0), 0U) << job_.reason;
+  EXPECT_EQ(job_.reason.text().rfind("no notification was sent: the limit is 0", 0), 0U)
+      << job_.reason;
 }
 
 }  // namespace

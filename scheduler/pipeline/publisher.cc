@@ -215,7 +215,7 @@ void Publisher::succeeded(const Decision& decision, const std::vector<int>& item
   stats_.reasons += decision.reasons.size();
   stats_.evicted += decision.evictions.size();
   for (const Eviction& eviction : decision.evictions)
-    log_(XCE_LOG_INFO, absl::StrCat("job ", eviction.job, " ", eviction.reason));
+    log_(XCE_LOG_INFO, absl::StrCat("job ", eviction.job, " ", eviction.reason.text()));
   stale_in_row_ = 0;
   if (attempts > 1) {
     log_(XCE_LOG_WARN,

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "libxce/codes/scheduler.h"
 #include "libxce/json/json.h"
 #include "scheduler/policy/order.h"
 #include "scheduler/policy/reasons.h"
@@ -38,7 +39,7 @@ void fill_in(const View& view, JobSpec* spec) {
     spec->options = std::move(options);
     return;
   }
-  throw BadRequest("there is no queue '" + spec->queue + "'");
+  throw BadRequest(code::kTrialQueueUnknown(spec->queue));
 }
 
 }  // namespace
@@ -85,11 +86,10 @@ void Questions::answer(const std::string& command, OutputChunk* reply) {
     else if (absl::StartsWith(command, kTry))
       reply->data = try_job(command.substr(sizeof kTry - 1));
     else
-      throw BadRequest(
-          "unknown scheduler command; use status, priorities, shares, statistics or try JOB");
+      throw BadRequest(code::kUnknownSchedulerCommand());
   } catch (const BadRequest& e) {
     reply->status = E_XCE_INVALID;
-    reply->message = e.what();
+    reply->message = e.reason();
   }
 }
 
@@ -136,8 +136,7 @@ std::string Questions::shares(const std::string& after) {
   size_t i = 0, bytes = 0;
   if (!after.empty()) {
     while (i < rows.size() && cursor_of(rows[i]) != after) ++i;
-    if (i++ == rows.size())
-      throw BadRequest("the accounts changed while they were listed; try again");
+    if (i++ == rows.size()) throw BadRequest(code::kShareListingChanged());
   }
   Json out = Json::array();
   for (; i < rows.size() && out.size() < kMostRows && bytes < kMostShareBytes; ++i) {
@@ -171,7 +170,8 @@ std::string Questions::try_job(const std::string& text) {
     fill_in(view, &spec);
     const ClassKey key = view.class_of(spec, false);
     const Reason reason = explain_class(view, key, 0);
-    if (reason.why == Why::kNoHost) throw BadRequest(reason.words);
+    if (reason.why == Why::kNoHost)
+      throw BadRequest(code::kTrialJobCannotRun(reason.words.code(), reason.words));
     const auto anywhere = [](const HostSlot&, const Need&) { return true; };
     const Where where = view.where(key);
     std::vector<Share> likely = view.hosts().best_fit(key, where, anywhere);

@@ -115,8 +115,11 @@ TEST_F(QuestionsTest, WhatIsWrongIsTold) {
         {R"(try {"command": ["true"], "cpus": 5})", "no host has 5 cpus"}}) {
     const OutputChunk told = ask(command);
     EXPECT_EQ(told.status, E_XCE_INVALID) << command;
-    EXPECT_THAT(told.message, HasSubstr(words));
+    EXPECT_THAT(told.message.text(), HasSubstr(words));
   }
+  const CodedText refusal = ask(R"(try {"command": ["true"], "cpus": 5})").message;
+  EXPECT_EQ(refusal.code(), "trial_job_cannot_run");
+  EXPECT_EQ(refusal.arguments().at(0), "no_host_has_cpus");
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 #include <iterator>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "libxce/codes/scheduler.h"
 
 namespace xce::sched {
 
@@ -51,33 +51,35 @@ JobFate fate_of_array(JobId id, const ArrayFate& array) {
   return fate;
 }
 
-std::string dependency_words(const Dependency& dependency, DependencyVerdict verdict,
-                             const JobFate& fate) {
+CodedText dependency_words(const Dependency& dependency, DependencyVerdict verdict,
+                           const JobFate& fate) {
   const bool array = fate.array_id != 0 && fate.array_id == dependency.job &&
                      !dependency.one_task && dependency.kind != DependencyKind::kAfterCorr;
-  const std::string what = absl::StrCat(array ? "array " : "job ", dependency.job);
-  if (verdict == DependencyVerdict::kUnasked) return absl::StrCat("waiting for ", what);
+  const char* const kind = array ? "array" : "job";
+  const JobId id = dependency.job;
+  if (verdict == DependencyVerdict::kUnasked) return code::kWaitingForDependency(kind, id);
   if (verdict == DependencyVerdict::kNever) {
-    if (!fate.known) return absl::StrCat("dependency can never be met: ", what, " is not known");
-    const char* how = fate.state == JobState::kCompleted ? "completed"
-                      : fate.state == JobState::kFailed  ? "failed"
-                      : fate.state == JobState::kKilled  ? "was killed"
-                      : fate.state == JobState::kTimeout ? "reached its time limit"
-                                                         : "was lost with its host";
-    const char* of = array && fate.state != JobState::kCompleted ? "a task of " : "";
-    return absl::StrCat("dependency can never be met: ", of, what, " ", how);
+    if (!fate.known) return code::kDependencyJobUnknown(kind, id);
+    switch (fate.state) {
+      case JobState::kCompleted: return code::kDependencyJobCompleted(kind, id);
+      case JobState::kFailed:
+        return array ? code::kDependencyTaskFailed(id) : code::kDependencyJobFailed(id);
+      case JobState::kKilled:
+        return array ? code::kDependencyTaskKilled(id) : code::kDependencyJobKilled(id);
+      case JobState::kTimeout:
+        return array ? code::kDependencyTaskTimedOut(id) : code::kDependencyJobTimedOut(id);
+      default: return array ? code::kDependencyTaskLost(id) : code::kDependencyJobLost(id);
+    }
   }
   switch (dependency.kind) {
-    case DependencyKind::kAfter: return absl::StrCat("waiting for ", what, " to start");
+    case DependencyKind::kAfter: return code::kWaitingForJobStart(kind, id);
     case DependencyKind::kAfterCorr:
-    case DependencyKind::kAfterOk: return absl::StrCat("waiting for ", what, " to succeed");
-    case DependencyKind::kAfterNotOk: return absl::StrCat("waiting for ", what, " to fail");
-    case DependencyKind::kAfterAny: return absl::StrCat("waiting for ", what, " to end");
-    case DependencyKind::kSingleton:
-      return absl::StrCat("waiting for job ", dependency.job,
-                          " to end (it has the same name and user)");
+    case DependencyKind::kAfterOk: return code::kWaitingForJobSuccess(kind, id);
+    case DependencyKind::kAfterNotOk: return code::kWaitingForJobFailure(kind, id);
+    case DependencyKind::kAfterAny: return code::kWaitingForJobEnd(kind, id);
+    case DependencyKind::kSingleton: return code::kWaitingForSingleton(id);
   }
-  return "";
+  return {};
 }
 
 Waits::Waits(uint64_t number, std::vector<Dependency> dependencies, std::vector<JobId> partners,

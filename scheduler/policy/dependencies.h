@@ -39,8 +39,8 @@ DependencyVerdict judge(const Dependency& dependency, const JobFate& fate);
 // When a dependency that is met is over, with its delay.
 int64_t due_ms(const Dependency& dependency, const JobFate& fate);
 // The words for a dependency that is not met.
-std::string dependency_words(const Dependency& dependency, DependencyVerdict verdict,
-                             const JobFate& fate);
+CodedText dependency_words(const Dependency& dependency, DependencyVerdict verdict,
+                           const JobFate& fate);
 
 // What is known of an array as a whole, beyond its tasks that are alive. A dependency on the id of
 // its first task means all of them: it has started when all have, ended when all have, and

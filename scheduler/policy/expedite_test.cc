@@ -94,7 +94,7 @@ TEST_P(Expedite, PreemptsForAReplacement) {
   EXPECT_THAT(result.dispatches, IsEmpty());
   ASSERT_EQ(result.evictions.size(), 1u);
   EXPECT_EQ(result.evictions[0].job, 5u);
-  EXPECT_THAT(result.evictions[0].reason, testing::HasSubstr("job 9"));
+  EXPECT_THAT(result.evictions[0].reason.text(), testing::HasSubstr("job 9"));
 }
 
 TEST_P(Expedite, ReleasesItsHostsIfNoReplacementComes) {

@@ -174,6 +174,10 @@ class Story {
       said_[item.job] = item;
     return said_[id].reason;
   }
+  CodedText coded_reason(JobId id) {
+    reason(id);
+    return said_[id].reason;
+  }
   Why why(JobId id) {
     reason(id);
     return said_[id].why;

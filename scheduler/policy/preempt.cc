@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "libxce/codes/scheduler.h"
 #include "scheduler/policy/expedite.h"
 
 namespace xce::sched {
@@ -225,9 +225,8 @@ class Chooser {
   void evict(JobId victim, const ClassKey& key, JobId job) {
     if (!chosen_.insert(victim).second) return;
     const JobRecord* record = view_.find(victim);
-    evictions_.push_back(Eviction{victim, record->attempt,
-                                  absl::StrCat("preempted to make room for job ", job,
-                                               " of queue '", view_.name(key.queue), "'")});
+    evictions_.push_back(
+        Eviction{victim, record->attempt, code::kPreemptedForJob(job, view_.name(key.queue))});
     for (const Alloc& alloc : record->allocs) {
       auto room = rooms_.find(alloc.host);
       if (room != rooms_.end()) room->second.gone(victim);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "absl/strings/str_cat.h"
 #include "libxce/accounting/quota.h"
 
 namespace xce::sched {
@@ -145,24 +144,6 @@ Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
   if (!(key.need.exclusive || key.need.all_memory) || !is_under_limits(view, key)) return {};
   std::vector<Share> hosts = view.hosts().if_idle(key, where);
   return limit_on(view, key, &hosts);
-}
-
-std::string resource_limit_words(const Limit& limit, const std::string& whose) {
-  const char* const name = Resources::kNames[limit.resource];
-  const char* const unit = limit.resource == Resources::kMemory ? "M" : "";
-  const std::string request = absl::StrCat(" (", limit.requested, unit, " requested)");
-  if (limit.of == Limit::kJobSize)
-    return absl::StrCat("the job would exceed the limit of ", name, "=", limit.most, unit,
-                        " per job for ", whose, request);
-  if (limit.of != Limit::kBudget)
-    return absl::StrCat("with this job added, running jobs would exceed the limit of ", name, "=",
-                        limit.most, unit, " for ", whose, request);
-  const std::string budget = absl::StrCat("the ", name, " budget of ", whose);
-  if (limit.needed_s == 0) return absl::StrCat(budget, " requires a time limit");
-  const auto minutes = [](uint64_t seconds) { return seconds / 60 + (seconds % 60 != 0 ? 1 : 0); };
-  return absl::StrCat(budget, " is ", limit.most, " minutes: ", minutes(limit.used_s), " used, ",
-                      minutes(limit.reserved_s), " reserved by running jobs, and this job needs ",
-                      minutes(limit.needed_s));
 }
 
 }  // namespace xce::sched

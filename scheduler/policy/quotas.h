@@ -6,7 +6,6 @@
 #define XCE_SCHEDULER_POLICY_QUOTAS_H_
 
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "libxce/accounting/budget.h"
@@ -49,9 +48,6 @@ Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts)
 
 // The same for a job that takes whole hosts and has to wait for them.
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where);
-
-// The pending reason for a limit of kind kRunningHosts or later. whose: "account 'lab'".
-std::string resource_limit_words(const Limit& limit, const std::string& whose);
 
 }  // namespace xce::sched
 

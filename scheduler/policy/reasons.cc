@@ -1,19 +1,29 @@
 #include "scheduler/policy/reasons.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "libxce/base/hash.h"
 #include "libxce/base/version.h"
+#include "libxce/codes/scheduler.h"
+#include "scheduler/policy/limit_reason.h"
 #include "scheduler/policy/round.h"
 
 namespace xce::sched {
 namespace {
 
 std::string plural(uint64_t n, const char* noun) {
-  return absl::StrCat(n, " ", noun, n == 1 ? "" : "s");
+  return absl::StrCat(n, " ", noun, plural_suffix(n));
+}
+
+const char* is_or_are(uint64_t count) { return count == 1 ? "is" : "are"; }
+
+// The remark does not change the code.
+CodedText with_remark(const CodedText& reason, const std::string& remark) {
+  return reason.with_text(reason.text() + remark);
 }
 
 // The memory of a host, rounded down so that a request for this amount fits: "512M", "22.3G".
@@ -109,130 +119,72 @@ std::string away_words(const Survey& s) {
 }
 
 // No usable host could ever run the job.
-std::string impossible_words(const Survey& s, const Need& need) {
-  std::string words;
-  if (need.cpus > s.largest.cpus) {
-    words = absl::StrCat("no host has ", plural(need.cpus, "cpu"), " (the largest has ",
-                         s.largest.cpus, ")");
-  } else if (need.memory_mb > s.largest.memory_mb) {
-    words = absl::StrCat("no host has ", exact_memory_text(need.memory_mb),
-                         " of memory (the largest has ", available_memory_text(s.largest.memory_mb),
-                         ")");
-  } else {
-    for (size_t i = 0; i < need.gres.size() && words.empty(); ++i) {
-      if (need.gres[i].count <= s.largest.gres[i].count) continue;
-      words = absl::StrCat("no host has ", need.gres[i].count, " ", need.gres[i].name,
-                           " (the largest has ", s.largest.gres[i].count, ")");
-    }
-    if (words.empty()) words = absl::StrCat("no single host has ", need_words(need));
+CodedText impossible_words(const Survey& s, const Need& need) {
+  if (need.cpus > s.largest.cpus)
+    return code::kNoHostHasCpus(need.cpus, s.largest.cpus, plural_suffix(need.cpus));
+  if (need.memory_mb > s.largest.memory_mb) {
+    return code::kNoHostHasMemory(exact_memory_text(need.memory_mb),
+                                  available_memory_text(s.largest.memory_mb));
   }
-  if (s.capable_but_away > 0)
-    absl::StrAppend(&words, "; the hosts that are large enough are drained or unreachable");
-  return words;
+  for (size_t i = 0; i < need.gres.size(); ++i) {
+    if (need.gres[i].count <= s.largest.gres[i].count) continue;
+    return code::kNoHostHasGres(need.gres[i].count, need.gres[i].name, s.largest.gres[i].count);
+  }
+  return code::kNoHostHasAllResources(need_words(need));
 }
 
 // Hosts are free, but kept for others.
-std::string kept_words(const HostReservation& kept, int64_t now_ms) {
-  if (kept.start_ms <= now_ms) {
-    return absl::StrCat("free hosts are reserved for others until ", utc_words(kept.end_ms, now_ms),
-                        " (reservation '", kept.name, "')");
-  }
-  return absl::StrCat("free hosts are reserved for others from ", utc_words(kept.start_ms, now_ms),
-                      " (reservation '", kept.name,
-                      "'); a shorter time limit would let this job start sooner");
+CodedText kept_words(const HostReservation& kept, int64_t now_ms) {
+  if (kept.start_ms <= now_ms)
+    return code::kHostsReservedUntil(utc_words(kept.end_ms, now_ms), kept.name);
+  return code::kHostsReservedFrom(utc_words(kept.start_ms, now_ms), kept.name);
 }
 
 // Hosts could run the job, but are not free.
-std::string busy_words(const Survey& s, const Demand& asks) {
+CodedText busy_words(const Survey& s, const Demand& asks) {
   const Need& need = asks.need;
   const uint32_t nodes = asks.nodes;
   if (asks.shape() != nullptr && asks.shape()->tasks > 1) {
-    return absl::StrCat("waiting for resources for ", asks.shape()->tasks, " tasks with ",
-                        need_words(need), " each; ", s.free_tasks, " would fit now (on ",
-                        plural(s.free, "host"), ")");
+    return code::kWaitingForTaskResources(asks.shape()->tasks, need_words(need), s.free_tasks,
+                                          s.free, plural_suffix(s.free));
   }
   if (nodes > 1) {
-    return absl::StrCat("waiting for ", nodes, " hosts that each have ", need_words(need),
-                        " free; ", s.free, s.free == 1 ? " such host is" : " such hosts are",
-                        " available now");
+    return code::kWaitingForFreeHosts(nodes, need_words(need), s.free, plural_suffix(s.free),
+                                      is_or_are(s.free));
   }
-  if (need.exclusive) return "waiting for a host that runs no other job";
-  if (need.cpus > s.largest_free.cpus) {
-    return absl::StrCat("waiting for ", plural(need.cpus, "free cpu"),
-                        "; the most available on one host is ", s.largest_free.cpus);
-  }
+  if (need.exclusive) return code::kWaitingForIdleHost();
+  if (need.cpus > s.largest_free.cpus)
+    return code::kWaitingForCpus(need.cpus, s.largest_free.cpus, plural_suffix(need.cpus));
   if (need.memory_mb > s.largest_free.memory_mb) {
-    return absl::StrCat("waiting for ", exact_memory_text(need.memory_mb),
-                        " of free memory; the most available on one host is ",
-                        available_memory_text(s.largest_free.memory_mb));
+    return code::kWaitingForMemory(exact_memory_text(need.memory_mb),
+                                   available_memory_text(s.largest_free.memory_mb));
   }
   for (size_t i = 0; i < need.gres.size(); ++i) {
     if (need.gres[i].count <= s.largest_free.gres[i].count) continue;
-    return absl::StrCat("waiting for ", need.gres[i].count, " free ", need.gres[i].name,
-                        "; the most available on one host is ", s.largest_free.gres[i].count);
+    return code::kWaitingForGres(need.gres[i].count, need.gres[i].name,
+                                 s.largest_free.gres[i].count);
   }
-  return absl::StrCat("waiting for a host with ", need_words(need), " free");
+  return code::kWaitingForAllResources(need_words(need));
 }
 
-// "queue 'normal'"
-std::string holder_words(const View& view, const Holder& holder) {
-  const char* const kinds[] = {"queue", "account", "QOS", "array"};
-  return absl::StrCat(kinds[holder.kind], " '", view.name(static_cast<NameId>(holder.name)), "'");
-}
-
-std::string limit_words(const View& view, const ClassKey& key, const Limit& limit, int64_t now_ms) {
-  if (limit.why == Why::kReservation) {
-    const HostReservation* in = view.reservation(key);
-    const std::string what = absl::StrCat("reservation '", key.terms->reservation, "'");
-    if (in == nullptr) return absl::StrCat(what, " no longer exists");
-    return in->start_ms > now_ms
-               ? absl::StrCat(what, " begins at ", utc_words(in->start_ms, now_ms))
-               : absl::StrCat(what, " is over");
-  }
-  if (limit.why == Why::kArrayLimit) return absl::StrCat("array limit ", limit.most, " reached");
-  const std::string whose = holder_words(view, limit.holder);
-  if (limit.why == Why::kQueueStopped) return absl::StrCat(whose, " is stopped");
-  if (limit.of >= Limit::kRunningHosts)
-    return resource_limit_words(
-        limit, limit.holder.user == 0
-                   ? whose
-                   : absl::StrCat("user ", view.name(limit.holder.user), " in ", whose));
-  if (limit.of == Limit::kHosts)
-    return absl::StrCat("a job may have at most ", plural(limit.most, "host"), " in ", whose);
-  if (limit.of == Limit::kTime)
-    return absl::StrCat("the job needs a time limit of ", limit.most, " s or less to run in ",
-                        whose);
-  // squeue derives Slurm's reason codes from parts of these texts (slurm/display/words.cc).
-  const Use use = view.running().of(limit.holder);
-  const uint64_t held = limit.of == Limit::kCpus ? use.cpus : use.gpus;
-  if (limit.of != Limit::kJobs && held < limit.most) {
-    const char* const what = limit.of == Limit::kCpus ? "cpus" : "gpus";
-    const std::string numbers = absl::StrCat(": ", limit.requested, " requested, ", held,
-                                             " in use, and the limit is ", limit.most);
-    if (limit.holder.user == 0)
-      return absl::StrCat(whose, " cannot get as many ", what, " as this job needs", numbers);
-    return absl::StrCat("user ", view.name(limit.holder.user), " can use only as many ", what,
-                        " as one user is allowed in ", whose, numbers);
-  }
-  const char* const does = limit.of == Limit::kJobs   ? "already runs as many jobs"
-                           : limit.of == Limit::kCpus ? "already uses as many cpus"
-                                                      : "already uses as many gpus";
-  if (limit.holder.user == 0)
-    return absl::StrCat(whose, " ", does, " as its limit allows (", limit.most, ")");
-  return absl::StrCat("user ", view.name(limit.holder.user), " ", does,
-                      " as one user is allowed in ", whose, " (", limit.most, ")");
+CodedText limit_words(const View& view, const ClassKey& key, const Limit& limit, int64_t now_ms) {
+  if (limit.why != Why::kReservation) return limit_reason(view, limit);
+  const HostReservation* in = view.reservation(key);
+  const std::string& name = key.terms->reservation;
+  if (in == nullptr) return code::kJobReservationDeleted(name);
+  return in->start_ms > now_ms ? code::kWaitingForReservation(name, utc_words(in->start_ms, now_ms))
+                               : code::kJobReservationOver(name);
 }
 
 // Some licences are not free.
-std::string license_words(const HostSlot& licenses, const Need& need) {
+CodedText license_words(const HostSlot& licenses, const Need& need) {
   for (const Gres& g : need.gres) {
     const uint32_t free = licenses.free.gres_count(g.name);
     if (free < g.count)
-      return absl::StrCat("waiting for ", plural(g.count, "license"), " of ", g.name, ": ", free,
-                          " of ", licenses.total.gres_count(g.name), free == 1 ? " is" : " are",
-                          " free");
+      return code::kWaitingForLicenses(g.count, g.name, free, licenses.total.gres_count(g.name),
+                                       plural_suffix(g.count), is_or_are(free));
   }
-  return "";
+  return {};
 }
 
 // Collects the changes of one pass.
@@ -249,7 +201,8 @@ class Pass {
   bool offer(JobId id, const Reason& reason, bool repeat_at_once = false) {
     const JobRecord* job = view_.find(id);
     if (job == nullptr || reason.why == Why::kNone) return true;
-    const uint64_t hash = fnv1a(reason.words);
+    // Only the text is compared, because a cluster of an older version drops the code.
+    const uint64_t hash = fnv1a(reason.words.text());
     if (hash == job->reason_hash && reason.why == job->why) return true;
     if (!repeat_at_once && reason.why == job->why && now_ms_ - job->reason_ms < limits_.repeat_ms)
       return true;
@@ -270,8 +223,14 @@ class Pass {
 
   void unready() {
     auto& stale = view_.stale_reasons();
-    while (!stale.empty()) {
-      const JobId id = *stale.begin();
+    JobId id = std::exchange(view_.next_stale_reason(), 0);
+    for (size_t examined = 0; !stale.empty(); ++examined) {
+      const auto next = stale.lower_bound(id);
+      id = next != stale.end() ? *next : *stale.begin();
+      if (examined == limits_.max_unready) {
+        view_.next_stale_reason() = id;
+        return;
+      }
       const JobRecord* job = view_.find(id);
       const bool held =
           job != nullptr && job->state == JobState::kHeld;  // the controller says who held it
@@ -291,7 +250,7 @@ class Pass {
       if (first_in_line == 0 && reason.why == Why::kResources) {
         first_in_line = walk.id();
         Reason first = reason;
-        first.words += latest_start_words(view_, *cls->key, now_ms_);
+        first.words = with_remark(first.words, latest_start_words(view_, *cls->key, now_ms_));
         if (!offer(first_in_line, first)) return;
       }
       // One kind of job must not use up the room of all others.
@@ -317,9 +276,8 @@ class Pass {
     for (const JobId id : first) {
       const JobRecord* job = view_.find(id);
       if (job == nullptr || job->submit_ms + limits_.settle_ms > now_ms_) return;
-      const Reason reason{Why::kPriority,
-                          absl::StrCat("waiting behind more than ", limits_.max_jobs / 4,
-                                       " other jobs in queue '", view_.name(job->key.queue), "'")};
+      const Reason reason{Why::kPriority, code::kWaitingFarBehind(limits_.max_jobs / 4,
+                                                                  view_.name(job->key.queue))};
       if (!offer(id, reason)) return;
     }
   }
@@ -341,31 +299,31 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
     return {Why::kLicense, license_words(licenses, *key.licenses())};
   const Where where = view.where(key, looks);
   const Survey s = survey(view.hosts(), key, where, now_ms, later(now_ms, view.duration_ms(key)));
-  if (s.joined == 0)
-    return {Why::kNoHost, "no host has joined the cluster, or all hosts were lost"};
+  if (s.joined == 0) return {Why::kNoHost, code::kNoHostJoined()};
   if (s.usable == 0)
-    return {Why::kNoHost, absl::StrCat("no host is accepting jobs: ", away_words(s))};
+    return {Why::kNoHost, code::kNoHostAcceptingJobs(s.drained, s.unreachable, away_words(s))};
   if (s.allowed == 0)
-    return {Why::kNoHost,
-            s.capable_but_away == 0
-                ? "no host matches the job's host list, features and queue"
-                : absl::StrCat("the requested hosts are not accepting jobs: ", away_words(s))};
-  if (s.capable == 0) return {Why::kNoHost, impossible_words(s, key.need)};
+    return {Why::kNoHost, s.capable_but_away == 0 ? code::kNoHostMatches()
+                                                  : code::kRequestedHostsUnavailable(
+                                                        s.drained, s.unreachable, away_words(s))};
+  if (s.capable == 0) {
+    const char* const remark = s.capable_but_away == 0
+                                   ? ""
+                                   : "; the hosts that are large enough are drained or unreachable";
+    return {Why::kNoHost, with_remark(impossible_words(s, key.need), remark)};
+  }
   if (s.capable < key.nodes) {
-    return {Why::kNoHost,
-            absl::StrCat("needs ", key.nodes, " hosts with ", need_words(key.need), ": only ",
-                         s.capable, s.capable == 1 ? " is" : " are", " available")};
+    return {Why::kNoHost, code::kTooFewSuitableHosts(key.nodes, need_words(key.need), s.capable,
+                                                     is_or_are(s.capable))};
   }
   const Shape* const shape = key.shape();
   if (shape != nullptr && shape->wanted > shape->max_nodes)
-    return {Why::kNoHost, absl::StrCat("the job lists more required hosts than the ",
-                                       shape->max_nodes, " that it may use")};
+    return {Why::kNoHost, code::kRequiredHostsExceedMaximum(shape->max_nodes)};
   if (shape != nullptr && looks != nullptr) *looks += view.hosts().hosts().size();
   if (shape != nullptr && view.hosts().if_idle(key, where).empty()) {
     return {Why::kNoHost,
-            absl::StrCat("the job's ", plural(shape->tasks, "task"), " cannot be placed: the ",
-                         plural(s.capable, "suitable host"), " can run only ", s.capable_tasks,
-                         " of them")};
+            code::kTasksCannotBePlaced(shape->tasks, s.capable, s.capable_tasks,
+                                       plural_suffix(shape->tasks), plural_suffix(s.capable))};
   }
   const auto anywhere = [](const HostSlot&, const Need&) { return true; };
   const bool busy =
@@ -376,10 +334,7 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
     return {limit.why, limit_words(view, key, limit, now_ms)};
   if (busy && s.kept != nullptr) return {Why::kReservation, kept_words(*s.kept, now_ms)};
   if (busy) return {Why::kResources, busy_words(s, key)};
-  if (first_in_line != 0) {
-    return {Why::kPriority, absl::StrCat("free hosts are reserved for job ", first_in_line,
-                                         ", which is ahead in the queue")};
-  }
+  if (first_in_line != 0) return {Why::kPriority, code::kWaitingBehindJob(first_in_line)};
   return {};
 }
 
@@ -391,11 +346,11 @@ void mention_old_workers(const HostPool& pool, const WorkerRelease& needed, Reas
   if (too_old == 0) return;
   const std::string release = version_text(needed.version);
   if (too_old == pool.usable_hosts())
-    reason->words = absl::StrCat("no host has a worker of release ", release, " or later, which ",
-                                 needed.options, " need");
+    reason->words = code::kNoHostHasWorkerRelease(release, needed.options);
   else
-    absl::StrAppend(&reason->words, "; ", needed.options, " need a worker of release ", release,
-                    " or later, which rules out ", plural(too_old, "host"));
+    reason->words = with_remark(
+        reason->words, absl::StrCat("; ", needed.options, " need a worker of release ", release,
+                                    " or later, which rules out ", plural(too_old, "host")));
 }
 
 }  // namespace
@@ -426,7 +381,7 @@ std::string utc_words(int64_t time_ms, int64_t now_ms) {
 }
 
 Reason explain_unready(const View& view, const JobRecord& job) {
-  if (job.state == JobState::kHeld) return {Why::kHeld, "held by its owner"};
+  if (job.state == JobState::kHeld) return {Why::kHeld, code::kWaitingForRelease()};
   Dependency which;
   JobFate fate;
   const DependencyVerdict verdict = view.dependencies(job, &which, &fate);
@@ -434,20 +389,20 @@ Reason explain_unready(const View& view, const JobRecord& job) {
   if (verdict == DependencyVerdict::kWaits && which.kind != DependencyKind::kSingleton &&
       job.waits->is_long()) {
     const size_t count = job.waits->dependencies().size() + job.waits->partners().size();
-    return {Why::kDependency, absl::StrCat("waiting for ", job.waits->any() ? "one" : "all",
-                                           " of its ", count, " dependencies to be met")};
+    return {Why::kDependency, job.waits->any() ? code::kWaitingForAnyDependency(count)
+                                               : code::kWaitingForAllDependencies(count)};
   }
   if (verdict != DependencyVerdict::kMet) {
     const Why why = verdict == DependencyVerdict::kNever ? Why::kNeverDependency : Why::kDependency;
     return {why, dependency_words(which, verdict, fate), !fate.known};
   }
-  if (job.refusals == 0 && job.retry_ms > view.now_ms())
-    return {Why::kBegin, absl::StrCat("starts at ", utc_words(job.retry_ms, view.now_ms()),
-                                      is_evicted(job) ? " or later, after being preempted"
-                                                      : " or later, as requested")};
+  if (job.refusals == 0 && job.retry_ms > view.now_ms()) {
+    const std::string time = utc_words(job.retry_ms, view.now_ms());
+    return {Why::kBegin, is_evicted(job) ? code::kWaitingAfterPreemption(time)
+                                         : code::kWaitingForBeginTime(time)};
+  }
   if (job.refusals < 3) return {};  // tried again at once: not worth a word
-  return {Why::kResources, absl::StrCat("the controller refused ", job.refusals,
-                                        " attempts to start this job; trying again")};
+  return {Why::kResources, code::kWaitingAfterRefusedStarts(job.refusals)};
 }
 
 std::vector<PendReason> collect_reasons(View* view, int64_t now_ms, const ReasonLimits& limits,

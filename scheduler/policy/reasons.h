@@ -18,7 +18,7 @@ namespace xce::sched {
 
 struct Reason {
   Why why = Why::kNone;  // the words may differ within one
-  std::string words;
+  CodedText words;
   bool unknown = false;  // of kNeverDependency: because nothing is known of the other job
 };
 
@@ -30,6 +30,8 @@ struct ReasonLimits {
   size_t max_looks = 200'000;  // at hosts that nobody has judged yet for some kind of job
   bool end_hopeless = true;    // jobs whose dependencies can never be met are ended, unless they
                                // say otherwise themselves
+  // Held and blocked jobs that one pass examines. Each costs about a microsecond.
+  size_t max_unready = 10'000;
 };
 
 // Why no job of this class can start now, or kNone when one could. `first_in_line` is the job for

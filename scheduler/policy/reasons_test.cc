@@ -5,11 +5,13 @@
 
 #include <set>
 
+#include "libxce/codes/scheduler.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {
 namespace {
 
+using testing::ElementsAre;
 using testing::HasSubstr;
 
 TEST(Reasons, NoHost) {
@@ -76,6 +78,54 @@ TEST(Reasons, TheFirstInLineIsToldWhenItStartsAtTheLatest) {
             "waiting for 4 free cpus; the most available on one host is 2; next in line, "
             "starts by 10:51 UTC at the latest");
   EXPECT_EQ(s.reason(3), "waiting for 4 free cpus; the most available on one host is 2");
+}
+
+TEST(Reasons, HaveCodesAndArguments) {
+  Story s;
+  s.host("h1", 8);
+  s.queue("x").max_running = 1;
+  s.job(1, 6).spec.queue = "x";
+  s.jobs[1].spec.time_limit_s = 1000;
+  s.job(2).spec.queue = "x";
+  s.job(3, 4).spec.time_limit_s = 60;
+  s.job(4, 64);
+  s.tell();
+  s.round();
+  EXPECT_TRUE(s.coded_reason(2).is(code::kAtRunningJobLimit));
+  EXPECT_THAT(s.coded_reason(2).arguments(), ElementsAre("queue", "x", "1"));
+  EXPECT_THAT(s.reason(3), HasSubstr("; next in line"));
+  EXPECT_TRUE(s.coded_reason(3).is(code::kWaitingForCpus));
+  EXPECT_EQ(argument_of(s.coded_reason(3), "available"), "2");
+  EXPECT_TRUE(s.coded_reason(4).is(code::kNoHostHasCpus));
+  EXPECT_EQ(argument_of(s.coded_reason(4), "largest"), "8");
+}
+
+TEST(Reasons, AreNotRepeatedWhenTheControllerDropsTheCode) {
+  Story s;
+  s.host("h1", 8);
+  s.job(1, 64);
+  s.tell();
+  const std::vector<PendReason> sent = collect_reasons(&s.view, s.now_ms, {}, nullptr);
+  ASSERT_EQ(sent.size(), 1U);
+  s.jobs[1].reason = sent[0].reason.text();
+  s.jobs[1].why = sent[0].why;
+  s.tell(1);
+  EXPECT_TRUE(collect_reasons(&s.view, s.now_ms + 60'000, {}, nullptr).empty());
+}
+
+TEST(Reasons, BlockedJobsTakeTurnsWhenAPassCannotExamineAll) {
+  Story s;
+  for (JobId id = 1; id <= 3; ++id)
+    s.options(id, 1, [&s](JobOptions& options) { options.begin_ms = s.now_ms + 3'600'000; });
+  s.tell();
+  ReasonLimits limits;
+  limits.max_unready = 1;
+  for (JobId id = 1; id <= 3; ++id) {
+    const std::vector<PendReason> sent = collect_reasons(&s.view, s.now_ms, limits, nullptr);
+    ASSERT_EQ(sent.size(), 1U);
+    EXPECT_EQ(sent[0].job, id);
+    s.view.stale_reasons().insert(1);
+  }
 }
 
 TEST(Reasons, TimesInWords) {

@@ -240,6 +240,8 @@ class View {
   DependencyVerdict dependencies(const JobRecord& job, Dependency* which, JobFate* fate) const;
   // Held and blocked jobs whose reason may have changed; the pass over them takes them out.
   absl::btree_set<JobId>& stale_reasons() { return stale_reasons_; }
+  // Where the next pass over stale_reasons() begins, so that every job gets its turn.
+  JobId& next_stale_reason() { return next_stale_reason_; }
   // Ready jobs for which no reason has ever been published.
   const absl::btree_set<JobId>& unexplained() const { return unexplained_; }
 
@@ -314,6 +316,7 @@ class View {
   size_t sweep_terms_at_ = 4096;
   std::set<std::pair<int64_t, JobId>> parked_;
   absl::btree_set<JobId> stale_reasons_, unexplained_, unasked_;
+  JobId next_stale_reason_ = 0;
   std::map<std::string, NameId> name_ids_;
   std::vector<std::string> names_;
   size_t not_ready_ = 0;

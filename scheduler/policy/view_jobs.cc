@@ -76,7 +76,7 @@ void View::fill(JobRecord* record, const Job& job) {
     record->retry_ms = std::max(record->retry_ms, restart_time_ms(job.attempts->earlier, now_ms_));
   // The controllers may have ignored a reason that was meant for an earlier version.
   if (std::exchange(record->version, job.version) != job.version) record->reason_hash = 0;
-  const uint64_t hash = job.reason.empty() ? 0 : fnv1a(job.reason);
+  const uint64_t hash = job.reason.empty() ? 0 : fnv1a(job.reason.text());
   if (hash != 0 && hash != record->reason_hash) {
     record->reason_hash = hash;
     record->why = job.why;
