@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "libxce/base/new_file.h"
+#include "libxce/codes/worker.h"
 #include "libxce/model/host_choice.h"
 #include "worker/lifecycle/orders.h"
 #include "worker/shepherd/process_tree.h"
@@ -105,24 +106,15 @@ void remove_directory(const std::string& path) {
 
 }  // namespace
 
-std::string refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
-                    const UserOnHost& user) {
-  const std::string who =
-      absl::StrCat("host ", host, " refuses jobs from ", spec.user, " (UID ", spec.uid, ")");
-  if (user.name.empty())
-    return absl::StrCat(who,
-                        ": no user on the host has this UID; ask an administrator to add the user");
-  if (user.name != spec.user)
-    return absl::StrCat(who, ": on that host, the UID belongs to ", user.name,
-                        "; ask an administrator to make UIDs the same on all hosts");
+CodedText refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
+                  const UserOnHost& user) {
+  if (user.name.empty()) return code::kUidUnknownOnHost(host, spec.user, spec.uid);
+  if (user.name != spec.user) return code::kUidDiffersOnHost(host, spec.user, spec.uid, user.name);
   if (spec.uid == 0 && !settings.allow_root_jobs)
-    return absl::StrCat(who,
-                        "; submit as another user, or ask an administrator to start xcecd with ",
-                        "--allow-root-jobs");
+    return code::kRootRefusedByHost(host, spec.user, spec.uid);
   if (spec.uid != 0 && spec.uid < settings.min_uid)
-    return absl::StrCat(who, ": the lowest UID allowed on that host is ", settings.min_uid,
-                        "; ask an administrator to lower xcecd's --min-uid");
-  return "";
+    return code::kUidBelowHostMinimum(host, spec.user, spec.uid, settings.min_uid);
+  return {};
 }
 
 ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& user,

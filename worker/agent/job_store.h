@@ -45,8 +45,8 @@ struct JobSettings {
 
 // Why this host runs no jobs of this submitter, in words that the submitter sees, or "". `user`: as
 // the host knows the number that came with the job.
-std::string refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
-                    const UserOnHost& user);
+CodedText refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
+                  const UserOnHost& user);
 
 class JobStore {
  public:

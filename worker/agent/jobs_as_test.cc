@@ -63,12 +63,13 @@ TEST_F(JobsAs, RootIsRefusedUnlessAllowed) {
   JobSettings settings;
   JobSpec spec;
   spec.user = "root";
-  EXPECT_NE(refusal(settings, "n1", spec, person(0, "root")).find("--allow-root-jobs"),
+  EXPECT_NE(refusal(settings, "n1", spec, person(0, "root")).text().find("--allow-root-jobs"),
             std::string::npos);
   settings.allow_root_jobs = true;
   EXPECT_EQ(refusal(settings, "n1", spec, person(0, "root")), "");
-  EXPECT_NE(refusal(settings, "n1", spec, person(0, "")).find("no user on the host has this UID"),
-            std::string::npos);
+  EXPECT_NE(
+      refusal(settings, "n1", spec, person(0, "")).text().find("no user on the host has this UID"),
+      std::string::npos);
 }
 
 class JobsInPam : public JobsAs {

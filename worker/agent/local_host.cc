@@ -19,6 +19,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/unique_fd.h"
+#include "libxce/codes/worker.h"
 #include "worker/agent/launcher_client.h"
 #include "worker/agent/private_tmp.h"
 #include "worker/shepherd/job_cgroup.h"
@@ -237,9 +238,9 @@ Preparation LocalHost::find_user(const JobSpec& spec, std::optional<UserOnHost>*
   const auto found = options_.jobs.submitters->find(spec.uid, spec.gid);
   if (!found) return {Preparation::Result::kWait};
   if (!found->ok())
-    return {Preparation::Result::kHostFault, std::string(found->status().message())};
+    return {Preparation::Result::kHostFault, code::kJobUserLookupFailed(found->status().message())};
   *user = **found;
-  std::string refused = refusal(options_.jobs, options_.host, spec, **user);
+  CodedText refused = refusal(options_.jobs, options_.host, spec, **user);
   if (refused.empty()) return {};
   return {(*user)->name.empty() ? Preparation::Result::kUnknownUser : Preparation::Result::kRefused,
           std::move(refused)};
@@ -275,7 +276,7 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   const auto& body = launch.job.spec.body;
   if (status.ok()) status = store_.create(launch.key, spec, body ? body->script : "");
   if (status.ok()) return {};
-  return {Preparation::Result::kHostFault, std::string(status.message())};
+  return {Preparation::Result::kHostFault, code::kJobDirectorySetupFailed(status.message())};
 }
 
 void LocalHost::release(Key key) {

@@ -15,6 +15,7 @@
 #include <cstring>
 #include <system_error>
 
+#include "libxce/codes/worker.h"
 #include "worker/agent/clock.h"
 
 namespace xce::worker {
@@ -54,7 +55,7 @@ OutputChunk read_output(const std::string& file, uint64_t offset, uint32_t limit
   if (fd < 0) {
     if (errno == ENOENT && !ended) return chunk;
     chunk.status = E_XCE_NOENT;
-    chunk.message = "cannot read " + file + ": " + std::strerror(errno);
+    chunk.message = code::kOutputUnreadable(file, std::strerror(errno));
     chunk.eof = true;
     return chunk;
   }
@@ -194,7 +195,7 @@ OutputReader::Reading OutputReader::read_usage(const OutputQuery& query) const {
   out.chunk.eof = true;
   if (out.chunk.data.empty() && query.stream == Stream::kUsage) {
     out.chunk.status = E_XCE_NOENT;
-    out.chunk.message = "job " + std::to_string(query.job) + " is not running on this host";
+    out.chunk.message = code::kJobNotRunningOnWorker(query.job);
   }
   return out;
 }
@@ -217,7 +218,7 @@ OutputReader::Reading OutputReader::read(Question* question) {
   chunk.offset = query.offset;
   if (!files) {
     chunk.status = E_XCE_NOENT;
-    chunk.message = "job " + std::to_string(query.job) + " is not known on this host";
+    chunk.message = code::kJobUnknownToWorker(query.job);
   } else {
     const std::string& file =
         query.stream == Stream::kStdout ? files->stdout_file : files->stderr_file;
@@ -253,7 +254,7 @@ void OutputReader::read_file(const Question& question, const std::string& file, 
   }
   if (user && as_user(*user, read)) return;
   out->chunk.status = E_XCE_PERM;
-  out->chunk.message = "cannot read " + file + " as the job's user";
+  out->chunk.message = code::kOutputUnreadableAsUser(file);
   out->chunk.eof = true;
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "libxce/codes/worker.h"
 
 namespace xce::worker {
 
@@ -16,13 +16,14 @@ void HostHealth::look(int64_t now_ms, const std::string& of_site) {
   full_ = free_mb < needed;
   if (now_ms >= failure_until_ms_) failure_.clear();
   if (full_)
-    fault_ = absl::StrCat("the worker's data directory ", data_dir_, " has less than ",
-                          options_.min_free_mb, " MiB of free disk space");
+    fault_ = code::kWorkerDiskFull(data_dir_, options_.min_free_mb);
+  else if (failure_.empty() && !of_site.empty())
+    fault_ = code::kSiteProgramFailed(of_site);
   else
-    fault_ = failure_.empty() ? of_site : failure_;
+    fault_ = failure_;
 }
 
-void HostHealth::failed(std::string why, int64_t now_ms) {
+void HostHealth::failed(CodedText why, int64_t now_ms) {
   failure_ = std::move(why);
   failure_until_ms_ = std::max(failure_until_ms_, now_ms + options_.retry_ms);
   if (!full_) fault_ = failure_;
@@ -33,9 +34,7 @@ void HostHealth::launch_failed(const std::string& user, uint64_t job, int64_t no
   failed_users_.insert(user);
   if (++launch_failures_ < options_.max_launch_failures || failed_users_.size() < 2) return;
   // Every user can read the drain reason, so it does not quote the job's own error.
-  failed(absl::StrCat(launch_failures_, " consecutive jobs from ", failed_users_.size(),
-                      " users failed to start; the last was job ", job),
-         now_ms);
+  failed(code::kRepeatedLaunchFailures(launch_failures_, failed_users_.size(), job), now_ms);
   failure_until_ms_ = now_ms + options_.launch_failure_drain_ms;
   launch_succeeded();  // counts from zero after the drain
 }

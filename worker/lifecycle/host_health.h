@@ -9,6 +9,8 @@
 #include <set>
 #include <string>
 
+#include "libxce/model/coded_text.h"
+
 namespace xce::worker {
 
 class HostHealth {
@@ -25,12 +27,12 @@ class HostHealth {
   HostHealth(std::string data_dir, Options options);
 
   // "": it can. Otherwise why not, in words.
-  const std::string& fault() const { return fault_; }
+  const CodedText& fault() const { return fault_; }
   // Looks again. To be called now and then, and before something is started. `of_site`: why the
   // site's own programs say that it cannot, or "".
   void look(int64_t now_ms, const std::string& of_site = "");
   // Something that every job needs has failed: `why`.
-  void failed(std::string why, int64_t now_ms);
+  void failed(CodedText why, int64_t now_ms);
   // A job of `user` could not start, for a reason that may be the job's or the host's. A series of
   // such failures is the host's fault only if it affects several users: one user's mistake in a
   // large array must not drain the cluster.
@@ -40,7 +42,7 @@ class HostHealth {
  private:
   const std::string data_dir_;
   const Options options_;
-  std::string fault_, failure_;
+  CodedText fault_, failure_;
   int64_t failure_until_ms_ = 0;
   bool full_ = false;
   uint64_t launch_failures_ = 0;        // since the last job that started

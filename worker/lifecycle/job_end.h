@@ -19,7 +19,7 @@ struct ProcessEnd {
 
 // What a job's shepherd saw and did.
 struct Course {
-  const char* lost = nullptr;  // why the host had to stop the job
+  CodedText lost;              // why the host had to stop the job
   bool opened = false;         // its files
   bool timed_out = false;
   bool killed = false;       // on request
@@ -37,8 +37,8 @@ class EndEvidence {
   virtual bool killed_for_memory() const { return false; }
   virtual bool host_ran_out_of_memory() const { return false; }
   virtual bool refused_a_process() const { return false; }
-  // An error message if the file system of the job's output is full, or else "".
-  virtual std::string full_disk() const { return ""; }
+  // An error message if the file system of the job's output is full, or else empty.
+  virtual CodedText full_disk() const { return {}; }
 };
 
 // Fills in the outcome, exit code, signal, reason and message.

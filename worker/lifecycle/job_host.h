@@ -52,7 +52,7 @@ struct Preparation {
     kUnknownUser,  // likewise, but the host's user lookup may be at fault
   };
   Result result = Result::kReady;
-  std::string message = {};
+  CodedText message = {};
 };
 
 // A job for which an earlier worker process ran the prolog or made a private /tmp.

@@ -129,7 +129,7 @@ struct StatusExit {
   int32_t exit_code = 0;
   uint32_t exit_signal = 0;
   uint64_t cpu_ms = 0, peak_memory_kb = 0, wall_ms = 0;
-  std::string message;
+  CodedText message;
   uint32_t why = 0;  // a Why
 };
 #define XCE_STATUS_EXIT_FIELDS(F) \

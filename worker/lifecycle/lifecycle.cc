@@ -3,6 +3,9 @@
 
 #include <algorithm>
 
+#include "libxce/codes/worker.h"
+#include "libxce/model/packed_step.h"
+
 namespace xce::worker {
 namespace {
 
@@ -133,9 +136,7 @@ void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
     Report report = report_of(key, NotifyKind::kFail, now_ms);
     report.outcome = JobState::kLost;
     report.why = Why::kHostLost;
-    report.message =
-        "lost on host " + host_ +
-        ": the worker has no record of this attempt (was the worker's data directory removed?)";
+    report.message = code::kAttemptUnknownToWorker(host_);
     out->push_back(Note{true, words(key) + " should be running on this host, but the worker has no "
                                            "record of it; reporting it as lost"});
     end(key, &jobs_.emplace(key, local).first->second, report, out);
@@ -145,14 +146,15 @@ void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
   if (job.desired == Desired::kKill || too_late) {
     Report report = report_of(key, NotifyKind::kFail, now_ms);
     report.outcome = JobState::kKilled;
-    report.message =
-        too_late ? "the job ended before this step started" : "killed before it started";
+    report.message = too_late ? code::kJobEndedBeforeStepLaunch() : code::kKilledBeforeLaunch();
     end(key, &jobs_.emplace(key, local).first->second, report, out);
     return;
   }
   local.ordered_limit_s = job.spec.time_limit_s;
   jobs_.emplace(key, local);
-  out->push_back(Launch{key, job});
+  Launch launch{key, job};
+  launch.job.spec.step = unpacked(job.spec.step);
+  out->push_back(std::move(launch));
 }
 
 void Lifecycle::on(const Disowned& event, int64_t, Actions* out) {
@@ -406,7 +408,7 @@ void Lifecycle::on(const Vanished& event, int64_t, Actions* out) {
   report.outcome = event.outcome;
   report.message = event.message;
   if (event.outcome == JobState::kLost) report.why = Why::kHostLost;
-  out->push_back(Note{true, words(event.key) + ": " + event.message});
+  out->push_back(Note{true, words(event.key) + ": " + event.message.text()});
   end(event.key, &it->second, std::move(report), out);
 }
 
@@ -416,7 +418,8 @@ void Lifecycle::on(const GivenBack& event, int64_t, Actions* out) {
   Report report = report_of(event.key, NotifyKind::kFail, event.time_ms);
   report.outcome = JobState::kPending;
   report.message = event.message;
-  out->push_back(Note{true, words(event.key) + " was returned to the queue: " + event.message});
+  out->push_back(
+      Note{true, words(event.key) + " was returned to the queue: " + event.message.text()});
   end(event.key, &it->second, std::move(report), out);
 }
 

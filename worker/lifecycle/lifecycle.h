@@ -90,19 +90,19 @@ struct Exited {  // the shepherd's last word
   int32_t exit_code = 0;
   uint32_t exit_signal = 0;
   Usage usage;
-  std::string message;
+  CodedText message;
   Why why = Why::kNone;
 };
 struct Vanished {  // the shepherd is dead and left no last word, or never came to be
   Key key;
   int64_t time_ms = 0;
   JobState outcome = JobState::kLost;
-  std::string message;
+  CodedText message;
 };
 struct GivenBack {  // this host cannot start it, through no fault of the job's
   Key key;
   int64_t time_ms = 0;
-  std::string message;
+  CodedText message;
 };
 struct NotLaunched {  // its launch was put off and is dropped: it is launched when observed again
   Key key;

@@ -5,6 +5,9 @@
 
 #include <memory>
 
+#include "libxce/codes/worker.h"
+#include "libxce/model/packed_step.h"
+
 namespace xce::worker {
 namespace {
 
@@ -78,6 +81,22 @@ class Story : public ::testing::Test {
   Report last_;
   std::string released_;  // whose part of this host is free again, in order
 };
+
+TEST_F(Story, LaunchesAPackedStepWithPlainLists) {
+  Step plain;
+  plain.job = 16;
+  plain.attempt = 1;
+  plain.hosts = {"n1", "n2", "n3", "n4"};
+  plain.tasks = {2, 2, 2, 1};
+  Job step = job(JobState::kStarting);
+  step.spec.step = std::make_shared<const Step>(packed(plain));
+  ASSERT_TRUE(is_packed(*step.spec.step));
+  const std::vector<Action> actions = machine_.step(Observed{step}, kNow);
+  ASSERT_EQ(actions.size(), 1U);
+  const Step& launched = *std::get<Launch>(actions[0]).job.spec.step;
+  EXPECT_EQ(launched.hosts, plain.hosts);
+  EXPECT_EQ(launched.tasks, plain.tasks);
+}
 
 TEST_F(Story, FromDispatchToConfirmation) {
   EXPECT_EQ(tell(Observed{job(JobState::kStarting)}), "launch 17.1");
@@ -262,7 +281,9 @@ TEST_F(Story, TheShepherdWasKilled) {
 
 TEST_F(Story, TheControllerSaysItRunsHereAndItDoesNot) {
   EXPECT_EQ(tell(Observed{job(JobState::kRunning)}), "report fail LOST");
-  EXPECT_NE(last_.message.find("lost on host n1"), std::string::npos);
+  EXPECT_NE(last_.message.text().find("lost on host n1"), std::string::npos);
+  EXPECT_TRUE(last_.message.is(code::kAttemptUnknownToWorker));
+  EXPECT_EQ(argument_of(last_.message, "host"), "n1");
   EXPECT_EQ(tell(Observed{job(JobState::kRunning)}), "");
 }
 

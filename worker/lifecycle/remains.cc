@@ -41,7 +41,7 @@ void Remains::kill_orphans(const std::function<bool(Key)>& is_known,
   }
 }
 
-void Remains::add(Key key, std::string why) {
+void Remains::add(Key key, CodedText why) {
   dying_[key] = {std::move(why), clocks_->monotonic_ms() + kDyingMs};
 }
 

@@ -28,7 +28,7 @@ class Remains {
                     const std::function<void(const std::string&)>& warn);
 
   // Notes an attempt whose shepherd is dead. `why` becomes the message of its report.
-  void add(Key key, std::string why);
+  void add(Key key, CodedText why);
   bool empty() const { return dying_.empty(); }
   // Kills the processes of those attempts, and returns the attempts that are over. It does not
   // wait, because a process that waits for a file server may take long to end.
@@ -36,7 +36,7 @@ class Remains {
 
  private:
   struct Dying {
-    std::string why;
+    CodedText why;
     int64_t until_ms = 0;  // then it is reported, whatever is left: that has received SIGKILL
   };
 

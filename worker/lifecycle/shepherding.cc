@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "libxce/codes/worker.h"
 
 namespace xce::worker {
 namespace {
@@ -17,12 +18,6 @@ constexpr int64_t kBriefMs = 100;      // after a job that ends sooner, the shep
 constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;  // between two looks at a short lease that has expired
 constexpr int64_t kMaxWaitMs = 1'000'000;
-constexpr char kLeaseRanOut[] =
-    "stopped because the host's lease expired: it had no contact with the controllers for too long";
-constexpr char kGuardKilled[] =
-    "stopped because the guard process, which enforces the host's lease, was killed";
-constexpr char kHostStopped[] =
-    "stopped because its host was shutting down, or its shepherd process was terminated";
 
 // 0 if the word is missing or not a number.
 uint32_t number_at(const std::vector<std::string>& words, size_t index) {
@@ -83,8 +78,10 @@ int64_t Shepherding::timeout_ms() const {
 void Shepherding::take_signals(const ShepherdedJob::Wakeup& wakeup) {
   if (wakeup.hangup && spec_.short_lease_ms() != 0) set_paused(true);
   if (!wakeup.terminate) return;
-  if (wakeup.guard_died) course_.lost = kGuardKilled;
-  if (course_.lost == nullptr && !terminating_ && !first_ended_) course_.lost = kHostStopped;
+  if (wakeup.guard_died) course_.lost = code::kGuardKilled();
+  if (course_.lost.empty() && !terminating_ && !first_ended_) {
+    course_.lost = code::kShepherdTerminated();
+  }
   cause_ = StopCause::kHostLost;
   lost_host_ = spec_.host;
   abandon();
@@ -225,7 +222,7 @@ bool Shepherding::lease_ran_out() {
 
 void Shepherding::blame_lease() {
   if (terminating_ || first_ended_) return;
-  course_.lost = kLeaseRanOut;
+  course_.lost = code::kHostLeaseExpired();
   cause_ = StopCause::kHostLost;
   lost_host_ = spec_.host;
 }

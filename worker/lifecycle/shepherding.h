@@ -37,7 +37,7 @@ class ShepherdedJob {
     kRuns,  // it has executed the job's program
   };
   struct StartFailure {
-    std::string message;
+    CodedText message;
     int32_t exit_code = 0;
     bool host_at_fault = false;
   };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/codes/worker.h"
 
 namespace xce::worker {
 namespace {
@@ -212,7 +213,7 @@ void Supervision::act(const Send& send) {
   const Report& report = send.report;
   daemon_->log(Severity::kDebug, absl::StrCat("job ", report.job, " (attempt ", report.attempt,
                                               "): report ", static_cast<int>(report.kind), " ",
-                                              name_of(report.outcome), " ", report.message));
+                                              name_of(report.outcome), " ", report.message.text()));
   journal_->add_report(report);
 }
 
@@ -295,9 +296,8 @@ void Supervision::defer_or_give_back(const Launch& launch) {
     deferred_.push_back(launch);
 }
 
-void Supervision::give_back(Key key, int64_t time_ms, const std::string& fault) {
-  step(GivenBack{key, time_ms,
-                 absl::StrCat("host ", settings_.host, " could not start the job: ", fault)});
+void Supervision::give_back(Key key, int64_t time_ms, const CodedText& fault) {
+  step(GivenBack{key, time_ms, code::kHostCouldNotStartJob(settings_.host, fault.code(), fault)});
 }
 
 void Supervision::launch_deferred() {
@@ -314,7 +314,7 @@ bool Supervision::cancel_launch(Key key) {
   } else if (const auto track = tracks_.find(key); track == tracks_.end() || track->second.asked) {
     return false;
   }
-  step(Vanished{key, clocks_->wall_ms(), JobState::kKilled, "killed before it started"});
+  step(Vanished{key, clocks_->wall_ms(), JobState::kKilled, code::kKilledBeforeLaunch()});
   return true;
 }
 
@@ -330,8 +330,9 @@ void Supervision::on(const LaunchAnswer& answer) {
     track->second.shepherd = answer.pid;
     if (track->second.started) begin_watching(answer.key);
   } else if (!answer.launched_before) {
-    host_failed(answer.error);
-    give_back(answer.key, clocks_->wall_ms(), answer.error);
+    const CodedText fault = code::kShepherdStartFailed(answer.error);
+    host_failed(fault);
+    give_back(answer.key, clocks_->wall_ms(), fault);
   }
 }
 
@@ -348,7 +349,7 @@ void Supervision::on(const LauncherExited& /*event*/) {
 void Supervision::look_at_health() {
   health_.look(clocks_->monotonic_ms(), host_->site_fault());
   if (health_.fault() == fault_) return;
-  fault_ = health_.fault();
+  fault_ = health_.fault().text();
   if (fault_.empty())
     daemon_->log(Severity::kInfo, "this host can start jobs again");
   else
@@ -357,7 +358,7 @@ void Supervision::look_at_health() {
   if (fault_.empty()) launch_deferred();
 }
 
-void Supervision::host_failed(const std::string& why) {
+void Supervision::host_failed(const CodedText& why) {
   health_.failed(why, clocks_->monotonic_ms());
   look_at_health();
 }
@@ -450,16 +451,12 @@ void Supervision::exited(Key key, const StatusExit& exit, bool started) {
 void Supervision::vanished(Key key, const Status& status) {
   if (status.started && status.started->boot_id != settings_.boot_id) return lost_in_reboot(key);
   if (status.started) host_->kill_session(*status.started);
-  remains_.add(key, host_->launched(key)
-                        ? "the job's supervising process (xce_shepherd) was killed"
-                        : absl::StrCat("the job's directory on host ", settings_.host,
-                                       " was removed while the job was running, so its exit "
-                                       "status is unknown"));
+  remains_.add(key, host_->launched(key) ? code::kShepherdKilled()
+                                         : code::kJobDirectoryRemoved(settings_.host));
 }
 
 void Supervision::lost_in_reboot(Key key) {
-  step(Vanished{key, clocks_->wall_ms(), JobState::kLost,
-                absl::StrCat("host ", settings_.host, " was restarted while the job was running")});
+  step(Vanished{key, clocks_->wall_ms(), JobState::kLost, code::kHostRebooted(settings_.host)});
 }
 
 // ---- recovery -----------------------------------------------------------------------------------
@@ -511,9 +508,8 @@ void Supervision::adopt_jobs() {
   for (const auto& [key, state] : launches) {
     if (!handled.insert(key).second) continue;
     step(Found{key, Phase::kLaunching, state.start_reported, state.suspend_reported, "", ""});
-    step(Vanished{
-        key, clocks_->wall_ms(), JobState::kLost,
-        absl::StrCat("the job's directory on host ", settings_.host, " no longer exists")});
+    step(Vanished{key, clocks_->wall_ms(), JobState::kLost,
+                  code::kJobDirectoryMissing(settings_.host)});
   }
 }
 

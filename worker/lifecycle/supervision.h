@@ -137,7 +137,7 @@ class Supervision {
 
   void launch(const Launch& launch);
   void defer_or_give_back(const Launch& launch);
-  void give_back(Key key, int64_t time_ms, const std::string& fault);
+  void give_back(Key key, int64_t time_ms, const CodedText& fault);
   void launch_deferred();
   bool cancel_launch(Key key);
   void ask_for_shepherds();
@@ -145,7 +145,7 @@ class Supervision {
   bool may_have_remains() const { return reconciling_ || lifecycle_.has_remains(); }
   bool can_confirm_leases() const;
   void look_at_health();
-  void host_failed(const std::string& why);
+  void host_failed(const CodedText& why);
   void launch_failed(const Job& job);
 
   void begin_watching(Key key);

@@ -192,7 +192,8 @@ TEST_F(InCgroups, AJobThatGetsNoCgroupIsGivenBack) {
   script("#!/bin/sh\ntouch ran\n");
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "PENDING");
-  EXPECT_NE(exit.message.find("cannot create the cgroup"), std::string::npos) << exit.message;
+  EXPECT_NE(exit.message.text().find("cannot create the cgroup"), std::string::npos)
+      << exit.message;
   EXPECT_FALSE(exists("ran"));
 }
 
@@ -205,7 +206,7 @@ TEST_F(InCgroups, AJobThatCannotEnterItsCgroupIsGivenBack) {
   script("#!/bin/sh\ntouch ran\n");
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "PENDING");
-  EXPECT_NE(exit.message.find("cannot move the job"), std::string::npos) << exit.message;
+  EXPECT_NE(exit.message.text().find("cannot move the job"), std::string::npos) << exit.message;
   EXPECT_FALSE(exists("ran"));
 }
 
@@ -219,7 +220,8 @@ TEST_F(InCgroups, TheKernelEndsAJobThatTakesTooMuchMemory) {
   script("#!/bin/sh\nhead -c 200M /dev/zero | tail -c 200M > /dev/null\necho survived $?\n");
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_NE(exit.message.find("more than its 48 MiB of memory"), std::string::npos) << exit.message;
+  EXPECT_NE(exit.message.text().find("more than its 48 MiB of memory"), std::string::npos)
+      << exit.message;
   EXPECT_GT(exit.peak_memory_kb, 40u * 1024);
   EXPECT_LE(exit.peak_memory_kb, 64u * 1024) << "it was kept to its limit";
 }

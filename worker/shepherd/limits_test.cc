@@ -27,7 +27,7 @@ TEST_F(ShepherdTest, ALeasedJobEndsWhenNobodyRenewsTheLease) {
   started();
   const StatusExit exit = ended();  // nobody told it to: the worker may be dead or stopped
   EXPECT_EQ(exit.outcome, "LOST");
-  EXPECT_NE(exit.message.find("lease"), std::string::npos) << exit.message;
+  EXPECT_NE(exit.message.text().find("lease"), std::string::npos) << exit.message;
 }
 
 TEST_F(ShepherdTest, ALeasedJobThatIgnoresTermIsKilledWithItsWholeTree) {
@@ -85,7 +85,7 @@ TEST_F(ShepherdTest, AJobWhoseOutputHangsHasItsTimeLimit) {
   spec_.job.spec.time_limit_s = 1;
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "TIMEOUT");
-  EXPECT_NE(exit.message.find("FIFO"), std::string::npos) << exit.message;
+  EXPECT_NE(exit.message.text().find("FIFO"), std::string::npos) << exit.message;
   EXPECT_FALSE(status().started);
   EXPECT_FALSE(exists("ran"));
 }
@@ -213,7 +213,7 @@ TEST_F(ShepherdTest, MemoryOfTheWholeJobIsLimitedByLooking) {
   spec_.job.spec.memory_mb = 90;
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_NE(exit.message.find("90 MiB of memory"), std::string::npos) << exit.message;
+  EXPECT_NE(exit.message.text().find("90 MiB of memory"), std::string::npos) << exit.message;
   EXPECT_GT(exit.peak_memory_kb, 90u * 1024);
 }
 
@@ -222,7 +222,8 @@ TEST_F(ShepherdTest, TheNumberOfProcessesIsLimitedByLooking) {
   spec_.max_processes = 5;
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_NE(exit.message.find("exceeded this host's limit of 5 processes"), std::string::npos)
+  EXPECT_NE(exit.message.text().find("exceeded this host's limit of 5 processes"),
+            std::string::npos)
       << exit.message;
 }
 
@@ -264,7 +265,8 @@ TEST_F(ShepherdTest, AFullDiskUnderItsOutputFailsAJobAndNoOther) {
   spec_.job.spec.stdout_path = small + "/out";
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED") << "though its last command says that all is well";
-  EXPECT_NE(exit.message.find("cannot write " + small + "/out: No space left"), std::string::npos)
+  EXPECT_NE(exit.message.text().find("cannot write " + small + "/out: No space left"),
+            std::string::npos)
       << exit.message;
   // Another job of this host, meanwhile.
   unlink((job_dir_ + "/status").c_str());

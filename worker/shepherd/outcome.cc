@@ -6,31 +6,31 @@
 #include <chrono>
 
 #include "libxce/base/detached.h"
+#include "libxce/codes/worker.h"
 
 namespace xce::worker {
 namespace {
 
 // "" or, when the file system of that output file is full, "cannot write FILE: No space left on
 // device". `root`: for a writer who may use what is reserved for root.
-std::string full_disk_message(const std::string& file, bool root) {
+CodedText full_disk_message(const std::string& file, bool root) {
   struct statvfs fs;
-  if (file.empty() || statvfs(file.c_str(), &fs) != 0) return "";
+  if (file.empty() || statvfs(file.c_str(), &fs) != 0) return {};
   if (fs.f_blocks == 0 || (root ? fs.f_bfree : fs.f_bavail) > 0)
-    return "";  // devices such as /dev/null have no blocks at all
-  return "cannot write " + file +
-         ": No space left on device; free some disk space or submit with another output file";
+    return {};  // devices such as /dev/null have no blocks at all
+  return code::kOutputDiskFull(file);
 }
 
 // A file server that is away does not keep the job from its end.
-std::string full_disk(const ShepherdSpec& spec, const std::string& out, const std::string& err) {
-  if (out == "/dev/null" && err == out) return "";
+CodedText full_disk(const ShepherdSpec& spec, const std::string& out, const std::string& err) {
+  if (out == "/dev/null" && err == out) return {};
   const bool root = spec.run_as ? spec.uid == 0 : geteuid() == 0;
   return call_within(std::chrono::seconds(1),
                      [out, err, root] {
-                       const std::string full = full_disk_message(out, root);
+                       const CodedText full = full_disk_message(out, root);
                        return full.empty() && err != out ? full_disk_message(err, root) : full;
                      })
-      .value_or("");
+      .value_or(CodedText());
 }
 
 class LocalEvidence final : public EndEvidence {
@@ -41,7 +41,7 @@ class LocalEvidence final : public EndEvidence {
   bool killed_for_memory() const override { return cgroup_.killed_for_memory(); }
   bool host_ran_out_of_memory() const override { return cgroup_.host_ran_out_of_memory(); }
   bool refused_a_process() const override { return cgroup_.refused_a_process(); }
-  std::string full_disk() const override { return worker::full_disk(spec_, out_, err_); }
+  CodedText full_disk() const override { return worker::full_disk(spec_, out_, err_); }
 
  private:
   const ShepherdSpec& spec_;

@@ -22,6 +22,8 @@ extern "C" int statvfs(const char* path, struct statvfs* out) {
   return 0;
 }
 
+#include "libxce/codes/worker.h"
+
 namespace xce::worker {
 namespace {
 
@@ -37,7 +39,9 @@ StatusExit told(const std::string& file) {
 
 TEST(Outcome, AFullDiskIsNamed) {
   EXPECT_EQ(told("/here/out").outcome, "FAILED");
-  EXPECT_NE(told("/here/out").message.find("No space left"), std::string::npos);
+  EXPECT_NE(told("/here/out").message.text().find("No space left"), std::string::npos);
+  EXPECT_TRUE(told("/here/out").message.is(code::kOutputDiskFull));
+  EXPECT_EQ(argument_of(told("/here/out").message, "file"), "/here/out");
 }
 
 TEST(Outcome, AFileServerThatIsAwayDoesNotKeepAJobFromItsEnd) {

@@ -71,8 +71,9 @@ TEST_F(PamSession, ARefusalIsTold) {
   job("true\n");
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_THAT(exit.message, HasSubstr("cannot open a PAM session for nobody on host n1"));
-  EXPECT_THAT(exit.message, HasSubstr("Cannot make/remove an entry for the specified session"));
+  EXPECT_THAT(exit.message.text(), HasSubstr("cannot open a PAM session for nobody on host n1"));
+  EXPECT_THAT(exit.message.text(),
+              HasSubstr("Cannot make/remove an entry for the specified session"));
   EXPECT_FALSE(exists("xce-17.out"));
 }
 
@@ -82,7 +83,7 @@ TEST_F(PamSession, AModuleThatHangsKeepsNoJobFromItsEnd) {
   spec_.job.spec.time_limit_s = 1;
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "TIMEOUT");
-  EXPECT_THAT(exit.message, HasSubstr("a hung PAM module"));
+  EXPECT_THAT(exit.message.text(), HasSubstr("a hung PAM module"));
 }
 
 TEST_F(PamSession, ItIsClosedAfterAJobThatHadToBeKilled) {

@@ -32,6 +32,18 @@ bool take(std::string_view* from, std::string_view* out) {
 
 }  // namespace
 
+void Record::add(std::string_view name, const CodedText& value) {
+  add(name, value.text());
+  if (value.code().empty()) return;
+  add(std::string(name) + "_code", value.code());
+  add(std::string(name) + "_arguments", value.arguments());
+}
+
+void Record::get(std::string_view name, CodedText* value) const {
+  *value = CodedText(std::string(text(name)), std::string(text(std::string(name) + "_code")),
+                     list(std::string(name) + "_arguments"));
+}
+
 std::string_view Record::text(std::string_view name) const {
   for (const auto& [key, value] : fields_) {
     if (key == name) return value;

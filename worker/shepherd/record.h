@@ -16,6 +16,8 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/model/coded_text.h"
+
 namespace xce::worker {
 
 // One record. Fields keep their order and may repeat (lists).
@@ -45,6 +47,11 @@ class Record {
         value->push_back(std::strtoull(item.c_str(), nullptr, 10));
     }
   }
+
+  // The text is the field NAME, which is all that releases before 0.5 read and write. The code is
+  // in NAME_code and NAME_arguments.
+  void add(std::string_view name, const CodedText& value);
+  void get(std::string_view name, CodedText* value) const;
 
   // The first field of that name, or "" / 0.
   std::string_view text(std::string_view name) const;

@@ -3,12 +3,31 @@
 #include <gtest/gtest.h>
 
 #include "libxce/base/crc32c.h"
+#include "libxce/codes/worker.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce::worker {
 namespace {
 
 TEST(Record, ChecksumIsCastagnoli) { EXPECT_EQ(crc32c(0, "123456789"), 0xE3069283u); }
+
+TEST(Record, KeepsACodeBesideItsText) {
+  StatusExit exit;
+  exit.message = code::kContainerStartFailed("n1", "");
+  const std::string bytes = encode_exit({17, 1}, exit);
+  EXPECT_EQ(decode_status({17, 1}, bytes).exit.value().message, exit.message);
+  std::vector<Record> records;
+  decode_records(bytes, &records);
+  EXPECT_EQ(records.at(0).text("message"), "cannot start the container on host n1: ");
+}
+
+TEST(Record, ReadsATextWithoutACode) {
+  Record old;
+  old.add("message", "ended by signal 9 (Killed)");
+  CodedText message;
+  old.get("message", &message);
+  EXPECT_EQ(message, CodedText("ended by signal 9 (Killed)"));
+}
 
 TEST(Record, FieldsSurvive) {
   Record r;

@@ -55,7 +55,7 @@ TEST_F(RunAs, RootsFilesAreNotOpenToItsInputAndOutput) {
   chmod(closed.c_str(), 0600);
   spec_.args = {"cat"};
   spec_.job.spec.stdout_path = closed;
-  EXPECT_NE(run().message.find("cannot write " + closed), std::string::npos);
+  EXPECT_NE(run().message.text().find("cannot write " + closed), std::string::npos);
   EXPECT_EQ(read_small_file(closed), "secret\n");
 }
 
@@ -66,7 +66,7 @@ TEST_F(RunAs, NorToItsInput) {
   spec_.args = {"cat"};
   spec_.job.spec.stdin_path = closed;
   const StatusExit exit = run();
-  EXPECT_NE(exit.message.find("cannot read the input file " + closed), std::string::npos);
+  EXPECT_NE(exit.message.text().find("cannot read the input file " + closed), std::string::npos);
 }
 
 TEST_F(RunAs, ItStillDiesWithItsShepherd) {

@@ -20,6 +20,7 @@
 
 #include "libxce/base/crc32c.h"
 #include "libxce/base/unique_fd.h"
+#include "libxce/codes/worker.h"
 #include "worker/lifecycle/shepherding.h"
 #include "worker/shepherd/carryover.h"
 #include "worker/shepherd/container.h"
@@ -110,7 +111,7 @@ class Shepherd final : private ShepherdedJob {
   std::string encoded(const Status& records) const;
   bool fail(const StartFailure& failure);
   void watch_signals();
-  std::string enter_cgroup();
+  CodedText enter_cgroup();
   bool is_of_job(pid_t pid) const;
   bool closes_session(pid_t pid) const;
 
@@ -139,16 +140,15 @@ bool Shepherd::run(bool reusable) {
   if (readable && spec_.leased()) {
     lease_.emplace(data_dir_, SharedLease::Name{spec_.lease_segment, spec_.lease_cookie});
     guard_ = start_guarded(*lease_, spec_);
-    if (guard_ == 0) return fail({"the host cannot create any more processes", 1});
+    if (guard_ == 0) return fail({code::kGuardStartFailed(), 1});
   }
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   watch_signals();
-  if (!readable)
-    return fail({"the worker's file " + job_dir_ + "/" + kSpecFile + " cannot be read", 1});
+  if (!readable) return fail({code::kSpecFileUnreadable(job_dir_ + "/" + kSpecFile), 1});
   prctl(PR_SET_NAME, ("xce-job-" + std::to_string(spec_.job.id)).c_str());
   // Read and write, so that it never reads as closed while no worker runs.
   control_.reset(open((job_dir_ + "/" + kControlFifo).c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
-  if (const std::string fault = enter_cgroup(); !fault.empty()) return fail({fault, 0, true});
+  if (const CodedText fault = enter_cgroup(); !fault.empty()) return fail({fault, 0, true});
   earlier_cpu_ms_ = own_cpu_ms();
   Shepherding shepherding(spec_, this, &clocks_);
   // A kill that has already arrived must prevent the start.
@@ -162,7 +162,7 @@ bool Shepherd::run(bool reusable) {
 }
 
 // Returns the host's fault, or "".
-std::string Shepherd::enter_cgroup() {
+CodedText Shepherd::enter_cgroup() {
   const CgroupName name = cgroup_name(data_dir_, dir_name_, spec_);
   const uint32_t cpus = spec_.job.spec.step ? spec_.job_cpus : spec_.job.spec.cpus;
   const CgroupLimits limits{spec_.job.spec.memory_mb, spec_.limit_cpus ? cpus : 0,
@@ -170,8 +170,8 @@ std::string Shepherd::enter_cgroup() {
   cgroup_ = carryover_->cgroup_for(spec_, name, limits);
   if (cgroup_->error().empty() && spec_.must_isolate_gpus && !limits.closed_devices.empty() &&
       !cgroup_->rules_devices())
-    return "cannot restrict the job to its own GPUs";
-  return cgroup_->error();
+    return code::kGpuIsolationFailed();
+  return cgroup_->error().empty() ? CodedText() : code::kCgroupSetupFailed(cgroup_->error());
 }
 
 bool Shepherd::fail(const StartFailure& failure) {

@@ -79,7 +79,7 @@ TEST_F(ShepherdTest, AContainerJobFailsWithoutARuntime) {
   spec_.args = {"touch", "ran-on-the-host"};
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_NE(exit.message.find("runtime /missing/apptainer was not found"), std::string::npos)
+  EXPECT_NE(exit.message.text().find("runtime /missing/apptainer was not found"), std::string::npos)
       << exit.message;
   EXPECT_NE(access((work_ + "/ran-on-the-host").c_str(), F_OK), 0);
 }
@@ -144,7 +144,7 @@ TEST_F(ShepherdTest, TimeLimitTermThenKill) {
   EXPECT_EQ(exit.exit_signal, static_cast<uint32_t>(SIGKILL));
   EXPECT_GE(exit.wall_ms, 1200u);
   EXPECT_NE(output("xce-17.out").find("got term"), std::string::npos);
-  EXPECT_NE(exit.message.find("1 s"), std::string::npos);
+  EXPECT_NE(exit.message.text().find("1 s"), std::string::npos);
 }
 
 TEST_F(ShepherdTest, TheTimeLimitCanBeChanged) {
@@ -307,20 +307,20 @@ TEST_F(ShepherdTest, MissingInterpreter) {
   EXPECT_EQ(exit.outcome, "FAILED");
   EXPECT_EQ(exit.exit_code, 127);
   EXPECT_FALSE(status().started);
-  EXPECT_NE(exit.message.find("/no/such/interpreter"), std::string::npos);
-  EXPECT_NE(exit.message.find("n1"), std::string::npos);
+  EXPECT_NE(exit.message.text().find("/no/such/interpreter"), std::string::npos);
+  EXPECT_NE(exit.message.text().find("n1"), std::string::npos);
 }
 
 TEST_F(ShepherdTest, ScriptWithoutInterpreterLine) {
   script("echo hello\n");
-  EXPECT_NE(run().message.find("#! line"), std::string::npos);
+  EXPECT_NE(run().message.text().find("#! line"), std::string::npos);
 }
 
 TEST_F(ShepherdTest, MissingCommand) {
   spec_.args = {"no-such-command-here"};
   const StatusExit exit = run();
   EXPECT_EQ(exit.exit_code, 127);
-  EXPECT_NE(exit.message.find("was not found"), std::string::npos);
+  EXPECT_NE(exit.message.text().find("was not found"), std::string::npos);
 }
 
 TEST_F(ShepherdTest, MissingWorkDirectory) {
@@ -328,7 +328,7 @@ TEST_F(ShepherdTest, MissingWorkDirectory) {
   spec_.job.spec.work_dir = work_ + "/none";
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_NE(exit.message.find(spec_.job.spec.work_dir), std::string::npos);
+  EXPECT_NE(exit.message.text().find(spec_.job.spec.work_dir), std::string::npos);
 }
 
 TEST_F(ShepherdTest, OutputThatCannotBeOpened) {
@@ -336,7 +336,7 @@ TEST_F(ShepherdTest, OutputThatCannotBeOpened) {
   spec_.job.spec.stdout_path = "none/out";
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
-  EXPECT_NE(exit.message.find("cannot write " + work_ + "/none/out"), std::string::npos);
+  EXPECT_NE(exit.message.text().find("cannot write " + work_ + "/none/out"), std::string::npos);
 }
 
 TEST_F(ShepherdTest, AnAttemptIsLaunchedOnce) {

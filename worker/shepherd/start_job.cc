@@ -21,6 +21,7 @@
 #include "libxce/base/argv.h"
 #include "libxce/base/resource_limits.h"
 #include "libxce/base/unique_fd.h"
+#include "libxce/codes/worker.h"
 #include "libxce/model/host_names.h"
 #include "worker/shepherd/container.h"
 #include "worker/shepherd/gpus.h"
@@ -58,10 +59,6 @@ struct ChildSays {
   OutputStart output_start = {};  // with kStageReady; releases before 0.5 do not send it
 };
 
-std::string with_errno(const std::string& what, int error) {
-  return what + ": " + std::strerror(error);
-}
-
 int open_output(const std::string& path) {
   return open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY, 0666);
 }
@@ -83,29 +80,22 @@ bool is_by_step(const ShepherdSpec& spec) {
 
 // Words for a failed exec of a script: the kernel says ENOENT of the script when its interpreter is
 // missing.
-std::string exec_error(const ShepherdSpec& spec, const std::string& program, int error) {
+CodedText exec_error(const ShepherdSpec& spec, const std::string& program, int error) {
   if (!spec.has_script || is_by_step(spec)) {
-    if (error == ENOENT)
-      return "command " + program + " was not found on host " + spec.host +
-             " (searched the job's PATH)";
-    return with_errno("command " + program + " cannot be executed on host " + spec.host, error);
+    if (error == ENOENT) return code::kCommandNotFound(program, spec.host);
+    return code::kCommandNotExecutable(program, spec.host, std::strerror(error));
   }
   std::string first = read_small_file(program, 256);
   first = first.substr(0, first.find('\n'));
-  if (first.compare(0, 2, "#!") != 0)
-    return "the script has no #! line; add a first line such as #!/bin/sh";
+  if (first.compare(0, 2, "#!") != 0) return code::kScriptLacksInterpreter();
   const size_t begin = first.find_first_not_of(" \t", 2);
   const std::string interpreter =
       begin == std::string::npos ? ""
                                  : first.substr(begin, first.find_first_of(" \t\r", begin) - begin);
-  std::string hint;
-  if (error == ENOENT && first.back() == '\r')
-    hint = "; the script has Windows line endings (\\r\\n)";
-  if (error == ENOENT)
-    return "the script's interpreter " + interpreter + " does not exist on host " + spec.host +
-           hint;
-  return with_errno(
-      "the script's interpreter " + interpreter + " cannot be run on host " + spec.host, error);
+  if (error != ENOENT)
+    return code::kInterpreterNotExecutable(interpreter, spec.host, std::strerror(error));
+  return first.back() == '\r' ? code::kScriptHasCrlf(interpreter, spec.host)
+                              : code::kInterpreterNotFound(interpreter, spec.host);
 }
 
 // Whether an environment entry is one that the shepherd sets.
@@ -247,41 +237,31 @@ void follow(const FirstProcess& p) {
                                   std::string(kMarkVariable) + "=" + p.job_dir};
   fcntl(p.socket, F_SETFD, 0);
   execve(args.front().c_str(), argv_of(&args).data(), argv_of(&env).data());
-  child_fails(p.socket, kStagePam, with_errno("cannot run " + args.front(), errno));
+  const char* const cause = std::strerror(errno);
+  child_fails(p.socket, kStagePam, "cannot run " + args.front() + ": " + cause);
 }
 
 // What went wrong at that stage, and what to do about it.
-std::string stage_error(const ShepherdSpec& spec, const JobPaths& paths, const std::string& program,
-                        const ChildSays& error) {
-  const std::string here = " on host " + spec.host;
+CodedText stage_error(const ShepherdSpec& spec, const JobPaths& paths, const std::string& program,
+                      const ChildSays& error) {
+  const std::string& host = spec.host;
+  const JobSpec& job = spec.job.spec;
+  const std::string cause = std::strerror(error.error);
   switch (error.stage) {
-    case kStageCgroup: return with_errno("cannot move the job into its cgroup", error.error);
-    case kStageMounts:
-      return with_errno("cannot mount the job's private /tmp and /dev/shm", error.error);
+    case kStageCgroup: return code::kCgroupEntryFailed(cause);
+    case kStageMounts: return code::kPrivateTmpMountFailed(cause);
     case kStagePam:
-      return "cannot open a PAM session for " + spec.pam_user + here + " (" + spec.pam_service +
-             "): " + error.reason + "; an administrator can find the cause in that host's log";
-    case kStageUser:
-      return with_errno(
-          "cannot become user " + std::to_string(spec.uid) + " (" + spec.job.spec.user + ")" + here,
-          error.error);
+      return code::kPamSessionFailed(spec.pam_user, host, spec.pam_service, error.reason);
+    case kStageUser: return code::kUserSwitchFailed(spec.uid, job.user, host, cause);
     case kStageWorkDir:
-      if (error.error == ENOTDIR)
-        return "work directory " + spec.job.spec.work_dir + " is not a directory" + here;
-      return with_errno("work directory " + spec.job.spec.work_dir + " cannot be used" + here,
-                        error.error) +
-             "; create the directory on that host, or choose another work directory";
-    case kStageInput:
-      return with_errno("cannot read the input file " + paths.in + here, error.error);
-    case kStageOutput:
-      return with_errno("cannot write " + paths.out + here, error.error) +
-             "; submit with another output file (-o)";
-    case kStageError:
-      return with_errno("cannot write " + paths.err + here, error.error) +
-             "; submit with another error file (-e)";
-    case kStageContainer: return "cannot start the container" + here + ": " + error.reason;
+      if (error.error == ENOTDIR) return code::kWorkDirNotDirectory(job.work_dir, host);
+      return code::kWorkDirUnusable(job.work_dir, host, cause);
+    case kStageInput: return code::kInputFileUnreadable(paths.in, host, cause);
+    case kStageOutput: return code::kOutputFileUnwritable(paths.out, host, cause);
+    case kStageError: return code::kErrorFileUnwritable(paths.err, host, cause);
+    case kStageContainer: return code::kContainerStartFailed(host, error.reason);
     case kStageExec: return exec_error(spec, program, error.error);
-    default: return with_errno("cannot create a process session (setsid)" + here, error.error);
+    default: return code::kSetsidFailed(host, cause);
   }
 }
 
@@ -438,12 +418,12 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
     : spec_(spec),
       asks_(must_ask || spec.leased() || !spec.pam_service.empty() || runs_in_container(spec)) {
   if (!spec.has_script && (spec.args.empty() || spec.args.front().empty())) {
-    fail("the job has neither a script nor a command", 1);
+    fail(code::kNothingToExecute(), 1);
     return;
   }
   int sockets[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0) {
-    fail(with_errno("cannot start the job on host " + spec.host, errno), 1);
+    fail(code::kLaunchSocketFailed(spec.host, std::strerror(errno)), 1);
     return;
   }
   const bool limit_processes =
@@ -470,7 +450,7 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
   close(sockets[1]);
   fd_ = sockets[0];
   if (pid < 0) {
-    fail(with_errno("cannot start a process on host " + spec.host, fork_error), 1);
+    fail(code::kForkFailed(spec.host, std::strerror(fork_error)), 1);
     return;
   }
   pid_ = pid;
@@ -480,7 +460,7 @@ JobStart::~JobStart() {
   if (fd_ >= 0) close(fd_);
 }
 
-void JobStart::fail(std::string error, int exit_code) {
+void JobStart::fail(CodedText error, int exit_code) {
   error_ = std::move(error);
   exit_code_ = exit_code;
 }
@@ -488,7 +468,7 @@ void JobStart::fail(std::string error, int exit_code) {
 void JobStart::blame_missing_mount(const std::string& path) {
   const std::string point = missing_mount(path);
   if (point.empty()) return;
-  error_ = point + " is listed in /etc/fstab but is not mounted";
+  error_ = code::kFileSystemNotMounted(point);
   host_at_fault_ = true;
 }
 

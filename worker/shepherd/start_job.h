@@ -97,12 +97,12 @@ class JobStart {
   const std::string& stdout_file() const { return stdout_file_; }
   const std::string& stderr_file() const { return stderr_file_; }
   const Rare<OutputStart>& output_start() const { return output_start_; }
-  const std::string& error() const { return error_; }  // what is wrong and what to do about it
+  const CodedText& error() const { return error_; }  // what is wrong and what to do about it
   int exit_code() const { return exit_code_; }  // as of a shell: 126 cannot be run, 127 not found
   bool host_at_fault() const { return host_at_fault_; }  // another host could run the job
 
  private:
-  void fail(std::string error, int exit_code);
+  void fail(CodedText error, int exit_code);
   void blame_missing_mount(const std::string& path);
 
   const ShepherdSpec& spec_;
@@ -112,7 +112,8 @@ class JobStart {
   pid_t pid_ = 0;
   int fd_ = -1;
   bool opened_ = false, allowed_ = false, host_at_fault_ = false;
-  std::string stdout_file_, stderr_file_, error_;
+  std::string stdout_file_, stderr_file_;
+  CodedText error_;
   Rare<OutputStart> output_start_;
   int exit_code_ = 0;
 };

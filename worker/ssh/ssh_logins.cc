@@ -191,7 +191,7 @@ absl::StatusOr<Key> SshLogins::wait_until_running(JobId step) {
     if (found.state == JobState::kStarting) continue;
     return absl::UnavailableError(
         absl::StrCat("the job step for SSH logins is not running (its state is ",
-                     name_of(found.state), "): ", found.reason));
+                     name_of(found.state), "): ", found.reason.text()));
   }
   return absl::DeadlineExceededError("the job step for SSH logins has not started yet; try again");
 }
