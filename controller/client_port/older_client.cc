@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/service/dependency_limits.h"
 #include "controller/state/compat/rules.h"
+#include "libxce/model/size.h"
 
 namespace xce::service {
 namespace {
@@ -18,25 +19,39 @@ void shorten_dependencies(Role role, Job* job) {
     return;
   }
   job->spec.dependencies = std::vector<Dependency>(all.begin(), all.begin() + kMaxDependencies04);
-  absl::StrAppend(&job->reason, job->reason.empty() ? "" : "; ", "only the first ",
-                  kMaxDependencies04, " of ", all.size(),
-                  " dependencies are shown; upgrade this client to see all");
+  job->reason = job->reason.with_text(absl::StrCat(
+      job->reason.text(), job->reason.empty() ? "" : "; ", "only the first ", kMaxDependencies04,
+      " of ", all.size(), " dependencies are shown; upgrade this client to see all"));
 }
 
 }  // namespace
 
 bool Recipient::is_older() const { return release != 0 && release < state::kVersion05; }
 
-std::optional<Job> job_for_older(const Job& job, const Recipient& recipient) {
+std::optional<Job> job_for_older(const Job& job, const Recipient& recipient, StepUnpacker* steps) {
   if (!recipient.is_older()) return std::nullopt;
   // Before 0.4, clients added the usage of the steps themselves.
   const bool counts_twice = recipient.release < state::kVersion04 && job.attempts->usage_has_steps;
   const bool cannot_decode = job.spec.dependencies.size() > kMaxDependencies04;
-  if (!counts_twice && !cannot_decode) return std::nullopt;
+  const bool needs_lists = job.spec.step != nullptr && is_packed(*job.spec.step);
+  if (!counts_twice && !cannot_decode && !needs_lists) return std::nullopt;
   Job seen = job;
+  seen.spec.step = steps != nullptr ? steps->unpack(job.spec.step) : unpacked(job.spec.step);
   if (counts_twice) seen.usage = job.attempts->script_usage;
   if (cannot_decode) shorten_dependencies(recipient.role, &seen);
   return seen;
+}
+
+size_t rows_for(const std::vector<Job>& page, const Recipient& recipient) {
+  if (!recipient.is_older()) return page.size();
+  constexpr size_t kMaxBytes = size_t{3} << 20;  // as for any other page
+  size_t bytes = 0, added = 0;
+  for (size_t i = 0; i < page.size(); ++i) {
+    bytes += encoded_bytes(page[i], true);
+    added += bytes_to_unpack(page[i]);
+    if (i > 0 && added != 0 && bytes + added > kMaxBytes) return i;
+  }
+  return page.size();
 }
 
 }  // namespace xce::service

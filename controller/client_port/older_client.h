@@ -7,6 +7,7 @@
 
 #include "libxce/base/version.h"
 #include "libxce/model/job.h"
+#include "libxce/model/packed_step.h"
 
 namespace xce::service {
 
@@ -23,7 +24,10 @@ struct Recipient {
 };
 
 // The job as the recipient must get it, or nothing if it needs no change.
-std::optional<Job> job_for_older(const Job& job, const Recipient& recipient);
+std::optional<Job> job_for_older(const Job& job, const Recipient& recipient,
+                                 StepUnpacker* steps = nullptr);
+// How many jobs of a page fit into one reply, if the recipient needs their steps unpacked.
+size_t rows_for(const std::vector<Job>& page, const Recipient& recipient);
 
 }  // namespace xce::service
 

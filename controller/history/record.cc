@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/model/packed_step.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::history {
@@ -58,7 +59,7 @@ absl::Status read(std::string_view record, size_t head, const Take& take) {
 std::shared_ptr<const Step> wide_step_of(const Job& job) {
   constexpr size_t kManyHosts = 16;
   const Step* const step = job.spec.step.get();
-  const bool wide = step != nullptr && step->hosts.size() >= kManyHosts && job.spec.body != nullptr;
+  const bool wide = step != nullptr && job_hosts_of(*step) >= kManyHosts && job.spec.body != nullptr;
   return wide ? job.spec.step : nullptr;
 }
 

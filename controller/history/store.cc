@@ -220,6 +220,11 @@ absl::Status Store::failed(const char* what, const std::string& why) const {
                    "`xce cluster replace`; the other controllers have copies of the history."));
 }
 
+absl::Status Store::failed(const char* what, const rocksdb::Status& cause) const {
+  const absl::Status status = failed(what, cause.ToString());
+  return cause.IsNoSpace() ? absl::ResourceExhaustedError(status.message()) : status;
+}
+
 absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory, uint64_t max_jobs,
                                                    uint64_t max_bytes, rocksdb::Env* env) {
   std::unique_ptr<Store> store(new Store(directory, max_jobs, max_bytes));
@@ -227,7 +232,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory,
   rocksdb::Options options = options_of(max_bytes);
   if (env != nullptr) options.env = env;
   const rocksdb::Status status = rocksdb::DB::Open(options, directory, &db);
-  if (!status.ok()) return store->failed("open", status.ToString());
+  if (!status.ok()) return store->failed("open", status);
   store->db_.reset(db);
   RETURN_IF_ERROR(store->load());
   if (const absl::Status times = store->times_.open(db, store->written()); !times.ok())
@@ -248,7 +253,7 @@ absl::Status Store::load() {
   measure_ = true;
   std::string value;
   const rocksdb::Status status = db_->Get(rocksdb::ReadOptions(), kWrittenKey, &value);
-  if (!status.ok() && !status.IsNotFound()) return failed("read", status.ToString());
+  if (!status.ok() && !status.IsNotFound()) return failed("read", status);
   if (status.ok()) {
     const Index written = departed_of(value);
     if (written == 0) return failed("read", "the stored log position is invalid");
@@ -257,7 +262,7 @@ absl::Status Store::load() {
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
   it->SeekForPrev(index_key(kNoId));
   if (in_index(*it)) highest_ = id_of(*it);
-  return it->status().ok() ? absl::OkStatus() : failed("read", it->status().ToString());
+  return it->status().ok() ? absl::OkStatus() : failed("read", it->status());
 }
 
 BodyHash Store::put_body(const Row& row, BodyHashes* hashes, rocksdb::WriteBatch* batch) {
@@ -307,7 +312,7 @@ absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
 absl::Status Store::put(rocksdb::WriteBatch* batch) {
   times_.save(batch);
   const rocksdb::Status status = db_->Write(rocksdb::WriteOptions(), batch);
-  if (!status.ok()) return failed("write", status.ToString());
+  if (!status.ok()) return failed("write", status);
   grown_ += batch->GetDataSize();
   batch->Clear();
   return absl::OkStatus();
@@ -327,7 +332,7 @@ absl::StatusOr<std::vector<Store::Share>> Store::shares() const {
     it->Seek(share_key(share.user, kNoId));
     shares.push_back(std::move(share));
   }
-  if (!it->status().ok()) return failed("read", it->status().ToString());
+  if (!it->status().ok()) return failed("read", it->status());
   return shares;
 }
 
@@ -337,7 +342,7 @@ absl::StatusOr<uint64_t> Store::bytes_below(const Share& share, JobId end) const
   uint64_t bytes = 0;
   const rocksdb::Status status = db_->GetApproximateSizes(
       rocksdb::SizeApproximationOptions(), db_->DefaultColumnFamily(), &range, 1, &bytes);
-  if (!status.ok()) return failed("measure", status.ToString());
+  if (!status.ok()) return failed("measure", status);
   return bytes;
 }
 
@@ -404,7 +409,7 @@ absl::StatusOr<uint64_t> Store::shorten(Share* share, uint64_t most,
        it->Next())
     if (it->key().size() == behind.size())
       batch->Delete(index_key(id_of(it->key().data() + behind.size() - sizeof end)));
-  if (!it->status().ok()) return failed("read", it->status().ToString());
+  if (!it->status().ok()) return failed("read", it->status());
   ASSIGN_OR_RETURN(const uint64_t below, bytes_below(*share, end));
   const uint64_t dropped = std::min(share->bytes, below);
   share->first = end;
@@ -434,21 +439,21 @@ absl::Status Store::drop_shortened(const std::vector<Share>& shares, rocksdb::Wr
   // Whole files go at once, without a compaction; the few at the edge go with a later call.
   const rocksdb::Status deleted = rocksdb::DeleteFilesInRanges(
       db_.get(), db_->DefaultColumnFamily(), ranges.data(), ranges.size(), false);
-  return deleted.ok() ? absl::OkStatus() : failed("shorten", deleted.ToString());
+  return deleted.ok() ? absl::OkStatus() : failed("shorten", deleted);
 }
 
 absl::Status Store::bulk_load(const std::function<absl::Status()>& writes) {
   rocksdb::Status status = db_->SetOptions({{"disable_auto_compactions", "true"}});
-  if (!status.ok()) return failed("configure", status.ToString());
+  if (!status.ok()) return failed("configure", status);
   const absl::Status written = writes();
   status = db_->CompactRange(rocksdb::CompactRangeOptions(), nullptr, nullptr);
   if (status.ok()) status = db_->SetOptions({{"disable_auto_compactions", "false"}});
-  return status.ok() ? written : failed("compact", status.ToString());
+  return status.ok() ? written : failed("compact", status);
 }
 
 absl::Status Store::sync() {
   const rocksdb::Status status = db_->SyncWAL();
-  return status.ok() ? absl::OkStatus() : failed("sync", status.ToString());
+  return status.ok() ? absl::OkStatus() : failed("sync", status);
 }
 
 absl::StatusOr<std::vector<JobId>> Store::steps_of(const Query& query, size_t most) const {
@@ -590,7 +595,7 @@ absl::Status Store::export_to(const std::string& path, Index after,
     if (status.ok() && departed_of(view_of(it->value())) > after)
       status = checked(writer.Put(it->key(), it->value()));
   }
-  if (status.ok() && !it->status().ok()) status = failed("read", it->status().ToString());
+  if (status.ok() && !it->status().ok()) status = failed("read", it->status());
   std::string written;
   if (status.ok()) {
     const rocksdb::Status got = db_->Get(reading, kWrittenKey, &written);
@@ -598,7 +603,7 @@ absl::Status Store::export_to(const std::string& path, Index after,
     if (got.IsNotFound())
       written.assign(reinterpret_cast<const char*>(&nothing), sizeof nothing);
     else if (!got.ok())
-      status = failed("read", got.ToString());
+      status = failed("read", got);
   }
   if (status.ok()) status = checked(writer.Put(kWrittenKey, written));
   if (status.ok()) status = checked(writer.Finish());
@@ -611,7 +616,7 @@ absl::Status Store::export_to(const std::string& path, Index after,
 absl::Status Store::index_times_of(const std::string& path) {
   rocksdb::SstFileReader file(options_of(max_bytes_));
   const rocksdb::Status opened = file.Open(path);
-  if (!opened.ok() && !opened.IsCorruption()) return failed("add to", opened.ToString());
+  if (!opened.ok() && !opened.IsCorruption()) return failed("add to", opened);
   absl::Status status = opened.ok() ? absl::OkStatus() : absl::DataLossError(opened.ToString());
   if (status.ok()) {
     const std::unique_ptr<rocksdb::Iterator> rows(file.NewIterator(scanning()));
@@ -636,7 +641,7 @@ absl::Status Store::import_from(const std::string& path) {
   const rocksdb::Status ingested = db_->IngestExternalFile({path}, options);
   if (ingested.IsCorruption())
     return absl::DataLossError(absl::StrCat(path, " is damaged: ", ingested.ToString()));
-  if (!ingested.ok()) return failed("add to", ingested.ToString());
+  if (!ingested.ok()) return failed("add to", ingested);
   absl::Status status = load();
   if (!status.ok()) return status;
   if (written_ >= before) {
@@ -651,7 +656,7 @@ absl::Status Store::import_from(const std::string& path) {
   rocksdb::WriteOptions durable;
   durable.sync = true;
   const rocksdb::Status put = db_->Put(durable, kWrittenKey, number(before));
-  return put.ok() ? absl::OkStatus() : failed("write", put.ToString());
+  return put.ok() ? absl::OkStatus() : failed("write", put);
 }
 
 }  // namespace xce::history

@@ -31,6 +31,7 @@
 namespace rocksdb {
 class DB;
 class Env;
+class Status;
 class WriteBatch;
 }  // namespace rocksdb
 
@@ -78,6 +79,8 @@ class Store {
  private:
   Store(std::string directory, uint64_t max_jobs, uint64_t max_bytes);
   absl::Status failed(const char* what, const std::string& why) const;
+  // ResourceExhausted if the disk is full; otherwise DataLoss.
+  absl::Status failed(const char* what, const rocksdb::Status& cause) const;
   absl::Status load();
   absl::Status convert();  // rows of release 0.1, if there are any; takes write_mutex_
   absl::Status put(rocksdb::WriteBatch* batch);  // and empties it

@@ -58,6 +58,26 @@ class FailingFiles final : public rocksdb::FileSystemWrapper {
   int reads_left_ = 0;
 };
 
+// Has no space for new files.
+class FullDisk final : public rocksdb::FileSystemWrapper {
+ public:
+  FullDisk() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  const char* Name() const override { return "FullDisk"; }
+
+  rocksdb::IOStatus NewWritableFile(const std::string&, const rocksdb::FileOptions&,
+                                    std::unique_ptr<rocksdb::FSWritableFile>*,
+                                    rocksdb::IODebugContext*) override {
+    return rocksdb::IOStatus::NoSpace("injected");
+  }
+};
+
+TEST(StoreOnFullDisk, ReportsResourceExhausted) {
+  const TempDir dir;
+  const auto env = rocksdb::NewCompositeEnv(std::make_shared<FullDisk>());
+  const absl::Status status = Store::open(dir / "history", 0, 0, env.get()).status();
+  EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+}
+
 class StoreFilesTest : public testing::Test {
  protected:
   static constexpr JobId kJobs = 3000, kSteps = 40;
@@ -69,7 +89,7 @@ class StoreFilesTest : public testing::Test {
     for (JobId id = 1; id <= kJobs + kSteps; ++id) {
       Job job = ended_job(id);
       job.spec.body = nullptr;
-      for (int i = 0; i < 5; ++i) job.reason += std::to_string(random());
+      for (int i = 0; i < 5; ++i) job.reason = job.reason.text() + std::to_string(random());
       if (id > kJobs) {
         job.spec.user = "alice";
         job.spec.step = std::make_shared<const Step>(Step{1, {}});

@@ -10,6 +10,7 @@
 #include "controller/push/job_digest.h"
 #include "controller/push/redaction.h"
 #include "libxce/model/fields.h"
+#include "libxce/model/packed_step.h"
 #include "libxce/model/size.h"
 
 namespace xce::push {
@@ -19,6 +20,11 @@ constexpr char kEveryUser[] = "\xff";  // a Consumer::viewer
 
 int64_t bytes_of(const Event& event, bool full) {
   return static_cast<int64_t>(encoded_bytes(event, full));
+}
+
+int64_t bytes_to_unpack(const EventPtr& event) {
+  const Job* const job = std::get_if<Job>(event.get());
+  return job == nullptr ? 0 : static_cast<int64_t>(xce::bytes_to_unpack(*job));
 }
 
 // What an event takes in the ring.
@@ -60,7 +66,7 @@ Job for_launch(const Job& job) {
 EventPtr for_schedulers(const Event& event) {
   constexpr size_t kManyHosts = 16;
   const Job* const job = std::get_if<Job>(&event);
-  if (job == nullptr || job->spec.step == nullptr || job->spec.step->hosts.size() < kManyHosts)
+  if (job == nullptr || job->spec.step == nullptr || job_hosts_of(*job->spec.step) < kManyHosts)
     return nullptr;
   return std::make_shared<const Event>(without_step_lists(*job));
 }
@@ -107,6 +113,8 @@ std::vector<std::string> Hub::audience(const Event& event) {
 
 void Hub::give(ConnId conn, Own own) {
   Consumer& consumer = consumers_.at(conn);
+  if (const auto* event = std::get_if<EventPtr>(&own.item); event != nullptr && consumer.unpacks)
+    own.bytes += bytes_to_unpack(*event);
   consumer.own.push_back(std::move(own));
   due_.emplace(conn, &consumer);
 }
@@ -240,6 +248,8 @@ void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Fl
 
 void Hub::send_digests(ConnId conn) { consumers_.at(conn).takes_digests = true; }
 
+void Hub::count_steps_unpacked(ConnId conn) { consumers_.at(conn).unpacks = true; }
+
 void Hub::reveal_jobs_of(ConnId conn, const std::string& user, bool administrator) {
   if (administrator || user != kEveryUser)
     consumers_.at(conn).viewer = administrator ? kEveryUser : user;
@@ -316,11 +326,11 @@ Hub::BatchStart Hub::start_of(const Consumer& consumer) const {
   const auto end = private_end_.find(consumer.viewer);
   const bool sees_more = end != private_end_.end() && consumer.next < end->second;
   return {consumer.next, consumer.role == Role::kScheduler && consumer.next < short_steps_end_,
-          sees_more ? consumer.viewer : ""};
+          sees_more ? consumer.viewer : "", consumer.unpacks};
 }
 
 std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(const BatchStart& start) {
-  const auto& [position, short_steps, viewer] = start;
+  const auto& [position, short_steps, viewer, unpacks] = start;
   const auto known = batches_.find(start);
   if (known != batches_.end()) return known->second;
   auto batch = std::make_shared<Batch>();
@@ -328,7 +338,8 @@ std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(const BatchStart
   while (i < ring_.size() && batch->items.size() < options_.batch_events) {
     const Entry& entry = ring_[i];
     const bool shortened = short_steps && entry.for_schedulers != nullptr;
-    const int64_t bytes = shortened ? bytes_of(*entry.for_schedulers, false) : entry.bytes;
+    const int64_t bytes = shortened ? bytes_of(*entry.for_schedulers, false)
+                                    : entry.bytes + (unpacks ? bytes_to_unpack(entry.event) : 0);
     if (!batch->items.empty() && batch->estimated_bytes + bytes > options_.batch_bytes) break;
     const EventPtr& event = shortened ? entry.for_schedulers : entry.event;
     batch->items.emplace_back(entry.has_private ? for_viewer(event, viewer) : event);

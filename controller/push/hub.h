@@ -57,6 +57,8 @@ class Hub {
   // From now on, this joined worker gets a job's full record only when it may have to launch it,
   // and otherwise a digest (job_digest.h) with its own allocation.
   void send_digests(ConnId conn);
+  // This consumer's release needs steps unpacked, so fewer of them fit into a batch.
+  void count_steps_unpacked(ConnId conn);
   // From now on, this subscribed user gets the private fields (redaction.h) of their own jobs, or as
   // an administrator of all jobs. Other consumers, except workers, get only public fields.
   void reveal_jobs_of(ConnId conn, const std::string& user, bool administrator);
@@ -109,7 +111,7 @@ class Hub {
     std::deque<Own> own;      // a narrow one's events; items for this consumer alone
     bool sent_own = false;    // in the flush under way
     std::vector<JobId> jobs;  // that it watches
-    bool takes_digests = false;
+    bool takes_digests = false, unpacks = false;
     std::string viewer;  // the user whose private fields it gets; kEveryUser; or empty
     bool worker() const { return role == Role::kWorker; }
     bool narrow() const { return worker() || !jobs.empty(); }  // gets nothing from the ring
@@ -124,8 +126,8 @@ class Hub {
   std::vector<std::string> audience(const Event& event);
   void to_workers(Index index, const Event& event, const std::vector<std::string>& hosts);
   void to_watchers(Index index, const EventPtr& event);
-  // A ring position, whether steps are shortened, and Consumer::viewer.
-  using BatchStart = std::tuple<uint64_t, bool, std::string>;
+  // A ring position, whether steps are shortened, Consumer::viewer and Consumer::unpacks.
+  using BatchStart = std::tuple<uint64_t, bool, std::string, bool>;
   BatchStart start_of(const Consumer& consumer) const;
   // The shared batch that starts there; made once a flush.
   std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(const BatchStart& start);

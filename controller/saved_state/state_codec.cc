@@ -4,12 +4,14 @@
 #include <capnp/serialize.h>
 #include <kj/exception.h>
 
+#include <array>
 #include <cstring>
 #include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "controller/saved_state/release_0_1.h"
+#include "controller/saved_state/step_codec.h"
 #include "controller/state/compat/release_0_1.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/size.h"
@@ -102,6 +104,17 @@ class Encoder final : public state::StateSink {
     ++n_jobs_;
     if (full(jobs_.size())) flush_jobs();
   }
+  void step(const state::SavedStep& from) override {
+    flush_jobs();
+    n_jobs_ += from.hosts.size();
+    flush_shared({{from.common, false}});
+    for (size_t next = 0; good_ && next < from.hosts.size();)
+      emit([&](Record record) {
+        auto to = record.initStep();
+        write_saved_job({from.common, false}, to.initCommon());
+        to.setHosts(data_of(encode_step_hosts(from, &next)));
+      });
+  }
   void session(const state::SavedSession& from) override {
     flush_jobs();
     sessions_.push_back(from);
@@ -168,10 +181,10 @@ class Encoder final : public state::StateSink {
 
   // Bodies and environments that several jobs share become records before the first that needs
   // them.
-  void flush_shared() {
+  void flush_shared(const std::vector<PendingJob>& jobs) {
     std::vector<std::pair<uint64_t, const SharedTexts*>> envs;
     std::vector<std::pair<uint64_t, const JobBody*>> bodies;
-    for (const PendingJob& each : jobs_) {
+    for (const PendingJob& each : jobs) {
       const std::shared_ptr<const JobBody>& body = each.job->spec.body;
       if (body->env.shared() && env_ids_.emplace(body->env.identity(), last_env_ + 1).second)
         envs.emplace_back(++last_env_, &body->env);
@@ -214,20 +227,24 @@ class Encoder final : public state::StateSink {
     if (ranges.size() <= kShownRanges) return;
     wire::write_list(ranges, to.initIndices(static_cast<unsigned>(ranges.size())));
   }
-  void flush_jobs() {
-    if (!jobs_.empty()) flush_shared();
-    flush(&jobs_, &Record::initJobs, [this](const PendingJob& pending, wire::SavedJob::Builder to) {
-      const Job& job = *pending.job;
-      wire::write_job(job, wire::Detail::kSummary, to.initJob());
-      to.setRequeueWanted(pending.requeue_wanted);
-      if (job.tasks > kShownRanges) write_indices(job, to.getJob());
-      const auto shared = bodies_.find(job.spec.body.get());
-      if (shared != bodies_.end())
-        to.setBodyId(shared->second);
-      else
-        write_body_parts(*job.spec.body, to, to.getJob().getSpec());
-    });
+  void write_saved_job(const PendingJob& pending, wire::SavedJob::Builder to) {
+    const Job& job = *pending.job;
+    wire::write_job(job, wire::Detail::kSummary, to.initJob());
+    to.setRequeueWanted(pending.requeue_wanted);
+    if (job.tasks > kShownRanges) write_indices(job, to.getJob());
+    const auto shared = bodies_.find(job.spec.body.get());
+    if (shared != bodies_.end())
+      to.setBodyId(shared->second);
+    else
+      write_body_parts(*job.spec.body, to, to.getJob().getSpec());
   }
+
+  void flush_jobs() {
+    flush_shared(jobs_);
+    flush(&jobs_, &Record::initJobs,
+          [this](const PendingJob& job, wire::SavedJob::Builder to) { write_saved_job(job, to); });
+  }
+
   void flush_sessions() { flush(&sessions_, &Record::initSessions, write_session); }
   static void write_session(const state::SavedSession& from, wire::SavedSession::Builder to) {
     to.setClientHi(from.client.hi);
@@ -330,6 +347,9 @@ class Decoder {
         break;
       case wire::StateRecord::JOBS:
         each(from.getJobs(), "a job", [&](auto job) { take_job(job); });
+        break;
+      case wire::StateRecord::STEP:
+        each(std::array{from.getStep()}, "a step", [&](auto step) { take_step(step); });
         break;
       case wire::StateRecord::SESSIONS:
         each(from.getSessions(), "a client's newest answers",
@@ -435,7 +455,7 @@ class Decoder {
     auto [user, key] = key_of(from.getName());
     to_.orphan({from.getRemovedMs(), std::move(user), key});
   }
-  void take_job(wire::SavedJob::Reader from) {
+  Job job_of(wire::SavedJob::Reader from) const {
     Job job = wire::read_job(from.getJob());
     if (from.getBodyId() != 0) {
       const auto body = bodies_.find(from.getBodyId());
@@ -446,8 +466,25 @@ class Decoder {
     } else if (from.getEnvId() != 0) {  // its body was made for it a moment ago
       std::const_pointer_cast<JobBody>(job.spec.body)->env = env_of(from.getEnvId());
     }
+    return job;
+  }
+
+  void take_job(wire::SavedJob::Reader from) {
+    Job job = job_of(from);
     ++n_jobs_;
     to_.take_job(std::move(job), from.getRequeueWanted());
+  }
+
+  // The rows of a step share their common part, even if it came in several records.
+  void take_step(wire::SavedStep::Reader from) {
+    const kj::Array<capnp::word> words = capnp::canonicalize(from.getCommon());
+    std::string bytes(words.asChars().begin(), words.asChars().size());
+    if (bytes != step_bytes_) step_ = job_of(from.getCommon());
+    step_bytes_ = std::move(bytes);
+    for (Job& row : decode_step_rows(step_, string_of(from.getHosts()))) {
+      ++n_jobs_;
+      to_.take_job(std::move(row), false);
+    }
   }
   void take_session(wire::SavedSession::Reader from) {
     std::map<uint64_t, Result> results;
@@ -469,6 +506,8 @@ class Decoder {
   uint64_t n_jobs_ = 0;
   std::map<uint64_t, std::shared_ptr<const JobBody>> bodies_;
   std::map<uint64_t, SharedTexts> envs_;
+  Job step_;  // the common part of the last step, and its bytes
+  std::string step_bytes_;
 };
 
 bool read_fully(const ByteSource& source, char* to, size_t n) {

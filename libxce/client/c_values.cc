@@ -110,10 +110,17 @@ JobSpec spec_from_c(const xce_job_spec_t& from) {
   return to;
 }
 
-xce_job_t job_to_c(const Job& from, Arena* arena) {
+xce_job_t job_to_c(const Job& from, Arena* arena, LastStep* last_step) {
   auto to = zeroed<xce_job_t>();
   to_c(from, &to, arena);
   to_c(from.spec, &to.spec, arena);
+  if (from.spec.step != nullptr && is_packed(*from.spec.step)) {
+    LastStep own;
+    LastStep& last = last_step != nullptr ? *last_step : own;
+    const auto before = std::exchange(last.plain, last.unpacker.unpack(from.spec.step));
+    if (last.plain != before) to_c(last.plain, &last.in_c, arena);
+    to.spec.step = last.in_c;
+  }
   list_to_c(from.spec.array.get(), &to.spec.array, arena);
   to.spec.narray = from.spec.array.size();
   static const JobBody none;

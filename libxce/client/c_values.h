@@ -15,6 +15,7 @@
 
 #include "libxce/client/arena.h"
 #include "libxce/model/fields.h"
+#include "libxce/model/packed_step.h"
 #include "xce/client.h"
 
 namespace xce::client {
@@ -130,7 +131,13 @@ inline bool is_readable(const xce_job_spec_t& spec) {
          (spec.args != nullptr || spec.nargs == 0) && (spec.env != nullptr || spec.nenv == 0) &&
          (spec.array != nullptr || spec.narray == 0);
 }
-xce_job_t job_to_c(const Job& from, Arena* arena);
+// The C form of the last packed step, which the rows of that step in one arena share.
+struct LastStep {
+  StepUnpacker unpacker;
+  std::shared_ptr<const Step> plain;
+  xce_step_t in_c = {};
+};
+xce_job_t job_to_c(const Job& from, Arena* arena, LastStep* last_step = nullptr);
 xce_event_t push_to_c(Index revision, const Push& from, Arena* arena);
 
 // Of any other value that has a C struct.

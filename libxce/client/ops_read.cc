@@ -46,7 +46,9 @@ int give_page(xcecli_ctx_t ctx, xce_job_page_t** out, const Ask& ask) {
   to.total = page.total;
   to.njobs = page.jobs.size();
   to.jobs = result.arena->array<xce_job_t>(to.njobs);
-  for (size_t i = 0; i < to.njobs; ++i) to.jobs[i] = job_to_c(page.jobs[i], result.arena);
+  LastStep last_step;
+  for (size_t i = 0; i < to.njobs; ++i)
+    to.jobs[i] = job_to_c(page.jobs[i], result.arena, &last_step);
   result.arena->set_source(std::move(page.jobs));
   *out = result.items;
   return 0;
@@ -198,7 +200,7 @@ int xcecli_joblog_wait(xcecli_ctx_t ctx, uint64_t id, xce_stream_t stream, uint6
                    chunk.data.size(),
                    chunk.offset,
                    chunk.eof,
-                   result.arena->text(chunk.message.data(), chunk.message.size())};
+                   result.arena->text(chunk.message.text().data(), chunk.message.text().size())};
   *out = result.items;
   return 0;
 }

@@ -45,7 +45,7 @@ Attempt current_attempt(const Job& job) {
   attempt.state = job.state;
   attempt.why = is_ended(job.state) ? job.why : Why::kNone;
   attempt.stop = log.stop;
-  attempt.reason = shortened(job.reason);
+  attempt.reason = job.reason.with_text(shortened(job.reason));
   attempt.lost_host = log.lost_host;
   attempt.exit_code = job.exit_code;
   attempt.exit_signal = job.exit_signal;

@@ -405,7 +405,7 @@ struct Step {
   memoryMb @11 :List(UInt32) $since("0.4") $public;  # memory that it reserves on each host, in MiB, ordered like `tasks`; empty: none
   movable @12 :Bool $since("0.4") $public;  # while it waits, it may be moved to other hosts of the job that have room
   ownEnvironment @13 :Bool $since("0.4") $public;  # its environment replaces that of the job instead of adding to it
-  # Instead of hosts, and of tasks, gpus and memoryMb, if the job has many hosts (libxce/model/packed_step.h). The controllers' to fill in
+  # Instead of hosts, and of tasks, gpus and memoryMb, in larger jobs (libxce/model/packed_step.h). The controllers' to fill in
   packedHosts @14 :Text $since("0.5") $public;
   packedCounts @15 :Text $since("0.5") $public;
 }

@@ -22,6 +22,7 @@ struct StateRecord {
     reservations @12 :List(Client.Reservation);
     limits @13 :List(Client.LimitCtrl);  # what was set, as it could be set again
     policies @14 :List(Client.Policy) $Client.since("0.3");
+    step @15 :SavedStep $Client.since("0.5");  # among the jobs, by the ids of its rows
   }
 }
 
@@ -50,6 +51,18 @@ struct SavedJob {
   bodyId @1 :UInt64;
   requeueWanted @2 :Bool;
   envId @3 :UInt64;                  # of an environment that others have as well; 0: it is with the body
+}
+
+# A step on several hosts. A large one takes several records.
+struct SavedStep {
+  common @0 :SavedJob;               # what its rows have in common
+  hosts @1 :Data;                    # a message with a SavedStepHosts, in the packed encoding
+}
+struct SavedStepHosts { hosts @0 :List(SavedStepHost); }
+struct SavedStepHost {
+  status @0 :Client.Job;             # without a spec; its id counts from common.job.arrayId
+  cpus @1 :UInt32;
+  timeLimitS @2 :UInt32;
 }
 
 struct SavedSession {

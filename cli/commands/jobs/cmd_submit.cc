@@ -17,6 +17,7 @@
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/model/packed_step.h"
 
 namespace xce::cli {
 namespace {
@@ -61,7 +62,7 @@ uint32_t count_of(const JobSpec& spec, const Job& first) {
   if (spec.step == nullptr) return static_cast<uint32_t>(std::max<size_t>(spec.array.size(), 1));
   if (first.array_id == 0 || first.spec.step == nullptr) return 1;
   const bool all = spec.step->hosts[0] == "*";
-  return static_cast<uint32_t>((all ? first.spec.step : spec.step)->hosts.size());
+  return static_cast<uint32_t>(job_hosts_of(all ? *first.spec.step : *spec.step));
 }
 
 // How many jobs there are that run what `spec` says, from this one on; 0: it runs something else.
