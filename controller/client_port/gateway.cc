@@ -12,9 +12,10 @@
 #include "controller/client_port/wire.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 #include "libxce/net/address.h"
 #include "spdlog/spdlog.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -174,11 +175,11 @@ bool Gateway::let_in(Connection* connection) {
 
 // Returns the words for a refused client. The log line is not limited together with the warnings
 // about single connections, a flood of which would hide it.
-std::string Gateway::report_shortage() {
-  std::string words = out_of_descriptors();
+CodedText Gateway::report_shortage() {
+  CodedText words = out_of_descriptors();
   if (uv_now(&loop_) >= next_shortage_report_ms_) {
     next_shortage_report_ms_ = uv_now(&loop_) + kShortageReportMs;
-    spdlog::error("refusing clients while {} are connected: {}", clients_, words);
+    spdlog::error("refusing clients while {} are connected: {}", clients_, words.text());
   }
   return words;
 }
@@ -202,33 +203,26 @@ bool Gateway::drop_oldest(std::set<ConnId>* greeting) {
 }
 
 // Why a connection may not become one of this client; empty: it may.
-std::string Gateway::no_room_for(const Connection& connection, const Identity& who) {
+CodedText Gateway::no_room_for(const Connection& connection, const Identity& who) {
   const bool user = who.role == Role::kUser;
   if (descriptor_room() < (user ? Room::kUsers : Room::kDaemons)) return report_shortage();
   const auto places = [](size_t all, size_t kept) { return all > kept ? all - kept : 1; };
   const auto cause = [this](bool set_by_descriptors) {
-    return set_by_descriptors ? ": " + report_shortage() : "";
+    return set_by_descriptors ? ": " + report_shortage().text() : "";
   };
   const size_t in_all = places(limits_.connections, limits_.reserved_for_peers);
   if (clients_ >= in_all + limits_.more_daemons)
-    return absl::StrCat(clients_,
-                        " clients are connected, which is the limit; the remaining connections are "
-                        "reserved for controllers",
-                        cause(limits_.descriptors != 0 || limits_.more_daemons != 0));
-  if (!user) return "";
+    return code::kClientConnectionLimit(
+        clients_, cause(limits_.descriptors != 0 || limits_.more_daemons != 0));
+  if (!user) return {};
   const size_t for_users = places(in_all, limits_.reserved_for_daemons);
   if (users_ >= for_users)
-    return absl::StrCat(users_,
-                        " user connections are open, which is the limit; the remaining connections "
-                        "are reserved for daemons",
-                        cause(limits_.descriptors != 0));
+    return code::kAllUsersConnectionLimit(users_, cause(limits_.descriptors != 0));
   const auto address = by_address_.find(connection.address());
   const size_t from_there = address == by_address_.end() ? 0 : address->second.users;
   if (counts(connection) &&
       from_there >= places(limits_.connections_an_address, limits_.reserved_an_address))
-    return absl::StrCat(from_there, " user connections from ", connection.address(),
-                        " are open, which is the limit per address; the remaining connections are "
-                        "reserved for daemons");
+    return code::kAddressConnectionLimit(from_there, connection.address());
   return budgets_.too_many_connections(who, limits_.descriptors == 0 ? SIZE_MAX : for_users / 2);
 }
 
@@ -276,13 +270,17 @@ void Gateway::on_peer(int fd, std::string already_read, std::shared_ptr<net::Tls
 }
 
 void Gateway::on_bad_input(Connection* connection, const std::string& why) {
+  close_as_invalid(connection, code::kMalformedInput(why));
+}
+
+void Gateway::close_as_invalid(Connection* connection, CodedText refusal) {
   on_complaint(absl::StrCat("connection ", connection->id(), " from ", connection->address(),
-                            " closed: ", why));
+                            " closed: ", refusal.text()));
   if (connection->phase() == Connection::Phase::kPreamble) {
     connection->close();
     return;
   }
-  refuse(connection, 0, E_XCE_INVALID, why);
+  refuse(connection, 0, std::move(refusal));
   connection->close_after_flush();
 }
 
@@ -292,47 +290,43 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
   const absl::Status status = decode_request(payload, &decoded);
   if (!status.ok()) {
     if (request.seq == 0 || connection->who() == nullptr) {
-      on_bad_input(connection, std::string(status.message()));
+      close_as_invalid(connection, coded_text_of(status));
       return;
     }
-    refuse(connection, request.seq, E_XCE_INVALID, std::string(status.message()));
+    refuse(connection, request.seq, coded_text_of(status));
     return;
   }
   if (decoded.is_release_0_1 && decoded.hello.role == Role::kScheduler) {
     // It would take the waiting tasks of an array for one job, and never start the others.
-    const std::string why =
-        "a release 0.1 scheduler cannot work with these controllers; upgrade the scheduler";
-    on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", why));
-    refuse(connection, request.seq, E_XCE_AUTH, why);
+    const CodedText why = code::kSchedulerReleaseUnsupported();
+    on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", why.text()));
+    refuse(connection, request.seq, why);
     connection->close_after_flush();
     return;
   }
   if (request.ask == OpCode::kHello) {
     if (!take_hello(connection, &request, decoded.hello)) return;
   } else if (connection->who() == nullptr) {
-    refuse(connection, request.seq, E_XCE_AUTH,
-           "the first request of a connection must be hello, which identifies the client");
+    refuse(connection, request.seq, code::kHelloRequired());
     connection->close_after_flush();
     return;
   }
   request.who = connection->who();
   if (decoded.on_behalf.has_value()) {
     Identity who;
-    std::string why;
+    CodedText why;
     if (!apply_person(*connection->who(), *decoded.on_behalf, &who, &why)) {
-      refuse(connection, request.seq, E_XCE_PERM, std::move(why));
+      refuse(connection, request.seq, std::move(why));
       return;
     }
     request.who = std::make_shared<const Identity>(std::move(who));
   }
   if (connection->in_flight >= limits_.requests_in_flight) {
-    refuse(connection, request.seq, E_XCE_BUSY,
-           absl::StrCat("this connection has ", limits_.requests_in_flight,
-                        " requests in flight: wait for replies before sending more"));
+    refuse(connection, request.seq, code::kConnectionRequestLimit(limits_.requests_in_flight));
     return;
   }
-  if (std::string why = budgets_.too_many_requests(*request.who, uv_now(&loop_)); !why.empty()) {
-    refuse(connection, request.seq, E_XCE_BUSY, std::move(why));
+  if (CodedText why = budgets_.too_many_requests(*request.who, uv_now(&loop_)); !why.empty()) {
+    refuse(connection, request.seq, std::move(why));
     return;
   }
   if (!is_one_way(request.ask)) ++connection->in_flight;
@@ -360,11 +354,7 @@ void Gateway::hand_back_with_groups() {
       late.conn = request.conn;
       late.seq = request.seq;
       late.ask = request.ask;
-      late.status = E_XCE_BUSY;
-      late.outcome = kNotApplied;
-      late.message =
-          absl::StrCat("cannot check access to the queue: failed to look up the groups of user ",
-                       each.what.user, "; try again later");
+      late.refuse(code::kGroupLookupFailed(each.what.user));
       take_answer(late);
     }
   }
@@ -373,28 +363,27 @@ void Gateway::hand_back_with_groups() {
 bool Gateway::take_hello(Connection* connection, Request* request, const Identity& claimed) {
   const auto& who = connection->who();
   Identity hello = claimed;
-  std::string wrong;
+  CodedText wrong;
   if (connection->certificate() != nullptr)
     wrong = apply_certificate(*connection->certificate(), &hello);
   if (!wrong.empty())
     on_complaint(absl::StrCat("connection ", connection->id(), " from ", connection->address(),
-                              ": ", wrong));
+                              ": ", wrong.text()));
   else if (hello.role == Role::kNone || hello.role == Role::kController)
-    wrong = absl::StrCat("invalid role '", name_of(hello.role),
-                         "' in the hello request; expected user, worker, scheduler or apiserver");
+    wrong = code::kHelloRoleInvalid(name_of(hello.role));
   else if (hello.role == Role::kWorker && hello.name.empty())
-    wrong = "a worker's hello request must include its host name";
+    wrong = code::kHelloHostMissing();
   else if (who && (who->role != hello.role || who->name != hello.name))
-    wrong = "a connection cannot change its role or name; open a new connection";
+    wrong = code::kConnectionRoleChanged();
   else if (who && who->role != Role::kApiserver &&
            (who->user != hello.user || who->uid != hello.uid))
-    wrong = "a connection cannot change its user; open a new connection";
+    wrong = code::kConnectionUserChanged();
   if (wrong.empty() && who == nullptr) {
-    std::string full = no_room_for(*connection, hello);
+    CodedText full = no_room_for(*connection, hello);
     if (!full.empty()) {
       ++refused_connections_;
-      on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", full));
-      refuse(connection, request->seq, E_XCE_BUSY, std::move(full));
+      on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", full.text()));
+      refuse(connection, request->seq, std::move(full));
       connection->close_after_flush();
       return false;
     }
@@ -407,24 +396,36 @@ bool Gateway::take_hello(Connection* connection, Request* request, const Identit
     if (first) greeted(connection);
     return true;
   }
-  refuse(connection, request->seq, E_XCE_AUTH, std::move(wrong));
+  refuse(connection, request->seq, std::move(wrong));
   if (!who) connection->close_after_flush();
   return false;
 }
 
 // ---- output -------------------------------------------------------------------------------------
 
-void Gateway::refuse(Connection* connection, uint64_t seq, int32_t status, std::string message) {
+void Gateway::refuse(Connection* connection, uint64_t seq, CodedText refusal) {
   ++refused_requests_;
   Answer answer;
   answer.seq = seq;
-  answer.status = status;
-  answer.message = std::move(message);
-  answer.outcome = kNotApplied;
+  answer.refuse(std::move(refusal));
   send(connection, encode_answer(answer));
 }
 
 void Gateway::send(Connection* connection, std::string_view payload) {
+  send_backlog(connection->id());
+  write(connection, payload);
+}
+
+void Gateway::send_backlog(ConnId id) {
+  for (const EncodedPush& push : backlog_.take(id)) {
+    Connection* const connection = find(id);
+    if (connection == nullptr) return;
+    connection->flow()->bytes -= push.estimated_bytes;  // the hub's guess makes way for what it is
+    write(connection, *push.bytes);
+  }
+}
+
+void Gateway::write(Connection* connection, std::string_view payload) {
   if (!connection->dirty) {
     connection->dirty = true;
     dirty_.push_back(connection->id());
@@ -464,7 +465,7 @@ void Gateway::take_answer(const Answer& answer) {
 
 void Gateway::take_delivery(const push::Delivery& delivery) {
   if (encoded_batch_ != delivery.batch) {
-    encoded_.clear();
+    encoded_.reset();
     encoded_for_older_.clear();
     encoded_batch_ = delivery.batch;
   }
@@ -472,20 +473,19 @@ void Gateway::take_delivery(const push::Delivery& delivery) {
     Connection* connection = find(id);
     if (connection == nullptr) continue;
     const Recipient& recipient = connection->recipient;
-    std::string& encoded = recipient.is_older() ? encoded_for_older_[recipient] : encoded_;
-    if (encoded.empty()) {
-      encoded = encode_push(*delivery.batch, recipient);
-      if (encoded.size() > net::kMaxFrame)
+    auto& encoded = recipient.is_older() ? encoded_for_older_[recipient] : encoded_;
+    if (encoded == nullptr) {
+      encoded = std::make_shared<const std::string>(encode_push(*delivery.batch, recipient));
+      if (encoded->size() > net::kMaxFrame)
         spdlog::error("an update of {} bytes exceeds the frame size limit; subscribers must resync",
-                      encoded.size());
+                      encoded->size());
     }
-    if (encoded.size() > net::kMaxFrame) {
+    if (encoded->size() > net::kMaxFrame) {
       connection->close();
       continue;
     }
-    connection->flow()->bytes -=
-        delivery.batch->estimated_bytes;  // the hub's guess makes way for what it is
-    send(connection, encoded);
+    backlog_.add(id, {encoded, delivery.batch->estimated_bytes});
+    if (recipient.role != Role::kUser) send_backlog(id);
   }
 }
 
@@ -494,6 +494,7 @@ void Gateway::take_close(const CloseConn& order) {
   if (connection == nullptr) return;
   if (!order.why.empty())
     spdlog::warn("connection {} from {} closed: {}", order.conn, connection->address(), order.why);
+  send_backlog(order.conn);
   if (order.flush)
     connection->close_after_flush();
   else
@@ -522,7 +523,11 @@ void Gateway::turn() {
     ++handshakes_;
     connection->go_on();
   }
-  if (put_off_.empty()) uv_idle_stop(&more_);
+  for (const ConnId id : backlog_.next_turn()) send_backlog(id);
+  if (put_off_.empty() && backlog_.empty())
+    uv_idle_stop(&more_);
+  else
+    uv_idle_start(&more_, [](uv_idle_t*) {});
   for (ConnId id : dirty_) {
     Connection* connection = find(id);
     if (connection == nullptr) continue;
@@ -542,6 +547,7 @@ void Gateway::finish() {
   if (listening_) uv_close(reinterpret_cast<uv_handle_t*>(&listener_), nullptr);
   listening_ = false;
   for (auto& [id, connection] : connections_) {
+    send_backlog(id);
     connection->dirty = false;
     connection->close_after_flush();
   }

@@ -27,6 +27,7 @@
 #include "controller/client_port/health.h"
 #include "controller/client_port/http_server.h"
 #include "controller/client_port/mailbox.h"
+#include "controller/client_port/push_backlog.h"
 #include "controller/client_port/warning_limit.h"
 #include "controller/service/answer.h"
 #include "controller/service/request.h"
@@ -68,8 +69,8 @@ class Gateway : private ConnectionOwner {
   bool let_in(Connection* connection);
   bool counts(const Connection& connection) const;
   bool drop_oldest(std::set<ConnId>* greeting);
-  std::string no_room_for(const Connection& connection, const Identity& who);
-  std::string report_shortage();
+  CodedText no_room_for(const Connection& connection, const Identity& who);
+  CodedText report_shortage();
   void greeted(Connection* connection);
 
   void on_frame(Connection* connection, const std::vector<uint64_t>& payload) override;
@@ -82,7 +83,8 @@ class Gateway : private ConnectionOwner {
 
   void hand_back_with_groups();
   bool take_hello(Connection* connection, Request* request, const Identity& claimed);
-  void refuse(Connection* connection, uint64_t seq, int32_t status, std::string message);
+  void refuse(Connection* connection, uint64_t seq, CodedText refusal);
+  void close_as_invalid(Connection* connection, CodedText refusal);
   void take(std::vector<Outgoing> outgoing);
   void take_answer(const Answer& answer);
   void take_delivery(const push::Delivery& delivery);
@@ -94,6 +96,8 @@ class Gateway : private ConnectionOwner {
   void keep_room_for_files();
   void turn();  // before the loop waits: everything queued leaves
   void send(Connection* connection, std::string_view payload);
+  void send_backlog(ConnId id);
+  void write(Connection* connection, std::string_view payload);  // as send(), ahead of the backlog
   Connection* find(ConnId id);
 
   const Limits limits_;
@@ -103,7 +107,7 @@ class Gateway : private ConnectionOwner {
   uv_tcp_t listener_;
   uv_timer_t sweeper_;
   uv_prepare_t before_wait_;
-  uv_idle_t more_;  // runs while handshakes are put off: the loop then does not wait
+  uv_idle_t more_;  // runs while handshakes or pushes are put off: the loop then does not wait
   Mailbox<Outgoing> mailbox_;
   push::Flow outbox_;
   std::unique_ptr<HttpServer> http_;  // null: not wanted
@@ -141,8 +145,9 @@ class Gateway : private ConnectionOwner {
   int64_t unchecked_ = 0;         // bytes sent since close_greedy()
   // The newest batch encoded, as many connections get the same one.
   std::shared_ptr<const push::Batch> encoded_batch_;
-  std::string encoded_;  // empty until it is needed, as are the next ones
-  std::map<Recipient, std::string> encoded_for_older_;
+  std::shared_ptr<const std::string> encoded_;  // null until it is needed, as are the next ones
+  std::map<Recipient, std::shared_ptr<const std::string>> encoded_for_older_;
+  PushBacklog backlog_;
 };
 
 }  // namespace xce::service

@@ -1,0 +1,59 @@
+// Pushes to users that wait for a later turn of the I/O thread. Copying one large batch to a
+// hundred subscribers takes tens of milliseconds, and other users' requests must not wait for that.
+// PURE.
+#ifndef XCE_CONTROLLER_CLIENT_PORT_PUSH_BACKLOG_H_
+#define XCE_CONTROLLER_CLIENT_PORT_PUSH_BACKLOG_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "controller/push/batch.h"
+
+namespace xce::service {
+
+struct EncodedPush {
+  std::shared_ptr<const std::string> bytes;
+  int64_t estimated_bytes = 0;  // that the hub has added to the connection's flow
+};
+
+class PushBacklog {
+ public:
+  static constexpr size_t kBytesPerTurn = size_t{1} << 20;
+
+  bool empty() const { return pushes_.empty(); }
+  void add(push::ConnId conn, EncodedPush push) {
+    const auto [waiting, first] = pushes_.try_emplace(conn);
+    waiting->second.push_back(std::move(push));
+    if (first) order_.push_back(conn);
+  }
+  // A connection's pushes, in order. They must be sent before anything else that it gets.
+  std::vector<EncodedPush> take(push::ConnId conn) {
+    auto waiting = pushes_.extract(conn);
+    return waiting.empty() ? std::vector<EncodedPush>() : std::move(waiting.mapped());
+  }
+  // The connections whose pushes are due in this turn: the longest waiting, and at least one.
+  std::vector<push::ConnId> next_turn() {
+    std::vector<push::ConnId> due;
+    for (size_t bytes = 0; bytes < kBytesPerTurn && !order_.empty(); order_.pop_front()) {
+      const auto waiting = pushes_.find(order_.front());
+      if (waiting == pushes_.end()) continue;
+      due.push_back(waiting->first);
+      for (const EncodedPush& push : waiting->second) bytes += push.bytes->size();
+    }
+    return due;
+  }
+
+ private:
+  std::unordered_map<push::ConnId, std::vector<EncodedPush>> pushes_;
+  std::deque<push::ConnId> order_;  // may still list connections whose pushes were taken
+};
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_CLIENT_PORT_PUSH_BACKLOG_H_
