@@ -2,12 +2,10 @@
 
 #include <signal.h>
 
-#include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
@@ -298,8 +296,7 @@ void Daemon::on_role(const consensus::RoleInfo& role) {
 }
 
 void Daemon::on_fatal(absl::Status status) {
-  disk_failed_ = absl::IsResourceExhausted(status) || absl::IsUnavailable(status) ||
-                 absl::StrContains(status.message(), std::strerror(ENOSPC));
+  disk_failed_ = absl::IsResourceExhausted(status) || absl::IsUnavailable(status);
   service_.failed(
       absl::StrCat(std::string(status.message()),
                    disk_failed_ ? " The controller then rejoins the cluster automatically" : ""));

@@ -31,7 +31,7 @@ void run(state::State* state, Role role, Op op) {
   entry.commands[0].who = identity(role);
   entry.commands[0].op = std::move(op);
   const auto applied = state->apply(state->applied() + 1, entry);
-  require(applied.results[0].status == 0, "setting up: " + applied.results[0].message);
+  require(applied.results[0].status == 0, "setting up: " + applied.results[0].message.text());
 }
 
 }  // namespace

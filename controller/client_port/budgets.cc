@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/state.h"
+#include "libxce/codes/service.h"
 
 namespace xce::service {
 namespace {
@@ -17,25 +17,19 @@ xce::Limits Budgets::limits_of(const Identity& who) const {
   return limits_of_ != nullptr && state::is_limited(who) ? limits_of_(who.user) : xce::Limits{};
 }
 
-std::string Budgets::too_many_connections(const Identity& who, size_t most) const {
+CodedText Budgets::too_many_connections(const Identity& who, size_t most) const {
   const uint64_t limit = limits_of(who).connections;
   const auto found = users_.find(who.user);
   if (limit == 0 || found == users_.end() ||
       found->second.connections < std::min<uint64_t>(limit, most))
-    return "";
-  if (most < limit)
-    return absl::StrCat(
-        "user ", who.user, " has ", found->second.connections,
-        " open connections, the most that this controller allows for one user; close some, or ask "
-        "an administrator to raise the controller's file descriptor limit (LimitNOFILE)");
-  return absl::StrCat("user ", who.user, " has ", found->second.connections,
-                      " connections, and the limit is ", limit,
-                      "; close some, or ask an administrator to raise the limit with 'xce limits'");
+    return {};
+  if (most < limit) return code::kUserDescriptorLimit(who.user, found->second.connections);
+  return code::kUserConnectionLimit(who.user, found->second.connections, limit);
 }
 
-std::string Budgets::too_many_requests(const Identity& who, uint64_t now_ms) {
+CodedText Budgets::too_many_requests(const Identity& who, uint64_t now_ms) {
   const uint64_t most = limits_of(who).requests_per_s;
-  if (most == 0) return "";
+  if (most == 0) return {};
   if (users_.size() > kMaxUsers)
     for (auto it = users_.begin(); it != users_.end();)
       it = it->second.connections == 0 ? users_.erase(it) : std::next(it);
@@ -44,10 +38,8 @@ std::string Budgets::too_many_requests(const Identity& who, uint64_t now_ms) {
     use.since_ms = now_ms;
     use.requests = 0;
   }
-  if (++use.requests <= most) return "";
-  return absl::StrCat("user ", who.user, " has reached the limit of ", most,
-                      " requests per second; wait a moment, or ask an administrator to raise the "
-                      "limit with 'xce limits'");
+  if (++use.requests <= most) return {};
+  return code::kRequestRateLimit(who.user, most);
 }
 
 void Budgets::count_connection(const Identity& who, int by) {

@@ -21,8 +21,8 @@ class Budgets {
 
   // Why this person may not open one more connection, or send one more request; empty: they may.
   // most: of this controller's few places, whatever the limits say.
-  std::string too_many_connections(const Identity& who, size_t most) const;
-  std::string too_many_requests(const Identity& who, uint64_t now_ms);  // counts it
+  CodedText too_many_connections(const Identity& who, size_t most) const;
+  CodedText too_many_requests(const Identity& who, uint64_t now_ms);  // counts it
   // One was opened, or ended.
   void count_connection(const Identity& who, int by);
 

@@ -33,7 +33,8 @@ TEST_F(BudgetsTest, ConnectionsAreCountedByUser) {
       EXPECT_EQ(budgets_.too_many_connections(*who, 9), "");
       budgets_.count_connection(*who, 1);
     }
-  EXPECT_NE(budgets_.too_many_connections(ann_, 9).find("the limit is 2"), std::string::npos);
+  EXPECT_NE(budgets_.too_many_connections(ann_, 9).text().find("the limit is 2"),
+            std::string::npos);
   EXPECT_EQ(budgets_.too_many_connections(bob_, 9), "");
   EXPECT_EQ(budgets_.too_many_connections(root_, 9), "");
   budgets_.count_connection(ann_, -1);
@@ -43,14 +44,17 @@ TEST_F(BudgetsTest, ConnectionsAreCountedByUser) {
 TEST_F(BudgetsTest, OfFewPlacesNobodyTakesAll) {
   EXPECT_EQ(budgets_.too_many_connections(ann_, 1), "");
   budgets_.count_connection(ann_, 1);
-  EXPECT_NE(budgets_.too_many_connections(ann_, 1).find("LimitNOFILE"), std::string::npos);
+  EXPECT_NE(budgets_.too_many_connections(ann_, 1).text().find("LimitNOFILE"), std::string::npos);
   EXPECT_EQ(budgets_.too_many_connections(bob_, 1), "");
 }
 
 TEST_F(BudgetsTest, RequestsAreCountedByTheSecond) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(budgets_.too_many_requests(bob_, 5000), "");
-  EXPECT_NE(budgets_.too_many_requests(bob_, 5999).find("limit of 3 requests per second"),
+  EXPECT_NE(budgets_.too_many_requests(bob_, 5999).text().find("limit of 3 requests per second"),
             std::string::npos);
+  const CodedText refusal = budgets_.too_many_requests(bob_, 5999);
+  EXPECT_EQ(refusal.code(), "request_rate_limit");
+  EXPECT_EQ(refusal.arguments(), (std::vector<std::string>{"bob", "3"}));
   EXPECT_EQ(budgets_.too_many_requests(ann_, 5999), "");
   EXPECT_EQ(budgets_.too_many_requests(bob_, 6000), "");
   for (int i = 0; i < 1000; ++i) EXPECT_EQ(budgets_.too_many_requests(root_, 6000), "");

@@ -1,19 +1,17 @@
 #include "controller/client_port/certificate.h"
 
-#include "absl/strings/str_cat.h"
+#include "libxce/codes/service.h"
 
 namespace xce::service {
 
-std::string apply_certificate(const net::CertIdentity& certificate, Identity* hello) {
+CodedText apply_certificate(const net::CertIdentity& certificate, Identity* hello) {
   const bool user = certificate.role == Role::kUser;
   if (hello->role != certificate.role)
-    return absl::StrCat("the certificate of ", net::to_string(certificate),
-                        " cannot be used to connect as ", name_of(hello->role));
+    return code::kCertificateRoleMismatch(net::to_string(certificate), name_of(hello->role));
   if (user ? !hello->user.empty() && hello->user != certificate.name
            : hello->name != certificate.name)
-    return absl::StrCat("the certificate of ", net::to_string(certificate),
-                        " cannot be used to connect as ", name_of(hello->role), " '",
-                        user ? hello->user : hello->name, "'");
+    return code::kCertificateNameMismatch(net::to_string(certificate), name_of(hello->role),
+                                          user ? hello->user : hello->name);
   if (user) hello->user = certificate.name;
   hello->voucher = certificate.voucher;
   if (certificate.voucher != Role::kNone) {
@@ -21,27 +19,23 @@ std::string apply_certificate(const net::CertIdentity& certificate, Identity* he
     if (certificate.uid == 0 || certificate.name == "root") {  // nobody's word makes root
       hello->user = "nobody";
       hello->uid = hello->gid = kNobodyId;
-      return "";
+      return {};
     }
   }
-  if (certificate.role == Role::kApiserver) return "";
+  if (certificate.role == Role::kApiserver) return {};
   if (!user) hello->user.clear();
   hello->uid = user && certificate.has_ids ? certificate.uid : kNobodyId;
   hello->gid = user && certificate.has_ids ? certificate.gid : kNobodyId;
-  return "";
+  return {};
 }
 
-bool apply_person(const Identity& connection, const Person& person, Identity* who,
-                  std::string* why) {
+bool apply_person(const Identity& connection, const Person& person, Identity* who, CodedText* why) {
   if (connection.role != Role::kApiserver) {
-    *why = absl::StrCat(
-        "only an API server may send requests on behalf of other users, but this client is "
-        "connected as ",
-        name_of(connection.role));
+    *why = code::kOnBehalfNotAllowed(name_of(connection.role));
     return false;
   }
   if (person.user.empty()) {
-    *why = "a request on behalf of another user must include that user's name";
+    *why = code::kOnBehalfUserMissing();
     return false;
   }
   *who = connection;

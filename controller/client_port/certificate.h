@@ -15,13 +15,12 @@ namespace xce::service {
 // Checks what a hello claims against the certificate, and puts what the certificate says in its
 // place: a user's name and numbers. An apiserver speaks for users and may name them. What is wrong,
 // in words; empty: nothing.
-std::string apply_certificate(const net::CertIdentity& certificate, Identity* hello);
+CodedText apply_certificate(const net::CertIdentity& certificate, Identity* hello);
 
 // Whose request it is when one on a connection of `connection` is on behalf of `person`: the
 // person's own, with a person's rights; for an administrator the apiserver's, under the person's
 // name. False, and *why in words: this connection may not ask for others, or names nobody.
-bool apply_person(const Identity& connection, const Person& person, Identity* who,
-                  std::string* why);
+bool apply_person(const Identity& connection, const Person& person, Identity* who, CodedText* why);
 
 }  // namespace xce::service
 

@@ -7,7 +7,7 @@
 #include <array>
 #include <climits>
 
-#include "absl/strings/str_cat.h"
+#include "libxce/codes/service.h"
 
 namespace xce::service {
 namespace {
@@ -71,9 +71,6 @@ Room descriptor_room() {
   return steps == 3 ? Room::kDaemons : Room::kUsers;
 }
 
-std::string out_of_descriptors() {
-  return absl::StrCat("the controller has run out of file descriptors for clients (its limit is ",
-                      descriptor_limit(), "); raise LimitNOFILE (ulimit -n) and restart it");
-}
+CodedText out_of_descriptors() { return code::kOutOfDescriptors(descriptor_limit()); }
 
 }  // namespace xce::service

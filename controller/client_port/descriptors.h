@@ -4,9 +4,9 @@
 #define XCE_CONTROLLER_CLIENT_PORT_DESCRIPTORS_H_
 
 #include <cstddef>
-#include <string>
 
 #include "controller/client_port/connection.h"
+#include "libxce/model/coded_text.h"
 
 namespace xce::service {
 
@@ -26,7 +26,7 @@ enum class Room { kFilesOnly, kControllers, kDaemons, kUsers };
 Room descriptor_room();
 
 // Names the shortage, the current limit and the remedy, for the log and for clients.
-std::string out_of_descriptors();
+CodedText out_of_descriptors();
 
 }  // namespace xce::service
 

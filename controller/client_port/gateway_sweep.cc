@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "controller/client_port/descriptors.h"
 #include "controller/client_port/gateway.h"
+#include "libxce/codes/service.h"
 #include "spdlog/spdlog.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -50,7 +50,7 @@ void Gateway::check_certificates() {
     if (why == nullptr) continue;
     spdlog::warn("connection {} ({}) from {} closed: {}", id,
                  net::to_string(*connection->certificate()), connection->address(), why);
-    refuse(connection.get(), 0, E_XCE_AUTH, why);
+    refuse(connection.get(), 0, code::kCertificateOutdated(why));
     connection->close_after_flush();
   }
 }
@@ -59,7 +59,7 @@ void Gateway::check_certificates() {
 // first those of users, then those of daemons, the newest first.
 void Gateway::keep_room_for_files() {
   if (descriptor_room() != Room::kFilesOnly) return;
-  const std::string why = report_shortage();
+  const std::string why = report_shortage().text();
   std::vector<std::tuple<bool, ConnId, Connection*>> clients;
   for (const auto& [id, connection] : connections_)
     if (!connection->closing() && connection->who() != nullptr)

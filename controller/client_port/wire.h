@@ -30,6 +30,7 @@ struct Decoded {
 
 // Reads one request. InvalidArgument: the bytes are no request at all (close the connection) when
 // out->request.seq is 0, or this request makes no sense (answer E_XCE_INVALID) when seq is known.
+// coded_text_of() returns the refusal in an error.
 absl::Status decode_request(const std::vector<uint64_t>& payload, Decoded* out);
 
 // The payload of a frame. An answer that does not fit a frame becomes E_XCE_INVALID that says so.

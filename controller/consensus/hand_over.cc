@@ -6,8 +6,9 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/consensus/core/failover.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 
 namespace xce::consensus {
 namespace {
@@ -26,11 +27,11 @@ void log_failure(const absl::Status& status) {
 
 void HandOver::begin(NodeId to, Done done) {
   if (!raft_->running() || !raft_->leads()) {
-    done(absl::FailedPreconditionError("this controller is not the primary"));
+    done(coded_status(absl::StatusCode::kFailedPrecondition, code::kHandoverNotPrimary()));
     return;
   }
   if (transfer_) {
-    done(absl::FailedPreconditionError("a hand-over is under way"));
+    done(coded_status(absl::StatusCode::kFailedPrecondition, code::kHandoverRunning()));
     return;
   }
   if (to == 0) {
@@ -45,9 +46,8 @@ void HandOver::begin(NodeId to, Done done) {
     }
   }
   if (to == 0 || !raft_->reaches_voter(to)) {
-    done(absl::FailedPreconditionError(
-        to == 0 ? "no standby is connected"
-                : absl::StrCat("controller ", to, " is not a connected standby")));
+    done(coded_status(absl::StatusCode::kFailedPrecondition,
+                      to == 0 ? code::kHandoverNoStandby() : code::kHandoverStandbyOffline(to)));
     return;
   }
   xce_core_update update;
@@ -66,15 +66,14 @@ void HandOver::check() {
   const RoleInfo& role = raft_->role();
   if (role.role == NodeRole::kLeader) {
     if (xce_core_transferee(raft_->core()) == 0)
-      end(absl::DeadlineExceededError(
-          absl::StrCat("controller ", transfer_->to, " did not become the primary in time")));
+      end(coded_status(absl::StatusCode::kDeadlineExceeded,
+                       code::kHandoverTimedOut(transfer_->to)));
   } else if (role.leader == transfer_->to) {
     end(absl::OkStatus());
   } else if (role.leader != 0) {
-    end(absl::UnavailableError(
-        absl::StrCat("controller ", role.leader, " became the primary instead")));
+    end(coded_status(absl::StatusCode::kUnavailable, code::kHandoverOtherPrimary(role.leader)));
   } else if (raft_->now_ms() >= transfer_->deadline_ms) {
-    end(absl::UnavailableError("no controller has become the primary yet"));
+    end(coded_status(absl::StatusCode::kUnavailable, code::kHandoverNoPrimaryYet()));
   }
 }
 

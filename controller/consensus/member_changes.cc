@@ -5,8 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "libxce/base/host_port.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 
 namespace xce::consensus {
 namespace {
@@ -48,9 +49,8 @@ void MemberChanges::request(const MemberChange& request, Done done) {
     return;
   }
   if (change_ && change_->step != Change::kCatchingUp) {
-    done(absl::AbortedError(
-        absl::StrCat("controller ", change_->request.node_id,
-                     " is being added, removed or replaced; try again in a moment")));
+    done(coded_status(absl::StatusCode::kAborted,
+                      code::kMembershipChangeRunning(change_->request.node_id)));
     return;
   }
   const MemberPlan plan = plan_change(view(), request);
@@ -64,8 +64,7 @@ void MemberChanges::request(const MemberChange& request, Done done) {
     hand_over_to_leave(kHandOvers, done);
     return;
   }
-  give_up(
-      absl::AbortedError("the membership change was cancelled because another one was requested"));
+  give_up(coded_status(absl::StatusCode::kAborted, code::kMembershipChangeSuperseded()));
   if (raft_->running()) begin(request, plan, std::move(done));
 }
 
@@ -77,9 +76,7 @@ void MemberChanges::hand_over_to_leave(int tries, const Done& done) {
     } else if (status.ok() || absl::IsUnavailable(status)) {
       done(absl::UnavailableError("the primary role was handed over to another controller"));
     } else {
-      done(absl::AbortedError(
-          absl::StrCat("cannot remove the primary because the handover to a standby failed: ",
-                       std::string(status.message()))));
+      done(coded_status(absl::StatusCode::kAborted, code::kCannotRemovePrimary(status.message())));
     }
   });
 }
@@ -174,8 +171,8 @@ bool MemberChanges::step_change() {
     case Change::kCatchingUp:
       if (there == nullptr)
         give_up(removes ? absl::OkStatus()
-                        : absl::AbortedError(absl::StrCat(
-                              "controller ", id, " was removed before it finished joining")));
+                        : coded_status(absl::StatusCode::kAborted,
+                                       code::kControllerRemovedWhileJoining(id)));
       else if (there->voter && !removes)
         give_up(absl::OkStatus());
       break;
@@ -195,13 +192,10 @@ bool MemberChanges::check_candidate() {
   }
   if (raft_->now_ms() < candidate.until_ms) return false;
   const std::string where = address_text(member.host, member.port);
-  give_up(absl::FailedPreconditionError(
-      !candidate.problem.empty()
-          ? absl::StrCat("the controller at ", where, " cannot be used: ", candidate.problem)
-          : absl::StrCat("no controller answers at ", where,
-                         "; start the controller there with --id ", member.id,
-                         " and an empty data directory (and with --join if its ID is new), ",
-                         "then try again")));
+  give_up(coded_status(absl::StatusCode::kFailedPrecondition,
+                       !candidate.problem.empty()
+                           ? code::kNewControllerUnusable(where, candidate.problem)
+                           : code::kNewControllerUnreachable(where, member.id)));
   return false;
 }
 

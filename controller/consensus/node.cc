@@ -11,6 +11,8 @@
 #include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
 #include "libxce/base/version.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 
 namespace xce::consensus {
 namespace {
@@ -169,7 +171,7 @@ void Node::fail(absl::Status status) {
 
 void Node::refuse_all() {
   const absl::Status stopped =
-      absl::UnavailableError("this controller is no longer participating in the cluster");
+      coded_status(absl::StatusCode::kUnavailable, code::kHandoverControllerStopped());
   proposals_.refuse_new();
   proposals_.give_up();
   reads_.refuse_all();

@@ -112,7 +112,8 @@ class Replica {
   // changed), Aborted (another change is under way), Unknown (see MemberChange::resent),
   // Unavailable (not leader, nothing was changed; also after leadership was handed over because
   // this node is to be removed: ask the new one), Cancelled (the role was lost on the way: ask the
-  // new leader, saying that it was asked before).
+  // new leader, saying that it was asked before). All but the last two carry a code
+  // (libxce/codes/coded_status.h).
   virtual void change_members(const MemberChange& change,
                               std::function<void(const absl::Status&)> done) = 0;
 

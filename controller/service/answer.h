@@ -11,6 +11,7 @@
 
 #include "controller/push/batch.h"
 #include "controller/service/request.h"
+#include "libxce/model/coded_text.h"
 #include "libxce/model/command.h"
 #include "libxce/model/reply.h"
 
@@ -47,7 +48,7 @@ struct Answer {
   ConnId conn = 0;
   uint64_t seq = 0;
   int32_t status = 0;
-  std::string message;
+  CodedText message;
   std::string redirect_host;
   uint16_t redirect_port = 0;
   uint64_t term = 0;
@@ -61,6 +62,9 @@ struct Answer {
   bool counted = true;        // false: of a one-way request, which nobody counts as in flight
   Body body;
   int64_t bytes = 0;  // of the rows in it, in memory, about
+
+  // Sets the message, and from its row in libxce/codes the status, the Why and the outcome.
+  void refuse(CodedText refusal);
 };
 
 struct CloseConn {

@@ -204,7 +204,7 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
   add_who(command.who, &line);
   if (!std::visit(Deed{command, result, line}, command.op)) return "";
   line.add("result", result.status == 0 ? "done" : "refused");
-  if (result.status != 0) line.add("why", result.message);
+  if (result.status != 0) line.add("why", result.message.text());
   return line.finish();
 }
 

@@ -3,10 +3,10 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "libxce/base/crc32c.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 #include "spdlog/spdlog.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -19,9 +19,7 @@ constexpr size_t kMaxOpenBackups = 4;
 bool Backups::make_room(const Request& request) {
   open_.erase(request.conn);
   if (open_.size() < kMaxOpenBackups) return true;
-  replies_->fail(
-      request, E_XCE_BUSY,
-      absl::StrCat(kMaxOpenBackups, " backups are already in progress; try again later"));
+  replies_->fail(request, code::kTooManyBackups(kMaxOpenBackups));
   return false;
 }
 
@@ -40,9 +38,7 @@ void Backups::on_ready(const Request& request,
                        absl::StatusOr<std::unique_ptr<consensus::Backup>> source) {
   if (connections_->find(request.conn) == nullptr) return;
   if (!source.ok()) {
-    replies_->fail(request, E_XCE_BUSY,
-                   absl::StrCat("cannot take a backup: ", std::string(source.status().message()),
-                                ". Try again"));
+    replies_->fail(request, code::kBackupFailed(source.status().message()));
     return;
   }
   if (!make_room(request)) return;  // others may have waited for the same snapshot
@@ -64,15 +60,13 @@ void Backups::read(const Request& request) {
   const auto found = open_.find(request.conn);
   if (found == open_.end() || found->second.id != position.id ||
       found->second.offset != position.offset) {
-    replies_->fail(request, E_XCE_STALE,
-                   "this backup is no longer available, probably because the primary changed; run "
-                   "the backup again");
+    replies_->fail(request, code::kBackupGone());
     return;
   }
   Download& download = found->second;
   auto data = download.source->read(download.offset, kPieceBytes);
   if (!data.ok()) {
-    replies_->fail(request, E_XCE_BUSY, std::string(data.status().message()));
+    replies_->fail(request, coded_text_of(data.status(), code::kBackupReadFailed));
     open_.erase(found);
     return;
   }

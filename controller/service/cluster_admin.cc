@@ -4,10 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 #include "spdlog/spdlog.h"
 #include "xce/config.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -31,10 +31,7 @@ void ClusterAdmin::change_members(const Request& request) {
   const std::vector<consensus::Member>& members = replica_->members().all;
   if (change.action == MemberControl::kAdd && members.size() == 1 && node_->port() != 0 &&
       members.front().host == XCE_DEFAULT_HOST && members.front().port != node_->port()) {
-    replies_->fail(request, E_XCE_INVALID,
-                   "cannot add a controller: this controller was created with --single, so its "
-                   "advertised address is " XCE_DEFAULT_HOST
-                   "; restart it with --advertise HOST:PORT first");
+    replies_->fail(request, code::kControllerNotAdvertised(XCE_DEFAULT_HOST));
     return;
   }
   const uint64_t key = next_key_++;
@@ -46,7 +43,6 @@ void ClusterAdmin::change_members(const Request& request) {
 }
 
 void ClusterAdmin::answer_change(const Request& request, const absl::Status& status) {
-  int32_t error = E_XCE_INVALID;
   switch (status.code()) {
     case absl::StatusCode::kOk:
       replies_->audit(request, "");
@@ -59,12 +55,8 @@ void ClusterAdmin::answer_change(const Request& request, const absl::Status& sta
       // The change may have been made. A closed connection means that, and the client resends.
       replies_->post(CloseConn{request.conn, true, ""});
       return;
-    case absl::StatusCode::kNotFound: error = E_XCE_NOENT; break;
-    case absl::StatusCode::kAborted: error = E_XCE_BUSY; break;
-    case absl::StatusCode::kUnknown: error = E_XCE_OUTCOME_UNKNOWN; break;
-    default: break;
+    default: replies_->fail(request, coded_text_of(status));
   }
-  replies_->fail(request, error, std::string(status.message()));
 }
 
 void ClusterAdmin::expire(uint64_t now_ms) {
@@ -75,11 +67,8 @@ void ClusterAdmin::expire(uint64_t now_ms) {
       continue;
     }
     Answer late = replies_->answer_to(request);
-    late.status = E_XCE_BUSY;
+    late.refuse(code::kMembershipChangeContinues(std::get<MemberControl>(request.what).node_id));
     late.outcome = kUnknown;
-    late.message = absl::StrCat("controller ", std::get<MemberControl>(request.what).node_id,
-                                ": the change is in progress and continues automatically; 'xce "
-                                "cluster status' shows when it is done");
     replies_->send(std::move(late));
     it = waiting_.erase(it);
   }
@@ -88,7 +77,7 @@ void ClusterAdmin::expire(uint64_t now_ms) {
 void ClusterAdmin::transfer(const Request& request) {
   const uint64_t to = std::get<MemberControl>(request.what).node_id;
   if (to != 0 && replica_->members().find(to) == nullptr) {
-    replies_->fail(request, E_XCE_NOENT, absl::StrCat("there is no controller ", to));
+    replies_->fail(request, code::kHandoverNoSuchController(to));
     return;
   }
   if (to == node_->id()) {  // possibly a resend after the transfer closed the connection
@@ -102,9 +91,9 @@ void ClusterAdmin::transfer(const Request& request) {
       replies_->succeed(request);
       return;
     }
-    const std::string why(status.message());
-    spdlog::warn("hand-over: {}", why);
-    replies_->fail(request, E_XCE_BUSY, absl::StrCat(why, "; see 'xce cluster status'"));
+    const CodedText why = coded_text_of(status, code::kHandoverFailed);
+    spdlog::warn("hand-over: {}", why.text());
+    replies_->fail(request, why.with_text(why.text() + "; see 'xce cluster status'"));
   });
 }
 

@@ -4,9 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/compat/rules.h"
+#include "libxce/codes/service.h"
 #include "libxce/net/digest.h"
 #include "spdlog/spdlog.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -33,6 +34,7 @@ void Connections::open(const Request& hello) {
   connection.flow = hello.flow;
   connection.client = hello.client;
   connection.session = session;
+  connection.is_older = hello.release != 0 && hello.release < state::kVersion05;
   if (hello.who->role == Role::kScheduler && hello.release != 0 && hello.release < own_version())
     older_schedulers_[hello.conn] = {hello.who->name, hello.release, session};
 }
@@ -71,6 +73,7 @@ const ConnectionInfo* Connections::join(ConnId id) {
   ConnectionInfo& connection = it->second;
   connection.joined = true;
   hub_->join(id, connection.who->role, connection.who->name, connection.flow);
+  if (connection.is_older) hub_->count_steps_unpacked(id);
   // Digests are part of the protocol that a worker accepts by announcing short leases.
   const auto host = state_->hosts().find(connection.who->name);
   if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
@@ -132,28 +135,24 @@ void Connections::subscribe(const Request& request) {
   const uint64_t watched = others == watches_.end() ? 0 : others->second;
   if (limit != 0 && !what.jobs.empty() && watched + what.jobs.size() > limit) {
     hub_->remove(request.conn);
-    replies_->fail(
-        request, E_XCE_BUSY,
-        absl::StrCat("user ", who.user, " is already watching ", watched, " jobs and asked for ",
-                     what.jobs.size(), " more, but the limit is ", limit,
-                     "; an administrator can raise the limit with 'xce limits'"));
+    replies_->fail(request, code::kWatchLimit(who.user, watched, what.jobs.size(), limit));
     return;
   }
   count_watches(&connection, who.user, what.jobs.size());
-  // An API server passes its events on to all of its users, so it gets no private fields.
-  const auto reveal_own_jobs = [&] {
+  const auto describe_subscriber = [&] {
+    if (connection.is_older) hub_->count_steps_unpacked(request.conn);
+    // An API server passes its events on to all of its users, so it gets no private fields.
     if (who.role == Role::kUser)
       hub_->reveal_jobs_of(request.conn, who.user, state::is_privileged(who));
   };
   if (what.jobs.empty()) {
     hub_->subscribe(request.conn, who.role, who.name, connection.flow, what.from);
-    reveal_own_jobs();
+    describe_subscriber();
   } else if (who.role == Role::kUser || who.role == Role::kApiserver) {
     hub_->watch(request.conn, who.role, connection.flow, what.jobs);
-    reveal_own_jobs();
+    describe_subscriber();
   } else {
-    replies_->fail(request, E_XCE_INVALID,
-                   "workers and schedulers cannot subscribe to individual jobs");
+    replies_->fail(request, code::kDaemonCannotWatchJobs());
     return;
   }
   replies_->succeed(request);

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/rights.h"
+#include "libxce/codes/service.h"
 #include "xce/config.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -24,16 +24,13 @@ std::string daemon_name(Role role, const std::string& name) {
 void DaemonQueries::ask_worker(const Request& request, const Job& job) {
   const auto& what = std::get<OutputRequest>(request.what);
   if (!may_see(job, *request.who)) {
-    replies_->fail(request, E_XCE_PERM,
-                   absl::StrCat("job ", what.job, " is ", job.spec.user, "'s"));
+    replies_->fail(request, code::kOutputOfOtherUser(what.job, job.spec.user));
     return;
   }
   if (job.allocs.empty()) {
-    replies_->fail(
-        request, E_XCE_NOENT,
-        absl::StrCat("job ", what.job,
-                     is_ended(job.state) ? " never ran (it is " : " has not run yet (it is ",
-                     name_of(job.state), "), so it has no output"));
+    const auto refusal =
+        is_ended(job.state) ? code::kOutputJobNeverRan : code::kOutputJobNotStarted;
+    replies_->fail(request, refusal(what.job, name_of(job.state)));
     return;
   }
   const std::string& host = job.allocs.front().host;
@@ -44,9 +41,8 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
       absl::StrCat(file.empty() ? "the job's output file" : file, " on host ", host);
   const ConnId worker = node_->serving() ? hub_->worker_of(host) : 0;
   if (worker == 0) {
-    replies_->fail(request, E_XCE_BUSY,
-                   absl::StrCat("the worker of host ", host,
-                                " is not connected; try again later, or read ", where));
+    replies_->fail(request, file.empty() ? code::kOutputWorkerOfflineFileUnknown(host)
+                                         : code::kOutputWorkerOffline(host, file));
     return;
   }
   const uint32_t wait_ms = std::min<uint32_t>(what.wait_ms, XCE_MAX_LOG_WAIT_MS);
@@ -62,12 +58,12 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
 void DaemonQueries::ask_scheduler(const Request& request) {
   const auto& command = std::get<std::string>(request.what);
   if (command.size() > kMaxSchedulerCommandBytes) {
-    replies_->fail(request, E_XCE_INVALID, "the scheduler command is too long");
+    replies_->fail(request, code::kSchedulerCommandTooLong());
     return;
   }
   const ConnId scheduler = connections_->active_scheduler();
   if (scheduler == 0) {
-    replies_->fail(request, E_XCE_BUSY, "no scheduler is connected; start one, or try again later");
+    replies_->fail(request, code::kNoSchedulerConnected());
     return;
   }
   Question question{request, scheduler,
@@ -93,21 +89,18 @@ void DaemonQueries::on_answer(const Request& request) {
 
 void DaemonQueries::on_closed(ConnId conn) {
   for (const Question& question : questions_.take_of(conn))
-    fail(question, absl::StrCat(question.daemon, " disconnected before it answered; try again"));
+    replies_->fail(question.request, code::kDaemonDisconnected(question.daemon, question.advice));
 }
 
 void DaemonQueries::expire(uint64_t now_ms) {
   for (const Question& question : questions_.take_late(now_ms))
-    fail(question, absl::StrCat(question.daemon, " did not answer within ", answer_ms_, " ms"));
+    replies_->fail(question.request,
+                   code::kDaemonTimedOut(question.daemon, answer_ms_, question.advice));
 }
 
 void DaemonQueries::refuse_all() {
   for (const Question& question : questions_.take_all())
     replies_->send(replies_->refusal_to(question.request));
-}
-
-void DaemonQueries::fail(const Question& question, const std::string& why) {
-  replies_->fail(question.request, E_XCE_BUSY, why + question.advice);
 }
 
 }  // namespace xce::service

@@ -4,7 +4,6 @@
 #define XCE_CONTROLLER_SERVICE_DAEMON_QUERIES_H_
 
 #include <cstdint>
-#include <string>
 
 #include "controller/push/hub.h"
 #include "controller/service/connections.h"
@@ -44,8 +43,6 @@ class DaemonQueries {
   void refuse_all();
 
  private:
-  void fail(const Question& question, const std::string& why);
-
   const uint64_t answer_ms_;
   const Timekeeper* const time_;
   const LocalNode* const node_;

@@ -4,9 +4,9 @@
 #define XCE_CONTROLLER_SERVICE_DEPENDENCY_LIMITS_H_
 
 #include <cstddef>
-#include <string>
 
 #include "controller/state/state.h"
+#include "libxce/model/coded_text.h"
 #include "libxce/model/command.h"
 
 namespace xce::service {
@@ -18,7 +18,7 @@ inline constexpr size_t kMaxDependencies04 = 1024;
 bool has_long_dependencies(const Op& op);
 
 // Why the operation's dependencies are refused; empty if they are not.
-std::string dependency_refusal(const state::State& state, const Op& op);
+CodedText dependency_refusal(const state::State& state, const Op& op);
 
 }  // namespace xce::service
 

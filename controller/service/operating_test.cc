@@ -12,6 +12,9 @@
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
 #include "libxce/base/crc32c.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
+#include "libxce/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {
@@ -84,9 +87,11 @@ TEST(Operating, AChangeIsAnsweredAsItEnds) {
   auto done = ends(absl::OkStatus());
   EXPECT_EQ(done->reply().getStatus(), 0);
   EXPECT_EQ(harness.replica().wishes.back().host, "four.example");
-  auto refused = ends(absl::FailedPreconditionError("the id is taken"));
+  auto refused =
+      ends(coded_status(absl::StatusCode::kFailedPrecondition, code::kTooManyControllers(9)));
   EXPECT_EQ(refused->reply().getStatus(), E_XCE_INVALID);
-  EXPECT_STREQ(refused->reply().getMessage().cStr(), "the id is taken");
+  EXPECT_STREQ(refused->reply().getMessage().cStr(),
+               "the cluster already has 9 controllers, which is the maximum; remove one first");
   EXPECT_EQ(refused->reply().getOutcome(), kNotApplied);
   // "It may have been done" is what a cut connection says: the client asks again as one that did.
   harness.on_loop(
@@ -99,10 +104,38 @@ TEST(Operating, AChangeWithAnUnknownOutcomeIsNotReportedAsNotApplied) {
   Harness harness;
   TestClient root(harness.port());
   ASSERT_EQ(root.hello(Role::kUser, "", "root", 0), 0);
-  harness.on_loop([&] { harness.replica().members_changed = absl::UnknownError("undone?"); });
+  harness.on_loop([&] {
+    harness.replica().members_changed =
+        coded_status(absl::StatusCode::kUnknown, code::kMembershipOutcomeUnknown());
+  });
   auto unknown = root.call(add_four);
   EXPECT_EQ(unknown->reply().getStatus(), E_XCE_OUTCOME_UNKNOWN);
   EXPECT_EQ(unknown->reply().getOutcome(), kUnknown);
+}
+
+TEST(Operating, RefusalsCarryTheirCodeAndArguments) {
+  Harness harness;
+  TestClient root(harness.port());
+  ASSERT_EQ(root.hello(Role::kUser, "", "root", 0), 0);
+  const auto expect = [&](const std::function<void(Request)>& fill, int status,
+                          const std::string& name, const std::vector<std::string>& arguments) {
+    const auto answer = root.call(fill);
+    const auto reply = answer->reply();
+    const CodedText refusal = wire::read_coded_text(reply.getMessage(), reply.getMessageCode());
+    EXPECT_EQ(reply.getStatus(), status) << refusal;
+    EXPECT_EQ(refusal.code(), name);
+    EXPECT_EQ(refusal.arguments(), arguments) << refusal;
+  };
+  // From the decoder, the permission check, a read, and consensus.
+  expect([](Request r) { r.initOp().setTick(); }, E_XCE_INVALID, "operation_reserved", {"tick"});
+  expect([](Request r) { r.initOp().initEstimates(); }, E_XCE_PERM, "operation_for_schedulers",
+         {"estimates", "user"});
+  expect([](Request r) { r.initOp().setJobInfo(17); }, E_XCE_NOENT, "job_not_found", {"17"});
+  harness.on_loop([&] {
+    harness.replica().members_changed =
+        coded_status(absl::StatusCode::kFailedPrecondition, code::kControllerExists(4, "h:1"));
+  });
+  expect(add_four, E_XCE_INVALID, "controller_exists", {"4", "h:1"});
 }
 
 TEST(Operating, BackupsThatShareASnapshotCountAgainstTheLimit) {

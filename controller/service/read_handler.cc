@@ -5,16 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/service/site_reads.h"
-#include "xce/errnox.h"
+#include "libxce/codes/service.h"
 
 namespace xce::service {
-namespace {
-
-constexpr char kTooManyQueries[] = "this user has too many history queries in progress; try again";
-
-}  // namespace
 
 void ReadHandler::answer(const Request& request) {
   if (request.ask == OpCode::kJobLog) {
@@ -27,9 +21,7 @@ void ReadHandler::answer(const Request& request) {
   }
   if (const auto* const filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && filter->steps_of.size() > history::kMaxJobsWithSteps) {
-    replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat("one request can list the steps of at most ",
-                                history::kMaxJobsWithSteps, " jobs; send several requests"));
+    replies_->fail(request, code::kTooManyStepOwners(history::kMaxJobsWithSteps));
     return;
   }
   if (has_archive_) {
@@ -60,13 +52,13 @@ void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
       sender_of(*request.who), kept->query,
       [this, request, reply, kept](absl::StatusOr<history::Page> page) mutable {
         if (!page.ok()) {
-          replies_->fail(request, E_XCE_NOT_READY, std::string(page.status().message()));
+          replies_->fail(request, code::kHistoryReadFailed(page.status().message()));
           return;
         }
         merge_history(std::move(*kept), *std::move(page), request, &reply);
         replies_->send(std::move(reply));
       });
-  if (!accepted) replies_->fail(request, E_XCE_BUSY, kTooManyQueries);
+  if (!accepted) replies_->fail(request, code::kTooManyHistoryQueries());
 }
 
 void ReadHandler::answer_output(const Request& request) {
@@ -76,22 +68,21 @@ void ReadHandler::answer_output(const Request& request) {
     return;
   }
   if (!has_archive_ || id == 0 || id >= state_->next_job()) {
-    replies_->fail(request, E_XCE_NOENT, absl::StrCat("no job ", id));
+    replies_->fail(request, code::kJobNotFound(id));
     return;
   }
   history::Query query;
   query.filter.ids = {id};
   const auto found = [this, request, id](absl::StatusOr<history::Page> page) {
     if (!page.ok())
-      replies_->fail(request, E_XCE_NOT_READY, std::string(page.status().message()));
+      replies_->fail(request, code::kHistoryReadFailed(page.status().message()));
     else if (page->jobs.empty())
-      replies_->fail(request, E_XCE_NOENT,
-                     absl::StrCat("job ", id, " is no longer in the history"));
+      replies_->fail(request, code::kJobNotInHistory(id));
     else
       daemons_->ask_worker(request, page->jobs[0]);
   };
   if (!archive_turns_.find(sender_of(*request.who), std::move(query), found))
-    replies_->fail(request, E_XCE_BUSY, kTooManyQueries);
+    replies_->fail(request, code::kTooManyHistoryQueries());
 }
 
 }  // namespace xce::service

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "libxce/codes/service.h"
 #include "xce/errnox.h"
 
 namespace xce::service {
@@ -33,7 +34,8 @@ void ReadQueue::finish(std::vector<Request> reads, bool leader) {
       continue;
     }
     Answer refusal = replies_->refusal_to(request);
-    if (node_->disk_ok() && refusal.status != E_XCE_NOT_READY) refusal.status = E_XCE_STANDBY;
+    if (node_->disk_ok() && refusal.status != E_XCE_NOT_READY)
+      refusal.refuse(code::kPrimaryRoleLost(refusal.message));
     replies_->send(std::move(refusal));
   }
 }

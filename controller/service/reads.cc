@@ -6,11 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/push/redaction.h"
 #include "controller/service/rights.h"
+#include "libxce/codes/service.h"
 #include "libxce/model/size.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -104,8 +103,7 @@ std::optional<JobFilter> wanted_of(const state::State& state, const Request& req
 void answer_job(const state::State& state, JobId id, const Identity& who, Answer* answer) {
   const Job* job = state.job(id);
   if (job == nullptr) {
-    answer->status = E_XCE_NOENT;
-    answer->message = absl::StrCat("no job ", id);
+    answer->refuse(code::kJobNotFound(id));
     return;
   }
   JobPageBody page;
@@ -136,9 +134,7 @@ void answer_resource(const state::State& state, const std::string& name, Answer*
       answer->body = std::vector<Gres>{std::move(gres)};
       return;
     }
-  answer->status = E_XCE_NOENT;
-  answer->message =
-      absl::StrCat("no available host has the resource '", name.substr(0, kMaxShownName), "'");
+  answer->refuse(code::kResourceNotFound(name.substr(0, kMaxShownName)));
 }
 
 // What comes behind the name `after`, as much as a page may hold.
@@ -165,8 +161,7 @@ void answer_limits(const state::State& state, const Request& request, Answer* an
   const auto& asked = std::get<std::string>(request.what);
   const std::string user = asked.empty() ? state::owner_of(who) : asked;
   if (user != state::owner_of(who) && !state::is_privileged(who)) {
-    answer->status = E_XCE_PERM;
-    answer->message = "only an administrator can see other users' limits";
+    answer->refuse(code::kLimitReadNeedsAdmin());
     return;
   }
   std::map<std::string, LimitUse> uses;
@@ -229,8 +224,7 @@ void merge_history(StateRows half, history::Page page, const Request& request, A
     end = jobs.back().id;
   }
   if (info && jobs.empty()) {
-    answer->status = E_XCE_NOENT;
-    answer->message = absl::StrCat("job ", filter.ids[0], " is no longer in the history");
+    answer->refuse(code::kJobNotInHistory(filter.ids[0]));
     return;
   }
   answer_page(std::move(jobs), filter.full || info, end, half.total + page.jobs.size() - twice,
@@ -258,9 +252,7 @@ void answer_read(const state::State& state, const Request& request, Answer* answ
     case OpCode::kResVal:
       answer_resource(state, std::get<std::string>(request.what), answer);
       break;
-    default:
-      answer->status = E_XCE_INVALID;
-      answer->message = absl::StrCat(name_of(request.ask), " is not a read");
+    default: answer->refuse(code::kOperationNotARead(name_of(request.ask)));
   }
 }
 

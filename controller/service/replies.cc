@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/host_port.h"
+#include "libxce/codes/service.h"
 #include "xce/errnox.h"
 
 namespace xce::service {
@@ -34,46 +35,31 @@ Answer Replies::refusal_to(const Request& request) const {
 void Replies::fill_refusal(Answer* answer) const {
   const uint64_t self = node_->id();
   const consensus::RoleInfo& role = node_->role();
-  answer->outcome = kNotApplied;
-  answer->status = E_XCE_NOT_READY;
   if (!node_->disk_ok()) {
-    answer->message = absl::StrCat("controller ", self, " is out of service: ", node_->disk());
+    answer->refuse(code::kControllerOutOfService(self, node_->disk()));
     return;
   }
   switch (role.role) {
-    case consensus::NodeRole::kLeader:
-      answer->message =
-          absl::StrCat("controller ", self, " was just elected and is catching up; try again");
-      return;
-    case consensus::NodeRole::kCandidate:
-      answer->message = absl::StrCat("controller ", self, " is electing a primary; try again");
-      return;
-    case consensus::NodeRole::kUnavailable:
-      answer->message = absl::StrCat("controller ", self, " is starting; try again");
-      return;
+    case consensus::NodeRole::kLeader: answer->refuse(code::kControllerCatchingUp(self)); return;
+    case consensus::NodeRole::kCandidate: answer->refuse(code::kControllerElecting(self)); return;
+    case consensus::NodeRole::kUnavailable: answer->refuse(code::kControllerStarting(self)); return;
     case consensus::NodeRole::kFollower: break;
   }
   const consensus::Member* const primary = replica_->members().find(role.leader);
   if (primary != nullptr && role.leader != self) {
     answer->redirect_host = primary->host;
     answer->redirect_port = primary->port;
-    answer->status = E_XCE_REDIRECT;
-    answer->message =
-        absl::StrCat("controller ", self, " is a standby; the primary is controller ", role.leader,
-                     " at ", address_text(answer->redirect_host, answer->redirect_port));
+    answer->refuse(
+        code::kRedirectToPrimary(self, role.leader, address_text(primary->host, primary->port)));
     return;
   }
-  answer->status = E_XCE_NOMASTER;
-  answer->message =
-      absl::StrCat("controller ", self, " is a standby and does not know of a primary; try again");
+  answer->refuse(code::kNoKnownPrimary(self));
 }
 
-void Replies::fail(const Request& request, int32_t status, std::string message) {
-  if (status == E_XCE_PERM) audit(request, message);
+void Replies::fail(const Request& request, CodedText refusal) {
   Answer failed = answer_to(request);
-  failed.status = status;
-  failed.message = std::move(message);
-  failed.outcome = status == E_XCE_OUTCOME_UNKNOWN ? kUnknown : kNotApplied;
+  failed.refuse(std::move(refusal));
+  if (failed.status == E_XCE_PERM) audit(request, failed.message);
   send(std::move(failed));
 }
 

@@ -45,9 +45,12 @@ class Replies {
     outgoing_.emplace_back(std::move(answer));
   }
   void succeed(const Request& request) { send(answer_to(request)); }
-  // Answers with an error. Any but E_XCE_OUTCOME_UNKNOWN says that nothing was changed. E_XCE_PERM
-  // is also audited.
-  void fail(const Request& request, int32_t status, std::string message);
+  // Answers with a refusal of libxce/codes. Any status but E_XCE_OUTCOME_UNKNOWN says that nothing
+  // was changed. E_XCE_PERM is also audited.
+  void fail(const Request& request, CodedText refusal);
+  // A refusal needs a code.
+  void fail(const Request& request, std::string) = delete;
+  void fail(const Request& request, const char*) = delete;
   // Counts an answer that is not sent.
   void count(const Answer& answer) { ++counts_[{answer.ask, answer.status}]; }
   // Queues any alternative of Outgoing without counting it.

@@ -2,26 +2,25 @@
 
 #include <algorithm>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/state.h"
+#include "libxce/codes/service.h"
 
 namespace xce::service {
 
-bool may_ask(Role role, OpCode ask, std::string* why) {
-  const auto only = [&](bool allowed, const char* who) {
-    if (!allowed)
-      *why = absl::StrCat(name_of(ask), " is allowed only for ", who,
-                          "; this connection's role is ", name_of(role));
+bool may_ask(Role role, OpCode ask, CodedText* why) {
+  const auto only = [&](bool allowed, code::Code<2> refusal) {
+    if (!allowed) *why = refusal(name_of(ask), name_of(role));
     return allowed;
   };
   switch (ask) {
     case OpCode::kNotify:
-    case OpCode::kUpdateResvals: return only(role == Role::kWorker, "workers");
+    case OpCode::kUpdateResvals: return only(role == Role::kWorker, code::kOperationForWorkers);
     case OpCode::kJobLogData:
-      return only(role == Role::kWorker || role == Role::kScheduler, "workers and schedulers");
+      return only(role == Role::kWorker || role == Role::kScheduler, code::kOperationForDaemons);
     case OpCode::kJobDispatch:
     case OpCode::kEstimates:
-    case OpCode::kSetPendReason: return only(role == Role::kScheduler, "schedulers");
+    case OpCode::kSetPendReason:
+      return only(role == Role::kScheduler, code::kOperationForSchedulers);
     case OpCode::kJobSubmit:
       if (role == Role::kWorker) return true;  // the state machine accepts only its ssh steps
       [[fallthrough]];
@@ -34,9 +33,9 @@ bool may_ask(Role role, OpCode ask, std::string* why) {
     case OpCode::kMemberCtrl:
     case OpCode::kBackup:
     case OpCode::kBackupRead:
-      return only(role == Role::kUser || role == Role::kApiserver, "users and apiservers");
+      return only(role == Role::kUser || role == Role::kApiserver, code::kOperationForUsers);
     case OpCode::kPolicyCtrl:
-    case OpCode::kJobCtrl: return only(role != Role::kWorker, "users, apiservers and schedulers");
+    case OpCode::kJobCtrl: return only(role != Role::kWorker, code::kOperationNotForWorkers);
     default: return true;
   }
 }
@@ -52,32 +51,33 @@ bool may_see(const Job& job, const Identity& who) {
   }
 }
 
-bool may_change(const Identity& who, const Op& op, std::string* why) {
-  const char* what = std::holds_alternative<QueueControl>(op)         ? "queues"
-                     : std::holds_alternative<HostControl>(op)        ? "hosts"
-                     : std::holds_alternative<ReservationControl>(op) ? "reservations"
-                     : std::holds_alternative<LimitControl>(op)       ? "limits"
-                     : std::holds_alternative<PolicyControl>(op)      ? "accounts, QOS and licenses"
-                     : std::holds_alternative<ConfigChange>(op)       ? "the configuration"
-                                                                      : nullptr;
-  if (what == nullptr || state::is_privileged(who)) return true;
-  *why = absl::StrCat("only an administrator may change ", what);
+bool may_change(const Identity& who, const Op& op, CodedText* why) {
+  if (state::is_privileged(who)) return true;
+  if (std::holds_alternative<QueueControl>(op))
+    *why = code::kQueueChangeNeedsAdmin();
+  else if (std::holds_alternative<HostControl>(op))
+    *why = code::kHostChangeNeedsAdmin();
+  else if (std::holds_alternative<ReservationControl>(op))
+    *why = code::kReservationChangeNeedsAdmin();
+  else if (std::holds_alternative<LimitControl>(op))
+    *why = code::kLimitChangeNeedsAdmin();
+  else if (std::holds_alternative<PolicyControl>(op))
+    *why = code::kPolicyChangeNeedsAdmin();
+  else if (std::holds_alternative<ConfigChange>(op))
+    *why = code::kConfigChangeNeedsAdmin();
+  else
+    return true;
   return false;
 }
 
-std::string doubt_voucher(const Identity& who, const HostNames& login_hosts,
-                          const state::State& state) {
-  if (who.voucher == Role::kNone) return "";
-  if (who.uid == kNobodyId)
-    return "root cannot authenticate from this host: run this on a controller, or use a "
-           "certificate from 'xce pki issue'";
+CodedText doubt_voucher(const Identity& who, const HostNames& login_hosts,
+                        const state::State& state) {
+  if (who.voucher == Role::kNone) return {};
+  if (who.uid == kNobodyId) return code::kRootNeedsCertificate();
   if (who.voucher == Role::kController || login_hosts.contains(who.name) ||
       state.runs_on(who.name, who.user, who.uid))
-    return "";
-  return absl::StrCat("on host ", who.name, ", user ", who.user,
-                      " has no job, so access from that host is read-only; use a login host, or "
-                      "ask an administrator to add ",
-                      who.name, " to login_hosts in /etc/xce/xce.toml on the controllers");
+    return {};
+  return code::kHostAccessReadOnly(who.name, who.user);
 }
 
 }  // namespace xce::service

@@ -11,9 +11,9 @@
 #include "controller/service/rights.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"
+#include "libxce/codes/service.h"
 #include "libxce/wire/codec.h"
 #include "spdlog/spdlog.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -81,9 +81,7 @@ void Service::enqueue(Request&& request) {
   }
   const Sender sender = sender_of(*request.who);
   if (sender.person && queue_.bytes(sender) > kMaxWaitingBytes) {
-    replies_.fail(
-        request, E_XCE_BUSY,
-        "this user has too many requests in progress; wait for some to finish, then try again");
+    replies_.fail(request, code::kTooManyRequests());
     return;
   }
   const size_t bytes = request.bytes;
@@ -139,14 +137,14 @@ void Service::take_request(Request request) {
     replies_.send(std::move(reply));
     return;
   }
-  std::string why;
+  CodedText why;
   if (!may_ask(request.who->role, request.ask, &why)) {
-    replies_.fail(request, E_XCE_PERM, std::move(why));
+    replies_.fail(request, std::move(why));
     return;
   }
   if (why = doubt_voucher(*request.who, options_.login_hosts, *state_); !why.empty()) {
     if (serving() && (is_write(request.ask) || request.ask == OpCode::kJobLog)) {
-      replies_.fail(request, E_XCE_PERM, std::move(why));
+      replies_.fail(request, std::move(why));
       return;
     }
     Identity stranger = *request.who;  // sees what everybody sees
@@ -198,10 +196,7 @@ void Service::serve(Request request) {
   }
   if (!node_.shortage().empty() &&
       (request.ask == OpCode::kJobSubmit || request.ask == OpCode::kRunTask)) {
-    replies_.fail(request, E_XCE_BUSY,
-                  absl::StrCat("no more jobs are accepted for now: ", node_.shortage(),
-                               ". Try again when some jobs have ended, or ask an administrator to "
-                               "give the controller more memory"));
+    replies_.fail(request, code::kControllerMemoryLow(node_.shortage()));
     return;
   }
   if (is_write(request.ask))
@@ -225,12 +220,8 @@ bool Service::may_operate(const Request& request) {
   if (request.who->voucher == Role::kNone &&
       (uid == 0 || (uid == options_.operator_uid && uid != kNobodyId)))
     return true;
-  replies_.fail(request, E_XCE_PERM,
-                request.ask == OpCode::kMemberCtrl
-                    ? "only root and the user that runs the controller may change the controllers "
-                      "or hand over the primary role"
-                    : "only root and the user that runs the controller may take a backup, because "
-                      "a backup contains every user's scripts");
+  replies_.fail(request, request.ask == OpCode::kMemberCtrl ? code::kMembershipNeedsOperator()
+                                                            : code::kBackupNeedsOperator());
   return false;
 }
 

@@ -4,8 +4,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
+#include "libxce/codes/service.h"
 #include "libxce/model/size.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -35,9 +35,7 @@ void answer_site_read(const state::State& state, const StartWaitTable& waits,
                       const Request& request, Answer* answer) {
   const bool configuration = request.ask == OpCode::kConfigRead;
   if (!state::is_privileged(*request.who)) {
-    answer->status = E_XCE_PERM;
-    answer->message = configuration ? "only an administrator may read the whole configuration"
-                                    : "only an administrator may read the workload";
+    answer->refuse(configuration ? code::kConfigReadNeedsAdmin() : code::kWorkloadReadNeedsAdmin());
   } else if (configuration) {
     answer_configuration(state, request, answer);
   } else {

@@ -12,6 +12,7 @@
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/queues.h"
+#include "libxce/codes/service.h"
 #include "libxce/model/size.h"
 #include "libxce/wire/since.h"
 #include "xce/errnox.h"
@@ -40,6 +41,11 @@ bool needs_groups(const state::State& state, const Identity& who, const JobContr
     const Queue& queue = entry.second;
     return !queue.allowed_groups.empty() && !state::is_one_of(queue.allowed_users, who.user);
   });
+}
+
+// An earlier attempt of a resent request may have been accepted.
+CodedText unless_resent(const Request& request, const CodedText& refusal) {
+  return request.resent ? code::kResentWriteRefused(refusal) : refusal;
 }
 
 void fill_result(OpCode ask, const Result& result, Answer* answer) {
@@ -138,10 +144,7 @@ void WriteHandler::add(Request request) {
   // A small message can expand to a large command: Cap'n Proto pointers may share their target.
   const size_t bytes = encoded_bytes(command);
   if (bytes > kMaxWriteBytes) {
-    replies_->fail(
-        request, E_XCE_INVALID,
-        absl::StrCat(name_of(request.ask), " of ", bytes, " bytes exceeds the size limit of ",
-                     kMaxWriteBytes, " bytes; split the request"));
+    replies_->fail(request, code::kWriteTooLarge(name_of(request.ask), bytes, kMaxWriteBytes));
     return;
   }
   const uint64_t us = work_us(*state_, command.op, bytes);
@@ -151,26 +154,21 @@ void WriteHandler::add(Request request) {
 
 bool WriteHandler::check_request(const Request& request) {
   const Op& op = std::get<Op>(request.what);
-  if (std::string why; !may_change(*request.who, op, &why)) {
-    replies_->fail(request, E_XCE_PERM, std::move(why));
+  if (CodedText why; !may_change(*request.who, op, &why)) {
+    replies_->fail(request, std::move(why));
     return false;
   }
   if (const auto* control = std::get_if<JobControl>(&op);
       control != nullptr && control->ids.size() > kMaxControlIds) {
-    replies_->fail(
-        request, E_XCE_INVALID,
-        absl::StrCat(control->ids.size(), " jobs were specified, but the limit per request is ",
-                     kMaxControlIds, "; specify fewer jobs at a time"));
+    replies_->fail(request, code::kTooManyJobIds(control->ids.size(), kMaxControlIds));
     return false;
   }
-  if (std::string why = dependency_refusal(*state_, op); !why.empty()) {
-    replies_->fail(request, E_XCE_INVALID, std::move(why));
+  if (CodedText why = dependency_refusal(*state_, op); !why.empty()) {
+    replies_->fail(request, std::move(why));
     return false;
   }
   if (std::max(request.who->user.size(), request.who->name.size()) > state::kMaxUserNameBytes) {
-    replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat("the user, host or daemon name is too long: the limit is ",
-                                state::kMaxUserNameBytes, " bytes"));
+    replies_->fail(request, code::kClientNameTooLong(state::kMaxUserNameBytes));
     return false;
   }
   return true;
@@ -183,28 +181,24 @@ bool WriteHandler::pass_filter(Request& request) {
   auto* const spec = std::get_if<JobSpec>(&op);
   if (request.filter) {
     if (request.filter->busy) {
-      replies_->fail(request, E_XCE_BUSY,
-                     "too many requests are waiting for the site's submit filter; try again");
+      replies_->fail(request, code::kFilterBusy());
       return false;
     }
     if (!request.filter->rejected) return true;
     if (spec != nullptr) spec->body = nullptr;
     if (state_->version() >= state::kVersion04) return true;
-    replies_->fail(request, request.resent ? E_XCE_OUTCOME_UNKNOWN : E_XCE_PERM,
-                   request.filter->message);
+    replies_->fail(request, unless_resent(request, code::kFilterRejected(request.filter->message)));
     return false;
   }
   const Identity& who = *request.who;
   if (spec != nullptr && !spec->options->admin_comment.empty() && !state::is_privileged(who)) {
-    replies_->fail(request, E_XCE_PERM, "only an administrator may set the admin comment");
+    replies_->fail(request, code::kAdminCommentNeedsAdmin());
     return false;
   }
   if (!options_->submit_filter || !needs_filter(op)) return true;
   if (spec != nullptr) set_owner(who, spec);
   if (!prepare_for_filter(*state_, &request)) {
-    replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat("the site's submit filter can check at most ", kMaxFilteredJobs,
-                                " jobs or arrays per request; requeue fewer jobs at a time"));
+    replies_->fail(request, code::kTooManyFilteredJobs(kMaxFilteredJobs));
     return false;
   }
   options_->submit_filter(std::move(request));
@@ -232,14 +226,12 @@ std::string WriteHandler::user_with_unknown_groups(const Request& request) const
 
 bool WriteHandler::prepare_join(const Request& request, Join* join) {
   if (request.op_hash != 0) {
-    replies_->fail(request, E_XCE_INVALID,
-                   "invalid join request: a client-supplied operation id is not allowed");
+    replies_->fail(request, code::kJoinWithOperationId());
     return false;
   }
   if (join->role != request.who->role) {
-    replies_->fail(request, E_XCE_INVALID,
-                   absl::StrCat("cannot join as ", name_of(join->role),
-                                " on a connection whose role is ", name_of(request.who->role)));
+    replies_->fail(request,
+                   code::kJoinRoleMismatch(name_of(join->role), name_of(request.who->role)));
     return false;
   }
   if (join->role != Role::kWorker) return true;
@@ -249,15 +241,11 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
   join->short_lease_ms = join->short_leases && join->lease_ms != 0 ? options_->short_lease_ms : 0;
   join->drain_after = state_->version() >= state::kVersion04 ? options_->drain_after : 0;
   if (std::any_of(name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; })) {
-    replies_->fail(
-        request, E_XCE_INVALID,
-        "a host name must not contain control characters; start this worker with another --name");
+    replies_->fail(request, code::kHostNameControlCharacters());
     return false;
   }
   if (!hosts_->admit(request, time_->now_ms())) {
-    replies_->fail(request, E_XCE_BUSY,
-                   absl::StrCat("another worker is already running as host ", name,
-                                "; stop that worker, or start this one with another --name"));
+    replies_->fail(request, code::kWorkerAlreadyRunning(name));
     return false;
   }
   return true;
@@ -309,8 +297,7 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     // This happens in a new cluster's first moments. The version takes effect after the next entry,
     // and libxce retries.
     add_own(Tick{});
-    replies_->fail(request, E_XCE_NOMASTER,
-                   "the cluster is switching to a newer version; try again");
+    replies_->fail(request, code::kClusterVersionChanging());
     return false;
   }
   if (std::holds_alternative<Join>(*op)) connections_->set_left_out(request.conn, needed);
@@ -321,14 +308,10 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     needed = missing_version(*op);
   }
   if (needed == 0) return true;
-  const std::string feature =
-      has_long_dependencies(*op)
-          ? absl::StrCat("a job with more than ", kMaxDependencies04, " dependencies")
-          : "this feature";
-  replies_->fail(request, E_XCE_INVALID,
-                 absl::StrCat(feature, " requires release ", version_text(needed),
-                              ", but not every controller runs that release yet; upgrade all "
-                              "controllers, then try again"));
+  const std::string release = version_text(needed);
+  replies_->fail(request, has_long_dependencies(*op)
+                              ? code::kDependenciesNeedRelease(kMaxDependencies04, release)
+                              : code::kFeatureNeedsRelease(release));
   return false;
 }
 
@@ -337,12 +320,10 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
   if (oldest == nullptr) return true;
   const SchedulerRelease needed = scheduler_release_for(op);
   if (needed.version <= oldest->release) return true;
+  const CodedText refusal = code::kSchedulerTooOld(oldest->name, version_text(oldest->release),
+                                                   needed.settings, version_text(needed.version));
   // An earlier attempt of the same request may have been accepted before that scheduler connected.
-  replies_->fail(
-      request, request.resent ? E_XCE_OUTCOME_UNKNOWN : E_XCE_INVALID,
-      absl::StrCat("scheduler '", oldest->name, "' runs release ", version_text(oldest->release),
-                   ", which does not support ", needed.settings, "; upgrade it to release ",
-                   version_text(needed.version), " or later, then try again"));
+  replies_->fail(request, unless_resent(request, refusal));
   return false;
 }
 
@@ -351,7 +332,6 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
 void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
   if (waiter.conn == 0) return;
   Answer reply = replies_->answer_to(waiter.conn, waiter.seq, waiter.ask);
-  reply.outcome = kNotApplied;
   switch (fate.kind) {
     case Writes::Fate::kResult:
       reply.index = fate.index;
@@ -362,32 +342,17 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
         return;
       }
       break;
-    case Writes::Fate::kTooLate:
-      reply.status = E_XCE_NOT_READY;
-      reply.message = "the caller's deadline passed before the write could be added to the log";
-      break;
-    case Writes::Fate::kBusy:
-      reply.status = E_XCE_BUSY;
-      reply.message =
-          "this user has too many writes in progress; wait for some to finish, then try again";
-      break;
+    case Writes::Fate::kTooLate: reply.refuse(code::kWriteDeadlinePassed()); break;
+    case Writes::Fate::kBusy: reply.refuse(code::kTooManyWrites()); break;
     case Writes::Fate::kNotApplied:
       if (node_->serving()) {
-        reply.status = E_XCE_NOT_READY;
-        reply.message =
-            "the write was not accepted, possibly because the primary is changing; try again";
+        reply.refuse(code::kWriteNotAccepted());
       } else {
         replies_->fill_refusal(&reply);
-        if (node_->disk_ok()) reply.status = E_XCE_STANDBY;
+        if (node_->disk_ok()) reply.refuse(code::kPrimaryRoleLost(reply.message));
       }
       break;
-    case Writes::Fate::kUnknown:
-      reply.status = E_XCE_OUTCOME_UNKNOWN;
-      reply.message =
-          "this controller lost the primary role while committing the write, so the write may or "
-          "may not be applied";
-      reply.outcome = kUnknown;
-      break;
+    case Writes::Fate::kUnknown: reply.refuse(code::kWriteOutcomeUnknown()); break;
   }
   replies_->send(std::move(reply));
 }

@@ -6,6 +6,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/host_port.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 
 namespace xce::consensus {
 namespace {
@@ -35,9 +37,9 @@ bool parse_address(std::string_view text, Member* to) {
   return parse_host_port(text, &to->host, &to->port);
 }
 
-MemberPlan refuse(absl::Status status) {
+MemberPlan refuse(absl::StatusCode kind, const CodedText& refusal) {
   MemberPlan plan;
-  plan.status = std::move(status);
+  plan.status = coded_status(kind, refusal);
   return plan;
 }
 MemberPlan then(MemberPlan::Next next, Member member = {}) {
@@ -47,54 +49,36 @@ MemberPlan then(MemberPlan::Next next, Member member = {}) {
   return plan;
 }
 
-std::string name(uint64_t id) { return absl::StrCat("controller ", id); }
-
 // The request may have been carried out, and undone since: the caller must look.
 MemberPlan undone() {
-  return refuse(absl::UnknownError(
-      "the result is unknown because the cluster's membership has changed since this command "
-      "began; check 'xce cluster status' before you repeat the command"));
+  return refuse(absl::StatusCode::kUnknown, code::kMembershipOutcomeUnknown());
 }
 
 MemberPlan busy(const MemberView& view) {
   const Member* const joining = view.members.joining();
-  return refuse(absl::AbortedError(
-      joining != nullptr
-          ? absl::StrCat(name(joining->id),
-                         " is still joining: wait until 'xce cluster status' shows it as a "
-                         "standby, or remove it with 'xce cluster remove ",
-                         joining->id, "'")
-          : std::string(
-                "another controller is being added, removed or replaced; try again in a moment")));
-}
-
-MemberPlan no_majority(const std::string& what) {
-  return refuse(absl::FailedPreconditionError(absl::StrCat(
-      what,
-      " would stop the cluster, because too few controllers would be reachable to form a majority; "
-      "bring the unreachable controllers back first (see 'xce cluster status')")));
+  return refuse(absl::StatusCode::kAborted, joining != nullptr
+                                                ? code::kControllerStillJoining(joining->id)
+                                                : code::kMembershipUncommitted());
 }
 
 MemberPlan plan_add(const MemberView& view, const MemberChange& request) {
   const Member* const there = view.members.find(request.node_id);
   if (there != nullptr) {
     if (there->host != request.host || there->port != request.port)
-      return refuse(absl::FailedPreconditionError(
-          absl::StrCat("controller ", request.node_id, " already exists at ",
-                       address_text(there->host, there->port),
-                       "; use another ID for the new controller, or use 'xce cluster replace'")));
+      return refuse(
+          absl::StatusCode::kFailedPrecondition,
+          code::kControllerExists(request.node_id, address_text(there->host, there->port)));
     return then(there->voter && view.committed ? MemberPlan::kDone : MemberPlan::kWait);
   }
   if (const Member* const other = view.members.at(request.host, request.port); other != nullptr)
-    return refuse(absl::FailedPreconditionError(
-        absl::StrCat(address_text(request.host, request.port), " is already the address of ",
-                     name(other->id), "; each controller needs its own address")));
+    return refuse(
+        absl::StatusCode::kFailedPrecondition,
+        code::kNewControllerAddressTaken(address_text(request.host, request.port), other->id));
   if (request.resent && view.index > request.session_start_index) return undone();
   if (!view.committed || view.members.joining() != nullptr) return busy(view);
   if (view.members.all.size() >= kMaxMembers)
-    return refuse(absl::FailedPreconditionError(
-        absl::StrCat("the cluster already has ", view.members.all.size(),
-                     " controllers, which is the maximum; remove one first")));
+    return refuse(absl::StatusCode::kFailedPrecondition,
+                  code::kTooManyControllers(view.members.all.size()));
   return then(MemberPlan::kAdd, {request.node_id, request.host, request.port, 0, false});
 }
 
@@ -102,19 +86,17 @@ MemberPlan plan_remove(const MemberView& view, const MemberChange& request) {
   const Member* const there = view.members.find(request.node_id);
   if (there == nullptr) {
     if (request.resent) return then(view.committed ? MemberPlan::kDone : MemberPlan::kWait);
-    return refuse(absl::NotFoundError(absl::StrCat("there is no controller ", request.node_id,
-                                                   "; see 'xce cluster status' for a list")));
+    return refuse(absl::StatusCode::kNotFound, code::kNoControllerToRemove(request.node_id));
   }
   if (!view.committed) return busy(view);
   if (there->voter && view.members.voters() == 1)
-    return refuse(absl::FailedPreconditionError(
-        absl::StrCat(name(request.node_id),
-                     " is the last controller and cannot be removed; stop it instead, or add "
-                     "another controller first")));
+    return refuse(absl::StatusCode::kFailedPrecondition,
+                  code::kCannotRemoveLastController(request.node_id));
   const Member* const joining = view.members.joining();
   if (joining != nullptr && joining->id != request.node_id) return busy(view);
   if (there->voter && !keeps_majority(view, request.node_id))
-    return no_majority(absl::StrCat("removing ", name(request.node_id)));
+    return refuse(absl::StatusCode::kFailedPrecondition,
+                  code::kRemovalLosesMajority(request.node_id));
   return then(MemberPlan::kRemove);
 }
 
@@ -127,10 +109,7 @@ MemberPlan plan_replace(const MemberView& view, const MemberChange& request) {
       rest.resent = false;
       return plan_add(view, rest);
     }
-    return refuse(
-        absl::NotFoundError(absl::StrCat("there is no controller ", request.node_id,
-                                         " to replace; see 'xce cluster status' for a list, or use "
-                                         "'xce cluster add' for a new controller")));
+    return refuse(absl::StatusCode::kNotFound, code::kNoControllerToReplace(request.node_id));
   }
   Member to = {request.node_id, request.host.empty() ? there->host : request.host,
                request.host.empty() ? there->port : request.port, 0, false};
@@ -138,20 +117,19 @@ MemberPlan plan_replace(const MemberView& view, const MemberChange& request) {
   if (request.resent && same_place && view.connected.count(request.node_id) != 0)
     return then(there->voter && view.committed ? MemberPlan::kDone : MemberPlan::kWait);
   if (request.node_id == view.self || view.connected.count(request.node_id) != 0)
-    return refuse(absl::FailedPreconditionError(
-        absl::StrCat(name(request.node_id),
-                     " is running and healthy, so there is nothing to replace. To move it to "
-                     "another machine, add a new controller and then remove the old one")));
+    return refuse(absl::StatusCode::kFailedPrecondition,
+                  code::kCannotReplaceHealthyController(request.node_id));
   const Member* const other = view.members.at(to.host, to.port);
   if (other != nullptr && other->id != request.node_id)
-    return refuse(absl::FailedPreconditionError(absl::StrCat(
-        address_text(to.host, to.port), " is already the address of ", name(other->id))));
+    return refuse(absl::StatusCode::kFailedPrecondition,
+                  code::kReplacementAddressTaken(address_text(to.host, to.port), other->id));
   const Member* const joining = view.members.joining();
   if (!view.committed || (joining != nullptr && joining->id != request.node_id)) return busy(view);
   if (there->voter && view.members.voters() == 1)
-    return refuse(absl::FailedPreconditionError("the last controller cannot be replaced"));
+    return refuse(absl::StatusCode::kFailedPrecondition, code::kCannotReplaceLastController());
   if (there->voter && !keeps_majority(view, request.node_id))
-    return no_majority(absl::StrCat("replacing ", name(request.node_id)));
+    return refuse(absl::StatusCode::kFailedPrecondition,
+                  code::kReplacementLosesMajority(request.node_id));
   return then(MemberPlan::kSwap, to);
 }
 
@@ -235,21 +213,20 @@ bool keeps_majority(const MemberView& view, uint64_t leaving) {
 
 MemberPlan plan_change(const MemberView& view, const MemberChange& request) {
   if (request.node_id == 0)
-    return refuse(absl::InvalidArgumentError("a controller ID must be a number above 0"));
+    return refuse(absl::StatusCode::kInvalidArgument, code::kControllerIdInvalid());
   const bool needs_address = request.action == MemberChange::kAdd;
   const bool has_address = !request.host.empty() && request.port != 0;
   if ((needs_address && !has_address) || request.host.empty() != (request.port == 0) ||
       request.host.size() > 255 || request.host.find('/') != std::string::npos)
-    return refuse(absl::InvalidArgumentError(absl::StrCat("missing or invalid address; specify ",
-                                                          name(request.node_id), " as ",
-                                                          request.node_id, "=host:port")));
+    return refuse(absl::StatusCode::kInvalidArgument,
+                  code::kControllerAddressInvalid(request.node_id));
   switch (request.action) {
     case MemberChange::kAdd: return plan_add(view, request);
     case MemberChange::kRemove: return plan_remove(view, request);
     case MemberChange::kReplace: return plan_replace(view, request);
     case MemberChange::kTransfer: break;
   }
-  return refuse(absl::InvalidArgumentError("unknown kind of membership change"));
+  return refuse(absl::StatusCode::kInvalidArgument, code::kMembershipActionUnknown());
 }
 
 }  // namespace xce::consensus

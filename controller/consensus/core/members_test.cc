@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "controller/consensus/core/core.h"
+#include "libxce/codes/coded_status.h"
 
 namespace xce::consensus {
 namespace {
@@ -39,7 +40,11 @@ MemberChange again(MemberChange request) {
 void expect_refused(const MemberPlan& plan, absl::StatusCode code, const std::string& words) {
   EXPECT_EQ(plan.next, MemberPlan::kRefuse);
   EXPECT_EQ(plan.status.code(), code) << plan.status;
-  EXPECT_NE(plan.status.ToString().find(words), std::string::npos) << plan.status;
+  const CodedText refusal = coded_text_of(plan.status);
+  const CodeRow* const row = find_code(refusal.code());
+  ASSERT_NE(row, nullptr) << plan.status;
+  EXPECT_EQ(refusal.arguments().size(), argument_names(*row).size()) << plan.status;
+  EXPECT_NE(refusal.text().find(words), std::string::npos) << plan.status;
 }
 
 TEST(Members, AreWrittenAsTheRaftLibraryWritesThem) {

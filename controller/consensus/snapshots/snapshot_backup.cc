@@ -7,6 +7,8 @@
 #include <chrono>
 
 #include "controller/consensus/snapshots/backup_format.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 
 namespace xce::consensus {
 
@@ -60,10 +62,7 @@ absl::StatusOr<std::string> SnapshotBackup::read(uint64_t offset, size_t n) {
   if (!out.ok() || offset != checked_) return out;
   checked_ += out->size();
   if (!check_.feed(*out) || (checked_ == snapshot_bytes_ && !check_.ended()))
-    return absl::DataLossError(
-        "cannot take a backup because this controller's newest snapshot is damaged. Make another "
-        "controller the primary with 'xce cluster transfer' and take the backup again, then check "
-        "this controller's disk");
+    return coded_status(absl::StatusCode::kDataLoss, code::kBackupSnapshotDamaged());
   return out;
 }
 

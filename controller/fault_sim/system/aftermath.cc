@@ -78,7 +78,7 @@ std::optional<std::pair<Rule, std::string>> unfinished_business(const Scene& sce
   if (const auto page = scene.state.jobs(unfinished, 1); !page.jobs.empty()) {
     const Job& job = *page.jobs[0];
     return {{Rule::kJobsEnd, absl::StrCat(job.spec.step ? "step " : "job ", job.id, " is still ",
-                                          name_of(job.state), " (", job.reason, ")")}};
+                                          name_of(job.state), " (", job.reason.text(), ")")}};
   }
   for (const auto& [id, job] : scene.history.jobs)
     for (const auto& [number, attempt] : job.attempts)

@@ -38,6 +38,7 @@ namespace xce::sim {
   F(kPrecedence, "precedence")          \
   F(kPreemption, "preemption")          \
   F(kPrivacy, "privacy")                \
+  F(kCodes, "codes")                    \
   F(kJobsEnd, "jobs-end")               \
   F(kResourcesFree, "resources-free")
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "controller/fault_sim/system/code_checks.h"
 #include "controller/fault_sim/system/outcome_checks.h"
 #include "controller/service/request.h"
 #include "xce/errnox.h"
@@ -24,6 +25,7 @@ bool is_requeue(JobAction action) {
 }  // namespace
 
 void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
+  check_reason_codes(scene_.findings, applied);
   changes_ = {};
   for (size_t i = 0; i < entry.commands.size(); ++i) {
     if (std::count(applied.repeated.begin(), applied.repeated.end(), i) != 0) continue;
@@ -196,7 +198,7 @@ void LogObserver::job_changed(const Job& record) {
   const bool is_new = before.id == 0, was_open = job.open_attempt() != nullptr;
   if (is_new || before.state != record.state || before.reason != record.reason)
     scene_.world.tell(absl::StrCat("job ", record.id, " attempt ", record.attempt, " is ",
-                                   name_of(record.state), " ", record.reason));
+                                   name_of(record.state), " ", record.reason.text()));
   if (is_new) check_successor(record);
   if (was_open) attempt_changed(job, *job.open_attempt());
   const bool requeued = changes_.requeued.count(record.id) != 0;

@@ -168,7 +168,7 @@ void check_final_end(Scene& scene, const AttemptFacts& attempt, const Attempt& r
                        scene.world.now() - attempt.placed > attempt.shortest_limit_s * kSecond;
   if (proven || (attempt.spec.requeue && !overdue))
     scene.findings.broken(Rule::kOwedRestart, attempt.name(), " is ", name_of(recorded.state),
-                          ", and the job does not restart: ", job.reason);
+                          ", and the job does not restart: ", job.reason.text());
 }
 
 void check_time_limit(Scene& scene, const AttemptFacts& attempt) {
@@ -235,7 +235,7 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
                                  name_of(job.state));
   if (const std::string why = needless_stop(scene, attempt, recorded); !why.empty())
     scene.findings.broken(Rule::kHealthyJob, attempt.name(), " is ", name_of(recorded.state), " (",
-                          recorded.reason, "), but ", why);
+                          recorded.reason.text(), "), but ", why);
   if (recorded.stop == StopCause::kPreempted) check_preemptions(scene, job);
   if (is_ended(job.state))
     check_final_end(scene, attempt, recorded, job);

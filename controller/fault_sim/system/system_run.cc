@@ -8,6 +8,7 @@
 #include "controller/fault_sim/call_checker.h"
 #include "controller/fault_sim/simulation.h"
 #include "controller/fault_sim/system/aftermath.h"
+#include "controller/fault_sim/system/code_checks.h"
 #include "controller/fault_sim/system/director.h"
 #include "controller/fault_sim/system/log_observer.h"
 #include "controller/fault_sim/system/outcome_checks.h"
@@ -31,8 +32,10 @@ class SystemRun {
     world_.tell(report_.story[0]);
     oracle_.set_observer(
         [this](const auto& entry, const auto& applied) { log_observer_.applied(entry, applied); });
-    calls_.set_reader(
-        [this](const auto& who, const auto& message) { check_privacy(who, message); });
+    calls_.set_reader([this](const auto& who, const auto& message) {
+      check_privacy(who, message);
+      check_refusal_code(findings_, message);
+    });
     scene_.on_moment = [this](Moment moment, JobId job) { director_.reached(moment, job); };
     Random random = world_.random().fork();
     add_controllers(random);

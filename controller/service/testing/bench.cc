@@ -144,8 +144,10 @@ bool Bench::read(ConnId from, const std::string& payload, Request* out) {
   decoded.request.flow = conn.flow;
   if (status.ok() && decoded.on_behalf.has_value()) {
     Identity person;
-    if (!apply_person(*conn.who, *decoded.on_behalf, &person, &outcome_.message))
+    if (CodedText why; !apply_person(*conn.who, *decoded.on_behalf, &person, &why)) {
       outcome_.status = E_XCE_PERM;
+      outcome_.message = why.text();
+    }
     decoded.request.who = std::make_shared<const Identity>(std::move(person));
   }
   *out = std::move(decoded.request);

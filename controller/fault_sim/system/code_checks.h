@@ -1,0 +1,19 @@
+// The rule "codes": every refusal and reason agrees with its row in libxce/codes.
+#ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_CODE_CHECKS_H_
+#define XCE_CONTROLLER_FAULT_SIM_SYSTEM_CODE_CHECKS_H_
+
+#include "controller/fault_sim/os/client_driver.h"
+#include "controller/fault_sim/system/findings.h"
+#include "controller/state/state.h"
+
+namespace xce::sim {
+
+// Checks a message that a client has received from a controller, if it is a failed reply.
+void check_refusal_code(Findings& findings, const Message& message);
+
+// Checks the reasons of the jobs and hosts that an entry has changed.
+void check_reason_codes(Findings& findings, const state::Applied& applied);
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_SYSTEM_CODE_CHECKS_H_
