@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "absl/strings/str_cat.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
 #include "libxce/net/frame.h"
 #include "libxce/wire/by_fields.h"
 #include "xce/config.h"
-#include "xce/errnox.h"
 
 namespace xce::service {
 namespace {
@@ -49,17 +49,17 @@ Subscription read_subscription(wire::Subscribe::Reader from) {
   return read<Subscription>(from);
 }
 
+absl::Status invalid_request(const CodedText& refusal) {
+  return coded_status(absl::StatusCode::kInvalidArgument, refusal);
+}
+
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::WORKLOAD)
-    return absl::InvalidArgumentError(
-        "this controller does not support the operation; upgrade it or use another controller");
+  if (op.which() > wire::Op::WORKLOAD) return invalid_request(code::kOperationUnsupported());
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
     case OpCode::kTick:
-    case OpCode::kHostLost:
-      return absl::InvalidArgumentError(absl::StrCat("operation ", name_of(request.ask),
-                                                     " is reserved for the primary controller"));
+    case OpCode::kHostLost: return invalid_request(code::kOperationReserved(name_of(request.ask)));
     case OpCode::kHello:
       out->hello = read_hello(op.getHello());
       out->is_release_0_1 = op.getHello().getVersion().startsWith("0.1.");
@@ -79,9 +79,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kSubscribe: request.what = read_subscription(op.getSubscribe()); break;
     case OpCode::kJobSubmit:
       if (bytes > kMaxSubmitBytes)
-        return absl::InvalidArgumentError(
-            absl::StrCat("submission of ", bytes, " bytes is over the limit of ", kMaxSubmitBytes,
-                         " bytes: shorten the script or the environment"));
+        return invalid_request(code::kSubmissionTooLarge(bytes, kMaxSubmitBytes));
       request.what = wire::read_op(op);
       break;
     default:
@@ -94,7 +92,8 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
 
 void write_job_for(const Recipient& recipient, const Job& job, wire::Detail detail,
                    wire::Job::Builder to) {
-  const std::optional<Job> older = job_for_older(job, recipient);
+  thread_local StepUnpacker steps;
+  const std::optional<Job> older = job_for_older(job, recipient, &steps);
   wire::write_job(older ? *older : job, detail, to);
 }
 
@@ -105,11 +104,12 @@ struct BodyWriter {
   void operator()(std::monostate) {}
   void operator()(const JobPageBody& from) {
     auto page = to.initJobs();
-    auto jobs = page.initJobs(from.jobs.size());
-    for (size_t i = 0; i < from.jobs.size(); ++i)
+    const size_t rows = rows_for(from.jobs, recipient);
+    auto jobs = page.initJobs(rows);
+    for (size_t i = 0; i < rows; ++i)
       write_job_for(recipient, from.jobs[i],
                     from.full ? wire::Detail::kFull : wire::Detail::kSummary, jobs[i]);
-    page.setNextAfterId(from.next_after_id);
+    page.setNextAfterId(rows < from.jobs.size() ? from.jobs[rows - 1].id : from.next_after_id);
     page.setTotal(from.total);
   }
   void operator()(const HelloReply& from) { wire::write_fields(from, to.initHello()); }
@@ -154,7 +154,8 @@ std::string encode_reply(const Answer& answer, const Recipient& recipient) {
   auto reply = message.initRoot<wire::ServerMessage>().initReply();
   reply.setSeq(answer.seq);
   reply.setStatus(answer.status);
-  reply.setMessage(answer.message);
+  reply.setMessage(answer.message.text());
+  if (!answer.message.code().empty()) wire::write_code(answer.message, reply.initMessageCode());
   reply.setRedirectHost(answer.redirect_host);
   reply.setRedirectPort(answer.redirect_port);
   reply.setTerm(answer.term);
@@ -213,10 +214,9 @@ absl::Status decode_request(const std::vector<uint64_t>& payload, Decoded* out) 
     if (from.hasOnBehalf()) out->on_behalf = read<Person>(from.getOnBehalf());
     return read_what(from.getOp(), bytes, out);
   } catch (const wire::CodecError& error) {
-    return absl::InvalidArgumentError(error.what());
+    return invalid_request(code::kInvalidRequestField(error.what()));
   } catch (const kj::Exception& error) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("malformed request: ", error.getDescription().cStr()));
+    return invalid_request(code::kMalformedRequest(error.getDescription().cStr()));
   }
 }
 
@@ -225,12 +225,9 @@ std::string encode_answer(const Answer& answer, const Recipient& recipient) {
   if (bytes.size() <= net::kMaxFrame) return bytes;
   Answer failed;
   failed.seq = answer.seq;
-  failed.status = E_XCE_INVALID;
-  failed.message = absl::StrCat("the reply is too large (", bytes.size(), " bytes; the limit is ",
-                                net::kMaxFrame, "); ask for fewer rows");
+  failed.refuse(code::kReplyTooLarge(bytes.size(), net::kMaxFrame));
   failed.term = answer.term;
   failed.index = answer.index;
-  failed.outcome = kNotApplied;
   failed.cluster_id = answer.cluster_id;
   return encode_reply(failed, recipient);
 }

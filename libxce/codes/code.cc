@@ -8,22 +8,31 @@
 namespace xce {
 namespace {
 
-// generate.py has checked that each {name} in the text is one of the row's arguments.
+// The position of `name` among the row's arguments, or npos.
+size_t position_of(const CodeRow& row, std::string_view name) {
+  std::string_view rest = row.arguments;
+  for (size_t position = 0; !rest.empty(); ++position) {
+    const size_t end = std::min(rest.find(' '), rest.size());
+    if (rest.substr(0, end) == name) return position;
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  return std::string_view::npos;
+}
+
+// A brace that does not enclose the name of an argument stays as it is.
 std::string render(const CodeRow& row, const std::vector<std::string>& arguments) {
-  if (arguments.empty()) return row.text;
-  const std::vector<std::string_view> names = argument_names(row);
   std::string text;
   std::string_view rest = row.text;
   for (size_t open = rest.find('{'); open != std::string_view::npos; open = rest.find('{')) {
     const size_t close = rest.find('}', open);
-    const auto name =
-        std::find(names.begin(), names.end(), rest.substr(open + 1, close - open - 1));
-    const bool known = name != names.end();
+    const size_t position = position_of(row, rest.substr(open + 1, close - open - 1));
+    const bool known = position < arguments.size();
     text += rest.substr(0, known ? open : open + 1);
-    if (known) text += arguments[static_cast<size_t>(name - names.begin())];
+    if (known) text += arguments[position];
     rest.remove_prefix(known ? close + 1 : open + 1);
   }
-  return text += rest;
+  text += rest;
+  return text;
 }
 
 }  // namespace
@@ -57,11 +66,9 @@ std::vector<std::string_view> argument_names(const CodeRow& row) {
 std::string_view argument_of(const CodedText& value, std::string_view name) {
   const CodeRow* const row = find_code(value.code());
   if (row == nullptr) return {};
-  const std::vector<std::string_view> names = argument_names(*row);
-  for (size_t i = 0; i < std::min(names.size(), value.arguments().size()); ++i) {
-    if (names[i] == name) return value.arguments()[i];
-  }
-  return {};
+  const size_t position = position_of(*row, name);
+  if (position >= value.arguments().size()) return {};
+  return value.arguments()[position];
 }
 
 CodedText code::make(const char* name, std::vector<std::string> arguments) {
