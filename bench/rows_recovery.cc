@@ -96,7 +96,8 @@ class RecoveryTrials {
   JobId write(const Op& op) {
     Result result;
     const int rc = client::write(admin_.ctx(), op, &result);
-    if (rc < 0) run_->failed(absl::StrCat("a write failed: ", xce_strerror(rc), result.message));
+    if (rc < 0)
+      run_->failed(absl::StrCat("a write failed: ", xce_strerror(rc), result.message.text()));
     return result.job;
   }
 

@@ -202,7 +202,8 @@ TEST(EveryFieldOfAJob, ComesThroughEveryForm) {
 
 TEST(EveryFieldOfAJob, IsInTheFingerprint) {
   const std::string plain = state_of(plain_job())->fingerprint();
-  expect_of_each("the fingerprint", {},
+  // A replica that applied an entry under an earlier release has no code.
+  expect_of_each("the fingerprint", {"reasonCode"},
                  [&](const Job& job) { return state_of(job)->fingerprint() != plain; });
 }
 
@@ -230,7 +231,8 @@ void expect_every_field(const Names& counted, const Value& plain, const Find& fi
   const auto bytes_of = [](const Value& value) { return wire::encode<Struct>(value); };
   for (const auto field : capnp::Schema::from<Struct>().getFields()) {
     const std::string name = field.getProto().getName().cStr();
-    bool read = false, saved = counted.count(name) != 0, told = saved, in_c = false;
+    bool read = false, saved = counted.count(name) != 0, in_c = false;
+    bool told = saved || name == "drainReasonCode";  // as for a job's reasonCode
     for (uint64_t seed = 0; seed < 50 && !(read && saved && told && in_c); ++seed) {
       capnp::MallocMessageBuilder message;
       auto from = message.initRoot<Struct>();

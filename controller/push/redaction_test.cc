@@ -66,6 +66,8 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "AttemptLog.lostHost",
       "AttemptLog.outcomeReason",
       "AvoidedHosts.hosts",
+      "Code.arguments",
+      "Code.name",
       "Gres.name",
       "Job.reason",
       "Job.stderrFile",

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/snapshot.h"
+#include "libxce/codes/site.h"
 
 namespace xce::state {
 namespace {
@@ -35,8 +35,7 @@ class Restorer final : public StateBuilder {
         job.starts = std::max<uint16_t>(job.starts, 1);
       }
       job.spec.requeue = false;
-      job.reason = absl::StrCat("restored from the backup of ", how_.when,
-                                "; the job continues if it is still running on its host");
+      job.reason = code::kRestoredRunning(how_.when);
       job.modify_index = how_.index;
     } else {
       job.attempt += kRestoreAttempts;
@@ -47,8 +46,7 @@ class Restorer final : public StateBuilder {
           job.user_hold = has_hold_flags_;
           job.state = JobState::kHeld;
           job.eligible_ms = 0;
-          job.reason = absl::StrCat("restored from the backup of ", how_.when,
-                                    "; release the job unless it has run since that backup");
+          job.reason = code::kRestoredHeld(how_.when);
         }
         job.modify_index = how_.index;
       }

@@ -16,6 +16,7 @@
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/deadlines.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/config_change.h"
 #include "controller/state/operations/site/limits.h"
@@ -28,7 +29,7 @@
 #include "controller/state/state_impl.h"
 #include "controller/state/tables/tables.h"
 #include "controller/state/upgrade_0_1.h"
-#include "xce/errnox.h"
+#include "libxce/codes/site.h"
 
 namespace xce::state {
 namespace {
@@ -38,12 +39,10 @@ constexpr size_t kMaxMessageBytes = 500;
 Result join(ApplyContext& context, const Command& command, const Join& join) {
   const Identity& who = command.who;
   if (who.role != join.role)
-    return refuse(E_XCE_PERM, "this connection has the role ", name_of(who.role),
-                  ", and cannot join as ", name_of(join.role));
+    return refuse(code::kCannotJoinInOtherRole(name_of(who.role), name_of(join.role)));
   if (join.role == Role::kWorker) {
     if (who.name != join.host.name)
-      return refuse(E_XCE_PERM, "the connection belongs to worker '", who.name,
-                    "', so it cannot join as host '", join.host.name, "'");
+      return refuse(code::kCannotJoinAsOtherHost(who.name, join.host.name));
     return join_host(context, join);
   }
   if (join.role == Role::kScheduler) return join_scheduler(context, command);
@@ -53,8 +52,7 @@ Result join(ApplyContext& context, const Command& command, const Join& join) {
 }
 
 Result tick(ApplyContext& context, const Command& command) {
-  if (command.who.role != Role::kController)
-    return refuse(E_XCE_PERM, "only the primary may send ticks");
+  if (command.who.role != Role::kController) return refuse(code::kTickDenied());
   context.tables.sessions.expire(context.tables.served_ms);
   context.tables.keys.expire(context.tables.served_ms);
   end_reservations(context);
@@ -97,18 +95,20 @@ Result operate(ApplyContext& context, const Command& command) {
 }
 
 // What a message repeats of a request may be of any length; the answer is kept and sent.
-void shorten(std::string& message) {
-  if (message.size() <= kMaxMessageBytes) return;
+void shorten(CodedText& message) {
+  const std::string& text = message.text();
+  if (text.size() <= kMaxMessageBytes) return;
   size_t end = kMaxMessageBytes;
-  while ((static_cast<unsigned char>(message[end]) & 0xc0) == 0x80) --end;  // not within a letter
-  message.resize(end);
-  message += "...";
+  while ((static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;  // not within a letter
+  message = message.with_text(text.substr(0, end) + "...");
 }
 
 void add_filter_message(const Command& command, Result* result) {
   if (command.filter_message.empty() || result->status != 0) return;
-  result->message =
-      absl::StrCat(command.filter_message, result->message.empty() ? "" : "\n", result->message);
+  CodedText& message = result->message;
+  message = message.text().empty()
+                ? code::kFilterMessage(command.filter_message)
+                : message.with_text(command.filter_message + "\n" + message.text());
 }
 
 // The jobs that ended first leave for the history.
@@ -181,7 +181,7 @@ std::vector<Event> events_of(const ApplyContext& context) {
   auto record = records.end();
   for (const JobId id : context.jobs) {  // often each stands behind the last one
     if (record == records.end() || record->first != id) record = records.find(id);
-    events.push_back(*record->second);
+    events.push_back(tables.jobs.row(*record));
     ++record;
   }
   if (context.scheduler_changed) {
@@ -234,17 +234,13 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
       applied.results.push_back(std::move(*known));
       continue;
     }
-    applied.results.push_back(
-        skip ? refuse(E_XCE_INVALID,
-                      "this request was not applied: an operator skipped the log entry that "
-                      "contains it, because that entry crashed the controllers. Ask the operator "
-                      "before sending it again")
-             : operate(context, command));
+    applied.results.push_back(skip ? refuse(code::kEntrySkipped()) : operate(context, command));
     add_filter_message(command, &applied.results.back());
     shorten(applied.results.back().message);
     keep_to(tables.version, &applied.results.back());
     remember(tables, command, applied.results.back());
   }
+  start_waiting_steps(context);
   follow_ends(context);
   if (!tables.follows(rule::kWhyCodes))
     for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
@@ -257,11 +253,12 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   if (with_events) applied.events = events_of(context);
   applied.limits_changed = context.limits_changed;
   if (with_events && tables.version == own_version()) {
-    impl_->digester.add_entry(context, applied.results);
+    impl_->digester.add_entry(context, applied.results, applied.events);
     if (tables.now_ms / 1000 != second_before) applied.digest = impl_->digester.take(tables);
   } else {
     impl_->digester.miss_entry();
   }
+  if (tables.follows(rule::kStepRecords)) tables.jobs.close_steps();
   tables.version = std::max(tables.version, entry.version);  // from the next entry on
   return applied;
 }
@@ -335,9 +332,9 @@ std::vector<WorkloadRow> State::workload(JobId after, JobId* next_after) const {
 
 State::Stats State::stats() const {
   const Tables& tables = impl_->tables;
-  return {tables.jobs.waiting(), tables.jobs.holding(), tables.jobs.finished(),
-          tables.sessions.size(), tables.jobs.tasks_of_states(),
-          tables.jobs.by_latest_start().size()};
+  return {tables.jobs.waiting(),         tables.jobs.holding(),
+          tables.jobs.finished(),        tables.sessions.size(),
+          tables.jobs.tasks_of_states(), tables.jobs.by_latest_start().size()};
 }
 
 const State::Scheduler& State::scheduler() const { return impl_->tables.scheduler; }

@@ -4,24 +4,11 @@
 
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/tables/identity.h"
+#include "controller/state/tables/refusal.h"
+#include "libxce/codes/site.h"
 #include "libxce/model/size.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
-namespace {
-Result unknown(std::string message) {
-  Result result;
-  result.status = E_XCE_OUTCOME_UNKNOWN;
-  result.message = std::move(message);
-  return result;
-}
-Result refused(std::string message) {
-  Result result;
-  result.status = E_XCE_INVALID;
-  result.message = std::move(message);
-  return result;
-}
-}  // namespace
 
 std::optional<Result> Sessions::admit(const Command& command, Index index, int64_t now_ms) {
   if (command.op_seq == 0) return std::nullopt;
@@ -33,9 +20,7 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
     const auto owner = owners_.find(name);
     if (command.session_start_index <
         std::max(floor_, owner == owners_.end() ? Index{0} : owner->second.floor)) {
-      return unknown(
-          "this client's session has expired, so the controller cannot tell whether the request "
-          "was already applied; check before sending it again");
+      return refuse(code::kSessionExpired());
     }
     while (is_0_1_ && sessions_.size() >= kMaxSessions01) evict_oldest(owner->second, &floor_);
     Session session;
@@ -53,14 +38,9 @@ std::optional<Result> Sessions::admit(const Command& command, Index index, int64
   if (known != session.results.end()) {
     const uint64_t first = known->second.op_hash;
     if (first == command.op_hash || first == 0 || command.op_hash == 0) return known->second;
-    return refused(
-        "this operation id was used for another request earlier; each request must have its own "
-        "id");
+    return refuse(code::kOperationIdReused());
   }
-  if (command.op_seq < session.lowest)
-    return unknown(
-        "this request was sent before, and its result is no longer stored; check whether it "
-        "succeeded");
+  if (command.op_seq < session.lowest) return refuse(code::kResultNoLongerStored());
   return std::nullopt;
 }
 
@@ -95,12 +75,15 @@ void Sessions::expire(int64_t now_ms) {
   }
 }
 
+// Without the code, which a controller that applied the entry under an earlier release lacks.
 size_t Sessions::bytes_of(const Result& result) const {
   constexpr size_t kMessageBytes = 256;  // half of the longest one
-  if (!has_fixed_message_size_ || result.message.empty()) return encoded_bytes(result);
-  Result without = result;
-  without.message.clear();
-  return encoded_bytes(without) + kMessageBytes;
+  if (result.message.empty()) return encoded_bytes(result);
+  const std::string& text = result.message.text();
+  const bool is_fixed = has_fixed_message_size_ && !text.empty();
+  Result counted = result;
+  counted.message = is_fixed ? CodedText() : CodedText(text);
+  return encoded_bytes(counted) + (is_fixed ? kMessageBytes : 0);
 }
 
 void Sessions::use_fixed_message_size() {

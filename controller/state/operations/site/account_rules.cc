@@ -6,43 +6,47 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
-#include "xce/errnox.h"
+#include "libxce/codes/site.h"
 
 namespace xce::state {
 namespace {
 
 // One set of limits that applies to a job.
 struct QuotaHolder {
-  std::string name;  // for messages: "user ann in account lab"
   Why why;
+  std::string name;  // of the account or QOS
   Quota quota;
   const std::vector<TimeBudget>* budgets;  // may be null
   std::string counted, user;               // the arguments of JobTable::waiting()
+  bool per_user;
+
+  template <typename Code, typename... Facts>
+  Result refusal(Code of_account, Code of_qos, const Facts&... facts) const {
+    const Code chosen = why == Why::kAccountLimit ? of_account : of_qos;
+    return refuse(chosen(name, user, per_user ? "user " + user + " in " : "", facts...));
+  }
 };
 
 std::vector<QuotaHolder> holders_of(const Tables& tables, const AccountChain& chain,
                                     const Queue& queue, const JobSpec& spec) {
   std::vector<QuotaHolder> holders;
   for (const Association* const link : chain) {
-    const std::string account = absl::StrCat("account ", link->account);
     const bool own = !link->user.empty();
-    holders.push_back({own ? absl::StrCat("user ", link->user, " in ", account) : account,
-                       Why::kAccountLimit, own ? user_quota(chain) : link->quota, &link->budgets,
-                       account, link->user});
+    holders.push_back({Why::kAccountLimit, link->account, own ? user_quota(chain) : link->quota,
+                       &link->budgets, "account " + link->account, link->user, own});
   }
   const auto add_qos = [&](const std::string& name, const char* kind, const std::string& counted) {
     const Qos* const qos = name.empty() ? nullptr : tables.policies.qos(name);
     if (qos == nullptr) return;
-    holders.push_back({"qos " + name, Why::kQosLimit, qos->all, &qos->budgets, kind + counted, ""});
-    holders.push_back({absl::StrCat("user ", spec.user, " in qos ", name), Why::kQosLimit,
-                       qos->each_user, nullptr, kind + counted, spec.user});
+    holders.push_back({Why::kQosLimit, name, qos->all, &qos->budgets, kind + counted, "", false});
+    holders.push_back(
+        {Why::kQosLimit, name, qos->each_user, nullptr, kind + counted, spec.user, true});
   };
   add_qos(spec.options->qos, "qos ", spec.options->qos);
   add_qos(queue.limits_qos, "queue ", queue.name);
@@ -79,35 +83,34 @@ Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t 
   // A job that is counted already is only stopped by a limit of 0.
   const bool counted = tasks == 0 && tables.follows(rule::kAdmitOnEveryRoute);
   if (exceeds(quota, &Quota::max_pending, counted ? 1 : waiting + tasks))
-    return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", waiting,
-                  " waiting jobs; the limit is ", quota.max_pending,
-                  "; wait for some jobs to start");
+    return holder.refusal(code::kAccountPendingLimit, code::kQosPendingLimit, waiting,
+                          quota.max_pending);
   if (!quota_limit(quota, &Quota::max_submitted)) return {};
   if (quota.max_submitted == 0)
-    return refuse(E_XCE_PERM, holder.why, holder.name,
-                  " may not submit jobs, because the job limit is 0");
+    return holder.refusal(code::kAccountAllowsNoJobs, code::kQosAllowsNoJobs);
   const uint64_t submitted = tasks == 0 ? 0 : submitted_jobs(tables, holder);
   if (submitted + tasks <= quota.max_submitted) return {};
-  return refuse(E_XCE_BUSY, holder.why, holder.name, " has ", submitted,
-                " pending or running jobs, and the limit is ", quota.max_submitted);
+  return holder.refusal(code::kAccountSubmitLimit, code::kQosSubmitLimit, submitted,
+                        quota.max_submitted);
 }
 
 Result check_job_size(const QuotaHolder& holder, const Resources& asked, const JobSpec& spec) {
   const Quota& quota = holder.quota;
   if (exceeds(quota, &Quota::max_nodes, asked[Resources::kNode]))
-    return refuse(E_XCE_INVALID, holder.why, holder.name, " may use ", quota.max_nodes,
-                  " hosts per job; this job asks for ", spec.nodes);
+    return holder.refusal(code::kAccountJobHostLimit, code::kQosJobHostLimit, quota.max_nodes,
+                          spec.nodes);
   constexpr struct {
     QuotaField field;
     Resources::Kind kind;
-    const char* unit;
-  } kPerJob[] = {{&Quota::max_job_cpus, Resources::kCpu, " CPUs"},
-                 {&Quota::max_job_gpus, Resources::kGpu, " GPUs"},
-                 {&Quota::max_job_memory_mb, Resources::kMemory, " MiB of memory"}};
+    code::Code<5> of_account, of_qos;
+  } kPerJob[] = {
+      {&Quota::max_job_cpus, Resources::kCpu, code::kAccountJobCpuLimit, code::kQosJobCpuLimit},
+      {&Quota::max_job_gpus, Resources::kGpu, code::kAccountJobGpuLimit, code::kQosJobGpuLimit},
+      {&Quota::max_job_memory_mb, Resources::kMemory, code::kAccountJobMemoryLimit,
+       code::kQosJobMemoryLimit}};
   for (const auto& limit : kPerJob)
     if (exceeds(quota, limit.field, asked[limit.kind]))
-      return refuse(E_XCE_INVALID, holder.why, holder.name, " is limited to ", quota.*limit.field,
-                    limit.unit, " per job, but this job asks for ", asked[limit.kind]);
+      return holder.refusal(limit.of_account, limit.of_qos, quota.*limit.field, asked[limit.kind]);
   return {};
 }
 
@@ -118,8 +121,8 @@ Result settle_time(const QuotaHolder& holder, bool lower, JobSpec& spec) {
   if (*most_s != 0 && (spec.time_limit_s == 0 || (lower && spec.time_limit_s > *most_s)))
     spec.time_limit_s = *most_s;
   if (*most_s != 0 && spec.time_limit_s <= *most_s) return {};
-  return refuse(E_XCE_INVALID, holder.why, holder.name, " has a time limit of ", *most_s,
-                " s, but the job asks for ", spec.time_limit_s, " s");
+  return holder.refusal(code::kAccountJobTimeLimit, code::kQosJobTimeLimit, *most_s,
+                        spec.time_limit_s);
 }
 
 // A budget can only be kept if the cost of each job has a bound.
@@ -127,8 +130,8 @@ Result check_bounded(const QuotaHolder& holder, const Resources& asked, const Jo
   if (holder.budgets == nullptr || spec.time_limit_s != 0) return {};
   for (const TimeBudget& budget : *holder.budgets)
     if (const auto kind = Resources::kind_named(budget.resource); kind && asked[*kind] != 0)
-      return refuse(E_XCE_INVALID, holder.why, holder.name, " has a ", budget.resource,
-                    " budget, so its jobs need a time limit; set one with --time");
+      return holder.refusal(code::kAccountBudgetNeedsTimeLimit, code::kQosBudgetNeedsTimeLimit,
+                            budget.resource);
   return {};
 }
 
@@ -143,16 +146,13 @@ Result check_queue_lists(const Queue& queue, const AccountChain& chain, const Jo
   for (const std::string& denied : queue.denied_accounts)
     for (const std::string& name : accounts)
       allowed = allowed && !absl::EqualsIgnoreCase(name, denied);
-  if (!allowed)
-    return refuse(E_XCE_PERM, Why::kBadAccount, "queue '", queue.name,
-                  "' does not accept account '", account, "'; pick another queue or account");
+  if (!allowed) return refuse(code::kQueueRejectsAccount(queue.name, account));
   if ((!queue.allowed_qos.empty() && !is_one_of(queue.allowed_qos, qos)) ||
       is_one_of(queue.denied_qos, qos.empty() ? kNormalQos : qos))
-    return refuse(E_XCE_PERM, Why::kBadQos, "queue '", queue.name, "' does not accept QOS '", qos,
-                  "'; pick another queue or QOS");
+    return refuse(code::kQueueRejectsQos(queue.name, qos));
   if (!chain.empty() && !chain[0]->queues.empty() && !is_one_of(chain[0]->queues, queue.name))
-    return refuse(E_XCE_PERM, Why::kBadAccount, "user ", spec.user, " may use account '", account,
-                  "' only in these queues: ", absl::StrJoin(chain[0]->queues, ", "));
+    return refuse(
+        code::kAccountRejectsQueue(spec.user, account, absl::StrJoin(chain[0]->queues, ", ")));
   return {};
 }
 
@@ -168,11 +168,8 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
   const std::string account = spec.account;
   if (policies.has(PolicyKind::kAssociation) && !administrator &&
       policies.member(account, spec.user) == nullptr)
-    return refuse(E_XCE_PERM, Why::kBadAccount,
-                  account.empty() ? absl::StrCat("user ", spec.user, " is in no account: ask ",
-                                                 "an administrator to add the user to one")
-                                  : absl::StrCat("user ", spec.user, " may not use account '",
-                                                 account, "': use one the user belongs to"));
+    return refuse(account.empty() ? code::kUserHasNoAccount(spec.user)
+                                  : code::kAccountAccessDenied(spec.user, account));
   const AccountChain chain = account_chain(policies.all(), account, spec.user);
   // In Slurm every job has a QOS.
   const bool implicit_qos = rules_of_04 && spec.options->slurm;
@@ -187,9 +184,7 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
     const bool exists = policies.qos(qos) != nullptr;
     const std::vector<std::string> allowed = allowed_qos(chain);
     if (!exists || (!administrator && !allowed.empty() && !is_one_of(allowed, qos)))
-      return refuse(E_XCE_INVALID, Why::kBadQos,
-                    exists ? "this job may not have QOS '" : "there is no QOS '", qos,
-                    "': choose another QOS, or leave it out");
+      return refuse(exists ? code::kQosAccessDenied(qos) : code::kJobQosNotFound(qos));
   }
   const Queue& queue = tables.queues.at(spec.queue);
   if (qos.empty() && implicit_qos) qos = kNormalQos;

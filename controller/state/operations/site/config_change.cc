@@ -8,8 +8,8 @@
 #include "controller/state/operations/site/config_check.h"
 #include "controller/state/queries/config_read.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -69,10 +69,9 @@ void erase_record(ApplyContext& context, const PolicyRecord& record) {
 }  // namespace
 
 Result change_config(ApplyContext& context, const Command& command, const ConfigChange& change) {
-  if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM, "changing the configuration requires administrator privileges");
+  if (!is_privileged(command.who)) return refuse(code::kConfigChangeDenied());
   if (change.base_digest != 0 && change.base_digest != config_digest(context.tables))
-    return refuse(E_XCE_STALE, "the configuration changed after it was read; try again");
+    return refuse(code::kConfigChanged());
   Result result = check_config_change(context.tables, change);
   if (result.status != 0 || change.check_only) return result;
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });

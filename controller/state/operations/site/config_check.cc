@@ -11,11 +11,21 @@
 #include "controller/state/operations/site/policies.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
+#include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
+
+CodedText not_stored(const Queue& queue) { return code::kNoQueueToRemove(queue.name); }
+CodedText not_stored(const Reservation& one) { return code::kNoReservationToRemove(one.name); }
+CodedText not_stored(const LimitControl& limits) { return code::kNoLimitsToRemove(limits.user); }
+CodedText not_stored(const Qos& qos) { return code::kNoQosToRemove(qos.name); }
+CodedText not_stored(const License& license) { return code::kNoLicenseToRemove(license.name); }
+CodedText not_stored(const Association& of) {
+  return of.user.empty() ? code::kNoAccountToRemove(of.account)
+                         : code::kNoAssociationToRemove(of.account, of.user);
+}
 
 class ChangeCheck {
  public:
@@ -64,13 +74,13 @@ class ChangeCheck {
     each_record(change_.put, [&](const auto& record) {
       const std::string key = record_key(record);
       if (!positions_.emplace(key, ++position).second)
-        fail(key, refuse(E_XCE_INVALID, key, " is defined twice"));
+        fail(key, refuse(code::kRecordDefinedTwice(key)));
     });
     each_record(change_.remove, [&](const auto& record) {
       const std::string key = record_key(record);
       if (positions_.count(key) != 0 || !removed_.insert(key).second)
-        fail(key, refuse(E_XCE_INVALID, key, " appears twice in this change"));
-      if (!is_stored(record)) fail(key, refuse(E_XCE_NOENT, "there is no ", key, " to remove"));
+        fail(key, refuse(code::kRecordChangedTwice(key)));
+      if (!is_stored(record)) fail(key, refuse(not_stored(record)));
     });
   }
 
@@ -94,20 +104,20 @@ class ChangeCheck {
   }
 
   void check_counts() {
-    const auto limit = [this](size_t stored, int64_t more, size_t most, const char* what) {
+    const auto limit = [this](size_t stored, int64_t more, size_t most, code::Code<2> too_many) {
       if (more > 0 && stored + static_cast<size_t>(more) > most)
-        fail("", refuse(E_XCE_BUSY, "the cluster would have ", stored + static_cast<size_t>(more),
-                        " ", what, ", but the limit is ", most));
+        fail("", refuse(too_many(stored + static_cast<size_t>(more), most)));
     };
-    limit(tables_.queues.size(), growth(&Configuration::queues), kMaxQueues, "queues");
+    limit(tables_.queues.size(), growth(&Configuration::queues), kMaxQueues,
+          code::kConfigTooManyQueues);
     limit(tables_.reservations.size(), growth(&Configuration::reservations), kMaxReservations,
-          "reservations");
+          code::kConfigTooManyReservations);
     limit(tables_.limits.own().size(), growth(&Configuration::limits), kMaxLimitedUsers,
-          "users with their own limits");
+          code::kConfigTooManyLimitedUsers);
     limit(tables_.policies.all().size(),
           growth(&Configuration::associations) + growth(&Configuration::qos) +
               growth(&Configuration::licenses),
-          kMaxPolicies, "accounts, users, QOS and licenses");
+          kMaxPolicies, code::kConfigTooManyPolicies);
   }
 
   // Nothing refers to a user, and users are most of the records, so they are not copied.
@@ -127,36 +137,30 @@ class ChangeCheck {
   }
 
   Result check(const Queue& queue) const {
-    if (!is_good_name(queue.name)) return invalid_name("queue");
+    if (!is_good_name(queue.name)) return refuse(code::kInvalidQueueName());
     if (!queue.limits_qos.empty() && accounts_and_qos_.qos(queue.limits_qos) == nullptr)
-      return refuse(E_XCE_NOENT, "there is no QOS '", queue.limits_qos, "'");
+      return refuse(code::kConfigQosNotFound(queue.limits_qos));
     return check_queue_settings(queue);
   }
 
   static Result check(const LimitControl& limits) {
-    if ((limits.mask & ~kAllLimits) != 0) return refuse(E_XCE_INVALID, "unknown kind of limit");
+    if ((limits.mask & ~kAllLimits) != 0) return refuse(code::kConfigLimitUnknown());
     if (limits.user.size() > kMaxUserNameBytes)
-      return refuse(E_XCE_INVALID, "a user name must not exceed ", kMaxUserNameBytes, " bytes");
+      return refuse(code::kConfigUserNameTooLong(kMaxUserNameBytes));
     return {};
   }
 
   Result check(const Reservation& reservation) const {
-    if (!is_good_name(reservation.name)) return invalid_name("reservation");
+    if (!is_good_name(reservation.name)) return refuse(code::kInvalidReservationName());
     if (Result r = check_reservation_terms(tables_, reservation); r.status != 0) return r;
     if (reservation.comment.size() > kMaxReservationCommentBytes)
-      return refuse(E_XCE_INVALID, "the comment is too long: the limit is ",
-                    kMaxReservationCommentBytes, " bytes");
+      return refuse(code::kReservationCommentTooLong(kMaxReservationCommentBytes));
     for (const std::string& queue : reservation.queues)
-      if (!will_have_queue(queue)) return refuse(E_XCE_NOENT, "there is no queue '", queue, "'");
+      if (!will_have_queue(queue)) return refuse(code::kConfigQueueNotFound(queue));
     // A new cluster can be configured before its first worker joins.
     const bool no_hosts_yet = tables_.hosts.all().empty();
     return no_hosts_yet ? check_reserved_host_count(reservation)
                         : check_reserved_hosts(tables_, reservation);
-  }
-
-  static Result invalid_name(const char* kind) {
-    return refuse(E_XCE_INVALID, "invalid ", kind,
-                  " name: use 1 to 64 letters, digits, '-', '_' or '.' characters");
   }
 
   // ---- several records
@@ -168,8 +172,7 @@ class ChangeCheck {
     const auto check_references = [this](const auto& record) {
       for (const Reference& reference : references_of(record))
         if (removed_.count(reference.key) != 0 && keeps(record_key(record)))
-          fail("", refuse(E_XCE_BUSY, "cannot remove ", reference.key, ", because ",
-                          record_key(record), " needs it"));
+          fail("", refuse(code::kRecordInUse(reference.key, record_key(record))));
     };
     for (const auto& [name, queue] : tables_.queues) check_references(queue);
     for (const auto& [key, policy] : tables_.policies.all()) check_references(policy.association);
@@ -184,11 +187,10 @@ class ChangeCheck {
     for (const Queue& queue : change_.put.queues) {
       if (!queue.is_default) continue;
       if (found != nullptr)
-        fail(record_key(queue), refuse(E_XCE_INVALID, "queues '", found->name, "' and '",
-                                       queue.name, "' cannot both be the default"));
+        fail(record_key(queue), refuse(code::kSeveralDefaultQueues(found->name, queue.name)));
       found = &queue;
     }
-    if (found == nullptr) fail("", refuse(E_XCE_INVALID, "one queue must be the default"));
+    if (found == nullptr) fail("", refuse(code::kConfigLacksDefaultQueue()));
   }
 
   // Each user whom the change affects must have exactly one default account, or no account.
@@ -213,8 +215,7 @@ class ChangeCheck {
     for (const auto& [user, accounts] : users)
       if (accounts.last != nullptr && accounts.defaults != 1)
         fail(record_key(*accounts.last),
-             refuse(E_XCE_INVALID, "user ", user, " must have exactly one default account, not ",
-                    accounts.defaults));
+             refuse(code::kWrongDefaultAccountCount(user, accounts.defaults)));
   }
 
   void check_overlaps() {
@@ -242,8 +243,7 @@ class ChangeCheck {
 
   void fail_overlap(const std::string& host, const Reservation& first, const Reservation& second) {
     fail(record_key(keeps(record_key(second)) ? first : second),
-         refuse(E_XCE_BUSY, "reservations '", first.name, "' and '", second.name,
-                "' both hold host '", host, "' at the same time"));
+         refuse(code::kReservationsOverlap(first.name, second.name, host)));
   }
 
   const Tables& tables_;

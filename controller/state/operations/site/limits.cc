@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/tables/tables.h"
-#include "xce/errnox.h"
+#include "libxce/codes/site.h"
 
 namespace xce::state {
 namespace {
@@ -17,48 +17,36 @@ std::string size_words(uint64_t bytes) {
 
 enum class Counted { kJobs, kSteps };
 
-// Refuses when there would be more than the limit of all users together, or of one.
-Result check(const LimitField& field, Counted counted, const std::string& user, uint64_t used,
-             uint64_t more, uint64_t limit) {
-  if (limit == 0 || used + more <= limit) return {};
-  const bool all = user == kAllUsers;
-  const std::string whose = all ? "all users together" : absl::StrCat("user ", user);
-  const uint64_t enough = std::max(2 * limit, used + more);
-  const bool steps = counted == Counted::kSteps;
-  std::string has, setting;
-  if (field.value == &Limits::bytes) {
-    has = absl::StrCat("unfinished ", steps ? "steps" : "jobs", " of ", whose, " already take up ",
-                       size_words(used), ", and ", size_words(more),
-                       " more would exceed the limit of ", size_words(limit),
-                       ": wait until some have ended");
-    setting = absl::StrCat((enough + (1 << 20) - 1) >> 20, "M");
-  } else {
-    has = absl::StrCat(whose, all ? " have " : " has ", used,
-                       steps ? " unfinished steps (counted once per host)"
-                             : " queued or running jobs",
-                       ", so ", more, " more would be over the limit of ", limit,
-                       ": wait until some have ended",
-                       steps ? "" : ", use one array instead of many jobs");
-    setting = absl::StrCat(enough);
+// Refuses when there would be more than the limits of all users together, or of one.
+Result check(Counted counted, const std::string& user, const JobUse::Use& used,
+             const JobUse::Use& more, const Limits& limits) {
+  const bool all = user == kAllUsers, steps = counted == Counted::kSteps;
+  if (const uint64_t sum = used.records + more.records; limits.jobs != 0 && sum > limits.jobs) {
+    const auto limit = steps ? (all ? code::kClusterStepLimit : code::kUserStepLimit)
+                             : (all ? code::kClusterJobLimit : code::kUserJobLimit);
+    return refuse(
+        limit(user, used.records, more.records, limits.jobs, std::max(2 * limits.jobs, sum)));
   }
-  return refuse(E_XCE_BUSY, has, ", or ask an administrator to raise it with 'xce limits set ",
-                all ? "--all" : "--user ", all ? "" : user, " ", field.name, "=", setting, "'");
+  if (const uint64_t sum = used.bytes + more.bytes; limits.bytes != 0 && sum > limits.bytes) {
+    const auto limit = steps ? (all ? code::kClusterStepBytesLimit : code::kUserStepBytesLimit)
+                             : (all ? code::kClusterJobBytesLimit : code::kUserJobBytesLimit);
+    return refuse(limit(user, size_words(used.bytes), size_words(more.bytes),
+                        size_words(limits.bytes),
+                        (std::max(2 * limits.bytes, sum) + (1 << 20) - 1) >> 20));
+  }
+  return {};
 }
 
 Result check_use(const Tables& tables, const Identity& who, const std::string& user,
                  Counted counted, const JobUse::Use& more) {
-  const auto both = [&](const std::string& name, const JobUse::Use& used, const Limits& limits) {
-    Result r = check(kLimitFields[0], counted, name, used.records, more.records, limits.jobs);
-    return r.status ? r
-                    : check(kLimitFields[1], counted, name, used.bytes, more.bytes, limits.bytes);
-  };
   const JobUse& live = tables.jobs.live();
   const bool steps = counted == Counted::kSteps;
   if (!is_privileged(who)) {
     const JobUse::Use used = steps ? live.steps_of(user) : live.of(user);
-    if (Result r = both(user, used, tables.limits.of(user)); r.status) return r;
+    if (Result r = check(counted, user, used, more, tables.limits.of(user)); r.status) return r;
   }
-  return both(kAllUsers, steps ? live.all_steps() : live.all(), tables.limits.all());
+  return check(counted, kAllUsers, steps ? live.all_steps() : live.all(), more,
+               tables.limits.all());
 }
 
 LimitUse use_of(const Tables& tables, const std::string& user) {
@@ -87,20 +75,14 @@ Result check_step_limits(const Tables& tables, const Identity& who, const std::s
 }
 
 Result control_limits(ApplyContext& context, const Command& command, const LimitControl& control) {
-  if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM, "changing limits requires administrator privileges");
-  if (control.mask & ~kAllLimits)
-    return refuse(
-        E_XCE_INVALID,
-        "the request sets a limit that this version does not know; upgrade the controllers first");
+  if (!is_privileged(command.who)) return refuse(code::kLimitChangeDenied());
+  if (control.mask & ~kAllLimits) return refuse(code::kLimitUnsupported());
   LimitTable& limits = context.tables.limits;
   if (control.user.size() > kMaxUserNameBytes)
-    return refuse(E_XCE_INVALID, "user name must not exceed ", kMaxUserNameBytes, " bytes");
+    return refuse(code::kLimitUserNameTooLong(kMaxUserNameBytes));
   if (control.mask != 0 && limits.own().size() >= kMaxLimitedUsers &&
       limits.own().count(control.user) == 0 && !control.user.empty() && control.user != kAllUsers)
-    return refuse(
-        E_XCE_BUSY, kMaxLimitedUsers,
-        " users already have their own limits, which is the maximum; reset the limits of one user");
+    return refuse(code::kTooManyLimitedUsers(kMaxLimitedUsers));
   limits.set(control);
   context.limits_changed = true;
   return {};

@@ -5,14 +5,13 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
-#include "xce/errnox.h"
+#include "libxce/codes/site.h"
 
 namespace xce::state {
 namespace {
@@ -26,41 +25,28 @@ bool is_license_name(const std::string& name) {  // "matlab", "matlab@server"
          (at == std::string::npos || is_good_name(name.substr(at + 1)));
 }
 
-Result refuse_name(const char* what) {
-  return refuse(E_XCE_INVALID, "invalid name for ", what,
-                ": it must have 1 to 64 letters, digits, '-', '_', or '.'");
-}
-
 Result check_account(const PolicyTable& policies, const Association& of) {
-  if (!is_good_name(of.account)) return refuse_name("an account");
-  if (of.user.size() > 256)
-    return refuse(E_XCE_INVALID, "this user name must not exceed 256 bytes");
+  if (!is_good_name(of.account)) return refuse(code::kInvalidAccountName());
+  if (of.user.size() > 256) return refuse(code::kAccountUserNameTooLong());
   if (!of.user.empty() && policies.account(of.account) == nullptr)
-    return refuse(E_XCE_NOENT, "there is no account '", of.account, "': add it first");
-  if (!of.user.empty() && !of.parent.empty())
-    return refuse(E_XCE_INVALID, "a parent can be set only on accounts, not on users");
-  if (of.qos.size() > kMaxQosOfOne)
-    return refuse(E_XCE_INVALID, "too many QOS; the maximum is ", kMaxQosOfOne);
+    return refuse(code::kAccountNotFound(of.account));
+  if (!of.user.empty() && !of.parent.empty()) return refuse(code::kParentSetOnUser());
+  if (of.qos.size() > kMaxQosOfOne) return refuse(code::kTooManyQos(kMaxQosOfOne));
   for (const std::string& qos : of.qos)
-    if (policies.qos(qos) == nullptr)
-      return refuse(E_XCE_NOENT, "there is no QOS '", qos, "': add it first");
+    if (policies.qos(qos) == nullptr) return refuse(code::kQosNotFound(qos));
   if (!of.default_qos.empty() && policies.qos(of.default_qos) == nullptr)
-    return refuse(E_XCE_NOENT, "there is no QOS '", of.default_qos, "': add it first");
+    return refuse(code::kQosNotFound(of.default_qos));
   if (of.user.empty() ? !of.queues.empty() : has_limits(of.user_defaults))
-    return refuse(E_XCE_INVALID,
-                  "cannot set a list of allowed queues on an account or user defaults on a user");
+    return refuse(code::kMisplacedAccountSetting());
   if (of.queues.size() > kMaxQueues ||
       !std::all_of(of.queues.begin(), of.queues.end(), is_good_name))
-    return refuse(E_XCE_INVALID, "invalid list of queues");
+    return refuse(code::kInvalidQueueList());
   size_t depth = 1;
   for (std::string above = of.parent; !above.empty(); ++depth) {
     const Association* const parent = policies.account(above);
-    if (parent == nullptr)
-      return refuse(E_XCE_NOENT, "there is no account '", above, "': add it first");
+    if (parent == nullptr) return refuse(code::kAccountNotFound(above));
     if (above == of.account || depth == kMaxAccountDepth)
-      return refuse(E_XCE_INVALID, "account '", of.account,
-                    "' cannot have this parent, as that would form a loop or exceed ",
-                    kMaxAccountDepth, " levels");
+      return refuse(code::kInvalidAccountParent(of.account, kMaxAccountDepth));
     above = parent->parent;
   }
   return {};
@@ -70,8 +56,7 @@ Result check_budgets(const std::vector<TimeBudget>& budgets) {
   std::set<std::string> seen;
   for (const TimeBudget& budget : budgets)
     if (!Resources::kind_named(budget.resource) || !seen.insert(budget.resource).second)
-      return refuse(E_XCE_INVALID, "invalid or repeated budget '", budget.resource,
-                    "': use cpu, mem, node, billing, gres/gpu or wall, each at most once");
+      return refuse(code::kInvalidBudget(budget.resource));
   return {};
 }
 
@@ -87,31 +72,35 @@ Policy trimmed(const Policy& from) {
   return to;
 }
 
-// What still needs the account; empty: nothing does.
-std::string user_of_account(const PolicyTable& policies, const std::string& account) {
-  const std::string key = key_named(PolicyKind::kAssociation, account);
-  const auto next = policies.all().upper_bound(key);
+// Refuses if the account has users or sub-accounts.
+Result check_account_is_empty(const PolicyTable& policies, const std::string& account) {
+  const auto next = policies.all().upper_bound(key_named(PolicyKind::kAssociation, account));
   if (next != policies.all().end() && next->second.association.account == account)
-    return absl::StrCat("user ", next->second.association.user);
-  for (const auto& [other, policy] : policies.all())
+    return refuse(code::kAccountHasUser(account, next->second.association.user));
+  for (const auto& [key, policy] : policies.all())
     if (policy.association.parent == account)
-      return absl::StrCat("account ", policy.association.account);
-  return "";
+      return refuse(code::kAccountHasSubAccount(account, policy.association.account));
+  return {};
+}
+
+CodedText not_defined(const Policy& policy) {
+  const Association& of = policy.association;
+  if (policy.kind == PolicyKind::kQos) return code::kQosNotDefined(policy.qos.name);
+  if (policy.kind == PolicyKind::kLicense) return code::kLicenseNotDefined(policy.license.name);
+  return of.user.empty() ? code::kAccountNotDefined(of.account)
+                         : code::kAssociationNotDefined(of.account, of.user);
 }
 
 // Takes a QOS out of the lists of the accounts. Refuses if jobs would get it by default.
 Result unlist_qos(ApplyContext& context, const std::string& name) {
   PolicyTable& policies = context.tables.policies;
   for (const auto& [queue_name, queue] : context.tables.queues)
-    if (queue.limits_qos == name)
-      return refuse(E_XCE_BUSY, "queue '", queue_name, "' takes its limits from QOS '", name,
-                    "'; change the queue first");
+    if (queue.limits_qos == name) return refuse(code::kQosUsedByQueue(queue_name, name));
   std::vector<std::string> listing;
   for (const auto& [key, policy] : policies.all()) {
     const Association& of = policy.association;
     if (of.default_qos == name || (!of.qos.empty() && of.qos.front() == name))
-      return refuse(E_XCE_BUSY, "QOS '", name, "' is the default of ", key,
-                    ": choose another default first");
+      return refuse(code::kQosUsedAsDefault(name, key));
     if (is_one_of(of.qos, name)) listing.push_back(key);
   }
   for (const std::string& key : listing) {
@@ -139,11 +128,8 @@ Result remove(ApplyContext& context, const Policy& policy) {
   PolicyTable& policies = context.tables.policies;
   const bool rules_of_04 = context.tables.follows(rule::kKeepDefaults);
   const Association& of = policy.association;
-  if (policy.kind == PolicyKind::kAssociation && of.user.empty()) {
-    const std::string user = user_of_account(policies, of.account);
-    if (!user.empty())
-      return refuse(E_XCE_BUSY, "account '", of.account, "' has ", user, ": remove that first");
-  }
+  if (policy.kind == PolicyKind::kAssociation && of.user.empty())
+    if (Result r = check_account_is_empty(policies, of.account); r.status) return r;
   if (policy.kind == PolicyKind::kQos && rules_of_04)
     if (Result r = unlist_qos(context, policy.qos.name); r.status) return r;
   const std::string key = key_of(policy);
@@ -183,37 +169,33 @@ Result check_policy(const PolicyTable& policies, const Policy& policy) {
   if (Result r = check_budgets(budgets_of(policy)); r.status) return r;
   if (std::max({policy.association.description.size(), policy.association.organization.size(),
                 policy.qos.description.size()}) > kMaxDescriptionBytes)
-    return refuse(E_XCE_INVALID, "the description or organization is too long: the limit is ",
-                  kMaxDescriptionBytes, " bytes");
+    return refuse(code::kPolicyDescriptionTooLong(kMaxDescriptionBytes));
   switch (policy.kind) {
     case PolicyKind::kAssociation: return check_account(policies, policy.association);
-    case PolicyKind::kQos: return is_good_name(policy.qos.name) ? Result() : refuse_name("a QOS");
+    case PolicyKind::kQos:
+      return is_good_name(policy.qos.name) ? Result() : refuse(code::kInvalidQosName());
     case PolicyKind::kLicense:
-      return is_license_name(policy.license.name) ? Result() : refuse_name("a licence");
+      return is_license_name(policy.license.name) ? Result() : refuse(code::kInvalidLicenseName());
   }
-  return refuse(E_XCE_INVALID, "kind must be association, qos, or license");
+  return refuse(code::kUnknownPolicyKind());
 }
 
 Result control_policy(ApplyContext& context, const Command& command, const PolicyControl& control) {
-  if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM,
-                  "changing accounts, QOS and licenses requires administrator privileges");
+  if (!is_privileged(command.who)) return refuse(code::kPolicyChangeDenied());
   PolicyTable& policies = context.tables.policies;
   Policy wanted = trimmed(control.policy);
   const std::string key = key_of(wanted);
   const Policy* const there = policies.find(key);
-  if (there == nullptr && control.remove)
-    return refuse(E_XCE_NOENT, "there is no ", key, " defined in this cluster");
+  if (there == nullptr && control.remove) return refuse(not_defined(wanted));
   const Index seen = control.policy.modify_index;
   if (seen != 0 && (there == nullptr || there->modify_index != seen))
-    return refuse(E_XCE_STALE, key, " changed since you read it: please retry");
+    return refuse(code::kPolicyChanged(key));
   if (control.remove) return remove(context, wanted);
   if (there != nullptr) used_of(wanted) = used_of(*there);
   if (there != nullptr && !control.complete) keep_newer_fields(*there, &wanted);
   if (Result r = check_policy(policies, wanted); r.status) return r;
   if (there == nullptr && policies.all().size() >= kMaxPolicies)
-    return refuse(E_XCE_BUSY, "there are ", kMaxPolicies,
-                  " accounts, users, QOS and licenses; remove some first");
+    return refuse(code::kTooManyPolicies(kMaxPolicies));
   Association& of = wanted.association;
   if (!of.user.empty()) {  // each user has one default account
     const std::string old = policies.default_account(of.user);

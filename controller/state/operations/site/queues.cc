@@ -4,10 +4,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/codes/site.h"
 #include "libxce/model/host_names.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -23,12 +22,9 @@ uint32_t known_changes(const Tables& tables) {
 }
 
 Result check_names(const std::vector<std::string>& names) {
-  if (names.size() > kMaxAllowedNames)
-    return refuse(E_XCE_INVALID, "too many users or groups: a queue can list up to ",
-                  kMaxAllowedNames, " of each; use a larger group");
+  if (names.size() > kMaxAllowedNames) return refuse(code::kTooManyQueueUsers(kMaxAllowedNames));
   for (const std::string& name : names) {
-    if (name.empty() || name.size() > 256)
-      return refuse(E_XCE_INVALID, "a queue's user and group names must have 1 to 256 bytes");
+    if (name.empty() || name.size() > 256) return refuse(code::kInvalidQueueUserName());
   }
   return {};
 }
@@ -36,18 +32,13 @@ Result check_names(const std::vector<std::string>& names) {
 // What the queue would be like after the change.
 Result check(const Queue& queue) {
   if (queue.max_time_s && queue.default_time_s > queue.max_time_s)
-    return refuse(E_XCE_INVALID, "the default time of ", queue.default_time_s,
-                  " s is longer than the maximum time of ", queue.max_time_s,
-                  " s; change one of the two");
-  if (queue.grace_s > kMaxGraceS)
-    return refuse(E_XCE_INVALID, "the grace period is too long: the limit is ", kMaxGraceS, " s");
-  if (queue.hosts.size() > kMaxTextBytes)
-    return refuse(E_XCE_INVALID, "the list of hosts is longer than ", kMaxTextBytes,
-                  " bytes: shorten it, as in n[1-100]");
+    return refuse(code::kDefaultTimeOverMaximum(queue.default_time_s, queue.max_time_s));
+  if (queue.grace_s > kMaxGraceS) return refuse(code::kQueueGraceTooLong(kMaxGraceS));
+  if (queue.hosts.size() > kMaxTextBytes) return refuse(code::kQueueHostListTooLong(kMaxTextBytes));
   if (const auto hosts = HostNames::parse(queue.hosts); !hosts.ok())
-    return refuse(E_XCE_INVALID, std::string(hosts.status().message()));
+    return refuse(code::kInvalidQueueHosts(hosts.status().message()));
   if (const auto weights = BillingWeights::parse(queue.billing_weights); !weights.ok())
-    return refuse(E_XCE_INVALID, std::string(weights.status().message()));
+    return refuse(code::kInvalidBillingWeights(weights.status().message()));
   for (const auto* names : {&queue.allowed_users, &queue.allowed_accounts, &queue.allowed_qos,
                             &queue.denied_accounts, &queue.denied_qos})
     if (Result r = check_names(*names); r.status) return r;
@@ -56,8 +47,7 @@ Result check(const Queue& queue) {
 
 Result check_limits_qos(const Tables& tables, const Queue& queue) {
   if (queue.limits_qos.empty() || tables.policies.qos(queue.limits_qos) != nullptr) return {};
-  return refuse(E_XCE_NOENT, Why::kBadQos, "there is no QOS '", queue.limits_qos,
-                "': add it first");
+  return refuse(code::kLimitsQosNotFound(queue.limits_qos));
 }
 
 // The queue with what the mask names of `given`; is_default is settled by make_default.
@@ -82,10 +72,7 @@ void make_default(ApplyContext& context, Queue& queue) {
 }
 
 Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t mask) {
-  if (mask & ~known_changes(context.tables))
-    return refuse(E_XCE_INVALID,
-                  "the change sets a queue setting that this version does not support; upgrade the "
-                  "controllers first");
+  if (mask & ~known_changes(context.tables)) return refuse(code::kQueueSettingUnsupported());
   if (mask == 0) mask = kFirstFields;
   Queue to = merged(queue, given, mask);
   if (Result r = check(to); r.status) return r;
@@ -97,14 +84,9 @@ Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t 
 }
 
 Result create(ApplyContext& context, const Queue& given) {
-  if (!is_good_name(given.name))
-    return refuse(E_XCE_INVALID,
-                  "invalid queue name: use 1 to 64 letters, digits, '-', '_' or '.' characters");
-  if (context.tables.queues.count(given.name))
-    return refuse(E_XCE_INVALID, "queue '", given.name,
-                  "' already exists; update it, or choose another name");
-  if (context.tables.queues.size() >= kMaxQueues)
-    return refuse(E_XCE_BUSY, "there are ", kMaxQueues, " queues already; remove one first");
+  if (!is_good_name(given.name)) return refuse(code::kInvalidQueueName());
+  if (context.tables.queues.count(given.name)) return refuse(code::kQueueExists(given.name));
+  if (context.tables.queues.size() >= kMaxQueues) return refuse(code::kTooManyQueues(kMaxQueues));
   Queue queue;
   queue.name = given.name;
   const uint32_t all = known_changes(context.tables);
@@ -114,9 +96,7 @@ Result create(ApplyContext& context, const Queue& given) {
 }
 
 Result remove(ApplyContext& context, const Queue& queue) {
-  if (queue.is_default)
-    return refuse(E_XCE_INVALID, "queue '", queue.name,
-                  "' is the default queue; pick a new default first");
+  if (queue.is_default) return refuse(code::kCannotRemoveDefaultQueue(queue.name));
   if (Result r = check_queue_is_unused(context.tables, queue); r.status) return r;
   context.queues_removed.insert(queue.name);
   context.tables.queues.erase(std::string(queue.name));
@@ -150,8 +130,7 @@ Result check_access(const Queue& queue, const Identity& who, const std::string& 
   if (administrator || is_one_of(queue.allowed_users, user)) return {};
   for (const std::string& group : who.groups)
     if (is_one_of(queue.allowed_groups, group)) return {};
-  return refuse(E_XCE_PERM, Why::kBadQueue, "user ", user, " may not use queue '", queue.name,
-                "': use another queue, or ask an administrator");
+  return refuse(code::kQueueAccessDenied(user, queue.name));
 }
 
 Result check_pending(const Tables& tables, const Queue& queue, const std::string& user,
@@ -160,33 +139,24 @@ Result check_pending(const Tables& tables, const Queue& queue, const std::string
   if (most == 0) return {};
   const uint32_t waiting = tables.jobs.waiting("queue " + queue.name, user);
   if (waiting + more <= most) return {};
-  return refuse(E_XCE_BUSY, Why::kQueueLimit, "user ", user, " has ", waiting,
-                " waiting jobs in queue '", queue.name, "', where the limit is ", most,
-                " per user; wait for some of them to start, or use another queue");
+  return refuse(code::kQueuePendingLimit(user, waiting, queue.name, most));
 }
 
 Result check_queue_settings(const Queue& queue) { return check(queue); }
 
 Result check_queue_is_unused(const Tables& tables, const Queue& queue) {
   if (queue.pending || queue.running)
-    return refuse(E_XCE_BUSY, "queue '", queue.name, "' has ", queue.pending, " pending and ",
-                  queue.running,
-                  " running jobs; close the queue, and remove it after all its jobs have ended");
+    return refuse(code::kQueueHasJobs(queue.name, queue.pending, queue.running));
   for (const JobId id : tables.jobs.of_queue(queue.name))
-    if (!is_ended(tables.jobs.find(id)->state))
-      return refuse(E_XCE_BUSY, "queue '", queue.name, "' still has step ", id,
-                    "; wait until the step has ended, then remove the queue");
+    if (!is_ended(tables.jobs.find(id)->state)) return refuse(code::kQueueHasStep(queue.name, id));
   return {};
 }
 
 Result control_queue(ApplyContext& context, const Command& command, const QueueControl& control) {
-  if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM, "changing queues requires administrator privileges");
+  if (!is_privileged(command.who)) return refuse(code::kQueueChangeDenied());
   if (control.action == QueueAction::kCreate) return create(context, control.queue);
   const auto it = context.tables.queues.find(control.queue.name);
-  if (it == context.tables.queues.end())
-    return refuse(E_XCE_NOENT, "there is no queue '", control.queue.name,
-                  "'; see 'xce queues' to list them");
+  if (it == context.tables.queues.end()) return refuse(code::kQueueNotFound(control.queue.name));
   Queue& queue = it->second;
   switch (control.action) {
     case QueueAction::kUpdate: return update(context, queue, control.queue, control.mask);
@@ -195,10 +165,7 @@ Result control_queue(ApplyContext& context, const Command& command, const QueueC
     case QueueAction::kClose: queue.open = control.action == QueueAction::kOpen; break;
     case QueueAction::kStart:
     case QueueAction::kStop: queue.active = control.action == QueueAction::kStart; break;
-    default:
-      return refuse(
-          E_XCE_INVALID,
-          "unknown queue action; choose create, update, remove, open, close, start, or stop");
+    default: return refuse(code::kUnknownQueueAction());
   }
   context.touch(queue);
   return {};

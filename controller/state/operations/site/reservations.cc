@@ -4,11 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
+#include "libxce/codes/site.h"
 #include "libxce/model/size.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -40,25 +39,17 @@ const Reservation* clash(const Tables& tables, const Reservation& wanted) {
 
 Result check(const ApplyContext& context, const Reservation& wanted) {
   const Tables& tables = context.tables;
-  if (!is_good_name(wanted.name))
-    return refuse(
-        E_XCE_INVALID,
-        "invalid reservation name: use 1 to 64 letters, digits, '-', '_' or '.' characters");
-  if (tables.reservations.count(wanted.name))
-    return refuse(E_XCE_INVALID, "reservation '", wanted.name,
-                  "' already exists; delete it, or choose another name");
+  if (!is_good_name(wanted.name)) return refuse(code::kInvalidReservationName());
+  if (tables.reservations.count(wanted.name)) return refuse(code::kReservationExists(wanted.name));
   if (tables.reservations.size() >= kMaxReservations)
-    return refuse(E_XCE_BUSY, "there are ", kMaxReservations,
-                  " reservations already; delete one first");
+    return refuse(code::kTooManyReservations(kMaxReservations));
   if (Result r = check_reservation_terms(tables, wanted); r.status) return r;
   for (const std::string& queue : wanted.queues) {
-    if (!tables.queues.count(queue))
-      return refuse(E_XCE_NOENT, "there is no queue '", queue, "'; check the names");
+    if (!tables.queues.count(queue)) return refuse(code::kReservationQueueNotFound(queue));
   }
   if (Result r = check_reserved_hosts(tables, wanted); r.status) return r;
   if (const Reservation* other = clash(tables, wanted))
-    return refuse(E_XCE_BUSY, "reservation '", other->name,
-                  "' holds some of these hosts at that time; choose other hosts or another time");
+    return refuse(code::kHostsAlreadyReserved(other->name));
   return {};
 }
 
@@ -79,23 +70,21 @@ uint64_t held_by_others(const Tables& tables, const Reservation& reservation,
 
 Result check_reservation_terms(const Tables& tables, const Reservation& wanted) {
   if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || wanted.end_ms <= tables.now_ms)
-    return refuse(E_XCE_INVALID, "a reservation must end in the future, after its start");
+    return refuse(code::kInvalidReservationTime());
   if (wanted.users.empty() && wanted.queues.empty() && wanted.accounts.empty())
-    return refuse(E_XCE_INVALID, "specify which users or queues can run in this reservation");
+    return refuse(code::kReservationNeedsUsers());
   if (wanted.users.size() > kMaxAllowedNames || wanted.queues.size() > kMaxQueues ||
       wanted.accounts.size() > kMaxAllowedNames)
-    return refuse(E_XCE_INVALID, "a reservation can list at most ", kMaxAllowedNames,
-                  " users; for more users, use a queue");
+    return refuse(code::kTooManyReservationUsers(kMaxAllowedNames));
   if (const size_t bytes = encoded_bytes(wanted);
       bytes > kMaxBytes && tables.follows(rule::kBoundedSizes))
-    return refuse(E_XCE_INVALID, "a reservation is limited to ", kMaxBytes,
-                  " bytes, but this one takes up ", bytes);
+    return refuse(code::kReservationTooLarge(kMaxBytes, bytes));
   return {};
 }
 
 Result check_reserved_host_count(const Reservation& wanted) {
   if (wanted.hosts.empty() || wanted.hosts.size() > kMaxKeptHosts)
-    return refuse(E_XCE_INVALID, "a reservation needs 1 to ", kMaxKeptHosts, " hosts");
+    return refuse(code::kInvalidReservationHostCount(kMaxKeptHosts));
   return {};
 }
 
@@ -103,26 +92,20 @@ Result check_reserved_hosts(const Tables& tables, const Reservation& wanted) {
   if (Result r = check_reserved_host_count(wanted); r.status) return r;
   for (const std::string& name : wanted.hosts) {
     const Host* host = tables.hosts.find(name);
-    if (!host)
-      return refuse(E_XCE_NOENT, "there is no host '", name,
-                    "'; run 'xce hosts' to see all the hosts");
+    if (!host) return refuse(code::kReservationHostNotFound(name));
     if (wanted.cpus > host->attrs.cpus)
-      return refuse(E_XCE_INVALID, "host '", name, "' has ", host->attrs.cpus,
-                    " CPUs; you cannot reserve ", wanted.cpus);
+      return refuse(code::kTooManyReservedCpus(name, host->attrs.cpus, wanted.cpus));
   }
   return {};
 }
 
 Result control_reservation(ApplyContext& context, const Command& command,
                            const ReservationControl& control) {
-  if (!is_privileged(command.who))
-    return refuse(E_XCE_PERM, "changing reservations requires administrator privileges");
+  if (!is_privileged(command.who)) return refuse(code::kReservationChangeDenied());
   const std::string& name = control.reservation.name;
   auto& reservations = context.tables.reservations;
   if (control.action == ReservationAction::kRemove) {
-    if (reservations.erase(name) == 0)
-      return refuse(E_XCE_NOENT, "there is no reservation '", name,
-                    "'; it may have expired or been cancelled");
+    if (reservations.erase(name) == 0) return refuse(code::kReservationNotFound(name));
     context.reservations_removed.insert(name);
     return {};
   }
@@ -152,10 +135,8 @@ Result check_reservation(const Tables& tables, const JobSpec& spec) {
   const std::string& name = spec.options->reservation;
   if (name.empty()) return {};
   const auto it = tables.reservations.find(name);
-  if (it != tables.reservations.end() && is_for(it->second, spec)) return {};
-  return refuse(it == tables.reservations.end() ? E_XCE_NOENT : E_XCE_PERM, Why::kBadReservation,
-                "there is no reservation '", name,
-                "' that this job may use; it may have ended, or belong to other users");
+  if (it == tables.reservations.end()) return refuse(code::kJobReservationNotFound(name));
+  return is_for(it->second, spec) ? Result() : refuse(code::kReservationAccessDenied(name));
 }
 
 bool reservations_permit(const Tables& tables, const Job& job, const std::vector<Alloc>& allocs) {
