@@ -112,10 +112,7 @@ absl::Status wide_step(Run* run) {
   ASSIGN_OR_RETURN(const Job job, site->job(id));
   if (job.spec.user != kOrdinaryUser || job.allocs.size() != static_cast<size_t>(hosts))
     return absl::InternalError("the job has the wrong owner or the wrong number of hosts");
-  std::vector<std::string> names;
-  names.reserve(job.allocs.size());
-  for (const Alloc& alloc : job.allocs) names.push_back(alloc.host);
-  const JobSpec step = srun_step(id, std::move(names), StepShare::kWhole, kDayS);
+  const JobSpec step = srun_step(id, job.allocs.hosts(), StepShare::kWhole, kDayS);
 
   ASSIGN_OR_RETURN(const double before, backup_bytes(*site));
   const auto begin = Clock::now();

@@ -26,7 +26,7 @@ Job read_essentials(wire::Job::Reader from) {
   job.state = static_cast<JobState>(from.getState());
   job.desired = static_cast<Desired>(from.getDesired());
   if (from.getAllocs().size() != 0)
-    job.allocs.emplace_back().host = wire::text(from.getAllocs()[0].getHost());
+    job.allocs = {{wire::text(from.getAllocs()[0].getHost())}};
   AttemptLog log;
   log.lease_ms = from.getAttempts().getLeaseMs();
   job.attempts = std::move(log);

@@ -83,14 +83,12 @@ void Hub::restored(Index applied) {
 }
 
 void Hub::holding(const Job& job) {
-  std::vector<std::string>& hosts = holders_[job.id];
-  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
+  holders_[job.id] = job.allocs.hosts();
 }
 
 std::vector<std::string> Hub::audience(const Event& event) {
   if (const auto* job = std::get_if<Job>(&event)) {
-    std::vector<std::string> hosts;
-    for (const Alloc& alloc : job->allocs) hosts.push_back(alloc.host);
+    std::vector<std::string> hosts = job->allocs.hosts();
     std::vector<std::string> all = hosts;
     const auto held = holders_.find(job->id);
     if (held != holders_.end() && held->second != hosts) {

@@ -31,8 +31,19 @@ void State::save(StateSink& sink) const {
   for (const auto& [name, host] : tables.hosts.all())
     sink.host(host, tables.hosts.has_shrunk(name), tables.hosts.exclusive_holder(name));
   for (const auto& [name, seq] : tables.hosts.removed_outboxes()) sink.outbox(name, seq);
-  for (const auto& [id, job] : tables.jobs.all())
-    sink.job(*job, tables.requeue_wanted.count(id) != 0);
+  SavedStep step;
+  for (const auto& [id, job] : tables.jobs.all()) {
+    const StepRecord* const record =
+        job == nullptr || is_row_of_step(*job) ? tables.jobs.step_with(id) : nullptr;
+    const Job* const common = record != nullptr ? &record->common() : nullptr;
+    if (step.common != common && step.common != nullptr) sink.step(std::exchange(step, {}));
+    step.common = common;
+    if (record != nullptr)
+      step.hosts.emplace_back(id, record->status(id));
+    else
+      sink.job(*job, tables.requeue_wanted.count(id) != 0);
+  }
+  if (step.common != nullptr) sink.step(step);
   for (const auto& [client, session] : tables.sessions.all())
     sink.session({client, std::string(session.owner->name), session.owner->floor,
                   session.session_start_index, session.used_ms, session.lowest, &session.results});
@@ -141,6 +152,7 @@ absl::StatusOr<std::unique_ptr<State>> StateBuilder::finish() {
   if (!fault_.empty()) return absl::DataLossError(fault_);
   JobTable& jobs = state_->impl_->tables.jobs;  // of a salvaged snapshot some may be missing
   absl::erase_if(jobs.to_notify(), [&jobs](JobId id) { return jobs.all().count(id) == 0; });
+  if (state_->impl_->tables.follows(rule::kStepRecords)) jobs.close_steps();
   return std::move(state_);
 }
 

@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "controller/state/state.h"
+#include "controller/state/tables/step_record.h"
 #include "controller/state/tables/submit_keys.h"
 
 namespace xce::state {
@@ -49,6 +50,11 @@ struct SavedKey {
   uint64_t body_hash = 0;
 };
 
+struct SavedStep {
+  const Job* common = nullptr;
+  std::vector<std::pair<JobId, const StepStatus*>> hosts;  // by rising ID
+};
+
 // Gets the totals first, queues and reservations before jobs, jobs by rising id, sessions and keys
 // in their order. What is referred to stays where it is until State::save returns.
 class StateSink {
@@ -63,6 +69,10 @@ class StateSink {
   virtual void job(const Job& job, bool requeue_wanted) = 0;
   // As job(), of one that nobody else needs.
   virtual void take_job(Job job, bool requeue_wanted) { this->job(job, requeue_wanted); }
+  // Unless this is overridden, job() gets each row, which is valid only during that call.
+  virtual void step(const SavedStep& step) {
+    for (const auto& [id, status] : step.hosts) job(row_of(*step.common, id, *status), false);
+  }
   virtual void session(const SavedSession& session) = 0;
   virtual void key(const SavedKey& key) = 0;
   virtual void orphan(const SubmitKeys::Orphan& orphan) = 0;

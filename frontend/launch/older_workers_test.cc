@@ -25,10 +25,10 @@ class OlderWorkers : public testing::Test {
     spec.options = std::move(options);
     spec.body = std::make_shared<const JobBody>(JobBody{"", {option, "--", "a", "--order=1"}, {}});
     Job job;
-    job.allocs.resize(2);
+    job.allocs = {{"old"}, {"new"}};
     std::vector<Host> hosts(2);
-    job.allocs[0].host = hosts[0].attrs.name = "old";
-    job.allocs[1].host = hosts[1].attrs.name = "new";
+    hosts[0].attrs.name = "old";
+    hosts[1].attrs.name = "new";
     hosts[0].attrs.version = "0.3.0";
     hosts[1].attrs.version = "0.4.0";
     return fit_to_workers(spec, job, [&]() -> absl::StatusOr<std::vector<Host>> {

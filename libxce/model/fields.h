@@ -125,11 +125,14 @@ const T& plain(const Rare<T>& value) {
   return value.get();
 }
 inline const std::vector<std::string>& plain(const SharedTexts& value) { return value.list(); }
+inline const std::vector<Alloc>& plain(const Allocation& value) { return value.get(); }
 
 template <typename T>
 struct is_rare : std::false_type {};
 template <typename T>
 struct is_rare<Rare<T>> : std::true_type {};
+template <>
+struct is_rare<Allocation> : std::true_type {};
 
 // Whether a member is there at all: a struct that is rare may not be.
 template <typename T>

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/model/allocation.h"
 #include "libxce/model/coded_text.h"
 #include "libxce/model/rare.h"
 #include "libxce/model/shared_texts.h"
@@ -20,17 +21,6 @@
 #include "libxce/model/types.h"
 
 namespace xce {
-
-struct Gres {  // generic resource, such as gpu
-  std::string name;
-  uint32_t count = 0;
-  std::vector<uint32_t> indices = {};  // of what a job holds: which ones; empty: not told apart
-  // Amounts only: the state machine chooses which ones.
-  friend bool operator==(const Gres& a, const Gres& b) {
-    return a.name == b.name && a.count == b.count;
-  }
-};
-#define XCE_GRES_FIELDS(F) F(name, Name) F(count, Count) F(indices, Indices)
 
 struct Dependency {
   DependencyKind kind = DependencyKind::kAfterAny;
@@ -256,20 +246,6 @@ struct JobSpec {
   F(options, Options)           \
   F(recovery, Recovery)
 
-struct Alloc {  // what a job holds on one host
-  std::string host;
-  uint32_t cpus = 0;
-  uint64_t memory_mb = 0;
-  std::vector<Gres> gres;
-  uint32_t tasks = 0;  // 0: one
-  friend bool operator==(const Alloc& a, const Alloc& b) {
-    return a.host == b.host && a.cpus == b.cpus && a.memory_mb == b.memory_mb && a.gres == b.gres &&
-           a.tasks == b.tasks;
-  }
-};
-#define XCE_ALLOC_FIELDS(F) \
-  F(host, Host) F(cpus, Cpus) F(memory_mb, MemoryMb) F(gres, Gres) F(tasks, Tasks)
-
 struct Usage {
   uint64_t cpu_ms = 0, peak_memory_kb = 0, wall_ms = 0;
   bool empty() const { return cpu_ms == 0 && peak_memory_kb == 0 && wall_ms == 0; }
@@ -446,7 +422,7 @@ struct Job {
   bool user_hold = false, admin_suspend = false, admin_kill = false, awaits_earlier_run = false;
   uint32_t version = 0;       // rises with each change that invalidates a scheduler's decision
   int64_t placed_ms = 0;      // when its newest attempt was given hosts; 0: not known
-  std::vector<Alloc> allocs;  // while has_hosts(state); kept afterwards for the record
+  Allocation allocs;          // while has_hosts(state); kept afterwards for the record
   CodedText reason;
   int64_t submit_ms = 0, eligible_ms = 0, start_ms = 0,
           end_ms = 0;  // primary's wall clock since the epoch

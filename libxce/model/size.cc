@@ -80,6 +80,7 @@ class Size {
     add(value.arguments());
   }
   void add(const SharedTexts& texts) { add(texts.list()); }
+  void add(const Allocation& allocation) { add(allocation.get()); }
   void add(const std::shared_ptr<const Step>& step) {
     pointed_ += kWord;
     if (step != nullptr) pointed_ += kWord + of(*step) - (step->tasks.empty() ? 3 * kWord : 0);

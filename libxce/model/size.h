@@ -17,6 +17,7 @@ size_t encoded_bytes(const JobSpec& spec, bool full);
 size_t encoded_bytes(const Job& job, bool full);
 size_t encoded_bytes(const JobBody& body);
 size_t encoded_bytes(const std::vector<Alloc>& allocs);
+inline size_t encoded_bytes(const Allocation& allocs) { return encoded_bytes(allocs.get()); }
 size_t encoded_bytes(const Host& host);
 size_t encoded_bytes(const Queue& queue);
 size_t encoded_bytes(const Reservation& reservation);

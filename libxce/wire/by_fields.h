@@ -155,6 +155,12 @@ void read_value(const From& from, SharedTexts* to, const char* name) {
   *to = SharedTexts(std::move(texts));
 }
 template <typename From>
+void read_value(const From& from, Allocation* to, const char* name) {
+  std::vector<xce::Alloc> places;
+  read_value(from, &places, name);
+  *to = std::move(places);
+}
+template <typename From>
 void read_value(const From& from, std::shared_ptr<const xce::Step>* to, const char*) {
   if (from.getJobId() == 0) return;
   xce::Step step;

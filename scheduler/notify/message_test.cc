@@ -16,7 +16,7 @@ Job failed_job(const std::string& addresses = "ann") {
   job.state = JobState::kFailed;
   job.start_ms = 1000;
   job.end_ms = 5000;
-  job.allocs.emplace_back();
+  job.allocs = {Alloc()};
   job.spec.options = options;
   return job;
 }

@@ -81,7 +81,7 @@ void View::fill(JobRecord* record, const Job& job) {
     record->reason_hash = hash;
     record->why = job.why;
   }
-  record->allocs = has_hosts(job.state) ? job.allocs : std::vector<Alloc>();
+  record->allocs = has_hosts(job.state) ? job.allocs.get() : std::vector<Alloc>();
   if (record->planned && record->attempt >= record->planned->attempt) {
     record->planned.reset();
     record->refusals = 0;

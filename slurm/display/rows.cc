@@ -28,7 +28,7 @@ JobRow batch_row(const Job& job, const Facts& facts) {
   JobRow row{job, "batch", &facts};
   row.job.spec.name = "batch";
   row.job.attempts = AttemptLog();  // the script of a preempted job is CANCELLED
-  if (!row.job.allocs.empty()) row.job.allocs.resize(1);
+  if (!row.job.allocs.empty()) row.job.allocs = {job.allocs.front()};
   JobOptions options = job.spec.options;
   options.tasks = 1;
   row.job.spec.options = std::move(options);
@@ -59,7 +59,7 @@ void add_record(const Job& record, Job* step) {
     step->exit_code = record.exit_code;
     step->exit_signal = record.exit_signal;
   }
-  step->allocs.insert(step->allocs.end(), record.allocs.begin(), record.allocs.end());
+  for (const Alloc& alloc : record.allocs) step->allocs.push_back(alloc);
   add_usage(record.usage, &step->usage);
   if (step->start_ms == 0 || (record.start_ms != 0 && record.start_ms < step->start_ms))
     step->start_ms = record.start_ms;
@@ -197,16 +197,14 @@ uint32_t tasks_of(const Job& job) {
 }
 
 uint32_t cpus_of(const Job& job) {
-  uint32_t held = 0;
-  for (const Alloc& alloc : job.allocs) held += alloc.cpus;
+  const auto held = static_cast<uint32_t>(job.allocs.cpus());
   if (held != 0) return held;
   return std::max(tasks_of(job) * std::max(job.spec.cpus, 1u),
                   nodes_of(job) * job.spec.options->min_cpus);
 }
 
 uint64_t memory_mb_of(const Job& job) {
-  uint64_t held = 0;
-  for (const Alloc& alloc : job.allocs) held += alloc.memory_mb;
+  const uint64_t held = job.allocs.memory_mb();
   if (held != 0) return held;
   const uint64_t of_cpu = job.spec.options->memory_per_cpu_mb;
   return of_cpu != 0 ? of_cpu * cpus_of(job) : job.spec.memory_mb * nodes_of(job);

@@ -127,8 +127,7 @@ TEST(JobRows, AJobHasARowForItsScriptAndForEachStep) {
     Step step;
     step.job = 17;
     record.spec.step = std::make_shared<Step>(step);
-    record.allocs[0].host = host;
-    record.allocs[0].tasks = records.empty() ? 2 : 0;  // 0: one
+    record.allocs = {{host, 2, 200, {}, records.empty() ? 2U : 0U}};  // 0: one task
     record.usage = Usage{2000, 1234, 0};
     records.push_back(std::move(record));
   }

@@ -25,14 +25,14 @@ TEST_F(AgentTest, RunsAJobAndCleansUp) {
 // job.
 TEST_F(AgentTest, AStepHasItsJobsPlaceAndEndsWithIt) {
   daemon_->link.dispatch(17, 2, until("stop"), data_, true, false,
-                         [](Job* job) { job->allocs[0].cpus = 3; });
+                         [](Job* job) { job->allocs = {{job->allocs[0].host, 3}}; });
   ASSERT_TRUE(reaches(17, JobState::kRunning));
   const std::string script =
       "echo $XCE_JOB_ID $XCE_ATTEMPT $XCE_STEP_ID $XCE_HOST_INDEX $XCE_NODELIST $XCE_ARRAY_ID "
       "$XCE_ARRAY_INDEX $XCE_CPUS > told; sleep 600";
   daemon_->link.dispatch(18, 1, {"sh", "-c", script}, data_, true, false, [](Job* job) {
     job->spec.step = std::make_shared<const Step>(Step{17, {"n0", "n1"}, 2, 12, 5});
-    job->allocs[0].cpus = 0;  // it has no share of its own
+    job->allocs = {{job->allocs[0].host, 0}};  // it has no share of its own
   });
   EXPECT_TRUE(eventually([&] {
     return read_small_file(data_ + "/told") == "17 2 18 1 n0,n1 12 5 3\n";

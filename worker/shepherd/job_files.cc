@@ -107,9 +107,7 @@ Status decode_status(AttemptName name, std::string_view bytes) {
 
 std::vector<std::string> hosts_of(const Job& job) {
   if (job.spec.step != nullptr) return job.spec.step->hosts;
-  std::vector<std::string> hosts;
-  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
-  return hosts;
+  return job.allocs.hosts();
 }
 
 std::string output_path(const Job& job, std::string_view pattern) {

@@ -22,8 +22,7 @@ ShepherdSpec spec_on(const std::string& host) {
   spec.job.spec.uid = 1000;
   spec.job.spec.queue = "normal";
   spec.job.spec.cpus = 6;
-  spec.job.allocs = {{"n1", 6}, {"n2", 6}};
-  for (Alloc& alloc : spec.job.allocs) alloc.tasks = 3;
+  spec.job.allocs = {{"n1", 6, 0, {}, 3}, {"n2", 6, 0, {}, 3}};
   return spec;
 }
 

@@ -41,8 +41,7 @@ std::vector<JobFilter> running_first(const JobFilter& filter, bool recent, int64
 
 // What it holds, or asks for.
 uint64_t cpus_of(const Job& job) {
-  uint64_t held = 0;
-  for (const Alloc& alloc : job.allocs) held += alloc.cpus;
+  const uint64_t held = job.allocs.cpus();
   return held != 0 ? held
                    : uint64_t{job.spec.cpus} * std::max(job.spec.nodes, job.spec.options->tasks);
 }
@@ -103,7 +102,7 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
     counts.insert(has_hosts(state) ? counts.begin() : counts.end(),
                   absl::StrCat(more && state == JobState::kCompleted ? "at least " : "", count, " ",
                                absl::AsciiStrToLower(name_of(state))));
-  if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + task.reason + ")";
+  if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + task.reason.text() + ")";
   // One that has ended is COMPLETED only if all its tasks are.
   JobState state = is_ended(task.state) ? tasks.rbegin()->first : task.state;
   if (state == JobState::kKilled && tasks.count(JobState::kFailed) != 0) state = JobState::kFailed;

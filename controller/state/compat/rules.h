@@ -114,11 +114,15 @@ inline constexpr Rule kWorkerReleases{kVersion05};
 inline constexpr Rule kKeepUsageOf03{kVersion05};
 // The length of a message and the text of a reason affect nothing but texts.
 inline constexpr Rule kWordingIsFree{kVersion05};
+// A step is one record (step_record.h) with packed lists (libxce/model/packed_step.h). Waiting steps
+// start once per entry, and a job with many hosts may have more rows of steps.
+inline constexpr Rule kStepRecords{kVersion05};
 
 }  // namespace rule
 
-// Of one job, that run or wait.
-constexpr size_t max_steps(ClusterVersion version) {
+// The rows of steps that may run or wait in a job with so many hosts.
+constexpr size_t max_steps(ClusterVersion version, size_t hosts = 1) {
+  if (rule::kStepRecords.holds_at(version) && hosts > 1000) return 10 * hosts;
   return rule::kNumberedSteps.holds_at(version) ? 10'000 : 1000;
 }
 

@@ -144,8 +144,9 @@ void check_job(const Tables& tables, const Job& job, Faults& faults) {
 Recount recount(const Tables& tables, Faults& faults) {
   Recount sum;
   JobId next = 1;
-  for (const auto& [id, record] : tables.jobs.all()) {
-    const Job& job = *record;
+  for (const auto& entry : tables.jobs.all()) {
+    const JobId id = entry.first;
+    const Job& job = tables.jobs.row(entry);
     faults.unless(id == job.id, "job ", job.id, " is kept under ", id);
     faults.unless(id >= next, "job ", id, " is part of two records");
     next = id + job.tasks;
@@ -287,8 +288,9 @@ std::vector<std::string> find_faults(const Tables& tables) {
     const Job* job = tables.jobs.find(id);
     faults.unless(job && has_hosts(job->state), "job ", id, " is to be requeued and does not run");
   }
-  for (const auto& [id, record] : tables.jobs.all()) {
-    const Job& job = *record;
+  for (const auto& entry : tables.jobs.all()) {
+    const JobId id = entry.first;
+    const Job& job = tables.jobs.row(entry);
     if (job.spec.submit_key.empty()) continue;
     const SubmitKeys::Made* made = tables.keys.find(job.spec.user, job.spec.submit_key);
     faults.unless(made && made->kept >= job.tasks && made->job <= id &&

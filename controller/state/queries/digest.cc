@@ -90,7 +90,7 @@ class Sample {
 
   void add_jobs(const Tables& tables) {
     add_from(tables.jobs.all(), any_record(tables.jobs.all()), [&](const auto& entry) {
-      const Job& job = *entry.second;
+      const Job& job = tables.jobs.row(entry);
       hash_.add_job(job);
       hash_.all(tables.requeue_wanted.contains(job.id), tables.jobs.to_notify().contains(job.id));
       if (job.spec.submit_key.empty()) return;
@@ -117,17 +117,19 @@ class Sample {
 }  // namespace
 
 // This runs for every entry, so it reads only the fields that decide what happens next.
-void Digester::add_entry(const ApplyContext& context, const std::vector<Result>& results) {
+void Digester::add_entry(const ApplyContext& context, const std::vector<Result>& results,
+                         const std::vector<Event>& events) {
   if (!changes_.has_value()) return;
   const auto add = [&changes = *changes_](auto... values) {
     (changes.add(static_cast<uint64_t>(values)), ...);
   };
   add(context.index, context.jobs_removed.size());
   for (const Result& result : results) add(result.status, result.why, result.job, result.count);
-  for (const JobId id : context.jobs) {
-    const Job& job = *context.tables.jobs.all().at(id);
-    add(id, job.tasks, job.state, job.desired, job.why, job.attempt, job.version, job.exit_code,
-        job.end_ms, job.allocs.size());
+  for (const Event& event : events) {
+    const Job* const job = std::get_if<Job>(&event);
+    if (job == nullptr) continue;
+    add(job->id, job->tasks, job->state, job->desired, job->why, job->attempt, job->version,
+        job->exit_code, job->end_ms, job->allocs.size());
   }
   for (const std::string& name : context.hosts) {
     if (const Host* host = std::as_const(context.tables.hosts).find(name)) {

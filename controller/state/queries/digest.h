@@ -11,6 +11,7 @@
 #include "libxce/base/hash.h"
 #include "libxce/base/state_digest.h"
 #include "libxce/model/command.h"
+#include "libxce/model/event.h"
 
 namespace xce::state {
 
@@ -21,7 +22,8 @@ struct Tables;
 class Digester {
  public:
   // Notes what an entry has changed and answered.
-  void add_entry(const ApplyContext& context, const std::vector<Result>& results);
+  void add_entry(const ApplyContext& context, const std::vector<Result>& results,
+                 const std::vector<Event>& events);
   // An entry was applied without add_entry().
   void miss_entry() { changes_.reset(); }
   // The digest after the newest entry. All controllers must call this after the same entries.

@@ -27,12 +27,7 @@ class FieldHash {
   template <typename T>
   void add(const T& value) {
     if constexpr (is_listed<T>::value) {
-      each_field(value, [this](const char* name, const auto& field) {
-        if constexpr (std::is_same_v<decltype(field), const std::string&>) {
-          if (sentences_ == Sentences::kLeftOut && is_sentence(name)) return;
-        }
-        add(field);
-      });
+      each_field(value, [this](const char*, const auto& field) { this->add(field); });
     } else {
       hash_.add(static_cast<uint64_t>(value));
       ++words_;
@@ -42,6 +37,10 @@ class FieldHash {
     hash_.add(std::string_view(text));
     words_ += 1 + text.size() / 8;
   }
+  // Not the code: a controller that applied the entry under an earlier release has none.
+  void add(const CodedText& value) {
+    if (sentences_ == Sentences::kIncluded) add(value.text());
+  }
   void add(const Hash128& hash) { all(hash.a, hash.b); }
   void add(const ClientId& id) { all(id.hi, id.lo); }
   template <typename T>
@@ -49,6 +48,7 @@ class FieldHash {
     if (value != nullptr) add(*value);
   }
   void add(const SharedTexts& texts) { add(texts.list()); }
+  void add(const Allocation& allocation) { add(allocation.get()); }
   template <typename T>
   void add(const Rare<T>& value) {
     add(value.get());
@@ -72,11 +72,6 @@ class FieldHash {
   size_t words() const { return words_; }  // of eight bytes, hashed so far
 
  private:
-  static bool is_sentence(std::string_view field) {
-    return field == "reason" || field == "outcome_reason" || field == "drain_reason" ||
-           field == "message";
-  }
-
   Sentences sentences_;
   Hash128 hash_{1, 2};
   size_t words_ = 0;

@@ -93,10 +93,10 @@ class Walk {
     const auto& all = jobs_.all();
     if (!descending_) {
       const auto it = all.upper_bound(after_);
-      return it == all.end() ? nullptr : it->second;
+      return it == all.end() ? nullptr : &jobs_.row(*it);
     }
     const auto it = all.lower_bound(after_);
-    return it == all.begin() ? nullptr : std::prev(it)->second;
+    return it == all.begin() ? nullptr : &jobs_.row(*std::prev(it));
   }
 
   const JobTable& jobs_;

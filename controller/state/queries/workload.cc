@@ -43,7 +43,7 @@ std::vector<WorkloadRow> sum_workload(const Tables& tables, JobId after, JobId* 
       *next_after = it->first - 1;
       break;
     }
-    const Job& job = *it->second;
+    const Job& job = tables.jobs.row(*it);
     visits += 1 + job.allocs.size();
     if (is_ended(job.state) || job.spec.step != nullptr) continue;
     WorkloadRow key;

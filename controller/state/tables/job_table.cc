@@ -47,7 +47,38 @@ const Job* JobTable::find(JobId id) const {
   auto it = jobs_.upper_bound(id);
   if (it == jobs_.begin()) return nullptr;
   --it;
+  if (it->second == nullptr) return it->first == id ? &open_row(id) : nullptr;
   return it->second->stands_for(id) ? it->second : nullptr;
+}
+
+Job& JobTable::at(JobId id) {
+  Job* const job = jobs_.at(id);
+  return job != nullptr ? *job : open_row(id);
+}
+
+const StepRecord* JobTable::step_with(JobId id) const {
+  const auto after = step_records_.upper_bound(id);
+  if (after == step_records_.begin()) return nullptr;
+  const StepRecord& step = std::prev(after)->second;
+  return step.status(id) != nullptr ? &step : nullptr;
+}
+
+Job& JobTable::open_row(JobId id) const {
+  const StepRecord& step = *step_with(id);
+  open_rows_.insert(id);
+  return *(jobs_.at(id) = pool_.make(row_of(step.common(), id, *step.status(id))));
+}
+
+void JobTable::close_steps() {
+  // All old statuses go first, so that a change to every row becomes the new common part.
+  for (const JobId id : open_rows_) step_records_[jobs_.at(id)->array_id].erase(id);
+  for (const JobId id : open_rows_) {
+    Job*& row = jobs_.at(id);
+    const auto step = step_records_.try_emplace(row->array_id).first;
+    if (step->second.put(*row)) pool_.release(std::exchange(row, nullptr));
+    if (step->second.empty()) step_records_.erase(step);
+  }
+  open_rows_.clear();
 }
 
 void JobTable::count(const Job& job, JobState state, int sign) {
@@ -180,6 +211,7 @@ void JobTable::leave(const Job& job) {
 Job& JobTable::append(Job&& job) {
   const JobId id = job.id;
   Job& kept = *jobs_.emplace_hint(jobs_.end(), id, pool_.make(std::move(job)))->second;
+  if (is_row_of_step(kept)) open_rows_.insert(id);
   enter(kept);
   count(kept, kept.state, 1);
   return kept;
@@ -192,7 +224,7 @@ Job& JobTable::add(Job&& job) {
 }
 
 Job& JobTable::take_out(JobId first, uint32_t count) {
-  Job& record = *std::prev(jobs_.upper_bound(first))->second;
+  Job& record = at(std::prev(jobs_.upper_bound(first))->first);
   if (record.tasks == count) return record;
   leave(record);
   const Job whole = std::move(record);
@@ -212,9 +244,15 @@ Job& JobTable::take_out(JobId first, uint32_t count) {
 
 Job JobTable::remove(JobId id) {
   const auto it = jobs_.find(id);
-  Job job = std::move(*it->second);
+  Job job = std::move(it->second != nullptr ? *it->second : open_row(id));
   pool_.release(it->second);
   jobs_.erase(it);
+  if (is_row_of_step(job)) {
+    open_rows_.erase(id);
+    const auto step = step_records_.try_emplace(job.array_id).first;
+    step->second.erase(id);
+    if (step->second.empty()) step_records_.erase(step);
+  }
   if (!to_notify_.empty()) to_notify_.erase(id);
   leave(job);
   count(job, job.state, -1);
@@ -277,7 +315,7 @@ void JobTable::set_end(Job& job, int64_t end_ms) {
 }
 
 bool JobTable::restore(Job job) {
-  const JobId next = jobs_.empty() ? 1 : jobs_.rbegin()->first + jobs_.rbegin()->second->tasks;
+  const JobId next = jobs_.empty() ? 1 : jobs_.rbegin()->first + row(*jobs_.rbegin()).tasks;
   if (job.id < next || job.id >= next_id_ || job.tasks == 0 || job.tasks > next_id_ - job.id)
     return false;
   append(std::move(job));

@@ -19,6 +19,7 @@
 #include "absl/container/btree_set.h"
 #include "controller/state/tables/job_pool.h"
 #include "controller/state/tables/limit_table.h"
+#include "controller/state/tables/step_record.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 
@@ -43,9 +44,17 @@ class JobTable {
   // The record that stands for this id, or null.
   const Job* find(JobId id) const;
   // The record that begins with this id, to be changed as a whole. There must be one.
-  Job& at(JobId id) { return *jobs_.at(id); }
-  // By their first ids. A record stays in its place in memory until it is removed.
+  Job& at(JobId id);
+  // By their first ids; read them with row(). A record stays in its place in memory until it is
+  // removed, but a row of a step only until close_steps().
   using Records = absl::btree_map<JobId, Job*>;
+  const Job& row(const Records::value_type& entry) const {
+    return entry.second != nullptr ? *entry.second : open_row(entry.first);
+  }
+  // The step that holds the status of this row, or null.
+  const StepRecord* step_with(JobId id) const;
+  // Puts the rows of steps that were added, read or changed back into their records.
+  void close_steps();
   const Records& all() const { return jobs_; }
   // Ids below this one have been given away, whether or not their jobs are still kept.
   JobId next_id() const { return next_id_; }
@@ -148,6 +157,7 @@ class JobTable {
     it->second.erase(id);
     if (it->second.empty()) index.erase(it);
   }
+  Job& open_row(JobId id) const;
   Job& append(Job&& job);      // one that has a higher id than all others
   void enter(const Job& job);  // into all indexes
   void leave(const Job& job);
@@ -157,8 +167,11 @@ class JobTable {
   void index_step(const Job& step, JobState state, int sign);
 
   std::map<std::string, Queue>* queues_;
-  JobPool pool_;
-  Records jobs_;
+  // Reading a row of a step makes a Job of it, so these change in const functions.
+  mutable JobPool pool_;
+  mutable Records jobs_;  // null: the row is only in its step's record
+  mutable IdSet open_rows_;
+  std::map<JobId, StepRecord> step_records_;  // by the ID of the first row
   JobId next_id_ = 1;
   std::array<IdSet, kJobStates> by_state_;
   std::array<uint64_t, kJobStates> tasks_{};  // by state

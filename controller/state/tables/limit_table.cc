@@ -2,6 +2,7 @@
 
 #include <iterator>
 
+#include "libxce/model/packed_step.h"
 #include "libxce/model/size.h"
 
 namespace xce::state {
@@ -9,15 +10,27 @@ namespace {
 
 constexpr size_t kRangeBytes = 16;  // of IndexRange
 
+constexpr size_t kStepListBytes = 16;  // of a packed step, per host of its job
+
+bool is_packed_step(const Job& record) { return record.spec.step && is_packed(*record.spec.step); }
+
 // Of one record. Nothing of it changes while the record is counted (JobTable sees to that).
 uint64_t own_weight(const Job& record) {
+  if (is_packed_step(record)) {
+    JobSpec without_lists = record.spec;
+    without_lists.step = nullptr;
+    return encoded_bytes(without_lists, false);
+  }
   const size_t ranges = record.indices.get().ranges(record.indices_at, record.tasks);
   return ranges * kRangeBytes + encoded_bytes(record.spec, false);
 }
 
 // What all records of an array have in common.
 uint64_t shared_weight(const Job& record) {
-  return record.spec.body ? encoded_bytes(*record.spec.body) : 0;
+  const uint64_t body = record.spec.body ? encoded_bytes(*record.spec.body) : 0;
+  if (!is_packed_step(record)) return body;
+  const Step& step = *record.spec.step;
+  return body + step.packed_hosts.size() + job_hosts_of(step) * kStepListBytes;
 }
 
 void merge(const Limits& from, uint32_t mask, Limits* to) {
@@ -64,20 +77,30 @@ uint64_t JobUse::weight(const Job& record) const {
   return own_weight(record) + (known ? 0 : shared_weight(record));
 }
 
+JobUse::Use JobUse::use_of_step(const Job& row, size_t hosts) const {
+  if (!is_packed_step(row)) return {hosts, hosts * weight(row)};
+  return {1, hosts * own_weight(row) + shared_weight(row)};
+}
+
 void JobUse::count(const Job& record, int by) {
   uint64_t bytes = own_weight(record);
+  int records = by;
   if (record.array_id == 0) {
     bytes += shared_weight(record);
   } else {
     const auto array = arrays_.try_emplace(record.array_id, 0).first;
-    if (array->second == (by > 0 ? 0 : 1)) bytes += shared_weight(record);
+    if (array->second == (by > 0 ? 0 : 1)) {
+      bytes += shared_weight(record);
+    } else if (is_packed_step(record)) {
+      records = 0;
+    }
     array->second += by;
     if (array->second == 0) arrays_.erase(array);
   }
   const auto count_in = [&](std::map<std::string, Use>& users, Use& all) {
     const auto user = users.try_emplace(record.spec.user).first;
     for (Use* use : {&user->second, &all}) {
-      use->records += by;
+      use->records += records;
       use->bytes += by > 0 ? bytes : -bytes;
     }
     if (user->second.records == 0) users.erase(user);

@@ -82,6 +82,8 @@ class JobUse {
   const std::map<std::string, Use>& users() const { return users_; }
   // What this record would add.
   uint64_t weight(const Job& record) const;
+  // Of a new step with such a row on each of so many hosts. A packed one counts as one record.
+  Use use_of_step(const Job& row, size_t hosts) const;
 
   friend bool operator==(const JobUse& a, const JobUse& b) {
     return a.all_ == b.all_ && a.users_ == b.users_ && a.arrays_ == b.arrays_ &&

@@ -47,9 +47,9 @@ StepStatus take_status(Job& row) {
   swap_status(row, status);
   row.id = 0;
   if (row.allocs.size() != 1 || row.allocs.front().host.empty()) return status;
-  Alloc& alloc = row.allocs.front();
-  status.host = std::move(alloc.host);
-  status.gres = std::move(alloc.gres);
+  const Alloc& alloc = row.allocs.front();
+  status.host = alloc.host;
+  status.gres = alloc.gres;
   status.memory_mb = alloc.memory_mb;
   status.held_cpus = alloc.cpus;
   status.tasks = alloc.tasks;

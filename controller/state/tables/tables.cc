@@ -18,7 +18,8 @@ void tell_time(Tables& tables, int64_t time_ms) {
 Job& take_out(ApplyContext& context, JobId first, uint32_t count) {
   JobTable& jobs = context.tables.jobs;
   const auto whole = jobs.all().find(first);
-  if (whole != jobs.all().end() && whole->second->tasks == count) return *whole->second;
+  if (whole != jobs.all().end() && whole->second != nullptr && whole->second->tasks == count)
+    return *whole->second;
   const Job& record = *std::as_const(jobs).find(first);
   const bool told = record.modify_index == context.index;
   const JobId behind = first + count, end = record.id + record.tasks;

@@ -107,11 +107,6 @@ constexpr bool is_hold(Why why) {
   return why == Why::kHeld || why == Why::kHeldByAdmin || why == Why::kRequeuedHeld;
 }
 
-// The reason of a job that is to run again and is held until the steps of its last attempt, if any
-// are left, have ended: two attempts of a job never run at once.
-inline constexpr char kWaitsForSteps[] =
-    "waits until what its last attempt started in it (xce run --job) has ended";
-
 // As JobTable::take_out. What this entry has changed already is told of all parts.
 Job& take_out(ApplyContext& context, JobId first, uint32_t count);
 
