@@ -12,17 +12,37 @@
 #include "libxce/base/host_port.h"
 
 namespace xce {
+namespace {
+
+constexpr const char* kTrailSeparator = "; ";
+constexpr const char* kTrailTimeMark = " at ";
+
+}  // namespace
+
+void append_to_trail(const TrailEntry& entry, int64_t elapsed_ms, std::string* trail) {
+  absl::StrAppend(trail, trail->empty() ? "" : kTrailSeparator, entry.address, " ", entry.outcome,
+                  kTrailTimeMark, elapsed_ms, " ms");
+}
+
+std::vector<TrailEntry> parse_trail(const std::string& trail) {
+  std::vector<TrailEntry> entries;
+  const std::vector<std::string> items = absl::StrSplit(trail, kTrailSeparator, absl::SkipEmpty());
+  for (const std::string_view item : items) {
+    const size_t space = item.find(' ');
+    if (space == std::string_view::npos) continue;  // cut off: the trail has a limited size
+    const std::string_view rest = item.substr(space + 1);
+    entries.push_back({std::string(item.substr(0, space)),
+                       std::string(rest.substr(0, rest.rfind(kTrailTimeMark)))});
+  }
+  return entries;
+}
 
 std::string outcomes_by_candidate(const std::string& trail) {
   std::vector<std::string> order;
   std::map<std::string, std::vector<std::pair<std::string, int>>> outcomes;
-  const std::vector<std::string> items = absl::StrSplit(trail, "; ", absl::SkipEmpty());
-  for (const std::string_view item : items) {
-    const size_t space = item.find(' ');
-    if (space == std::string_view::npos) continue;  // cut off: the trail has a limited size
-    const std::string candidate(item.substr(0, space));
-    std::string_view what = item.substr(space + 1);
-    what = what.substr(0, what.rfind(" at "));
+  for (const TrailEntry& entry : parse_trail(trail)) {
+    const std::string& candidate = entry.address;
+    const std::string_view what = entry.outcome;
     auto [it, fresh] = outcomes.try_emplace(candidate);
     if (fresh) order.push_back(candidate);
     auto same = std::find_if(it->second.begin(), it->second.end(),

@@ -5,8 +5,20 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace xce {
+
+// A failed attempt to reach a controller.
+struct TrailEntry {
+  std::string address;  // "10.0.0.1:9990"
+  std::string outcome;  // the name of a status, such as "ECONNREFUSED", or a few words
+};
+
+// A trail is a list that passes through xce_error_t as "ADDRESS OUTCOME at N ms; ...". Only these
+// two functions know that format.
+void append_to_trail(const TrailEntry& entry, int64_t elapsed_ms, std::string* trail);
+std::vector<TrailEntry> parse_trail(const std::string& trail);
 
 // A trail (xce_error_t) by candidate, in the order of their first attempts: "10.0.0.1:9990
 // ECONNREFUSED (3 times); 10.0.0.2:9990 no answer".

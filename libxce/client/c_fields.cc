@@ -12,6 +12,7 @@
 #include "libxce/client/c_values.h"
 #include "libxce/client/context.h"
 #include "libxce/client/operations.h"
+#include "libxce/codes/client.h"
 #include "libxce/json/json.h"
 #include "xce/fields.h"
 
@@ -22,7 +23,7 @@ struct xce_fields {
 namespace xce::client {
 namespace {
 
-int refuse_null() { return refuse(-EINVAL, "a required argument is NULL"); }
+int refuse_null() { return refuse(-EINVAL, code::kNullArgument()); }
 
 bool is_utf8(const char* text) {
   try {
@@ -35,7 +36,7 @@ bool is_utf8(const char* text) {
 
 int set_field(xce_fields_t* fields, const char* name, Json value) {
   if (fields == nullptr || name == nullptr) return refuse_null();
-  if (!is_utf8(name)) return refuse(-EILSEQ, "the field name is not UTF-8");
+  if (!is_utf8(name)) return refuse(-EILSEQ, code::kFieldNameNotUtf8());
   fields->values[name] = std::move(value);
   return 0;
 }
@@ -55,10 +56,9 @@ int get_field(const xce_fields_t* fields, const char* path, T* out, const char* 
               const HasType& has_type, const Read& read) {
   if (fields == nullptr || path == nullptr || out == nullptr) return refuse_null();
   const Json* const field = find_field(fields->values, path);
-  if (field == nullptr) return refuse(-ENOENT, absl::StrCat("there is no field '", path, "'"));
-  if (field->is_null()) return refuse(-ENODATA, absl::StrCat("field '", path, "' is null"));
-  if (!has_type(*field))
-    return refuse(-EINVAL, absl::StrCat("field '", path, "' is not ", type_name));
+  if (field == nullptr) return refuse(-ENOENT, code::kNoSuchField(path));
+  if (field->is_null()) return refuse(-ENODATA, code::kFieldIsNull(path));
+  if (!has_type(*field)) return refuse(-EINVAL, code::kFieldHasOtherType(path, type_name));
   *out = read(*field);
   return 0;
 }
@@ -70,7 +70,7 @@ bool is_int64(const Json& field) {
 
 int give_fields(Json values, xce_fields_t** out) {
   *out = new (std::nothrow) xce_fields{};
-  if (*out == nullptr) return refuse(-ENOMEM, "out of memory");
+  if (*out == nullptr) return refuse(-ENOMEM, code::kGenericOutOfMemory());
   (*out)->values = std::move(values);
   return 0;
 }
@@ -91,8 +91,7 @@ int give_item(const void* result, size_t index, xce_fields_t** out) {
   if (result == nullptr || out == nullptr) return refuse_null();
   const auto& items = arena_of(result)->source<std::vector<T>>();
   if (index >= items.size())
-    return refuse(-ERANGE, absl::StrCat("index ", index, " is out of range for a result of size ",
-                                        items.size()));
+    return refuse(-ERANGE, code::kResultIndexOutOfRange(index, items.size()));
   return give_fields(json_of_item(items[index]), out);
 }
 
@@ -117,17 +116,17 @@ int xce_fields_set_bool(xce_fields_t* fields, const char* name, bool value) {
 
 int xce_fields_set_text(xce_fields_t* fields, const char* name, const char* value) {
   if (name == nullptr || value == nullptr) return refuse_null();
-  if (!is_utf8(value)) return refuse(-EILSEQ, absl::StrCat("field '", name, "' is not UTF-8"));
+  if (!is_utf8(value)) return refuse(-EILSEQ, xce::code::kFieldNotUtf8(name));
   return set_field(fields, name, value);
 }
 
 int xce_fields_set_json(xce_fields_t* fields, const char* name, const char* json) {
   if (name == nullptr || json == nullptr) return refuse_null();
-  if (*json == '\0') return refuse(-EINVAL, absl::StrCat("field '", name, "': the JSON is empty"));
+  if (*json == '\0') return refuse(-EINVAL, xce::code::kFieldJsonEmpty(name));
   try {
     return set_field(fields, name, Json::parse(xce::parse_request(json).dump()));
   } catch (const xce::BadRequest& bad) {
-    return refuse(-EINVAL, absl::StrCat("field '", name, "': ", bad.what()));
+    return refuse(-EINVAL, xce::code::kFieldJsonInvalid(name, bad.what()));
   }
 }
 
@@ -171,7 +170,7 @@ int xce_event_fields(const xce_event_t* event, xce_fields_t** out) {
   if (event == nullptr || out == nullptr) return refuse_null();
   const auto* const push = static_cast<const xce::Push*>(event->push);
   Json values = push == nullptr ? Json() : xce::json_of(event->revision, *push);
-  if (values.is_null()) return refuse(-ENODATA, "this kind of event has no fields");
+  if (values.is_null()) return refuse(-ENODATA, xce::code::kEventHasNoFields());
   return give_fields(std::move(values), out);
 }
 
@@ -183,7 +182,7 @@ int xcecli_jobsub_with(xcecli_ctx_t ctx, const xce_job_spec_t* spec, const xce_f
   try {
     xce::read_spec_fields(xce::parse_request(xce::json_text(more->values).c_str()), &merged);
   } catch (const xce::BadRequest& bad) {
-    return refuse(-EINVAL, bad.what());
+    return refuse(-EINVAL, bad.reason());
   }
   xce::Result result;
   const int rc = write(ctx, merged, &result);

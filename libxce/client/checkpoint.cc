@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
+#include "libxce/codes/client.h"
 
 int xcecli_checkpoint(xcecli_ctx_t ctx, const char* path) {
   using xce::client::or_empty;
@@ -19,15 +20,15 @@ int xcecli_checkpoint(xcecli_ctx_t ctx, const char* path) {
   xce::JobId id = 0;
   if (!absl::SimpleAtoi(or_empty(std::getenv("XCE_JOB_ID")), &id) ||
       !absl::SimpleAtoi(or_empty(std::getenv("XCE_ATTEMPT")), &control.attempt))
-    return refuse(-EINVAL, "not inside a job: XCE_JOB_ID and XCE_ATTEMPT must be set");
+    return refuse(-EINVAL, xce::code::kNotInsideJob());
   control.ids = {id};
   control.action = path == nullptr ? xce::JobAction::kProgress : xce::JobAction::kCheckpoint;
   if (path != nullptr) {
-    if (*path == '\0') return refuse(-EINVAL, "the checkpoint's path is empty");
+    if (*path == '\0') return refuse(-EINVAL, xce::code::kEmptyCheckpointArgument());
     std::error_code error;
     const bool is_url = std::string_view(path).find("://") != std::string_view::npos;
     control.checkpoint = is_url ? path : std::filesystem::absolute(path, error).string();
-    if (error) return refuse(-error.value(), "cannot find the current directory");
+    if (error) return refuse(-error.value(), xce::code::kNoCurrentDirectory());
   }
   const int rc = xce::client::write(ctx, control);
   return rc < 0 ? rc : 0;

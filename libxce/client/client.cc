@@ -15,6 +15,7 @@
 #include "libxce/client/client_log.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
+#include "libxce/codes/client.h"
 
 using namespace xce::client;  // NOLINT: the C ABI below is a thin skin over it
 
@@ -37,7 +38,7 @@ bool usable(const xce_client_config_t& c) {
   return r.max_retries >= 0 && r.initial_delay_ms >= 0 && r.max_delay_ms >= 0 && r.multiplier >= 0;
 }
 
-int refused(const std::string& why) {
+int refused(const xce::CodedText& why) {
   log_line(XCE_LOG_ERROR, why);
   return refuse(-EINVAL, why);
 }
@@ -60,21 +61,23 @@ xce_error_t* xce::client::last_error() {
   return &error;
 }
 
-int xce::client::refuse(int status, const std::string& message) {
+int xce::client::refuse(int status, const CodedText& message) {
   xce_error_t* const error = last_error();
   *error = {};
   error->status = status;
   error->outcome = XCE_NOT_APPLIED;
-  std::snprintf(error->message, sizeof error->message, "%s", message.c_str());
+  std::snprintf(error->message, sizeof error->message, "%s", message.text().c_str());
+  set_last_failure(message);
   return status;
 }
 
 int xcecli_ctx::run(Operation* op) {
   static const CallOptions kNone;
   const auto mine = thread_options().find(uid());
-  if (mine == thread_options().end()) return Context::run(op, kNone, last_error());
-  const int rc = Context::run(op, mine->second, last_error());
-  if (op->category == Category::kWrite) mine->second.op_id.reset();
+  const bool has_options = mine != thread_options().end();
+  const int rc = Context::run(op, has_options ? mine->second : kNone, last_error());
+  if (rc < 0) set_last_failure(op->failure);
+  if (has_options && op->category == Category::kWrite) mine->second.op_id.reset();
   return rc;
 }
 
@@ -122,12 +125,12 @@ int xcecli_ctx_init(xcecli_ctx_t* out, const xce_client_config_t* config) {
   if (out == nullptr) return -EINVAL;
   *out = nullptr;
   *last_error() = {};
-  if (config == nullptr || !usable(*config)) return refused("invalid client settings");
+  if (config == nullptr || !usable(*config)) return refused(xce::code::kInvalidClientConfig());
   const xce::net::TlsFiles files = {config->tls_ca, config->tls_cert, config->tls_key};
   std::shared_ptr<xce::net::TlsCredentials> tls;
   if (files.any()) {
     auto loaded = xce::net::TlsCredentials::load(files);
-    if (!loaded.ok()) return refused(std::string(loaded.status().message()));
+    if (!loaded.ok()) return refused(xce::code::kInvalidTlsFiles(loaded.status().message()));
     tls = *std::move(loaded);
   }
   xce_client_config_t own = *config;
@@ -135,8 +138,7 @@ int xcecli_ctx_init(xcecli_ctx_t* out, const xce_client_config_t* config) {
   if (own.role == HostRole_user && own.user[0] == '\0' && !certified) {
     // The controllers will take our word for it: no other name will do.
     const std::optional<std::string> user = effective_user();
-    if (!user)
-      return refused("cannot look up the current user in this host's name service; try again");
+    if (!user) return refused(xce::code::kUserLookupFailed());
     std::snprintf(own.user, sizeof own.user, "%s", user->c_str());
   }
   *out = new (std::nothrow) xcecli_ctx(own, std::move(tls));

@@ -18,6 +18,7 @@
 #include "libxce/client/client_log.h"
 #include "libxce/client/older_release.h"
 #include "libxce/client/worker_search.h"
+#include "libxce/codes/client.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::client {
@@ -191,8 +192,8 @@ void Context::put_hello(wire::Hello::Builder hello) const {
 int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) {
   *error = {};
   error->outcome = XCE_NOT_APPLIED;
-  if (forked()) return fail(error, -E_XCE_FORKED, "");
-  if (loop_->is_callback()) return fail(error, -EDEADLK, "");
+  if (forked()) return fail(op, error, -E_XCE_FORKED);
+  if (loop_->is_callback()) return fail(op, error, -EDEADLK);
   const std::shared_lock<std::shared_mutex> inside(calling_);
   auto call = new_call({});
   const int given_ms = options.deadline_ms > 0 ? options.deadline_ms : config_.call_deadline_ms;
@@ -203,16 +204,13 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
   if (op->category != Category::kConnect) {
     encode(op, options, &call->message);
     if (capnp::computeSerializedSizeInWords(call->message) * 8 > net::kMaxFrame)
-      return fail(error, -E_XCE_INVALID,
-                  absl::StrCat("the request is larger than ", net::kMaxFrame, " bytes"));
+      return fail(op, error, -E_XCE_INVALID, code::kRequestExceedsFrame(net::kMaxFrame));
   }
   call->what.own_id = op->chosen.has_value();
   call->what.session_start_index = op->chosen ? op->chosen->birth : 0;
   const bool sent = op->category == Category::kFireAndForget && loop_->send_at_once(call);
   const int rc = sent ? 0 : loop_->run(call);
-  if (rc < 0)
-    return fail(error, rc,
-                rc == -EINVAL ? "the context was not started: call xcecli_start first" : "");
+  if (rc < 0) return fail(op, error, rc, rc == -EINVAL ? code::kContextNotStarted() : CodedText());
   if (op->category != Category::kConnect) ++calls_;
   if (!sent) call = resend_to_older_cluster(std::move(call));
   *error = {};  // the hook may have left some of its own
@@ -288,14 +286,14 @@ int Context::finish(Operation* op, const Loop::Call& call, xce_error_t* error) {
   error->attempts = result.attempts;
   copy_text(result.trail, error->trail);
   int status = result.status;
-  std::string message = result.message;
+  CodedText message = result.message;
   if (result.answered) {
     try {
       status = take_answer(op, call);
-      if (status != result.status) message = "unexpected reply type for this operation";
+      if (status != result.status) message = code::kUnexpectedReply();
     } catch (const kj::Exception& e) {
       status = -EPROTO;
-      message = absl::StrCat("malformed answer: ", e.getDescription().cStr());
+      message = code::kMalformedReply(e.getDescription().cStr());
     }
     if (status < 0 && status != result.status && op->category == Category::kWrite)
       error->outcome = XCE_OUTCOME_MAYBE;
@@ -304,7 +302,7 @@ int Context::finish(Operation* op, const Loop::Call& call, xce_error_t* error) {
   error->same_body = op->dup.existing;
   error->why = op->why;
   error->status = status;
-  return status < 0 ? fail(error, status, message) : status;
+  return status < 0 ? fail(op, error, status, message) : status;
 }
 
 void Context::encode(Operation* op, const CallOptions& options, capnp::MessageBuilder* message) {
@@ -344,10 +342,11 @@ int Context::take_answer(Operation* op, const Loop::Call& call) {
   return call.result.status;
 }
 
-int Context::fail(xce_error_t* error, int status, const std::string& message) {
+int Context::fail(Operation* op, xce_error_t* error, int status, const CodedText& message) {
   ++failures_;
   error->status = status;
-  copy_text(message.empty() ? xce_strerror(status) : message, error->message);
+  op->failure = message.text().empty() ? message.with_text(xce_strerror(status)) : message;
+  copy_text(op->failure, error->message);
   return status;
 }
 

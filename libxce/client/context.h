@@ -22,6 +22,7 @@
 #include "libxce/base/version.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/client/loop.h"
+#include "libxce/model/coded_text.h"
 #include "libxce/net/digest.h"
 #include "libxce/schema/client.capnp.h"
 #include "xce/client.h"
@@ -70,6 +71,7 @@ struct Operation {
   bool maybe_applied = false;    // an earlier attempt of this write may have been applied
   xce_why_t why = XCE_WHY_NONE;  // of a refusal
   uint32_t refused_item = 0;     // of a refusal: which part of the request, from 1; 0: all of it
+  CodedText failure;             // if the call has failed
   xce_submitted_t dup = {};  // of E_XCE_DUP_JOB: the job of that key; existing: of the same body
 };
 
@@ -126,7 +128,7 @@ class Context {
   ClusterVersion ask_cluster_version(const NewCall& within);
   int finish(Operation* op, const Loop::Call& call, xce_error_t* error);
   int take_answer(Operation* op, const Loop::Call& call);
-  int fail(xce_error_t* error, int status, const std::string& message);
+  int fail(Operation* op, xce_error_t* error, int status, const CodedText& message = {});
   std::string own_frame(uint64_t seq) const;
   void on_push(const Words& words);
   // In a child process the lock may be held for ever.
@@ -166,7 +168,9 @@ class Context {
 // This thread's newest error, which xcecli_last_error copies.
 xce_error_t* last_error();
 // Makes libxce's own refusal of a call that newest error. Returns `status`.
-int refuse(int status, const std::string& message);
+int refuse(int status, const CodedText& message);
+// Keeps the code of that newest error, for last_failure().
+void set_last_failure(const CodedText& failure);
 
 }  // namespace xce::client
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/client/worker_search.h"
+#include "libxce/codes/client.h"
 
 namespace xce::client {
 namespace {
@@ -21,6 +22,8 @@ bool settles_earlier_attempts(int status) {
   return status == -E_XCE_DUP_JOB || status == -E_XCE_NOENT || status == -E_XCE_STALE ||
          status == -E_XCE_INVALID;
 }
+
+void append_text(const char* suffix, CodedText* to) { *to = to->with_text(to->text() + suffix); }
 
 bool makes_one_pass(Category category) {
   return category == Category::kFireAndForget || category == Category::kAnyNode;
@@ -174,8 +177,8 @@ void Engine::time_is_up(CallId id) {
 void Engine::end_unserved(CallId id) {
   if (!full_) return end(id, -E_XCE_NOT_READY);
   ReplyHeader refusal;
-  refusal.message = absl::StrCat("controller ", to_string(address_of(full_->target)),
-                                 " refused the connection: ", full_->message);
+  refusal.message =
+      code::kControllerRefusedConnection(to_string(address_of(full_->target)), full_->message);
   end(id, -E_XCE_BUSY, &refusal);
 }
 
@@ -255,28 +258,28 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
   if (reply != nullptr && reply->outcome == 3) result->outcome = XCE_APPLIED;
   const uint64_t failed = attempts_ - call.attempts_before;
   for (size_t i = trail_.size() - std::min<size_t>(trail_.size(), failed); i < trail_.size(); ++i)
-    absl::StrAppend(&result->trail, result->trail.empty() ? "" : "; ", trail_[i].second, " at ",
-                    trail_[i].first - call.what.started_ms, " ms");
+    append_to_trail(trail_[i].second, trail_[i].first - call.what.started_ms, &result->trail);
   if (call.what.category == Category::kFireAndForget) ++stats_.ff_dropped;
   if (status != -E_XCE_NOT_READY) {
     const bool told = reply != nullptr && !reply->message.empty();
-    result->message = told ? reply->message : xce_strerror(status);
+    result->message = told ? reply->message : CodedText(xce_strerror(status));
     if (in_doubt && status != -E_XCE_OUTCOME_UNKNOWN)
-      result->message += "; an earlier attempt may have been applied";
+      append_text("; an earlier attempt may have been applied", &result->message);
     return;
   }
   const int64_t took_ms = now_ms_ - call.what.started_ms;
-  const std::string tried =
-      absl::StrCat(failed, failed == 1 ? " attempt" : " attempts", " in ", took_ms, " ms");
+  const char* const plural = failed == 1 ? "" : "s";
+  const std::string tried = absl::StrCat(failed, " attempt", plural, " in ", took_ms, " ms");
   if (call.what.category != Category::kFireAndForget) {
     ++stats_.exhaustions;
     log(XCE_LOG_WARN, absl::StrCat("no controller is available as primary; gave up after ", tried,
                                    " (", result->trail, ")"));
   }
-  result->message = absl::StrCat(
-      "the cluster is not ready: no primary controller was found (", tried, ")",
-      call.message.empty() ? "" : ": ", call.message,
-      result->outcome == XCE_OUTCOME_MAYBE ? "; the request may have been applied" : "");
+  result->message = call.message.empty()
+                        ? code::kPrimaryNotFound(failed, plural, took_ms)
+                        : code::kPrimaryNotServing(failed, plural, took_ms, call.message);
+  if (result->outcome == XCE_OUTCOME_MAYBE)
+    append_text("; the request may have been applied", &result->message);
 }
 
 // ---- events -------------------------------------------------------------------------------------
@@ -419,7 +422,7 @@ int Engine::retries_of(const Call& call) const {
 
 void Engine::note_attempt(const Target& target, const std::string& what) {
   ++attempts_;
-  trail_.emplace_back(now_ms_, absl::StrCat(to_string(address_of(target)), " ", what));
+  trail_.emplace_back(now_ms_, TrailEntry{to_string(address_of(target)), what});
   if (trail_.size() > kMaxTrail) trail_.pop_front();
 }
 

@@ -37,9 +37,11 @@
 #include <variant>
 #include <vector>
 
+#include "libxce/base/trail.h"
 #include "libxce/client/address.h"
 #include "libxce/client/failover.h"
 #include "libxce/client/spares.h"
+#include "libxce/model/coded_text.h"
 #include "xce/client.h"
 
 namespace xce::client {
@@ -67,8 +69,8 @@ struct NewCall {
   bool own_id = false;
   uint64_t session_start_index = 0;
   // Called before each sending to a primary that is older than this client, with its release.
-  // Returns why the request must not be sent to it, or "". Null: it is always sent.
-  std::function<std::string(const std::string& release)> fit_to_older = nullptr;
+  // Returns why the request must not be sent to it, or nothing. Null: it is always sent.
+  std::function<CodedText(const std::string& release)> fit_to_older = nullptr;
 };
 
 // What a request says beside its operation; the fields of client.capnp's Request.
@@ -86,7 +88,7 @@ struct ReplyHeader {
   int outcome = 0;  // of a failed write: 1 not applied, 2 unknown, 3 applied; 0: not said
   uint64_t term = 0, cluster_id = 0, index = 0;
   Address redirect;  // port 0: none
-  std::string message;
+  CodedText message;
   // Of hello: the last applied log index, and where the controllers are.
   uint64_t applied = 0;
   std::vector<Address> members;
@@ -103,7 +105,8 @@ struct CallResult {
   xce_outcome_t outcome = XCE_APPLIED;
   uint64_t op_seq = 0;  // of a write
   int attempts = 0;
-  std::string trail, message;  // of a failure, as in xce_error_t
+  std::string trail;  // of a failure, as in xce_error_t
+  CodedText message;  // likewise
 };
 
 // ---- effects ------------------------------------------------------------------------------------
@@ -334,7 +337,7 @@ class Engine {
   uint64_t generation_ = 0;
   std::string served_by_;                              // the controller of the newest connection
   uint64_t attempts_ = 0;                              // failed ones, ever
-  std::deque<std::pair<int64_t, std::string>> trail_;  // the newest of them: when, what
+  std::deque<std::pair<int64_t, TrailEntry>> trail_;   // the newest of them: when, what
   Stats stats_;
 };
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "libxce/client/engine.h"
 #include "libxce/client/worker_search.h"
+#include "libxce/codes/client.h"
 
 namespace xce::client {
 namespace {
@@ -67,7 +68,7 @@ void Engine::redial() {
 // others report that there is no primary.
 void Engine::note_room(const Target& target, const ReplyHeader& hello) {
   if (hello.status == E_XCE_BUSY)
-    full_ = Full{target, hello.message};
+    full_ = Full{target, hello.message.text()};
   else if (full_ && (hello.status != E_XCE_REDIRECT || full_->target == target))
     full_.reset();
 }
@@ -115,10 +116,14 @@ void Engine::hook_done(bool ok, int64_t now_ms) {
   if (ok && !link_.broken) {
     link_.serving = true;
     const std::string controller = to_string(address_of(link_.target));
-    if (!served_by_.empty() && served_by_ != controller)
-      log(XCE_LOG_INFO, absl::StrCat("connected to ", controller, " instead of ", served_by_,
-                                     trail_.empty() ? "" : "; last failed attempt: ",
-                                     trail_.empty() ? "" : trail_.back().second));
+    if (!served_by_.empty() && served_by_ != controller) {
+      std::string line = absl::StrCat("connected to ", controller, " instead of ", served_by_);
+      if (!trail_.empty()) {
+        const TrailEntry& last = trail_.back().second;
+        absl::StrAppend(&line, "; last failed attempt: ", last.address, " ", last.outcome);
+      }
+      log(XCE_LOG_INFO, std::move(line));
+    }
     served_by_ = controller;
   } else {
     Outcome outcome;
@@ -330,7 +335,7 @@ void Engine::race_failed(Purpose purpose, const Target& first) {
   } else if (rejected_ == (uint64_t{1} << config_.candidates) - 1) {
     // With every controller it is the same: asking again would not help.
     ReplyHeader refusal;
-    refusal.message = rejection_;
+    refusal.message = code::kCertificatesNotAccepted(rejection_);
     while (!waiting_.empty()) end(*waiting_.begin(), -E_XCE_AUTH, &refusal);
   } else {
     Outcome outcome;

@@ -367,7 +367,7 @@ TEST_F(EngineTest, ARefusalOfAResentWriteSettlesItOnlyIfItComesFromTheStateMachi
     ASSERT_NE(result, nullptr);
     const bool unknown = status == E_XCE_BUSY || status == E_XCE_AUTH || status == E_XCE_PERM;
     EXPECT_EQ(result->outcome, unknown ? XCE_OUTCOME_MAYBE : XCE_NOT_APPLIED) << status;
-    EXPECT_EQ(result->message.find("may have been applied") != std::string::npos, unknown)
+    EXPECT_EQ(result->message.text().find("may have been applied") != std::string::npos, unknown)
         << result->message;
   }
 }
@@ -618,7 +618,7 @@ TEST_F(EngineTest, AFullPrimaryIsNamedInsteadOfNoPrimary) {
   });
   EXPECT_EQ(result_of(id)->status, -E_XCE_BUSY);
   EXPECT_EQ(result_of(id)->outcome, XCE_NOT_APPLIED);
-  EXPECT_EQ(result_of(id)->message.rfind("controller b:2 refused the connection", 0), 0u);
+  EXPECT_EQ(result_of(id)->message.text().rfind("controller b:2 refused the connection", 0), 0u);
 
   const CallId later = call(Category::kWrite, 10000);
   until_over(later, [this](const Dial& dial) { close(dial.connection, ECONNREFUSED); });

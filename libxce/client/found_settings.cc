@@ -18,6 +18,7 @@
 #include "absl/strings/str_replace.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/context.h"
+#include "libxce/codes/client.h"
 #include "libxce/client/settings.h"
 #include "libxce/net/voucher.h"
 
@@ -157,7 +158,9 @@ absl::StatusOr<xce_client_config_t> found_config() {
 int xce_client_config_load(xce_client_config_t* config) {
   if (config == nullptr) return -EINVAL;
   const auto found = xce::client::found_config();
-  if (!found.ok()) return xce::client::refuse(-EINVAL, std::string(found.status().message()));
+  if (!found.ok())
+    return xce::client::refuse(-EINVAL,
+                               xce::code::kInvalidClientSettings(found.status().message()));
   *config = *found;
   return 0;
 }

@@ -11,6 +11,7 @@
 
 #include "libxce/client/context.h"
 #include "libxce/client/context_link.h"
+#include "libxce/codes/client.h"
 
 namespace xce::client {
 namespace {
@@ -57,12 +58,12 @@ int wait_for_end(xcecli_ctx_t own, uint64_t id, int64_t end_ms, News* news, xce_
       const bool known = (*out)->njobs > 0;
       xce_free_job_page(*out);
       *out = nullptr;
-      if (!known) return refuse(-E_XCE_NOENT, "no such job in this cluster");
+      if (!known) return refuse(-E_XCE_NOENT, code::kAwaitedJobNotFound());
     } else if (!xce_is_retriable(rc)) {
       return rc;
     }
     const bool told = news->take(rc >= 0 ? left : kPauseMs);
-    if (left == 0 || (rc >= 0 && !told)) return refuse(-ETIMEDOUT, "the job has not finished yet");
+    if (left == 0 || (rc >= 0 && !told)) return refuse(-ETIMEDOUT, code::kJobWaitTimedOut());
   }
 }
 

@@ -13,6 +13,8 @@
 #include "libxce/client/parse_submission.h"
 #include "libxce/client/sorted_jobs.h"
 #include "libxce/client/workload_json.h"
+#include "libxce/codes/client.h"
+#include "libxce/codes/jobs.h"
 #include "libxce/json/array_description.h"
 #include "libxce/json/json.h"
 
@@ -68,7 +70,7 @@ int page_of(JsonCall* call, AskForJobs ask, JobQuery query, JobPage* page) {
 std::string take_text(JsonRequest* from, const char* name) {
   const auto found = from->find(name);
   if (found == from->end()) return "";
-  if (!found->is_string()) throw BadRequest(absl::StrCat(name, " must be a string"));
+  if (!found->is_string()) throw BadRequest(code::kInvalidJsonValue(name, "must be a string"));
   std::string text = *found;
   from->erase(found);
   return text;
@@ -101,7 +103,7 @@ int job_info(JsonCall* call) {
   if (call->ctx == nullptr) return 0;
   JobPage page;
   if (const int rc = job(call->ctx, id, &page); rc < 0) return rc;
-  if (page.jobs.empty()) return refuse(-E_XCE_NOENT, absl::StrCat("there is no job ", id));
+  if (page.jobs.empty()) return refuse(-E_XCE_NOENT, code::kNoSuchJob(id));
   call->answer = json_of(page.jobs[0], true);
   return 0;
 }
@@ -117,8 +119,7 @@ int array_info(JsonCall* call) {
     for (const Job& task : page.jobs) array.add(task);
     query.filter.after_id = page.next_after_id;
   } while (query.filter.after_id != 0);
-  if (array.empty())
-    return refuse(-E_XCE_NOENT, absl::StrCat("there is no array ", query.filter.array_id));
+  if (array.empty()) return refuse(-E_XCE_NOENT, code::kNoSuchArray(query.filter.array_id));
   call->answer = array.json();
   return 0;
 }
@@ -130,7 +131,7 @@ int job_output(JsonCall* call) {
   if (const int rc = output(call->ctx, request, &chunk); rc < 0) return rc;
   if (chunk.status != 0)
     return refuse(-std::abs(chunk.status),
-                  chunk.message.empty() ? xce_strerror(chunk.status) : chunk.message);
+                  chunk.message.empty() ? CodedText(xce_strerror(chunk.status)) : chunk.message);
   call->answer = json_of(chunk);
   return 0;
 }
@@ -264,12 +265,10 @@ int xcecli_json(xcecli_ctx_t ctx, const char* operation, const char* request, ch
       const int rc = run(&call);
       return rc < 0 ? rc : give(call.answer, answer);
     } catch (const xce::BadRequest& bad) {
-      return refuse(-EINVAL, bad.what());
+      return refuse(-EINVAL, bad.reason());
     }
   }
-  return refuse(-EINVAL,
-                absl::StrCat("unknown operation '", operation,
-                             "'; docs/reference/c-api.md lists the operations under xcecli_json"));
+  return refuse(-EINVAL, xce::code::kUnknownJsonOperation(operation));
 }
 
 int xce_event_json(const xce_event_t* event, char** out) {

@@ -10,9 +10,22 @@
 #include "libxce/base/standard_files.h"
 #include "libxce/base/version.h"
 #include "libxce/client/client_log.h"
+#include "libxce/codes/old_texts.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::client {
+namespace {
+
+// A malformed code does not hide the refusal.
+CodedText refusal_of(wire::Reply::Reader from) {
+  try {
+    return with_code(wire::read_coded_text(from.getMessage(), from.getMessageCode()));
+  } catch (const wire::CodecError&) {
+    return from.getMessage().cStr();
+  }
+}
+
+}  // namespace
 
 ReplyHeader read_reply(wire::Reply::Reader from) {
   ReplyHeader reply;
@@ -25,7 +38,7 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
   reply.spread_ms = from.getSpreadMs();
   if (reply.status != 0) {
     reply.redirect = {from.getRedirectHost().cStr(), from.getRedirectPort()};
-    reply.message = from.getMessage().cStr();
+    reply.message = refusal_of(from);
   }
   if (reply.seq == kHelloSeq && from.getBody().isHello()) {
     const auto hello = from.getBody().getHello();

@@ -4,8 +4,8 @@
 
 #include <initializer_list>
 
-#include "absl/strings/str_cat.h"
 #include "libxce/client/implicit_fields.h"
+#include "libxce/codes/client.h"
 #include "libxce/wire/since.h"
 
 namespace xce::client {
@@ -35,14 +35,12 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
   return dropped;
 }
 
-std::string fit_to_primary(wire::Op::Builder op, uint32_t implicit, const std::string& release) {
+CodedText fit_to_primary(wire::Op::Builder op, uint32_t implicit, const std::string& release) {
   const ClusterVersion version = version_of(release);
   drop_implicit(op, implicit, version);
   const auto newer = wire::first_newer(op.asReader(), version);
-  if (!newer) return "";
-  return absl::StrCat("'", newer->name, "' requires release ", version_text(newer->version),
-                      ", but the primary controller runs release ", release,
-                      "; upgrade all controllers, then try again");
+  if (!newer) return {};
+  return code::kPrimaryTooOld(newer->name, version_text(newer->version), release);
 }
 
 }  // namespace xce::client

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "libxce/base/version.h"
+#include "libxce/model/coded_text.h"
 #include "libxce/schema/client.capnp.h"
 
 namespace xce::client {
@@ -16,8 +17,8 @@ namespace xce::client {
 bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion version);
 
 // Drops the implicit fields that a primary of `release` does not know. Returns why the rest must
-// not be sent to it, or "".
-std::string fit_to_primary(wire::Op::Builder op, uint32_t implicit, const std::string& release);
+// not be sent to it, or an empty value.
+CodedText fit_to_primary(wire::Op::Builder op, uint32_t implicit, const std::string& release);
 
 }  // namespace xce::client
 

@@ -6,13 +6,15 @@
 #include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <thread>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/client/ops.h"
+#include "libxce/codes/client.h"
+#include "libxce/codes/old_texts.h"
+#include "libxce/codes/steps.h"
 #include "libxce/wire/by_fields.h"
 
 namespace xce::client {
@@ -32,7 +34,8 @@ int take_result(const Op& op, Reply reply, Result* out) {
        (!body.isDispatched() || body.getDispatched().size() != dispatches->items.size())))
     return kWrongAnswer;
   Result result;
-  if (body.isSubmitted() || body.isAffected()) result.message = wire::text(reply.getMessage());
+  if (body.isSubmitted() || body.isAffected())
+    result.message = with_code(wire::read_coded_text(reply.getMessage(), reply.getMessageCode()));
   if (body.isJoined()) {
     const auto joined = body.getJoined();
     result.revision = joined.getRevision();
@@ -68,10 +71,8 @@ uint32_t own_attempt_of(JobId job) {
 // may be sent again.
 int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too_early) {
   if (spec.body != nullptr && spec.body->script.size() > XCE_MAX_SCRIPT_BYTES)
-    return refuse(
-        -E_XCE_INVALID,
-        absl::StrCat("the script is too large (", spec.body->script.size(), " bytes; the limit is ",
-                     XCE_MAX_SCRIPT_BYTES, "); put the data in a file that the job reads"));
+    return refuse(-E_XCE_INVALID,
+                  code::kScriptTooLargeToSend(spec.body->script.size(), XCE_MAX_SCRIPT_BYTES));
   // A caller that adds defaults has hashed the request without them.
   const uint64_t hash = spec.body_hash != 0 ? spec.body_hash : body_hash(spec);
   const uint32_t attempt = spec.step ? own_attempt_of(spec.step->job) : 0;
@@ -103,7 +104,7 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too
   }
   if (rc == 0 && result != nullptr) *result = std::move(made);
   *too_early = rc == -E_XCE_INVALID && attempt != 0 && !op.chosen &&
-               std::strstr(last_error()->message, " is STARTING: ") != nullptr;
+               last_failure(rc).is(code::kStepJobStarting);
   return rc;
 }
 
@@ -124,6 +125,7 @@ int take_page(Reply reply, JobPage* out) {
   JobPage taken{reply.getIndex(), page.getNextAfterId(), page.getTotal(), {}};
   taken.jobs.reserve(wire::bounded(page.getJobs(), wire::kMostItems<Job>, "jobs"));
   for (const auto job : page.getJobs()) taken.jobs.push_back(wire::read_job(job));
+  for (Job& job : taken.jobs) add_codes(&job);
   *out = std::move(taken);
   return 0;
 }
@@ -250,9 +252,11 @@ int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out) {
 }
 
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out) {
-  return read(
+  const int rc = read(
       ctx, [&](OpBuilder to) { wire::write_fields(request, to.initJobLog()); },
       into(out, XCE_TAKE(Log)));
+  if (rc >= 0) out->message = with_code(out->message);
+  return rc;
 }
 
 int backup(xcecli_ctx_t ctx, const BackupPosition& from, BackupPart* out) {
@@ -282,7 +286,9 @@ void set_push_handler(xcecli_ctx_t ctx, PushHandler handler) {
   if (handler == nullptr) return ctx->set_push_handler(nullptr);
   ctx->set_push_handler([handler = std::move(handler)](uint64_t revision, auto event) {
     const wire::NewerPeer newer;
-    handler(revision, wire::read_push(event, revision));
+    Push push = wire::read_push(event, revision);
+    if (Job* const job = std::get_if<Job>(std::get_if<Event>(&push))) add_codes(job);
+    handler(revision, std::move(push));
   });
 }
 

@@ -23,6 +23,10 @@ struct JobPage {
   std::vector<Job> jobs;
 };
 
+// Why this thread's last call failed, given the `status` (< 0) that it returned. It always has a
+// code and a text: the generic ones of the status if nothing more is known.
+CodedText last_failure(int status);
+
 // Any write, applied exactly once however often it is resent: submissions (JobSpec), controls,
 // joins, dispatches. Notify has no reply. Gives how many jobs a control has changed, else 0.
 // result: may be null.

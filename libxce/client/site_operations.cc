@@ -7,6 +7,7 @@
 
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
+#include "libxce/codes/client.h"
 #include "libxce/configuration/records.h"
 #include "libxce/wire/by_fields.h"
 #include "xce/errnox.h"
@@ -87,7 +88,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
     *out = std::move(whole);
     return 0;
   }
-  return refuse(-E_XCE_STALE, "the configuration kept changing while it was read; try again");
+  return refuse(-E_XCE_STALE, code::kConfigurationKeptChanging());
 }
 
 int change_configuration(xcecli_ctx_t ctx, const ConfigChange& change, uint32_t* refused_item) {

@@ -32,7 +32,14 @@ STATUSES = {
     "ecanceled": ("ECANCELED", "later", 503, 130),
     "etimedout": ("ETIMEDOUT", "later", 503, 5),
     "econnrefused": ("ECONNREFUSED", "later", 503, 5),
-    "eio": ("EIO", "never", 500, 1),
+    "eio": ("EIO", "never", 502, 1),
+    "eproto": ("EPROTO", "never", 502, 1),
+    "edeadlk": ("EDEADLK", "never", 502, 1),
+    "eilseq": ("EILSEQ", "never", 502, 1),
+    "enodata": ("ENODATA", "never", 502, 1),
+    "enoent": ("ENOENT", "never", 502, 1),
+    "enomem": ("ENOMEM", "never", 502, 1),
+    "erange": ("ERANGE", "never", 502, 1),
 }
 RETRY_CLASSES = ("never", "soon", "later", "check")
 NAME = re.compile(r"[a-z][a-z0-9_]{0,63}")

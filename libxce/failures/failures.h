@@ -29,16 +29,7 @@ struct FailureGroup {
   std::string cause;
   uint32_t tasks = 0;
   std::vector<uint32_t> indices;
-  std::string reason;  // of the first task that has one
-
-  // For JSON: the keys of an element of an array's `failures`.
-  template <typename Json>
-  Json json() const {
-    return {{"cause", cause},
-            {"tasks", tasks},
-            {"indices", indices_text(indices, tasks, indices.size())},
-            {"reason", reason}};
-  }
+  CodedText reason;  // of the first task that has one
 };
 
 class ArrayFailures {
@@ -46,13 +37,6 @@ class ArrayFailures {
   void add(const Job& record);  // in ascending order
   // The largest group first.
   std::vector<FailureGroup> groups() const;
-
-  template <typename Json>
-  Json json() const {
-    Json list = Json::array();
-    for (const FailureGroup& group : groups()) list.push_back(group.json<Json>());
-    return list;
-  }
 
  private:
   std::map<std::string, FailureGroup> by_cause_;

@@ -19,7 +19,14 @@ class ArrayDescription {
 
   Json json() const {
     Json json = summary_.json();
-    json["failures"] = failures_.json<Json>();
+    Json& groups = json["failures"] = Json::array();
+    for (const FailureGroup& group : failures_.groups()) {
+      groups.push_back({{"cause", group.cause},
+                        {"tasks", group.tasks},
+                        {"indices", indices_text(group.indices, group.tasks, group.indices.size())},
+                        {"reason", group.reason.text()}});
+      write_code("reason", group.reason, &groups.back());
+    }
     return json;
   }
 

@@ -16,8 +16,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "libxce/codes/client.h"
 #include "libxce/json/json.h"
 #include "libxce/model/fields.h"
+#include "libxce/model/packed_step.h"
 
 namespace xce {
 
@@ -50,7 +52,7 @@ struct JsonField {
 JsonField json_field(const char* type, const char* member, bool is_int64);
 
 [[noreturn]] inline void refuse(const JsonField& field, const std::string& what) {
-  throw BadRequest(absl::StrCat(field.name, " ", what));
+  throw BadRequest(code::kInvalidJsonValue(field.name, what));
 }
 
 // The words for values of an enum. "?": of none that requests may have.
@@ -132,11 +134,12 @@ void write_fields(const T& from, Json* to);
 template <typename T>
 void write_member(const JsonField& field, const T& value, Json* to) {
   if constexpr (std::is_same_v<T, std::shared_ptr<const Step>>)
-    write_fields(value == nullptr ? Step{} : *value, to);
+    write_fields(value == nullptr ? Step{} : *unpacked(value), to);
   else if constexpr (is_merged<T>)
     write_fields(value, to);
   else
     append(to, field.name, JsonForm<T>::write(field, value));
+  if constexpr (std::is_same_v<T, CodedText>) write_code(field.name, value, to);
 }
 
 // What may be changed of a job, a queue and limits, by the bits of the masks in client.capnp.
@@ -217,6 +220,11 @@ struct JsonForm<std::string> {
     return out;
   }
 };
+
+// The text alone: write_code() and describe_code() add the two keys beside it.
+template <>
+struct JsonForm<CodedText> : JsonForm<std::string> {};
+void describe_code(const std::string& name, Json* properties);
 
 template <typename T>
 struct JsonForm<T, std::enable_if_t<std::is_enum_v<T>>> {
@@ -385,6 +393,7 @@ void describe_fields(Json* properties) {
       Json schema = JsonForm<Value>::schema(field);
       if (*field.words != '\0') schema["description"] = field.words;
       append(properties, field.name, std::move(schema));
+      if constexpr (std::is_same_v<Value, CodedText>) describe_code(field.name, properties);
     }
   });
   if constexpr (std::is_same_v<T, Alloc>)

@@ -23,6 +23,11 @@ using Json = nlohmann::ordered_json;  // keys in the order of the lists
 
 // ---- writing ------------------------------------------------------------------------------------
 
+// The names of the value's arguments: "0", "1", ... for a code that this release does not know.
+std::vector<std::string> argument_keys(const CodedText& value);
+// Adds the keys NAME_code (null without a code) and NAME_arguments, an object by argument name.
+void write_code(const std::string& name, const CodedText& value, Json* to);
+
 // full: also script, args and env.
 Json json_of(const Job& job, bool full);
 Json json_of(const JobSpec& spec);  // a submission as it was understood
@@ -66,7 +71,13 @@ using JsonRequest = nlohmann::json;  // sorted keys: no quadratic look-ups in wh
 
 // What is wrong with a request and what to do, in words.
 class BadRequest : public std::runtime_error {
-  using std::runtime_error::runtime_error;
+ public:
+  explicit BadRequest(const CodedText& reason)
+      : std::runtime_error(reason.text()), reason_(reason) {}
+  const CodedText& reason() const { return reason_; }
+
+ private:
+  CodedText reason_;
 };
 
 JsonRequest parse_request(const char* text);

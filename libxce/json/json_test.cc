@@ -152,6 +152,28 @@ TEST(Json, AJobThatWaits) {
   EXPECT_FALSE(j.contains("script"));
 }
 
+TEST(Json, AReasonHasItsCodeAndArgumentsBesideIt) {
+  Job job = bare_job();
+  job.allocs = {Alloc()};
+  job.state = JobState::kFailed;
+  job.reason = CodedText("words", "no_such_array", {"7"});
+  Json j = json_of(job, true);
+  ArrayDescription array;
+  array.add(job);
+  const Json whole = array.json();
+  for (const Json& holder : Json::array({j, j["attempts"].at(0), whole["failures"].at(0)})) {
+    EXPECT_EQ(holder.at("reason"), "words");
+    EXPECT_EQ(holder.at("reason_code"), "no_such_array");
+    EXPECT_EQ(holder.at("reason_arguments").dump(), R"({"array":"7"})");
+  }
+  job.reason = CodedText("words", "from_a_newer_release", {"a", "b"});
+  EXPECT_EQ(json_of(job, false)["reason_arguments"].dump(), R"({"0":"a","1":"b"})");
+  job.reason = "words";
+  j = json_of(job, false);
+  EXPECT_TRUE(j.at("reason_code").is_null());
+  EXPECT_EQ(j.at("reason_arguments").dump(), "{}");
+}
+
 TEST(Json, AnEndedTaskInFull) {
   Job job = bare_job();
   Alloc alloc;

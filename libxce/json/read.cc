@@ -122,8 +122,7 @@ const JsonRequest* JsonReader::find(const std::string& key) {
 void JsonReader::finish() const {
   for (const auto& [key, value] : from_.items())
     if (known_.count(key) == 0)
-      throw BadRequest(absl::StrCat("there is no '", key.substr(0, 100),
-                                    "' here; the known keys are ", absl::StrJoin(known_, ", ")));
+      throw BadRequest(code::kUnknownJsonKey(key.substr(0, 100), absl::StrJoin(known_, ", ")));
 }
 
 JsonRequest parse_request(const char* text) {

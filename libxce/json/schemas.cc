@@ -114,11 +114,13 @@ Json array_schema() {
   states["description"] = "number of tasks in each state; states without tasks are left out";
   exit_codes["description"] = "number of finished tasks for each exit code";
   failed["description"] = "indices of the tasks that did not succeed, at most 1000";
-  Json failures = list_of(all_required(object_schema(
-      {{"cause", type("string", "such as memory, time, launch, cancelled, exit:3 or signal:11")},
-       {"tasks", type("integer", "number of tasks")},
-       {"indices", type("string", "their array indices, such as 2-4,7")},
-       {"reason", type("string", "reason of one of these tasks, as an example")}})));
+  Json group = {
+      {"cause", type("string", "such as memory, time, launch, cancelled, exit:3 or signal:11")},
+      {"tasks", type("integer", "number of tasks")},
+      {"indices", type("string", "their array indices, such as 2-4,7")},
+      {"reason", type("string", "reason of one of these tasks, as an example")}};
+  describe_code("reason", &group);
+  Json failures = list_of(all_required(object_schema(std::move(group))));
   failures["description"] = "the tasks that did not succeed, by cause, the largest group first";
   return all_required(object_schema(
       {{"id", type("integer", "job ID of the array's first task")},
@@ -144,6 +146,14 @@ Json array_schema() {
 }
 
 }  // namespace
+
+void describe_code(const std::string& name, Json* properties) {
+  const std::string of = "stable code of " + name + ", for programs; null if it has none";
+  append(properties, name + "_code", type("string", of.c_str(), true));
+  Json arguments = type("object", "arguments of that code, by name");
+  arguments["additionalProperties"] = type("string");
+  append(properties, name + "_arguments", std::move(arguments));
+}
 
 Json json_schemas() {
   Json queue = changes<Queue>(kQueueChanges);

@@ -77,6 +77,24 @@ struct EventWriter {
 
 }  // namespace
 
+std::vector<std::string> argument_keys(const CodedText& value) {
+  std::vector<std::string> keys;
+  if (value.arguments().empty()) return keys;
+  if (const CodeRow* const row = find_code(value.code()))
+    for (const std::string_view name : argument_names(*row)) keys.emplace_back(name);
+  while (keys.size() < value.arguments().size()) keys.push_back(std::to_string(keys.size()));
+  keys.resize(value.arguments().size());
+  return keys;
+}
+
+void write_code(const std::string& name, const CodedText& value, Json* to) {
+  const std::vector<std::string> keys = argument_keys(value);
+  Json arguments = Json::object();
+  for (size_t i = 0; i < keys.size(); ++i) append(&arguments, keys[i], value.arguments()[i]);
+  append(to, name + "_code", value.code().empty() ? Json() : Json(value.code()));
+  append(to, name + "_arguments", std::move(arguments));
+}
+
 template <typename T>
 Json json_of(const T& value) {
   return JsonForm<T>::write({}, value);

@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "libxce/model/coded_text.h"
 #include "libxce/schema/client.capnp.h"
 
 namespace xce::client {
@@ -44,6 +45,7 @@ struct Answer {
     kNothing
   } action = Do::kReply;  // kCut: close the connection without an answer
   int status = 0;
+  CodedText message = "says the mock";  // of a refusal
   uint64_t term = 0, cluster_id = 0, applied = 7, job = 42, node_id = 1;
   uint16_t job_state = 0;   // of the job in a list
   uint32_t dispatched = 1;  // items of a jobdispatch

@@ -146,6 +146,25 @@ typedef struct {
 } xce_error_t;
 XCE_API void xcecli_last_error(xce_error_t* out); /* of this thread's last call */
 
+/* Whether a failed request may succeed when it is sent again. */
+typedef enum {
+  XCE_RETRY_NEVER = 0, /* not without a change */
+  XCE_RETRY_SOON,      /* the obstacle is about to end, such as an election */
+  XCE_RETRY_LATER,     /* when the cluster has changed, such as when a limit has room */
+  XCE_RETRY_CHECK      /* it may have been applied, so check first */
+} xce_retry_class_t;
+/* The next four describe this thread's last call, given the `status` that it returned. The texts
+ * are valid until the thread's next call of any other function of libxce.
+ *
+ * The cause of the failure, such as "no_such_job"; "" if status >= 0. */
+XCE_API const char* xcecli_error_code(int status);
+/* The code's argument of that name, such as "job"; NULL if it has none. */
+XCE_API const char* xcecli_error_argument(int status, const char* name);
+XCE_API xce_retry_class_t xcecli_error_retry_class(int status);
+/* {"code", "message", "reason_code", "reason_arguments", "retry_class", "http_status"}, to be freed
+ * with xce_free_json. Returns its length; -EINVAL: status >= 0 or out is NULL; -ENOMEM. */
+XCE_API int xcecli_error_json(int status, char** out);
+
 /* ---- staying in step ------------------------------------------------------------------------- */
 
 /* What xcecli_reflect tells. Any callback may be NULL. All but `event` run on its thread. */
