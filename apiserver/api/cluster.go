@@ -208,7 +208,9 @@ func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary
 			if _, err := s.backend.Change(ctx, "memberctrl", object{"action": action, "id": id, "host": host, "port": port}); err != nil {
 				if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == model.StatusBusy {
 					// On these routes 429 means that the change is still in progress.
-					err = &model.Error{Status: e.Status, Code: e.Code, Message: e.Message}
+					running := &model.Error{Status: e.Status, Code: e.Code, Message: e.Message, Reason: e.Reason}
+					running.Reason.RetryClass = model.RetryLater
+					err = running
 				}
 				return nil, problemOf(ctx, err, true)
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"math"
 	"net/http"
 	"strconv"
@@ -28,6 +29,10 @@ type Problem struct {
 	JobID     uint64              `json:"job_id,omitempty" doc:"ID of the job that the error refers to"`
 	Errors    []*huma.ErrorDetail `json:"errors,omitempty" doc:"individual errors, with their locations in the request"`
 
+	ReasonCode      *string           `json:"reason_code" example:"primary_not_found" doc:"stable code of the cause, more specific than code; null if there is none"`
+	ReasonArguments map[string]string `json:"reason_arguments" doc:"arguments of that code, by name"`
+	RetryClass      string            `json:"retry_class" enum:"never,soon,later,check" doc:"whether the request may succeed when it is sent again; check means that it may have been applied"`
+
 	retryAfter time.Duration
 }
 
@@ -39,7 +44,18 @@ func retryAfterText(after time.Duration) string {
 	return strconv.Itoa(max(1, int(math.Ceil(after.Seconds()))))
 }
 func newProblem(status int, code, detail, requestID string) *Problem {
-	return &Problem{Type: "about:blank", Title: http.StatusText(status), Status: status, Detail: detail, Code: code, RequestID: requestID}
+	p := &Problem{Type: "about:blank", Title: http.StatusText(status), Status: status, Detail: detail, Code: code, RequestID: requestID,
+		ReasonArguments: map[string]string{}, RetryClass: model.RetryNever}
+	return p.because(model.GenericReasons[code])
+}
+
+// because sets the cause, unless reason is empty.
+func (p *Problem) because(reason model.Reason) *Problem {
+	if reason.Code != "" {
+		p.ReasonCode, p.RetryClass = &reason.Code, reason.RetryClass
+		maps.Copy(p.ReasonArguments, reason.Arguments)
+	}
+	return p
 }
 
 // GetHeaders adds Retry-After where waiting helps.
@@ -72,7 +88,7 @@ func writeJSON(w http.ResponseWriter, status int, value any) {
 	_ = json.NewEncoder(w).Encode(value) // the client has gone: nobody to tell
 }
 
-// httpStatus of each status of libxce but the unreachable ones, and whether trying again later may help.
+// httpStatus of each status of libxce but the unreachable ones, and whether trying again later may help. It is for errors without a reason.
 var httpStatus = map[int]struct {
 	status int
 	again  bool
@@ -104,7 +120,11 @@ func problemOf(ctx context.Context, err error, repeatable bool) *Problem {
 		return newProblem(http.StatusInternalServerError, "INTERNAL", err.Error(), requestID(ctx))
 	}
 	if e.Outcome == model.Maybe { // e.Status is about the last attempt only, and would claim that nothing was done
-		e = &model.Error{Status: model.StatusOutcomeUnknown, Code: "E_XCE_OUTCOME_UNKNOWN", Message: e.Message, Outcome: e.Outcome}
+		unknown := &model.Error{Status: model.StatusOutcomeUnknown, Code: "E_XCE_OUTCOME_UNKNOWN", Message: e.Message, Outcome: e.Outcome}
+		if e.Status == model.StatusOutcomeUnknown {
+			unknown.Reason = e.Reason
+		}
+		e = unknown
 	}
 	as, known := httpStatus[e.Status]
 	if e.Unreachable() {
@@ -112,11 +132,14 @@ func problemOf(ctx context.Context, err error, repeatable bool) *Problem {
 	} else if !known {
 		as.status = http.StatusBadGateway
 	}
+	if e.Reason.HTTPStatus != 0 {
+		as.status, as.again = e.Reason.HTTPStatus, e.Reason.RetryClass != model.RetryNever
+	}
 	if e.KeyReused {
 		as.status = http.StatusUnprocessableEntity
-		e = &model.Error{Code: e.Code, Message: reusedKey}
+		e = &model.Error{Code: e.Code, Message: reusedKey, Reason: e.Reason}
 	}
-	p = newProblem(as.status, e.Code, e.Message, requestID(ctx))
+	p = newProblem(as.status, e.Code, e.Message, requestID(ctx)).because(e.Reason)
 	p.JobID = e.JobID
 	p.Retryable = as.again && (repeatable || e.Outcome == model.NotApplied && e.Status != model.StatusOutcomeUnknown)
 	if as.again && as.status != http.StatusConflict {

@@ -45,7 +45,8 @@ func once[T any](ctx context.Context, r *remembered, in *Once, request string, d
 	if memo := r.known[key]; memo != nil {
 		defer r.mu.Unlock()
 		if memo.request != request {
-			return nil, newProblem(http.StatusUnprocessableEntity, "E_XCE_INVALID", reusedKey, requestID(ctx))
+			return nil, newProblem(http.StatusUnprocessableEntity, "E_XCE_INVALID", reusedKey, requestID(ctx)).
+				because(model.Reason{Code: model.ReasonOpIDReused, RetryClass: model.RetryNever})
 		}
 		if answer, done := memo.answer.(*T); done {
 			return answer, nil

@@ -84,7 +84,7 @@ func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput,
 		p := problemOf(ctx, err, repeatable)
 		if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == model.StatusDupJob && repeatable {
 			p = newProblem(http.StatusUnprocessableEntity, e.Code,
-				fmt.Sprintf("this Idempotency-Key was used for another request, which created job %d; use a new key for a new job", e.JobID), requestID(ctx))
+				fmt.Sprintf("this Idempotency-Key was used for another request, which created job %d; use a new key for a new job", e.JobID), requestID(ctx)).because(e.Reason)
 			p.JobID = e.JobID
 		}
 		if p.Status == http.StatusNotFound { // a queue or a job that the body names

@@ -8,8 +8,8 @@ package backend
 import "C"
 
 import (
+	"fmt"
 	"runtime/cgo"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -53,6 +53,17 @@ func goBackendFailed(handle C.uintptr_t, last *C.xce_error_t) C.bool {
 	return C.bool(cgo.Handle(handle).Value().(*Client).failed(errorOf(last)))
 }
 
+// goBackendInStep logs the end of an outage if the throttle has dropped libxce's own line about it.
+//
+//export goBackendInStep
+func goBackendInStep(handle C.uintptr_t, revision C.uint64_t) {
+	if dropped := clibThrottle.dropped.Swap(0); dropped > 0 {
+		client := cgo.Handle(handle).Value().(*Client)
+		client.log.Named("libxce").Info(fmt.Sprintf("joined the cluster through %s at revision %d", client.Connection().Master, uint64(revision)),
+			zap.Int64("lines_dropped", dropped))
+	}
+}
+
 // goBackendPush runs on libxce's own thread and must not block: the hub never does.
 //
 //export goBackendPush
@@ -75,14 +86,11 @@ func goBackendLog(level C.int, line *C.char) {
 		return
 	}
 	text := C.GoString(line)
-	ok, dropped := true, int64(0)
-	if !strings.HasPrefix(text, "joined the cluster") { // the end of an outage is always told
-		limit := clibThrottle
-		if level >= C.XCE_LOG_WARN {
-			limit = clibWarnings // not crowded out by the rest
-		}
-		ok, dropped = limit.pass(time.Now())
+	limit := clibThrottle
+	if level >= C.XCE_LOG_WARN {
+		limit = clibWarnings // not crowded out by the rest
 	}
+	ok, dropped := limit.pass(time.Now())
 	if !ok {
 		return
 	}

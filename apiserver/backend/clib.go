@@ -11,12 +11,14 @@ package backend
 
 extern void goBackendAnswered(uintptr_t handle, bool joined);
 extern bool goBackendFailed(uintptr_t handle, xce_error_t* error);
+extern void goBackendInStep(uintptr_t handle, uint64_t revision);
 extern void goBackendPush(uintptr_t handle, xce_event_t* event);
 extern void goBackendLog(int level, char* line);
 
 // Shims from libxce's callback types to the exported Go functions.
 static void xce_backend_answered(void* arg, const xce_hello_t* hello) { goBackendAnswered((uintptr_t)arg, hello->joined); }
 static bool xce_backend_failed(void* arg, const xce_error_t* error) { return goBackendFailed((uintptr_t)arg, (xce_error_t*)error); }
+static void xce_backend_in_step(void* arg, uint64_t revision) { goBackendInStep((uintptr_t)arg, revision); }
 static void xce_backend_event(void* arg, const xce_event_t* event) { goBackendPush((uintptr_t)arg, (xce_event_t*)event); }
 static int xce_backend_reflect(xcecli_ctx_t ctx, uintptr_t handle, int hello_ms, int deadline_ms) {
   const xce_reflector_t reflector = {
@@ -25,6 +27,7 @@ static int xce_backend_reflect(xcecli_ctx_t ctx, uintptr_t handle, int hello_ms,
       .hello_deadline_ms = deadline_ms,
       .answered = xce_backend_answered,
       .failed = xce_backend_failed,
+      .in_step = xce_backend_in_step,
       .event = xce_backend_event,
   };
   return xcecli_reflect(ctx, &reflector, (void*)handle);
@@ -296,9 +299,6 @@ func (c *Client) actFor(ctx context.Context) C.int {
 	return C.xcecli_act_for(c.ctx, name, C.uint32_t(uid), C.uint32_t(gid), C.bool(person.Role == model.Admin))
 }
 
-// What the controllers say when an operation id was used for another request (controller/state/tables/sessions.cc).
-const reusedWords = "this operation id was used for another request"
-
 // write makes one libxce call that writes, under the context's key if it has one: the same request under it gets the first answer, by
 // whichever apiserver it is asked again.
 func (c *Client) write(ctx context.Context, deadline time.Duration, op func() C.int) error {
@@ -319,7 +319,7 @@ func (c *Client) write(ctx context.Context, deadline time.Duration, op func() C.
 		defer C.xcecli_set_op_id(c.ctx, nil) // a call that was refused before it began has not taken it
 		return op()
 	})
-	if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == model.StatusInvalid && strings.Contains(e.Message, reusedWords) {
+	if e := (*model.Error)(nil); errors.As(err, &e) && e.Reason.Code == model.ReasonOpIDReused {
 		e.KeyReused = true
 	}
 	return err
@@ -349,10 +349,10 @@ func (c *Client) withThread(ctx context.Context, deadline time.Duration, op func
 	return errorOf(&last)
 }
 
-// errorOf converts what libxce tells of a failed call.
+// errorOf converts the last error of this operating system thread.
 func errorOf(last *C.xce_error_t) *model.Error {
 	status := int(-last.status)
-	e := &model.Error{Status: status, Code: C.GoString(C.xce_errname(last.status)), Message: C.GoString(&last.message[0]),
+	e := &model.Error{Status: status, Code: statusName(status), Message: C.GoString(&last.message[0]), Reason: lastReason(status),
 		Outcome: model.Outcome(last.outcome), JobID: uint64(last.job), Trail: C.GoString(&last.trail[0])}
 	if e.Message == "" {
 		e.Message = statusText(status)

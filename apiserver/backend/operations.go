@@ -45,7 +45,7 @@ func (c *Client) run(ctx context.Context, operation string, request any, write b
 		return answer, err
 	})
 	if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == int(syscall.EINVAL) { // libxce's own refusal, which says nothing about the controllers
-		err = model.Invalid("%s", e.Message)
+		err = invalid(e.Message, e.Reason)
 	}
 	return answer, err
 }
@@ -72,7 +72,7 @@ func Check(operation string, request any) (json.RawMessage, error) {
 	}
 	var last C.xce_error_t
 	C.xcecli_last_error(&last)
-	return nil, model.Invalid("%s", C.GoString(&last.message[0]))
+	return nil, invalid(C.GoString(&last.message[0]), lastReason(int(-rc)))
 }
 
 // Schemas describes the values, by name.

@@ -38,6 +38,7 @@ type Error struct {
 	Status     int    // positive: an E_XCE_ value or an errno
 	Code       string // its name: "E_XCE_NOT_READY", "ETIMEDOUT"
 	Message    string // for people
+	Reason     Reason // of an error from libxce
 	Outcome    Outcome
 	JobID      uint64        // of E_XCE_DUP_JOB
 	KeyReused  bool          // the key of the operation was used for another request

@@ -138,6 +138,19 @@ class ClientTest(ClusterTest):
                 method(999_999)
             self.assertEqual(raised.exception.name, "E_XCE_NOENT")
 
+    def test_errors_and_reasons_have_codes(self):
+        with self.assertRaises(xce.Error) as raised:
+            self.client.job(999_999)
+        error = raised.exception
+        self.assertEqual(
+            (error.reason_code, error.reason_arguments, error.retry_class),
+            ("no_such_job", {"job": "999999"}, "never"),
+        )
+        job_id = self.client.submit(["true"], stdout_path="/dev/null/out", create_output_dirs=False)
+        job = self.client.wait(job_id, TIMEOUT_S)
+        self.assertEqual(job.reason_code, "output_file_unwritable")
+        self.assertEqual(job.reason_arguments["file"], "/dev/null/out")
+
     def test_closed_client_refuses_calls(self):
         self.client.close()
         self.assertRaisesRegex(xce.Error, "closed", self.client.jobs)

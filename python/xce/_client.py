@@ -256,7 +256,12 @@ class Client:
                 if isinstance(update, Exception):
                     raise update
                 if update.submit_time is None:
-                    raise Error(f"there is no job {update.id}", "E_XCE_NOENT")
+                    raise Error(
+                        f"there is no job {update.id}",
+                        "E_XCE_NOENT",
+                        reason_code="no_such_job",
+                        reason_arguments={"job": str(update.id)},
+                    )
                 if reached(update):
                     found[update.id] = update
         except queue.Empty:

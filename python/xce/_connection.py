@@ -45,9 +45,16 @@ def connect() -> Connection:
         context.close()
         if not error.retriable:
             raise
-        if not str(error).endswith(" ms) (E_XCE_NOT_READY)"):  # more than a count of attempts
+        if error.reason_code != "primary_not_found":  # which has only a count of attempts
             problem += f" Details: {error}"
-        raise Error(problem, error.name, retriable=True) from None
+        raise Error(
+            problem,
+            error.name,
+            retriable=True,
+            reason_code=error.reason_code,
+            reason_arguments=error.reason_arguments,
+            retry_class=error.retry_class,
+        ) from None
     return connection
 
 

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import logging
+from collections.abc import Mapping
+from typing import Literal
 
 from xce._job_info import JobInfo
 
 log = logging.getLogger("xce")
+
+RetryClass = Literal["never", "soon", "later", "check"]
 
 
 class Error(Exception):
@@ -20,12 +24,23 @@ class Error(Exception):
         retriable: bool = False,
         outcome_unknown: bool = False,
         job_id: int | None = None,
+        reason_code: str | None = None,
+        reason_arguments: Mapping[str, str] | None = None,
+        retry_class: RetryClass | None = None,
     ) -> None:
         super().__init__(message)
         self.name = name  # libxce's status, such as "E_XCE_PERM"
         self.retriable = retriable
         self.outcome_unknown = outcome_unknown  # the write may have been applied
         self.job_id = job_id  # with E_XCE_DUP_JOB, the job that has the submit key
+        self.reason_code = reason_code  # the cause, such as "no_such_job"
+        self.reason_arguments = dict(reason_arguments or {})
+        self._retry_class: RetryClass = retry_class or ("later" if retriable else "never")
+
+    @property
+    def retry_class(self) -> RetryClass:
+        """Whether the request may succeed when it is sent again."""
+        return "check" if self.outcome_unknown else self._retry_class
 
 
 class JobFailed(Exception):

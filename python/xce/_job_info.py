@@ -49,6 +49,15 @@ class JobInfo:
     fields: Mapping[str, Any] = dataclasses.field(repr=False, compare=False)  # the whole object
 
     @property
+    def reason_code(self) -> str | None:
+        """The stable code of `reason`, if it has one."""
+        return self.fields.get("reason_code")
+
+    @property
+    def reason_arguments(self) -> dict[str, str]:
+        return dict(self.fields.get("reason_arguments") or {})
+
+    @property
     def ended(self) -> bool:
         return self.state in ENDED
 

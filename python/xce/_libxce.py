@@ -82,7 +82,18 @@ def _check(status: int) -> int:
         retriable=_lib().xce_is_retriable(status),
         outcome_unknown=last.status == status and last.outcome == _OUTCOME_MAYBE,
         job_id=last.job or None,
+        **_last_reason(status),
     )
+
+
+def _last_reason(status: int) -> dict[str, Any]:
+    """The cause of this thread's last error. A libxce older than 0.5 reports none."""
+    describe = getattr(_lib(), "xcecli_error_json", None)
+    text = c_void_p()
+    if describe is None or (size := describe(status, byref(text))) < 0:
+        return {}
+    error = json.loads(_take_text(text, size))
+    return {key: error[key] for key in ("reason_code", "reason_arguments", "retry_class")}
 
 
 def _take_text(text: c_void_p, size: int) -> bytes:

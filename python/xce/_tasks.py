@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from xce import _host_records as records
-from xce import _host_runner, _inputs, _script
+from xce import _host_runner, _inputs, _release_0_4, _script
 from xce._batch import Batch
 from xce._connection import Connection
 from xce._errors import Error, JobFailed, log
@@ -32,6 +32,7 @@ from xce._workspace import replacing
 _TAIL_BYTES = 2000
 _TAIL_PATIENCE_S = 3
 FOLDER_ADVICE = "set Executor(folder=...) to a directory that all hosts share"
+_UNWRITABLE_OUTPUT = ("output_file_unwritable", "error_file_unwritable", "output_disk_full")
 _NOT_FOUND_CODE = 127
 _NO_CALL_CODES = (_host_runner.NO_FILES_CODE, _host_runner.NO_INPUTS_CODE)
 
@@ -211,7 +212,10 @@ class CallTask(ChunkTask):
 def missed_folder(job: JobInfo, logs: Path, tail: Callable[[], str]) -> bool:
     """Whether the job failed before it called anything, because it could not use the folder."""
     if job.why == "launch":
-        return f"cannot write {logs}" in job.reason
+        if "reason_code" not in job.fields:
+            return _release_0_4.could_not_write(job.reason, logs)
+        file = job.reason_arguments.get("file", "")
+        return job.reason_code in _UNWRITABLE_OUTPUT and file.startswith(str(logs))
     return job.exit_code == _host_runner.NO_FILES_CODE and _host_runner.NO_FILES_TEXT in tail()
 
 

@@ -38,7 +38,8 @@ def _report(**request: str) -> None:
     try:
         job, attempt = int(os.environ["XCE_JOB_ID"]), int(os.environ["XCE_ATTEMPT"])
     except (KeyError, ValueError):
-        raise Error("not inside a job: XCE_JOB_ID and XCE_ATTEMPT must be set") from None
+        message = "not inside a job: XCE_JOB_ID and XCE_ATTEMPT must be set"
+        raise Error(message, reason_code="not_inside_job") from None
     # A connection per call is safe in a process that forks, as data loaders do.
     with contextlib.closing(Context()) as context:
         with contextlib.suppress(Error):  # the request waits for the cluster
