@@ -144,7 +144,7 @@ class ClientTest(ClusterTest):
         error = raised.exception
         self.assertEqual(
             (error.reason_code, error.reason_arguments, error.retry_class),
-            ("no_such_job", {"job": "999999"}, "never"),
+            ("job_not_found", {"job": "999999"}, "never"),
         )
         job_id = self.client.submit(["true"], stdout_path="/dev/null/out", create_output_dirs=False)
         job = self.client.wait(job_id, TIMEOUT_S)

@@ -259,7 +259,7 @@ class Client:
                     raise Error(
                         f"there is no job {update.id}",
                         "E_XCE_NOENT",
-                        reason_code="no_such_job",
+                        reason_code="job_not_found",
                         reason_arguments={"job": str(update.id)},
                     )
                 if reached(update):

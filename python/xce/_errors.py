@@ -33,7 +33,7 @@ class Error(Exception):
         self.retriable = retriable
         self.outcome_unknown = outcome_unknown  # the write may have been applied
         self.job_id = job_id  # with E_XCE_DUP_JOB, the job that has the submit key
-        self.reason_code = reason_code  # the cause, such as "no_such_job"
+        self.reason_code = reason_code  # the cause, such as "job_not_found"
         self.reason_arguments = dict(reason_arguments or {})
         self._retry_class: RetryClass = retry_class or ("later" if retriable else "never")
 
