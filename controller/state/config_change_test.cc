@@ -53,7 +53,8 @@ class ConfigChangeTest : public testing::Test, public Cluster {
     const Result result = run(who, change);
     EXPECT_EQ(read().digest, before);
     EXPECT_EQ(tell(applied.events), "");
-    return words(result.status) + " at " + std::to_string(result.count) + ": " + result.message;
+    return words(result.status) + " at " + std::to_string(result.count) + ": " +
+           result.message.text();
   }
 
   static Queue queue(const std::string& name, bool is_default = false) {

@@ -62,7 +62,7 @@ TEST(Host, KillEndsTheJobsOfAHostThatIsGone) {
   EXPECT_EQ(c.job(id).state, JobState::kRunning);
   c.control(alice(), JobAction::kKill, {id});
   EXPECT_EQ(c.job(id).state, JobState::kKilled);
-  EXPECT_NE(c.job(id).reason.find("n1 was unreachable"), std::string::npos) << c.job(id).reason;
+  EXPECT_NE(c.job(id).reason.text().find("n1 was unreachable"), std::string::npos) << c.job(id).reason;
   EXPECT_EQ(c.state.hosts().at("n1").used_cpus, 0u);
   // What the host tells when it comes back changes nothing.
   c.join_host("n1", 4, 1000, 2);
@@ -216,7 +216,7 @@ TEST(Reports, AJobThatIsLostAgainAndAgainIsGivenUp) {
     c.notify("n1", {lost});
   }
   EXPECT_EQ(c.job(id).starts, 10u);
-  EXPECT_NE(c.job(id).reason.find("10 times"), std::string::npos) << c.job(id).reason;
+  EXPECT_NE(c.job(id).reason.text().find("10 times"), std::string::npos) << c.job(id).reason;
 }
 
 TEST(Reports, AJobGivenBackKeepsItsPlaceAndDoesNotCount) {

@@ -116,7 +116,7 @@ TEST_P(Replicas, AgreeAndKeepTheInvariants) {
     const Job& told = known.jobs().at(job->id);
     EXPECT_EQ(told.modify_index, job->modify_index);
     EXPECT_EQ(told.array_index, job->array_index);
-    EXPECT_EQ(Tell{}(told) + told.reason, Tell{}(*job) + job->reason);
+    EXPECT_EQ(Tell{}(told) + told.reason.text(), Tell{}(*job) + job->reason.text());
   }
   EXPECT_GT(first.stats().finished, 100u) << "the random life was too dull to test anything";
 }

@@ -62,7 +62,7 @@ TEST_F(Reservations, AreMadeTakenBackAndEndByThemselves) {
 TEST_F(Reservations, RefuseWhatMakesNoSenseAndSayWhy) {
   const auto refused = [&](const ReservationControl& control) {
     const Result result = c.run(root(), control);
-    return words(result.status) + ": " + result.message;
+    return words(result.status) + ": " + result.message.text();
   };
   EXPECT_THAT(refused(make("a b", {"n1"}, 0, 2'000'000, {"bob"})),
               testing::HasSubstr("INVALID: invalid reservation name"));

@@ -30,7 +30,7 @@ TEST(RestoreOptions, WaitingJobsAreHeldAndRunningOnesStay) {
   EXPECT_EQ(state->job(starting)->state, JobState::kRunning);
   EXPECT_EQ(state->job(starting)->attempt, 1u);
   EXPECT_EQ(state->job(waiting)->state, JobState::kHeld);
-  EXPECT_NE(state->job(waiting)->reason.find("yesterday"), std::string::npos);
+  EXPECT_NE(state->job(waiting)->reason.text().find("yesterday"), std::string::npos);
   EXPECT_EQ(state->hosts().at("n1").used_cpus, 2u);
   EXPECT_EQ(restored_from(c, false)->job(waiting)->state, JobState::kPending);
 }

@@ -47,7 +47,7 @@ TEST(ExactlyOnce, WhatWasSkippedIsNotDoneWhenItIsRepeated) {
   EXPECT_EQ(words(skipped.results[0].status), "INVALID");
   EXPECT_EQ(state.next_job(), 1u);
   const Applied again = state.apply(2, entry);
-  EXPECT_NE(again.results[0].message.find("skipped"), std::string::npos);
+  EXPECT_NE(again.results[0].message.text().find("skipped"), std::string::npos);
   EXPECT_EQ(state.next_job(), 1u);
   EXPECT_EQ(state.applied(), 2u);
 }

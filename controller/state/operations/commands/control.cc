@@ -16,11 +16,14 @@
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
-#include "xce/errnox.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/service.h"
 
 namespace xce::state {
 namespace controls {
@@ -74,13 +77,13 @@ bool all_hosts_unreachable(const ApplyContext& context, const Job& job) {
 }
 
 Verdict signal(const Request& request, const Tasks& of) {
-  if (is_waiting(of.job.state)) return refused(of, ", so it cannot be signalled until it starts");
+  if (is_waiting(of.job.state)) return refused(of, code::kCannotSignalWaitingJob);
   if (Verdict no = check_admin_suspend(request, of); no.status) return no;  // think of SIGCONT
   const bool has_steps = !request.context.tables.jobs.steps_of(of.first).empty();
   const SignalTo to = request.control.signal_to;
   // Steps are told by control_steps; tasks without a script are what steps are elsewhere.
   if (to == SignalTo::kSteps && !of.job.spec.step && of.job.spec.options->launch != Launch::kTasks)
-    return has_steps ? changed() : unchanged(absl::StrCat(label(of), " has no steps now"));
+    return has_steps ? changed() : unchanged(code::kJobHasNoSteps(label(of)));
   Job& job = own(request, of);
   ++job.signals;
   job.signal = static_cast<uint8_t>(request.control.signal);
@@ -102,7 +105,7 @@ Verdict cancel(const Request& request, Job& job, bool requeue_dropped) {
   job.desired = Desired::kKill;
   job.ended_by = request.ender;
   job.kill_signal = signal;
-  job.reason = absl::StrCat("being killed by ", request.who);
+  job.reason = code::kBeingKilledByUser(request.who);
   stop_attempt(request.context, job, StopCause::kCancelled);
   abandon_cancelled(request.context, job);
   return changed();
@@ -110,7 +113,7 @@ Verdict cancel(const Request& request, Job& job, bool requeue_dropped) {
 
 Verdict kill(const Request& request, const Tasks& of) {
   if (is_ended(of.job.state))
-    return unchanged(absl::StrCat(label(of), " has ended already (", name_of(of.job.state), ")"));
+    return unchanged(code::kJobAlreadyEnded(label(of), name_of(of.job.state)));
   // One that has not started has nobody to catch it.
   if (is_event(request) &&
       !(is_waiting(of.job.state) && request.control.signal_to == SignalTo::kAll))
@@ -120,7 +123,7 @@ Verdict kill(const Request& request, const Tasks& of) {
     job.ended_by = request.ender;
     job.admin_kill = kills_as_administrator(request, job);
     end_job(request.context, job, JobState::kKilled, request.context.now_ms,
-            absl::StrCat("killed by ", request.who, " before it started"));
+            code::kKilledWhileWaiting(request.who));
     return changed();
   }
   const bool dropped = request.context.tables.requeue_wanted.erase(of.first) != 0;
@@ -135,15 +138,14 @@ Verdict kill(const Request& request, const Tasks& of) {
     job.desired = Desired::kKill;
     job.ended_by = request.ender;
     end_job(request.context, job, JobState::kKilled, request.context.now_ms,
-            absl::StrCat("killed by ", request.who, " while its host ", host,
-                         " was unreachable; it may run there until the host comes back"));
+            code::kKilledOnUnreachableHost(request.who, host));
     return changed();
   }
   if (job.desired == Desired::kKill && job.kill_signal == signal && !dropped) return unchanged();
   job.desired = Desired::kKill;
   job.ended_by = request.ender;
   job.kill_signal = signal;
-  job.reason = absl::StrCat("being killed by ", request.who);
+  job.reason = code::kBeingKilledByUser(request.who);
   request.context.touch(job);
   return changed();
 }
@@ -170,56 +172,45 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   const Job& job = of.job;
   const uint32_t mask = request.control.modify_mask;
   const JobSpec& to = request.control.modify;
-  if (is_ended(job.state)) return refused(of, " and cannot be modified; requeue it first");
+  if (is_ended(job.state)) return refused(of, code::kCannotModifyEndedJob);
   if ((mask & bit_of(JobChange::array_limit)) &&
       (job.array_id == 0 || !request.control.whole_array))
-    return {false, E_XCE_INVALID,
-            "the limit on running tasks can be changed only for a whole job array"};
+    return refused(code::kArrayLimitNeedsWholeArray());
   if ((mask & bit_of(JobChange::admin_comment)) && !is_privileged(request.command.who))
-    return {false, E_XCE_PERM, "only an administrator may change the admin comment"};
-  if ((mask & kQueue) && !is_waiting(job.state))
-    return refused(of, "; the queue cannot change after a job starts");
+    return refused(code::kAdminCommentChangeNeedsAdmin());
+  if ((mask & kQueue) && !is_waiting(job.state)) return refused(of, code::kCannotMoveStartedJob);
   if ((mask & ~kWhileRunning) && (!is_waiting(job.state) || job.spec.step))
-    return refused(of, ": only its priority, time limit, name and comment can be changed now");
+    return refused(of, code::kChangeNeedsWaitingJob);
   const std::string& name = mask & kQueue ? to.queue : job.spec.queue;
   const auto queue = request.context.tables.queues.find(name);
   if (queue == request.context.tables.queues.end())
-    return {false, E_XCE_NOENT,
-            absl::StrCat("there is no queue '", name, "'; run 'xce queues' for the queue names")};
+    return refused_without_why(refuse(code::kNoSuchQueue(name)));
   // From 0.5 on, admit() checks this.
   const bool check_move = name != job.spec.queue && !request.follows(rule::kAdmitOnEveryRoute);
   if (check_move && !queue->second.open)
-    return {false, E_XCE_INVALID,
-            absl::StrCat("queue '", name,
-                         "' is closed: use another queue, or wait until it is opened")};
+    return refused_without_why(refuse(code::kQueueClosed(name)));
   if (check_move) {
-    if (Result r = check_grace(queue->second, job.spec); r.status)
-      return {false, r.status, r.message};
+    if (Result r = check_grace(queue->second, job.spec); r.status) return refused_without_why(r);
     if (Result r = check_access(queue->second, request.command.who, job.spec.user); r.status)
-      return {false, r.status, r.message};
+      return refused_without_why(r);
     if (Result r = check_pending(request.context.tables, queue->second, job.spec.user, of.count);
         r.status)
-      return {false, r.status, r.message};
+      return refused_without_why(r);
   }
   const uint32_t max_s = queue->second.max_time_s;
   const uint32_t time_s = mask & kTimeLimit ? to.time_limit_s : job.spec.time_limit_s;
   if ((mask & (kTimeLimit | kQueue)) && max_s && (time_s == 0 || time_s > max_s) &&
       !is_privileged(request.command.who)) {
-    return {false, E_XCE_INVALID,
-            absl::StrCat("queue '", name, "' limits jobs to ", max_s, " s, but ", label(of),
-                         " asks for ", time_s ? absl::StrCat(time_s, " s") : "no limit",
-                         "; use less time")};
+    return refused(time_s == 0 ? code::kNewTimeUnlimited(name, max_s, label(of))
+                               : code::kNewTimeOverQueueLimit(name, max_s, label(of), time_s));
   }
   const uint32_t old_s = job.spec.time_limit_s;
   const bool more = old_s != 0 && (time_s == 0 || time_s > old_s);
   if ((mask & kTimeLimit) && more && !is_waiting(job.state) && !is_privileged(request.command.who))
-    return {false, E_XCE_PERM,
-            absl::StrCat(label(of), " has started: only an administrator may give it more time")};
+    return refused(code::kMoreTimeNeedsAdmin(label(of)));
   if ((mask & kPriority) && to.priority > std::max(0, job.spec.priority) &&
       !is_privileged(request.command.who) && request.follows(rule::kPrivilegedPriority))
-    return {false, E_XCE_PERM,
-            absl::StrCat("a priority of ", to.priority, " needs admin rights; set ", label(of),
-                         " to 0 or lower")};
+    return refused(code::kPriorityChangeNeedsAdmin(to.priority, label(of)));
   return {};
 }
 
@@ -239,10 +230,7 @@ Verdict modify(const Request& request, const Tasks& of) {
   if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
   if (request.follows(rule::kJobChangesOf03) && (mask & ~kWhileRunning)) {
     if (++*request.checked > kMaxChecked)
-      return {false, E_XCE_BUSY,
-              absl::StrCat("this kind of change is limited to ", kMaxChecked,
-                           " jobs per request; send another request for ", label(of),
-                           " and the jobs after it")};
+      return refused(code::kTooManyJobsToModify(kMaxChecked, label(of)));
     if (Result r = check_change(request.context.tables, spec); r.status) return refused(r);
   }
   if (needs_admission(request, of.job)) {
@@ -268,18 +256,14 @@ Verdict modify(const Request& request, const Tasks& of) {
 }
 
 // From 0.5 on, a requeue can change what a finished job requests. A refusal changes nothing.
-Verdict requeue(const Request& request, const Tasks& of) {
+Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   constexpr uint32_t kResources = kMemory | kMemoryPerCpu | kTimeLimit | bit_of(JobChange::cpus);
   const uint32_t mask = request.control.modify_mask;
   if (mask == 0 || !request.follows(rule::kRequeueWithChanges))
     return orders(request).requeue(request, of);
-  if (mask & ~kResources)
-    return {false, E_XCE_INVALID, "a requeue can change only the memory, time limit and CPUs"};
-  if (!is_ended(of.job.state))
-    return refused(of, ", but only a finished job can be requeued with other resources");
-  if (++*request.checked > kMaxChecked)
-    return {false, E_XCE_BUSY,
-            absl::StrCat("a request can requeue at most ", kMaxChecked, " jobs with changes")};
+  if (mask & ~kResources) return refused(code::kRequeueChangeNotAllowed());
+  if (!is_ended(of.job.state)) return refused(of, code::kRequeueChangeNeedsEndedJob);
+  if (++*request.checked > kMaxChecked) return refused(code::kTooManyJobsToRequeue(kMaxChecked));
   Job waiting = of.job;
   waiting.state = JobState::kPending;
   if (Verdict no = check_modify(request, {waiting, of.first, of.count}); no.status) return no;
@@ -314,9 +298,7 @@ Verdict check_owner(const Request& request, const Tasks& of) {
   const Identity& who = request.command.who;
   const bool own = who.role == Role::kUser && who.user == of.job.spec.user;
   if (own || is_privileged(who)) return {};
-  return {false, E_XCE_PERM,
-          absl::StrCat(label(of), " belongs to ", of.job.spec.user,
-                       ": only its owner or an administrator may control it")};
+  return refused(code::kControlNeedsJobOwner(label(of), of.job.spec.user));
 }
 
 // Tasks that are taken out of an array are records of their own, and what is left on either side of
@@ -333,7 +315,7 @@ Verdict check_room(const Request& request, const Tasks& of) {
   const Tables& tables = request.context.tables;
   const Result r = check_limits(tables, request.command.who, job.spec.user,
                                 {more, more * tables.jobs.live().weight(job)});
-  return {false, r.status, r.message};
+  return refused_without_why(r);
 }
 
 Verdict control_one(const Request& request, const Tasks& of) {
@@ -346,7 +328,7 @@ Verdict control_one(const Request& request, const Tasks& of) {
     case JobAction::kHold: return orders(request).hold(request, of);
     case JobAction::kRelease: return orders(request).release(request, of);
     case JobAction::kRequeue:
-    case JobAction::kRequeueHold: return requeue(request, of);
+    case JobAction::kRequeueHold: return requeue_with_changes(request, of);
     case JobAction::kModify: return modify(request, of);
     case JobAction::kNotified:
     case JobAction::kCheckpoint:
@@ -355,19 +337,17 @@ Verdict control_one(const Request& request, const Tasks& of) {
     case JobAction::kHung:
     case JobAction::kTaskFailed: break;
   }
-  return {false, E_XCE_INVALID, "unrecognized job action"};
+  return refused(code::kUnknownJobAction());
 }
 
 // On an id without a job in the state.
 Verdict of_none(JobAction action, JobId id, JobId next_id) {
-  if (id == 0 || id >= next_id) return {false, E_XCE_NOENT, absl::StrCat("there is no job ", id)};
-  const std::string ended = absl::StrCat("job ", id, " ended long ago");
-  if (action == JobAction::kKill) return unchanged(ended);
-  return {false, E_XCE_NOENT,
-          absl::StrCat(ended, " and has been archived (see 'xce history ", id, "'); resubmit it")};
+  if (id == 0 || id >= next_id) return refused(code::kNoSuchJob(id));
+  if (action == JobAction::kKill) return unchanged(code::kJobAlreadyArchived(id));
+  return refused(code::kJobArchived(id));
 }
 
-// Gathers the verdicts on several jobs into one result.
+// Gathers the verdicts on several jobs into one result, which has the code of the first message.
 class Sum {
  public:
   void add(Verdict verdict, uint32_t tasks) {
@@ -380,7 +360,7 @@ class Sum {
     }
     if (verdict.message.empty()) return;
     if (++told_ > kMaxRefusalsTold) return;
-    absl::StrAppend(&result_.message, told_ > 1 ? "; " : "", verdict.message);
+    result_.message = extended(result_.message, verdict.message);
   }
   // Counts a verdict like one that was added, unless its message is still needed.
   bool add_repeated() {
@@ -390,7 +370,8 @@ class Sum {
   }
   Result result() {
     if (told_ > kMaxRefusalsTold)
-      absl::StrAppend(&result_.message, "; and ", told_ - kMaxRefusalsTold, " more");
+      result_.message =
+          extended(result_.message, absl::StrCat("and ", told_ - kMaxRefusalsTold, " more"));
     if (!good_) result_.status = first_status_;
     if (!good_) result_.why = first_why_;
     return std::move(result_);
@@ -427,7 +408,7 @@ void control_tasks(const Request& request, const std::vector<JobId>& ids, Sum& s
 JobId array_of(const JobTable& jobs, JobId id) {
   if (const Job* job = jobs.find(id)) return job->array_id != 0 ? job->array_id : id;
   const auto next = jobs.all().upper_bound(id);
-  const JobId array = next == jobs.all().end() ? 0 : next->second->array_id;
+  const JobId array = next == jobs.all().end() ? 0 : jobs.row(*next).array_id;
   return array != 0 && array < id ? array : id;
 }
 
@@ -477,7 +458,7 @@ std::vector<JobId> named_jobs_0_1(const JobTable& jobs, JobId id, bool whole_arr
   const JobId array = job != nullptr && job->array_id != 0 ? job->array_id : id;
   std::vector<JobId> ids;
   for (auto it = jobs.all().lower_bound(array);
-       it != jobs.all().end() && it->second->array_id == array; ++it)
+       it != jobs.all().end() && jobs.row(*it).array_id == array; ++it)
     ids.push_back(it->first);
   if (ids.empty()) ids.push_back(id);
   return ids;
@@ -492,9 +473,8 @@ void control_in_order(const Request& request, Sum& sum) {
 }
 
 Result apply_control(ApplyContext& context, const Command& command, const JobControl& control) {
-  if (control.ids.empty())
-    return refuse(E_XCE_INVALID, "no job specified; specify at least one ID");
-  if (command.filter_rejected) return refuse(E_XCE_PERM, command.filter_message);
+  if (control.ids.empty()) return refuse(code::kNoJobSpecified());
+  if (command.filter_rejected) return refuse(code::kFilterRejected(command.filter_message));
   if (control.action == JobAction::kNotified) return take_notification(context, command, control);
   if (control.action == JobAction::kTaskFailed) return take_task_failure(context, command, control);
   if (is_about_attempt(control.action)) return control_attempt(context, command, control);
@@ -503,23 +483,17 @@ Result apply_control(ApplyContext& context, const Command& command, const JobCon
                                                                           : kAllChanges<JobChange>;
   if (control.action == JobAction::kModify &&
       ((control.modify_mask & ~known) || control.modify_mask == 0)) {
-    return refuse(
-        E_XCE_INVALID,
-        known == kFirstChanges
-            ? "only a job's priority, time limit, name and queue can be changed; choose one of them"
-            : "the request has no change that this version supports; specify a job field, or "
-              "upgrade the controllers");
+    return refuse(known == kFirstChanges ? code::kChangeNotAllowed() : code::kChangeUnsupported());
   }
   const bool bounded = context.tables.follows(rule::kBoundedSizes);
   const size_t name_bytes = bounded ? kMaxNameBytes : kMaxTextBytes;
   if (control.action == JobAction::kModify && control.modify.name.size() > name_bytes)
-    return refuse(E_XCE_INVALID, "the name is longer than ", name_bytes, " bytes: shorten it");
+    return refuse(code::kFieldTooLong("name", name_bytes));
   if (std::max(control.modify.comment.size(), control.modify.options->admin_comment.size()) >
           kMaxTextBytes &&
       bounded)
-    return refuse(E_XCE_INVALID, "the comment is longer than ", kMaxTextBytes,
-                  " bytes: shorten it");
-  if (control.signal > 64) return refuse(E_XCE_INVALID, "there is no signal ", control.signal);
+    return refuse(code::kFieldTooLong("comment", kMaxTextBytes));
+  if (control.signal > 64) return refuse(code::kNoSuchSignal(control.signal));
   std::vector<JobId> ids = control.ids;
   std::sort(ids.begin(), ids.end());
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/tables/tables.h"
-#include "xce/errnox.h"
+#include "libxce/codes/code.h"
 
 namespace xce::state::controls {
 
@@ -18,13 +18,18 @@ namespace xce::state::controls {
 struct Verdict {
   bool changed = false;
   int status = 0;
-  std::string message;
+  CodedText message;
   Why why = Why::kNone;  // of a refusal
 };
-inline Verdict changed() { return {true, 0, ""}; }
-inline Verdict unchanged(std::string message = "") { return {false, 0, std::move(message)}; }
+inline Verdict changed() { return {true, 0, {}}; }
+inline Verdict unchanged(CodedText message = {}) { return {false, 0, std::move(message)}; }
 inline Verdict refused(const Result& result) {
   return {false, result.status, result.message, result.why};
+}
+inline Verdict refused(CodedText message) { return refused(refuse(std::move(message))); }
+// For the checks whose Why a control request has never reported.
+inline Verdict refused_without_why(const Result& result) {
+  return {false, result.status, result.message};
 }
 
 // The tasks of one record that a request is about: all of them, or some. Their record is only divided
@@ -36,19 +41,21 @@ struct Tasks {
 };
 inline Tasks all_of(const Job& job) { return {job, job.id, job.tasks}; }
 
-// "job 7", "job 7[3]", "job 7[0-99]".
+// "7", "7[3]", "7[0-99]".
 inline std::string label(const Tasks& of) {
   constexpr size_t kRangesTold = 4;
   const Job& job = of.job;
-  if (job.array_id == 0) return absl::StrCat("job ", job.id);
-  if (job.indices.empty()) return absl::StrCat("job ", job.array_id, "[", job.array_index, "]");
+  if (job.array_id == 0) return absl::StrCat(job.id);
+  if (job.indices.empty()) return absl::StrCat(job.array_id, "[", job.array_index, "]");
   const uint32_t place = job.indices_at + static_cast<uint32_t>(of.first - job.id);
-  return absl::StrCat("job ", job.array_id, "[",
+  return absl::StrCat(job.array_id, "[",
                       text_of(job.indices.get().part(place, of.count, kRangesTold), of.count), "]");
 }
 
-inline Verdict refused(const Tasks& of, const std::string& why) {
-  return {false, E_XCE_INVALID, absl::StrCat(label(of), " is ", name_of(of.job.state), why)};
+// A refusal whose code has the job and its state as its first arguments.
+template <size_t kArguments, typename... More>
+Verdict refused(const Tasks& of, code::Code<kArguments> refusal, const More&... more) {
+  return refused(refusal(label(of), name_of(of.job.state), more...));
 }
 
 struct Request {

@@ -3,27 +3,30 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/tables/tables.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
 #include "libxce/model/size.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
 
-std::string no_news(const std::string& host) {
-  return absl::StrCat("host ", host, " is unreachable: waiting for news of the job");
+CodedText no_news(const Tables& tables, const std::string& host) {
+  const CodedText reason = code::kHostUnreachable(host);
+  return tables.follows(rule::kWordingIsFree) ? reason : reason.with_text(old_text::no_news(host));
 }
 
 bool lost_sight_of(const Host& host) { return host.state >= HostState::kUnreachable; }
 
 // An operator's wish to drain goes before the worker's own word that it can start nothing.
 void settle_state(Host& host) {
-  if (!host.drained) host.drain_reason = host.attrs.fault;
+  if (!host.drained) host.drain_reason = unless_empty(code::kHostFault, host.attrs.fault);
   if (lost_sight_of(host)) return;
   host.state = host.drained || !host.attrs.fault.empty() ? HostState::kDrained : HostState::kUp;
 }
@@ -38,7 +41,7 @@ void give_up_jobs(ApplyContext& context, const std::string& host, bool all) {
     if (!has_hosts(job.state)) continue;
     // A job of many hosts runs, and has its lease, on its first one.
     if (!all && (!job.spec.requeue || job.allocs.front().host != host)) continue;
-    lose_job(context, job, context.now_ms, absl::StrCat("host ", host, " was lost"));
+    lose_job(context, job, context.now_ms, code::kHostLost(host));
   }
 }
 
@@ -52,11 +55,12 @@ size_t jobs_there(const ApplyContext& context, const std::string& host) {
 
 // Tells the host's jobs that it is lost, or takes that back.
 void mark_jobs(ApplyContext& context, const std::string& host, bool lost) {
-  const std::string reason = no_news(host);
+  const CodedText reason = no_news(context.tables, host);
+  const std::string old_reason = old_text::no_news(host);
   for (const JobId id : context.tables.jobs.of_host(host)) {
     Job& job = context.tables.jobs.at(id);
     if (!has_hosts(job.state)) continue;
-    if (!lost && job.reason != reason) {
+    if (!lost && job.reason != reason.text() && job.reason != old_reason) {
       // The wording of a reason must not decide which jobs get a new modify index.
       if (context.tables.follows(rule::kWordingIsFree)) context.touch(job);
       continue;
@@ -64,7 +68,7 @@ void mark_jobs(ApplyContext& context, const std::string& host, bool lost) {
     if (lost && context.tables.follows(rule::kAttempts) &&
         job.attempts->stop == StopCause::kHostLost)
       continue;
-    job.reason = lost ? reason : std::string();
+    job.reason = lost ? reason : CodedText();
     context.touch(job);
   }
 }
@@ -97,51 +101,44 @@ void on_data_loss(ApplyContext& context, Host& host) {
   give_up_host(context, host, HostAction::kFenced);
 }
 
-Result check_gres(const std::vector<Gres>& gres) {
+Result check_host_gres(const std::vector<Gres>& gres) {
   std::set<std::string> names;
   for (const Gres& item : gres) {
     if (item.name.empty() || !names.insert(item.name).second)
-      return refuse(E_XCE_INVALID, "the host lists a duplicate or empty generic resource: '",
-                    item.name, "'");
+      return refuse(code::kHostGresNameInvalid(item.name));
     if (!item.indices.empty() && item.indices.size() != item.count)
-      return refuse(E_XCE_INVALID, "the host has ", item.count, " ", item.name, " but ",
-                    item.indices.size(), " device indices; the two counts must be equal");
+      return refuse(code::kHostGresIndicesMismatch(item.count, item.name, item.indices.size()));
   }
   return {};
 }
 
 // Anybody with a worker's certificate may say what he likes of his host, and all controllers keep
 // it.
-Result check_size(const HostAttrs& attrs) {
+Result check_host_size(const HostAttrs& attrs) {
   Host host;
   host.attrs = attrs;
   const size_t bytes = encoded_bytes(host);
   if (bytes <= kMaxHostBytes) return {};
-  return refuse(E_XCE_INVALID, "a host's resource list is limited to ", kMaxHostBytes,
-                " bytes; this one has ", bytes, "; use fewer or shorter names");
+  return refuse(code::kHostDescriptionTooLarge(kMaxHostBytes, bytes));
 }
 
 }  // namespace
 
 Result join_host(ApplyContext& context, const Join& join) {
   const std::string& name = join.host.name;
-  if (name.empty()) return refuse(E_XCE_INVALID, "this worker has an empty host name; use --name");
-  if (join.host.cpus == 0)
-    return refuse(E_XCE_INVALID, "host '", name, "' has no CPUs: it needs at least one");
-  if (Result r = check_gres(join.host.gres); r.status) return r;
-  if (Result r = check_size(join.host); r.status && context.tables.follows(rule::kBoundedSizes))
+  if (name.empty()) return refuse(code::kHostNameEmpty());
+  if (join.host.cpus == 0) return refuse(code::kHostHasNoCpus(name));
+  if (Result r = check_host_gres(join.host.gres); r.status) return r;
+  if (Result r = check_host_size(join.host);
+      r.status && context.tables.follows(rule::kBoundedSizes))
     return r;
   HostTable& hosts = context.tables.hosts;
   Host* host = hosts.find(name);
   if (!host && hosts.all().size() >= kMaxHosts && context.tables.follows(rule::kBoundedSizes))
-    return refuse(E_XCE_BUSY, "there are ", kMaxHosts,
-                  " hosts already (the maximum); remove an unused one");
+    return refuse(code::kClusterHostLimit(kMaxHosts));
   if (host && host->attrs.worker_id != 0 && host->attrs.worker_id != join.host.worker_id) {
-    return refuse(E_XCE_PERM, "the name '", name,
-                  "' belongs to a worker with a different data directory: give this one another "
-                  "--name. If that worker is gone for good, or if its data directory was wiped, "
-                  "free the name with 'xce host remove ",
-                  name, lost_sight_of(*host) && host->running_jobs ? " --lost'" : "'");
+    return refuse(lost_sight_of(*host) && host->running_jobs ? code::kLostHostNameTaken(name)
+                                                             : code::kHostNameTaken(name));
   }
   if (host && has_lost_its_data(*host, join.host)) on_data_loss(context, *host);
   if (!host) host = &hosts.add(join.host);
@@ -180,15 +177,13 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
   const bool internal =
       control.action >= HostAction::kGiveUp && control.action != HostAction::kFenced;
   if (!is_privileged(command.who) || (internal && command.who.role != Role::kController))
-    return refuse(E_XCE_PERM, "changing hosts requires administrator privileges");
+    return refuse(code::kHostControlNeedsAdmin());
   Host* host = context.tables.hosts.find(control.name);
-  if (!host)
-    return refuse(E_XCE_NOENT, "there is no host '", control.name,
-                  "'; run 'xce hosts' for a list of hosts");
+  if (!host) return refuse(code::kNoSuchHost(control.name));
   switch (control.action) {
     case HostAction::kDrain:
       host->drained = true;
-      host->drain_reason = control.reason.substr(0, kMaxReasonBytes);
+      host->drain_reason = bounded_reason(unless_empty(code::kDrainedByAdmin, control.reason));
       settle_state(*host);
       break;
     case HostAction::kResume:
@@ -198,19 +193,15 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       break;
     case HostAction::kRemove:
       if (const size_t running = jobs_there(context, control.name))
-        return refuse(E_XCE_BUSY, "host '", control.name, "' still runs ", running, " jobs: ",
-                      lost_sight_of(*host)
-                          ? "if the host will not return, remove it with --lost"
-                          : "drain the host, and let the jobs finish or kill them");
+        return refuse(lost_sight_of(*host) ? code::kLostHostHasJobs(control.name, running)
+                                           : code::kHostHasJobs(control.name, running));
       fence_host(context, *host);
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
       return {};
     case HostAction::kRemoveLost:
       if (!lost_sight_of(*host))
-        return refuse(E_XCE_BUSY, "host '", control.name, "' is ",
-                      name_of(host->state),
-                      ", not lost; drain the host and remove it once its jobs have ended");
+        return refuse(code::kHostNotLost(control.name, name_of(host->state)));
       if (context.tables.follows(rule::kAttempts))
         give_up_host(context, *host, control.action);
       else
@@ -232,30 +223,26 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
     case HostAction::kExpire:
     case HostAction::kOverdue:
     case HostAction::kTimeOut:
-      if (!context.tables.follows(rule::kAttempts))
-        return refuse(E_XCE_INVALID,
-                      "this action needs release 0.4: upgrade all controllers first");
+      if (!context.tables.follows(rule::kAttempts)) return refuse(code::kHostActionNeedsRelease());
       if (!lost_sight_of(*host))
-        return refuse(E_XCE_BUSY, "host '", control.name, "' is ", name_of(host->state),
-                      ": only an unreachable host can be declared dead");
+        return refuse(code::kCannotFenceReachableHost(control.name, name_of(host->state)));
       give_up_host(context, *host, control.action);
       return {};
-    default: return refuse(E_XCE_INVALID, "unknown host action; choose drain, resume, or remove");
+    default: return refuse(code::kUnknownHostAction());
   }
   context.touch(*host);
   return {};
 }
 
 Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update) {
-  if (command.who.role != Role::kWorker)
-    return refuse(E_XCE_PERM, "only a host's worker may send its resources");
+  if (command.who.role != Role::kWorker) return refuse(code::kResourceUpdateNeedsWorker());
   Host* host = context.tables.hosts.find(command.who.name);
-  if (!host) return refuse(E_XCE_NOENT, "host '", command.who.name, "' has not joined the cluster");
-  if (Result r = check_gres(update.gres); r.status) return r;
+  if (!host) return refuse(code::kHostNotJoined(command.who.name));
+  if (Result r = check_host_gres(update.gres); r.status) return r;
   if (host->attrs.gres == update.gres) return {};
   HostAttrs attrs = host->attrs;
   attrs.gres = update.gres;
-  if (Result r = check_size(attrs); r.status && context.tables.follows(rule::kBoundedSizes))
+  if (Result r = check_host_size(attrs); r.status && context.tables.follows(rule::kBoundedSizes))
     return r;
   host->attrs = std::move(attrs);
   context.tables.hosts.note_size(*host);
@@ -264,10 +251,9 @@ Result update_resvals(ApplyContext& context, const Command& command, const Updat
 }
 
 Result lose_host(ApplyContext& context, const Command& command, const HostLost& lost) {
-  if (command.who.role != Role::kController)
-    return refuse(E_XCE_PERM, "only the primary may report a host as lost");
+  if (command.who.role != Role::kController) return refuse(code::kHostLossNeedsPrimary());
   Host* host = context.tables.hosts.find(lost.name);
-  if (!host) return refuse(E_XCE_NOENT, "there is no host '", lost.name, "'");
+  if (!host) return refuse(code::kLostHostUnknown(lost.name));
   if (lost_sight_of(*host)) return {};
   host->state = HostState::kUnreachable;
   context.touch(*host);

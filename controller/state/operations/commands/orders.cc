@@ -2,40 +2,34 @@
 
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::state::controls {
 namespace {
 
-Verdict refuse_undo(const Tasks& of, const char* order) {
-  return {false, E_XCE_PERM,
-          absl::StrCat(label(of), " was ", order,
-                       " by an administrator, so only an administrator can undo that")};
-}
-
 Verdict suspend(const Request& request, const Tasks& of) {
-  if (is_waiting(of.job.state)) return refused(of, ": it has not started; hold it instead");
-  if (is_ended(of.job.state)) return refused(of, ": it has ended");
-  if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
+  if (is_waiting(of.job.state)) return refused(of, code::kCannotSuspendWaitingJob);
+  if (is_ended(of.job.state)) return refused(of, code::kJobHasEnded);
+  if (of.job.desired == Desired::kKill) return refused(of, code::kJobBeingKilled);
   const bool admin = is_administrator(request);
   if (of.job.desired == Desired::kSuspend && (!admin || of.job.admin_suspend)) return unchanged();
   Job& job = own(request, of);
   job.desired = Desired::kSuspend;
   job.admin_suspend = admin;
-  job.reason = absl::StrCat("suspended by ", request.who);
+  job.reason = code::kSuspendedByUser(request.who);
   request.context.touch(job);
   return changed();
 }
 
 Verdict resume(const Request& request, const Tasks& of) {
-  if (is_waiting(of.job.state))
-    return refused(of, ", so it cannot be resumed; if held, release it");
-  if (is_ended(of.job.state)) return refused(of, ": it has ended; requeue it to run it again");
-  if (of.job.desired == Desired::kKill) return refused(of, " and is being killed");
+  if (is_waiting(of.job.state)) return refused(of, code::kCannotResumeWaitingJob);
+  if (is_ended(of.job.state)) return refused(of, code::kCannotResumeEndedJob);
+  if (of.job.desired == Desired::kKill) return refused(of, code::kJobBeingKilled);
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
   if (Verdict no = check_admin_suspend(request, of); no.status) return no;
   Job& job = own(request, of);
@@ -58,23 +52,20 @@ void set_hold(const Request& request, Job& job) {
 }
 
 Verdict hold(const Request& request, const Tasks& of) {
-  if (is_ended(of.job.state)) return refused(of, ": it has ended");
+  if (is_ended(of.job.state)) return refused(of, code::kJobHasEnded);
   const bool waits = is_waiting(of.job.state);
   if (of.job.spec.step)
-    return refused(of, waits ? ", but a job step cannot be held, only killed"
-                             : ": it has started; suspend it instead");
+    return refused(of, waits ? code::kCannotHoldStep : code::kCannotHoldStartedJob);
   if (!waits && !of.job.spec.options->calendar.empty())
-    return refused(of, " and is a recurring job; hold it after this run has finished");
+    return refused(of, code::kCannotHoldRunningRecurringJob);
   if (is_held_by_caller(request, of.job)) return unchanged();
   Job& job = own(request, of);
   set_hold(request, job);
   if (!waits) {
     request.context.touch(job);
-    return {true, 0,
-            absl::StrCat(label(of), " keeps running and will be held only if requeued; suspend ",
-                         "it instead")};
+    return {true, 0, code::kHoldTakesEffectLater(label(of))};
   }
-  job.reason = absl::StrCat("held by ", request.who);
+  job.reason = code::kHeldByUser(request.who);
   apply_holds(request.context, job);
   return changed();
 }
@@ -85,11 +76,11 @@ Verdict release(const Request& request, const Tasks& of) {
   const Tables& tables = request.context.tables;
   if (of.job.state == JobState::kPending) return unchanged();
   const bool held = is_held(of.job), waits = is_waiting(of.job.state);
-  if (is_ended(of.job.state) || (!waits && !held))
-    return refused(of, ": only a held job can be released");
-  if (of.job.admin_hold && !is_administrator(request)) return refuse_undo(of, "held");
+  if (is_ended(of.job.state) || (!waits && !held)) return refused(of, code::kJobNotHeld);
+  if (of.job.admin_hold && !is_administrator(request))
+    return refused(code::kJobHeldByAdmin(label(of)));
   if (!held && !tables.jobs.steps_of(of.first).empty())
-    return refused(of, ": the steps of its last attempt are still ending");
+    return refused(of, code::kEarlierStepsStillEnding);
   JobSpec spec = of.job.spec;
   if (waits)
     if (Result r = admit(tables, {Route::kRelease, request.command.who}, spec); r.status)
@@ -105,16 +96,14 @@ Verdict release(const Request& request, const Tasks& of) {
   request.context.tables.jobs.set_spec(job, std::move(spec));
   apply_holds(request.context, job);
   if (job.state == JobState::kPending) return changed();
-  return {true, 0, absl::StrCat("job ", job.id, " stays held: ", job.reason)};
+  return {true, 0, code::kJobStaysHeld(job.id, job.reason)};
 }
 
 Verdict requeue_ended(const Request& request, const Tasks& of) {
   Tables& tables = request.context.tables;
-  if (!of.job.spec.options->calendar.empty())
-    return refused(of, " and is a recurring job, which cannot be requeued; submit again");
+  if (!of.job.spec.options->calendar.empty()) return refused(of, code::kCannotRequeueRecurringJob);
   if (tables.queues.count(of.job.spec.queue) == 0)
-    return refused(of, absl::StrCat(" and its queue '", of.job.spec.queue,
-                                    "' no longer exists; resubmit the job"));
+    return refused(of, code::kRequeueQueueDeleted, of.job.spec.queue);
   JobSpec spec = of.job.spec;
   if (Result r = admit(tables, {Route::kRequeue, request.command.who, of.count}, spec); r.status)
     return refused(r);
@@ -124,7 +113,7 @@ Verdict requeue_ended(const Request& request, const Tasks& of) {
   job.user_hold = false;
   if (is_administrator(request)) job.admin_hold = job.admin_suspend = false;
   if (request.control.action == JobAction::kRequeueHold) set_hold(request, job);
-  wait_again(request.context, job, absl::StrCat("requeued by ", request.who));
+  wait_again(request.context, job, code::kRequeuedByUser(request.who));
   tables.jobs.set_spec(job, std::move(spec));
   return changed();
 }
@@ -149,7 +138,7 @@ Verdict requeue_running(const Request& request, const Tasks& of) {
   if (holds) set_hold(request, job);
   job.desired = Desired::kKill;
   if (!stopping) job.kill_signal = 0;
-  job.reason = absl::StrCat("being requeued by ", request.who);
+  job.reason = code::kBeingRequeuedByUser(request.who);
   stop_attempt(request.context, job, StopCause::kRequeued);
   return changed();
 }
@@ -158,17 +147,16 @@ Verdict requeue(const Request& request, const Tasks& of) {
   const Job& job = of.job;
   if (job.spec.step) {
     const JobId inside = job.spec.step->job;
-    return refused(of, absl::StrCat(" but is a step of job ", inside,
-                                    "; to run the step again, use 'xce run --job ", inside, "'"));
+    return refused(of, code::kCannotRequeueStep, inside);
   }
   if (is_waiting(job.state))
-    return request.control.action == JobAction::kRequeueHold ? hold(request, of)
-                                                             : refused(of, " and still waiting");
-  if (job.spec.options->never_again)
-    return refused(of, " but was submitted with an option that prohibits requeueing; resubmit it");
+    return request.control.action == JobAction::kRequeueHold
+               ? hold(request, of)
+               : refused(of, code::kCannotRequeueWaitingJob);
+  if (job.spec.options->never_again) return refused(of, code::kRequeueProhibited);
   // The record of a job that ended before 0.5 only says who killed it.
   const bool killed = job.admin_kill || (is_ended(job.state) && was_killed_by_root(job));
-  if (killed && !is_administrator(request)) return refuse_undo(of, "killed");
+  if (killed && !is_administrator(request)) return refused(code::kJobKilledByAdmin(label(of)));
   return is_ended(job.state) ? requeue_ended(request, of) : requeue_running(request, of);
 }
 
@@ -178,7 +166,7 @@ const Orders kOrders = {suspend, resume, hold, release, requeue};
 
 Verdict check_admin_suspend(const Request& request, const Tasks& of) {
   if (!of.job.admin_suspend || is_administrator(request)) return {};
-  return refuse_undo(of, "suspended");
+  return refused(code::kJobSuspendedByAdmin(label(of)));
 }
 
 }  // namespace xce::state::controls

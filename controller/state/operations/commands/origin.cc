@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "xce/errnox.h"
+#include "libxce/codes/jobs.h"
 
 namespace xce::state {
 
@@ -16,9 +16,8 @@ Result check_origin(const Tables& tables, const Command& command) {
   // The last write of an attempt that ended normally may arrive after the report of that end.
   const bool replaced = attempt < job->attempt || job->allocs.empty();
   if (!replaced && job->state != JobState::kLost && !job->attempts->unfenced) return {};
-  return refuse(E_XCE_STALE, "this request comes from attempt ", attempt, " of job ",
-                command.origin_job, ", which ", replaced ? "has been replaced" : "was given up",
-                "; if you are not inside that job, unset XCE_ATTEMPT");
+  return refuse(replaced ? code::kOriginAttemptReplaced(attempt, command.origin_job)
+                         : code::kOriginAttemptGivenUp(attempt, command.origin_job));
 }
 
 }  // namespace xce::state

@@ -7,9 +7,11 @@
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
-#include "xce/errnox.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::state {
 namespace {
@@ -31,8 +33,9 @@ void began_by(Job& job, int64_t latest_ms) {
 std::string cut(const ApplyContext& context, const std::string& text, size_t max_bytes) {
   return context.tables.follows(rule::kBoundedSizes) ? text.substr(0, max_bytes) : text;
 }
-std::string message_of(const ApplyContext& context, const Report& report) {
-  return cut(context, report.message, kMaxReasonBytes);
+CodedText message_of(const ApplyContext& context, const Report& report) {
+  return context.tables.follows(rule::kBoundedSizes) ? bounded_reason(report.message)
+                                                     : report.message;
 }
 
 // Of a job that a worker says has ended.
@@ -116,7 +119,8 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   if (outcome == JobState::kLost)
     return lose_job(context, job, end_ms, message_of(context, report));
   end_job(context, job, outcome, end_ms, message_of(context, report));
-  if (context.tables.requeue_wanted.erase(job.id)) return wait_again(context, job, "requeued");
+  if (context.tables.requeue_wanted.erase(job.id))
+    return wait_again(context, job, code::kRequeued());
   job.why = why_ended(report, outcome, job.why);
 }
 
@@ -148,13 +152,11 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
 
 Result notify(ApplyContext& context, const Command& command, const Notify& notify) {
   if (command.who.role != Role::kWorker || command.who.name != notify.host)
-    return refuse(E_XCE_PERM, "only the worker of host '", notify.host, "' may report for it");
+    return refuse(code::kReportNeedsHostWorker(notify.host));
   Host* host = context.tables.hosts.find(notify.host);
-  if (!host)
-    return refuse(E_XCE_NOENT, "host '", notify.host, "' must join the cluster before it reports");
+  if (!host) return refuse(code::kReportBeforeJoin(notify.host));
   if (notify.instance != 0 && notify.instance != host->instance)
-    return refuse(E_XCE_STALE, "a newer worker has joined as host '", notify.host,
-                  "'; this older worker must join again or be stopped");
+    return refuse(code::kWorkerSuperseded(notify.host));
   hear_from(context, *host);
   for (const Report& report : notify.items) {
     if (report.outbox_seq <= host->outbox_applied) continue;

@@ -10,9 +10,11 @@
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/reservations.h"
+#include "libxce/codes/jobs.h"
 #include "libxce/model/worker_release.h"
 #include "xce/errnox.h"
 
@@ -23,12 +25,9 @@ constexpr int64_t kSlackMs = 10'000;  // so much may the scheduler's clock be ah
 
 Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch) {
   if (command.who.role != Role::kScheduler && command.who.role != Role::kController)
-    return refuse(E_XCE_PERM, "role ", name_of(command.who.role),
-                  " cannot start jobs; only the scheduler can do so");
+    return refuse(code::kDispatchNeedsScheduler(name_of(command.who.role)));
   if (epoch != tables.scheduler.epoch || epoch == 0)
-    return refuse(E_XCE_STALE, "epoch ", epoch, " is stale; the active scheduler is '",
-                  tables.scheduler.name, "' (epoch ", tables.scheduler.epoch,
-                  "); join to take over");
+    return refuse(code::kSchedulerEpochStale(epoch, tables.scheduler.name, tables.scheduler.epoch));
   return {};
 }
 
@@ -109,7 +108,7 @@ void evict(ApplyContext& context, const Eviction& eviction) {
   if (!is_hold(job.why)) job.why = Why::kPreempted;
   job.desired = Desired::kKill;
   job.kill_signal = 0;
-  job.reason = eviction.reason.substr(0, kMaxReasonBytes);
+  job.reason = bounded_reason(eviction.reason);
   context.touch(job);
   stop_attempt(context, job, StopCause::kPreempted);
 }
@@ -150,10 +149,10 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
     if (!waits || waits->state != JobState::kPending || waits->spec.step)
       continue;  // a held job's reason tells who held it
     if (has_changed(context.tables, *waits, item.job_version)) continue;
-    std::string reason = item.reason.substr(0, kMaxReasonBytes);
+    CodedText reason = bounded_reason(item.reason);
     const bool ends = item.hopeless && !waits->spec.dependencies.empty();
     const bool same_why = waits->why == item.why || !context.tables.follows(rule::kPendingCodes);
-    if (!ends && waits->reason == reason && same_why) continue;
+    if (!ends && waits->reason.text() == reason.text() && same_why) continue;
     const uint32_t behind = waits->tasks - static_cast<uint32_t>(item.job - waits->id);
     Job& record = item.tasks == 0 ? context.tables.jobs.at(waits->id)
                                   : take_out(context, item.job, std::min(item.tasks, behind));

@@ -8,18 +8,20 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/after_end.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/limits.h"
 #include "libxce/base/version.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/service.h"
+#include "libxce/codes/steps.h"
 #include "libxce/container/container_options.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/size.h"
 #include "libxce/model/worker_release.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -29,15 +31,12 @@ namespace {
 // does not tell who.gid.
 Result set_owner(const Identity& who, JobSpec& spec) {
   if (who.role != Role::kUser && !is_privileged(who))
-    return refuse(E_XCE_PERM, "role ", name_of(who.role), " may not submit jobs: submit as a user");
+    return refuse(code::kRoleCannotSubmit(name_of(who.role)));
   if (!is_privileged(who) || spec.user.empty()) {
     spec.user = who.user;
     spec.uid = who.uid;
   }
-  if (spec.user.empty())
-    return refuse(
-        E_XCE_INVALID,
-        "the job has no owner; specify a user name in the job or when the client connects");
+  if (spec.user.empty()) return refuse(code::kJobOwnerMissing());
   return {};
 }
 
@@ -49,13 +48,10 @@ size_t most_bytes(std::string_view field) {
 
 // For a text that is too long or contains a zero byte.
 Result refuse_text(std::string_view field, const std::string& text, size_t most) {
-  const bool long_one = text.size() > most;
   std::string what(field);
   std::replace(what.begin(), what.end(), '_', ' ');
-  return refuse(E_XCE_INVALID,
-                long_one
-                    ? absl::StrCat("the ", what, " is longer than ", most, " bytes: shorten it")
-                    : absl::StrCat("the ", what, " may not contain a NUL character"));
+  return refuse(text.size() > most ? code::kFieldTooLong(what, most)
+                                   : code::kFieldContainsNul(what));
 }
 
 Result check_texts(const Tables& tables, const JobSpec& spec) {
@@ -76,45 +72,34 @@ Result check_texts(const Tables& tables, const JobSpec& spec) {
 
 Result check_priority(const Identity& who, const JobSpec& spec) {
   if (spec.priority <= 0 || is_privileged(who)) return {};
-  return refuse(E_XCE_PERM, "only an administrator can set priority ", spec.priority,
-                "; use a priority of 0 or lower");
+  return refuse(code::kPriorityNeedsAdmin(spec.priority));
 }
 
 Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
   if (bounded && wanted.size() > kMaxResources)
-    return refuse(E_XCE_INVALID, Why::kBadResources, "too many resource types (limit: ",
-                  kMaxResources, "); this job has ", wanted.size());
+    return refuse(code::kTooManyResourceTypes(kMaxResources, wanted.size()));
   std::set<std::string> names;
   for (const Gres& gres : wanted) {
     if (gres.name.empty() || (bounded && gres.name.size() > kMaxHostName) || gres.count == 0)
-      return refuse(E_XCE_INVALID, Why::kBadResources, "a generic resource needs a name of 1 to ",
-                    kMaxHostName, " bytes and a count >= 1, such as gpu:1");
-    if (!names.insert(gres.name).second)
-      return refuse(E_XCE_INVALID, Why::kBadResources, "the resource ", gres.name,
-                    " is listed twice; list it only once");
+      return refuse(code::kInvalidResourceRequest(kMaxHostName));
+    if (!names.insert(gres.name).second) return refuse(code::kResourceListedTwice(gres.name));
   }
   return {};
 }
 
 Result check_options(const Tables& tables, const JobSpec& spec) {
   const JobOptions& options = spec.options;
-  if (options.tasks > kMaxTasks)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "too many tasks (limit: ", kMaxTasks,
-                  "): ", options.tasks);
+  if (options.tasks > kMaxTasks) return refuse(code::kTooManyTasks(kMaxTasks, options.tasks));
   if (options.max_nodes > kMaxNodes || (options.max_nodes != 0 && options.max_nodes < spec.nodes))
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "invalid host count range: ", spec.nodes, " to ",
-                  options.max_nodes, "; the maximum is ", kMaxNodes, " hosts");
+    return refuse(code::kInvalidHostCountRange(spec.nodes, options.max_nodes, kMaxNodes));
   if (options.tasks != 0 && (options.tasks < spec.nodes ||
                              (options.tasks_per_host != 0 &&
                               options.tasks > uint64_t{options.tasks_per_host} * most_hosts(spec))))
-    return refuse(E_XCE_INVALID, Why::kBadNodes, options.tasks, " tasks cannot use ", spec.nodes,
-                  " to ", most_hosts(spec), " hosts with at least 1 per host",
-                  options.tasks_per_host == 0
-                      ? ""
-                      : absl::StrCat(", and ", options.tasks_per_host, " at most"));
-  if (options.begin_ms < 0)
-    return refuse(E_XCE_INVALID, Why::kBadTime,
-                  "the job's begin time is before 1970; set a later one");
+    return refuse(options.tasks_per_host == 0
+                      ? code::kFewerTasksThanHosts(options.tasks, spec.nodes, most_hosts(spec))
+                      : code::kTasksDoNotFitHosts(options.tasks, spec.nodes, most_hosts(spec),
+                                                  options.tasks_per_host));
+  if (options.begin_ms < 0) return refuse(code::kBeginTimeNegative());
   if (Result r = check_after_end(spec, tables.follows(rule::kStrictCalendars)); r.status) return r;
   if (Result r = check_gres(options.task_gres); r.status) return r;
   return check_gres(options.licenses);
@@ -125,8 +110,7 @@ Result check_sheet(const JobOptions& options) {
   if (options.sheet_columns.size() > kMaxColumns ||
       std::any_of(options.sheet_columns.begin(), options.sheet_columns.end(),
                   [](const std::string& name) { return name.size() > kMaxColumnBytes; }))
-    return refuse(E_XCE_INVALID, "a sample sheet is limited to ", kMaxColumns,
-                  " columns, with names of ", kMaxColumnBytes, " bytes");
+    return refuse(code::kSampleSheetTooWide(kMaxColumns, kMaxColumnBytes));
   return {};
 }
 
@@ -137,24 +121,21 @@ Result check_worker_releases(const Tables& tables, const JobSpec& spec) {
   if (needed.version == 0 || (was_ignored && !tables.follows(rule::kWorkerReleases))) return {};
   for (const auto& [name, host] : tables.hosts.all())
     if (!needed.is_met_by(host.attrs) && host.state != HostState::kGone)
-      return refuse(E_XCE_INVALID, needed.options, " need release ", version_text(needed.version),
-                    " on every host, but ", name, " runs ", host.attrs.version);
+      return refuse(code::kWorkerTooOld(needed.options, version_text(needed.version), name,
+                                        host.attrs.version));
   return {};
 }
 
 Result check_resources(const Tables& tables, const JobSpec& spec) {
   if ((!spec.body || (spec.body->script.empty() && spec.body->args.empty())) &&
       spec.options->launch != Launch::kHold)
-    return refuse(E_XCE_INVALID, "there is nothing to run; pass a script or a command");
-  if (spec.cpus == 0)
-    return refuse(E_XCE_INVALID, "the job requests no CPUs; it needs at least one");
-  if (spec.nodes > kMaxNodes)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "too many hosts (limit: ", kMaxNodes,
-                  "): ", spec.nodes);
+    return refuse(code::kNothingToRun());
+  if (spec.cpus == 0) return refuse(code::kNoCpusRequested());
+  if (spec.nodes > kMaxNodes) return refuse(code::kTooManyHostsRequested(kMaxNodes, spec.nodes));
   if (!spec.options.empty()) {
     if (Result r = check_options(tables, spec); r.status) return r;
     if (const absl::Status valid = check_container(spec.options); !valid.ok())
-      return refuse(E_XCE_INVALID, std::string(valid.message()));
+      return refuse(code::kInvalidContainerOptions(valid.message()));
     if (Result r = check_sheet(spec.options); r.status) return r;
   }
   if (Result r = check_worker_releases(tables, spec); r.status) return r;
@@ -163,14 +144,11 @@ Result check_resources(const Tables& tables, const JobSpec& spec) {
 
 Result check_array(const JobSpec& spec) {
   if (spec.array.size() > kMaxArrayTasks)
-    return refuse(E_XCE_INVALID, Why::kBadArray, "the array limit is ", kMaxArrayTasks,
-                  " tasks, but this array has ", spec.array.size(), "; split it");
+    return refuse(code::kArrayTooLarge(kMaxArrayTasks, spec.array.size()));
   std::vector<uint32_t> sorted = spec.array;
   std::sort(sorted.begin(), sorted.end());
   const auto twice = std::adjacent_find(sorted.begin(), sorted.end());
-  if (twice != sorted.end())
-    return refuse(E_XCE_INVALID, Why::kBadArray, "array index ", *twice,
-                  " appears twice; list each index once");
+  if (twice != sorted.end()) return refuse(code::kArrayIndexRepeated(*twice));
   return {};
 }
 
@@ -178,23 +156,18 @@ Result check_dependencies(const Tables& tables, const JobSpec& spec) {
   for (const Dependency& dependency : spec.dependencies) {
     if (dependency.kind == DependencyKind::kSingleton) continue;
     if (dependency.job == 0 || dependency.job >= tables.jobs.next_id())
-      return refuse(E_XCE_INVALID, Why::kBadDependency, "the dependency ", name_of(dependency.kind),
-                    ":", dependency.job, " refers to a job number that was never issued");
+      return refuse(code::kDependencyOnUnissuedJob(name_of(dependency.kind), dependency.job));
   }
   return {};
 }
 
 Result duplicate(const SubmitKeys::Made& made, const JobSpec& spec) {
-  Result result;
-  result.status = E_XCE_DUP_JOB;
+  const bool same = made.body_hash == spec.body_hash;
+  Result result = refuse(same ? code::kJobAlreadySubmitted(made.job)
+                              : code::kSubmitKeyTaken(spec.submit_key, made.job));
   result.job = made.job;
   result.count = made.count;
-  result.existing = made.body_hash == spec.body_hash;
-  result.message =
-      result.existing
-          ? absl::StrCat("this job was already submitted with the same key; that job is ", made.job)
-          : absl::StrCat("the submit key '", spec.submit_key, "' belongs to job ", made.job,
-                         ", which is a different submission; use another key or none");
+  result.existing = same;
   return result;
 }
 
@@ -229,7 +202,7 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   const bool has_dependencies = !spec.dependencies.empty();
   job.state = spec.hold ? JobState::kHeld : JobState::kPending;
   job.user_hold = spec.hold && context.tables.follows(rule::kHoldFlags);
-  if (spec.hold) job.reason = "held at submission";
+  if (spec.hold) job.reason = code::kHeldAtSubmission();
   job.why = spec.hold ? Why::kHeld : why_waits(spec, context.now_ms);
   job.submit_ms = context.now_ms;
   job.eligible_ms = spec.hold || has_dependencies ? 0 : context.now_ms;
@@ -284,13 +257,10 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   if (const SubmitKeys::Made* made =
           spec.submit_key.empty() ? nullptr : tables.keys.find(spec.user, spec.submit_key))
     return duplicate(*made, spec);
-  if (command.filter_rejected) return refuse(E_XCE_PERM, command.filter_message);
+  if (command.filter_rejected) return refuse(code::kFilterRejected(command.filter_message));
   if (Result r = check_resources(tables, spec); r.status) return r;
   if (spec.step) {
-    if (!spec.recovery.empty())
-      return refuse(E_XCE_INVALID,
-                    "a step cannot have retries, a grace period or other recovery options of its "
-                    "own; set these options on the job instead");
+    if (!spec.recovery.empty()) return refuse(code::kStepHasRecoveryOptions());
     if (Result r = find_owner(tables, command, spec); r.status) return r;
     if (spec.name.empty()) spec.name = default_name(spec);
     return add_steps(context, command.who, std::move(spec));
@@ -301,10 +271,11 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   if (Result r = check_array(spec); r.status) return r;
   const size_t tasks = std::max<size_t>(1, spec.array.size());
   if (!tables.follows(rule::kUserLimits) && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
-    return refuse(E_XCE_BUSY, "the cluster is limited to ", kMaxWaitingJobs01, " waiting jobs");
+    return refuse(code::kTooManyWaitingJobs(kMaxWaitingJobs01));
   if (Result r = check_dependencies(tables, spec); r.status) return r;
   if (Result r = admit(tables, {Route::kSubmit, command.who, tasks}, spec); r.status) return r;
-  const std::string warning = tables.follows(rule::kFitWarnings) ? fit_warning(tables, spec) : "";
+  const CodedText warning =
+      tables.follows(rule::kFitWarnings) ? fit_warning(tables, spec) : CodedText();
   Result added = add_jobs(context, command.who, std::move(record));
   if (added.status == 0 && !warning.empty()) added.message = warning;
   return added;

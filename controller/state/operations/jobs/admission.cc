@@ -4,16 +4,18 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
+#include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/tables/tables.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
 #include "libxce/model/size.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -28,8 +30,7 @@ Result settle_deadline(const Queue& queue, int64_t now_ms, JobSpec& spec) {
   JobOptions options = spec.options;
   const uint32_t limit_s = spec.time_limit_s != 0 ? spec.time_limit_s : queue.max_time_s;
   if (limit_s != 0 && options.min_time_s > limit_s) {
-    return refuse(E_XCE_INVALID, Why::kBadTime, "the minimum time of ", options.min_time_s,
-                  " s exceeds the time limit of ", limit_s, " s");
+    return refuse(code::kMinTimeOverTimeLimit(options.min_time_s, limit_s));
   }
   if (options.min_time_s != 0 && options.min_time_s <= queue.max_time_s) {
     spec.time_limit_s = std::min(spec.time_limit_s, queue.max_time_s);
@@ -42,9 +43,7 @@ Result settle_deadline(const Queue& queue, int64_t now_ms, JobSpec& spec) {
       std::max(now_ms, spec.options->begin_ms) <= latest_start_ms(spec)) {
     return {};
   }
-  return refuse(
-      E_XCE_INVALID, Why::kBadTime,
-      "the job cannot finish by its deadline; set a later deadline or a shorter time limit");
+  return refuse(code::kDeadlineTooEarly());
 }
 
 // Whether the jobs add to those that wait in their queue.
@@ -61,19 +60,15 @@ bool needs_open_queue(const Admission& admission, const JobSpec& spec) {
 Result check_entry(const Tables& tables, const Admission& admission, const Queue& queue,
                    const JobSpec& spec) {
   if (!queue.open && needs_open_queue(admission, spec))
-    return refuse(E_XCE_INVALID, Why::kQueueStopped, "queue '", spec.queue,
-                  "' is closed: use another queue, or wait until it is opened");
+    return refuse(code::kQueueClosed(spec.queue));
   if (Result r = check_access(queue, admission.who, spec.user); r.status) return r;
   if (!is_new_to_queue(admission, spec)) return {};
   return check_pending(tables, queue, spec.user, admission.tasks);
 }
 
 Result refuse_time(const Queue& queue, const JobSpec& spec) {
-  const uint32_t asked_s = spec.time_limit_s;
-  return refuse(E_XCE_INVALID, Why::kBadTime, "queue '", spec.queue, "' has a time limit of ",
-                queue.max_time_s, " s, but the job asks for ",
-                asked_s == 0 ? "no limit" : absl::StrCat(asked_s, " s"),
-                "; reduce it or change queues");
+  if (spec.time_limit_s == 0) return refuse(code::kTimeUnlimited(spec.queue, queue.max_time_s));
+  return refuse(code::kTimeOverQueueLimit(spec.queue, queue.max_time_s, spec.time_limit_s));
 }
 
 Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
@@ -82,8 +77,7 @@ Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
     spec.time_limit_s = queue.default_time_s ? queue.default_time_s : queue.max_time_s;
   if (queue.max_time_s && spec.time_limit_s > queue.max_time_s) return refuse_time(queue, spec);
   if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
-    return refuse(E_XCE_INVALID, Why::kBadTime, "cannot send a warning signal ", spec.warn_before_s,
-                  " s before the time limit, because the limit is only ", spec.time_limit_s, " s");
+    return refuse(code::kWarningSignalTooEarly(spec.warn_before_s, spec.time_limit_s));
   return settle_recovery(queue, spec);
 }
 
@@ -120,9 +114,7 @@ Result settle_size(const Queue& queue, JobSpec& spec) {
       options.memory_per_cpu_mb == 0)
     options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
   if (queue.max_nodes != 0 && spec.nodes > queue.max_nodes)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "queue '", queue.name, "' allows ",
-                  queue.max_nodes, " hosts per job, but this job asks for ", spec.nodes,
-                  "; use fewer hosts, or another queue");
+    return refuse(code::kHostsOverQueueLimit(queue.name, queue.max_nodes, spec.nodes));
   spec.options = std::move(options);
   if (queue.max_nodes != 0 && most_hosts(spec) > queue.max_nodes) {
     options = spec.options.get();
@@ -136,9 +128,8 @@ Result check_licenses(const PolicyTable& policies, const JobSpec& spec) {
   for (const Gres& wanted : spec.options->licenses) {
     const License* const has = policies.license(wanted.name);
     if (has == nullptr || wanted.count > has->total)
-      return refuse(E_XCE_INVALID, Why::kBadResources, "the cluster has ",
-                    has == nullptr ? 0 : has->total, " licences of ", wanted.name,
-                    ", but the job would need ", wanted.count);
+      return refuse(
+          code::kNotEnoughLicenses(has == nullptr ? 0 : has->total, wanted.name, wanted.count));
   }
   return {};
 }
@@ -169,19 +160,24 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
   return check_hosts(tables, spec, /*must_fit=*/is_new && spec.options->must_fit);
 }
 
+// The only reason that a new job can have counts with its old text and without its code.
+size_t bytes_with_old_reason(const Job& job) {
+  if (job.reason.empty()) return encoded_bytes(job, true);
+  Job plain = job;
+  plain.reason = old_text::kHeldAtSubmission;
+  return encoded_bytes(plain, true);
+}
+
 }  // namespace
 
 Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (spec.queue.empty() && admission.route == Route::kSubmit) {
     for (const auto& [name, queue] : tables.queues)
       if (queue.is_default) spec.queue = name;
-    if (spec.queue.empty())
-      return refuse(E_XCE_INVALID, Why::kBadQueue, "no default queue is set; choose a queue");
+    if (spec.queue.empty()) return refuse(code::kNoDefaultQueue());
   }
   const auto queue = tables.queues.find(spec.queue);
-  if (queue == tables.queues.end())
-    return refuse(E_XCE_NOENT, Why::kBadQueue, "there is no queue '", spec.queue,
-                  "'; run 'xce queues' for the queue names");
+  if (queue == tables.queues.end()) return refuse(code::kNoSuchQueue(spec.queue));
   // An API server submits with the rights of the user that it names, but controls jobs with its own.
   if (admission.who.role != Role::kApiserver || admission.route == Route::kSubmit ||
       !tables.follows(rule::kAdmitOnEveryRoute))
@@ -209,24 +205,21 @@ void admit_or_hold(ApplyContext& context, Job& job, Route route) {
   if (result.status == 0) return context.tables.jobs.set_spec(job, std::move(spec));
   if (is_held(job)) return;  // its release is checked in any case
   job.user_hold = true;
-  job.reason = absl::StrCat("held because ", result.message).substr(0, kMaxReasonBytes);
+  job.reason = bounded_reason(code::kHeldNotAdmitted(result.message));
   apply_holds(context, job);
 }
 
 Result check_size(const Job& job) {
   const JobSpec& spec = job.spec;
   if (spec.body->args.size() > kMaxTexts || spec.body->env.size() > kMaxTexts)
-    return refuse(E_XCE_INVALID, "too many arguments or environment variables (the maximum is ",
-                  kMaxTexts, " of each); pass these in a file");
+    return refuse(code::kTooManyArguments(kMaxTexts));
   size_t host = kAllocBytes + kMaxHostName;  // what each host that it gets adds
   for (const Gres& gres : spec.gres)
     host += 64 + gres.name.size() + 4 * std::min(gres.count, kMaxIndexed);
   const size_t bytes =
-      encoded_bytes(job, true) + host * most_hosts(spec) + kMaxReasonBytes + 2 * kMaxTextBytes;
+      bytes_with_old_reason(job) + host * most_hosts(spec) + kMaxReasonBytes + 2 * kMaxTextBytes;
   if (bytes <= kMaxJobBytes) return {};
-  return refuse(
-      E_XCE_INVALID, "the job description is too large (", bytes, " bytes, limit ", kMaxJobBytes,
-      "); move large data to files, leave out the environment (--export-none), or split the array");
+  return refuse(code::kJobTooLarge(bytes, kMaxJobBytes));
 }
 
 }  // namespace xce::state

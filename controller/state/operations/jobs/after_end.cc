@@ -6,10 +6,12 @@
 #include "absl/strings/ascii.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
 #include "libxce/calendar/calendar.h"
-#include "xce/errnox.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::state {
 namespace {
@@ -24,9 +26,9 @@ bool is_made_of(const std::string& text, std::string_view signs) {
          });
 }
 
-// Before 0.5: why the user could not submit this now; "": they could.
-std::string obstacle_of_04(const Tables& tables, const Queue& queue, JobSpec& spec) {
-  if (!queue.open) return absl::StrCat("queue '", queue.name, "' was closed");
+// Before 0.5: why the user could not submit this now; empty: they could.
+CodedText obstacle_of_04(const Tables& tables, const Queue& queue, JobSpec& spec) {
+  if (!queue.open) return code::kHeldQueueClosed(queue.name);
   Identity owner;
   owner.role = Role::kUser;
   owner.user = spec.user;
@@ -38,8 +40,7 @@ std::string obstacle_of_04(const Tables& tables, const Queue& queue, JobSpec& sp
 
 void add_successor(ApplyContext& context, const Job& ended, Job next) {
   next.admin_hold = ended.admin_suspend || ended.admin_hold;
-  if (next.admin_hold)
-    next.reason = absl::StrCat("held because an administrator had stopped job ", ended.id);
+  if (next.admin_hold) next.reason = code::kHeldAfterAdminStop(ended.id);
   Job& job = context.tables.jobs.add(std::move(next));
   apply_holds(context, job);
   admit_or_hold(context, job, Route::kRepeat);
@@ -61,7 +62,7 @@ void add_next(ApplyContext& context, const Job& ended) {
   if (const uint32_t most = queue->second.max_time_s;
       most != 0 && (job.spec.time_limit_s == 0 || job.spec.time_limit_s > most))
     job.spec.time_limit_s = most;
-  job.reason = obstacle_of_04(context.tables, queue->second, job.spec).substr(0, kMaxReasonBytes);
+  job.reason = bounded_reason(obstacle_of_04(context.tables, queue->second, job.spec));
   job.admin_hold = !job.reason.empty();
   job.state = job.admin_hold ? JobState::kHeld : JobState::kPending;
   job.why = job.admin_hold ? Why::kHeldByAdmin : Why::kBegin;
@@ -75,19 +76,15 @@ Result check_after_end(const JobSpec& spec, bool rules_of_04) {
   const JobOptions& options = spec.options;
   if (!is_made_of(options.mail, "@.-_+=,") ||
       std::count(options.mail.begin(), options.mail.end(), ',') >= kMaxAddresses)
-    return refuse(E_XCE_INVALID, "invalid mail recipients: list up to ", kMaxAddresses,
-                  " addresses, like ann@example.org,bob");
+    return refuse(code::kInvalidMailRecipients(kMaxAddresses));
   if (!is_made_of(options.webhook, "-._~:/?[]@!$&()*+,;=%"))
-    return refuse(E_XCE_INVALID, "invalid webhook: use a name or a URL of at most ",
-                  kMaxTargetBytes, " bytes; write special characters as %XX");
+    return refuse(code::kInvalidWebhook(kMaxTargetBytes));
   if (options.calendar.empty()) return {};
   if (spec.step || !spec.array.empty() || !spec.dependencies.empty() ||
       options.launch != Launch::kProgram)
-    return refuse(E_XCE_INVALID,
-                  "a recurring job must be a single script or command, with no array or "
-                  "dependencies; submit those from its script");
+    return refuse(code::kInvalidRecurringJob());
   const absl::Status status = Calendar::parse(options.calendar, !rules_of_04).status();
-  return status.ok() ? Result{} : refuse(E_XCE_INVALID, Why::kBadTime, status.message());
+  return status.ok() ? Result{} : refuse(code::kInvalidCalendar(status.message()));
 }
 
 void wait_for_calendar(int64_t now_ms, JobSpec& spec) {
@@ -113,16 +110,15 @@ void follow_ends(ApplyContext& context) {
 }
 
 Result take_notification(ApplyContext& context, const Command& command, const JobControl& control) {
-  if (command.who.role != Role::kScheduler)
-    return refuse(E_XCE_PERM, "only a scheduler may deliver job notifications");
+  if (command.who.role != Role::kScheduler) return refuse(code::kNotificationNeedsScheduler());
   JobTable& jobs = context.tables.jobs;
   const JobId id = control.ids.front();
   Result result;
   result.count = static_cast<uint32_t>(jobs.to_notify().erase(id));
   if (!control.modify.comment.empty() && jobs.all().count(id) != 0 && is_ended(jobs.at(id).state)) {
-    std::string& reason = jobs.at(id).reason;  // not touched: its place among the ended ones stays
-    reason = absl::StrCat(reason, reason.empty() ? "" : "; ", control.modify.comment.get())
-                 .substr(0, kMaxReasonBytes);
+    CodedText& reason = jobs.at(id).reason;  // not touched: its place among the ended ones stays
+    reason =
+        bounded_reason(extended(reason, code::kNotificationFailed(control.modify.comment.get())));
   }
   return result;
 }

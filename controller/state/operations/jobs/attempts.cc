@@ -7,17 +7,19 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/steps.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/precedence.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -30,15 +32,14 @@ void stop_steps(ApplyContext& context, const Job& job) {
   for (const JobId id : steps) {
     Job& step = context.tables.jobs.at(id);
     if (is_waiting(step.state)) {
-      end_job(context, step, JobState::kKilled, context.now_ms,
-              absl::StrCat("job ", job.id, " ended before this step could start"));
+      end_job(context, step, JobState::kKilled, context.now_ms, code::kStepJobEndedFirst(job.id));
       continue;
     }
     const bool stopping = step.desired == Desired::kKill;
     if (stopping && (step.kill_signal == kSigkill || job.kill_signal != kSigkill)) continue;
     step.desired = Desired::kKill;
     step.kill_signal = job.kill_signal;
-    step.reason = absl::StrCat("being killed with its job ", job.id);
+    step.reason = code::kStepBeingKilledWithJob(job.id);
     edit_attempts(step, [&job](AttemptLog& log) {
       if (log.stop == StopCause::kNone) log.stop = job.attempts->stop;
       log.lost_host = job.attempts->lost_host;
@@ -115,11 +116,11 @@ ScriptEnd verdict_on(const Job& job) {
   ScriptEnd end{log.outcome, log.outcome_why, log.outcome_ms, log.outcome_reason};
   if (log.stop == StopCause::kHostLost && end.outcome != JobState::kLost) {
     end.outcome = JobState::kLost;
-    end.reason = lost_words(log.lost_host);
+    end.reason = code::kHostLost(log.lost_host);
   } else if (log.stop == StopCause::kHung && end.outcome != JobState::kCompleted) {
     end.outcome = JobState::kTimeout;
     end.why = Why::kHung;
-    end.reason = absl::StrCat("no progress for ", job.spec.recovery->progress_timeout_s, " s");
+    end.reason = code::kNoProgress(job.spec.recovery->progress_timeout_s);
   } else if (log.stop == StopCause::kCancelled && end.outcome == JobState::kLost) {
     end.outcome = JobState::kKilled;
     end.why = Why::kNone;
@@ -166,8 +167,7 @@ bool lacks_earlier_steps(const Tables& tables, const Job& job, const Job* just_e
 
 Result store_checkpoint(ApplyContext& context, Job& job, const std::string& path) {
   if (path.empty() || path.size() > kMaxCheckpointBytes || path.find('\0') != std::string::npos)
-    return refuse(E_XCE_INVALID, "invalid checkpoint path: it must be 1 to ", kMaxCheckpointBytes,
-                  " bytes long and contain no NUL byte");
+    return refuse(code::kInvalidCheckpointPath(kMaxCheckpointBytes));
   edit_attempts(job, [&](AttemptLog& log) {
     log.checkpoint = path;
     log.checkpoint_attempt = job.attempt;
@@ -225,7 +225,7 @@ void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
   if (before != StopCause::kNone) return;
   job.desired = Desired::kKill;
   job.kill_signal = kSigkill;
-  job.reason = absl::StrCat("being killed: ", lost_words(host));
+  job.reason = code::kBeingKilledHostLost(host);
   stop_steps(context, job);
 }
 
@@ -247,15 +247,14 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
     log.outcome_reason = std::move(end.reason);
     if (step_ran_out && log.outcome_reason.empty() &&
         context.tables.follows(rule::kStepMemoryFailures))
-      log.outcome_reason = "a step ran out of memory; request more with --memory";
+      log.outcome_reason = code::kStepOutOfMemory();
   });
   context.unsettled.insert(job.id);
   if (!unconfirmed && job.spec.recovery.empty()) return;  // as with most jobs: it is over
   if (stop == StopCause::kNone) {
     job.desired = Desired::kKill;
     job.kill_signal = timed_out ? 0 : kSigkill;
-    job.reason = unconfirmed ? "the script failed; checking whether a host was lost"
-                             : "the script has ended; waiting for the job's steps to end";
+    job.reason = unconfirmed ? code::kCheckingForLostHost() : code::kWaitingForStepsToEnd();
   }
   if (!grants_grace(job)) job.kill_signal = kSigkill;
   context.touch(job);
@@ -281,14 +280,14 @@ void finish_attempt(ApplyContext& context, Job& job) {
     log.outcome_ms = 0;
     log.outcome_reason.clear();
   });
-  if (!restart.refusal.empty())
-    absl::StrAppend(&end.reason, end.reason.empty() ? "" : "; ", "not requeued: ", restart.refusal);
+  if (!restart.refusal.empty()) end.reason = extended(end.reason, restart.refusal);
   end_job(context, job, end.outcome, end.time_ms, end.reason);
   job.why = end.why;
   if (!restart.wanted) return;
   record_attempt(context.tables, job);
   job.why = hold;
-  wait_again(context, job, restart.reason.empty() ? "requeued: " + end.reason : restart.reason);
+  wait_again(context, job,
+             restart.reason.empty() ? code::kRequeuedAfter(end.reason) : restart.reason);
   edit_attempts(job, [&](AttemptLog& log) {
     log.kept_hosts = kept_hosts;
     log.expedited_ms = expedited_ms;
@@ -359,29 +358,21 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
   const Identity& who = command.who;
   const bool internal =
       control.action == JobAction::kConfirmHosts || control.action == JobAction::kHung;
-  if (!context.tables.follows(rule::kAttempts))
-    return refuse(E_XCE_INVALID, "checkpoints need release 0.4: upgrade all controllers first");
-  if (internal && who.role != Role::kController)
-    return refuse(E_XCE_PERM,
-                  "only the primary controller may confirm a job's hosts or stop a hung job");
+  if (!context.tables.follows(rule::kAttempts)) return refuse(code::kCheckpointsNeedRelease());
+  if (internal && who.role != Role::kController) return refuse(code::kJobActionNeedsPrimary());
   if (control.ids.size() != 1 || control.attempt == 0)
-    return refuse(E_XCE_INVALID, "the request must specify exactly one job and its attempt number");
+    return refuse(code::kJobAndAttemptRequired());
   const JobId id = control.ids.front();
   const Job* const found = context.tables.jobs.find(id);
   if (found == nullptr)
-    return id != 0 && id < context.tables.jobs.next_id()
-               ? refuse(E_XCE_STALE, "job ", id, " has ended")
-               : refuse(E_XCE_NOENT, "there is no job ", id);
+    return id != 0 && id < context.tables.jobs.next_id() ? refuse(code::kAttemptJobArchived(id))
+                                                         : refuse(code::kNoSuchJob(id));
   if (!is_privileged(who) && (who.role != Role::kUser || who.user != found->spec.user))
-    return refuse(E_XCE_PERM, "job ", id, " belongs to ", found->spec.user,
-                  ": only its owner or an administrator may report its checkpoints and progress");
-  if (found->spec.step)
-    return refuse(E_XCE_INVALID, "job ", id, " is a step; use the ID of its parent job, ",
-                  found->spec.step->job);
+    return refuse(code::kCheckpointNeedsJobOwner(id, found->spec.user));
+  if (found->spec.step) return refuse(code::kCheckpointForStep(id, found->spec.step->job));
   if (!has_hosts(found->state) || found->attempt != control.attempt)
-    return refuse(E_XCE_STALE, "attempt ", control.attempt, " of job ", id,
-                  " is not running; the job is ", name_of(found->state),
-                  " and its current attempt is ", found->attempt);
+    return refuse(
+        code::kAttemptNotRunning(control.attempt, id, name_of(found->state), found->attempt));
   Job& job = context.tables.jobs.at(id);
   if (control.action == JobAction::kCheckpoint) {
     if (Result r = store_checkpoint(context, job, control.checkpoint); r.status) return r;
@@ -393,7 +384,7 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
   } else if (job.desired == Desired::kRun) {
     job.desired = Desired::kKill;
     job.kill_signal = 0;
-    job.reason = "being killed because it has stopped making progress";
+    job.reason = code::kBeingKilledNoProgress();
     stop_attempt(context, job, StopCause::kHung);
   }
   Result result;

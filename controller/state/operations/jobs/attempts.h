@@ -32,7 +32,7 @@ struct ScriptEnd {
   JobState outcome = JobState::kCompleted;
   Why why = Why::kNone;
   int64_t time_ms = 0;
-  std::string reason;
+  CodedText reason;
 };
 // The job's script has ended, or is given up.
 void end_script(ApplyContext& context, Job& job, ScriptEnd end);

@@ -5,7 +5,7 @@
 
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/moves.h"
-#include "xce/errnox.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::state {
 namespace {
@@ -21,8 +21,7 @@ bool end_if_overdue(ApplyContext& context, JobId id) {
   }
   Job& job = context.tables.jobs.at(record.id);
   job.why = Why::kDeadline;
-  end_job(context, job, JobState::kKilled, context.now_ms,
-          "the job could not finish by its deadline");
+  end_job(context, job, JobState::kKilled, context.now_ms, code::kDeadlineMissed());
   return true;
 }
 

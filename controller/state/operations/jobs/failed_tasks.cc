@@ -8,8 +8,8 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/fitting.h"
+#include "libxce/codes/jobs.h"
 #include "libxce/model/host_names.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -66,14 +66,13 @@ Result take_task_failure(ApplyContext& context, const Command& command, const Jo
       control.ids.size() == 1 ? context.tables.jobs.find(control.ids[0]) : nullptr;
   if (!context.tables.follows(rule::kFailedTasks) || step == nullptr ||
       step->spec.step == nullptr || step->allocs.empty() || control.failure->exit_code == 0) {
-    return refuse(E_XCE_INVALID, "the request must name one started step and a nonzero exit code");
+    return refuse(code::kInvalidTaskFailure());
   }
   if (!is_privileged(who) && (who.role != Role::kUser || who.user != step->spec.user)) {
-    return refuse(E_XCE_PERM, "step ", step->id, " belongs to ", step->spec.user,
-                  ": only its owner or an administrator may report its tasks");
+    return refuse(code::kTaskFailureNeedsOwner(step->id, step->spec.user));
   }
   if (control.attempt != step->spec.step->attempt) {
-    return refuse(E_XCE_STALE, "step ", step->id, " is not part of attempt ", control.attempt);
+    return refuse(code::kTaskFailureAttemptStale(step->id, control.attempt));
   }
   Result result;
   result.count = record_failure(context, *step, control.failure) ? 1 : 0;

@@ -5,11 +5,9 @@
 #include <queue>
 #include <string>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "controller/state/tables/tables.h"
+#include "libxce/codes/jobs.h"
 #include "libxce/model/host_choice.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -31,16 +29,11 @@ const Queue& queue_of(const Tables& tables, const JobSpec& spec) {
 Result check_wanted(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
   const std::vector<std::string> wanted = choice.wanted().expand(kMaxNodes + 1);
   if (wanted.size() > most_hosts(spec))
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job lists ", wanted.size(),
-                  " required hosts but asks for at most ", most_hosts(spec),
-                  "; ask for more, or list fewer");
+    return refuse(code::kTooManyRequiredHosts(wanted.size(), most_hosts(spec)));
   for (const std::string& name : wanted) {
     const Host* const host = tables.hosts.find(name);
-    if (host == nullptr || !choice.allows(host->attrs))
-      return refuse(E_XCE_INVALID, Why::kBadHost,
-                    host == nullptr ? "there is no host '" : "this job cannot use host '", name,
-                    host == nullptr ? "'" : "' (features or queue mismatch)",
-                    "; see 'xce hosts' for host names");
+    if (host == nullptr) return refuse(code::kRequiredHostUnknown(name));
+    if (!choice.allows(host->attrs)) return refuse(code::kRequiredHostIneligible(name));
   }
   return {};
 }
@@ -76,48 +69,42 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
     }
   }
   if (allowed == 0 && !options.features.empty())
-    return refuse(E_XCE_INVALID, Why::kBadFeature, "no host has the features '", options.features,
-                  "'; see: xce hosts");
+    return refuse(code::kFeaturesUnavailable(options.features));
   const bool by_size = (options.min_tmp_mb | options.min_sockets | options.min_cores |
                         options.min_threads) != 0;
-  if (allowed < nodes && !by_size)
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "the job asks for ", nodes, " hosts, but only ",
-                  allowed, " are eligible; ask for a lower number");
-  return refuse(E_XCE_INVALID, Why::kBadResources,
-                "no hosts in this cluster have the CPUs, memory and other resources the job asks "
-                "for; reduce the request (see 'xce hosts')");
+  if (allowed < nodes && !by_size) return refuse(code::kTooFewEligibleHosts(nodes, allowed));
+  return refuse(code::kResourcesUnavailable());
 }
 
-// What the hosts lack for a job that does not fit: "no host has enough memory".
-std::string shortage_words(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
+// The warning that says what the hosts lack for a job that does not fit.
+CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   std::vector<const HostAttrs*> eligible;
   for (const auto& [name, host] : tables.hosts.all())
     if (choice.allows(host.attrs)) eligible.push_back(&host.attrs);
-  if (eligible.empty()) return "no host matches the requested features, hosts and queue";
+  if (eligible.empty()) return code::kUnfitNoEligibleHost();
   const auto none = [&](const auto& has) {
     return std::none_of(eligible.begin(), eligible.end(), has);
   };
-  const std::string no_host =
-      eligible.size() == tables.hosts.all().size() ? "no host has " : "no eligible host has ";
+  const bool all = eligible.size() == tables.hosts.all().size();
   const uint64_t cpus = std::max({1U, spec.cpus, options.min_cpus});
   if (none([&](const HostAttrs* host) { return host->cpus >= cpus; }))
-    return absl::StrCat(no_host, cpus, " CPUs");
+    return all ? code::kUnfitCpus(cpus) : code::kUnfitEligibleCpus(cpus);
   const uint64_t memory_mb = std::max<uint64_t>(spec.memory_mb, cpus * options.memory_per_cpu_mb);
   if (!options.all_memory &&
       none([&](const HostAttrs* host) { return host->memory_mb >= memory_mb; }))
-    return no_host + "enough memory";
+    return all ? code::kUnfitMemory() : code::kUnfitEligibleMemory();
   for (const std::vector<Gres>* list : {&spec.gres.get(), &options.task_gres})
     for (const Gres& gres : *list)
       if (none([&](const HostAttrs* host) {
             return count_of_kind(host->gres, gres.name) >= gres.count;
           }))
-        return absl::StrCat(no_host, "the resource ", gres.name, ":", gres.count);
+        return all ? code::kUnfitGres(gres.name, gres.count)
+                   : code::kUnfitEligibleGres(gres.name, gres.count);
   if (none([&](const HostAttrs* host) { return room_for_tasks(*host, spec) != 0; }))
-    return no_host + "all of the requested resources";
-  if (options.tasks > spec.nodes)
-    return absl::StrCat("too few hosts are suitable for ", options.tasks, " tasks");
-  return absl::StrCat("fewer than ", spec.nodes, " hosts are suitable");
+    return all ? code::kUnfitResources() : code::kUnfitEligibleResources();
+  if (options.tasks > spec.nodes) return code::kUnfitTasks(options.tasks);
+  return code::kUnfitHostCount(spec.nodes);
 }
 
 }  // namespace
@@ -199,24 +186,26 @@ bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<All
   return false;
 }
 
-std::string fit_warning(const Tables& tables, const JobSpec& spec) {
-  if (spec.options->must_fit || !may_not_fit(spec) || tables.hosts.all().empty()) return "";
+CodedText fit_warning(const Tables& tables, const JobSpec& spec) {
+  if (spec.options->must_fit || !may_not_fit(spec) || tables.hosts.all().empty()) return {};
   const absl::StatusOr<HostChoice> choice = HostChoice::of(spec, queue_of(tables, spec));
-  if (!choice.ok() || check_fit(tables, *choice, spec).status == 0) return "";
-  const Result wanted = check_wanted(tables, *choice, spec);
-  const std::string cause = wanted.status != 0 ? wanted.message.substr(0, wanted.message.rfind(';'))
-                                               : shortage_words(tables, *choice, spec);
-  return absl::StrCat("warning: ", cause,
-                      ", so the job will wait until suitable hosts join; see 'xce hosts'");
+  if (!choice.ok() || check_fit(tables, *choice, spec).status == 0) return {};
+  const CodedText wanted = check_wanted(tables, *choice, spec).message;
+  if (wanted.empty()) return shortage_warning(tables, *choice, spec);
+  const std::vector<std::string>& facts = wanted.arguments();
+  if (wanted.is(code::kRequiredHostUnknown)) return code::kUnfitUnknownHost(facts[0]);
+  if (wanted.is(code::kRequiredHostIneligible)) return code::kUnfitIneligibleHost(facts[0]);
+  return code::kUnfitRequiredHosts(facts[0], facts[1]);
 }
 
 Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit) {
   if (spec.options.empty()) return {};
   const absl::StatusOr<HostChoice> choice = HostChoice::of(spec, queue_of(tables, spec));
   if (!choice.ok()) {
-    const std::string what(choice.status().message());
-    return refuse(E_XCE_INVALID,
-                  absl::StartsWith(what, "features") ? Why::kBadFeature : Why::kBadHost, what);
+    const bool features_ok = FeatureRule::parse(spec.options->features).ok() &&
+                             FeatureRule::parse(spec.options->preferred_features).ok();
+    return refuse(features_ok ? code::kInvalidHostList(choice.status().message())
+                              : code::kInvalidFeatureRule(choice.status().message()));
   }
   return must_fit ? check_fit(tables, *choice, spec) : Result();
 }

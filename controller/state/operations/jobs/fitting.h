@@ -32,7 +32,7 @@ bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<All
 Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit);
 
 // A warning for an accepted job that the current hosts could never run; otherwise empty.
-std::string fit_warning(const Tables& tables, const JobSpec& spec);
+CodedText fit_warning(const Tables& tables, const JobSpec& spec);
 
 }  // namespace xce::state
 

@@ -3,19 +3,18 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::state {
 namespace {
 
-std::string wait_reason(const Job& job) {
+CodedText wait_reason(const Job& job) {
   const JobId predecessor = job.attempts->predecessor;
-  if (predecessor == 0) return kWaitsForSteps;
-  return absl::StrCat("waiting until job ", predecessor,
-                      " is known to have stopped on all its hosts; release this job to start it "
-                      "anyway");
+  if (predecessor == 0) return code::kWaitingForEarlierSteps();
+  return code::kWaitingForPredecessor(predecessor);
 }
 
 void end_wait(ApplyContext& context, Job& job) {
@@ -50,7 +49,7 @@ void apply_holds(ApplyContext& context, Job& job) {
   job.eligible_ms = pending && job.spec.dependencies.empty() ? context.now_ms : 0;
   if (!is_held(job)) {
     job.why = pending ? why_waits(job.spec, context.now_ms) : Why::kNone;
-    job.reason = pending ? "" : wait_reason(job);
+    job.reason = pending ? CodedText() : wait_reason(job);
   } else if (job.why != Why::kRequeuedHeld) {
     job.why = job.admin_hold ? Why::kHeldByAdmin : Why::kHeld;
   }
@@ -58,10 +57,10 @@ void apply_holds(ApplyContext& context, Job& job) {
   context.touch(job);
 }
 
-void apply_holds_after_attempt(ApplyContext& context, Job& job, std::string reason) {
+void apply_holds_after_attempt(ApplyContext& context, Job& job, CodedText reason) {
   if (std::exchange(job.admin_suspend, false)) {
     job.admin_hold = true;
-    absl::StrAppend(&reason, "; held because an administrator had suspended it");
+    reason = extended(reason, code::kHeldAfterAdminSuspend());
   }
   job.admin_kill = false;
   job.awaits_earlier_run = !context.tables.jobs.steps_of(job.id).empty();

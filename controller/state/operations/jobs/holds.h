@@ -14,8 +14,6 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_HOLDS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_HOLDS_H_
 
-#include <string>
-
 #include "controller/state/tables/tables.h"
 
 namespace xce::state {
@@ -26,7 +24,7 @@ inline bool was_killed_by_root(const Job& job) { return job.ended_by == 1 && job
 // Gives a waiting job the state that its flags call for, and a new version.
 void apply_holds(ApplyContext& context, Job& job);
 // The same for a job whose attempt is over. `reason`: why it waits again.
-void apply_holds_after_attempt(ApplyContext& context, Job& job, std::string reason);
+void apply_holds_after_attempt(ApplyContext& context, Job& job, CodedText reason);
 
 // Lets a waiting job of one task wait for the job `predecessor`.
 void await_predecessor(ApplyContext& context, Job& job, JobId predecessor);

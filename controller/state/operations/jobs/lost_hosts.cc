@@ -7,12 +7,16 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
+#include "absl/strings/str_join.h"
+#include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/steps.h"
 
 namespace xce::state {
 namespace {
@@ -47,10 +51,11 @@ void count_loss(ApplyContext& context, Host& host, const Job& job) {
       !may_drain_another(context.tables.hosts))
     return;
   host.drained = true;
-  host.drain_reason = absl::StrCat("lost ", losses.size(), " times in 24 hours, interrupting");
-  for (const HostLoss& loss : losses)
-    absl::StrAppend(&host.drain_reason, &loss == &losses.front() ? "" : ",", " job ", loss.job,
-                    " attempt ", loss.attempt);
+  const auto describe = [](std::string* out, const HostLoss& loss) {
+    absl::StrAppend(out, "job ", loss.job, " attempt ", loss.attempt);
+  };
+  host.drain_reason =
+      code::kHostLostRepeatedly(losses.size(), absl::StrJoin(losses, ", ", describe));
 }
 
 // Frees one host's share of a job that continues, and charges it until now.
@@ -78,14 +83,13 @@ void drop_host(ApplyContext& context, Job& job, Host& host) {
   const Desired desired = std::exchange(job.desired, Desired::kKill);  // none starts meanwhile
   for (const JobId id : waiting)
     end_job(context, jobs.at(id), JobState::kKilled, context.now_ms,
-            absl::StrCat("the step's job ", job.id, " lost host ", host.attrs.name));
+            code::kStepJobLostHost(job.id, host.attrs.name));
   job.desired = desired;
   jobs.set_allocs(job, std::move(allocs));
   edit_attempts(job, [&host](AttemptLog& log) {
     if (log.lost_host.empty()) log.lost_host = host.attrs.name;
   });
-  if (desired != Desired::kKill)
-    job.reason = absl::StrCat("continues without host ", host.attrs.name, ", which was lost");
+  if (desired != Desired::kKill) job.reason = code::kContinuesWithoutHost(host.attrs.name);
   context.touch(job);
   context.touch(host);
 }
@@ -101,7 +105,7 @@ void abandon_script(ApplyContext& context, Job& job) {
 }
 
 // Ends a step that may still be running, so that its job cannot restart.
-void abandon_step(ApplyContext& context, Job& step, JobState outcome, std::string reason) {
+void abandon_step(ApplyContext& context, Job& step, JobState outcome, CodedText reason) {
   JobTable& jobs = context.tables.jobs;
   const Job* const owner = jobs.find(step.spec.step->job);
   if (Job* const job = running_owner(context.tables, step)) {
@@ -109,28 +113,25 @@ void abandon_step(ApplyContext& context, Job& step, JobState outcome, std::strin
   } else if (owner != nullptr && is_waiting(owner->state)) {
     Job& waiting = jobs.at(owner->id);
     end_job(context, waiting, JobState::kLost, context.now_ms,
-            absl::StrCat(lost_words(step.allocs.front().host),
-                         "; not requeued: it may still run on an unreachable host"));
+            extended(code::kHostLost(step.allocs.front().host), code::kNotRequeuedUnfenced()));
     waiting.why = Why::kHostLost;
   }
   end_job(context, step, outcome, context.now_ms, std::move(reason));
   note_unfenced(context, step);
 }
 
-std::string abandoned_words(const Job& job) {
-  absl::string_view killed = job.reason;
-  if (!absl::ConsumePrefix(&killed, "being ")) killed = "killed";  // else it names the user
-  return absl::StrCat(killed, " while its host ", job.allocs.front().host,
-                      " was unreachable; it may run there until the host comes back");
+CodedText abandoned_reason(const Job& job) {
+  return code::kAbandonedOnUnreachableHost(old_text::as_killed(job.reason),
+                                           job.allocs.front().host);
 }
 
 // Ends a cancelled script or step on an unreachable host.
 void abandon(ApplyContext& context, Job& job) {
   if (is_reachable(context.tables, job.allocs.front().host)) return;
-  if (job.spec.step) return abandon_step(context, job, JobState::kKilled, abandoned_words(job));
+  if (job.spec.step) return abandon_step(context, job, JobState::kKilled, abandoned_reason(job));
   if (script_has_ended(job)) return;
   abandon_script(context, job);
-  end_script(context, job, {JobState::kKilled, Why::kNone, context.now_ms, abandoned_words(job)});
+  end_script(context, job, {JobState::kKilled, Why::kNone, context.now_ms, abandoned_reason(job)});
 }
 
 // A step with a lease waits for it to expire, unless its job will never run again.
@@ -158,9 +159,9 @@ void lose_step(ApplyContext& context, Job& step, const std::string& host, bool p
   const JobState outcome =
       step.attempts->stop == StopCause::kCancelled ? JobState::kKilled : JobState::kLost;
   if (proven)
-    end_job(context, step, outcome, context.now_ms, lost_words(host));
+    end_job(context, step, outcome, context.now_ms, code::kHostLost(host));
   else
-    abandon_step(context, step, outcome, lost_words(host));
+    abandon_step(context, step, outcome, code::kHostLost(host));
   step.why = outcome == JobState::kLost ? Why::kHostLost : Why::kNone;
 }
 
@@ -172,13 +173,13 @@ void lose_part(ApplyContext& context, Job& job, Host& host, bool proven) {
                                       : fail_attempt(context, job, name);
   if (script_has_ended(job)) return;
   if (!proven) abandon_script(context, job);
-  end_script(context, job, {JobState::kLost, Why::kHostLost, context.now_ms, lost_words(name)});
+  end_script(context, job,
+             {JobState::kLost, Why::kHostLost, context.now_ms, code::kHostLost(name)});
 }
 
 void end_overdue(ApplyContext& context, Job& job) {
   const std::string host = job.allocs.front().host;
-  const std::string reason =
-      absl::StrCat("its time limit passed while host ", host, " was unreachable");
+  const CodedText reason = code::kTimeLimitPassedOnUnreachableHost(host);
   const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
   for (const JobId id : steps) {
     Job& step = context.tables.jobs.at(id);
@@ -190,8 +191,6 @@ void end_overdue(ApplyContext& context, Job& job) {
 }
 
 }  // namespace
-
-std::string lost_words(const std::string& host) { return absl::StrCat("host ", host, " was lost"); }
 
 void on_unreachable(ApplyContext& context, Host& host) {
   host.unreachable_ms = context.now_ms;

@@ -4,7 +4,6 @@
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_HOSTS_H_
 
 #include <cstdint>
-#include <string>
 
 #include "controller/state/tables/tables.h"
 
@@ -13,8 +12,6 @@ namespace xce::state {
 // Outages count toward Host::drain_after for this long.
 inline constexpr int64_t kLossWindowMs = int64_t{24} * 3600 * 1000;
 inline constexpr uint32_t kMaxDrainAfter = 20;
-
-std::string lost_words(const std::string& host);  // "host n2 was lost"
 
 // The host has just become unreachable.
 void on_unreachable(ApplyContext& context, Host& host);

@@ -3,22 +3,25 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/charges.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::state {
 namespace {
 
-void apply_holds_of_04(ApplyContext& context, Job& job, std::string reason) {
+void apply_holds_of_04(ApplyContext& context, Job& job, CodedText reason) {
   JobTable& jobs = context.tables.jobs;
   const bool steps = !jobs.steps_of(job.id).empty(), held = is_hold(job.why);
   jobs.set_state(job, steps || held ? JobState::kHeld : JobState::kPending);
   job.admin_hold = job.why == Why::kHeldByAdmin;
   if (!held) job.why = Why::kNone;
-  job.reason = steps ? kWaitsForSteps : std::move(reason);
+  job.reason = steps ? code::kWaitingForEarlierSteps().with_text(old_text::kWaitsForSteps)
+                     : std::move(reason);
   job.eligible_ms = steps || held ? 0 : context.now_ms;
 }
 
@@ -56,8 +59,7 @@ void release_hosts(ApplyContext& context, Job& job) {
   }
 }
 
-void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms,
-             std::string reason) {
+void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason) {
   if (has_hosts(job.state)) charge_attempt(context, job, outcome, end_ms);
   if (has_hosts(job.state)) release_hosts(context, job);
   context.tables.jobs.set_state(job, outcome);
@@ -72,7 +74,7 @@ void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms,
     context.followed.insert(job.id);
 }
 
-void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const std::string& reason) {
+void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const CodedText& reason) {
   const bool wanted = context.tables.requeue_wanted.erase(job.id) != 0;  // by a person
   const bool killed = job.desired == Desired::kKill && !wanted;
   const bool again =
@@ -80,14 +82,14 @@ void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const std::string
   const bool too_often = again && !wanted && job.starts >= kMaxLostStarts;
   const bool preempted = job.why == Why::kPreempted;
   end_job(context, job, killed ? JobState::kKilled : JobState::kLost, end_ms,
-          too_often ? absl::StrCat(reason, "; not requeued: it has already been started ",
-                                   job.starts, " times")
+          too_often ? reason.with_text(reason.text() + "; " +
+                                       code::kNotRequeuedTooManyStarts(job.starts).text())
                     : reason);
-  if (again && !too_often) return wait_again(context, job, absl::StrCat("requeued: ", reason));
+  if (again && !too_often) return wait_again(context, job, code::kRequeuedAfter(reason));
   job.why = !killed ? Why::kHostLost : preempted ? Why::kPreempted : Why::kNone;
 }
 
-void give_back(ApplyContext& context, Job& job, std::string reason) {
+void give_back(ApplyContext& context, Job& job, CodedText reason) {
   const int64_t eligible_ms = job.eligible_ms;
   context.tables.requeue_wanted.erase(job.id);
   if (job.placed_ms != 0) charge_attempt(context, job, JobState::kLost, context.now_ms);
@@ -97,7 +99,7 @@ void give_back(ApplyContext& context, Job& job, std::string reason) {
   if (job.state == JobState::kPending) job.eligible_ms = eligible_ms;  // it keeps its place
 }
 
-void wait_again(ApplyContext& context, Job& job, std::string reason) {
+void wait_again(ApplyContext& context, Job& job, CodedText reason) {
   JobTable& jobs = context.tables.jobs;
   jobs.set_end(job, 0);
   if (context.tables.follows(rule::kHoldFlags))

@@ -4,7 +4,6 @@
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_MOVES_H_
 
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "controller/state/tables/tables.h"
@@ -13,14 +12,14 @@ namespace xce::state {
 
 void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs);  // waiting -> STARTING
 void release_hosts(ApplyContext& context, Job& job);  // gives back what it holds; the record stays
-void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, std::string reason);
+void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason);
 void wait_again(ApplyContext& context, Job& job,
-                std::string reason);  // ended -> PENDING, a new attempt to come
+                CodedText reason);  // ended -> PENDING, a new attempt to come
 // The job's attempt is no more, and nobody knows what became of it: LOST, or PENDING for jobs that
 // are requeued (they asked for it, or a person has), or KILLED when that was wanted.
-void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const std::string& reason);
+void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const CodedText& reason);
 // A job that was dispatched and not started waits again, as if it had never been dispatched.
-void give_back(ApplyContext& context, Job& job, std::string reason);
+void give_back(ApplyContext& context, Job& job, CodedText reason);
 
 }  // namespace xce::state
 

@@ -4,37 +4,32 @@
 #include <cstdint>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "libxce/accounting/budget.h"
-#include "xce/errnox.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::state {
 namespace {
 
 Result check_recovery(const JobSpec& spec) {
   const Recovery& asked = spec.recovery;
-  if (asked.retries > kMaxRetries)
-    return refuse(E_XCE_INVALID, "too many retries: the limit is ", kMaxRetries,
-                  ", but the job asks for ", asked.retries);
+  if (asked.retries > kMaxRetries) return refuse(code::kTooManyRetries(kMaxRetries, asked.retries));
   if (asked.retry_on.size() > kMaxExitCode ||
       std::any_of(asked.retry_on.begin(), asked.retry_on.end(),
                   [](uint32_t code) { return code == 0 || code > kMaxExitCode; }))
-    return refuse(E_XCE_INVALID, "invalid exit codes to retry: list at most ", kMaxExitCode,
-                  " codes, each from 1 to ", kMaxExitCode);
+    return refuse(code::kInvalidRetryExitCodes(kMaxExitCode));
   if (asked.retry_delay_s > kMaxRetryDelayS)
-    return refuse(E_XCE_INVALID, "the retry delay is too long: the limit is ", kMaxRetryDelayS,
-                  " s");
+    return refuse(code::kRetryDelayTooLong(kMaxRetryDelayS));
   if (asked.retry_memory_percent > kMaxRetryMemoryPercent)
-    return refuse(E_XCE_INVALID, "the memory increase per retry is too large: the limit is ",
-                  kMaxRetryMemoryPercent, " percent");
+    return refuse(code::kRetryMemoryIncreaseTooLarge(kMaxRetryMemoryPercent));
   if (asked.retries == 0 &&
       (!asked.retry_on.empty() || asked.retry_delay_s != 0 || asked.retry_memory_percent != 0))
-    return refuse(E_XCE_INVALID, "retry options were set, but the number of retries is 0");
+    return refuse(code::kRetryOptionsWithoutRetries());
   if (spec.options->never_again && (asked.expedite || asked.retries != 0))
-    return refuse(E_XCE_INVALID, "a job with requeueing disabled cannot be expedited or retried");
+    return refuse(code::kRecoveryNeedsRequeue());
   return {};
 }
 
@@ -130,8 +125,7 @@ uint32_t max_grace_s(const Queue& queue) {
 Result check_grace(const Queue& queue, const JobSpec& spec) {
   const uint32_t most_s = max_grace_s(queue);
   if (spec.recovery->grace_s <= most_s) return {};
-  return refuse(E_XCE_INVALID, "queue '", queue.name, "' allows a grace period of at most ", most_s,
-                " s, but the job asks for ", spec.recovery->grace_s, " s");
+  return refuse(code::kGraceOverQueueLimit(queue.name, most_s, spec.recovery->grace_s));
 }
 
 Result settle_recovery(const Queue& queue, JobSpec& spec) {
@@ -161,16 +155,16 @@ Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested
   restart.retry = outcome == JobState::kFailed && asks_for_retry(job, why);
   if (!requested && !interrupted && !restart.retry) return restart;
   if (job.attempts->unfenced) {
-    restart.refusal = "it may still run on an unreachable host";
+    restart.refusal = code::kNotRequeuedUnfenced();
   } else if (interrupted && !requested && fruitless_starts(job) >= kMaxLostStarts) {
-    restart.refusal = absl::StrCat("it has already been started ", fruitless_starts(job), " times");
+    restart.refusal = code::kNotRequeuedTooManyStarts(fruitless_starts(job));
   } else {
     restart.wanted = true;
     if (restart.retry)
-      restart.reason = absl::StrCat("retry ", job.attempts->retried + 1, " of ",
-                                    job.spec.recovery->retries, " after exit code ", job.exit_code);
+      restart.reason =
+          code::kRetrying(job.attempts->retried + 1, job.spec.recovery->retries, job.exit_code);
     else if (outcome != JobState::kLost && !interrupted)
-      restart.reason = "requeued";
+      restart.reason = code::kRequeued();
   }
   return restart;
 }

@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 
 #include "controller/state/tables/tables.h"
 
@@ -39,8 +38,8 @@ Recovery recovery_of_steps(const JobSpec& job);
 struct Restart {
   bool wanted = false;
   bool retry = false;   // it uses one of Recovery::retries
-  std::string reason;   // why the job waits; empty: for the reason that its attempt ended with
-  std::string refusal;  // why a job that asks for a restart does not get one
+  CodedText reason;     // why the job waits; empty: for the reason that its attempt ended with
+  CodedText refusal;    // why a job that asks for a restart does not get one
 };
 // For a job whose attempt ends with this outcome. requested: by a user or a preemption.
 Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libxce/model/host_choice.h"
+#include "libxce/model/packed_step.h"
 
 namespace xce::state {
 namespace {
@@ -45,7 +46,7 @@ void StepRoom::take(const Job& step) {
     Alloc& free = free_[place->second];
     free.cpus -= std::min(free.cpus, held.cpus);
     free.memory_mb -= std::min(free.memory_mb, held.memory_mb);
-    if (step.spec.step->gpus.empty()) continue;  // it shares the job's GPUs
+    if (!reserves_gpus(*step.spec.step)) continue;  // it shares the job's GPUs
     for (const Gres& gpus : held.gres) {
       for (Gres& left : free.gres) {
         if (left.name == gpus.name && is_kind_of(gpus.name, "gpu")) remove_gpus(gpus, &left);

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/moves.h"
@@ -18,9 +18,11 @@
 #include "controller/state/operations/jobs/step_room.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/limits.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/steps.h"
 #include "libxce/container/container_options.h"
+#include "libxce/model/packed_step.h"
 #include "libxce/sheet/sheet_rows.h"
-#include "xce/errnox.h"
 
 namespace xce::state {
 namespace {
@@ -28,12 +30,6 @@ namespace {
 constexpr char kAllHosts[] = "*";
 constexpr uint32_t kSignalKill = 9;
 constexpr size_t kMaxWaitingLooks = 100;  // at steps that wait, whenever one has ended
-
-std::vector<std::string> hosts_of(const Job& job) {
-  std::vector<std::string> hosts;
-  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
-  return hosts;
-}
 
 // Where the step is to run, as places among the job's hosts. *foreign: a host that is none of them.
 std::vector<size_t> places_of(const Step& step, const Job& job, std::string* foreign) {
@@ -66,6 +62,8 @@ std::vector<uint32_t> by_place(const std::vector<uint32_t>& list, uint32_t missi
 // The request with its lists by place. Step::tasks stays empty if it names no tasks.
 Step placed_step(const Step& asked, const Job& job, const std::vector<size_t>& places) {
   Step step = asked;
+  step.packed_hosts.clear();
+  step.packed_counts.clear();
   if (!asked.tasks.empty() || asked.share != StepShare::kNone)
     step.tasks = by_place(asked.tasks, 1, asked, job, places);
   for (const auto list : {&Step::gpus, &Step::memory_mb})
@@ -99,7 +97,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   Step step = placed_step(*spec.step, job, places);
   step.number = job.steps;
   step.job = job.id;
-  step.hosts = hosts_of(job);
+  step.hosts = job.allocs.hosts();
   step.attempt = job.attempt;
   step.array_id = job.array_id;
   step.array_index = job.array_index;
@@ -159,9 +157,8 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
 }
 
 // Where among the job's hosts the step's record is that waits.
-size_t place_of(const Job& step) {
+size_t place_of(const Job& step, const std::vector<uint32_t>& tasks) {
   if (step.array_id != 0) return step.array_index;
-  const std::vector<uint32_t>& tasks = step.spec.step->tasks;
   return static_cast<size_t>(
       std::find_if(tasks.begin(), tasks.end(), [](uint32_t n) { return n != 0; }) - tasks.begin());
 }
@@ -183,15 +180,11 @@ void begin(ApplyContext& context, Job& step, const Job& job, Alloc alloc) {
 Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t>& places) {
   const Step& step = *spec.step;
   if (!step.tasks.empty() && step.tasks.size() != places.size())
-    return refuse(E_XCE_INVALID, Why::kBadNodes, "found ", step.tasks.size(),
-                  " task counts, but the step has ", places.size(),
-                  " hosts; set one count per host");
+    return refuse(code::kStepTaskCountsMismatch(step.tasks.size(), places.size()));
   for (const auto list : {&Step::gpus, &Step::memory_mb})
     if (!(step.*list).empty() && (step.*list).size() != places.size())
-      return refuse(E_XCE_INVALID, Why::kBadNodes, "the step has ", places.size(),
-                    " hosts, so its GPU and memory lists need one entry per host");
-  if (step.gpu_type.size() > kMaxHostName)
-    return refuse(E_XCE_INVALID, "the GPU type is too long: the limit is ", kMaxHostName, " bytes");
+      return refuse(code::kStepListsMismatch(places.size()));
+  if (step.gpu_type.size() > kMaxHostName) return refuse(code::kStepGpuTypeTooLong(kMaxHostName));
   JobSpec placed = spec;
   placed.step = std::make_shared<const Step>(placed_step(step, job, places));
   const std::vector<uint32_t>& tasks = placed.step->tasks;
@@ -199,18 +192,15 @@ Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t
     if (tasks.empty()) break;
     const Alloc& has = job.allocs[place];
     if (tasks[place] == 0 || tasks[place] > kMaxTasksThere)
-      return refuse(E_XCE_INVALID, Why::kBadNodes, "tasks per host must be 1 to ",
-                    kMaxTasksThere, ", but got ", tasks[place]);
+      return refuse(code::kStepTasksOutOfRange(kMaxTasksThere, tasks[place]));
     const uint64_t cpus = uint64_t{tasks[place]} * spec.cpus;
     if (step.share == StepShare::kExact && cpus > has.cpus)
-      return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for ", cpus, " CPUs on host ",
-                    has.host, ", but its job has at most ", has.cpus, ": place fewer tasks there");
+      return refuse(code::kStepExceedsJobCpus(cpus, has.host, has.cpus));
   }
   const StepRoom room(job);
   for (const size_t place : places)
     if (!room.offer(placed, place, place))
-      return refuse(E_XCE_INVALID, Why::kBadResources, "the step asks for more GPUs or memory on ",
-                    job.allocs[place].host, " than its job has there");
+      return refuse(code::kStepExceedsJobResources(job.allocs[place].host));
   return {};
 }
 
@@ -219,7 +209,9 @@ Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t
 void start_step(ApplyContext& context, const Job& job, const std::vector<JobId>& ids,
                 StepRoom& room) {
   JobTable& jobs = context.tables.jobs;
-  const JobSpec& spec = jobs.at(ids.front()).spec;
+  JobSpec spec = jobs.at(ids.front()).spec;
+  const bool was_packed = is_packed(*spec.step);
+  if (was_packed) spec.step = std::make_shared<const Step>(with_plain_counts(*spec.step));
   const auto offer = [&](size_t from, size_t to) -> std::optional<Alloc> {
     const Host* const host = context.tables.hosts.find(job.allocs[to].host);
     if (host == nullptr || host->state >= HostState::kUnreachable) return std::nullopt;
@@ -227,7 +219,7 @@ void start_step(ApplyContext& context, const Job& job, const std::vector<JobId>&
   };
   std::vector<size_t> from, to;
   std::vector<Alloc> allocs;
-  for (const JobId id : ids) from.push_back(place_of(jobs.at(id)));
+  for (const JobId id : ids) from.push_back(place_of(jobs.at(id), spec.step->tasks));
   for (const size_t place : from) {
     std::optional<Alloc> alloc = offer(place, place);
     if (!alloc) break;
@@ -244,11 +236,11 @@ void start_step(ApplyContext& context, const Job& job, const std::vector<JobId>&
     }
     if (to.size() < ids.size()) return;
   }
-  const auto moved =
-      to.empty() ? spec.step : std::make_shared<const Step>(moved_step(*spec.step, from, to));
+  auto moved = to.empty() ? nullptr : std::make_shared<Step>(moved_step(*spec.step, from, to));
+  if (moved != nullptr && was_packed) *moved = packed(std::move(*moved));
   for (size_t i = 0; i < ids.size(); ++i) {
     Job& step = jobs.at(ids[i]);
-    if (!to.empty()) step.spec.step = moved;  // of the same size
+    if (!to.empty()) step.spec.step = moved;  // of the same weight
     if (!to.empty() && step.array_id != 0) step.array_index = static_cast<uint32_t>(to[i]);
     begin(context, step, job, std::move(allocs[i]));
     room.take(step);
@@ -266,53 +258,40 @@ bool is_own_ssh_step(const Identity& who, const JobSpec& spec) {
 Result find_owner(const Tables& tables, const Command& command, const JobSpec& spec) {
   const JobId id = spec.step->job;
   const Job* job = tables.jobs.find(id);
-  if (!job) {
-    const bool ever = id < tables.jobs.next_id();
-    return refuse(E_XCE_NOENT, ever ? "job " : "there is no job ", id,
-                  ever ? " ended long ago" : "", "; commands run only in running jobs");
-  }
+  if (!job)
+    return refuse(id < tables.jobs.next_id() ? code::kStepJobArchived(id)
+                                             : code::kStepJobUnknown(id));
   const Identity& who = command.who;
   if (!is_privileged(who) && !is_own_ssh_step(who, spec) &&
       (who.role != Role::kUser || who.user != job->spec.user))
-    return refuse(E_XCE_PERM, "job ", id, " belongs to ", job->spec.user,
-                  ": only its owner or an administrator may run a command in it");
-  if (job->spec.step)
-    return refuse(E_XCE_INVALID, "job ", id, " is itself a step of job ", job->spec.step->job,
-                  "; use that job instead");
+    return refuse(code::kStepNeedsJobOwner(id, job->spec.user));
+  if (job->spec.step) return refuse(code::kStepInsideStep(id, job->spec.step->job));
   const uint32_t attempt = spec.step->attempt;
   if (tables.follows(rule::kAttempts) && attempt != 0 && attempt != job->attempt)
-    return refuse(E_XCE_STALE, "this command belongs to attempt ", attempt, " of job ", id,
-                  ", but the job's current attempt is ", job->attempt);
-  if (job->state != JobState::kRunning || job->desired != Desired::kRun) {
-    const bool leaving = job->state == JobState::kRunning;
-    return refuse(E_XCE_INVALID, "job ", id, " is ",
-                  !leaving                         ? name_of(job->state)
-                  : job->desired == Desired::kKill ? "being killed"
-                                                   : "being suspended",
-                  ": commands can be started only within RUNNING jobs");
-  }
+    return refuse(code::kStepAttemptStale(attempt, id, job->attempt));
+  if (job->state == JobState::kStarting) return refuse(code::kStepJobStarting(id));
+  if (job->state != JobState::kRunning)
+    return refuse(code::kStepJobNotRunning(id, name_of(job->state)));
+  if (job->desired == Desired::kKill) return refuse(code::kStepJobBeingKilled(id));
+  if (job->desired != Desired::kRun) return refuse(code::kStepJobBeingSuspended(id));
   std::string foreign;
   const std::vector<size_t> places = places_of(*spec.step, *job, &foreign);
   const std::vector<std::string>& named = spec.step->hosts;
   if (!tables.follows(rule::kResolvedStepHosts) && named.size() > 1 && named.front() == kAllHosts)
     foreign = kAllHosts;
   if (!foreign.empty())
-    return refuse(E_XCE_INVALID, "job ", id, " does not run on host '", foreign, "', but on ",
-                  absl::StrJoin(hosts_of(*job), ", "));
+    return refuse(code::kStepHostNotInJob(id, foreign, absl::StrJoin(job->allocs.hosts(), ", ")));
   for (const size_t place : places) {
     const std::string& name = job->allocs[place].host;
     const Host* host = tables.hosts.find(name);
     if (host == nullptr || host->state >= HostState::kUnreachable)
-      return refuse(E_XCE_BUSY, "host ", name, " of job ", id,
-                    " does not answer now: try again later");
+      return refuse(code::kStepHostUnreachable(name, id));
   }
   if (Result r = check_tasks(spec, *job, places); r.status) return r;
-  const size_t most = max_steps(tables.version);
+  const size_t most = max_steps(tables.version, job->allocs.size());
   const size_t more =
       tables.follows(rule::kResolvedStepHosts) ? places.size() : std::max<size_t>(1, named.size());
-  if (tables.jobs.steps_of(id).size() + more > most)
-    return refuse(E_XCE_BUSY, "job ", id, " runs ", most,
-                  " steps and cannot start more; wait until one finishes");
+  if (tables.jobs.steps_of(id).size() + more > most) return refuse(code::kTooManySteps(id, most));
   return {};
 }
 
@@ -324,16 +303,18 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   fill_from(context, owner, places, spec);
   Job job;
   job.submit_ms = job.eligible_ms = context.now_ms;
-  job.spec = std::move(spec);
+  job.spec = spec;
+  if (context.tables.follows(rule::kStepRecords))
+    job.spec.step = std::make_shared<const Step>(packed(*spec.step));
   if (Result r = check_size(job); r.status && context.tables.follows(rule::kBoundedSizes))
     return r;  // with its job's environment
-  const JobUse::Use more{places.size(), places.size() * jobs.live().weight(job)};
+  const JobUse::Use more = jobs.live().use_of_step(job, places.size());
   if (Result r = check_step_limits(context.tables, who, job.spec.user, more); r.status) return r;
   job.spec.body = context.tables.interner.share(std::move(job.spec.body));
   const bool waits = job.spec.step->share != StepShare::kNone;
   if (waits) {
     job.why = Why::kResources;
-    job.reason = absl::StrCat("waiting for free CPUs in job ", owner.id);
+    job.reason = code::kStepWaitingForResources(owner.id);
   }
   // Told with the job's next change: not each step is worth an event to all its hosts.
   if (context.tables.follows(rule::kNumberedSteps)) ++owner.steps;
@@ -345,10 +326,10 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
       job.array_index = static_cast<uint32_t>(place);
     }
     // What it may use of the host is its job's; nothing is taken twice.
-    if (job.spec.step->tasks.empty()) job.spec.cpus = owner.allocs[place].cpus;
+    if (spec.step->tasks.empty()) job.spec.cpus = owner.allocs[place].cpus;
     Job& added = jobs.add(Job(job));
     context.touch(added);
-    if (!waits) begin(context, added, owner, *whole_job.offer(added.spec, place, place));
+    if (!waits) begin(context, added, owner, *whole_job.offer(spec, place, place));
   }
   if (waits) start_steps(context, owner);
   context.tables.keys.add(job.spec, first, static_cast<uint32_t>(places.size()));
@@ -378,19 +359,22 @@ void start_steps(ApplyContext& context, const Job& job) {
   for (const std::vector<JobId>& ids : steps) start_step(context, job, ids, room);
 }
 
+void start_waiting_steps(ApplyContext& context) {
+  for (const JobId id : context.freed) start_steps(context, context.tables.jobs.at(id));
+}
+
 void kill_steps(ApplyContext& context, const Job& job) {
   if (job.attempt == 0 || context.tables.jobs.steps_of(job.id).empty()) return;  // as with most
   const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some may end here
   for (const JobId id : steps) {
     Job& step = context.tables.jobs.at(id);
     if (is_waiting(step.state)) {
-      end_job(context, step, JobState::kKilled, context.now_ms,
-              absl::StrCat("job ", job.id, " ended before this step could start"));
+      end_job(context, step, JobState::kKilled, context.now_ms, code::kStepJobEndedFirst(job.id));
       continue;
     }
     step.desired = Desired::kKill;
     step.kill_signal = kSignalKill;
-    step.reason = absl::StrCat("being killed: its job ", job.id, " does not run any more");
+    step.reason = code::kStepBeingKilledJobGone(job.id);
     if (!is_reachable(context.tables, step.allocs.front().host)) note_unfenced(context, step);
     if (job.attempts->stop != StopCause::kNone && step.attempts->stop == StopCause::kNone)
       edit_attempts(step, [&job](AttemptLog& log) { log.stop = job.attempts->stop; });
@@ -403,8 +387,11 @@ void step_ended(ApplyContext& context, Job& step) {
   const bool alone =
       job == nullptr || !has_hosts(job->state) || job->attempt != step.spec.step->attempt;
   if (step.state == JobState::kKilled && alone && step.reason.empty())
-    step.reason = absl::StrCat("ended with its job ", step.spec.step->job);
-  if (!alone) start_steps(context, *job);
+    step.reason = code::kStepEndedWithJob(step.spec.step->job);
+  if (!alone && context.tables.follows(rule::kStepRecords))
+    context.freed.insert(job->id);
+  else if (!alone)
+    start_steps(context, *job);
   if (!alone && script_has_ended(*job)) context.unsettled.insert(job->id);
   if (context.tables.follows(rule::kHoldFlags)) {
     if (alone) context.awaited.insert(step.spec.step->job);
@@ -412,12 +399,12 @@ void step_ended(ApplyContext& context, Job& step) {
       fence_run(context, *host, step.id, step.attempt);
     return;
   }
-  if (job == nullptr || job->state != JobState::kHeld || job->reason != kWaitsForSteps ||
+  if (job == nullptr || job->state != JobState::kHeld || job->reason != old_text::kWaitsForSteps ||
       !context.tables.jobs.steps_of(job->id).empty())
     return;
   Job& waits = context.tables.jobs.at(job->id);
   if (is_hold(waits.why)) {
-    waits.reason = "held because a hold was requested while it was running";
+    waits.reason = code::kHeldAfterAttempt();
     return context.touch(waits);
   }
   context.tables.jobs.set_state(waits, JobState::kPending);

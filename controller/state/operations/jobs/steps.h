@@ -33,6 +33,9 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec);
 
 // Starts those of a running job's waiting steps that find room now.
 void start_steps(ApplyContext& context, const Job& job);
+// The same for each job in which a step has ended during this entry. A step on thousands of hosts
+// ends in thousands of reports, and each look at the waiting steps visits all hosts of the job.
+void start_waiting_steps(ApplyContext& context);
 // A job ended, or gave up its hosts: its steps are killed.
 void kill_steps(ApplyContext& context, const Job& job);
 // A step ended: what waited for that goes on.
