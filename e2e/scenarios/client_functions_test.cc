@@ -185,6 +185,12 @@ void ClientFunctions::without_a_cluster() {
   EXPECT_THAT(CALL(xce_version), testing::ContainsRegex("^[0-9]+[.][0-9]+[.][0-9]+$"));
   EXPECT_STREQ(CALL(xce_errname, -E_XCE_BUSY), "E_XCE_BUSY");
   EXPECT_STRNE(CALL(xce_strerror, -E_XCE_BUSY), "");
+  char* failure = nullptr;
+  EXPECT_STREQ(CALL(xcecli_error_code, -E_XCE_FORKED), "generic_forked");
+  EXPECT_EQ(CALL(xcecli_error_argument, -E_XCE_FORKED, "job"), nullptr);
+  EXPECT_EQ(CALL(xcecli_error_retry_class, -E_XCE_FORKED), XCE_RETRY_NEVER);
+  DO(xcecli_error_json, -E_XCE_FORKED, &failure);
+  xce_free_json(failure);
   EXPECT_TRUE(CALL(xce_is_retriable, -E_XCE_BUSY));
   EXPECT_FALSE(xce_is_retriable(-E_XCE_PERM));
 

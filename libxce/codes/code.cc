@@ -20,9 +20,9 @@ size_t position_of(const CodeRow& row, std::string_view name) {
 }
 
 // A brace that does not enclose the name of an argument stays as it is.
-std::string render(const CodeRow& row, const std::vector<std::string>& arguments) {
+std::string render(const CodeRow& row, std::string_view rest,
+                   const std::vector<std::string>& arguments) {
   std::string text;
-  std::string_view rest = row.text;
   for (size_t open = rest.find('{'); open != std::string_view::npos; open = rest.find('{')) {
     const size_t close = rest.find('}', open);
     const size_t position = position_of(row, rest.substr(open + 1, close - open - 1));
@@ -71,9 +71,10 @@ std::string_view argument_of(const CodedText& value, std::string_view name) {
   return value.arguments()[position];
 }
 
-CodedText code::make(const char* name, std::vector<std::string> arguments) {
-  std::string text = render(*find_code(name), arguments);
-  return {std::move(text), name, std::move(arguments)};
+CodedText code::make(const char* name, std::vector<std::string> arguments, const char* text) {
+  const CodeRow& row = *find_code(name);
+  std::string rendered = render(row, text != nullptr ? text : row.text, arguments);
+  return {std::move(rendered), name, std::move(arguments)};
 }
 
 }  // namespace xce

@@ -48,8 +48,8 @@ std::string_view argument_of(const CodedText& value, std::string_view name);
 
 namespace code {
 
-// `name` is in the table.
-CodedText make(const char* name, std::vector<std::string> arguments);
+// `name` is in the table. `text` replaces the text of its row.
+CodedText make(const char* name, std::vector<std::string> arguments, const char* text = nullptr);
 
 template <typename T>
 std::string as_argument(const T& value) {
@@ -64,11 +64,12 @@ std::string as_argument(const T& value) {
 template <size_t kArguments>
 struct Code {
   const char* name;
+  const char* text = nullptr;  // of a row that is another wording of that code
 
   template <typename... Arguments>
   CodedText operator()(const Arguments&... arguments) const {
     static_assert(sizeof...(Arguments) == kArguments, "wrong number of arguments for this code");
-    return make(name, {as_argument(arguments)...});
+    return make(name, {as_argument(arguments)...}, text);
   }
 };
 

@@ -45,5 +45,13 @@ TEST(Codes, ACodeOfANewerReleaseHasNoRow) {
   EXPECT_EQ(argument_of(CodedText("text", "from_a_newer_release", {"17"}), "job"), "");
 }
 
+TEST(Codes, AnotherWordingHasTheSameCode) {
+  const CodedText value = code::kNoSuchJob(17);
+  EXPECT_EQ(value.text(), "there is no job 17");
+  EXPECT_EQ(value.code(), "job_not_found");
+  EXPECT_EQ(argument_of(value, "job"), "17");
+  EXPECT_EQ(find_code("no_such_job"), nullptr);
+}
+
 }  // namespace
 }  // namespace xce

@@ -56,6 +56,7 @@ class Row:
     why: str = "none"
     retry: str = ""
     slurm: str = ""
+    same_as: str = ""  # the code of which this row is another wording
 
 
 def camel(name: str) -> str:
@@ -83,13 +84,29 @@ def read_part(path: Path) -> list[Row]:
             rows.append(Row(name, **keys))
         except TypeError as error:
             sys.exit(f"{path}: {name}: {error}")
-        if fault := fault_of(rows[-1]):
-            sys.exit(f"{path}: {name}: {fault}")
     return rows
 
 
+def resolve(row: Row, table: dict[str, Row]) -> None:
+    """Checks a row. Another wording of a code gets that code's arguments."""
+    if row.same_as:
+        code = table.get(row.same_as)
+        if code is None or code.same_as or row != Row(row.name, row.text, same_as=row.same_as):
+            sys.exit(f"{row.name}: same_as must name a code, and the only other key must be text")
+        row.arguments = code.arguments
+    if fault := fault_of(row):
+        sys.exit(f"{row.name}: {fault}")
+
+
+def constant(row: Row) -> str:
+    start = f"inline constexpr Code<{len(row.arguments)}> {camel(row.name)}"
+    if not row.same_as:
+        return f'{start}{{"{row.name}"}};'
+    return f'extern const char text_of_{row.name}[];\n{start}{{"{row.same_as}", text_of_{row.name}}};'
+
+
 def header(rows: list[Row]) -> str:
-    constants = [f'inline constexpr Code<{len(row.arguments)}> {camel(row.name)}{{"{row.name}"}};' for row in rows]
+    constants = map(constant, rows)
     return "\n".join(["#pragma once", '#include "libxce/codes/code.h"', "namespace xce::code {", *constants, "}", ""])
 
 
@@ -105,16 +122,26 @@ def initializer(row: Row) -> str:
 def source(rows: list[Row]) -> str:
     includes = ["#include <cerrno>", '#include "libxce/codes/code.h"', '#include "xce/errnox.h"']
     start = ["absl::Span<const xce::CodeRow> xce::code_rows() {", "  static constexpr CodeRow kRows[] = {"]
-    return "\n".join([*includes, *start, *map(initializer, rows), "  };", "  return kRows;", "}", ""])
+    codes = [initializer(row) for row in rows if not row.same_as]
+    wordings = [
+        f"extern const char text_of_{row.name}[] = {json.dumps(row.text, ensure_ascii=False)};"
+        for row in rows
+        if row.same_as
+    ]
+    end = ["  };", "  return kRows;", "}", "namespace xce::code {", *wordings, "}", ""]
+    return "\n".join([*includes, *start, *codes, *end])
 
 
 def main() -> None:
     folder, table = Path(sys.argv[1]), dict[str, Row]()
-    for path in map(Path, sys.argv[2:]):
-        rows = read_part(path)
+    parts = {path: read_part(path) for path in map(Path, sys.argv[2:])}
+    for path, rows in parts.items():
         for row in rows:
             if table.setdefault(row.name, row) is not row:
                 sys.exit(f"{path}: {row.name} is also defined in another part")
+    for row in table.values():
+        resolve(row, table)
+    for path, rows in parts.items():
         (folder / f"{path.stem}.h").write_text(header(rows), encoding="utf-8")
     (folder / "rows.cc").write_text(source([table[name] for name in sorted(table)]), encoding="utf-8")
 
