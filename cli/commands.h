@@ -90,6 +90,7 @@ void register_up(Registry* registry);                          // up
 void register_down(Registry* registry);                        // down
 void register_setup(Registry* registry);                       // setup
 void register_doctor(Registry* registry);                      // doctor
+void register_codes(Registry* registry);                       // codes
 void register_token(Registry* registry, CLI::App* pki);        // pki token
 void register_join(Registry* registry, CLI::App* pki);         // join, login, pki renew, pki serve
 

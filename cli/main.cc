@@ -153,7 +153,8 @@ constexpr CommandGroup kGroups[] = {  // in the order of --help
     {register_down, "down"},
     {register_version, "version"},
     {register_setup, "setup"},
-    {register_doctor, "doctor"}};
+    {register_doctor, "doctor"},
+    {register_codes, "codes"}};
 
 // The group of the first word that names a command, or nullptr.
 const CommandGroup* likely_group(const std::vector<std::string>& args) {

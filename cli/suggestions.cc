@@ -1,13 +1,20 @@
 #include "cli/suggestions.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/cli.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/scheduler.h"
+#include "libxce/codes/site.h"
 
 namespace xce::cli {
 namespace {
@@ -50,41 +57,65 @@ KnownNames known_licenses(Session& session) {
                     [](const Policy& policy) { return policy.license.name; });
 }
 
-// The words that come before an unknown name in an error message.
-constexpr struct {
-  const char* words;
+struct NameKind {
+  const char* argument;  // of the error's code
   KnownNames (*known)(Session&);
-} kUnknownNameErrors[] = {
-    {"there is no queue ", known_queues},
-    {"there is no host ", known_hosts},
-    {"there is no reservation ", known_reservations},
-    {"there is no account ", known_accounts},
-    {"may not use account ", known_accounts},
-    {"there is no QOS ", known_qos},
-    {"there is no qos ", known_qos},
-    {"there is no license ", known_licenses},
-    {" licences of ", known_licenses},
 };
+
+// The kind of name that the error calls unknown, if any.
+std::optional<NameKind> unknown_name_kind(const CodedText& error) {
+  if (error.is(code::kShownQueueNotFound, code::kNoSuchQueue, code::kTrialQueueUnknown,
+               code::kQueueNotFound, code::kReservationQueueNotFound, code::kNoQueueToRemove,
+               code::kConfigQueueNotFound))
+    return NameKind{"queue", known_queues};
+  if (error.is(code::kShownHostNotFound, code::kRequiredHostUnknown, code::kNoSuchHost,
+               code::kLostHostUnknown, code::kReservationHostNotFound))
+    return NameKind{"host", known_hosts};
+  if (error.is(code::kReservationNotFound, code::kJobReservationNotFound,
+               code::kReservationAccessDenied, code::kNoReservationToRemove))
+    return NameKind{"reservation", known_reservations};
+  if (error.is(code::kShownAccountNotFound, code::kShownAssociationNotFound,
+               code::kAccountNotDefined, code::kAssociationNotDefined, code::kAccountNotFound,
+               code::kAccountAccessDenied, code::kNoAccountToRemove, code::kNoAssociationToRemove))
+    return NameKind{"account", known_accounts};
+  if (error.is(code::kShownQosNotFound, code::kLimitsQosNotFound, code::kQosNotDefined,
+               code::kQosNotFound, code::kJobQosNotFound, code::kNoQosToRemove,
+               code::kConfigQosNotFound))
+    return NameKind{"qos", known_qos};
+  if (error.is(code::kShownLicenseNotFound, code::kNotEnoughLicenses, code::kLicenseNotDefined,
+               code::kNoLicenseToRemove))
+    return NameKind{"license", known_licenses};
+  return std::nullopt;
+}
+
+// Where the name ends in the error's text, after any quote; the end of the text if it is worded
+// differently from the code's row. The name may also occur earlier, so the words before it count.
+size_t end_of_name(const CodedText& error, const char* argument, const std::string& name) {
+  const std::string_view form = find_code(error.code())->text;
+  const std::string_view before = form.substr(0, form.find(absl::StrCat("{", argument, "}")));
+  const std::string words = std::string(before.substr(before.rfind('}') + 1)) + name;
+  const std::string& text = error.text();
+  const size_t at = text.find(words);
+  if (at == std::string::npos) return text.size();
+  const size_t end = at + words.size();
+  return end < text.size() && text[end] == '\'' ? end + 1 : end;
+}
 
 }  // namespace
 
 absl::Status with_suggestion(const absl::Status& error, Connection connection) {
-  std::string text(error.message());
-  for (const auto& [words, known] : kUnknownNameErrors) {
-    const size_t at = text.find(words);
-    if (at == std::string::npos) continue;
-    const size_t from = at + std::string_view(words).size();
-    const size_t end = std::min(text.find_first_of(" ;:,", from), text.size());
-    std::string name = text.substr(from, end - from);
-    name.erase(std::remove(name.begin(), name.end(), '\''), name.end());
-    connection.deadline_ms = std::min(connection.deadline_ms, kSuggestionDeadlineMs);
-    connection.notice = false;
-    const auto session = Session::open(connection);
-    const KnownNames names = session.ok() ? known(**session) : session.status();
-    if (!names.ok()) break;
-    return {error.code(), text.insert(end, suggestion(name, *names))};
-  }
-  return error;
+  const CodedText coded = coded_text_of(error);
+  const std::optional<NameKind> kind = unknown_name_kind(coded);
+  if (!kind) return error;
+  connection.deadline_ms = std::min(connection.deadline_ms, kSuggestionDeadlineMs);
+  connection.notice = false;
+  const auto session = Session::open(connection);
+  const KnownNames names = session.ok() ? kind->known(**session) : session.status();
+  if (!names.ok()) return error;
+  const std::string name = printable(argument_of(coded, kind->argument));
+  std::string text = coded.text();
+  text.insert(end_of_name(coded, kind->argument, name), suggestion(name, *names));
+  return coded_status(error.code(), coded.with_text(text));
 }
 
 void warn_of_unknown_names(Session& session, const JobFilter& filter) {

@@ -106,7 +106,7 @@ absl::StatusOr<std::unique_ptr<Allocation>> Allocation::get(
       job = std::move(now);
       if (is_ended(job.state))
         return absl::AbortedError(absl::StrCat(
-            "job ", job.id, " ended before its allocation could be used: ", job.reason));
+            "job ", job.id, " ended before its allocation could be used: ", job.reason.text()));
       if (changed && is_waiting(job.state) && waits) waits(job);
     }
   }

@@ -28,6 +28,8 @@
 #include "frontend/session/settings.h"
 #include "frontend/session/terminal.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/steps.h"
 #include "libxce/stream/layout.h"
 
 namespace xce::cli {
@@ -211,8 +213,6 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
 // failed the script. If it does not, the controllers end the attempt as lost. Also waits while the
 // job is STARTING, because its script runs before the controllers have the report of its start.
 absl::StatusOr<JobId> TaskRunner::request_step(const JobSpec& spec) {
-  // Parts of the refusals of find_owner in the controller.
-  constexpr char kUnreachable[] = "does not answer now", kStarting[] = " is STARTING: ";
   constexpr int64_t kHostWaitMs = 60'000;  // longer than the default lease
   constexpr int kFirstRetryMs = 10, kLastRetryMs = 500;
   const int64_t wait_ms =
@@ -223,8 +223,9 @@ absl::StatusOr<JobId> TaskRunner::request_step(const JobSpec& spec) {
     Result result;
     const absl::Status status = session_.write("cannot start the tasks", spec, &result).status();
     if (status.ok()) return result.job;
-    const bool unreachable = absl::StrContains(status.message(), kUnreachable);
-    const bool temporary = unreachable || absl::StrContains(status.message(), kStarting);
+    const CodedText refusal = coded_text_of(status);
+    const bool unreachable = refusal.is(code::kStepHostUnreachable);
+    const bool temporary = unreachable || refusal.is(code::kStepJobStarting);
     if (!temporary || stream::steady_ms() >= until_ms) return status;
     if (unreachable && !std::exchange(noticed, true))
       run_.notice("a host of this step is unreachable, retrying");
@@ -473,7 +474,7 @@ void TaskRunner::look_at_hosts(stream::Turn* turn) {
     const int code = exit_code_of_job(job.state, job.exit_code, job.exit_signal);
     for (const uint32_t rank : layout_->ranks(place))
       ended(rank, std::max(code, 1), job.exit_signal,
-            job.reason.empty() ? std::string(name_of(job.state)) : job.reason);
+            job.reason.empty() ? std::string(name_of(job.state)) : job.reason.text());
   }
 }
 

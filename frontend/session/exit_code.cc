@@ -5,9 +5,14 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include "libxce/codes/coded_status.h"
+
 namespace xce::cli {
 
 int exit_code_of(const absl::Status& status) {
+  // The row does not apply if the error was reclassified, for example as an unknown outcome.
+  const CodeRow* const row = find_code(coded_text_of(status).code());
+  if (row != nullptr && code_of(row->status) == status.code()) return row->exit_code;
   switch (status.code()) {
     case absl::StatusCode::kOk: return kOk;
     case absl::StatusCode::kInvalidArgument: return kUsage;

@@ -6,6 +6,8 @@
 
 #include <cerrno>
 
+#include "libxce/codes/coded_status.h"
+
 namespace xce::cli {
 namespace {
 
@@ -47,6 +49,16 @@ TEST(ExitCode, OfJobs) {
   EXPECT_EQ(exit_code_of_job(JobState::kKilled, 0, 0), 143);
   EXPECT_EQ(exit_code_of_job(JobState::kTimeout, 0, 0), 143);
   EXPECT_EQ(exit_code_of_job(JobState::kLost, 0, 0), 1);
+}
+
+TEST(ExitCode, EveryRowAgreesWithItsStatus) {
+  for (const CodeRow& row : code_rows()) {
+    const absl::StatusCode kind = code_of(row.status);
+    EXPECT_EQ(row.exit_code, exit_code_of(absl::Status(kind, "without a code"))) << row.name;
+    EXPECT_EQ(exit_code_of(coded_status(absl::StatusCode::kUnknown, {"", row.name, {}})),
+              kOutcomeUnknown)
+        << row.name;
+  }
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ absl::Status OutputReader::pump(Session& session, bool follow, uint32_t wait_ms)
     if (away) return session.error(what, -E_XCE_BUSY);
     if (chunk.status != 0) {
       const std::string detail =
-          chunk.message.empty() ? xce_strerror(chunk.status) : printable(chunk.message);
+          chunk.message.empty() ? xce_strerror(chunk.status) : printable(chunk.message.text());
       return absl::Status(code_of(chunk.status), absl::StrCat(what, ": ", detail));
     }
     const std::optional<uint64_t> fallback = std::exchange(fallback_offset_, std::nullopt);

@@ -9,6 +9,7 @@
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/coded_status.h"
 
 namespace xce::cli {
 namespace {
@@ -91,9 +92,9 @@ class JobController {
   }
 
   void fail_partly(const Resolved& job, const std::string& all, const Result& result) {
-    fail(job,
-         absl::FailedPreconditionError(absl::StrCat("could ", request_.verb, " only ", result.count,
-                                                    " of ", all, ": ", printable(result.message))));
+    const std::string text = absl::StrCat("could ", request_.verb, " only ", result.count, " of ",
+                                          all, ": ", printable(result.message.text()));
+    fail(job, coded_status(absl::StatusCode::kFailedPrecondition, result.message.with_text(text)));
   }
 
   void send_batch(const ControlTargets& batch) {
@@ -119,7 +120,7 @@ class JobController {
       if (kills()) return kill_survivors(batch);
       return fail_partly(*batch[0], absl::StrCat(batch.size(), " jobs"), *result);
     }
-    if (has_message && !kills()) outcome_.notices.push_back(printable(result->message));
+    if (has_message && !kills()) outcome_.notices.push_back(printable(result->message.text()));
     outcome_.accepted.insert(outcome_.accepted.end(), batch.begin(), batch.end());
   }
 

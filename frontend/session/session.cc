@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdlib>
 #include <map>
@@ -21,7 +22,9 @@
 #include "libxce/base/detached.h"
 #include "libxce/base/host_port.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/trail.h"
 #include "libxce/client/settings.h"
+#include "libxce/codes/coded_status.h"
 
 namespace xce::cli {
 namespace {
@@ -39,7 +42,12 @@ bool worth_waiting(int rc) {
 bool was_refused() {
   xce_error_t last{};
   xcecli_last_error(&last);
-  return absl::StrContains(last.trail, "ECONNREFUSED") && !absl::StrContains(last.trail, "E_XCE_");
+  bool refused = false;
+  for (const TrailEntry& attempt : parse_trail(last.trail)) {
+    if (absl::StartsWith(attempt.outcome, "E_XCE_")) return false;  // a controller has answered
+    refused = refused || attempt.outcome == xce_errname(ECONNREFUSED);
+  }
+  return refused;
 }
 
 const char* next_step(absl::StatusCode code) {
@@ -211,7 +219,7 @@ absl::Status Session::error(const std::string& what, int rc) const {
   if (!step.empty()) absl::StrAppend(&text, "; ", step);
   if (connection_.verbose && last.trail[0] != '\0')
     absl::StrAppend(&text, " [attempts: ", printable(last.trail), "]");
-  return absl::Status(code, text);
+  return coded_status(code, client::last_failure(rc).with_text(text));
 }
 
 absl::StatusOr<int> Session::call(const std::string& what,
@@ -244,7 +252,7 @@ absl::StatusOr<int> Session::follow(const std::string& what, long long until_ste
 absl::StatusOr<int> Session::write(const std::string& what, const Op& op, Result* result) {
   auto done = call(what, [&](xcecli_ctx_t ctx) { return client::write(ctx, op, result); });
   if (done.ok() && result != nullptr && !result->message.empty())
-    for (const absl::string_view line : absl::StrSplit(result->message, '\n'))
+    for (const absl::string_view line : absl::StrSplit(result->message.text(), '\n'))
       complain(printable(std::string(line)));
   return done;
 }

@@ -189,7 +189,7 @@ EndedJob ended_job(const Job& job) {
 }
 
 std::string stuck_words(const Job& job) {
-  const std::string reason = printable(job.reason);
+  const std::string reason = printable(job.reason.text());
   const std::string rest = reason.empty() ? "" : absl::StrCat(" (", reason, ")");
   if (job.state == JobState::kHeld)
     return absl::StrCat("job ", id_of(job), " is held", rest,
@@ -204,7 +204,7 @@ std::string outcome_words(const EndedJob& job) {
     absl::StrAppend(&out, " with exit code ", exit_code_words(job.exit_code, job.exit_signal));
   if (job.run_ms >= 0) absl::StrAppend(&out, " after ", long_duration(job.run_ms));
   if (job.state != JobState::kCompleted && !job.reason.empty())
-    absl::StrAppend(&out, ": ", printable(job.reason));
+    absl::StrAppend(&out, ": ", printable(job.reason.text()));
   return out;
 }
 

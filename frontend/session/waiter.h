@@ -22,7 +22,7 @@ struct EndedJob {
   uint32_t exit_signal = 0;
   int exit_code = 0;  // that stands for the job, see exit_code_of_job
   int64_t run_ms = -1;
-  std::string reason;
+  CodedText reason;
   JobId array_id = 0;
 };
 

@@ -5,6 +5,8 @@
 #include "absl/strings/str_join.h"
 #include "frontend/text/parse.h"
 #include "frontend/text/words.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/scheduler.h"
 
 namespace xce::cli {
 
@@ -80,13 +82,22 @@ std::string hosts_of(const Job& job) {
 bool is_stuck(const Job& job) {
   if (job.state == JobState::kHeld) return true;
   if (job.state != JobState::kPending) return false;
-  for (const char* start : {"dependency can never be met", "no host has ", "no single host "})
-    if (job.reason.rfind(start, 0) == 0) return true;
-  return false;
+  if (job.why == Why::kNoHost || job.why == Why::kNeverDependency) return true;
+  // Controllers before release 0.3 report no `why`.
+  return job.reason.is(
+      code::kNoHostJoined, code::kNoHostAcceptingJobs, code::kRequestedHostsUnavailable,
+      code::kNoHostMatches, code::kNoHostHasCpus, code::kNoHostHasMemory, code::kNoHostHasGres,
+      code::kNoHostHasAllResources, code::kNoHostHasWorkerRelease, code::kTooFewSuitableHosts,
+      code::kDependencyJobUnknown, code::kDependencyJobCompleted, code::kDependencyJobFailed,
+      code::kDependencyTaskFailed, code::kDependencyJobKilled, code::kDependencyTaskKilled,
+      code::kDependencyJobTimedOut, code::kDependencyTaskTimedOut, code::kDependencyJobLost,
+      code::kDependencyTaskLost);
 }
 
 bool is_unreachable(const Job& job) {
-  return has_hosts(job.state) && job.reason.find("unreachable") != std::string::npos;
+  return has_hosts(job.state) &&
+         job.reason.is(code::kHostUnreachable, code::kTimeLimitPassedOnUnreachableHost,
+                       code::kKilledOnUnreachableHost, code::kAbandonedOnUnreachableHost);
 }
 
 std::string place_of(const Job& job) {

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "libxce/codes/old_texts.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/scheduler.h"
+
 namespace xce::cli {
 namespace {
 
@@ -53,6 +57,29 @@ TEST(Labels, PlaceTellsWhereOrWhy) {
   job.state = JobState::kTimeout;
   job.reason = "time limit of 1 s";
   EXPECT_EQ(place_of(job), "n1 (time limit of 1 s)");
+}
+
+TEST(Labels, AJobIsStuckIfNoHostCanRunIt) {
+  Job job = job_in(JobState::kPending);
+  job.reason = code::kWaitingForIdleHost().with_text("no host has any meaning here");
+  EXPECT_FALSE(is_stuck(job));
+  for (const char* old : {"no host has joined yet", "no host has 8 cpus (the largest has 4)",
+                          "no host is as it asks for, by name, features and queue",
+                          "dependency can never be met: job 3 failed"}) {
+    job.reason = with_code(old);
+    EXPECT_TRUE(is_stuck(job)) << old;
+  }
+  job.reason = code::kRequiredHostsExceedMaximum(2);
+  job.why = Why::kNoHost;
+  EXPECT_TRUE(is_stuck(job));
+}
+
+TEST(Labels, UnreachableDependsOnTheCode) {
+  Job job = job_in(JobState::kRunning);
+  job.reason = "unreachable";
+  EXPECT_FALSE(is_unreachable(job));
+  job.reason = code::kHostUnreachable("n1").with_text("reworded");
+  EXPECT_TRUE(is_unreachable(job));
 }
 
 }  // namespace

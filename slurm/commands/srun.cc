@@ -89,7 +89,7 @@ void report_stopped_job(JobId id) {
   const auto job = session.ok() ? cli::read_job(**session, id) : session.status();
   if (!job.ok() || (job->desired != Desired::kKill && !is_ended(job->state))) return;
   cli::complain(absl::StrCat("Job step aborted: job ", id, " was stopped",
-                             job->reason.empty() ? "" : ": ", cli::printable(job->reason)));
+                             job->reason.empty() ? "" : ": ", cli::printable(job->reason.text())));
 }
 
 // Older controllers may do without what the user did not ask of the step.

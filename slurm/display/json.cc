@@ -59,7 +59,7 @@ Json job_json(const JobRow& row) {
       {"name", job.spec.name},
       {"job_state", state_word(job)},
       {"state_reason", reason_word(job)},
-      {"state_description", job.reason},
+      {"state_description", job.reason.text()},
       {"array_job_id", job.array_id},
       {"array_task_id", job.array_id == 0 || job.tasks > 1 ? Json(nullptr) : Json(job.array_index)},
       {"array_max_tasks", job.spec.array_limit},
@@ -303,7 +303,7 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"state_flags", plus == full.npos
                               ? Json::array()
                               : Json::array({absl::AsciiStrToUpper(full.substr(plus + 1))})},
-          {"reason", host->drain_reason},
+          {"reason", host->drain_reason.text()},
           {"partitions", Json::array({row.queue->name})},
           {"cpus", attrs.cpus},
           {"temporary_disk", attrs.tmp_mb},

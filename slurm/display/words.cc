@@ -1,5 +1,9 @@
 #include "slurm/display/words.h"
 
+#include <string_view>
+
+#include "libxce/codes/coded_status.h"
+
 namespace xce::slurm {
 namespace {
 
@@ -36,36 +40,40 @@ Why why_of(const Job& job) {
   }
 }
 
-// Slurm has a word for each limit. The scheduler names the limit in the job's reason.
-const char* limit_word(const Job& job) {
-  constexpr struct {
-    const char* reason;
-    const char *of_account, *of_qos;
-  } kLimitWords[] = {
-      {"the cpu budget", "AssocGrpCPUMinutesLimit", "QOSGrpCPUMinutesLimit"},
-      {"the mem budget", "AssocGrpMemMinutes", "QOSGrpMemoryMinutes"},
-      {"the node budget", "AssocGrpNodeMinutesLimit", "QOSGrpNodeMinutesLimit"},
-      {"the billing budget", "AssocGrpBillingMinutes", "QOSGrpBillingMinutes"},
-      {"the gres/gpu budget", "AssocGrpGRESMinutes", "QOSGrpGRESMinutes"},
-      {"the wall budget", "AssocGrpWallLimit", "QOSGrpWallLimit"},
-      {"jobs as one user", "AssocMaxJobsLimit", "QOSMaxJobsPerUserLimit"},
-      {"cpus as one user", "AssocGrpCpuLimit", "QOSMaxCpuPerUserLimit"},
-      {"gpus as one user", "AssocGrpGRES", "QOSMaxGRESPerUser"},
-      {"as many cpus", "AssocGrpCpuLimit", "QOSGrpCpuLimit"},
-      {"as many gpus", "AssocGrpGRES", "QOSGrpGRES"},
-      {"jobs would exceed the limit of node", "AssocGrpNodeLimit", "QOSGrpNodeLimit"},
-      {"jobs would exceed the limit of mem", "AssocGrpMemLimit", "QOSGrpMemLimit"},
-      {"limit of cpu", "AssocMaxCpuPerJobLimit", "QOSMaxCpuPerJobLimit"},
-      {"limit of mem", "AssocMaxMemPerJob", "QOSMaxMemoryPerJob"},
-      {"limit of gres", "AssocMaxGRESPerJob", "QOSMaxGRESPerJob"},
-      {"a job may have", "AssocMaxNodePerJobLimit", "QOSMaxNodePerJobLimit"},
-      {"needs a time limit", "AssocMaxWallDurationPerJobLimit", "QOSMaxWallDurationPerJobLimit"},
-  };
+// The endings of Slurm's words for limits, by the placeholder in a code's row and its `resource`.
+constexpr struct {
+  std::string_view placeholder, resource;
+  const char* ending;
+  const char* qos_ending = nullptr;  // if it differs
+} kLimitEndings[] = {
+    {"{budget}", "cpu", "CPUMinutesLimit"},   {"{budget}", "mem", "MemMinutes", "MemoryMinutes"},
+    {"{budget}", "node", "NodeMinutesLimit"}, {"{budget}", "billing", "BillingMinutes"},
+    {"{budget}", "gres/gpu", "GRESMinutes"},  {"{budget}", "wall", "WallLimit"},
+    {"{total}", "cpu", "CpuLimit"},           {"{total}", "gpu", "GRES"},
+    {"{total}", "node", "NodeLimit"},         {"{total}", "mem", "MemLimit"},
+    {"{per_user}", "cpu", "CpuPerUserLimit"}, {"{per_user}", "gpu", "GRESPerUser"},
+    {"{per_job}", "cpu", "CpuPerJobLimit"},   {"{per_job}", "mem", "MemPerJob", "MemoryPerJob"},
+    {"{per_job}", "gres/gpu", "GRESPerJob"},
+};
+
+// Slurm has a word for each limit. The row of the reason's code has one for accounts and one for QOS.
+std::string limit_word(const Job& job) {
   const bool account = job.why == Why::kAccountLimit;
-  for (const auto& limit : kLimitWords)
-    if (job.reason.find(limit.reason) != std::string::npos)
-      return account ? limit.of_account : limit.of_qos;
-  return account ? "AssocGrpJobsLimit" : "QOSGrpJobsLimit";
+  const char* const otherwise = account ? "AssocGrpJobsLimit" : "QOSGrpJobsLimit";
+  const CodeRow* const row = find_code(job.reason.code());
+  const std::string_view both = row == nullptr ? "" : row->slurm;
+  const size_t space = both.find(' ');
+  if (space == std::string_view::npos) return otherwise;
+  const std::string_view word = account ? both.substr(0, space) : both.substr(space + 1);
+  const size_t open = word.find('{');
+  if (open == std::string_view::npos) return std::string(word);
+  const std::string_view resource = argument_of(job.reason, "resource");
+  for (const auto& limit : kLimitEndings) {
+    if (limit.placeholder != word.substr(open) || limit.resource != resource) continue;
+    return std::string(word.substr(0, open)) +
+           (account || limit.qos_ending == nullptr ? limit.ending : limit.qos_ending);
+  }
+  return otherwise;
 }
 
 }  // namespace
@@ -73,7 +81,7 @@ const char* limit_word(const Job& job) {
 const char* state_word(const Job& job) { return words_of(job).word; }
 const char* short_state_word(const Job& job) { return words_of(job).short_word; }
 
-const char* reason_word(const Job& job) {
+std::string reason_word(const Job& job) {
   switch (why_of(job)) {
     case Why::kHeld: return "JobHeldUser";
     case Why::kHeldByAdmin: return "JobHeldAdmin";
@@ -101,6 +109,11 @@ const char* reason_word(const Job& job) {
     case Why::kHostLost: return "NodeDown";
     default: return "None";
   }
+}
+
+std::string specific_refusal_words(const absl::Status& status) {
+  const CodeRow* const row = find_code(coded_text_of(status).code());
+  return row == nullptr ? "" : row->slurm;
 }
 
 std::string refusal_words(const absl::Status& status, Why why) {

@@ -14,10 +14,12 @@ namespace xce::slurm {
 const char* state_word(const Job& job);
 const char* short_state_word(const Job& job);
 // Why it waits or how it ended, in one word: "JobHeldUser", "Resources"; "None".
-const char* reason_word(const Job& job);
+std::string reason_word(const Job& job);
 // What the controller of Slurm answers to a refused request: "Invalid partition name specified".
 // kNone: the status's own words.
 std::string refusal_words(const absl::Status& status, Why why);
+// Slurm's answer for the refusal's code, if it is more specific than refusal_words(); otherwise "".
+std::string specific_refusal_words(const absl::Status& status);
 
 inline constexpr char kClusterName[] = "xce";        // programs want one
 inline constexpr uint32_t kUnlimitedS = UINT32_MAX;  // a job's time limit: UNLIMITED

@@ -170,8 +170,8 @@ int say_refused(const std::string& call, const JobSpec& job, const absl::Status&
     complain("invalid partition specified: " + job.queue);
   else if (why != Why::kNone || absl::IsPermissionDenied(status))
     complain(std::string(status.message()));
-  if (why == Why::kBadResources && absl::StrContains(status.message(), " licences of "))
-    return complain(call + ": Invalid license specification");
+  if (const std::string words = specific_refusal_words(status); !words.empty())
+    return complain(absl::StrCat(call, ": ", words));
   std::string words = refusal_words(status, why);
   if (session != nullptr &&
       (why == Why::kBadResources || why == Why::kBadNodes || why == Why::kNoHost))

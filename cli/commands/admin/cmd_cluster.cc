@@ -9,6 +9,7 @@
 #include "frontend/text/words.h"
 #include "libxce/base/host_port.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/trail.h"
 
 namespace xce::cli {
 namespace {
@@ -61,7 +62,7 @@ absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& opt
                 host.attrs.gres.empty() ? "-" : gres_use_words(host),
                 absl::StrJoin(host.attrs.features, ","),
                 absl::StrCat(host.running_jobs),
-                host.drain_reason};
+                host.drain_reason.text()};
       },
       "no host has joined yet; start the worker (xcecd) on a machine");
 }
@@ -149,12 +150,9 @@ std::string status_text(const ClusterStatus& s, int64_t now_ms) {
 
 // What a controller is doing, from the class of libxce's last attempt on it.
 std::string condition_of(const std::string& trail) {
-  const size_t at = trail.rfind("; ");
-  const std::string last =
-      at == std::string::npos ? trail : trail.substr(at + 2);  // "host:port CLASS at 7 ms"
-  const size_t from = last.find(' ');
-  if (from == std::string::npos) return "unreachable";
-  std::string name = last.substr(from + 1, last.find(" at ", from) - from - 1);
+  const std::vector<TrailEntry> attempts = parse_trail(trail);
+  if (attempts.empty()) return "unreachable";
+  const std::string& name = attempts.back().outcome;
   if (name == "ECONNREFUSED") return "not running: connection refused";
   if (name == "EHOSTUNREACH" || name == "ENETUNREACH")
     return "unreachable: unknown host name, or no route to the host";

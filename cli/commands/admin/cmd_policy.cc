@@ -17,6 +17,8 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/quota.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/cli.h"
+#include "libxce/codes/coded_status.h"
 #include "libxce/model/policy.h"
 
 namespace xce::cli {
@@ -46,6 +48,14 @@ constexpr const char* kVerbs[][3] = {
     {"modify", "Modified", "change only the given settings"},
     {"remove", "Removed", "remove an entry; existing jobs are not changed"},
 };
+
+CodedText unknown_policy(const Policy& policy) {
+  if (policy.kind == PolicyKind::kQos) return code::kShownQosNotFound(policy.qos.name);
+  if (policy.kind == PolicyKind::kLicense) return code::kShownLicenseNotFound(policy.license.name);
+  const Association& of = policy.association;
+  return of.user.empty() ? code::kShownAccountNotFound(of.account)
+                         : code::kShownAssociationNotFound(of.account, of.user);
+}
 
 // An option for what `member` gives of a record.
 template <typename Member, typename Parse>
@@ -323,8 +333,7 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
       return absl::AlreadyExistsError(
           absl::StrCat(key, " already exists; use 'modify' to change it"));
     if (verb == kModify && there.count(key) == 0)
-      return absl::NotFoundError(
-          absl::StrCat("there is no ", key, "; see 'xce ", kind.name, " show'"));
+      return coded_status(absl::StatusCode::kNotFound, unknown_policy(record(name)));
   }
   return change_each(context, *session, users ? "users" : kind.list, names, options.quiet,
                      [&](const std::string& name) -> Change {

@@ -8,6 +8,8 @@
 #include "cli/commands.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/cli.h"
+#include "libxce/codes/coded_status.h"
 #include "libxce/model/host_names.h"
 
 namespace xce::cli {
@@ -152,7 +154,7 @@ absl::StatusOr<int> run_show(const Context& context, const std::string& name) {
       print(sheet_of(queue));
     return kOk;
   }
-  return absl::NotFoundError(absl::StrCat("there is no queue '", name, "'; see 'xce queues'"));
+  return coded_status(absl::StatusCode::kNotFound, code::kShownQueueNotFound(name));
 }
 
 void add_fields(CLI::App* app, QueueOptions* options) {

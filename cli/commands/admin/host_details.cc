@@ -8,6 +8,8 @@
 #include "cli/commands/jobs/job_table.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
+#include "libxce/codes/cli.h"
+#include "libxce/codes/coded_status.h"
 
 namespace xce::cli {
 namespace {
@@ -23,8 +25,8 @@ std::string host_sheet(const Host& host, int64_t now_ms) {
   Sheet sheet(paint("Host " + printable(attrs.name), Colour::kBold, use_colour()));
   sheet.line("State", paint(name_of(host.state), colour_of(host.state), use_colour()));
   sheet.line("Since", at(host.unreachable_ms));
-  sheet.line("Reason", printable(host.drain_reason));
-  if (attrs.fault != host.drain_reason) sheet.line("Fault", printable(attrs.fault));
+  sheet.line("Reason", printable(host.drain_reason.text()));
+  if (host.drain_reason != attrs.fault) sheet.line("Fault", printable(attrs.fault));
   sheet.line("CPUs", absl::StrCat(host.used_cpus, " of ", attrs.cpus, " allocated"));
   sheet.line("Memory", absl::StrCat(memory_words(host.used_memory_mb), " of ",
                                     memory_words(attrs.memory_mb), " allocated"));
@@ -47,8 +49,7 @@ absl::StatusOr<int> show_host(const Context& context, const std::string& name) {
   const auto host = std::find_if(hosts.begin(), hosts.end(),
                                  [&name](const Host& one) { return one.attrs.name == name; });
   if (host == hosts.end())
-    return absl::NotFoundError(
-        absl::StrCat("there is no host '", printable(name), "'; see 'xce hosts'"));
+    return coded_status(absl::StatusCode::kNotFound, code::kShownHostNotFound(printable(name)));
   if (context.json) {
     print_json(json_of(*host));
     return kOk;

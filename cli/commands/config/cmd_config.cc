@@ -13,6 +13,7 @@
 #include "frontend/text/words.h"
 #include "libxce/base/files.h"
 #include "libxce/base/version.h"
+#include "libxce/codes/coded_status.h"
 
 namespace xce::cli {
 namespace {
@@ -143,8 +144,9 @@ absl::Status send_change(Session& session, const ConfigFile& file, const ConfigC
                             .status();
   const std::string record = record_at(change, refused_item);
   if (status.ok() || record.empty()) return status;
-  return absl::InvalidArgumentError(
-      absl::StrCat(file.where(record), ": ", printable(record), ": ", status.message()));
+  const std::string text =
+      absl::StrCat(file.where(record), ": ", printable(record), ": ", status.message());
+  return coded_status(absl::StatusCode::kInvalidArgument, coded_text_of(status).with_text(text));
 }
 
 absl::StatusOr<int> run_config_apply(const Context& context, const ConfigOptions& options) {

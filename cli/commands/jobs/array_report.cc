@@ -71,7 +71,7 @@ std::string failures_table(JobId array, const ArrayFailures& failures) {
   Table table({{"CAUSE"}, {"TASKS", Align::kRight}, {"INDICES"}, {"EXAMPLE"}});
   for (const FailureGroup& group : groups) {
     table.add_row({group.cause, absl::StrCat(group.tasks),
-                   indices_text(group.indices, group.tasks, kRangesPerCause), group.reason});
+                   indices_text(group.indices, group.tasks, kRangesPerCause), group.reason.text()});
   }
   const std::string& cause = groups[0].cause;
   const char* const change = cause == "memory" ? " --memory SIZE" : "";

@@ -37,7 +37,7 @@ absl::StatusOr<OutputRange> output_of_attempt(const Job& job, uint32_t number, S
   };
   if (wanted->start_ms == 0) {
     return unavailable(" did not start", wanted->reason.empty() ? "" : ": ",
-                       printable(wanted->reason));
+                       printable(wanted->reason.text()));
   }
   constexpr char kUnknown[] =
       " has no recorded position in the output; omit --attempt to show all output";

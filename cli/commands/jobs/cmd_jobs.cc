@@ -64,7 +64,7 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
 // ---- xce job ID ----
 
 std::string why(const Job& job) {
-  std::string reason = printable(job.reason);
+  std::string reason = printable(job.reason.text());
   if (job.state == JobState::kHeld) {
     return absl::StrCat(reason.empty() ? "held" : reason, "; run 'xce release ", id_of(job),
                         "' to let it start");

@@ -41,7 +41,8 @@ ReadOutput range_reader(Session& session, JobId job, Stream stream, OutputRange 
                        return client::output(ctx, {job, stream, offset, limit, 0}, to);
                      }));
     if (chunk.status == 0) return std::move(chunk.data);
-    return absl::Status(code_of(chunk.status), absl::StrCat(what, ": ", printable(chunk.message)));
+    return absl::Status(code_of(chunk.status),
+                        absl::StrCat(what, ": ", printable(chunk.message.text())));
   };
 }
 
@@ -54,7 +55,7 @@ bool failed_to_start(const Job& job) { return job.state == JobState::kFailed && 
 
 absl::Status start_error(const Job& job) {
   return absl::FailedPreconditionError(
-      absl::StrCat("job ", id_of(job), " did not start: ", printable(job.reason)));
+      absl::StrCat("job ", id_of(job), " did not start: ", printable(job.reason.text())));
 }
 
 // Prints what the job has written so far.
@@ -114,7 +115,7 @@ absl::StatusOr<int> follow_output(Session& session, const Job& job, const LogsOp
       follow_jobs(session, {{job.id, {OutputReader(job.id, options.stream(), 1, offset)}}}, {}));
   if (ended[0].state == JobState::kFailed && ended[0].run_ms < 0)
     return absl::FailedPreconditionError(
-        absl::StrCat("job ", ended[0].text, " did not start: ", printable(ended[0].reason)));
+        absl::StrCat("job ", ended[0].text, " did not start: ", printable(ended[0].reason.text())));
   return kOk;
 }
 

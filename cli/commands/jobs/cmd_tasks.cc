@@ -32,7 +32,7 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
     return absl::InvalidArgumentError("--sheet works only with 'xce submit'");
   return Allocation::get(session, std::move(spec), [quiet](const Job& waiting) {
     if (!quiet && !waiting.reason.empty())
-      complain(absl::StrCat("job ", waiting.id, " waits: ", printable(waiting.reason)));
+      complain(absl::StrCat("job ", waiting.id, " waits: ", printable(waiting.reason.text())));
   });
 }
 

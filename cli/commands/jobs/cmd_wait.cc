@@ -30,7 +30,8 @@ absl::StatusOr<int> run_wait(const Context& context, const WaitOptions& options)
                         {"job", job.text},
                         {"state", name_of(job.state)},
                         {"exit_code", job.exit_code},
-                        {"reason", job.reason}});
+                        {"reason", job.reason.text()}});
+    write_code("reason", job.reason, &jobs.back());
   }
   // The first that did not succeed, in the order given; an array's tasks follow its id in the map.
   int code = kOk;

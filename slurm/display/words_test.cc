@@ -1,0 +1,64 @@
+#include "slurm/display/words.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/old_texts.h"
+#include "libxce/codes/scheduler.h"
+
+namespace xce::slurm {
+namespace {
+
+std::string words_for_limit(const CodedText& reason) {
+  Job job;
+  job.reason = reason;
+  job.why = Why::kAccountLimit;
+  const std::string of_account = reason_word(job);
+  job.why = Why::kQosLimit;
+  return of_account + " " + reason_word(job);
+}
+
+TEST(SlurmWords, LimitsAreNamedByCodeAndResource) {
+  const std::pair<CodedText, const char*> cases[] = {
+      {code::kOverTimeBudget("QOS", "a", "mem", 9, 8, 1, 2),
+       "AssocGrpMemMinutes QOSGrpMemoryMinutes"},
+      {code::kUserTimeBudgetNeedsLimit("u", "QOS", "a", "wall"),
+       "AssocGrpWallLimit QOSGrpWallLimit"},
+      {code::kAtRunningJobLimit("QOS", "a", 1), "AssocGrpJobsLimit QOSGrpJobsLimit"},
+      {code::kAtUserRunningJobLimit("u", "QOS", "a", 1),
+       "AssocMaxJobsLimit QOSMaxJobsPerUserLimit"},
+      {code::kAtUserUsageLimit("u", "QOS", "a", "cpu", 1),
+       "AssocGrpCpuLimit QOSMaxCpuPerUserLimit"},
+      {code::kOverUsageLimit("QOS", "a", "gpu", 1, 2, 0), "AssocGrpGRES QOSGrpGRES"},
+      {code::kOverTotalLimit("QOS", "a", "node", 1, 2, ""), "AssocGrpNodeLimit QOSGrpNodeLimit"},
+      {code::kOverJobSizeLimit("QOS", "a", "gres/gpu", 1, 2, ""),
+       "AssocMaxGRESPerJob QOSMaxGRESPerJob"},
+      {code::kOverJobHostLimit("QOS", "a", 2, "s"),
+       "AssocMaxNodePerJobLimit QOSMaxNodePerJobLimit"},
+  };
+  for (const auto& [reason, words] : cases) {
+    EXPECT_EQ(words_for_limit({"reworded", reason.code(), reason.arguments()}), words) << reason;
+    EXPECT_EQ(words_for_limit(with_code(reason.text())), words) << reason;
+  }
+}
+
+TEST(SlurmWords, LimitsOfRelease03KeepTheirWords) {
+  EXPECT_EQ(words_for_limit(with_code("user u holds as many gpus as one user may in QOS 'a' (1)")),
+            "AssocGrpGRES QOSMaxGRESPerUser");
+  EXPECT_EQ(words_for_limit(with_code("account 'a' holds as many cpus as it may (4)")),
+            "AssocGrpCpuLimit QOSGrpCpuLimit");
+}
+
+TEST(SlurmWords, ARefusalMayHaveItsOwnWords) {
+  const CodedText refusal = code::kNotEnoughLicenses(0, "matlab", 1);
+  EXPECT_EQ(specific_refusal_words(coded_status(absl::StatusCode::kFailedPrecondition, refusal)),
+            "Invalid license specification");
+  EXPECT_EQ(specific_refusal_words(absl::FailedPreconditionError(refusal.text())), "");
+}
+
+}  // namespace
+}  // namespace xce::slurm
