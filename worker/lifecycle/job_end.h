@@ -19,8 +19,8 @@ struct ProcessEnd {
 
 // What a job's shepherd saw and did.
 struct Course {
-  CodedText lost;              // why the host had to stop the job
-  bool opened = false;         // its files
+  CodedText lost;       // why the host had to stop the job
+  bool opened = false;  // its files
   bool timed_out = false;
   bool killed = false;       // on request
   bool stuck = false;        // some processes did not end

@@ -156,7 +156,7 @@ typedef enum {
 /* The next four describe this thread's last call, given the `status` that it returned. The texts
  * are valid until the thread's next call of any other function of libxce.
  *
- * The cause of the failure, such as "no_such_job"; "" if status >= 0. */
+ * The cause of the failure, such as "job_not_found"; "" if status >= 0. */
 XCE_API const char* xcecli_error_code(int status);
 /* The code's argument of that name, such as "job"; NULL if it has none. */
 XCE_API const char* xcecli_error_argument(int status, const char* name);

@@ -37,9 +37,9 @@ Recovery recovery_of_steps(const JobSpec& job);
 
 struct Restart {
   bool wanted = false;
-  bool retry = false;   // it uses one of Recovery::retries
-  CodedText reason;     // why the job waits; empty: for the reason that its attempt ended with
-  CodedText refusal;    // why a job that asks for a restart does not get one
+  bool retry = false;  // it uses one of Recovery::retries
+  CodedText reason;    // why the job waits; empty: for the reason that its attempt ended with
+  CodedText refusal;   // why a job that asks for a restart does not get one
 };
 // For a job whose attempt ends with this outcome. requested: by a user or a preemption.
 Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested);
