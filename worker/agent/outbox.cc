@@ -42,6 +42,20 @@ absl::Status damaged(const std::string& path, const std::string& where) {
                    "reported will be lost)"));
 }
 
+// The controllers refuse a batch of reports that is too large or has a zero byte in a text, and all
+// later reports would wait behind it. They keep no more than this of a message.
+CodedText sendable(const CodedText& message) {
+  constexpr size_t kMaxBytes = 1024;
+  const auto clean = [](const std::string& text) {
+    std::string kept = text.substr(0, kMaxBytes);
+    std::replace(kept.begin(), kept.end(), '\0', '?');
+    return kept;
+  };
+  std::vector<std::string> arguments;
+  for (const std::string& argument : message.arguments()) arguments.push_back(clean(argument));
+  return {clean(message.text()), message.code(), std::move(arguments)};
+}
+
 }  // namespace
 
 bool is_final(const Report& report) {
@@ -133,6 +147,7 @@ void Outbox::add_launch(Key key, const std::string& boot_id) {
 }
 
 void Outbox::add_report(Report report) {
+  report.message = sendable(report.message);
   absl::MutexLock lock(&mutex_);
   report.outbox_seq = next_seq_++;
   note_report(report);

@@ -65,6 +65,21 @@ TEST_F(OutboxTest, NothingIsPendingBeforeItIsOnDisk) {
   EXPECT_EQ(seqs(*outbox), "1:17 ");
 }
 
+TEST_F(OutboxTest, AMessageIsBoundedAndHasNoZeroBytes) {
+  const std::string name = std::string("a\0b", 3) + std::string(10'000, 'x');
+  Report failed = report(NotifyKind::kFail, 17);
+  failed.message = CodedText(name, "command_not_found", {name});
+  {
+    auto outbox = open();
+    outbox->add_report(failed);
+    ASSERT_TRUE(outbox->commit().ok());
+  }
+  const auto outbox = open();
+  ASSERT_NE(outbox, nullptr);
+  const std::string kept = "a?b" + std::string(1021, 'x');
+  EXPECT_EQ(outbox->pending(0, 1).at(0).message, CodedText(kept, "command_not_found", {kept}));
+}
+
 TEST_F(OutboxTest, NumbersRiseByOneOverRestarts) {
   for (JobId job = 1; job <= 3; ++job) {
     auto outbox = open();

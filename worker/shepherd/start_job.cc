@@ -86,7 +86,7 @@ CodedText exec_error(const ShepherdSpec& spec, const std::string& program, int e
     return code::kCommandNotExecutable(program, spec.host, std::strerror(error));
   }
   std::string first = read_small_file(program, 256);
-  first = first.substr(0, first.find('\n'));
+  first = first.substr(0, first.find_first_of(std::string("\n\0", 2)));
   if (first.compare(0, 2, "#!") != 0) return code::kScriptLacksInterpreter();
   const size_t begin = first.find_first_not_of(" \t", 2);
   const std::string interpreter =
