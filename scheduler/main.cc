@@ -172,6 +172,7 @@ int main(int argc, char** argv) {
       ->envname("XCE_MASTERS")
       ->capture_default_str();
   app.add_option("--name", flags.name, "name of this scheduler in the cluster")
+      ->check([](const std::string& name) { return name.empty() ? "must not be empty" : ""; })
       ->capture_default_str();
   app.add_option(
          "--tls-ca", flags.tls_ca,

@@ -393,6 +393,15 @@ TEST_F(PipelineTest, InANewEpochItDecidesOnlyAfterTheEventsBeforeItsJoin) {
   EXPECT_EQ(port.states_taken(), 1);
 }
 
+TEST_F(PipelineTest, ARefusedReasonIsPublishedAgainAfterAResume) {
+  port.keep_events();
+  port.submit(1);
+  port.fail_next({-E_XCE_STALE});
+  start();
+  ASSERT_TRUE(until([&] { return port.reasons().count(1) == 1; }));
+  EXPECT_EQ(port.states_taken(), 1);
+}
+
 TEST_F(PipelineTest, AStaleEpochMeansJoinAgain) {
   port.add_host("h1", 1);
   port.submit(1);

@@ -254,7 +254,7 @@ void Publisher::refused(const Decision& decision, int rc) {
          absl::StrCat("the controller refused a scheduling decision: ", link_->last_error()));
   }
   for (const Dispatch& dispatch : decision.dispatches) roll_back(dispatch);
-  undo_evictions(decision);
+  undo_evictions_and_reasons(decision);
   replan_();
 }
 
@@ -263,16 +263,17 @@ void Publisher::drop(const Decision& decision, const char* why) {
   log_(XCE_LOG_INFO,
        absl::StrCat("discarding a scheduling decision (", decision.dispatches.size(),
                     " job starts, ", decision.reasons.size(), " pending reasons): ", why));
-  undo_evictions(decision);
+  undo_evictions_and_reasons(decision);
   std::lock_guard<std::mutex> lock(shared_->mutex);
   for (const Dispatch& dispatch : decision.dispatches)
     shared_->view.roll_back(dispatch.job, dispatch.attempt, 0);
 }
 
-void Publisher::undo_evictions(const Decision& decision) {
+void Publisher::undo_evictions_and_reasons(const Decision& decision) {
   std::lock_guard<std::mutex> lock(shared_->mutex);
   for (const Eviction& eviction : decision.evictions)
     shared_->view.undo_eviction(eviction.job, eviction.attempt);
+  for (const PendReason& reason : decision.reasons) shared_->view.forget_reason(reason.job);
 }
 
 void Publisher::roll_back(const Dispatch& dispatch) {

@@ -62,7 +62,7 @@ class Publisher {
   void refused(const Decision& decision, int rc);
   void drop(const Decision& decision, const char* why);
   void roll_back(const Dispatch& dispatch);
-  void undo_evictions(const Decision& decision);
+  void undo_evictions_and_reasons(const Decision& decision);
 
   client::Link* const link_;
   SchedulerSession* const session_;

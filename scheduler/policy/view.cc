@@ -164,6 +164,17 @@ void View::set_reason(JobId id, Why why, uint64_t hash, int64_t now_ms) {
   unexplained_.erase(id);
 }
 
+void View::forget_reason(JobId id) {
+  auto it = jobs_.find(id);
+  if (it == jobs_.end()) return;
+  it->second.reason_hash = 0;
+  it->second.reason_ms = 0;
+  if (it->second.place == Place::kReady)
+    unexplained_.insert(id);
+  else if (it->second.place != Place::kNowhere && it->second.place != Place::kHolding)
+    stale_reasons_.insert(id);
+}
+
 // ---- where records are kept
 
 void View::count(const JobRecord& record, int by) {

@@ -183,6 +183,8 @@ class View {
   void release_parked(int64_t now_ms);
   // These words were sent for the job.
   void set_reason(JobId id, Why why, uint64_t hash, int64_t now_ms);
+  // Its reason did not reach the controllers, and is to be published again.
+  void forget_reason(JobId id);
 
   // ---- reading
   // The record that stands for this job.
