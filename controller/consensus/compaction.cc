@@ -28,11 +28,15 @@ bool Compaction::due() const {
     return true;
   const uint64_t bytes = env_.applier->applied_bytes() - bytes_before_;
   if (options.snapshot_log_bytes == 0 || bytes < options.snapshot_log_bytes) return false;
-  // Not on all nodes at once: a fork stops the loop for a moment.
-  uint64_t due = options.snapshot_log_bytes;
+  return bytes >= options.snapshot_log_bytes + nodes_before() * (options.snapshot_log_bytes / 8);
+}
+
+// Nodes take their snapshots one after another, because a fork stops the loop for a moment.
+uint64_t Compaction::nodes_before() const {
+  uint64_t nodes = 0;
   for (const Member& peer : env_.raft->configurations().members().all)
-    if (peer.id < options.self) due += options.snapshot_log_bytes / 8;
-  return bytes >= due;
+    nodes += peer.id < env_.raft->options().self ? 1 : 0;
+  return nodes;
 }
 
 // Loading a snapshot is about twice as fast as replaying a log of the same size. Requiring more log
@@ -53,7 +57,7 @@ void Compaction::step() {
   Raft* const raft = env_.raft;
   const MemoryLog& log = raft->log().memory();
   const Configurations& configurations = raft->configurations();
-  const bool quiet = quiet_.observe(env_.applier->applied_bytes(), raft->now_ms());
+  const bool quiet = quiet_.observe(env_.applier->applied_bytes(), raft->now_ms(), nodes_before());
   if (busy() || !(due() || (quiet && shortens_restart()))) return;
   // Only automatic snapshots pause after a failure. A backup gets an attempt of its own at once.
   if (raft->now_ms() < not_before_ms_ && !env_.backups->waiting()) return;

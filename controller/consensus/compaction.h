@@ -53,6 +53,7 @@ class Compaction {
 
  private:
   bool due() const;
+  uint64_t nodes_before() const;
   bool shortens_restart() const;
   bool busy() const { return unflushed_ || (taker_ != nullptr && taker_->busy()); }
   void look_after_taker();

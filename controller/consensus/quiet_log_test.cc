@@ -15,5 +15,13 @@ TEST(QuietLogTest, IsQuietOnceAfterAWholeWindowWithFewWrites) {
   EXPECT_FALSE(log.observe(2 * kBurst + 2, 1001 + 2 * QuietLog::kWindowMs));
 }
 
+TEST(QuietLogTest, ALaterNodeWaitsForMoreWindows) {
+  QuietLog log;
+  EXPECT_FALSE(log.observe(0, QuietLog::kWindowMs, 1));
+  EXPECT_TRUE(log.observe(0, 2 * QuietLog::kWindowMs, 1));
+  EXPECT_FALSE(log.observe(QuietLog::kMaxBytes + 1, 3 * QuietLog::kWindowMs, 1));
+  EXPECT_FALSE(log.observe(QuietLog::kMaxBytes + 1, 4 * QuietLog::kWindowMs, 1));
+}
+
 }  // namespace
 }  // namespace xce::consensus
