@@ -21,6 +21,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/model/size.h"
+#include "libxce/model/packed_step.h"
 
 namespace xce::history {
 namespace {
@@ -113,7 +114,7 @@ class Rows {
   // Gives the job of that row its body, if that is wanted, and the lists of a wide step.
   absl::Status add_body(Job* job) {
     const BodyHash hash = body_of(view_of(row_));
-    const bool lacks_lists = job->spec.step != nullptr && job->spec.step->hosts.empty();
+    const bool lacks_lists = job->spec.step != nullptr && job_hosts_of(*job->spec.step) == 0;
     if ((!full_ && !lacks_lists) || hash == BodyHash()) return absl::OkStatus();
     std::string key = body_key(job->id, job->spec.user, hash);
     if (key != key_) {

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "controller/state/attempts_testutil.h"
+#include "controller/state/tables/bounds.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/steps.h"

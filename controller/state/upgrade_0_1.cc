@@ -20,8 +20,8 @@ bool can_share_a_record(const Job& job) {
 
 // Everything in which 0.1 let two waiting tasks of an array differ, except id and modify_index.
 auto properties_of(const Job& job) {
-  return std::tie(job.array_id, job.state, job.attempt, job.reason, job.eligible_ms, job.spec.name,
-                  job.spec.queue, job.spec.priority, job.spec.time_limit_s);
+  return std::tie(job.array_id, job.state, job.attempt, job.reason.text(), job.eligible_ms,
+                  job.spec.name, job.spec.queue, job.spec.priority, job.spec.time_limit_s);
 }
 
 class Upgrader final : public StateBuilder {

@@ -63,6 +63,16 @@ const StepRecord* JobTable::step_with(JobId id) const {
   return step.status(id) != nullptr ? &step : nullptr;
 }
 
+JobTable::StepPlace JobTable::place_of_row(JobId id) const {
+  if (const Job* const row = jobs_.at(id))
+    return {row->spec.step.get(), row->array_id, row->array_index,
+            row->allocs.empty() ? Alloc() : row->allocs.front()};
+  const StepRecord& step = *step_with(id);
+  const StepStatus& status = *step.status(id);
+  return {step.common().spec.step.get(), step.common().array_id, status.array_index,
+          {status.host, status.held_cpus, status.memory_mb, status.gres, status.tasks}};
+}
+
 Job& JobTable::open_row(JobId id) const {
   const StepRecord& step = *step_with(id);
   open_rows_.insert(id);

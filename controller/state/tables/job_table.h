@@ -53,6 +53,14 @@ class JobTable {
   }
   // The step that holds the status of this row, or null.
   const StepRecord* step_with(JobId id) const;
+  // What a row of a step holds, and where. Much cheaper than making the whole row.
+  struct StepPlace {
+    const Step* step;
+    JobId array_id;
+    uint32_t array_index;
+    Alloc held;  // without a host while the step waits
+  };
+  StepPlace place_of_row(JobId id) const;
   // Puts the rows of steps that were added, read or changed back into their records.
   void close_steps();
   const Records& all() const { return jobs_; }

@@ -39,18 +39,16 @@ StepRoom::StepRoom(const Job& job) : job_(job), free_(job.allocs) {
   for (const Alloc& alloc : job.allocs) places_.emplace(alloc.host, places_.size());
 }
 
-void StepRoom::take(const Job& step) {
-  for (const Alloc& held : step.allocs) {
-    const auto place = places_.find(held.host);
-    if (place == places_.end()) continue;
-    Alloc& free = free_[place->second];
-    free.cpus -= std::min(free.cpus, held.cpus);
-    free.memory_mb -= std::min(free.memory_mb, held.memory_mb);
-    if (!reserves_gpus(*step.spec.step)) continue;  // it shares the job's GPUs
-    for (const Gres& gpus : held.gres) {
-      for (Gres& left : free.gres) {
-        if (left.name == gpus.name && is_kind_of(gpus.name, "gpu")) remove_gpus(gpus, &left);
-      }
+void StepRoom::take(const Step& step, const Alloc& held) {
+  const auto place = places_.find(held.host);
+  if (place == places_.end()) return;
+  Alloc& free = free_[place->second];
+  free.cpus -= std::min(free.cpus, held.cpus);
+  free.memory_mb -= std::min(free.memory_mb, held.memory_mb);
+  if (!reserves_gpus(step)) return;  // it shares the job's GPUs
+  for (const Gres& gpus : held.gres) {
+    for (Gres& left : free.gres) {
+      if (left.name == gpus.name && is_kind_of(gpus.name, "gpu")) remove_gpus(gpus, &left);
     }
   }
 }

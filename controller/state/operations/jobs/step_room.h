@@ -19,8 +19,8 @@ class StepRoom {
   // Everything is free. The job must outlive this object.
   explicit StepRoom(const Job& job);
 
-  // Subtracts what a running step holds.
-  void take(const Job& step);
+  // Subtracts what a running step holds on one host.
+  void take(const Step& step, const Alloc& held);
 
   // What the step would get at the place `to` for the tasks that it has listed at the place `from`,
   // or nothing if that is not free.

@@ -157,7 +157,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
 }
 
 // Where among the job's hosts the step's record is that waits.
-size_t place_of(const Job& step, const std::vector<uint32_t>& tasks) {
+size_t place_of(const JobTable::StepPlace& step, const std::vector<uint32_t>& tasks) {
   if (step.array_id != 0) return step.array_index;
   return static_cast<size_t>(
       std::find_if(tasks.begin(), tasks.end(), [](uint32_t n) { return n != 0; }) - tasks.begin());
@@ -219,7 +219,7 @@ void start_step(ApplyContext& context, const Job& job, const std::vector<JobId>&
   };
   std::vector<size_t> from, to;
   std::vector<Alloc> allocs;
-  for (const JobId id : ids) from.push_back(place_of(jobs.at(id), spec.step->tasks));
+  for (const JobId id : ids) from.push_back(place_of(jobs.place_of_row(id), spec.step->tasks));
   for (const size_t place : from) {
     std::optional<Alloc> alloc = offer(place, place);
     if (!alloc) break;
@@ -243,7 +243,7 @@ void start_step(ApplyContext& context, const Job& job, const std::vector<JobId>&
     if (!to.empty()) step.spec.step = moved;  // of the same weight
     if (!to.empty() && step.array_id != 0) step.array_index = static_cast<uint32_t>(to[i]);
     begin(context, step, job, std::move(allocs[i]));
-    room.take(step);
+    room.take(*step.spec.step, step.allocs.front());
   }
 }
 
@@ -344,11 +344,14 @@ void start_steps(ApplyContext& context, const Job& job) {
   const IdSet& all = jobs.waiting_steps_of(job.id);
   if (all.empty() || job.state != JobState::kRunning || job.desired != Desired::kRun) return;
   StepRoom room(job);
-  for (const JobId id : jobs.sharing_steps_of(job.id)) room.take(jobs.at(id));
+  for (const JobId id : jobs.sharing_steps_of(job.id)) {
+    const JobTable::StepPlace row = jobs.place_of_row(id);
+    room.take(*row.step, row.held);
+  }
   std::vector<std::vector<JobId>> steps;  // the oldest, each with its records on all hosts
   JobId last = 0;
   for (const JobId id : all) {  // a copy: they start
-    const JobId array = jobs.at(id).array_id;
+    const JobId array = jobs.place_of_row(id).array_id;
     if (array == 0 || array != last) {
       if (steps.size() == kMaxWaitingLooks) break;
       steps.emplace_back();
