@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "libxce/codes/client.h"
+#include "libxce/codes/jobs.h"
 
 namespace xce {
 namespace {
