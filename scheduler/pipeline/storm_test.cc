@@ -159,7 +159,8 @@ TEST_P(Storm, ViewAndControllersAgreeAfterwards) {
   while (steady_clock::now() < deadline) {  // calm again: all the rest runs
     const std::vector<JobId> ids = placed();
     for (const JobId id : ids) port_.end(id);
-    if (ids.empty() && waiting() == 0 && difference().empty()) break;
+    // placed() is asked last, because the last waiting jobs may start during the other checks.
+    if (waiting() == 0 && difference().empty() && placed().empty()) break;
     std::this_thread::sleep_for(milliseconds(1));
   }
   EXPECT_TRUE(agree()) << difference();
