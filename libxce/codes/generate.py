@@ -1,6 +1,7 @@
 """Turns the table of codes into C++: generate.py OUTPUT_FOLDER PART.toml...
 
-Writes PART.h for each part, and rows.cc. A header holds only names, so rewording a text recompiles only rows.cc.
+Writes PART.h for each part, and rows.cc. A header holds only names, so rewording a text
+recompiles only rows.cc.
 """
 
 import json
@@ -66,7 +67,9 @@ def camel(name: str) -> str:
 def fault_of(row: Row) -> str:
     if not all(NAME.fullmatch(name) for name in [row.name, *row.arguments]):
         return "names must have 1 to 64 lower-case letters, digits and underscores"
-    if len(row.arguments) > MAX_ARGUMENTS or len(set(row.arguments)) != len(row.arguments):
+    if len(row.arguments) > MAX_ARGUMENTS or len(set(row.arguments)) != len(
+        row.arguments
+    ):
         return f"it needs at most {MAX_ARGUMENTS} arguments, with different names"
     if unknown := set(PLACEHOLDER.findall(row.text)) - set(row.arguments):
         return f"the text uses {sorted(unknown)}, which are not among its arguments"
@@ -91,8 +94,14 @@ def resolve(row: Row, table: dict[str, Row]) -> None:
     """Checks a row. Another wording of a code gets that code's arguments."""
     if row.same_as:
         code = table.get(row.same_as)
-        if code is None or code.same_as or row != Row(row.name, row.text, same_as=row.same_as):
-            sys.exit(f"{row.name}: same_as must name a code, and the only other key must be text")
+        if (
+            code is None
+            or code.same_as
+            or row != Row(row.name, row.text, same_as=row.same_as)
+        ):
+            sys.exit(
+                f"{row.name}: same_as must name a code, and the only other key must be text"
+            )
         row.arguments = code.arguments
     if fault := fault_of(row):
         sys.exit(f"{row.name}: {fault}")
@@ -107,21 +116,39 @@ def constant(row: Row) -> str:
 
 def header(rows: list[Row]) -> str:
     constants = map(constant, rows)
-    return "\n".join(["#pragma once", '#include "libxce/codes/code.h"', "namespace xce::code {", *constants, "}", ""])
+    return "\n".join(
+        [
+            "#pragma once",
+            '#include "libxce/codes/code.h"',
+            "namespace xce::code {",
+            *constants,
+            "}",
+            "",
+        ]
+    )
 
 
 def initializer(row: Row) -> str:
     status, retry, http_status, exit_code = STATUSES[row.status]
     name, arguments, text, slurm = (
-        json.dumps(text, ensure_ascii=False) for text in (row.name, " ".join(row.arguments), row.text, row.slurm)
+        json.dumps(text, ensure_ascii=False)
+        for text in (row.name, " ".join(row.arguments), row.text, row.slurm)
     )
-    classes = f"{status}, Why::{camel(row.why)}, Retry::{camel(row.retry or retry)}, {http_status}, {exit_code}"
+    enums = f"Why::{camel(row.why)}, Retry::{camel(row.retry or retry)}"
+    classes = f"{status}, {enums}, {http_status}, {exit_code}"
     return f"    {{{name}, {arguments}, {text}, {classes}, {slurm}}},"
 
 
 def source(rows: list[Row]) -> str:
-    includes = ["#include <cerrno>", '#include "libxce/codes/code.h"', '#include "xce/errnox.h"']
-    start = ["absl::Span<const xce::CodeRow> xce::code_rows() {", "  static constexpr CodeRow kRows[] = {"]
+    includes = [
+        "#include <cerrno>",
+        '#include "libxce/codes/code.h"',
+        '#include "xce/errnox.h"',
+    ]
+    start = [
+        "absl::Span<const xce::CodeRow> xce::code_rows() {",
+        "  static constexpr CodeRow kRows[] = {",
+    ]
     codes = [initializer(row) for row in rows if not row.same_as]
     wordings = [
         f"extern const char text_of_{row.name}[] = {json.dumps(row.text, ensure_ascii=False)};"
@@ -143,7 +170,9 @@ def main() -> None:
         resolve(row, table)
     for path, rows in parts.items():
         (folder / f"{path.stem}.h").write_text(header(rows), encoding="utf-8")
-    (folder / "rows.cc").write_text(source([table[name] for name in sorted(table)]), encoding="utf-8")
+    (folder / "rows.cc").write_text(
+        source([table[name] for name in sorted(table)]), encoding="utf-8"
+    )
 
 
 if __name__ == "__main__":
