@@ -67,9 +67,7 @@ def camel(name: str) -> str:
 def fault_of(row: Row) -> str:
     if not all(NAME.fullmatch(name) for name in [row.name, *row.arguments]):
         return "names must have 1 to 64 lower-case letters, digits and underscores"
-    if len(row.arguments) > MAX_ARGUMENTS or len(set(row.arguments)) != len(
-        row.arguments
-    ):
+    if len(row.arguments) > MAX_ARGUMENTS or len(set(row.arguments)) != len(row.arguments):
         return f"it needs at most {MAX_ARGUMENTS} arguments, with different names"
     if unknown := set(PLACEHOLDER.findall(row.text)) - set(row.arguments):
         return f"the text uses {sorted(unknown)}, which are not among its arguments"
@@ -94,14 +92,8 @@ def resolve(row: Row, table: dict[str, Row]) -> None:
     """Checks a row. Another wording of a code gets that code's arguments."""
     if row.same_as:
         code = table.get(row.same_as)
-        if (
-            code is None
-            or code.same_as
-            or row != Row(row.name, row.text, same_as=row.same_as)
-        ):
-            sys.exit(
-                f"{row.name}: same_as must name a code, and the only other key must be text"
-            )
+        if code is None or code.same_as or row != Row(row.name, row.text, same_as=row.same_as):
+            sys.exit(f"{row.name}: same_as must name a code, and the only other key must be text")
         row.arguments = code.arguments
     if fault := fault_of(row):
         sys.exit(f"{row.name}: {fault}")
@@ -111,7 +103,9 @@ def constant(row: Row) -> str:
     start = f"inline constexpr Code<{len(row.arguments)}> {camel(row.name)}"
     if not row.same_as:
         return f'{start}{{"{row.name}"}};'
-    return f'extern const char text_of_{row.name}[];\n{start}{{"{row.same_as}", text_of_{row.name}}};'
+    return (
+        f'extern const char text_of_{row.name}[];\n{start}{{"{row.same_as}", text_of_{row.name}}};'
+    )
 
 
 def header(rows: list[Row]) -> str:

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "libxce/model/coded_text.h"
+
 namespace xce::wire {
 namespace {
 
@@ -111,13 +113,15 @@ void Filler::fill(capnp::DynamicStruct::Builder to, capnp::StructSchema::Field f
     const capnp::Type element = type.asList().getElementType();
     const bool known = numbers != nullptr || texts != nullptr;
     if (!odd && !known && (depth_ > 2 || upto(2) == 0)) return;
-    const size_t n = odd ? length(depth_ > 3 ? items_ / 16 : items_, bytes_of(element))
-                     : element.isStruct() ? 1
-                                          : 1 + upto(3);
+    size_t n = odd                  ? length(depth_ > 3 ? items_ / 16 : items_, bytes_of(element))
+               : element.isStruct() ? 1
+                                    : 1 + upto(3);
+    if (words_ == nullptr && name == "Code.arguments") n = std::min(n, kMaxCodeArguments);
     fill(to.init(field, static_cast<unsigned>(n)).as<capnp::DynamicList>(), element, name);
   } else if (type.isText() || type.isData()) {
     if (!odd && texts == nullptr) return;
-    const std::string value = odd ? text() : (*texts)[upto(texts->size())];
+    std::string value = odd ? text() : (*texts)[upto(texts->size())];
+    if (words_ == nullptr && name == "Code.name") value = value.substr(0, kMaxCodeBytes);
     if (type.isText())
       to.set(field, capnp::Text::Reader(value.c_str()));
     else

@@ -105,7 +105,7 @@ Verdict cancel(const Request& request, Job& job, bool requeue_dropped) {
   job.desired = Desired::kKill;
   job.ended_by = request.ender;
   job.kill_signal = signal;
-  job.reason = code::kBeingKilledByUser(request.who);
+  job.reason = request.reason(code::kBeingKilledByUser);
   stop_attempt(request.context, job, StopCause::kCancelled);
   abandon_cancelled(request.context, job);
   return changed();
@@ -123,7 +123,7 @@ Verdict kill(const Request& request, const Tasks& of) {
     job.ended_by = request.ender;
     job.admin_kill = kills_as_administrator(request, job);
     end_job(request.context, job, JobState::kKilled, request.context.now_ms,
-            code::kKilledWhileWaiting(request.who));
+            request.reason(code::kKilledWhileWaiting));
     return changed();
   }
   const bool dropped = request.context.tables.requeue_wanted.erase(of.first) != 0;
@@ -145,7 +145,7 @@ Verdict kill(const Request& request, const Tasks& of) {
   job.desired = Desired::kKill;
   job.ended_by = request.ender;
   job.kill_signal = signal;
-  job.reason = code::kBeingKilledByUser(request.who);
+  job.reason = request.reason(code::kBeingKilledByUser);
   request.context.touch(job);
   return changed();
 }

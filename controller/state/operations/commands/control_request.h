@@ -66,7 +66,14 @@ struct Request {
   const uint32_t ender;   // see Job::ended_by
   size_t* checked;        // jobs of which more than their record had to be looked at
 
+  mutable CodedText last_reason = {};
+
   bool follows(Rule rule) const { return context.tables.follows(rule); }
+  // A reason that names the caller. The many jobs of one request share it.
+  const CodedText& reason(code::Code<1> by_user) const {
+    if (!last_reason.is(by_user)) last_reason = by_user(who);
+    return last_reason;
+  }
 };
 
 // The record of these tasks alone, to be changed.

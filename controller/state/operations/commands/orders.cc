@@ -21,7 +21,7 @@ Verdict suspend(const Request& request, const Tasks& of) {
   Job& job = own(request, of);
   job.desired = Desired::kSuspend;
   job.admin_suspend = admin;
-  job.reason = code::kSuspendedByUser(request.who);
+  job.reason = request.reason(code::kSuspendedByUser);
   request.context.touch(job);
   return changed();
 }
@@ -65,7 +65,7 @@ Verdict hold(const Request& request, const Tasks& of) {
     request.context.touch(job);
     return {true, 0, code::kHoldTakesEffectLater(label(of))};
   }
-  job.reason = code::kHeldByUser(request.who);
+  job.reason = request.reason(code::kHeldByUser);
   apply_holds(request.context, job);
   return changed();
 }
@@ -113,7 +113,7 @@ Verdict requeue_ended(const Request& request, const Tasks& of) {
   job.user_hold = false;
   if (is_administrator(request)) job.admin_hold = job.admin_suspend = false;
   if (request.control.action == JobAction::kRequeueHold) set_hold(request, job);
-  wait_again(request.context, job, code::kRequeuedByUser(request.who));
+  wait_again(request.context, job, request.reason(code::kRequeuedByUser));
   tables.jobs.set_spec(job, std::move(spec));
   return changed();
 }
@@ -138,7 +138,7 @@ Verdict requeue_running(const Request& request, const Tasks& of) {
   if (holds) set_hold(request, job);
   job.desired = Desired::kKill;
   if (!stopping) job.kill_signal = 0;
-  job.reason = code::kBeingRequeuedByUser(request.who);
+  job.reason = request.reason(code::kBeingRequeuedByUser);
   stop_attempt(request.context, job, StopCause::kRequeued);
   return changed();
 }

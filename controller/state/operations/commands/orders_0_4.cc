@@ -19,7 +19,7 @@ Verdict suspend(const Request& request, const Tasks& of) {
   Job& job = own(request, of);
   job.desired = Desired::kSuspend;
   job.admin_hold = admin;
-  job.reason = code::kSuspendedByUser(request.who);
+  job.reason = request.reason(code::kSuspendedByUser);
   request.context.touch(job);
   return changed();
 }
@@ -68,7 +68,7 @@ Verdict hold(const Request& request, const Tasks& of) {
   request.context.tables.jobs.set_state(job, JobState::kHeld);
   job.why = why;
   job.admin_hold = admin;
-  job.reason = code::kHeldByUser(request.who);
+  job.reason = request.reason(code::kHeldByUser);
   job.eligible_ms = 0;
   request.context.touch(job);
   return changed();
@@ -115,7 +115,7 @@ Verdict requeue(const Request& request, const Tasks& of) {
     Job& job = own(request, of);
     record_attempt(request.context.tables, job);
     job.why = held ? Why::kRequeuedHeld : Why::kNone;
-    wait_again(request.context, job, code::kRequeuedByUser(request.who));
+    wait_again(request.context, job, request.reason(code::kRequeuedByUser));
     return changed();
   }
   if (!request.context.tables.requeue_wanted.insert(of.first).second) return unchanged();
@@ -123,7 +123,7 @@ Verdict requeue(const Request& request, const Tasks& of) {
   if (held) job.why = Why::kRequeuedHeld;
   job.desired = Desired::kKill;
   job.kill_signal = 0;
-  job.reason = code::kBeingRequeuedByUser(request.who);
+  job.reason = request.reason(code::kBeingRequeuedByUser);
   request.context.touch(job);
   stop_attempt(request.context, job, StopCause::kRequeued);
   return changed();
