@@ -46,8 +46,12 @@ void Writes::propose(uint64_t now_ms, int64_t wall_ms, ClusterVersion version) {
 }
 
 void Writes::propose_more() {
-  while (!added_.empty() && under_way_us_ < kMaxUnderWayUs && under_way_bytes_ < kMaxUnderWayBytes)
-    propose_entry();
+  // The second half is only for commands that fit, so that long ones leave room for short ones.
+  const auto has_room = [this] {
+    return under_way_us_ < kMaxUnderWayUs / 2 ||
+           under_way_us_ + added_.next().work_us <= kMaxUnderWayUs;
+  };
+  while (!added_.empty() && has_room() && under_way_bytes_ < kMaxUnderWayBytes) propose_entry();
 }
 
 void Writes::propose_entry() {
