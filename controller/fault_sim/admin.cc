@@ -128,7 +128,7 @@ void Admin::answered(uint64_t asked, const absl::Status& status,
                      const consensus::Members& members) {
   if (asked != asked_ || !requesting_) return;
   world_->tell(absl::StrCat("to ", word(request_.action), " node ", request_.node_id, ": ",
-                            status.ok() ? "done" : status.ToString()));
+                            status.ok() ? "done" : status.message()));
   if (status.ok()) {
     check(members);
     finished(members);

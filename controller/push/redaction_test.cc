@@ -93,6 +93,8 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "JobSpec.workDir",
       "Step.gpuType",
       "Step.hosts",
+      "Step.packedCounts",
+      "Step.packedHosts",
       "TaskFailure.host",
   };
   EXPECT_EQ(names, expected);

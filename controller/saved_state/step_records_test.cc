@@ -20,25 +20,33 @@ std::string snapshot_of(const State& state) {
   return bytes;
 }
 
-std::string fingerprint_after_loading(const std::string& bytes) {
-  size_t at = 0;
-  const auto state = service::load_state([&](char* to, size_t n) {
-    n = bytes.copy(to, n, at);
-    at += n;
-    return n;
-  });
-  if (!state.ok()) return state.status().ToString();
-  EXPECT_EQ((*state)->check_invariants(), std::vector<std::string>{});
-  EXPECT_EQ(snapshot_of(**state).size(), bytes.size());
-  return (*state)->fingerprint();
-}
-
 // The number of rows in each step record.
 class RecordSizes final : public StateBuilder {
  public:
   void step(const SavedStep& step) override { sizes.push_back(step.hosts.size()); }
   std::vector<size_t> sizes;
 };
+
+std::vector<size_t> record_sizes_of(const State& state) {
+  RecordSizes records;
+  state.save(records);
+  return records.sizes;
+}
+
+// The snapshot loads as the same state, with the same records.
+void expect_round_trip(const State& saved) {
+  const std::string bytes = snapshot_of(saved);
+  size_t at = 0;
+  const auto state = service::load_state([&](char* to, size_t n) {
+    n = bytes.copy(to, n, at);
+    at += n;
+    return n;
+  });
+  ASSERT_TRUE(state.ok()) << state.status();
+  EXPECT_EQ(record_sizes_of(**state), record_sizes_of(saved));
+  EXPECT_EQ((*state)->check_invariants(), std::vector<std::string>{});
+  EXPECT_EQ((*state)->fingerprint(), saved.fingerprint());
+}
 
 // Job 1 of alice runs on the hosts n0, n1 and so on, with two CPUs on each.
 class WideJob : public Cluster {
@@ -80,11 +88,6 @@ class WideJob : public Cluster {
     told.usage = {row, 2 * row, 3 * row};
     notify(host, {told});
   }
-  std::vector<size_t> record_sizes() const {
-    RecordSizes records;
-    state.save(records);
-    return records.sizes;
-  }
 
   std::vector<std::string> hosts;
 };
@@ -95,10 +98,9 @@ TEST(StepRecords, AStepOnTenThousandHostsTakesLessThanTwoMegabytes) {
   const JobId first = c.add_step({"*"});
   ASSERT_EQ(first, 2);
   for (JobId row = first; row < first + 10'000; ++row) c.tell(row, NotifyKind::kStart);
-  EXPECT_EQ(c.record_sizes(), std::vector<size_t>{10'000});
-  const std::string bytes = snapshot_of(c.state);
-  EXPECT_LT(bytes.size() - before, 2'000'000);
-  EXPECT_EQ(fingerprint_after_loading(bytes), c.state.fingerprint());
+  EXPECT_EQ(record_sizes_of(c.state), std::vector<size_t>{10'000});
+  EXPECT_LT(snapshot_of(c.state).size() - before, 2'000'000);
+  expect_round_trip(c.state);
   const Job last = c.job(first + 9'999);
   EXPECT_EQ(last.state, JobState::kRunning);
   EXPECT_EQ(last.allocs.at(0).host, "n9999");
@@ -116,14 +118,14 @@ TEST(StepRecords, EachHostKeepsItsOwnStatus) {
   c.tell(4, NotifyKind::kStart);
   c.tell(4, NotifyKind::kFinish);
   c.control(root(), JobAction::kKill, {5});
-  EXPECT_EQ(c.record_sizes(), std::vector<size_t>{5});
+  EXPECT_EQ(record_sizes_of(c.state), std::vector<size_t>{5});
   EXPECT_EQ(c.job(2).state, JobState::kStarting);
   EXPECT_EQ(c.job(3).state, JobState::kRunning);
   EXPECT_EQ(c.job(4).state, JobState::kCompleted);
   EXPECT_EQ(c.job(4).usage->cpu_ms, 4);
   EXPECT_EQ(c.job(5).desired, Desired::kKill);
   EXPECT_EQ(c.job(6).desired, Desired::kRun);
-  EXPECT_EQ(fingerprint_after_loading(snapshot_of(c.state)), c.state.fingerprint());
+  expect_round_trip(c.state);
 }
 
 TEST(StepRecords, ARowThatDiffersInMoreThanItsStatusIsKeptWhole) {
@@ -148,25 +150,25 @@ TEST(StepRecords, AWaitingStepMovesToTheHostsThatBecomeFree) {
   const JobId low = c.add_step({"n0", "n1", "n2", "n3"}, StepShare::kWhole);
   const JobId high = c.add_step({"n4", "n5"}, StepShare::kWhole);
   const JobId waits = c.add_step({"n0", "n1"}, StepShare::kWhole, true);
-  EXPECT_EQ(fingerprint_after_loading(snapshot_of(c.state)), c.state.fingerprint());
+  expect_round_trip(c.state);
   c.tell(high, NotifyKind::kFinish);
   EXPECT_EQ(c.job(waits).state, JobState::kPending);
   c.tell(high + 1, NotifyKind::kFinish);
   EXPECT_EQ(c.job(waits + 1).allocs.at(0).host, "n5");
   EXPECT_EQ(unpacked(c.job(waits).spec.step)->tasks, (std::vector<uint32_t>{0, 0, 0, 0, 1, 1}));
   EXPECT_EQ(c.job(low).state, JobState::kStarting);
-  EXPECT_EQ(c.record_sizes(), (std::vector<size_t>{4, 2, 2}));
+  EXPECT_EQ(record_sizes_of(c.state), (std::vector<size_t>{4, 2, 2}));
 }
 
 TEST(StepRecords, StepsStayRowsUntilTheClusterHasVersion05) {
   WideJob c(5, kVersion04);
   c.add_step({"*"});
-  EXPECT_EQ(c.record_sizes(), std::vector<size_t>{});
+  EXPECT_EQ(record_sizes_of(c.state), std::vector<size_t>{});
   c.raise_to(kVersion05);
   c.tell(3, NotifyKind::kStart);
-  EXPECT_EQ(c.record_sizes(), std::vector<size_t>{5});
+  EXPECT_EQ(record_sizes_of(c.state), std::vector<size_t>{5});
   EXPECT_EQ(c.job(3).spec.step->hosts, c.hosts);
-  EXPECT_EQ(fingerprint_after_loading(snapshot_of(c.state)), c.state.fingerprint());
+  expect_round_trip(c.state);
 }
 
 }  // namespace
