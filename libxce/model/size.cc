@@ -73,6 +73,7 @@ class Size {
     pointed_ += kWord + (text.empty() ? 0 : kWord + whole_words(text.size() + 1));
   }
   void add(const CodedText& value) {
+    if (value.empty()) return add(Rare<std::string>());
     add(value.text());
     if (value.code().empty()) return;
     pointed_ += 2 * kWord;
@@ -87,7 +88,10 @@ class Size {
   }
   template <typename T>
   void add(const Rare<T>& value) {
-    add(value.get());
+    if (!is_listed<T>::value && value.empty())
+      pointed_ += kWord;  // as for any empty text or list, but quicker
+    else
+      add(value.get());
   }
   // Absent ones, and what release 0.3 added to steps, weigh nothing: limits go by these numbers, and
   // controllers of two releases must count alike.
