@@ -135,9 +135,7 @@ void Hub::to_workers(Index index, const Event& event, const std::vector<std::str
       continue;
     }
     if (!digest) digest = digest_of(*job);
-    Job part = *digest;
-    if (place != 0 && place < job->allocs.size()) part.allocs.push_back(job->allocs[place]);
-    const auto own = std::make_shared<const Event>(std::move(part));
+    const auto own = std::make_shared<const Event>(digest_at(*digest, *job, place));
     give(conn, {index, own, bytes_of(*own, true)});
   }
 }

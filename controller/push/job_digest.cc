@@ -41,4 +41,9 @@ Job digest_of(Job job) {
   return job;
 }
 
+Job digest_at(Job digest, const Job& job, size_t place) {
+  if (place != 0 && place < job.allocs.size()) digest.allocs.push_back(job.allocs[place]);
+  return digest;
+}
+
 }  // namespace xce::push

@@ -17,6 +17,9 @@ Job without_step_lists(Job step);
 // earlier attempts and lists of hosts. Of its allocations, only the first remains.
 Job digest_of(Job job);
 
+// The digest of a job with the allocation of the host at this place added.
+Job digest_at(Job digest, const Job& job, size_t place);
+
 // A task of a sample sheet with only its own row, so that the whole sheet is not sent for each task.
 Job without_other_rows(Job job);
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "controller/push/job_digest.h"
 #include "controller/push/redaction.h"
 #include "controller/service/rights.h"
 #include "libxce/codes/service.h"
@@ -59,10 +60,27 @@ std::vector<Job> rows_of(const state::State::JobPage& page) {
   return rows;
 }
 
+// A worker lists its jobs whenever it joins. Of a wide job that another host launches, it gets what
+// the job's events give it, or a failover would send each host the list of all hosts.
+void shorten_wide_jobs(const state::State& state, const Identity& worker, std::vector<Job>* jobs) {
+  constexpr size_t kManyHosts = 16;
+  const auto host = state.hosts().find(worker.name);
+  if (host == state.hosts().end() || host->second.short_lease_ms == 0) return;  // takes no digests
+  for (Job& job : *jobs) {
+    if (job.allocs.size() < kManyHosts) continue;
+    const auto own = std::find_if(job.allocs.begin(), job.allocs.end(),
+                                  [&](const Alloc& alloc) { return alloc.host == worker.name; });
+    if (own != job.allocs.begin() && own != job.allocs.end())
+      job = push::digest_at(push::digest_of(job), job, own - job.allocs.begin());
+  }
+}
+
 void answer_jobs(const state::State& state, const JobFilter& filter, const Identity& who,
                  Answer* answer) {
   const auto found = state.jobs(filter, kMaxRows);
-  answer_page(rows_of(found), filter.full, found.next_after_id, found.total, who, answer);
+  std::vector<Job> rows = rows_of(found);
+  if (who.role == Role::kWorker && filter.ids.empty()) shorten_wide_jobs(state, who, &rows);
+  answer_page(std::move(rows), filter.full, found.next_after_id, found.total, who, answer);
 }
 
 constexpr uint32_t ended_states() {

@@ -49,6 +49,39 @@ class Reads : public ::testing::Test {
   state::State state_;
 };
 
+TEST_F(Reads, OnlyTheFirstHostOfAWideJobListsAllItsHosts) {
+  Identity daemon;
+  daemon.role = Role::kWorker;
+  Dispatch dispatch{1, 1};
+  for (int i = 0; i < 20; ++i) {
+    Join join{Role::kWorker};
+    join.host.cpus = 1;
+    join.short_lease_ms = i == 19 ? 0 : 2000;
+    daemon.name = join.host.name = "n" + std::to_string(i);
+    ASSERT_EQ(apply(daemon, join).status, 0);
+    dispatch.allocs.push_back({daemon.name, 1});
+  }
+  JobSpec spec;
+  spec.nodes = 20;
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}});
+  ASSERT_EQ(apply(person("ann"), spec).status, 0);
+  Identity scheduler;
+  scheduler.role = Role::kScheduler;
+  const uint64_t epoch = apply(scheduler, Join{Role::kScheduler}).epoch;
+  ASSERT_EQ(apply(scheduler, Dispatches{epoch, {dispatch}}).item_status, std::vector<int32_t>{0});
+
+  const auto hosts_listed_for = [&](const std::string& host) {
+    Request request;
+    request.ask = OpCode::kJobList;
+    request.what = JobFilter();
+    daemon.name = host;
+    return std::get<JobPageBody>(ask(request, daemon).body).jobs.at(0).allocs.hosts();
+  };
+  EXPECT_EQ(hosts_listed_for("n0").size(), 20u);
+  EXPECT_EQ(hosts_listed_for("n7"), (std::vector<std::string>{"n0", "n7"}));
+  EXPECT_EQ(hosts_listed_for("n19").size(), 20u) << "this worker takes no digests";
+}
+
 TEST_F(Reads, TenThousandHostsComeInPages) {
   Join join;
   join.role = Role::kWorker;
