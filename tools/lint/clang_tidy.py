@@ -13,6 +13,7 @@ import re
 import shlex
 import sys
 import tempfile
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -31,17 +32,15 @@ def _is_header(path: str) -> bool:
     return path.endswith((".h", ".hpp"))
 
 
-def _generate_schema_headers() -> Path:
-    """Compiles the Cap'n Proto schemas, once per version of them, and returns the include root."""
-    schemas = [path for path in tree.list_files() if path.endswith(".capnp")]
-    digest = hashlib.sha256("".join(p + _digest(p) for p in schemas).encode()).hexdigest()
-    folder = toolbox.CACHE / f"schemas-{digest[:16]}"
-    if schemas and not folder.exists():
+def _generate_once(name: str, sources: list[str], generate: Callable[[Path], None]) -> Path:
+    """Calls generate(include root), once per version of the sources, and returns that root."""
+    digest = hashlib.sha256("".join(p + _digest(p) for p in sources).encode()).hexdigest()
+    folder = toolbox.CACHE / f"{name}-{digest[:16]}"
+    if sources and not folder.exists():
         with tempfile.TemporaryDirectory(dir=toolbox.CACHE) as scratch:
             output = Path(scratch, "output")
             output.mkdir()
-            for group in tree.by_folder(schemas).values():
-                toolbox.output_of(["capnp", "compile", f"-oc++:{output}", *group])
+            generate(output)
             try:
                 output.rename(folder)
             except OSError:
@@ -50,10 +49,33 @@ def _generate_schema_headers() -> Path:
     return folder
 
 
+def _generate_schema_headers() -> Path:
+    schemas = [path for path in tree.list_files() if path.endswith(".capnp")]
+
+    def compile_schemas(output: Path) -> None:
+        for group in tree.by_folder(schemas).values():
+            toolbox.output_of(["capnp", "compile", f"-oc++:{output}", *group])
+
+    return _generate_once("schemas", schemas, compile_schemas)
+
+
+def _generate_code_headers() -> Path:
+    parts = [path for path in tree.list_files() if re.fullmatch(r"libxce/codes/\w+\.toml", path)]
+    script = "libxce/codes/generate.py"
+
+    def run_generator(output: Path) -> None:
+        folder = output / "libxce/codes"
+        folder.mkdir(parents=True)
+        toolbox.output_of([sys.executable, script, str(folder), *parts])
+
+    return _generate_once("codes", [script, *parts] if parts else [], run_generator)
+
+
 def _common_flags() -> list[str]:
     """Returns the include paths and the macros that Bazel gives the compiler."""
     pmix = toolbox.output_of(["pkg-config", "--variable=includedir", "pmix"]).strip()
     flags = ["-w", "-iquote", ".", "-iquote", str(_generate_schema_headers())]
+    flags += ["-iquote", str(_generate_code_headers())]
     flags += ["-Ilibxce/include", "-isystem", pmix]
     for build_file in sorted(Path("third_party").glob("*/BUILD.bazel")):
         for defines in re.findall(r"\bdefines = \[(.*?)\]", build_file.read_text("utf-8"), re.S):
