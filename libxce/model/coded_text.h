@@ -6,7 +6,7 @@
 #define XCE_LIBXCE_MODEL_CODED_TEXT_H_
 
 #include <cstddef>
-#include <ostream>
+#include <ostream>  // pure: operator<< writes only to the stream of its caller
 #include <string>
 #include <string_view>
 #include <utility>
