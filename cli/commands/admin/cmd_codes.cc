@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
+#include "frontend/text/words.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
 #include "xce/errnox.h"
