@@ -56,7 +56,8 @@ TEST_F(Reads, OnlyTheFirstHostOfAWideJobListsAllItsHosts) {
   for (int i = 0; i < 20; ++i) {
     Join join{Role::kWorker};
     join.host.cpus = 1;
-    join.short_lease_ms = i == 19 ? 0 : 2000;
+    join.short_leases = i != 19;
+    join.short_lease_ms = 2000;
     daemon.name = join.host.name = "n" + std::to_string(i);
     ASSERT_EQ(apply(daemon, join).status, 0);
     dispatch.allocs.push_back({daemon.name, 1});
