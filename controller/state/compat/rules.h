@@ -120,7 +120,7 @@ inline constexpr Rule kStepRecords{kVersion05};
 
 }  // namespace rule
 
-// The rows of steps that may run or wait in a job with so many hosts.
+// The maximum number of running and waiting step rows in a job with this number of hosts.
 constexpr size_t max_steps(ClusterVersion version, size_t hosts = 1) {
   if (rule::kStepRecords.holds_at(version) && hosts > 1000) return 10 * hosts;
   return rule::kNumberedSteps.holds_at(version) ? 10'000 : 1000;

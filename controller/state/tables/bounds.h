@@ -9,11 +9,11 @@ namespace xce::state {
 
 // Of the ended jobs that are kept (max_ended_jobs() in rules.h); those that ended first depart.
 inline constexpr size_t kMaxEndedBytes = size_t{64} << 20;
-// At most so many depart with one entry, or an eighth of what is too much: an entry that ends a
+// One entry archives at most this many, or an eighth of what is too much: an entry that ends a
 // hundred thousand jobs must not cost its followers a pause.
 inline constexpr size_t kMaxDepartures = 1000;
 inline constexpr size_t kMaxDepartureBytes = size_t{8} << 20;
-// So many stay beyond their turn to depart, because their notifications are still to be sent.
+// The maximum number of ended jobs that are kept longer because a notification is still unsent.
 inline constexpr size_t kMaxKeptToNotify = 1000;
 inline constexpr uint32_t kMaxLostStarts = 10;   // a job that was lost so often is not requeued
 inline constexpr size_t kMaxReasonBytes = 1024;  // of a job, a host; longer ones are cut

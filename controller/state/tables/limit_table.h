@@ -82,7 +82,7 @@ class JobUse {
   const std::map<std::string, Use>& users() const { return users_; }
   // What this record would add.
   uint64_t weight(const Job& record) const;
-  // Of a new step with such a row on each of so many hosts. A packed one counts as one record.
+  // What a new step with this row on `hosts` hosts uses. A packed step counts as one record.
   Use use_of_step(const Job& row, size_t hosts) const;
 
   friend bool operator==(const JobUse& a, const JobUse& b) {

@@ -60,7 +60,7 @@ struct Tables {
 };
 
 // One entry being applied. Operations change the tables and touch what they changed; the events are
-// made of the touched at the end, so that a thing that changed twice is told once.
+// made from the touched records at the end, so a record that changed twice has one event.
 struct ApplyContext {
   Tables& tables;
   Index index;
@@ -107,7 +107,7 @@ constexpr bool is_hold(Why why) {
   return why == Why::kHeld || why == Why::kHeldByAdmin || why == Why::kRequeuedHeld;
 }
 
-// As JobTable::take_out. What this entry has changed already is told of all parts.
+// As JobTable::take_out. If this entry has changed the record, every part gets an event.
 Job& take_out(ApplyContext& context, JobId first, uint32_t count);
 
 // Takes over the time of an entry, as State::now_ms() says.
