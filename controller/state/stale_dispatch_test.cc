@@ -58,6 +58,44 @@ TEST_F(StaleDispatches, AreRefusedAndTheNextOneIsAccepted) {
   }
 }
 
+class StaleUnderABudget : public StaleDispatches {
+ protected:
+  StaleUnderABudget() {
+    Policy lab;
+    lab.association.account = "lab";
+    lab.association.budgets = {{"cpu", 1000}};
+    EXPECT_EQ(c.run(root(), PolicyControl{false, lab, true}).message, "");
+    JobSpec spec = a_job();
+    spec.time_limit_s = 10;
+    running = c.start(spec, {"n2"});
+    early = judge(c.run(alice(), spec).job);
+  }
+
+  JobId running = 0;
+  Dispatch early;
+};
+
+TEST_F(StaleUnderABudget, NotAfterAChargeThatWasReserved) {
+  c.pass(10'000);
+  c.end(running, JobState::kCompleted);
+  EXPECT_TRUE(starts(early));
+}
+
+TEST_F(StaleUnderABudget, AfterAChargeBeyondWhatWasReserved) {
+  c.pass(11'000);
+  c.end(running, JobState::kTimeout);
+  EXPECT_FALSE(starts(early));
+  EXPECT_TRUE(starts(judge(early.job)));
+}
+
+TEST_F(StaleUnderABudget, AfterARunningJobGetsMoreTime) {
+  JobControl more{{running}, JobAction::kModify};
+  more.modify_mask = bit_of(JobChange::time_limit_s);
+  more.modify.time_limit_s = 60'000;
+  EXPECT_EQ(c.run(root(), more).status, 0);
+  EXPECT_FALSE(starts(early));
+}
+
 TEST_F(StaleDispatches, ReasonsChargesAndOtherAccountsChangeNothing) {
   const JobId id = c.run(alice(), a_job()).job, other = c.start(a_job(), {"n2"});
   const Dispatch early = judge(id);

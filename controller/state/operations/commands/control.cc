@@ -19,6 +19,7 @@
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
 #include "libxce/codes/jobs.h"
@@ -250,7 +251,10 @@ Verdict modify(const Request& request, const Tasks& of) {
     job.why = why_waits(job.spec, request.context.now_ms);
     job.reason.clear();
   }
-  if ((mask & kTimeLimit) && has_hosts(job.state)) limit_steps(request.context, job);
+  if ((mask & kTimeLimit) && has_hosts(job.state)) {
+    limit_steps(request.context, job);
+    outdate_budget_decisions(request.context, job.spec);
+  }
   request.context.touch(job);
   return changed();
 }

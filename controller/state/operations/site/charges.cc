@@ -68,6 +68,17 @@ void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int
     // The modify index stays, or changes to a busy account would always conflict.
     if (!budgets_of(*policy).empty()) context.policies.insert(key);
   }
+  const int64_t reserved_s = int64_t{job.spec.time_limit_s} + job.spec.recovery->grace_s;
+  if (seconds > reserved_s) outdate_budget_decisions(context, job.spec);
+}
+
+void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec) {
+  PolicyTable& policies = context.tables.policies;
+  if (!context.tables.follows(rule::kCheckDecisions) || spec.step || policies.all().empty()) return;
+  for (const std::string& key : policy_keys_of(context.tables, spec)) {
+    Policy* const policy = policies.find(key);
+    if (policy != nullptr && !budgets_of(*policy).empty()) context.touch(*policy);
+  }
 }
 
 void reset_used(ApplyContext& context, const std::string& key) {

@@ -21,6 +21,10 @@ std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spe
 // Charges the attempt of a job that ends now. The job must still have its times and hosts.
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms);
 
+// Call when a running job may cost more than the scheduler has reserved for it. Any start that the
+// scheduler has decided under the job's budgets, and that is not applied yet, becomes stale.
+void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec);
+
 // Clears the usage of the policy with this key and of everything below it, and subtracts it from
 // the accounts above.
 void reset_used(ApplyContext& context, const std::string& key);
