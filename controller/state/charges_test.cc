@@ -58,6 +58,19 @@ TEST_F(ChargedTime, ALateReportCostsAtMostTheTimeLimitAndTheGracePeriod) {
   EXPECT_EQ(used_s(), 30u);
 }
 
+TEST_F(ChargedTime, AHostWhoseClockIsBehindCannotMoveAnAttemptBeforeItsPlacement) {
+  for (const NotifyKind kind : {NotifyKind::kStart, NotifyKind::kFinish}) {
+    const JobId id = c.run(alice(), a_job()).job;
+    c.pass(60'000);
+    c.dispatch(c.plan(id, {"n1"}));
+    const int64_t placed_ms = c.job(id).placed_ms;
+    Report early = c.report("n1", kind, id);
+    early.time_ms = placed_ms - 30'000;
+    c.notify("n1", {early});
+    EXPECT_EQ(kind == NotifyKind::kStart ? c.job(id).start_ms : c.job(id).end_ms, placed_ms);
+  }
+}
+
 TEST_F(ChargedTime, LoweringTheTimeLimitRefundsNothing) {
   const JobId id = place(1000);
   report_start(id);

@@ -55,7 +55,7 @@ Why why_ended(const Report& report, JobState outcome, Why before) {
 void started(ApplyContext& context, Job& job, const Report& report) {
   if (job.state != JobState::kStarting) return;
   context.tables.jobs.set_state(job, JobState::kRunning);
-  job.start_ms = time_of(context, report, job.submit_ms);
+  job.start_ms = time_of(context, report, std::max(job.submit_ms, job.placed_ms));
   if (context.tables.follows(rule::kOrderedTimes)) began_by(job, job.start_ms);
   ++job.starts;
   if (context.tables.follows(rule::kOutputStart) && !report.output_start.empty())
@@ -109,7 +109,8 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   if (!report.stderr_file.empty())
     job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
   context.tables.jobs.add_cpu(job, report.usage.cpu_ms);
-  const int64_t end_ms = time_of(context, report, std::max(job.submit_ms, job.start_ms));
+  const int64_t end_ms =
+      time_of(context, report, std::max({job.submit_ms, job.placed_ms, job.start_ms}));
   if (job.start_ms > end_ms)
     began_by(job, end_ms - static_cast<int64_t>(std::min<uint64_t>(report.usage.wall_ms, end_ms)));
   if (context.tables.follows(rule::kAttempts))
