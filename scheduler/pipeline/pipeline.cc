@@ -139,7 +139,9 @@ std::string Pipeline::status() {
 
 void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>& events) {
   bool unasked = false;
+  const int64_t now = now_ms_();
   shared_.update(retake, [&] {
+    shared_.view.set_now(now);
     for (const auto& [revision, event] : events) {
       std::visit(Apply{&shared_.view, revision}, event);
       if (const auto* changed = std::get_if<SchedulerChanged>(&event))

@@ -58,6 +58,22 @@ TEST(Budgets, CoverTheGracePeriod) {
   EXPECT_THAT(s.round(), ElementsAre(2, 4));
 }
 
+TEST(Budgets, StillCoverTheTimeThatHasPassedWhenATimeLimitIsLowered) {
+  Story s;
+  s.host("h1", 100);
+  s.put(lab_with_budget("cpu", 100));
+  lab_job(&s, 1, 1, 100);
+  lab_job(&s, 2, 1, 21);
+  lab_job(&s, 3, 1, 20);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
+  s.now_ms += int64_t{80} * 60'000;
+  EXPECT_THAT(s.round(), IsEmpty());
+  s.jobs.at(1).spec.time_limit_s = 60;
+  s.tell(1);
+  EXPECT_THAT(s.round(), ElementsAre(3));
+}
+
 TEST(Dispatches, NameTheVersionOfTheJobAndTheNewestRule) {
   Story s;
   s.host("h1", 1);

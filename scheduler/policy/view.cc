@@ -185,9 +185,13 @@ void View::count(const JobRecord& record, int by) {
   use.hosts = rates[Resources::kNode];
   use.memory_mb = rates[Resources::kMemory];
   constexpr uint64_t kMaxReserved = uint64_t{1} << 56;  // leaves room for the sum
+  // A time limit that is lowered does not give back the time that has already passed.
+  const uint64_t reserved_s =
+      record.key.time_limit_s == 0
+          ? 0
+          : std::max(record.key.budgeted_s(), uint64_t{record.held_s} + record.key.grace_s);
   for (size_t i = 0; i < Resources::kKinds; ++i)
-    use.reserved_s[i] =
-        std::min(saturating_multiply(rates[i], record.key.budgeted_s()), kMaxReserved);
+    use.reserved_s[i] = std::min(saturating_multiply(rates[i], reserved_s), kMaxReserved);
   each_holder(record.key, [&](const Holder& holder, const Quota&) {
     if (by > 0)
       running_.add(holder, use);

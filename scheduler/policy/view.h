@@ -75,6 +75,7 @@ struct JobRecord {
   int64_t retry_ms = 0;         // not before: its own wish, a dependency's delay or a refusal
   int64_t charged_from_ms = 0;  // fair share counts it from then on, with charged_cpus
   uint32_t charged_cpus = 0;    // 0: it does not
+  uint32_t held_s = 0;          // how long it had held its hosts when it last changed
   Member charged_to;
   bool step = false;       // runs inside another job: holds and counts nothing by itself
   bool singleton = false;  // waits for others of its name and user

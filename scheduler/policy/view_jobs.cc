@@ -21,6 +21,12 @@ JobSpec without_avoided_hosts(const Job& job) {
   return spec;
 }
 
+uint32_t held_seconds(const Job& job, int64_t now_ms) {
+  const int64_t since_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
+  if (!has_hosts(job.state) || since_ms == 0) return 0;
+  return static_cast<uint32_t>(std::clamp<int64_t>((now_ms - since_ms) / 1000, 0, UINT32_MAX));
+}
+
 }  // namespace
 
 ClassKey View::class_of(const JobSpec& spec, bool heard) {
@@ -64,6 +70,7 @@ void View::fill(JobRecord* record, const Job& job) {
   record->starts = job.starts;
   record->submit_ms = job.submit_ms;
   if (job.start_ms != 0 || !has_hosts(job.state)) record->start_ms = job.start_ms;
+  record->held_s = held_seconds(job, now_ms_);
   record->step = spec.step != nullptr;
   record->name_key =
       fnv1a(record->step ? "step\n" + std::to_string(job.id) : spec.user + '\n' + spec.name);
