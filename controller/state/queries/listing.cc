@@ -107,6 +107,23 @@ class Walk {
   JobId after_ = 0;
 };
 
+// Like matches(), but looks the host up in the index. After a failover, every host of a job asks for
+// its jobs, so searching the job's hosts would take quadratic time.
+class Matcher {
+ public:
+  Matcher(const JobTable& jobs, const JobFilter& filter)
+      : on_host_(filter.host.empty() ? nullptr : &jobs.of_host(filter.host)), rest_(filter) {
+    rest_.host.clear();
+  }
+  bool operator()(const Job& job) const {
+    return (on_host_ == nullptr || on_host_->contains(job.id)) && matches(job, rest_);
+  }
+
+ private:
+  const IdSet* on_host_;
+  JobFilter rest_;
+};
+
 int criteria(const JobFilter& filter) {
   return (filter.states != 0) + filter.to_notify + !filter.user.empty() + !filter.queue.empty() +
          !filter.host.empty() + (filter.array_id != 0) + !filter.steps_of.empty() +
@@ -157,13 +174,14 @@ JobPage list_jobs(const JobTable& jobs, const JobFilter& filter, size_t max_rows
   if (!filter.ids.empty()) return list_ids(jobs, filter, rows);
   JobPage page;
   Walk walk(jobs, filter);
+  const Matcher is_match(jobs, filter);
   if (criteria(filter) <= 1) {
     page.total = walk.size();
   } else {
     for (size_t i = 0; i < kMaxCounted; ++i) {
       const Job* job = walk.next();
       if (!job) break;
-      page.total += matches(*job, filter);
+      page.total += is_match(*job);
     }
   }
   walk.seek(filter.after_id);
@@ -176,7 +194,7 @@ JobPage list_jobs(const JobTable& jobs, const JobFilter& filter, size_t max_rows
       return page;
     }
     last = job->id;
-    if (matches(*job, filter)) page.jobs.push_back(job);
+    if (is_match(*job)) page.jobs.push_back(job);
   }
 }
 
