@@ -133,9 +133,11 @@ absl::Status wide_step(Run* run) {
 absl::Status many_steps(Run* run) {
   if (!run->settings.wants({"many-steps"})) return absl::OkStatus();
   const int steps = run->settings.pick(1000, 100'000, 100'000);
-  ASSIGN_OR_RETURN(const auto site, Site::start(run, {1, kStepHosts, 2}));
-  ASSIGN_OR_RETURN(const JobWithSteps small, run_steps(*site, steps / 10, 0));
-  ASSIGN_OR_RETURN(const JobWithSteps large, run_steps(*site, steps, 1));
+  ASSIGN_OR_RETURN(const auto site, Site::start(run, {1, kStepHosts, 3}));
+  // The first 10,000 records that end are not archived, which would make the small job too cheap.
+  RETURN_IF_ERROR(run_steps(*site, steps / 10, 0).status());
+  ASSIGN_OR_RETURN(const JobWithSteps small, run_steps(*site, steps / 10, 1));
+  ASSIGN_OR_RETURN(const JobWithSteps large, run_steps(*site, steps, 2));
   // By now, the steps of the small job are archived too, so both listings read from the disk.
   ASSIGN_OR_RETURN(const Cost small_list, list_steps(*site, small));
   ASSIGN_OR_RETURN(const Cost large_list, list_steps(*site, large));
