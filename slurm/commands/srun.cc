@@ -8,7 +8,6 @@
 #include <cstdlib>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/words.h"
@@ -106,9 +105,8 @@ void allow_older_controllers(xcecli_ctx_t ctx, const Given& given, bool own_job)
 int run_in(cli::Session& session, const Job& job, const Given& given, const Surroundings& around,
            cli::TaskRun tasks) {
   const auto refuse = [&job](const absl::Status& status) {
-    const std::string why(status.message());
-    if (absl::StartsWith(why, "--")) return complain(why);  // the options contradict each other
-    return complain(absl::StrCat("Unable to create step for job ", job.id, ": ", why));
+    return complain(
+        absl::StrCat("Unable to create step for job ", job.id, ": ", status.message()));
   };
   if (tasks.verbose) print_allocation(job);
   const auto warnings = place_in(job, given, around, &tasks);
