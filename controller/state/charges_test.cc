@@ -49,6 +49,17 @@ TEST_F(ChargedTime, StepsThatUseTheGracePeriodAreCharged) {
   EXPECT_EQ(used_s(), 102u);
 }
 
+TEST_F(ChargedTime, AStepThatOutlivesTheGracePeriodIsCharged) {
+  const JobId id = place(2, 10);
+  report_start(id);
+  c.pass(9000);
+  const JobId step = c.start_step(id);
+  c.end(id, JobState::kTimeout);
+  c.pass(11'000);
+  c.end(step, JobState::kKilled);
+  EXPECT_EQ(used_s(), 20u);
+}
+
 TEST_F(ChargedTime, ALateReportCostsAtMostTheTimeLimitAndTheGracePeriod) {
   const JobId id = place(10, 20);
   report_start(id);

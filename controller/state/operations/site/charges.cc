@@ -21,15 +21,27 @@ int64_t charged_seconds_of_04(const Job& job, bool lost, int64_t end_ms) {
   return lost && limit_s != 0 ? std::min(seconds, limit_s) : seconds;
 }
 
+// When the last process of the attempt is known to have ended. A step can outlive the script.
+int64_t last_known_end_ms(const JobTable& jobs, const Job& job, int64_t script_end_ms) {
+  int64_t end_ms = script_end_ms;
+  for (const JobId id : jobs.all_steps_of(job.id)) {
+    const Job& step = *jobs.find(id);
+    if (step.state != JobState::kLost) end_ms = std::max(end_ms, step.end_ms);
+  }
+  return end_ms;
+}
+
 // From placement to release, in whole seconds, rounded as the elapsed time in job listings is. Past
-// the time limit and the grace period, only the time that the script is known to have run counts.
-int64_t charged_seconds(const Job& job, bool lost, int64_t end_ms, int64_t now_ms) {
+// the time limit and the grace period, only the time that the job is known to have run counts.
+int64_t charged_seconds(const ApplyContext& context, const Job& job, bool lost, int64_t end_ms) {
   if (job.placed_ms == 0) return charged_seconds_of_04(job, lost, end_ms);
-  const int64_t placed_s = job.placed_ms / 1000, held_s = now_ms / 1000 - placed_s;
+  const int64_t placed_s = job.placed_ms / 1000, held_s = context.now_ms / 1000 - placed_s;
   if (job.spec.time_limit_s == 0) return held_s;
   const int64_t grace_s = job.spec.recovery->grace_s;
   const int64_t allowed_s = job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS);
-  return std::min(held_s, lost ? allowed_s : std::max(allowed_s, end_ms / 1000 - placed_s));
+  if (lost || held_s <= allowed_s) return std::min(held_s, allowed_s);
+  const int64_t ran_s = last_known_end_ms(context.tables.jobs, job, end_ms) / 1000 - placed_s;
+  return std::clamp(ran_s, allowed_s, held_s);
 }
 
 }  // namespace
@@ -52,7 +64,7 @@ void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int
   if (!context.tables.follows(rule::kBudgets) || job.spec.step || policies.all().empty()) return;
   const bool continues = outcome == JobState::kRunning;
   const int64_t seconds =
-      charged_seconds(job, outcome == JobState::kLost || continues, end_ms, context.now_ms);
+      charged_seconds(context, job, outcome == JobState::kLost || continues, end_ms);
   if (seconds <= 0) return;
 
   BillingWeights weights;
