@@ -175,6 +175,13 @@ class Simulation {
       if (machine->serving()) return machine;
     return nullptr;
   }
+  bool may_hand_over() const {
+    Machine* const serving = primary();
+    if (serving == nullptr) return true;
+    const std::vector<NodeStatus> nodes = serving->consensus()->nodes();
+    return std::any_of(nodes.begin(), nodes.end(),
+                       [](const NodeStatus& node) { return node.cut_off != 0; });
+  }
   void wait_until_all_are_connected() {
     for (int i = 0; i < 250 && !all_connected(); ++i) world_.run_until(world_.now() + 20 * kMs);
   }
@@ -214,6 +221,9 @@ class Simulation {
 
   // The primary's process looks gone to one standby, and perhaps nothing more comes from it there.
   void one_standby_alone_deposes_nobody() {
+    // The workers are stopped now. While a standby still remembers hosts that could reach only that
+    // standby, the primary may hand its role over (controller/service/reach.h).
+    for (int i = 0; i < 500 && may_hand_over(); ++i) world_.run_until(world_.now() + 20 * kMs);
     wait_until_all_are_connected();
     // What another one suspected while there were faults still counts for a moment.
     world_.run_until(world_.now() + consensus::kSuspicionLifetimeMs * kMs + 100 * kMs);
