@@ -150,7 +150,9 @@ void check_precedence(Scene& scene, const JobFacts& job) {
   uint64_t used = 0;
   for (const auto& [number, attempt] : job.attempts) {
     const Execution* const script = attempt.script();
-    if (script != nullptr && !script->alive()) used += script->ended - script->started;
+    // A script on a frozen host can outlast its attempt, but it then holds no hosts.
+    if (script != nullptr && !script->alive())
+      used += earlier(std::min(script->ended, attempt.released), script->started);
     if (attempt.requeued || attempt.overlap_accepted) used = 0;
   }
   if (used < (spec.time_limit_s + 1) * kSecond) return;
