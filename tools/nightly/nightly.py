@@ -27,7 +27,7 @@ _VARIABLES = """variables:
   XCE_SOAK_CLUSTERS  number of clusters that soak runs side by side (default: 2)
   XCE_SOAK_SEED      seed of the first cluster, and of soak-hosts (default: from the date)
   XCE_SOAK_TLS       which clusters use TLS: none, all or some (default: some, the even seeds)
-  XCE_SOAK_EVIDENCE  folder for the logs (default: soak-evidence)
+  XCE_SOAK_EVIDENCE  folder for the logs and failing inputs (default: soak-evidence)
   XCE_SOAK_HOST      "no" leaves out the part test-host
 """
 _MAX_BUDGET_MINUTES = 7 * 24 * 60
@@ -76,6 +76,7 @@ def _read_settings(date: datetime.date) -> Settings:
         raise ValueError(f"XCE_SOAK_TLS must be none, some or all, not '{tls}'")
     return Settings(
         date=date,
+        evidence=Path(os.environ.get("XCE_SOAK_EVIDENCE") or "soak-evidence"),
         soak_seed=_integer("XCE_SOAK_SEED", day_number(date) * 100, 0, 2**63),
         soak_minutes=_number(minutes, "XCE_SOAK_MINUTES", 0.1, 600) if minutes else None,
         soak_clusters=_integer("XCE_SOAK_CLUSTERS", 2, 1, 100),
@@ -214,7 +215,7 @@ def _parse_arguments() -> tuple[argparse.Namespace, Settings]:
 def main() -> int:
     """Returns 0 if something passed and nothing failed."""
     arguments, settings = _parse_arguments()
-    evidence = Path(os.environ.get("XCE_SOAK_EVIDENCE") or "soak-evidence").absolute()
+    evidence = settings.evidence.absolute()
     run = Run(settings, arguments.minutes, evidence)
     report = run.report
     parts = []

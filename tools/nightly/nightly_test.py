@@ -112,10 +112,17 @@ class Nightly(unittest.TestCase):
             "./dev mutants b",
             "./dev mutants c",
             "./dev test-host reboot",
-            "./dev fuzz json --seconds 600",
+            "./dev fuzz json --seconds 600 --seed 20270131 --keep soak-evidence",
         ]
         self.assertCountEqual(self.again, expected)
         self.assertEqual(self.total, "14 passed, 6 failed")
+
+    def test_a_fuzz_failure_is_repeated_with_its_input_from_the_evidence(self):
+        cases = '"fuzz json"*) echo "again: ./dev fuzz json --input ${8@Q}/crash"; exit 1 ;;'
+        self.assertEqual(self.soak("fuzz", cases, XCE_SOAK_EVIDENCE="my logs"), 1)
+        self.assertEqual(self.calls[0], "fuzz frame --seconds 600 --seed 20270131 --keep my logs")
+        self.assertEqual(self.again, ["./dev fuzz json --input 'my logs'/crash"])
+        self.assertEqual(self.total, "1 passed, 1 failed")
 
     def test_a_command_that_checks_nothing_or_cannot_build_fails(self):
         self.soak("test-host soak", "test-host) echo 0 passed, 0 failed ;; build*) exit 1 ;;")

@@ -1,8 +1,10 @@
 """The parts of the nightly run, and the commands of each. Pure."""
 
 import datetime
+import shlex
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 
 _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
@@ -17,6 +19,7 @@ class Settings:
     """What the commands depend on."""
 
     date: datetime.date
+    evidence: Path  # the folder for logs and failing inputs
     soak_seed: int
     soak_minutes: float | None  # None: as the budget allows
     soak_clusters: int
@@ -89,8 +92,13 @@ def _slurm_diff(settings: Settings, minutes: float) -> Stages:
 
 def _fuzz(settings: Settings, minutes: float) -> Stages:
     seconds = max(1, int(minutes * 60 / len(settings.fuzzers)))
-    lines = {name: f"./dev fuzz {name} --seconds {seconds}" for name in settings.fuzzers}
-    return [[Command(f"fuzz-{name}", line)] for name, line in lines.items()]
+    flags = f"--seconds {seconds} --seed {day_number(settings.date)}"
+    keep = f"--keep {shlex.quote(str(settings.evidence))}"
+    each = (r"again: (\./dev fuzz .*)", "{}")
+    return [
+        [Command(f"fuzz-{name}", f"./dev fuzz {name} {flags} {keep}", each_failure=each)]
+        for name in settings.fuzzers
+    ]
 
 
 def _mutants(settings: Settings, minutes: float) -> Stages:
