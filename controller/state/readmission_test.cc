@@ -3,6 +3,7 @@
 #include <string>
 
 #include "controller/state/attempts_testutil.h"
+#include "controller/state/tables/bounds.h"
 #include "libxce/accounting/quota.h"
 
 namespace xce::state {
@@ -166,6 +167,20 @@ TEST(Routes, ANewTimeLimitMustFitTheAccount) {
   longer.modify_mask = bit_of(JobChange::time_limit_s);
   longer.modify.time_limit_s = 3601;
   EXPECT_EQ(c.run(alice(), longer).status, E_XCE_INVALID);
+}
+
+TEST(Routes, AChangeCannotMakeAJobTooLarge) {
+  Lab c;
+  JobSpec spec = a_job({std::string(kMaxJobBytes - 100'000, 'x')});
+  const JobId id = c.run(alice(), spec).job;
+  JobControl wider{{id}, JobAction::kModify};
+  wider.modify_mask = bit_of(JobChange::nodes);
+  wider.modify.nodes = spec.nodes = kMaxNodes;
+  EXPECT_EQ(c.run(alice(), spec).message.code(), "job_too_large");
+  EXPECT_EQ(c.run(alice(), wider).message.code(), "job_too_large");
+  EXPECT_EQ(c.job(id).spec.nodes, 1u);
+  wider.modify.nodes = 2;
+  EXPECT_EQ(c.run(alice(), wider).status, 0);
 }
 
 TEST(Routes, AJobMovesOnlyToAQueueThatAdmitsIt) {

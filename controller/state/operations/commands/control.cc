@@ -222,6 +222,11 @@ bool needs_admission(const Request& request, const Job& job) {
          is_waiting(job.state) && !job.spec.step;
 }
 
+Result check_size_with(Job job, const JobSpec& spec) {
+  job.spec = spec;
+  return check_size(job);
+}
+
 Verdict modify(const Request& request, const Tasks& of) {
   const uint32_t mask = request.control.modify_mask;
   const JobSpec& to = request.control.modify;
@@ -239,6 +244,9 @@ Verdict modify(const Request& request, const Tasks& of) {
     const Admission admission{Route::kModify, request.command.who, counts ? of.count : 0,
                               &of.job.spec};
     if (Result r = admit(request.context.tables, admission, spec); r.status) return refused(r);
+  }
+  if (request.follows(rule::kAdmitOnEveryRoute) && (mask & ~kWhileRunning)) {
+    if (Result r = check_size_with(of.job, spec); r.status) return refused(r);
   }
   Job& job = own(request, of);
   request.context.tables.jobs.set_spec(job, std::move(spec));
