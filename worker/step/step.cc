@@ -241,7 +241,7 @@ int Step::run() {
     if (uplink_)
       uplink_->link().hold(std::any_of(tasks_.begin(), tasks_.end(),
                                        [](const Task& task) { return task.has_input(); }));
-    if (uplink_ && !left_ && uplink_->gone()) {
+    if (uplink_ && !left_ && uplink_->gone(steady_ms())) {
       left_ = true;
       kill_at_ms_ = steady_ms() + kKillWaitMs;
       signal_all(SIGTERM);
@@ -290,7 +290,7 @@ int hold_allocation(const Plan& plan) {
     for (const std::string& bytes : std::exchange(messages, {}))
       if (const auto message = stream::decode(bytes); message && message->kind == Message::kEnd)
         code = static_cast<int>(message->value & 0xff);
-    if (code < 0 && uplink.gone()) return 1;
+    if (code < 0 && uplink.gone(steady_ms())) return 1;
   }
   return code;
 }

@@ -64,10 +64,9 @@ void Uplink::lost(int error) {
 
 // A command that is stopped, or very busy, is waited for where it once was: its machine answers.
 // Elsewhere another program may have that port.
-bool Uplink::gone() const {
+bool Uplink::gone(int64_t now_ms) const {
   if (begun_ || (met_ && socket_ != nullptr && socket_->reached())) return false;
-  const int64_t now = steady_ms();
-  return now - away_since_ms_ > kAwayMs || now - kRefusedMs > refused_since_ms_;
+  return now_ms - away_since_ms_ > kAwayMs || now_ms - kRefusedMs > refused_since_ms_;
 }
 
 void Uplink::close_at_exit() {

@@ -30,7 +30,7 @@ class Uplink {
   bool idle() const { return !begun_ || !(socket_->has_output() || link_.has_output()); }
   // The command does not come back: its address has refused for 5 s, or nothing was heard of its
   // machine for a minute.
-  bool gone() const;
+  bool gone(int64_t now_ms) const;
   // Keeps the connection open until this process exits, even after this object is destroyed.
   void close_at_exit();
 
