@@ -82,7 +82,8 @@ void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
     if (job->spec.user == Mallory::kName || job->spec.step) continue;
     if (!job->spec.options->calendar.empty()) continue;  // its runs share a name
     last_job_ = job->id + job->tasks - 1;
-    const auto [it, fresh] = names_.emplace(job->spec.name, job->id);
+    // Singletons share a name too, but each has its own comment.
+    const auto [it, fresh] = names_.emplace(job->spec.name + job->spec.comment.get(), job->id);
     if (!fresh)
       world_->wrong(absl::StrCat("submission ", job->spec.name, " was done twice: jobs ",
                                  it->second, " and ", job->id));

@@ -1,5 +1,5 @@
 // One run of a cluster from a seed: the real daemons, users, faults, then peace, and the question
-// whether everything is as promised. docs/internals/testing.md describes the two kinds of run.
+// whether everything is as promised. docs/internals/simulator.md describes the two kinds of run.
 #ifndef XCE_CONTROLLER_FAULT_SIM_SIMULATION_H_
 #define XCE_CONTROLLER_FAULT_SIM_SIMULATION_H_
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
@@ -176,6 +177,17 @@ void check_admitted(Scene& scene, const Job& job, Decided decided) {
   if (const std::string why = obstacle_to(scene, job.spec, decided); !why.empty())
     scene.findings.broken(Rule::kAdmission, "a request for job ", job.id, " was accepted, but ",
                           why);
+}
+
+void check_job_count(Scene& scene, const Job& job) {
+  std::set<JobId> unfinished;  // an array counts as one job at least
+  for (const auto& [id, other] : scene.history.jobs)
+    if (other.record.spec.user == job.spec.user && !is_ended(other.record.state))
+      unfinished.insert(other.record.array_id != 0 ? other.record.array_id : id);
+  const uint64_t most = scene.state.limits().of(job.spec.user).jobs;
+  if (most != 0 && unfinished.size() > most)
+    scene.findings.broken(Rule::kAdmission, "a request for job ", job.id, " gives its user ",
+                          unfinished.size(), " jobs, but the limit is ", most);
 }
 
 void check_placement(Scene& scene, JobFacts& job) {

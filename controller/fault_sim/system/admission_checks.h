@@ -17,6 +17,8 @@ struct Decided {
   bool account = false;     // that it counts against its account
 };
 void check_admitted(Scene& scene, const Job& job, Decided decided);
+// A user's submission or requeue of the job was accepted. Checks the request limit `jobs`.
+void check_job_count(Scene& scene, const Job& job);
 
 // The job's newest attempt has just been placed.
 void check_placement(Scene& scene, JobFacts& job);

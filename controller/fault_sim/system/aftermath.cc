@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "controller/fault_sim/system/job_maker.h"
 #include "controller/fault_sim/system/requests.h"
 
 namespace xce::sim {
@@ -29,14 +30,16 @@ bool is_refused_and_empty(const Scene& scene, const Host& host) {
 }
 
 // What lets the job end, if it needs an administrator for that.
-std::optional<JobAction> help_for(const JobFacts& job, size_t live_hosts) {
+std::optional<JobAction> help_for(const JobFacts& job, size_t live_hosts, bool some_dead) {
   const Job& record = job.record;
   if (is_ended(record.state)) return std::nullopt;
   if (!record.spec.options->calendar.empty() ||
       (is_waiting(record.state) && record.spec.nodes > live_hosts))
     return JobAction::kKill;
   const bool only_waits = record.awaits_earlier_run && !record.user_hold && !record.admin_hold;
-  if (record.state == JobState::kHeld && !only_waits) return JobAction::kRelease;
+  // A host that never returns cannot report that a singleton's predecessor has stopped.
+  const bool waits_in_vain = some_dead && record.spec.name == kSingletonName;
+  if (record.state == JobState::kHeld && (!only_waits || waits_in_vain)) return JobAction::kRelease;
   if (record.desired == Desired::kSuspend) return JobAction::kResume;
   return std::nullopt;
 }
@@ -65,7 +68,7 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
         requests.emplace_back(HostControl{HostAction::kRemoveLost, name, ""});
     }
     for (const auto& [id, job] : scene.history.jobs)
-      if (const auto action = help_for(job, scene.hosts.size() - dead.size()))
+      if (const auto action = help_for(job, scene.hosts.size() - dead.size(), !dead.empty()))
         requests.emplace_back(JobControl{{id}, *action});
     for (const Op& request : requests) caller.write(request);
   }

@@ -1,5 +1,7 @@
 #include "controller/fault_sim/system/execution_checks.h"
 
+#include "controller/fault_sim/system/job_maker.h"
+
 namespace xce::sim {
 namespace {
 
@@ -29,15 +31,21 @@ void ExecutionChecks::started(const AttemptFacts& attempt, const Execution& exec
         scene_.findings.broken(Rule::kOverlap, attempt.name(), " starts while attempt ", number,
                                " still runs on ", other.host);
   }
-  if (attempt.spec.options->calendar.empty() || scene_.history.jobs.at(attempt.job).released_early)
-    return;
+  const bool singleton = attempt.spec.name == kSingletonName;
+  if (attempt.spec.options->calendar.empty() && !singleton) return;
+  if (scene_.history.jobs.at(attempt.job).released_early) return;
   for (const auto& [id, job] : scene_.history.jobs) {
-    if (id >= attempt.job || job.record.spec.name != attempt.spec.name) continue;
-    for (const auto& [number, old] : job.attempts)
+    const JobSpec& spec = job.record.spec;
+    if (id >= attempt.job || spec.name != attempt.spec.name || spec.user != attempt.spec.user)
+      continue;
+    for (const auto& [number, old] : job.attempts) {
+      // A singleton does not keep an earlier job from being requeued.
+      if (singleton && old.placed >= attempt.placed) continue;
       if (const Execution* const other = old.any_alive(); other != nullptr && other->running())
         scene_.findings.broken(Rule::kSuccessor, "job ", attempt.job,
                                " starts while its previous run, ", "job ", id, ", still runs on ",
                                other->host);
+    }
   }
 }
 

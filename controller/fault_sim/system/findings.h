@@ -1,5 +1,5 @@
 // The rules that a run must keep, and the record of those that it broke.
-// docs/internals/testing.md says which guarantee each rule checks.
+// docs/internals/simulator.md says which guarantee each rule checks.
 #ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_FINDINGS_H_
 #define XCE_CONTROLLER_FAULT_SIM_SYSTEM_FINDINGS_H_
 

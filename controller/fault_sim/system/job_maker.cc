@@ -108,7 +108,8 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   Dice dice{setup, random};
   JobSpec spec;
   JobOptions options;
-  spec.name = absl::StrCat("job-", absl::Hex(random.next()));
+  const uint64_t number = random.next();
+  spec.name = absl::StrCat("job-", absl::Hex(number));
   spec.body = make_body(random, owner);
   options.command = absl::StrCat("/bin/work ", secret_of(owner));  // as sbatch sets it
   add_resources(dice, &spec, &options);
@@ -128,6 +129,10 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
     constexpr DependencyKind kKinds[] = {DependencyKind::kAfterOk, DependencyKind::kAfterAny,
                                          DependencyKind::kAfterNotOk, DependencyKind::kAfter};
     spec.dependencies = std::vector<Dependency>{{one_of(random, kKinds), other}};
+    if (number % 2 == 0) {
+      spec.comment = std::exchange(spec.name, kSingletonName);
+      spec.dependencies = std::vector<Dependency>{{DependencyKind::kSingleton, 0}};
+    }
   }
   add_rare_options(dice, &spec, &options);
   spec.options = std::move(options);
@@ -166,6 +171,7 @@ std::string describe(const JobSpec& spec) {
   number("progress-timeout", spec.recovery->progress_timeout_s);
   number("array-tasks", spec.array.size());
   for (const Dependency& on : spec.dependencies) number(name_of(on.kind), on.job);
+  flag("singleton", spec.name == kSingletonName);
   flag("exclusive", spec.exclusive);
   flag("requeue", spec.requeue);
   flag("no-requeue", spec.options->never_again);

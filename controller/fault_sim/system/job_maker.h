@@ -10,6 +10,9 @@
 
 namespace xce::sim {
 
+// The name of all jobs that have a singleton dependency, and of no other.
+inline constexpr char kSingletonName[] = "singleton";
+
 struct Behaviour {
   enum class OnSignal { kDie, kIgnore, kSaveAndSucceed, kSaveAndFail, kRequest };
   enum class Step { kNone, kForeground, kBackground };

@@ -49,6 +49,7 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     const Job& record = scene_.history.jobs.at(id).record;
     if (!record.admin_hold && changes_.by_admin.count(id) == 0)
       check_admitted(scene_, record, decided);
+    if (decided.account && changes_.by_admin.empty()) check_job_count(scene_, record);
   }
   for (const JobId id : changes_.placed)
     if (changes_.by_admin.count(id) == 0) check_placement(scene_, scene_.history.jobs.at(id));
@@ -76,10 +77,14 @@ void LogObserver::check_origin(const Command& command, const Result& result) {
   if (origin == scene_.history.clients_in_jobs.end()) return;
   const auto [id, attempt] = origin->second;
   if (result.status == E_XCE_STALE) ++scene_.report.stale_writes;
-  const uint32_t newest = scene_.history.jobs.at(id).attempts.rbegin()->first;
-  if (result.status == 0 && attempt != newest)
+  if (result.status != 0) return;
+  const JobFacts& job = scene_.history.jobs.at(id);
+  if (const uint32_t newest = job.attempts.rbegin()->first; attempt != newest)
     scene_.findings.broken(Rule::kStaleWrite, "a write of attempt ", attempt, " of job ", id,
                            " is accepted after attempt ", newest, " was placed");
+  else if (job.record.state == JobState::kLost)
+    scene_.findings.broken(Rule::kStaleWrite, "a write of job ", id,
+                           " is accepted after the job has ended as LOST");
 }
 
 // ---- commands -----------------------------------------------------------------------------------
