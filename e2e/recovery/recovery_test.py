@@ -35,16 +35,21 @@ def sacct(job_id: int, columns: str, *options: str) -> list[str]:
 
 
 def processes_of(job_id: int) -> list[str]:
-    """The state letter of each process of the job, on all hosts."""
-    states = []
+    """The state letter of each process of the job, on all hosts.
+
+    A shell waits in vfork(), in state D, for as long as its child is stopped. It counts as T.
+    """
+    states, parents = {}, {}
     for pid, state in site_processes().items():
         try:
             environment = pathlib.Path(f"/proc/{pid}/environ").read_bytes().split(b"\0")
+            stat = pathlib.Path(f"/proc/{pid}/stat").read_text()
         except OSError:
             continue
         if f"XCE_JOB_ID={job_id}".encode() in environment:
-            states.append(state)
-    return states
+            states[pid], parents[pid] = state, int(stat.rsplit(")", 1)[1].split()[1])
+    waiting = {parents[pid] for pid, state in states.items() if state == "T"}
+    return ["T" if state == "D" and pid in waiting else state for pid, state in states.items()]
 
 
 class SiteTest(unittest.TestCase):
