@@ -22,6 +22,8 @@ namespace {
 
 constexpr uint64_t kWatchEvery = 50 * kMs, kCheckEvery = 500 * kMs;
 constexpr uint64_t kJobsEndWithin = 240 * kSecond;
+// A run that its worker never reports counts as stopped this long after the worker's return.
+constexpr uint64_t kProofOfStopWithin = 300 * kSecond;
 
 class SystemRun {
  public:
@@ -177,15 +179,28 @@ class SystemRun {
     return std::nullopt;
   }
 
-  void wait_for_jobs() {
-    login_.spawn([this] { clean_up_as_administrator(scene_, host_faults_.dead()); });
-    const uint64_t deadline = world_.now() + kJobsEndWithin;
+  void settle_within(uint64_t limit) {
+    const uint64_t deadline = world_.now() + limit;
     do {
       run_until(world_.now() + kCheckEvery / 2);
     } while (!world_.is_wrong() && not_settled() && world_.now() < deadline);
+  }
+
+  bool any_job_awaits_proof() const {
+    return std::any_of(scene_.history.jobs.begin(), scene_.history.jobs.end(), [](const auto& job) {
+      const Job& record = job.second.record;
+      return record.state == JobState::kHeld && record.attempts->predecessor != 0;
+    });
+  }
+
+  void wait_for_jobs() {
+    login_.spawn([this] { clean_up_as_administrator(scene_, host_faults_.dead()); });
+    const uint64_t began = world_.now();
+    settle_within(kJobsEndWithin);
+    if (!world_.is_wrong() && any_job_awaits_proof()) settle_within(kProofOfStopWithin);
     if (world_.is_wrong()) return;
     if (const auto open = not_settled())
-      return findings_.broken(open->first, open->second, " ", kJobsEndWithin / kSecond,
+      return findings_.broken(open->first, open->second, " ", (world_.now() - began) / kSecond,
                               " s after the last fault");
     oracle_.check_model();
     for (const auto& machine : controllers_) oracle_.check_equal(machine->id(), *machine->state());
