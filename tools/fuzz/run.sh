@@ -10,6 +10,8 @@ cd "$(dirname "$(readlink -f "$0")")/../.."
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/xce/fuzz
 seconds=60 seed=0 keep=$cache input='' target='' # libFuzzer replaces seed 0 with a random one
 
+search_option='' # the last option given that applies only to a search
+
 refuse() { echo "fuzz: $*" >&2; exit 2; }
 absolute() { case $1 in /*) echo "$1" ;; *) echo "$here/$1" ;; esac; }
 
@@ -18,6 +20,7 @@ while [ $# -gt 0 ]; do
     --*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" ;;
     --seconds | --seed | --keep | --input)
       [ -n "${2:-}" ] || refuse "$1 needs a value"
+      [ "$1" = --input ] || search_option=$1
       case $1 in
         --seconds) seconds=$2 ;;
         --seed) seed=$2 ;;
@@ -32,6 +35,7 @@ done
 [[ $seed =~ ^[0-9]{1,9}$ ]] || refuse "--seed must be an integer from 0 to 999999999, not '$seed'"
 if [ -n "$input" ]; then
   [ "${target:-all}" != all ] || refuse "--input needs one target"
+  [ -z "$search_option" ] || refuse "$search_option cannot be used with --input"
   [ -f "$input" ] || refuse "there is no file '$input'"
 fi
 mapfile -t targets < <(sed -nE '/^xce_fuzz_target/,/name/s/^ *name = "(.*)",/\1/p' fuzz/BUILD.bazel)

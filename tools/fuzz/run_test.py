@@ -94,6 +94,9 @@ class Fuzz(unittest.TestCase):
             ("frame --input elsewhere", "there is no file"),
             ("all --input elsewhere/bad", "needs one target"),
             ("frame --input", "needs a value"),
+            ("frame --input elsewhere/good --seconds 5", "--seconds cannot be used with --input"),
+            ("frame --seed=0 --input elsewhere/good", "--seed cannot be used with --input"),
+            ("frame --input elsewhere/good --keep logs", "--keep cannot be used with --input"),
             ("frame --seed x", "--seed must be"),
             ("frame --other=1", "there is no option"),
         ]:
