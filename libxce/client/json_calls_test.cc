@@ -158,5 +158,31 @@ TEST(JsonCalls, EventsAreToldInTheirHandler) {
   EXPECT_EQ(json::parse(told.text)["id"], 17);
 }
 
+TEST(JsonCalls, RefusedRequestsHaveSpecificCodes) {
+  const struct {
+    const char *operation, *request, *code;
+  } cases[] = {
+      {"jobsub", "{", "malformed_json"},
+      {"jobsub", "[[[[[[[[[[[1]]]]]]]]]]]", "json_too_deep"},
+      {"jobsub", "[]", "invalid_json_value"},
+      {"jobsub", "{}", "command_or_script_missing"},
+      {"jobsub", R"({"script": "true"})", "script_without_interpreter"},
+      {"jobsub", R"({"command": ["a"], "array": "x"})", "malformed_array"},
+      {"jobsub", R"({"command": ["a"], "work_dir": "x"})", "work_dir_not_absolute"},
+      {"jobmodify", R"({"ids": [1]})", "no_change_requested"},
+      {"joblist", R"({"states": ["x"]})", "unknown_state_name"},
+      {"joblist", R"({"sort": "x"})", "unknown_sort_key"},
+      {"policyctrl", "{}", "policy_kind_missing"},
+      {"parse_submission", R"({"x": 1})", "unknown_json_key"},
+      {"parse_submission", R"({"options": {"memroy": 1}})", "misspelled_option"},
+      {"parse_submission", R"({"options": {"memory": "x"}})", "invalid_option_value"},
+  };
+  for (const auto& one : cases) {
+    char* answer = nullptr;
+    ASSERT_EQ(xcecli_json(nullptr, one.operation, one.request, &answer), -EINVAL) << one.request;
+    EXPECT_STREQ(xcecli_error_code(-EINVAL), one.code) << one.request;
+  }
+}
+
 }  // namespace
 }  // namespace xce::client

@@ -15,6 +15,8 @@
 #include "frontend/submit/options.h"
 #include "frontend/submit/sample_sheet.h"
 #include "frontend/text/script.h"
+#include "libxce/codes/client.h"
+#include "libxce/codes/requests.h"
 #include "slurm/submit/script_options.h"
 #include "slurm/submit/sizes.h"
 #include "slurm/submit/submit.h"
@@ -28,7 +30,7 @@ constexpr size_t kMaxOptionValues = 1000;  // of one option
 constexpr size_t kMaxOptionBytes = 4096;   // of one value
 
 void require_ok(const absl::Status& status) {
-  if (!status.ok()) throw BadRequest(std::string(status.message()));
+  if (!status.ok()) throw BadRequest(code::kMalformedSubmission(status.message()));
 }
 
 template <typename T>
@@ -39,11 +41,14 @@ T value_or_refuse(absl::StatusOr<T> value) {
 
 // Removes the key, and returns its value, or null.
 JsonRequest take_member(JsonRequest* from, const char* key, JsonRequest::value_t type) {
-  if (!from->is_object()) throw BadRequest("the request must be a JSON object");
+  if (!from->is_object()) {
+    throw BadRequest(code::kInvalidJsonValue("the request", "must be a JSON object"));
+  }
   JsonRequest value = std::move((*from)[key]);
   from->erase(key);
   if (value.is_null() || value.type() == type) return value;
-  throw BadRequest(absl::StrCat(key, " must be of type ", JsonRequest(type).type_name()));
+  const char* const type_name = JsonRequest(type).type_name();
+  throw BadRequest(code::kInvalidJsonValue(key, absl::StrCat("must be of type ", type_name)));
 }
 
 // A value as it would be typed on a command line.
@@ -55,10 +60,12 @@ std::string typed_text(const std::string& key, const JsonRequest& value) {
     if (text.back() == '.') text.pop_back();
     return text;
   }
-  if (!value.is_string()) throw BadRequest(key + " must be a string or a number");
+  if (!value.is_string()) {
+    throw BadRequest(code::kInvalidJsonValue(key, "must be a string or a number"));
+  }
   std::string text = value;
   if (text.size() <= kMaxOptionBytes) return text;
-  throw BadRequest(absl::StrCat(key, " is too long: the limit is ", kMaxOptionBytes, " bytes"));
+  throw BadRequest(code::kOptionValueTooLong(key, kMaxOptionBytes));
 }
 
 void add_json_option(const std::string& key, const JsonRequest& value, cli::SubmitOptions* to) {
@@ -66,37 +73,39 @@ void add_json_option(const std::string& key, const JsonRequest& value, cli::Subm
   const cli::SubmitOption* const option = cli::find_submit_option(name);
   if (option == nullptr) {
     const std::string hint = cli::nearest_submit_option(name);
-    throw BadRequest(absl::StrCat("unknown option '", key.substr(0, 100), "'",
-                                  hint.empty() ? "" : "; did you mean '" + hint.substr(2) + "'?"));
+    if (hint.empty()) throw BadRequest(code::kUnknownSubmitOption(key.substr(0, 100)));
+    throw BadRequest(code::kMisspelledOption(key.substr(0, 100), hint.substr(2)));
   }
   if (option->is_flag()) {
-    if (!value.is_boolean()) throw BadRequest(key + " must be true or false");
+    if (!value.is_boolean()) {
+      throw BadRequest(code::kInvalidJsonValue(key, "must be true or false"));
+    }
     return require_ok(to->add(*option, value == (name == option->name()) ? "1" : ""));
   }
   const bool is_list = value.is_array() && option->is_repeatable();
   if (is_list && value.size() > kMaxOptionValues) {
-    throw BadRequest(absl::StrCat(key, " has too many values: the limit is ", kMaxOptionValues));
+    throw BadRequest(code::kTooManyOptionValues(key, kMaxOptionValues));
   }
   for (const JsonRequest& item : is_list ? value : JsonRequest::array({value})) {
     const absl::Status added = to->add(*option, typed_text(key, item));
-    if (!added.ok()) throw BadRequest(absl::StrCat("invalid ", key, ": ", added.message()));
+    if (!added.ok()) throw BadRequest(code::kInvalidOptionValue(key, added.message()));
   }
 }
 
 void add_whole_job(DependencyKind kind, const cli::JobRef& job, uint32_t delay_s, JobSpec* spec) {
   if (job.indices) {
-    throw BadRequest("a dependency on an array task must give the task's job ID, not its index");
+    throw BadRequest(code::kDependencyOnTaskIndex());
   }
   spec->dependencies.push_back({kind, job.id, delay_s});
 }
 
 JobSpec job_of_options(const cli::SubmitOptions& options) {
   if (options.has("--sheet")) {
-    throw BadRequest("--sheet names a file; send the file's text as the submission's sheet field");
+    throw BadRequest(code::kSheetOptionNamesFile());
   }
   for (const std::string& variable : options.texts("--env")) {
     if (absl::StrContains(variable, '=')) continue;
-    throw BadRequest(absl::StrCat("--env ", variable, " has no value; use ", variable, "=VALUE"));
+    throw BadRequest(code::kEnvOptionWithoutValue(variable));
   }
   cli::Submission job;
   require_ok(job.set_options(options));
@@ -129,14 +138,14 @@ void add_as_sbatch_options(const cli::SubmitOptions& options, slurm::Given* give
   translate("--workdir", "chdir");
   for (const auto& [name, texts] : rest.given) {
     if (texts.empty()) continue;
-    throw BadRequest(name + " cannot be combined with #SBATCH lines; set it in the script");
+    throw BadRequest(code::kOptionWithSbatchLines(name));
   }
 }
 
 // Refuses what needs the submitter's files, terminal or account, or a list of the hosts.
 void check_without_sbatch(const slurm::Given& given) {
   const auto refuse = [](const std::string& what) {
-    throw BadRequest(what + " works only with sbatch; submit the script with that command");
+    throw BadRequest(code::kOptionNeedsSbatch(what));
   };
   for (const char* option : {"bbf", "export-file", "nodefile", "test-only", "wait", "wrap"}) {
     if (given.has(option)) refuse(absl::StrCat("--", option));
@@ -212,9 +221,8 @@ Json parse_submission(const JsonRequest& request) {
   const JsonRequest named = take_member(&rest, "script_name", Type::string);
   const bool reads_lines = take_member(&rest, "read_directives", Type::boolean) != false;
   if (!rest.empty()) {
-    throw BadRequest(absl::StrCat("unknown key '", rest.begin().key().substr(0, 100),
-                                  "'; the keys are options, script, script_name and "
-                                  "read_directives"));
+    const char* const known = "options, script, script_name and read_directives";
+    throw BadRequest(code::kUnknownSubmissionKey(rest.begin().key().substr(0, 100), known));
   }
   cli::SubmitOptions options;
   for (const auto& [key, value] : given.items()) {

@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "libxce/codes/requests.h"
 #include "libxce/json/json.h"
 
 namespace xce::client {
@@ -72,8 +73,7 @@ Place place_of(const Sorting& sorting, bool descending) {
   if (parts.size() != 6 || parts[0] != sorting.by || parts[1] != word_of(descending) ||
       !absl::SimpleAtob(parts[2], &place.last) || !absl::SimpleAtoi(parts[3], &place.number) ||
       !absl::SimpleAtoi(parts[4], &place.id))
-    throw BadRequest(
-        "page_token is not valid for this sort order; use next_page_token from the previous page");
+    throw BadRequest(code::kInvalidPageToken());
   place.text = parts[5];
   return place;
 }
@@ -84,7 +84,7 @@ int sorted_jobs(const Sorting& sorting, JobFilter filter, std::chrono::seconds p
                 const ReadJobs& read, SortedPage* out) {
   const Key* const key = std::find_if(std::begin(kKeys), std::end(kKeys),
                                       [&](const Key& one) { return sorting.by == one.name; });
-  if (key == std::end(kKeys)) throw BadRequest("unknown sort key; see docs/reference/c-api.md");
+  if (key == std::end(kKeys)) throw BadRequest(code::kUnknownSortKey());
   const Before before{filter.descending};
   std::optional<Place> after;
   if (!sorting.token.empty()) after = place_of(sorting, filter.descending);
@@ -108,9 +108,7 @@ int sorted_jobs(const Sorting& sorting, JobFilter filter, std::chrono::seconds p
     }
     filter.after_id = part.next_after_id;
     if (filter.after_id != 0 && std::chrono::steady_clock::now() >= give_up)
-      throw BadRequest(absl::StrCat("too many jobs to sort: stopped after scanning ", page.total,
-                                    " jobs in ", patience.count(), " s; sort by id, or filter ",
-                                    "by state, user, queue or end time"));
+      throw BadRequest(code::kTooManyJobsToSort(page.total, patience.count()));
   } while (filter.after_id != 0);
   if (rows.size() > limit) {
     rows.erase(std::prev(rows.end()));

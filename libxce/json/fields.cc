@@ -433,9 +433,8 @@ uint64_t read_states(const JsonField& field, const JsonRequest& from) {
     else if (parse_job_state(word, &state))
       states |= 1 << static_cast<int>(state);
     else
-      throw BadRequest(absl::StrCat("unknown job state '", word, "'; the states are ",
-                                    absl::StrJoin(JsonForm<JobState>::words(), ", "),
-                                    "; you can also use the groups active and ended"));
+      throw BadRequest(
+          code::kUnknownStateName(word, absl::StrJoin(JsonForm<JobState>::words(), ", ")));
   }
   return states;
 }

@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "libxce/codes/client.h"
+#include "libxce/codes/requests.h"
 #include "libxce/json/json.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/packed_step.h"
@@ -362,7 +363,7 @@ bool JsonReader::read_member(const JsonField& field, T* member) {
   if constexpr (std::is_same_v<Value, std::shared_ptr<const Step>>) {
     Step step = *member == nullptr ? Step{} : **member;
     read_fields(&step);
-    if (step.job == 0 && !step.hosts.empty()) throw BadRequest("step_hosts requires step_of");
+    if (step.job == 0 && !step.hosts.empty()) throw BadRequest(code::kStepHostsWithoutJob());
     if (step.job != 0) *member = std::make_shared<const Step>(std::move(step));
     return step.job != 0;
   } else if constexpr (is_merged<Value>) {

@@ -43,13 +43,12 @@ uint32_t read_changes(const std::vector<std::string>& names, const JsonRequest& 
 }
 
 [[noreturn]] void refuse_no_change(const std::vector<std::string>& names) {
-  throw BadRequest(
-      absl::StrCat("nothing to change: set at least one of ", absl::StrJoin(names, ", ")));
+  throw BadRequest(code::kNoChangeRequested(absl::StrJoin(names, ", ")));
 }
 
 void check_names(const char* key, const std::vector<std::string>& names) {
   if (std::find(names.begin(), names.end(), "") != names.end())
-    throw BadRequest(absl::StrCat("the list ", key, " contains an empty name"));
+    throw BadRequest(code::kEmptyNameInList(key));
 }
 
 template <typename T>
@@ -68,19 +67,18 @@ void read_body(JsonReader* in, JobSpec* spec) {
   in->read_fields(&body);
   in->read_member({"command"}, &command);
   if (command.empty() && body.script.empty())
-    throw BadRequest("nothing to run: set 'script' or 'command', such as [\"sleep\", \"10\"]");
+    throw BadRequest(code::kCommandOrScriptMissing());
   if (!command.empty() && !body.script.empty())
-    throw BadRequest("set either 'command' or 'script', not both");
+    throw BadRequest(code::kCommandWithScript());
   if (!command.empty() && !body.args.empty())
-    throw BadRequest(
-        "'args' can be used only with 'script'; put a command's arguments in 'command'");
+    throw BadRequest(code::kArgsWithCommand());
   if (!command.empty() && command[0].empty())
-    throw BadRequest("the program name (the first element of command) is empty");
+    throw BadRequest(code::kEmptyProgramName());
   if (!body.script.empty() && !absl::StartsWith(body.script, "#!"))
-    throw BadRequest("script must begin with a #! line, such as #!/bin/sh");
+    throw BadRequest(code::kScriptWithoutInterpreter());
   for (const std::string& pair : body.env)
     if (pair.find('=') == std::string::npos || pair[0] == '=')
-      throw BadRequest(absl::StrCat("env: '", pair.substr(0, 100), "' is not KEY=VALUE"));
+      throw BadRequest(code::kMalformedEnvEntry(pair.substr(0, 100)));
   if (!command.empty()) {
     if (spec->name.empty()) spec->name = command[0].substr(command[0].rfind('/') + 1);
     body.args = std::move(command);
@@ -95,13 +93,13 @@ void read_array(JsonReader* in, JobSpec* spec) {
   std::vector<uint32_t> indices;
   if (from->is_string()) {
     absl::StatusOr<ArraySpec> array = parse_array_spec(from->get<std::string>());
-    if (!array.ok()) throw BadRequest(std::string(array.status().message()));
+    if (!array.ok()) throw BadRequest(code::kMalformedArray(array.status().message()));
     indices = std::move(array->indices);
     if (spec->array_limit == 0) spec->array_limit = array->limit;
   } else {
     JsonForm<std::vector<uint32_t>>::read({"array"}, *from, &indices);
   }
-  if (indices.empty()) throw BadRequest("array must contain at least one index");
+  if (indices.empty()) throw BadRequest(code::kArrayWithoutIndices());
   std::sort(indices.begin(), indices.end());
   indices.erase(std::unique(indices.begin(), indices.end()), indices.end());
   spec->array = std::move(indices);
@@ -110,7 +108,7 @@ void read_array(JsonReader* in, JobSpec* spec) {
 }  // namespace
 
 JsonReader::JsonReader(const JsonRequest& from, const std::string& what) : from_(from) {
-  if (!from.is_object()) throw BadRequest(what + " must be a JSON object");
+  if (!from.is_object()) throw BadRequest(code::kInvalidJsonValue(what, "must be a JSON object"));
 }
 
 const JsonRequest* JsonReader::find(const std::string& key) {
@@ -128,16 +126,14 @@ void JsonReader::finish() const {
 JsonRequest parse_request(const char* text) {
   const std::string_view all = text == nullptr || *text == '\0' ? "{}" : text;
   if (all.size() > kMostBytes)
-    throw BadRequest(absl::StrCat("the request is too large (", all.size(), " bytes; the limit is ",
-                                  kMostBytes, ")"));
+    throw BadRequest(code::kJsonTooLarge(all.size(), kMostBytes));
   const auto check = [](int depth, JsonRequest::parse_event_t, const JsonRequest&) {
     if (depth > kMostDepth)
-      throw BadRequest(
-          absl::StrCat("the request's JSON is nested more than ", kMostDepth, " levels deep"));
+      throw BadRequest(code::kJsonTooDeep(kMostDepth));
     return true;
   };
   JsonRequest out = JsonRequest::parse(all, check, false);
-  if (out.is_discarded()) throw BadRequest("the request is not valid JSON");
+  if (out.is_discarded()) throw BadRequest(code::kMalformedJson());
   return out;
 }
 
@@ -161,12 +157,10 @@ JobSpec read_submission(const JsonRequest& from) {
   read_array(&in, &spec);
   in.finish();
   if (!spec.work_dir.empty() && spec.work_dir[0] != '/')
-    throw BadRequest("work_dir must be an absolute path");
+    throw BadRequest(code::kWorkDirNotAbsolute());
   for (const Dependency& dependency : spec.dependencies)
     if ((dependency.job == 0) != (dependency.kind == DependencyKind::kSingleton))
-      throw BadRequest(
-          "invalid dependency: omit job_id for a singleton dependency, and set it for any other "
-          "kind");
+      throw BadRequest(code::kDependencyJobIdMismatch());
   return spec;
 }
 
@@ -197,7 +191,7 @@ JobControl read_job_change(const JsonRequest& from) {
   for (const auto& [key, text] :
        {std::pair{"name", &control.modify.name}, {"queue", &control.modify.queue}})
     if (text->empty() && in.find(key) != nullptr)
-      throw BadRequest(absl::StrCat(key, " must not be empty"));
+      throw BadRequest(code::kInvalidJsonValue(key, "must not be empty"));
   return control;
 }
 
@@ -210,13 +204,13 @@ QueueControl read_queue_control(const JsonRequest& from) {
       control.action == QueueAction::kCreate || control.action == QueueAction::kUpdate;
   const uint32_t mask = settings ? read_changes(kQueueChanges, from, &in, &control.queue) : 0;
   in.finish();
-  if (control.queue.name.empty()) throw BadRequest("the name of the queue is missing");
+  if (control.queue.name.empty()) throw BadRequest(code::kQueueNameMissing());
   check_names("allowed_users", control.queue.allowed_users);
   check_names("allowed_groups", control.queue.allowed_groups);
   if (control.action != QueueAction::kUpdate) return control;
   if (mask == 0) refuse_no_change(kQueueChanges);
   if ((mask & 1 << 5) != 0 && !control.queue.is_default)
-    throw BadRequest("the default queue cannot be unset; make another queue the default instead");
+    throw BadRequest(code::kDefaultQueueUnset());
   control.mask = mask;
   return control;
 }
@@ -230,7 +224,7 @@ LimitControl read_limit_control(const JsonRequest& from) {
   control.mask = read_changes(kLimitChanges, from, &in, &control.limits);
   in.finish();
   if (control.mask == 0 && !reset) refuse_no_change(kLimitChanges);
-  if (control.mask != 0 && reset) throw BadRequest("set either limits or 'reset', not both");
+  if (control.mask != 0 && reset) throw BadRequest(code::kLimitsWithReset());
   return control;
 }
 
@@ -243,7 +237,7 @@ PolicyControl read_policy_control(const JsonRequest& from) {
   in.read_member({"reset_used"}, &control.reset_used);
   in.read_member({"modify_index"}, &policy.modify_index);
   if (!in.read_member({"kind"}, &policy.kind))
-    throw BadRequest("kind must be association, qos or license");
+    throw BadRequest(code::kPolicyKindMissing());
   switch (policy.kind) {
     case PolicyKind::kAssociation: in.read_fields(&policy.association); break;
     case PolicyKind::kQos: in.read_fields(&policy.qos); break;
