@@ -12,6 +12,7 @@
 #include "libxce/client/c_values.h"
 #include "libxce/client/context.h"
 #include "libxce/client/operations.h"
+#include "libxce/client/ops.h"
 #include "libxce/codes/client.h"
 #include "libxce/json/json.h"
 #include "xce/fields.h"
@@ -185,7 +186,7 @@ int xcecli_jobsub_with(xcecli_ctx_t ctx, const xce_job_spec_t* spec, const xce_f
     return refuse(-EINVAL, bad.reason());
   }
   xce::Result result;
-  const int rc = write(ctx, merged, &result);
+  const int rc = submit_job(ctx, merged, requested_fields(merged), &result);
   if (rc >= 0 && out != nullptr) *out = {result.job, result.count, result.existing};
   return rc;
 }

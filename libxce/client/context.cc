@@ -195,7 +195,8 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
   if (forked()) return fail(op, error, -E_XCE_FORKED);
   if (loop_->is_callback()) return fail(op, error, -EDEADLK);
   const std::shared_lock<std::shared_mutex> inside(calling_);
-  auto call = new_call({});
+  const uint32_t implicit = implicit_ & ~op->requested;
+  auto call = new_call({}, implicit);
   const int given_ms = options.deadline_ms > 0 ? options.deadline_ms : config_.call_deadline_ms;
   call->what.category = op->category;
   call->what.started_ms = steady_ms();
@@ -212,20 +213,20 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
   const int rc = sent ? 0 : loop_->run(call);
   if (rc < 0) return fail(op, error, rc, rc == -EINVAL ? code::kContextNotStarted() : CodedText());
   if (op->category != Category::kConnect) ++calls_;
-  if (!sent) call = resend_to_older_cluster(std::move(call));
+  if (!sent) call = resend_to_older_cluster(std::move(call), implicit);
   *error = {};  // the hook may have left some of its own
   if (!sent) return finish(op, *call, error);
   error->attempts = 1;
   return 0;
 }
 
-std::shared_ptr<Loop::Call> Context::new_call(const NewCall& what) {
+std::shared_ptr<Loop::Call> Context::new_call(const NewCall& what, uint32_t implicit) {
   auto call = std::make_shared<Loop::Call>();
   call->what = what;
   // Daemons are not refused: they work without the fields that an older primary ignores.
   if (role() == HostRole_worker || role() == HostRole_scheduler) return call;
-  call->what.fit_to_older = [this, message = &call->message](const std::string& release) {
-    return fit_to_primary(message->getRoot<wire::Request>().getOp(), implicit_, release);
+  call->what.fit_to_older = [implicit, message = &call->message](const std::string& release) {
+    return fit_to_primary(message->getRoot<wire::Request>().getOp(), implicit, release);
   };
   return call;
 }
@@ -233,18 +234,19 @@ std::shared_ptr<Loop::Call> Context::new_call(const NewCall& what) {
 // An upgraded primary refuses newer fields until the cluster version rises, and hello does not
 // report that version. So after a refusal, this asks for it and resends the write without the
 // implicit fields that are too new. Returns the call whose result counts.
-std::shared_ptr<Loop::Call> Context::resend_to_older_cluster(std::shared_ptr<Loop::Call> refused) {
+std::shared_ptr<Loop::Call> Context::resend_to_older_cluster(std::shared_ptr<Loop::Call> refused,
+                                                             uint32_t implicit) {
   if (refused->result.status != -E_XCE_INVALID || !refused->result.answered ||
       refused->what.category != Category::kWrite || !refused->what.fit_to_older ||
       look([](const Engine& engine) { return engine.primary_release(); }).empty())
     return refused;
   auto request = refused->message.getRoot<wire::Request>();
-  auto again = new_call(refused->what);
+  auto again = new_call(refused->what, implicit);
   again->message.setRoot(request.asReader());
-  const bool has_implicit = drop_implicit(request.getOp(), implicit_, kFirstVersion);
+  const bool has_implicit = drop_implicit(request.getOp(), implicit, kFirstVersion);
   const ClusterVersion version = has_implicit ? ask_cluster_version(refused->what) : 0;
   if (version == 0 ||
-      !drop_implicit(again->message.getRoot<wire::Request>().getOp(), implicit_, version) ||
+      !drop_implicit(again->message.getRoot<wire::Request>().getOp(), implicit, version) ||
       loop_->run(again) < 0)
     return refused;
   return again;
@@ -252,7 +254,7 @@ std::shared_ptr<Loop::Call> Context::resend_to_older_cluster(std::shared_ptr<Loo
 
 // Returns 0 if no controller reports the version before the deadline of `within`.
 ClusterVersion Context::ask_cluster_version(const NewCall& within) {
-  const auto call = new_call({Category::kAnyNode, within.started_ms, within.deadline_ms});
+  const auto call = new_call({Category::kAnyNode, within.started_ms, within.deadline_ms}, 0);
   ClusterVersion version = 0;
   Operation op;
   op.encode = [](wire::Op::Builder to) { to.setClusterStatus(); };

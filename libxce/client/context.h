@@ -64,6 +64,7 @@ struct Operation {
   std::function<int(wire::Reply::Reader)> accept;
   std::string after;  // of a list: the name behind which it is to begin
   bool stale_ok = false;
+  uint32_t requested = 0;  // the ImplicitField bits that this request must not lose
   // Of a write; set by run() before it calls encode.
   std::optional<xce_op_id_t> chosen;  // its caller's own operation id
   uint64_t number = 0;                // that no other write of this client, or of that id, has
@@ -123,8 +124,9 @@ class Context {
   Engine::Settings engine_settings();
   Driver::Callbacks callbacks();
   void encode(Operation* op, const CallOptions& options, capnp::MessageBuilder* message);
-  std::shared_ptr<Loop::Call> new_call(const NewCall& what);
-  std::shared_ptr<Loop::Call> resend_to_older_cluster(std::shared_ptr<Loop::Call> refused);
+  std::shared_ptr<Loop::Call> new_call(const NewCall& what, uint32_t implicit);
+  std::shared_ptr<Loop::Call> resend_to_older_cluster(std::shared_ptr<Loop::Call> refused,
+                                                      uint32_t implicit);
   ClusterVersion ask_cluster_version(const NewCall& within);
   int finish(Operation* op, const Loop::Call& call, xce_error_t* error);
   int take_answer(Operation* op, const Loop::Call& call);

@@ -165,6 +165,7 @@ int submit(JsonCall* call) {
   JobSpec spec = read_job_to_submit(call->request, &notices);
   // Defaults differ between releases, but a repeated request must have the same hash in all.
   spec.body_hash = body_hash(spec);
+  const uint32_t requested = requested_fields(spec);
   if (call->request.value("create_output_dirs", JsonRequest()).is_null())
     cli::create_output_dirs(&spec);
   if (call->ctx == nullptr) {
@@ -172,7 +173,7 @@ int submit(JsonCall* call) {
     return 0;
   }
   Result result;
-  const int rc = write(call->ctx, spec, &result);
+  const int rc = submit_job(call->ctx, spec, requested, &result);
   Submitted made{result.job, result.count, result.existing};
   if (rc == -E_XCE_DUP_JOB && last_error()->same_body) {  // the same submission again
     made = {last_error()->job, 1, true};

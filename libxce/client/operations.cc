@@ -69,7 +69,8 @@ uint32_t own_attempt_of(JobId job) {
 
 // *too_early: the request came from inside a job that the controllers still count as STARTING, and
 // may be sent again.
-int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too_early) {
+int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Result* result,
+                bool* too_early) {
   if (spec.body != nullptr && spec.body->script.size() > XCE_MAX_SCRIPT_BYTES)
     return refuse(-E_XCE_INVALID,
                   code::kScriptTooLargeToSend(spec.body->script.size(), XCE_MAX_SCRIPT_BYTES));
@@ -79,6 +80,7 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too
   Result made;
   Operation op;
   op.category = Category::kWrite;
+  op.requested = requested;
   op.encode = [&](OpBuilder to) {
     auto job = to.initJobSubmit();
     wire::write_spec(spec, wire::Detail::kFull, job);
@@ -106,17 +108,6 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too
   *too_early = rc == -E_XCE_INVALID && attempt != 0 && !op.chosen &&
                last_failure(rc).is(code::kStepJobStarting);
   return rc;
-}
-
-// A script runs before the controllers have the report of its start, so its first step waits.
-int submit(xcecli_ctx_t ctx, const JobSpec& spec, Result* result) {
-  constexpr int kFirstPauseMs = 4, kLastPauseMs = 4096;
-  for (int pause_ms = kFirstPauseMs;; pause_ms *= 2) {
-    bool too_early = false;
-    const int rc = submit_once(ctx, spec, result, &too_early);
-    if (!too_early || pause_ms > kLastPauseMs) return rc;
-    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
-  }
 }
 
 int take_page(Reply reply, JobPage* out) {
@@ -178,9 +169,27 @@ uint64_t body_hash(JobSpec spec) {
   return canonical_hash(root.asReader());
 }
 
+uint32_t requested_fields(const JobSpec& spec) {
+  uint32_t requested = 0;
+  if (spec.options->create_output_dirs) requested |= kImplicitOutputDirs;
+  if (!spec.options->resource_limits.empty()) requested |= kImplicitLimits;
+  return requested;
+}
+
+// A script runs before the controllers have the report of its start, so its first step waits.
+int submit_job(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Result* result) {
+  constexpr int kFirstPauseMs = 4, kLastPauseMs = 4096;
+  for (int pause_ms = kFirstPauseMs;; pause_ms *= 2) {
+    bool too_early = false;
+    const int rc = submit_once(ctx, spec, requested, result, &too_early);
+    if (!too_early || pause_ms > kLastPauseMs) return rc;
+    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+  }
+}
+
 int write(xcecli_ctx_t ctx, const Op& op, Result* result) {
   if (ctx == nullptr) return -EINVAL;
-  if (const auto* spec = std::get_if<JobSpec>(&op)) return submit(ctx, *spec, result);
+  if (const auto* spec = std::get_if<JobSpec>(&op)) return submit_job(ctx, *spec, 0, result);
   return call(
       ctx, std::holds_alternative<Notify>(op) ? Category::kFireAndForget : Category::kWrite,
       [&](OpBuilder to) { wire::write_op(op, to); },

@@ -158,6 +158,7 @@ void check_without_sbatch(const slurm::Given& given) {
   }
   if (absl::StrContains(given.text("partition"), ',')) refuse("a list of partitions");
   if (given.has("mail-type") && !given.has("mail-user")) refuse("--mail-type without --mail-user");
+  if (given.has("propagate") && given.text("propagate") != "NONE") refuse("--propagate");
   if (slurm::needs_hosts(given)) {
     refuse("an option that depends on the hosts' hardware, such as --gpus or --threads-per-core,");
   }

@@ -71,6 +71,7 @@ TEST(ParseSubmission, RefusesWhatItCannotHonor) {
   for (const auto& [text, error] : std::vector<std::pair<std::string, std::string>>{
            {of_option("memory", "lots"), "invalid memory: 'lots'"},
            {of_option("memroy", 1), "did you mean 'memory'?"},
+           {of_lines("#SBATCH --propagate=ALL"), "--propagate works only with sbatch"},
            {of_lines("#XCE --env HOME"), "--env HOME has no value"},
            {of_lines("#XCE --sheet /etc/passwd"), "--sheet names a file"},
            {of_lines("#XCE --afterok 7[1]"), "the task's job ID"},
