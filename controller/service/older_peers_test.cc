@@ -203,6 +203,43 @@ TEST_F(OlderPeersTest, TheActiveSchedulerCountsUntilAnotherTakesOver) {
   EXPECT_EQ(write(with_min_cpus()), 0) << message_;
 }
 
+TEST_F(OlderPeersTest, AtVersion04AWorkerOf03GetsNoJobWithAGracePeriod) {
+  JobSpec graceful = waiting_for(0);
+  Recovery recovery;
+  recovery.grace_s = 60;
+  graceful.recovery = recovery;
+  ASSERT_EQ(write(graceful), 0) << message_;
+  const auto send = [](TestClient& from, uint64_t number, const Op& op) {
+    return from.call([&](wire::Request::Builder request) {
+      request.setOpSeq(number);
+      request.setLowestUnanswered(number);
+      wire::write_op(op, request.initOp());
+    });
+  };
+  Join join;
+  join.role = Role::kWorker;
+  join.instance = 7;
+  join.host.cpus = 4;
+  join.host.memory_mb = 1000;
+  join.host.version = "0.3.0";
+  const auto worker = connect(Role::kWorker, "0.3.0");
+  ASSERT_EQ(send(*worker, 1, join)->reply().getStatus(), 0);
+  EXPECT_EQ(write(graceful), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("grace periods need release 0.4"));
+
+  const auto scheduler = connect(Role::kScheduler, "0.4.0");
+  Dispatches both;
+  both.epoch = scheduler->join(Role::kScheduler)->reply().getBody().getJoined().getEpoch();
+  Alloc alloc;
+  alloc.host = "s1";
+  alloc.cpus = 1;
+  both.items = {Dispatch{1, 1, {alloc}}, Dispatch{2, 1, {alloc}}};
+  const auto answer = send(*scheduler, 2, both);
+  ASSERT_EQ(answer->reply().getStatus(), 0);
+  EXPECT_EQ(answer->reply().getBody().getDispatched()[0], 0);
+  EXPECT_EQ(answer->reply().getBody().getDispatched()[1], E_XCE_STALE);
+}
+
 TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
   Job job;
   job.usage = Usage{2030, 900, 5000};

@@ -9,6 +9,7 @@
 #include "controller/service/rights.h"
 #include "controller/service/scheduler_release.h"
 #include "controller/service/work.h"
+#include "controller/service/worker_releases.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/queues.h"
@@ -141,6 +142,7 @@ void WriteHandler::add(Request request) {
   }
   if (!check_version(request, &command.op)) return;
   if (!check_schedulers(request, command.op)) return;
+  if (!check_workers(request, &command.op)) return;
   // A small message can expand to a large command: Cap'n Proto pointers may share their target.
   const size_t bytes = encoded_bytes(command);
   if (bytes > kMaxWriteBytes) {
@@ -323,6 +325,16 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
   const CodedText refusal = code::kSchedulerTooOld(oldest->name, version_text(oldest->release),
                                                    needed.settings, version_text(needed.version));
   // An earlier attempt of the same request may have been accepted before that scheduler connected.
+  replies_->fail(request, unless_resent(request, refusal));
+  return false;
+}
+
+bool WriteHandler::check_workers(const Request& request, Op* op) {
+  if (state_->version() != state::kVersion04) return true;
+  if (auto* items = std::get_if<Dispatches>(op)) void_placements_on_older_workers(*state_, items);
+  const auto* const spec = std::get_if<JobSpec>(op);
+  const CodedText refusal = spec != nullptr ? older_worker_refusal(*state_, *spec) : CodedText();
+  if (refusal.empty()) return true;
   replies_->fail(request, unless_resent(request, refusal));
   return false;
 }

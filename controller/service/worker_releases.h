@@ -1,0 +1,20 @@
+// Keeps jobs away from workers that would ignore their options, while the cluster version is 0.4.
+// From 0.5 on, the state machine does this (rule::kWorkerReleases). PURE.
+#ifndef XCE_CONTROLLER_SERVICE_WORKER_RELEASES_H_
+#define XCE_CONTROLLER_SERVICE_WORKER_RELEASES_H_
+
+#include "controller/state/state.h"
+#include "libxce/model/command.h"
+
+namespace xce::service {
+
+// Returns why a submission is refused, or an empty value.
+CodedText older_worker_refusal(const state::State& state, const JobSpec& spec);
+
+// Changes each placement on such a worker into one that every release refuses as outdated. The job
+// keeps waiting, and the reply still has one status per item.
+void void_placements_on_older_workers(const state::State& state, Dispatches* dispatches);
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_SERVICE_WORKER_RELEASES_H_
