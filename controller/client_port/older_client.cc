@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/dependency_limits.h"
+#include "controller/service/scheduler_release.h"
 #include "controller/state/compat/rules.h"
 #include "libxce/model/size.h"
 
@@ -14,8 +15,6 @@ void shorten_dependencies(Role role, Job* job) {
   const Rare<std::vector<Dependency>> all = job->spec.dependencies;
   if (role == Role::kScheduler || role == Role::kWorker) {
     job->spec.dependencies.clear();
-    // A scheduler cannot know when the job may start, so the job waits for a newer scheduler.
-    if (role == Role::kScheduler && job->state == JobState::kPending) job->state = JobState::kHeld;
     return;
   }
   job->spec.dependencies = std::vector<Dependency>(all.begin(), all.begin() + kMaxDependencies04);
@@ -34,8 +33,12 @@ std::optional<Job> job_for_older(const Job& job, const Recipient& recipient, Ste
   const bool counts_twice = recipient.release < state::kVersion04 && job.attempts->usage_has_steps;
   const bool cannot_decode = job.spec.dependencies.size() > kMaxDependencies04;
   const bool needs_lists = job.spec.step != nullptr && is_packed(*job.spec.step);
-  if (!counts_twice && !cannot_decode && !needs_lists) return std::nullopt;
+  // A job whose options the scheduler would ignore waits for a newer scheduler.
+  const bool must_wait = recipient.role == Role::kScheduler && job.state == JobState::kPending &&
+                         scheduler_release_for_job(job.spec).version > recipient.release;
+  if (!counts_twice && !cannot_decode && !needs_lists && !must_wait) return std::nullopt;
   Job seen = job;
+  if (must_wait) seen.state = JobState::kHeld;
   seen.spec.step = steps != nullptr ? steps->unpack(job.spec.step) : unpacked(job.spec.step);
   if (counts_twice) seen.usage = job.attempts->script_usage;
   if (cannot_decode) shorten_dependencies(recipient.role, &seen);

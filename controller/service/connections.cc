@@ -112,6 +112,11 @@ const OlderScheduler* Connections::oldest_scheduler() const {
   return oldest;
 }
 
+const OlderScheduler* Connections::older_scheduler(ConnId id) const {
+  const auto it = older_schedulers_.find(id);
+  return it == older_schedulers_.end() ? nullptr : &it->second;
+}
+
 // ---- subscriptions ------------------------------------------------------------------------------
 
 void Connections::count_watches(ConnectionInfo* connection, const std::string& user, size_t jobs) {

@@ -76,6 +76,8 @@ class Connections {
   ConnId active_scheduler() const;
   // The oldest scheduler that is connected or active; null if none is older than this controller.
   const OlderScheduler* oldest_scheduler() const;
+  // Null unless the connection is that of a scheduler that is older than this controller.
+  const OlderScheduler* older_scheduler(ConnId id) const;
 
   // Serve the requests of the same names.
   void subscribe(const Request& request);

@@ -240,6 +240,28 @@ TEST_F(OlderPeersTest, AtVersion04AWorkerOf03GetsNoJobWithAGracePeriod) {
   EXPECT_EQ(answer->reply().getBody().getDispatched()[1], E_XCE_STALE);
 }
 
+TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithNewerOptionsAsHeld) {
+  ASSERT_EQ(write(with_min_cpus()), 0) << message_;
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.3.0", 2).state, JobState::kHeld);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.3.0", 1).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.4.0", 2).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kUser, "0.3.0", 2).state, JobState::kPending);
+}
+
+TEST_F(OlderPeersTest, ASchedulerThatWouldIgnoreASettingCannotTakeOver) {
+  PolicyControl control;
+  control.complete = true;
+  control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.name = "closed";
+  set_quota_limit(&control.policy.qos.all, &Quota::max_running, 0);
+  ASSERT_EQ(write(control), 0) << message_;
+  const auto of_03 = connect(Role::kScheduler, "0.3.0");
+  const auto refused = of_03->join(Role::kScheduler);
+  EXPECT_EQ(refused->reply().getStatus(), E_XCE_INVALID);
+  EXPECT_THAT(refused->reply().getMessage().cStr(), HasSubstr("does not support limits of 0"));
+  EXPECT_EQ(connect(Role::kScheduler, "0.4.0")->join(Role::kScheduler)->reply().getStatus(), 0);
+}
+
 TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
   Job job;
   job.usage = Usage{2030, 900, 5000};

@@ -46,6 +46,12 @@ SchedulerRelease release_for_qos(const Qos& qos) {
   return for_all.version != 0 ? for_all : release_for_quota(qos.each_user);
 }
 
+SchedulerRelease release_for_policy(const Policy& policy) {
+  if (policy.kind == PolicyKind::kLicense) return {};
+  return policy.kind == PolicyKind::kQos ? release_for_qos(policy.qos)
+                                         : release_for_association(policy.association);
+}
+
 SchedulerRelease release_for_queue(const Queue& queue, uint32_t mask) {
   if ((mask & bit_of(QueueChange::limits_qos)) != 0 && !queue.limits_qos.empty())
     return since_04("a queue's QOS limits");
@@ -93,10 +99,7 @@ struct ReleaseForOp {
     return release_for_queue(control.queue, kAllChanges<QueueChange>);
   }
   SchedulerRelease operator()(const PolicyControl& control) const {
-    const Policy& policy = control.policy;
-    if (control.remove || policy.kind == PolicyKind::kLicense) return {};
-    return policy.kind == PolicyKind::kQos ? release_for_qos(policy.qos)
-                                           : release_for_association(policy.association);
+    return control.remove ? SchedulerRelease() : release_for_policy(control.policy);
   }
   SchedulerRelease operator()(const ConfigChange& change) const {
     SchedulerRelease newest;
@@ -118,5 +121,18 @@ struct ReleaseForOp {
 }  // namespace
 
 SchedulerRelease scheduler_release_for(const Op& op) { return std::visit(ReleaseForOp{}, op); }
+
+SchedulerRelease scheduler_release_for_job(const JobSpec& spec) { return release_for_job(spec); }
+
+SchedulerRelease scheduler_release_for_site(const state::State& state) {
+  SchedulerRelease newest;
+  const auto include = [&newest](const SchedulerRelease& needed) {
+    if (needed.version > newest.version) newest = needed;
+  };
+  for (const auto& [name, queue] : state.queues())
+    include(release_for_queue(queue, kAllChanges<QueueChange>));
+  for (const auto& [key, policy] : state.policies()) include(release_for_policy(policy));
+  return newest;
+}
 
 }  // namespace xce::service

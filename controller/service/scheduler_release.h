@@ -3,6 +3,7 @@
 #ifndef XCE_CONTROLLER_SERVICE_SCHEDULER_RELEASE_H_
 #define XCE_CONTROLLER_SERVICE_SCHEDULER_RELEASE_H_
 
+#include "controller/state/state.h"
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
 
@@ -14,6 +15,9 @@ struct SchedulerRelease {
 };
 
 SchedulerRelease scheduler_release_for(const Op& op);
+SchedulerRelease scheduler_release_for_job(const JobSpec& spec);
+// For the queues, accounts and QOS that exist. Visits all of them.
+SchedulerRelease scheduler_release_for_site(const state::State& state);
 
 }  // namespace xce::service
 

@@ -318,9 +318,14 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
 }
 
 bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
-  const OlderScheduler* const oldest = connections_->oldest_scheduler();
+  const bool joins = std::holds_alternative<Join>(op);
+  const OlderScheduler* const oldest =
+      joins ? connections_->older_scheduler(request.conn) : connections_->oldest_scheduler();
   if (oldest == nullptr) return true;
-  const SchedulerRelease needed = scheduler_release_for(op);
+  // The active scheduler may always rejoin, or upgrading the controllers could stop all scheduling.
+  if (joins && oldest->session == state_->scheduler().client) return true;
+  const SchedulerRelease needed =
+      joins ? scheduler_release_for_site(*state_) : scheduler_release_for(op);
   if (needed.version <= oldest->release) return true;
   const CodedText refusal = code::kSchedulerTooOld(oldest->name, version_text(oldest->release),
                                                    needed.settings, version_text(needed.version));
