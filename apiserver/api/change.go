@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -43,6 +44,8 @@ type said struct {
 	ID     uint64 `json:"id,omitempty" doc:"ID of the job, array or controller"`
 	Name   string `json:"name,omitempty" doc:"name of the host, queue or user"`
 	Action string `json:"action"`
+
+	Notices []string `json:"notices,omitempty" doc:"messages to show to the user, for example why some tasks of an array were not changed"`
 }
 
 type saidOutput struct{ Body said }
@@ -52,9 +55,13 @@ func (s *Server) change(ctx context.Context, once *Once, w write) (*saidOutput, 
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.backend.Change(ctx, w.operation, w.request); err != nil {
+	reply, err := s.backend.Change(ctx, w.operation, w.request)
+	if err != nil {
 		return nil, problemOf(ctx, err, !w.twice || once.IdempotencyKey != "")
 	}
+	var result struct{ Notices []string }
+	_ = json.Unmarshal(reply, &result) // the change is made, whatever the reply contains
+	w.said.Notices = result.Notices
 	return &saidOutput{w.said}, nil
 }
 

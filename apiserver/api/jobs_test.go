@@ -331,3 +331,11 @@ func TestAPageEndsBehindAllTasksOfItsLastRow(t *testing.T) {
 	require.Contains(t, body, `"next_page_token":"asc-539"`)
 	require.Contains(t, s.do("GET", "/api/v1/jobs?limit=1&order=desc", "").Body.String(), `"next_page_token":"desc-42"`)
 }
+
+func TestPartlyRefusedArrayHasNotices(t *testing.T) {
+	s := newServer(t)
+	s.fake.changeReply = json.RawMessage(`{"changed":1,"notices":["job 6 is running"]}`)
+	w := s.do("POST", "/api/v1/arrays/5/hold", "")
+	require.Equal(t, 202, w.Code, w.Body.String())
+	require.JSONEq(t, `{"id":5,"action":"hold","notices":["job 6 is running"]}`, w.Body.String())
+}

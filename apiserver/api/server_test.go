@@ -30,6 +30,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // fake is a recording backend. libxce itself judges the requests. Submissions are kept as the controllers do; everything else is answered from the
 // fields, with all that a value of libxce has.
 type fake struct {
+	changeReply json.RawMessage // replaces the usual reply to a control
+
 	mu         sync.Mutex
 	err        error // of every call
 	jobs       []model.Job
@@ -191,6 +193,9 @@ func (f *fake) Change(ctx context.Context, operation string, request any) (json.
 	f.keys = append(f.keys, model.OpKeyOf(ctx))
 	text, _ := json.Marshal(request)
 	f.controls = append(f.controls, operation+" "+string(text))
+	if f.changeReply != nil {
+		return f.changeReply, f.err
+	}
 	return json.RawMessage(`{"changed":1}`), f.err
 }
 

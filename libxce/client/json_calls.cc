@@ -191,8 +191,12 @@ int submit(JsonCall* call) {
 
 int change(JsonCall* call, const Op& op) {
   if (call->ctx == nullptr) return 0;
-  const int rc = write(call->ctx, op);
-  if (rc >= 0) call->answer["changed"] = rc;
+  Result result;
+  const int rc = write(call->ctx, op, &result);
+  if (rc < 0) return rc;
+  call->answer["changed"] = rc;
+  // A control succeeds if any of its jobs accepts it. The message describes the others.
+  if (!result.message.empty()) call->answer["notices"].push_back(result.message.text());
   return rc;
 }
 

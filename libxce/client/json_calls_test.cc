@@ -204,5 +204,17 @@ TEST(JsonCalls, AnOlderPrimaryLosesDefaultsButNoRequestedField) {
   EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 1U);
 }
 
+TEST(JsonCalls, APartlyRefusedControlHasANotice) {
+  MockMaster primary([](const Seen& seen) {
+    Answer answer;
+    if (seen.which == Which::JOB_CTRL) answer.notice = "job 43 is running";
+    return answer;
+  });
+  Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0) << error().message;
+  EXPECT_EQ(ask(client, "jobctrl", {{"ids", {42, 43}}, {"action", "hold"}})["notices"].dump(),
+            R"(["job 43 is running"])");
+}
+
 }  // namespace
 }  // namespace xce::client

@@ -287,7 +287,7 @@ bool MockMaster::handle(int fd, uint64_t connection, const std::vector<uint64_t>
   reply.setClusterId(answer.cluster_id);
   reply.setRedirectHost(answer.redirect_host);
   reply.setRedirectPort(answer.redirect_port);
-  reply.setMessage(answer.status == 0 ? "" : answer.message.text());
+  reply.setMessage(answer.status == 0 ? answer.notice : answer.message.text());
   if (answer.status != 0 && !answer.message.code().empty())
     wire::write_code(answer.message, reply.initMessageCode());
   fill_body(seen.which, answer, reply.initBody());
