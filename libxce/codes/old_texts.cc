@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/codes/client.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
@@ -33,6 +34,10 @@ constexpr OldText kOldTexts[] = {
     {code::kAbandonedOnUnreachableHost.name, "{cause} while its host {host} was unreachable{}"},
     {code::kTimeLimitPassedOnUnreachableHost.name,
      "its time limit passed while host {host} was unreachable"},
+    // Questions that an older scheduler does not understand.
+    {code::kUnknownSchedulerCommand.name, "the scheduler knows these questions: {}"},
+    {code::kUnknownJsonKey.name, "there is no '{key}' here; known are {known}"},
+    {code::kUnknownJsonKey.name, "there is no '{key}' here; the known keys are {known}"},
     // No host can run the job, or its dependency has failed.
     {code::kNoHostJoined.name, "no host has joined{}"},
     {code::kNoHostAcceptingJobs.name, "no host is accepting jobs: {summary}"},

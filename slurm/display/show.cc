@@ -13,6 +13,7 @@
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/display/host_rows.h"
+#include "slurm/display/older_scheduler.h"
 
 namespace xce::slurm {
 namespace {
@@ -161,13 +162,10 @@ absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs) {
 absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question) {
   constexpr size_t kLongest = (size_t{1} << 20) + 1;
   std::string answer(kLongest, '\0');
-  RETURN_IF_ERROR(session
-                      .call("the request to the scheduler failed",
-                            [&](xcecli_ctx_t ctx) {
-                              return xcecli_schedadmin(ctx, question.c_str(), answer.data(),
-                                                       answer.size());
-                            })
-                      .status());
+  const auto asked = session.call("the request to the scheduler failed", [&](xcecli_ctx_t ctx) {
+    return xcecli_schedadmin(ctx, question.c_str(), answer.data(), answer.size());
+  });
+  if (!asked.ok()) return explain_older_scheduler(asked.status());
   Json json = Json::parse(answer.c_str(), nullptr, false);
   if (json.is_discarded()) return absl::InternalError("the scheduler's reply is not valid JSON");
   return json;
