@@ -1,5 +1,5 @@
-// Codes for the texts of releases 0.1 to 0.4, which have none. This is the only place where logic
-// reads a text. PURE.
+// Codes for the texts of releases 0.1 to 0.4, which have none. docs/internals/codes.md lists the
+// few other places where logic reads a text. PURE.
 #ifndef XCE_LIBXCE_CODES_OLD_TEXTS_H_
 #define XCE_LIBXCE_CODES_OLD_TEXTS_H_
 
