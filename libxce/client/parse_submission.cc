@@ -158,7 +158,6 @@ void check_without_sbatch(const slurm::Given& given) {
   }
   if (absl::StrContains(given.text("partition"), ',')) refuse("a list of partitions");
   if (given.has("mail-type") && !given.has("mail-user")) refuse("--mail-type without --mail-user");
-  if (given.has("propagate") && given.text("propagate") != "NONE") refuse("--propagate");
   if (slurm::needs_hosts(given)) {
     refuse("an option that depends on the hosts' hardware, such as --gpus or --threads-per-core,");
   }
@@ -171,6 +170,9 @@ JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
   slurm::warn_of_late_lines(name, script, warnings);
   add_as_sbatch_options(options, &given);
   check_without_sbatch(given);
+  if (given.has("propagate") && given.text("propagate") != "NONE") {
+    warnings->push_back("--propagate has no effect; only sbatch can pass on your resource limits");
+  }
   slurm::Surroundings around;
   around.now_ms = absl::ToUnixMillis(absl::Now());
   Why why = Why::kNone;

@@ -67,11 +67,19 @@ TEST(ParseSubmission, ReadsSbatchLinesAsSbatchDoes) {
   EXPECT_EQ(fields["stdout_path"], "slurm-%j.out");
 }
 
+TEST(ParseSubmission, WarnsThatLimitsAreNotPropagated) {
+  const auto warnings = [](const std::string& limits) {
+    const std::string script = "#!/bin/sh\n#SBATCH --propagate=" + limits + "\ntrue\n";
+    return parse_submission({{"script", script}})["warnings"].dump();
+  };
+  EXPECT_TRUE(absl::StrContains(warnings("ALL"), "--propagate has no effect"));
+  EXPECT_EQ(warnings("NONE"), "[]");
+}
+
 TEST(ParseSubmission, RefusesWhatItCannotHonor) {
   for (const auto& [text, error] : std::vector<std::pair<std::string, std::string>>{
            {of_option("memory", "lots"), "invalid memory: 'lots'"},
            {of_option("memroy", 1), "did you mean 'memory'?"},
-           {of_lines("#SBATCH --propagate=ALL"), "--propagate works only with sbatch"},
            {of_lines("#XCE --env HOME"), "--env HOME has no value"},
            {of_lines("#XCE --sheet /etc/passwd"), "--sheet names a file"},
            {of_lines("#XCE --afterok 7[1]"), "the task's job ID"},
