@@ -46,10 +46,11 @@ void Writes::propose(uint64_t now_ms, int64_t wall_ms, ClusterVersion version) {
 }
 
 void Writes::propose_more() {
-  // The second half is only for commands that fit, so that long ones leave room for short ones.
+  // Long commands go one at a time, because a short one must wait for all that were proposed.
   const auto has_room = [this] {
-    return under_way_us_ < kMaxUnderWayUs / 2 ||
-           under_way_us_ + added_.next().work_us <= kMaxUnderWayUs;
+    const uint64_t work_us = added_.next().work_us;
+    return work_us > kMaxEntryUs ? under_way_us_ <= kMaxEntryUs
+                                 : under_way_us_ + work_us <= kMaxUnderWayUs;
   };
   while (!added_.empty() && has_room() && under_way_bytes_ < kMaxUnderWayBytes) propose_entry();
 }

@@ -58,14 +58,14 @@ TEST_F(WritesTest, AFloodOfOnePersonHoldsUpNobodyElse) {
   for (const size_t commands : entries_) EXPECT_LE(commands, 20u);
 }
 
-TEST_F(WritesTest, LongCommandsLeaveRoomForAShortOne) {
+TEST_F(WritesTest, AShortCommandWaitsForOnlyOneLongOne) {
   for (int i = 0; i < 10; ++i) add("flood", 3600);
   writes_.propose(1, 1);
   add("ann", 10);
   writes_.propose(1, 1);
-  EXPECT_EQ(replica_.waiting(), 3u);
+  EXPECT_EQ(replica_.waiting(), 2u);
   replica_.commit();
-  EXPECT_EQ(order_.at(2), "ann");
+  EXPECT_EQ(order_.at(1), "ann");
 }
 
 TEST_F(WritesTest, WhatTookLongerThanThoughtIsPaidFor) {
