@@ -107,6 +107,7 @@ absl::Status wide_step(Run* run) {
   note(absl::StrCat("one step on ", hosts, " hosts"));
   ASSIGN_OR_RETURN(const auto site, Site::start(run, {3, hosts, 1}));
   RETURN_IF_ERROR(restore_default_limits(*site));
+  const int64_t generation = site->admin().generation();
   ASSIGN_OR_RETURN(const JobId id, site->submit_as(kOrdinaryUser, job_on_hosts(hosts)));
   RETURN_IF_ERROR(site->wait_for_records(kRunning, 1));
   ASSIGN_OR_RETURN(const Job job, site->job(id));
@@ -125,7 +126,8 @@ absl::Status wide_step(Run* run) {
 
   const std::string what = absl::StrCat("step on ", hosts, " hosts: ");
   run->report.add({"wide-step", what + "submit -> all parts run", running_us / 1000, "ms",
-                   "accepted after " + ms(accepted_us)});
+                   absl::StrCat("accepted after ", ms(accepted_us), "; ",
+                                site->admin().generation() - generation, " failovers")});
   run->report.add({"wide-step-bytes", what + "growth of the backup", after - before, "bytes"});
   return absl::OkStatus();
 }

@@ -71,6 +71,7 @@ void Machine::start() {
   service::ServiceOptions service_options = service_options_;
   service_options.node_id = options_.self;
   service_options.tick_ms = 5000;
+  service_options.hub.queues_per_flush = 4;  // so that a few hosts need several turns
   if (filter_) service_options.submit_filter = [this](auto request) { filter(std::move(request)); };
   service::Service::Clock clock;
   clock.monotonic_us = [this] { return clock_ns() / 1000; };

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
-#include <optional>
 #include <set>
 #include <type_traits>
 
@@ -25,6 +24,19 @@ int64_t bytes_of(const Event& event, bool full) {
 int64_t bytes_to_unpack(const EventPtr& event) {
   const Job* const job = std::get_if<Job>(event.get());
   return job == nullptr ? 0 : static_cast<int64_t>(xce::bytes_to_unpack(*job));
+}
+
+int64_t item_bytes(const Item& item, bool full, bool unpacked) {
+  constexpr int64_t kOtherItemBytes = 128;
+  const auto* const event = std::get_if<EventPtr>(&item);
+  if (event == nullptr) return kOtherItemBytes;
+  return bytes_of(**event, full) + (unpacked ? bytes_to_unpack(*event) : 0);
+}
+
+EventPtr with_alloc(const Event& digest, const Alloc& alloc) {
+  auto event = std::make_shared<Event>(digest);
+  std::get<Job>(*event).allocs.push_back(alloc);
+  return event;
 }
 
 // What an event takes in the ring.
@@ -111,32 +123,24 @@ std::vector<std::string> Hub::audience(const Event& event) {
 
 void Hub::give(ConnId conn, Own own) {
   Consumer& consumer = consumers_.at(conn);
-  if (const auto* event = std::get_if<EventPtr>(&own.item); event != nullptr && consumer.unpacks)
-    own.bytes += bytes_to_unpack(*event);
+  if (consumer.own.empty()) due_.emplace(conn, &consumer);
   consumer.own.push_back(std::move(own));
-  due_.emplace(conn, &consumer);
 }
 
-// For a job, `hosts` starts with those of its allocations, in their order.
-void Hub::to_workers(Index index, const Event& event, const std::vector<std::string>& hosts) {
-  const Job* const job = std::get_if<Job>(&event);
-  EventPtr whole;
-  int64_t whole_bytes = 0;
-  std::optional<Job> digest;
+// `hosts` starts with those of the job's allocations, in their order.
+void Hub::job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts) {
+  EventPtr whole, digest;
   for (size_t place = 0; place < hosts.size(); ++place) {
     const ConnId conn = worker_of(hosts[place]);
     if (conn == 0) continue;
-    if (job == nullptr || !consumers_.at(conn).takes_digests || (place == 0 && may_launch(*job))) {
-      if (whole == nullptr) {
-        whole = std::make_shared<const Event>(job == nullptr ? event : for_launch(*job));
-        whole_bytes = bytes_of(*whole, true);
-      }
-      give(conn, {index, whole, whole_bytes});
+    if (!consumers_.at(conn).takes_digests || (place == 0 && may_launch(job))) {
+      if (whole == nullptr) whole = std::make_shared<const Event>(for_launch(job));
+      give(conn, {index, whole});
       continue;
     }
-    if (!digest) digest = digest_of(*job);
-    const auto own = std::make_shared<const Event>(digest_at(*digest, *job, place));
-    give(conn, {index, own, bytes_of(*own, true)});
+    if (digest == nullptr) digest = std::make_shared<const Event>(digest_of(job));
+    const Alloc* const own = alloc_beyond_digest(job, place);
+    give(conn, {index, digest, own == nullptr ? nullptr : std::make_shared<const Alloc>(*own)});
   }
 }
 
@@ -150,7 +154,7 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
   const auto give_visible = [this, index](ConnId conn, const EventPtr& whole) {
     const EventPtr visible =
         has_private(*whole) ? for_viewer(whole, consumers_.at(conn).viewer) : whole;
-    give(conn, {index, visible, bytes_of(*visible, false)});
+    give(conn, {index, visible});
   };
   if (tasks == 1) {
     for (auto it = watchers_.lower_bound({first, 0}); it != watchers_.end() && it->first == first;
@@ -173,16 +177,21 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
 void Hub::add(Index index, std::vector<Event> events) {
   applied_ = index;
   for (Event& event : events) {
-    to_workers(index, event, audience(event));
-    if (std::holds_alternative<OutboxApplied>(event)) continue;  // concerns its worker alone
+    const std::vector<std::string> hosts = audience(event);
     // Only workers get bodies: the ring must not keep those of jobs that have left the state.
     // Every job has a submit key, so without it most events are the same for all consumers.
     if (Job* job = std::get_if<Job>(&event)) {
+      job_to_workers(index, *job, hosts);
       job->spec.body = nullptr;
       job->spec.submit_key = std::string();
       job->spec.body_hash = 0;
     }
     const auto shared = std::make_shared<const Event>(std::move(event));
+    if (!std::holds_alternative<Job>(*shared)) {
+      for (const std::string& host : hosts)
+        if (const ConnId conn = worker_of(host)) give(conn, {index, shared});
+    }
+    if (std::holds_alternative<OutboxApplied>(*shared)) continue;  // concerns its worker alone
     to_watchers(index, shared);
     ring_.push_back(
         {index, shared, bytes_of(*shared, false), memory_of(*shared), for_schedulers(*shared)});
@@ -257,7 +266,7 @@ void Hub::subscribe(ConnId conn, Role role, std::string_view host, std::shared_p
   if (from == 0 || from == applied_) return;
   // A worker's events of the past are not kept for it alone: it takes the state anew.
   if (from < gone_ || from > applied_ || consumer.worker()) {
-    consumer.own.push_back({applied_, Gap{applied_}, 16});
+    consumer.own.push_back({applied_, Gap{applied_}});
     return;
   }
   const auto after =
@@ -285,7 +294,7 @@ void Hub::remove(ConnId conn) {
 }
 
 void Hub::send(ConnId conn, Item item) {
-  if (subscribed(conn)) give(conn, {applied_, std::move(item), 128});
+  if (subscribed(conn)) give(conn, {applied_, std::move(item)});
 }
 
 std::vector<ConnId> Hub::schedulers() const {
@@ -300,7 +309,7 @@ void Hub::to_schedulers(const Item& item) {
 }
 
 ConnId Hub::worker_of(std::string_view host) const {
-  const auto it = workers_.find(host);
+  const auto it = workers_.find(std::string(host));
   return it == workers_.end() ? 0 : it->second;
 }
 
@@ -383,10 +392,13 @@ bool Hub::flush_own(ConnId conn, Consumer* consumer, Out* out) {
     Index last = 0;
     while (!consumer->own.empty() && batch->items.size() < options_.batch_events) {
       Own& own = consumer->own.front();
-      if (!batch->items.empty() && batch->estimated_bytes + own.bytes > options_.batch_bytes) break;
+      if (const auto alloc = std::exchange(own.alloc, nullptr))
+        own.item = with_alloc(*std::get<EventPtr>(own.item), *alloc);
+      const int64_t bytes = item_bytes(own.item, batch->full, consumer->unpacks);
+      if (!batch->items.empty() && batch->estimated_bytes + bytes > options_.batch_bytes) break;
       last = own.index;
       batch->items.push_back(std::move(own.item));
-      batch->estimated_bytes += own.bytes;
+      batch->estimated_bytes += bytes;
       consumer->own.pop_front();
     }
     if (consumer->narrow())
@@ -411,11 +423,21 @@ Hub::Out Hub::flush() {
   batches_.clear();
   delivery_of_.clear();
   std::vector<ConnId> slow;
+  const ConnId first = std::exchange(resume_at_, 0);
+  size_t queues = 0;
   for (auto it = due_.begin(); it != due_.end();) {
     const auto [conn, consumer] = *it;
+    if (consumer->narrow() && (conn < first || queues == options_.queues_per_flush)) {
+      if (conn >= first && resume_at_ == 0) resume_at_ = conn;
+      out.more = true;
+      ++it;
+      continue;
+    }
+    const size_t deliveries = out.deliveries.size();
     const bool kept =
         flush_own(conn, consumer, &out) && (consumer->narrow() || flush_ring(conn, consumer, &out));
     if (!kept) slow.push_back(conn);
+    if (consumer->narrow() && out.deliveries.size() > deliveries) ++queues;
     it = consumer->narrow() && consumer->own.empty() ? due_.erase(it) : std::next(it);
   }
   for (ConnId conn : slow) remove(conn);

@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,9 @@ struct HubOptions {
       1024 * 1024;             // a connection with more unsent bytes gets no further events yet
   size_t batch_events = 2048;  // at most, in one Push
   int64_t batch_bytes = 1024 * 1024;  // at most, in one Push, unless a single event is larger
+  // Workers and watchers that get events in one flush. Serving all hosts of a wide job at once
+  // would keep the primary silent for so long that the standbys replace it.
+  size_t queues_per_flush = 256;
 };
 
 class Hub {
@@ -40,6 +44,7 @@ class Hub {
     std::vector<Delivery> deliveries;  // in order
     std::vector<ConnId> finished;      // got a GAP as their last: close once everything is sent
     std::vector<ConnId> too_slow;      // fell out of the ring: close at once
+    bool more = false;                 // flush again without waiting
   };
 
   explicit Hub(HubOptions options = {}) : options_(options) {}
@@ -101,7 +106,8 @@ class Hub {
   struct Own {
     Index index;
     Item item;
-    int64_t bytes;
+    // If set, `item` is a digest that the job's hosts share. The flush adds this to a copy of it.
+    std::shared_ptr<const Alloc> alloc = nullptr;
   };
   struct Consumer {
     Role role = Role::kNone;
@@ -124,7 +130,7 @@ class Hub {
   Consumer& put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
   void give(ConnId conn, Own own);
   std::vector<std::string> audience(const Event& event);
-  void to_workers(Index index, const Event& event, const std::vector<std::string>& hosts);
+  void job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts);
   void to_watchers(Index index, const EventPtr& event);
   // A ring position, whether steps are shortened, Consumer::viewer and Consumer::unpacks.
   using BatchStart = std::tuple<uint64_t, bool, std::string, bool>;
@@ -141,11 +147,12 @@ class Hub {
   std::deque<Entry> ring_;
   int64_t ring_memory_ = 0;  // of its entries
   const void* counted_dependencies_ = nullptr;  // the list that ring_memory_ counted last
-  std::map<ConnId, Consumer> consumers_;
+  std::unordered_map<ConnId, Consumer> consumers_;
   // Those that flush() looks at: all that read the ring, and others while they have items. Thousands
   // of idle workers cost a turn nothing.
   std::map<ConnId, Consumer*> due_;
-  std::map<std::string, ConnId, std::less<>> workers_;  // by host
+  ConnId resume_at_ = 0;  // the narrow consumer at which the last flush reached queues_per_flush
+  std::unordered_map<std::string, ConnId> workers_;  // by host
   absl::btree_set<std::pair<JobId, ConnId>> watchers_;
   std::map<JobId, std::vector<std::string>>
       holders_;  // hosts of the jobs that hold any: they hear of the loss as well

@@ -40,6 +40,42 @@ TEST(Hub, EverySubscriberGetsTheSameBatch) {
   EXPECT_TRUE(hub.flush().deliveries.empty());
 }
 
+TEST(Hub, ServesManyWorkersOverSeveralFlushesAndStarvesNone) {
+  HubOptions options;
+  options.queues_per_flush = 2;
+  Hub hub(options);
+  for (ConnId conn = 1; conn <= 5; ++conn)
+    hub.join(conn, Role::kWorker, std::to_string(conn), flow());
+  hub.join(6, Role::kScheduler, "", flow());
+  Index index = 0;
+  for (const std::vector<size_t>& expected : std::vector<std::vector<size_t>>{
+           {1, 1, 0, 0, 0, 5}, {0, 0, 2, 2, 0, 5}, {0, 0, 0, 0, 3, 5}, {3, 3, 0, 0, 0, 5}}) {
+    for (JobId id = 1; id <= 5; ++id) hub.add(++index, job(id, std::to_string(id)));
+    const auto out = hub.flush();
+    std::vector<size_t> got;
+    for (ConnId conn = 1; conn <= 6; ++conn) got.push_back(jobs_to(out, conn).size());
+    EXPECT_EQ(got, expected);
+    EXPECT_TRUE(out.more);
+  }
+  EXPECT_TRUE(hub.flush().more);
+  EXPECT_FALSE(hub.flush().more);
+}
+
+TEST(Hub, WorkersThatDoNotReadTakeNoTurn) {
+  HubOptions options;
+  options.queues_per_flush = 1;
+  Hub hub(options);
+  for (ConnId conn = 1; conn <= 3; ++conn) {
+    const auto unsent = flow();
+    if (conn < 3) unsent->bytes = options.high_water_bytes;
+    hub.join(conn, Role::kWorker, std::to_string(conn), unsent);
+    hub.add(conn, job(conn, std::to_string(conn)));
+  }
+  const auto out = hub.flush();
+  EXPECT_EQ(jobs_to(out, 3), std::vector<JobId>{3});
+  EXPECT_FALSE(out.more);
+}
+
 TEST(Hub, WorkersGetNoDependencies) {
   Hub hub;
   hub.join(1, Role::kWorker, "n1", flow());

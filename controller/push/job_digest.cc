@@ -41,8 +41,12 @@ Job digest_of(Job job) {
   return job;
 }
 
+const Alloc* alloc_beyond_digest(const Job& job, size_t place) {
+  return place != 0 && place < job.allocs.size() ? &job.allocs[place] : nullptr;
+}
+
 Job digest_at(Job digest, const Job& job, size_t place) {
-  if (place != 0 && place < job.allocs.size()) digest.allocs.push_back(job.allocs[place]);
+  if (const Alloc* const own = alloc_beyond_digest(job, place)) digest.allocs.push_back(*own);
   return digest;
 }
 

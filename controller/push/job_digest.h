@@ -16,6 +16,8 @@ Job without_step_lists(Job step);
 // For a worker that does not launch the job: the record without its script, environment, options,
 // earlier attempts and lists of hosts. Of its allocations, only the first remains.
 Job digest_of(Job job);
+// The allocation at `place`; null if the digest has it already, or the job has no such place.
+const Alloc* alloc_beyond_digest(const Job& job, size_t place);
 
 // The digest of a job with the allocation of the host at this place added.
 Job digest_at(Job digest, const Job& job, size_t place);

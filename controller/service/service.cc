@@ -379,7 +379,7 @@ bool Service::turn() {
         conn, false, "the client is reading events too slowly; it must reconnect and resync"});
   if (std::vector<Outgoing> outgoing = replies_.take(); !outgoing.empty())
     outlet_(std::move(outgoing));
-  return !nothing_to_serve();
+  return out.more || !nothing_to_serve();
 }
 
 void Service::tick() {
