@@ -120,7 +120,7 @@ JobAction action_of(EventKind kind) {
   }
 }
 
-std::string control_job(Caller& caller, EventKind kind) {
+std::string control_job(Caller& caller, EventKind kind, Sender sender) {
   JobControl control;
   control.ids = {caller.job};
   control.action = action_of(kind);
@@ -134,7 +134,10 @@ std::string control_job(Caller& caller, EventKind kind) {
   if (kind == EventKind::kKill && caller.random.one_in(4)) control.signal = SIGKILL;
   if (control.signal != 0) details = absl::StrCat(" --signal ", control.signal);
   const uint64_t began = caller.scene.world.now();
-  const int status = caller.write(control);
+  const bool in_job = sender == Sender::kJob || sender == Sender::kSignalHandler;
+  const bool twice = !in_job && caller.random.one_in(4);
+  if (twice) details += " twice with one key";
+  const int status = twice ? control_twice(caller, control) : caller.write(control);
   if (status > 0 && kind == EventKind::kRequeue && was_banned(caller, began))
     caller.scene.findings.broken(Rule::kAdmission, "the requeue of job ", caller.job,
                                  " passed the submit filter");
@@ -177,7 +180,7 @@ std::string send_request(Caller& caller, EventKind kind, Sender sender) {
     case EventKind::kSubmitTwice: return submit_twice(caller);
     case EventKind::kStep: return start_step(caller);
     case EventKind::kRead: return send_read(caller);
-    default: return control_job(caller, kind);
+    default: return control_job(caller, kind, sender);
   }
 }
 

@@ -28,6 +28,8 @@ std::string send_request(Caller& caller, EventKind kind, Sender sender);
 std::string send_read(Caller& caller);
 std::string send_admin_request(Caller& caller, EventKind kind);
 std::string with_outcome(const std::string& request, int status);
+// Like Caller::write(), but sends the request with an operation key, and repeats it if it succeeds.
+int control_twice(Caller& caller, const JobControl& control);
 
 // As the administrator: creates the queues, accounts and licenses that jobs refer to.
 void set_up_site(Caller& caller);
