@@ -12,11 +12,11 @@ for tool in dh lintian mmdebstrap patchelf; do command -v $tool > /dev/null || s
 [ "$(id -u)" = 0 ] && unshare --mount --net true 2> /dev/null || skip "only root can make roots of other systems"
 
 step "make them"
-packaging/package.sh --built "$built" --out "$work/packages"
+DPKG_DEB_COMPRESSOR_LEVEL=1 packaging/package.sh --built "$built" --out "$work/packages"
 lintian --fail-on error "$work"/packages/*.deb || fail "lintian has found errors"
 
 make_root() { # DIR SUITE [PACKAGE...]
-  mmdebstrap --quiet --variant=apt --mode=root "$2" "$1" > "$work/log" 2>&1 && return
+  mmdebstrap --quiet --variant=apt --mode=root --dpkgopt=force-unsafe-io "$2" "$1" > "$work/log" 2>&1 && return
   grep -qiE 'resolve|connect|timed out|unreachable|40[34]|NO_PUBKEY' "$work/log" && skip "no mirror has Debian $2: $(tail -n 1 "$work/log")"
   fail "$(tail "$work/log")"
 }
