@@ -221,7 +221,8 @@ void Machine::post(std::function<void()> run) {
 
 void Machine::work_after(uint64_t delay, std::function<void()> run) {
   world_->after(delay, [this, run = std::move(run), incarnation = incarnation_] {
-    if (incarnation != incarnation_) return;
+    // The destructors of an ending process can still ask for work.
+    if (incarnation != incarnation_ || !up()) return;
     if (paused_) {
       held_.push_back(run);
       return;
