@@ -263,12 +263,14 @@ bool Shepherd::closes_session(pid_t pid) const {
          (descends_from(pid, pid_) && pid != under_session_ && !descends_from(pid, under_session_));
 }
 
-// Every process of the job gets the signal once; the tree is read again until nobody new shows up,
-// because it may grow meanwhile.
+// Every process of the job gets the signal once. The tree may grow meanwhile, so it is read again
+// to kill, stop or continue the job. After any other signal, a new process may be a command of that
+// signal's handler, and must not get it.
 void Shepherd::signal_all(uint32_t number, bool spare_session) {
   const int signal = static_cast<int>(number);
   std::vector<pid_t> signalled;
-  for (int round = 0; round < 10; ++round) {
+  const int rounds = signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT ? 10 : 1;
+  for (int round = 0; round < rounds; ++round) {
     bool fresh = false;
     std::vector<pid_t> tree = descendants(getpid());
     for (pid_t member : cgroup_->members()) {

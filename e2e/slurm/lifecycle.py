@@ -1,0 +1,36 @@
+#!/usr/bin/env python3
+"""What happens to a job after its submission, and how Slurm's commands report it."""
+
+import pathlib
+import sys
+from collections.abc import Callable
+
+import cases
+import checks
+
+CASES = []
+
+
+def case(function: Callable[[pathlib.Path], None]) -> None:
+    CASES.append((function.__name__, function))
+
+
+@case
+def handler_commands_survive(folder: pathlib.Path) -> None:
+    (folder / "job").write_text(
+        "#!/bin/bash\n"
+        "trap 'sleep 0.3; echo $? > saved.$SLURM_JOB_ID; exit' TERM USR1\n"
+        "for i in {1..150}; do sleep 100 & done\n"
+        "echo up > up.$SLURM_JOB_ID; wait\n"
+    )
+    for options in ("", "--full --signal=USR1") * 3:
+        job = checks.submit(folder, "job")
+        checks.eventually(folder, f"cat up.{job}", "up")
+        checks.await_state(folder, job, "RUNNING")
+        cases.sh(f"scancel {options} {job}", folder)
+        checks.eventually(folder, f"wc -l < saved.{job}", "1")
+        checks.expect(folder, f"cat saved.{job}", "0")
+
+
+if __name__ == "__main__":
+    sys.exit(cases.run(CASES))
