@@ -32,5 +32,13 @@ def handler_commands_survive(folder: pathlib.Path) -> None:
         checks.expect(folder, f"cat saved.{job}", "0")
 
 
+@case
+def sacct_never_shows_configuring(folder: pathlib.Path) -> None:
+    cases.sh("mkfifo pipe", folder)  # the job cannot start until this has a reader
+    job = checks.submit(folder, "-o pipe --wrap true")
+    checks.await_state(folder, job, "CONFIGURING")
+    checks.expect(folder, f"sacct -nXP -j {job} -o state", "PENDING")
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

@@ -177,6 +177,13 @@ int read_form(const Given& given, Form* form) {
   return 0;
 }
 
+// Slurm's accounting has no CONFIGURING, and submitit takes an unknown state for the job's end.
+// Such a job has no start time yet, so --state also counts it as pending. A step is never pending.
+void hide_starting(JobRow* row) {
+  if (row->job.state != JobState::kStarting) return;
+  row->job.state = row->step.empty() ? JobState::kPending : JobState::kRunning;
+}
+
 // Prints jobs as they come: a year of them needs no memory here.
 class Printer {
  public:
@@ -214,7 +221,10 @@ class Printer {
       return !(question_.steps || row.step.empty()) || !is_meant(row, question_.refs);
     };
     rows.erase(std::remove_if(rows.begin(), rows.end(), unwanted), rows.end());
-    for (JobRow& row : rows) cut(&row.job);
+    for (JobRow& row : rows) {
+      hide_starting(&row);
+      cut(&row.job);
+    }
     if (form_.json) {
       kept_.insert(kept_.end(), rows.begin(), rows.end());
       return;
