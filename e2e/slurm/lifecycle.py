@@ -40,5 +40,16 @@ def sacct_never_shows_configuring(folder: pathlib.Path) -> None:
     checks.expect(folder, f"sacct -nXP -j {job} -o state", "PENDING")
 
 
+@case
+def sreport_counts_every_attempt(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -iQ add account again; sacctmgr -iQ add user root account=again", folder)
+    report = "sreport -nP -t sec user top accounts=again format=used end=now+1hour"
+    script = "[ -e once ] || { touch once; sleep 1; exit 1; }"
+    cases.sh(f"sbatch -W -A again -c 10 --retries 1 --wrap '{script}'", folder)
+    checks.expect_match(folder, report, r"\A\d{2,}\n\Z")
+    cases.sh("sbatch -W -A again -w n1 --retries 22 --wrap false", folder, code=1)
+    checks.expect_match(folder, report, "warning: the usage may be too low")
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

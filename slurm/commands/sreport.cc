@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
 #include "slurm/commands.h"
+#include "slurm/display/attempt_rows.h"
 #include "slurm/display/show.h"
 #include "slurm/submit/when.h"
 
@@ -186,6 +188,16 @@ int read_question(const Given& given, int64_t now_ms, Question* to) {
   return 0;
 }
 
+// Whether attempts that the job's record no longer lists may have run within the period.
+bool lacks_attempts(const Job& job, int64_t since_ms, int64_t until_ms) {
+  std::vector<int64_t> kept_starts_ms;
+  for (const Attempt& attempt : job.attempts->earlier)
+    if (attempt.start_ms != 0) kept_starts_ms.push_back(attempt.start_ms);
+  if (job.start_ms != 0) kept_starts_ms.push_back(job.start_ms);
+  return kept_starts_ms.size() < job.starts && job.submit_ms < until_ms &&
+         (kept_starts_ms.empty() || kept_starts_ms.front() > since_ms);
+}
+
 absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& question,
                                          int64_t now_ms) {
   ASSIGN_OR_RETURN(const auto hosts,
@@ -201,10 +213,10 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
   choice.users = question.users;
   choice.queues = question.queues;
   std::map<std::pair<std::string, std::string>, UseRow> rows;
-  const auto add = [&](const Job& job) {
+  const auto add_attempt = [&](const Job& job) {
     const int64_t from = std::max(job.start_ms, question.since_ms);
     const int64_t to = std::min(job.end_ms != 0 ? job.end_ms : now_ms, until_ms);
-    if (job.start_ms == 0 || from >= to || !choice.takes(job)) return;
+    if (job.start_ms == 0 || from >= to) return;
     const double used = static_cast<double>(to - from) / 1000 * cpus_of(job);
     const bool by_account = question.report->rows != Report::kUsers || !question.group;
     const bool by_user = *question.report->type != 'j';
@@ -215,6 +227,15 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
     row.by_size[size] += used;
     all.used += used;
   };
+  std::set<JobId> alive, incomplete;
+  const auto add = [&](const Job& job) {
+    // A job that ends between the two listings is in both.
+    if (!choice.takes(job) || alive.count(job.id) != 0) return;
+    if (!is_ended(job.state) && job.starts != 0) alive.insert(job.id);
+    if (lacks_attempts(job, question.since_ms, until_ms)) incomplete.insert(job.id);
+    for (const Job& earlier : earlier_attempts(job)) add_attempt(earlier);
+    add_attempt(job);
+  };
   JobFilter filter = choice.filter();
   client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
   filter.submitted_until_ms = until_ms + 1;
@@ -223,6 +244,10 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
   filter.states = 0;
   filter.since_ms = question.since_ms;
   RETURN_IF_ERROR(read_jobs(session, filter, {}, true, add));
+  if (!incomplete.empty())
+    cli::complain(absl::StrCat("warning: the usage may be too low, because the oldest attempts of ",
+                               incomplete.size(), " job(s) are no longer recorded, e.g. of job ",
+                               *incomplete.begin()));
 
   if (question.report->rows == Report::kCluster) return std::vector<UseRow>{all};
   std::vector<UseRow> out;
