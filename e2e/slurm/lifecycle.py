@@ -51,5 +51,20 @@ def sreport_counts_every_attempt(folder: pathlib.Path) -> None:
     checks.expect_match(folder, report, "warning: the usage may be too low")
 
 
+@case
+def sreport_follows_the_account_tree(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -iQ add account faculty", folder)
+    for name in ("bio", "chem"):
+        cases.sh(f"sacctmgr -iQ add account {name} parent=faculty", folder)
+        cases.sh(f"sacctmgr -iQ add user root account={name}", folder)
+        cases.sh(f"sbatch -W -A {name} -c 8 --wrap 'sleep 1'", folder)
+    report = "sreport -nP -t sec cluster AccountUtilizationByUser accounts=faculty end=now+1hour"
+    rows = "faculty| bio| bio|root chem| chem|root"
+    checks.expect(folder, f"{report} format=account,login | xargs", rows)
+    total, bio, _, chem, _ = map(int, cases.sh(f"{report} format=used", folder).split())
+    if total == 0 or abs(total - bio - chem) > 1:  # each is rounded
+        raise cases.Failed(f"{total} is not the sum of {bio} and {chem}")
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

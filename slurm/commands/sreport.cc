@@ -18,6 +18,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
 #include "slurm/commands.h"
+#include "slurm/display/account_tree.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/show.h"
 #include "slurm/submit/when.h"
@@ -198,6 +199,25 @@ bool lacks_attempts(const Job& job, int64_t since_ms, int64_t until_ms) {
          (kept_starts_ms.empty() || kept_starts_ms.front() > since_ms);
 }
 
+// Adds a row without a user for each account, which includes its sub-accounts. It is followed by
+// the account's users, and then by the sub-accounts.
+std::vector<UseRow> with_account_totals(const std::vector<UseRow>& rows, const AccountTree& tree,
+                                        const std::vector<std::string>& tops) {
+  std::map<std::vector<std::string>, std::vector<UseRow>> by_path;
+  for (const UseRow& row : rows) {
+    const std::vector<std::string> own = tree.path_to(row.account);
+    for (auto path = own; !path.empty() && tree.is_within(path.back(), tops); path.pop_back()) {
+      std::vector<UseRow>& group = by_path[path];
+      if (group.empty()) group.push_back({path.back(), "", 0, row.total, {}, row.unit});
+      group.front().used += row.used;
+    }
+    by_path[own].push_back(row);
+  }
+  std::vector<UseRow> out;
+  for (const auto& [path, group] : by_path) out.insert(out.end(), group.begin(), group.end());
+  return out;
+}
+
 absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& question,
                                          int64_t now_ms) {
   ASSIGN_OR_RETURN(const auto hosts,
@@ -208,8 +228,12 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
   for (const Host& host : hosts)
     all.total += host.attrs.cpus * std::max<double>(until_ms - question.since_ms, 0) / 1000;
 
+  ASSIGN_OR_RETURN(const auto policies,
+                   session.read<std::vector<Policy>>("cannot list accounts", client::policies));
+  const AccountTree tree(policies);
   Choice choice;
-  choice.accounts = question.accounts;
+  if (question.accounts.size() == 1 && !tree.has_children(question.accounts[0]))
+    choice.accounts = question.accounts;  // lets the controller select the jobs
   choice.users = question.users;
   choice.queues = question.queues;
   std::map<std::pair<std::string, std::string>, UseRow> rows;
@@ -229,6 +253,7 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
   };
   std::set<JobId> alive, incomplete;
   const auto add = [&](const Job& job) {
+    if (!tree.is_within(job.spec.account, question.accounts)) return;
     // A job that ends between the two listings is in both.
     if (!choice.takes(job) || alive.count(job.id) != 0) return;
     if (!is_ended(job.state) && job.starts != 0) alive.insert(job.id);
@@ -258,6 +283,9 @@ absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& 
     row.unit = question.unit;
     out.push_back(std::move(row));
   }
+  // The usage of some users is not an account's total.
+  if (same_name(question.report->name, "AccountUtilizationByUser") && question.users.empty())
+    return with_account_totals(out, tree, question.accounts);
   if (question.report->rows == Report::kUsers)
     std::stable_sort(out.begin(), out.end(),
                      [](const UseRow& a, const UseRow& b) { return a.used > b.used; });
