@@ -66,5 +66,21 @@ def sreport_follows_the_account_tree(folder: pathlib.Path) -> None:
         raise cases.Failed(f"{total} is not the sum of {bio} and {chem}")
 
 
+@case
+def failing_task_keeps_its_code(folder: pathlib.Path) -> None:
+    (folder / "task").write_text(
+        '[ $SLURM_PROCID = 0 ] && { trap "$2" TERM; touch up.$1; exec sleep 100; }\n'
+        "until [ -e up.$1 ]; do sleep 0.1; done; exit $1\n"
+    )
+    steps = 'srun -K -n2 sh ../task 41 ""; srun -K -n2 sh ../task 42 -'
+    for job in [
+        checks.submit(folder, f"-N{hosts} -n2 --wrap 'mkdir {hosts}; cd {hosts}; {steps}'")
+        for hosts in (1, 2)
+    ]:
+        checks.await_state(folder, job, "FAILED")
+        checks.eventually(folder, f"sacct -nP -j {job}.0,{job}.1 -o exitcode", "41:0\n42:0")
+        checks.expect(folder, f"sacct -nXP -j {job} -o derivedexitcode", "42:0")
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

@@ -66,6 +66,7 @@ std::vector<Job> earlier_attempts(const Job& job) {
     then.usage = attempt.usage;
     AttemptLog log;
     log.stop = attempt.stop;
+    log.first_failure = attempt.first_failure;
     log.usage_has_steps = true;
     then.attempts = std::move(log);
     jobs.push_back(std::move(then));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <csignal>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -48,11 +49,29 @@ void add_usage(const Usage& more, Rare<Usage>* to) {
   *to = sum;
 }
 
+// Orders the results of a step's hosts. srun stops the other tasks with SIGTERM when one fails, so
+// that signal ranks below every other failure.
+int severity_of(const Job& record) {
+  if (record.exit_code == 0) return 0;
+  return record.why == Why::kSignal && record.exit_signal == SIGTERM ? 1 : record.exit_code + 1;
+}
+
+// If tasks outlast that SIGTERM, the step is killed, and only its job has the failed task's result.
+void restore_first_failure(const Job& job, Job* step) {
+  const TaskFailure& failure = job.attempts->first_failure;
+  if (failure.empty() || failure.step != step->spec.step->number || step->why == Why::kMemory ||
+      (step->exit_signal != SIGTERM && step->exit_signal != SIGKILL))
+    return;
+  step->exit_code = failure.exit_code;
+  step->exit_signal = static_cast<uint8_t>(failure.exit_signal);
+}
+
 // Adds what one more host did in a step.
 void add_record(const Job& record, Job* step) {
   const bool worse =
-      !is_ended(record.state) || (is_ended(step->state) && (record.exit_code > step->exit_code ||
-                                                            (step->state == JobState::kCompleted)));
+      !is_ended(record.state) ||
+      (is_ended(step->state) &&
+       (severity_of(record) > severity_of(*step) || step->state == JobState::kCompleted));
   if (worse) {
     step->state = record.state;
     step->why = record.why;
@@ -114,7 +133,8 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
          at != steps.end() && at->second.spec.step->job == job.id &&
          at->second.spec.step->attempt == job.attempt;
          ++at) {
-      const Job& step = at->second;
+      Job& step = at->second;
+      restore_first_failure(job, &step);
       add_part({step, absl::StrCat(step.spec.step->number), &facts});
       rows[own].worst_step = std::max<int>(rows[own].worst_step, step.exit_code);
       add_usage(step.usage, &of_steps);

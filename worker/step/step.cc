@@ -40,6 +40,13 @@ int code_of(int status) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
+// Orders the tasks' statuses. srun stops the other tasks with SIGTERM when one fails, so for
+// Slurm's accounting that signal ranks below every other failure.
+int severity_of(int status, bool slurm) {
+  if (status == 0) return 0;
+  return slurm && WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM ? 1 : code_of(status) + 1;
+}
+
 class Step {
  public:
   explicit Step(const Plan& plan);
@@ -157,7 +164,8 @@ void Step::tell_ends() {
     }
     task.told = true;
     ++told_;
-    if (code_of(task.status()) > code_of(worst_)) worst_ = task.status();
+    if (severity_of(task.status(), plan_.slurm) > severity_of(worst_, plan_.slurm))
+      worst_ = task.status();
     if (uplink_)
       uplink_->link().send(
           stream::encode({Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()), ""}));
