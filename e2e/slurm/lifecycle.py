@@ -82,5 +82,14 @@ def failing_task_keeps_its_code(folder: pathlib.Path) -> None:
         checks.expect(folder, f"sacct -nXP -j {job} -o derivedexitcode", "42:0")
 
 
+@case
+def start_and_end_time(folder: pathlib.Path) -> None:
+    (folder / "span").write_text("echo $((SLURM_JOB_END_TIME - SLURM_JOB_START_TIME))\n")
+    batch = "sbatch -QW -t 5 -o out --wrap 'sh span; srun -t 1 sh span'; cat out"
+    checks.expect(folder, batch, "300\n300")
+    for command in ("srun", "salloc"):
+        checks.expect(folder, f"{command} -Q -t 5 sh span", "300")
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

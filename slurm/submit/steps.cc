@@ -14,6 +14,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/layout/step_layout.h"
 #include "libxce/model/host_names.h"
+#include "slurm/display/rows.h"
 #include "slurm/display/words.h"
 #include "slurm/submit/container.h"
 #include "slurm/submit/environment.h"
@@ -64,6 +65,18 @@ absl::Status read_step_options(const Given& given, const Surroundings& around, c
     if (!value.empty() && value != "none") run->step_options.push_back(option + value);
   if (given.has("preserve-env")) run->step_options.emplace_back("--keep-sizes");
   return absl::OkStatus();
+}
+
+// The limit may have changed since the job started. Until the controllers have the report of that
+// start, inherited values are more exact than the time of placement.
+void add_job_times(const Job& job, std::vector<std::string>* env) {
+  constexpr uint32_t kYearS = 365 * 86400;  // Slurm's end of a job without a limit
+  const bool started = job.start_ms != 0;
+  const int64_t start_s = (started ? job.start_ms : job.placed_ms) / 1000;
+  if (start_s == 0) return;
+  const int64_t end_s = start_s + (limit_s(job) == 0 ? kYearS : limit_s(job));
+  put_variable(absl::StrCat("SLURM_JOB_START_TIME=", start_s), env, started);
+  put_variable(absl::StrCat("SLURM_JOB_END_TIME=", end_s), env, started);
 }
 
 // What describes the job in a task's environment, beyond what the worker sets.
@@ -166,6 +179,7 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
       select_variables(given.text("export"), around.environment, !own_job);
   for (const std::string& entry : around.login) put_variable(entry, &env, false);
   add_job_variables(job, around, own_job, &env);
+  add_job_times(job, &env);
   const auto set = [&env](const char* name, uint32_t value) {
     if (value != 0) put_variable(absl::StrCat(name, "=", value), &env);
   };

@@ -100,6 +100,17 @@ Variables of_job(const Job& job, const std::vector<std::string>& env) {
           {"SLURM_RESTART_COUNT", job.starts == 0 ? "" : std::to_string(job.starts)}};
 }
 
+void replace_variables(const Variables& all, std::vector<std::string>* env) {
+  for (const auto& [name, value] : all) {
+    const std::string begin = name + "=";
+    env->erase(std::remove_if(
+                   env->begin(), env->end(),
+                   [&](const std::string& e) { return e.compare(0, begin.size(), begin) == 0; }),
+               env->end());
+    if (!value.empty()) env->push_back(begin + value);
+  }
+}
+
 }  // namespace
 
 void tell_slurm(const ShepherdSpec& spec, std::vector<std::string>* env) {
@@ -120,14 +131,17 @@ void tell_slurm(const ShepherdSpec& spec, std::vector<std::string>* env) {
     if (!has_memory && options.memory_per_cpu_mb != 0)  // the queue's default
       all.emplace_back("SLURM_MEM_PER_CPU", std::to_string(options.memory_per_cpu_mb));
   }
-  for (const auto& [name, value] : all) {
-    const std::string begin = name + "=";
-    env->erase(std::remove_if(
-                   env->begin(), env->end(),
-                   [&](const std::string& e) { return e.compare(0, begin.size(), begin) == 0; }),
-               env->end());
-    if (!value.empty()) env->push_back(begin + value);
-  }
+  replace_variables(all, env);
+}
+
+void set_slurm_times(const Job& job, int64_t start_s, std::vector<std::string>* env) {
+  if (job.spec.step != nullptr) return;
+  constexpr uint32_t kYearS = 365 * 86400;  // Slurm's end of a job without a limit
+  const uint32_t limit_s = job.spec.time_limit_s;
+  const int64_t end_s = start_s + (limit_s == 0 || limit_s == UINT32_MAX ? kYearS : limit_s);
+  replace_variables({{"SLURM_JOB_START_TIME", std::to_string(start_s)},
+                     {"SLURM_JOB_END_TIME", std::to_string(end_s)}},
+                    env);
 }
 
 }  // namespace xce::worker

@@ -16,6 +16,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <utility>
 
 #include "libxce/base/argv.h"
@@ -307,8 +308,9 @@ bool become_user(const ShepherdSpec& spec) {
 }
 
 JobCommand command_of(const ShepherdSpec& spec, const std::string& job_dir, bool gpus_ruled) {
-  return {program_of(spec, job_dir), words_of(spec, job_dir),
-          job_environment(spec, job_dir, gpus_ruled), paths_of(spec.job)};
+  std::vector<std::string> env = job_environment(spec, job_dir, gpus_ruled);
+  if (gets_slurm_variables(spec)) set_slurm_times(spec.job, std::time(nullptr), &env);
+  return {program_of(spec, job_dir), words_of(spec, job_dir), std::move(env), paths_of(spec.job)};
 }
 
 // Files are opened as the user of the job: root's rights must not help.
