@@ -154,6 +154,16 @@ TEST(JobRows, WhatASignalDidIsToldOfTheSteps) {
             "  TIMEOUT  0:0 \nCANCELLED 0:15 \n");
 }
 
+TEST(JobRows, ARequeuedAttemptIsRequeuedEvenIfItsScriptExitedFirst) {
+  for (const JobState state : {JobState::kCompleted, JobState::kFailed, JobState::kKilled}) {
+    Job attempt = job(19, "x", state);
+    AttemptLog log;
+    log.stop = StopCause::kRequeued;
+    attempt.attempts = std::move(log);
+    EXPECT_STREQ(state_word(attempt), "REQUEUED");
+  }
+}
+
 TEST(JobRows, AllColumnsOfSacctAreThere) {
   const std::vector<JobRow> rows = rows_of({job(17, "a", JobState::kRunning)}, {}, kFacts);
   const std::string all = account_text("all", rows);

@@ -23,7 +23,9 @@ StateWords words_of(const Job& job) {
   if (job.state == JobState::kKilled && job.why == Why::kDeadline) return {"DEADLINE", "DL"};
   if (job.state == JobState::kKilled && job.attempts->stop == StopCause::kPreempted)
     return {"PREEMPTED", "PR"};
-  if (job.state == JobState::kKilled && job.attempts->stop == StopCause::kRequeued)
+  // A script that requeues its own job may exit before the signal reaches it.
+  const bool exited = job.state == JobState::kCompleted || job.state == JobState::kFailed;
+  if ((exited || job.state == JobState::kKilled) && job.attempts->stop == StopCause::kRequeued)
     return {"REQUEUED", "RQ"};
   return kStates[static_cast<int>(job.state)];
 }
