@@ -91,5 +91,20 @@ def start_and_end_time(folder: pathlib.Path) -> None:
         checks.expect(folder, f"{command} -Q -t 5 sh span", "300")
 
 
+@case
+def drain_forms(folder: pathlib.Path) -> None:
+    update = "scontrol update nodename"
+    drained = "sinfo -hN -t drain -o %N:%E | sort -u | xargs"
+    cases.sh(f"{update}=n2 state=undrain", folder)
+    checks.expect_match(folder, f"{update}=n2 reason=disk", "only a drained host", code=1)
+    cases.sh(f"{update}=ALL state=drain reason=outage", folder)
+    try:
+        cases.sh(f"{update}=n3 reason=disk; {update}=n1 state=undrain", folder)
+        checks.expect(folder, drained, "n2:outage n3:disk n4:outage")
+    finally:
+        cases.sh(f"{update}=ALL state=resume", folder)
+    checks.expect(folder, drained, "")
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <fstream>
 #include <functional>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -363,7 +364,7 @@ int clear_host(Session& session, const std::string& call, const std::string& hos
 
 int update_hosts(const std::string& list, const Settings& settings) {
   HostControl control;
-  bool given = false, down = false;
+  bool given = false, down = false, undrain = false;
   for (const Setting& setting : settings) {
     const auto state = [&](std::initializer_list<const char*> words) {
       return cli::same_word(setting.key, "State") &&
@@ -376,6 +377,7 @@ int update_hosts(const std::string& list, const Settings& settings) {
       given = true;
     } else if (state({"RESUME", "UNDRAIN", "IDLE"})) {
       given = true;
+      undrain = state({"UNDRAIN"});
       control.action = HostAction::kResume;
     } else if (state({"DOWN"})) {
       given = down = true;
@@ -386,7 +388,8 @@ int update_hosts(const std::string& list, const Settings& settings) {
   }
   const auto hosts = HostNames::parse(list);
   if (!hosts.ok()) return complain("Invalid node name specified: " + list);
-  if (!given) return complain("specify State=DRAIN, State=DOWN or State=RESUME");
+  if (!given && control.reason.empty())
+    return complain("specify State=DRAIN, State=DOWN, State=RESUME or Reason");
   const bool resumes = control.action == HostAction::kResume;
   if (!resumes && control.reason.empty()) {
     cli::write_all(2,
@@ -396,18 +399,26 @@ int update_hosts(const std::string& list, const Settings& settings) {
   constexpr char kCall[] = "slurm_update";
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
     ASSIGN_OR_RETURN(const auto all, session.read<std::vector<Host>>("", client::hosts));
-    const auto runs = [&all](const std::string& name) {
-      return std::any_of(all.begin(), all.end(), [&name](const Host& host) {
-        return host.attrs.name == name && host.state == HostState::kUp;
-      });
-    };
+    std::map<std::string, const Host*> by_name;
+    for (const Host& host : all) by_name[host.attrs.name] = &host;
+    const bool every = cli::same_word(list, "ALL") && by_name.count(list) == 0;
+    std::vector<std::string> names;
+    if (every)
+      for (const Host& host : all) names.push_back(host.attrs.name);
+    else
+      names = hosts->expand(kMostHosts);
     int code = 0;
-    for (const std::string& host : hosts->expand(kMostHosts)) {
+    for (const std::string& host : names) {
+      const Host* const known = by_name[host];  // the controller refuses unknown names
       control.name = host;
-      code = std::max(
-          code, resumes && runs(host)
-                    ? complain(kCall, absl::InvalidArgumentError("Invalid node state specified"))
-                    : change(session, kCall, control));
+      if (known != nullptr && resumes && known->state == HostState::kUp) {
+        if (!undrain && !every)
+          code = complain(kCall, absl::InvalidArgumentError("Invalid node state specified"));
+      } else if (known != nullptr && !given && !known->drained) {
+        code = complain("only a drained host has a reason; add State=DRAIN to drain " + host);
+      } else {
+        code = std::max(code, change(session, kCall, control));
+      }
       if (down && code == 0) code = clear_host(session, kCall, host);
     }
     return code;
