@@ -106,5 +106,13 @@ def drain_forms(folder: pathlib.Path) -> None:
     checks.expect(folder, drained, "")
 
 
+@case
+def script_on_path(folder: pathlib.Path) -> None:
+    (folder / "bin").mkdir()
+    for script in ("bin/task.sh", "task.sh"):  # the working directory comes first
+        (folder / script).write_text(f"#!/bin/sh\necho {script}\n")
+        checks.expect(folder, "PATH=$PWD/bin:$PATH sbatch -QW -o out task.sh; cat out", script)
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

@@ -1,8 +1,13 @@
 // sbatch: a script becomes a job.
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/waiter.h"
 #include "frontend/text/script.h"
@@ -28,6 +33,22 @@ int wait_for(cli::Session& session, JobId id, bool array) {
   return status.ok() ? code : complain(std::string(status.message()));
 }
 
+// Looks in the working directory, and then on PATH. Unlike a command, a script need not be
+// executable. Returns `name` if there is no such script.
+std::string find_script(const std::string& name) {
+  const char* const path = std::getenv("PATH");
+  if (path == nullptr || name.find('/') != name.npos || ::access(name.c_str(), F_OK) == 0)
+    return name;
+  for (const absl::string_view dir : absl::StrSplit(path, ':', absl::SkipEmpty())) {
+    std::string file = absl::StrCat(dir, "/", name);
+    struct stat about {};
+    if (::stat(file.c_str(), &about) == 0 && S_ISREG(about.st_mode) &&
+        ::access(file.c_str(), R_OK) == 0)
+      return file;
+  }
+  return name;
+}
+
 int run(const Given& typed) {
   if (!typed.words.empty() && typed.words[0] == ":") return complain(kNoHeterogeneousJobs), kUsage;
   Program program;
@@ -37,7 +58,7 @@ int run(const Given& typed) {
     program.name = "wrap";
     program.script = absl::StrCat("#!/bin/sh\n", typed.text("wrap"), "\n");
   } else {
-    const std::string path = typed.words.empty() ? "/dev/stdin" : typed.words[0];
+    const std::string path = typed.words.empty() ? "/dev/stdin" : find_script(typed.words[0]);
     auto script = read_file(path);
     if (!script.ok()) return complain(std::string(script.status().message()));
     const std::string notice = cli::convert_script(path, &*script, XCE_MAX_SCRIPT_BYTES);
@@ -51,8 +72,8 @@ int run(const Given& typed) {
     program.script = *std::move(script);
     program.name = typed.words.empty() ? "sbatch" : path.substr(path.rfind('/') + 1);
     if (!typed.words.empty()) program.args.assign(typed.words.begin() + 1, typed.words.end());
-    for (const std::string& word : typed.words)
-      absl::StrAppend(&program.typed, program.typed.empty() ? "" : " ", word);
+    if (!typed.words.empty()) program.typed = path;
+    for (const std::string& word : program.args) absl::StrAppend(&program.typed, " ", word);
   }
   given.add(typed);
   if (given.has("bbf")) {
