@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -45,6 +46,26 @@ bool is_on(std::string_view text) {
 void print_warnings(const std::vector<std::string>& warnings) {
   if (opterr == 0) return;
   for (const std::string& warning : warnings) cli::complain("warning: " + warning);
+}
+
+// Variables whose names do not begin with their command's prefix.
+constexpr struct {
+  std::string_view command, option;
+  const char* name;
+} kOtherVariables[] = {
+    {"srun", "container", "SRUN_CONTAINER"},  {"srun", "container-id", "SRUN_CONTAINER_ID"},
+    {"srun", "segment", "SRUN_SEGMENT_SIZE"}, {"srun", "input", "SRUN_INPUT"},
+    {"srun", "output", "SRUN_OUTPUT"},        {"srun", "error", "SRUN_ERROR"},
+};
+
+// The value that the environment gives to an option, or null.
+const char* variable_for(const Command& command, const Option& option) {
+  for (const auto& other : kOtherVariables) {
+    if (other.command != command.name || other.option != option.name) continue;
+    if (const char* const text = std::getenv(other.name)) return text;
+  }
+  if (*option.variable == '\0') return nullptr;
+  return std::getenv(absl::StrCat(command.variables, option.variable).c_str());
 }
 
 absl::Status take(const Option& option, const char* text, Given* given) {
@@ -102,8 +123,7 @@ absl::StatusOr<Given> parse(const Command& command, const std::vector<std::strin
 absl::StatusOr<Given> parse_variables(const Command& command) {
   Given given;
   for (const Option& option : command.options) {
-    if (*option.variable == '\0') continue;
-    const char* text = std::getenv(absl::StrCat(command.variables, option.variable).c_str());
+    const char* text = variable_for(command, option);
     if (text == nullptr || (option.value == Option::kNo && !is_on(text))) continue;
     // SBATCH_DEBUG=3 is the same as -vvv.
     const bool counts = std::string_view(option.name) == "verbose";

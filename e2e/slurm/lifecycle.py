@@ -114,5 +114,15 @@ def script_on_path(folder: pathlib.Path) -> None:
         checks.expect(folder, "PATH=$PWD/bin:$PATH sbatch -QW -o out task.sh; cat out", script)
 
 
+@case
+def variables_count_as_options(folder: pathlib.Path) -> None:
+    for command in ("SBATCH_SEGMENT_SIZE=2 sbatch --wrap", "SRUN_SEGMENT_SIZE=2 srun"):
+        checks.expect_match(folder, f"{command} true", "--segment is not supported", code=255)
+    checks.expect_match(folder, "SBATCH_NETWORK=x sbatch --wrap true", "--network has no effect")
+    batch = "SBATCH_TRES_PER_TASK=cpu=3 sbatch -QW -o out --wrap 'echo $SLURM_CPUS_PER_TASK'"
+    checks.expect(folder, f"{batch}; cat out", "3")
+    checks.expect(folder, "SRUN_OUTPUT=step srun -Q echo hello >/dev/null; cat step", "hello")
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

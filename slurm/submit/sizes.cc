@@ -175,7 +175,8 @@ bool needs_hosts(const Given& given) {
 }
 
 absl::StatusOr<std::string> gpu_binding_of(const Given& given) {
-  const char* const option = given.has("tres-bind") ? "tres-bind" : "gpu-bind";
+  const bool overridden = given.typed("gpu-bind") && !given.typed("tres-bind");
+  const char* const option = given.has("tres-bind") && !overridden ? "tres-bind" : "gpu-bind";
   const std::string text = given.text(option);
   const std::string type = binding_type(std::string(absl::StripPrefix(text, "gres/gpu:")));
   // XCE treats all GPUs of a host as equally close.
