@@ -124,5 +124,19 @@ def variables_count_as_options(folder: pathlib.Path) -> None:
     checks.expect(folder, "SRUN_OUTPUT=step srun -Q echo hello >/dev/null; cat step", "hello")
 
 
+@case
+def variables_follow_updates(folder: pathlib.Path) -> None:
+    show = "echo $SLURM_NTASKS,$SLURM_CPUS_PER_TASK,$SLURM_MEM_PER_NODE,$SLURM_MEM_PER_CPU"
+    for request, update, shown in (
+        ("-n4 -c8 --mem=8G", "NumTasks=3 CPUsPerTask=2 MinMemoryNode=1000", "3,2,1000,"),
+        ("--mem=8G", "MinMemoryCPU=100", ",,,100"),
+        ("--mem-per-cpu=100", "MinMemoryNode=300", ",,300,"),
+    ):
+        job = checks.submit(folder, f"-H -o out {request} --wrap '{show}'")
+        cases.sh(f"scontrol update jobid={job} {update}; scontrol release {job}", folder)
+        checks.await_state(folder, job, "COMPLETED")
+        checks.expect(folder, "cat out", shown)
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

@@ -19,6 +19,7 @@
 #include "libxce/base/new_file.h"
 #include "libxce/codes/worker.h"
 #include "libxce/model/host_choice.h"
+#include "worker/agent/request_variables.h"
 #include "worker/lifecycle/orders.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/shepherd.h"
@@ -129,6 +130,7 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
     spec.env = to.body->env;
   }
   to.body = nullptr;
+  refresh_request_variables(job.spec, &spec.env);
   spec.job_cpus = held.cpus;
   if (held.cpus != 0) to.cpus = held.cpus;
   uint32_t tasks = 1;

@@ -1,0 +1,67 @@
+#include "worker/agent/request_variables.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+
+namespace xce::worker {
+namespace {
+
+// The variables of an environment as numbers. 0 means that a variable is not set.
+class NumericVariables {
+ public:
+  explicit NumericVariables(std::vector<std::string>* env) : env_(env) {}
+
+  uint64_t get(const std::string& name) const {
+    const auto entry = find(name + "=");
+    return entry == env_->end() ? 0 : std::strtoull(entry->c_str() + name.size() + 1, nullptr, 10);
+  }
+
+  void set(const std::string& name, uint64_t value) {
+    if (const auto entry = find(name + "="); entry != env_->end()) env_->erase(entry);
+    if (value != 0) env_->push_back(name + "=" + std::to_string(value));
+  }
+
+  void update(const std::string& name, uint64_t value) {
+    if (value != 0 && get(name) != 0) set(name, value);
+  }
+
+ private:
+  std::vector<std::string>::iterator find(const std::string& prefix) const {
+    return std::find_if(env_->begin(), env_->end(), [&prefix](const std::string& entry) {
+      return entry.rfind(prefix, 0) == 0;
+    });
+  }
+
+  std::vector<std::string>* env_;
+};
+
+void refresh_memory(const JobSpec& request, uint64_t threads, NumericVariables* variables) {
+  const uint64_t old_per_cpu_mb = variables->get("SLURM_MEM_PER_CPU");
+  if (old_per_cpu_mb == 0 && variables->get("SLURM_MEM_PER_NODE") == 0) return;
+  const uint64_t per_thread_mb = request.options->memory_per_cpu_mb;
+  variables->set("SLURM_MEM_PER_NODE", per_thread_mb == 0 ? request.memory_mb : 0);
+  if ((old_per_cpu_mb + threads - 1) / threads != per_thread_mb) {  // the request was rounded up
+    variables->set("SLURM_MEM_PER_CPU", per_thread_mb * threads);
+  }
+}
+
+}  // namespace
+
+void refresh_request_variables(const JobSpec& request, std::vector<std::string>* env) {
+  if (!request.options->slurm || request.step != nullptr) return;
+  NumericVariables variables(env);
+  variables.update("SLURM_NTASKS", request.options->tasks);
+  variables.update("SLURM_NPROCS", request.options->tasks);
+
+  // With one thread per core, Slurm's variables count cores, while the request counts threads.
+  const uint64_t task_threads = variables.get("XCE_CPUS_PER_TASK");
+  if (task_threads != 0 && variables.get("SLURM_CPUS_PER_GPU") != 0) return;  // ratio unknown
+  const uint64_t task_cpus = std::max<uint64_t>(variables.get("SLURM_CPUS_PER_TASK"), 1);
+  const uint64_t threads = std::max<uint64_t>(task_threads / task_cpus, 1);
+  variables.update("SLURM_CPUS_PER_TASK", std::max<uint64_t>(request.cpus / threads, 1));
+  variables.update("XCE_CPUS_PER_TASK", request.cpus);
+  refresh_memory(request, threads, &variables);
+}
+
+}  // namespace xce::worker
