@@ -1,6 +1,7 @@
 // Writes from inside a job.
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "controller/state/attempts_testutil.h"
 
@@ -53,6 +54,20 @@ TEST_F(Origins, AJobThatCannotBeTheCallersIsIgnored) {
   EXPECT_EQ(send_from(id, 1, a_job(), bob()), 0);
   EXPECT_EQ(send_from(id, 2, a_job()), 0);
   EXPECT_EQ(send_from(id + 100, 1, a_job()), 0);
+}
+
+TEST_F(Origins, AnArchivedJobCanChangeNothing) {
+  const JobId id = c.start(a_job(), {"n1"});
+  c.end(id, JobState::kLost);
+  Command submit;
+  submit.who = root();
+  submit.op = a_job();
+  std::vector<JobId> others;
+  for (const Result& result : c.apply(std::vector<Command>(kMaxEndedJobs, submit)).results)
+    others.push_back(result.job);
+  c.control(root(), JobAction::kKill, others);
+  ASSERT_EQ(c.state.job(id), nullptr);
+  EXPECT_EQ(send_from(id, 1, a_job()), E_XCE_STALE);
 }
 
 }  // namespace

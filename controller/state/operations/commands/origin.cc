@@ -11,6 +11,9 @@ Result check_origin(const Tables& tables, const Command& command) {
   if (attempt == 0 || !tables.follows(rule::kCheckOrigin) || command.who.role != Role::kUser)
     return {};
   const Job* const job = tables.jobs.find(command.origin_job);
+  // The state no longer says how an archived job's attempts ended.
+  if (job == nullptr && command.origin_job != 0 && command.origin_job < tables.jobs.next_id())
+    return refuse(code::kOriginAttemptGivenUp(attempt, command.origin_job));
   if (job == nullptr || job->spec.step || job->spec.user != command.who.user) return {};
   if (attempt > job->attempt || (attempt == job->attempt && has_hosts(job->state))) return {};
   // The last write of an attempt that ended normally may arrive after the report of that end.

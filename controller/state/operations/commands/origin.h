@@ -8,7 +8,8 @@
 namespace xce::state {
 
 // E_XCE_STALE if the command comes from an attempt of the caller's own job that the controllers
-// have replaced or given up. Any other origin is ignored: it may be a job of another cluster.
+// have replaced or given up, or from an archived job. Any other origin is ignored: it may be a job
+// of another cluster.
 Result check_origin(const Tables& tables, const Command& command);
 
 }  // namespace xce::state
