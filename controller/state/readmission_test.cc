@@ -199,5 +199,21 @@ TEST(Routes, AJobMovesOnlyToAQueueThatAdmitsIt) {
   EXPECT_EQ(c.run(staff, move).message, "") << "the job is not new to its account";
 }
 
+TEST(Routes, AMovedJobGetsTheRecoveryDefaultsOfItsNewQueue) {
+  Lab c;
+  QueueControl safe;
+  safe.queue.name = "safe";
+  safe.queue.requeue = true;
+  safe.queue.grace_s = 30;
+  c.run(root(), safe);
+  const JobId id = c.run(alice(), a_job()).job;
+  JobControl move{{id}, JobAction::kModify};
+  move.modify_mask = bit_of(JobChange::queue);
+  move.modify.queue = "safe";
+  EXPECT_EQ(c.run(alice(), move).message, "");
+  EXPECT_TRUE(c.job(id).spec.requeue);
+  EXPECT_EQ(c.job(id).spec.recovery->grace_s, 30U);
+}
+
 }  // namespace
 }  // namespace xce::state

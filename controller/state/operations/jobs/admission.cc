@@ -85,7 +85,7 @@ Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
 Result settle_existing_job(const Admission& admission, const Queue& queue, JobSpec& spec) {
   const Route route = admission.route;
   if (route == Route::kModify)
-    return is_new_to_queue(admission, spec) ? check_grace(queue, spec) : Result();
+    return is_new_to_queue(admission, spec) ? settle_recovery(queue, spec) : Result();
   const bool requested = route == Route::kRequeue || route == Route::kRelease;
   if (requested && is_privileged(admission.who)) return {};
   if (queue.max_time_s != 0 && (spec.time_limit_s == 0 || spec.time_limit_s > queue.max_time_s)) {
