@@ -215,5 +215,22 @@ TEST(Routes, AMovedJobGetsTheRecoveryDefaultsOfItsNewQueue) {
   EXPECT_EQ(c.job(id).spec.recovery->grace_s, 30U);
 }
 
+TEST(Routes, OnlyARequeueByHandChecksTheDependenciesAgain) {
+  Lab c;
+  JobSpec spec = Lab::hour_long();
+  const JobId first = c.start_one();
+  c.end(first, JobState::kCompleted);
+  spec.dependencies = {{DependencyKind::kAfterOk, first}, {DependencyKind::kSingleton, 0}};
+  const JobId id = c.start(spec, {"n1"});
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
+  c.end(id, JobState::kKilled);
+  EXPECT_EQ(c.job(id).spec.dependencies.size(), 2U);
+  c.start_again(id, {"n1"});
+  c.preempt(id);
+  c.end(id, JobState::kKilled);
+  ASSERT_EQ(c.job(id).spec.dependencies.size(), 1U);
+  EXPECT_EQ(c.job(id).spec.dependencies.begin()->kind, DependencyKind::kSingleton);
+}
+
 }  // namespace
 }  // namespace xce::state

@@ -140,6 +140,17 @@ std::string healthy_hosts(const Job& job) {
   return fold(hosts);
 }
 
+// They were met when the job started. A later requeue of the other jobs must not stop its restart.
+void drop_met_dependencies(JobTable& jobs, Job& job) {
+  if (job.spec.dependencies.empty()) return;
+  std::vector<Dependency> kept;
+  for (const Dependency& dependency : job.spec.dependencies)
+    if (dependency.kind == DependencyKind::kSingleton) kept.push_back(dependency);
+  JobSpec spec = job.spec;
+  spec.dependencies = std::move(kept);
+  jobs.set_spec(job, std::move(spec));
+}
+
 // The peak memory of a step on all its hosts, once the last of its records has ended.
 uint64_t peak_memory_of_step_kb(const JobTable& jobs, const Job& step) {
   if (step.array_id == 0) return step.usage->peak_memory_kb;
@@ -286,12 +297,15 @@ void finish_attempt(ApplyContext& context, Job& job) {
   if (!restart.wanted) return;
   record_attempt(context.tables, job);
   job.why = hold;
+  const bool automatic = !requested || job.attempts->stop == StopCause::kPreempted;
   wait_again(context, job,
              restart.reason.empty() ? code::kRequeuedAfter(end.reason) : restart.reason);
   edit_attempts(job, [&](AttemptLog& log) {
     log.kept_hosts = kept_hosts;
     log.expedited_ms = expedited_ms;
   });
+  if (automatic && context.tables.follows(rule::kAdmitOnEveryRoute))
+    drop_met_dependencies(context.tables.jobs, job);
   if (restart.retry) prepare_retry(context, job, end.why);
   if (restart.retry) avoid_failed_hosts(context, job);
   const bool repeats = restart.retry || end.why == Why::kHung;
