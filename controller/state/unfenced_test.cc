@@ -51,6 +51,17 @@ TEST_F(Unfenced, ARetryIsAllowedOnceEveryLostHostHasReported) {
   EXPECT_EQ(c.shows(id), "PENDING");
 }
 
+TEST_F(Unfenced, ARequeueWaitsUntilEveryLostHostHasReported) {
+  const JobId id = continue_without_two_hosts();
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
+  c.end(id, JobState::kKilled);
+  report_end("n2", id + 2);
+  EXPECT_EQ(c.order(alice(), JobAction::kRelease, id), E_XCE_INVALID);
+  EXPECT_EQ(c.shows(id), "HELD");
+  report_end("n3", id + 3);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
 TEST_F(Unfenced, ARetryIsRefusedWhileOneLostHostHasOnlyJoined) {
   const JobId id = continue_without_two_hosts();
   report_end("n2", id + 2);

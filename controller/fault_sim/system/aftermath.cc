@@ -33,7 +33,9 @@ bool is_refused_and_empty(const Scene& scene, const Host& host) {
 std::optional<JobAction> help_for(const JobFacts& job, size_t live_hosts, bool some_dead) {
   const Job& record = job.record;
   if (is_ended(record.state)) return std::nullopt;
-  if (!record.spec.options->calendar.empty() ||
+  const bool awaits_own_steps =
+      record.awaits_earlier_run && record.attempts->predecessor == record.id;
+  if (!record.spec.options->calendar.empty() || (some_dead && awaits_own_steps) ||
       (is_waiting(record.state) && record.spec.nodes > live_hosts))
     return JobAction::kKill;
   const bool only_waits = record.awaits_earlier_run && !record.user_hold && !record.admin_hold;

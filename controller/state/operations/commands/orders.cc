@@ -79,7 +79,8 @@ Verdict release(const Request& request, const Tasks& of) {
   if (is_ended(of.job.state) || (!waits && !held)) return refused(of, code::kJobNotHeld);
   if (of.job.admin_hold && !is_administrator(request))
     return refused(code::kJobHeldByAdmin(label(of)));
-  if (!held && !tables.jobs.steps_of(of.first).empty())
+  const bool awaits_itself = of.job.attempts->predecessor == of.first;
+  if (!held && (awaits_itself || !tables.jobs.steps_of(of.first).empty()))
     return refused(of, code::kEarlierStepsStillEnding);
   JobSpec spec = of.job.spec;
   if (waits)

@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
+#include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -276,6 +277,10 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
 void finish_attempt(ApplyContext& context, Job& job) {
   ScriptEnd end = verdict_on(job);
   const bool requested = context.tables.requeue_wanted.erase(job.id) != 0;
+  // A requeue or preemption of a --no-kill job that has lost a host waits for that host's steps.
+  const bool awaits_proof = requested && job.spec.recovery->no_kill && job.attempts->unfenced &&
+                            context.tables.unfenced.has(job.id, job.attempt);
+  if (awaits_proof) edit_attempts(job, [](AttemptLog& log) { log.unfenced = false; });
   const Restart restart = decide_restart(job, end.outcome, end.why, requested);
   const Why hold = is_hold(job.why) ? job.why : Why::kNone;
   const std::string kept_hosts = restart.wanted && keeps_hosts(job) ? healthy_hosts(job) : "";
@@ -304,6 +309,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
     log.kept_hosts = kept_hosts;
     log.expedited_ms = expedited_ms;
   });
+  if (awaits_proof) await_predecessor(context, job, job.id);
   if (automatic && context.tables.follows(rule::kAdmitOnEveryRoute))
     drop_met_dependencies(context.tables.jobs, job);
   if (restart.retry) prepare_retry(context, job, end.why);
