@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/filter/protocol.h"
+#include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/jobs/recovery.h"
 
 namespace xce::service {
@@ -45,20 +46,28 @@ FilterVerdict judge_job(const Request& request, JobId requeue_of, const RunFilte
 FilterVerdict judge_request(Request* request, const RunFilter& run) {
   Op& op = std::get<Op>(request->what);
   if (std::holds_alternative<JobSpec>(op)) return judge_job(*request, 0, run, &op);
-  const JobControl& control = std::get<JobControl>(op);
-  if (control.action == JobAction::kModify)
-    return run(modification_input(*request->who, control), &op);
-  if (control.modify_mask != 0) {  // a requeue with changes
-    FilterVerdict verdict = run(modification_input(*request->who, control), &op);
-    if (is_final(verdict)) return verdict;
+  const bool modifies = std::get<JobControl>(op).action == JobAction::kModify;
+  FilterVerdict on_change;
+  if (modifies || std::get<JobControl>(op).modify_mask != 0) {
+    on_change = run(modification_input(*request->who, std::get<JobControl>(op)), &op);
+    if (is_final(on_change)) return on_change;
   }
+  JobControl& control = std::get<JobControl>(op);
+  state::set_retry_memory_limit(0, &control.modify);
+  uint64_t limit_mb = 0;  // of retries: the lowest that the filter accepts for any of the jobs
   for (const Job& job : std::exchange(request->filter_jobs, {})) {
-    Op copy = job.spec;
-    FilterVerdict verdict = judge_job(*request, job.id, run, &copy);
+    Op copy = state::with_changes(job.spec, control.modify, control.modify_mask);
+    const bool renews = control.modify_mask != 0 && job.spec.recovery->retry_memory_limit_mb != 0;
+    if (renews) state::set_retry_memory_limit(0, &std::get<JobSpec>(copy));
+    FilterVerdict verdict = modifies ? judge_retries(*request, 0, run, &std::get<JobSpec>(copy))
+                                     : judge_job(*request, job.id, run, &copy);
     if (verdict.rejected) verdict.message = absl::StrCat("job ", job.id, ": ", verdict.message);
     if (is_final(verdict)) return verdict;
+    const uint64_t accepted_mb = std::get<JobSpec>(copy).recovery->retry_memory_limit_mb;
+    if (renews && (limit_mb == 0 || accepted_mb < limit_mb)) limit_mb = accepted_mb;
   }
-  return {};
+  state::set_retry_memory_limit(limit_mb, &control.modify);
+  return modifies ? on_change : FilterVerdict();
 }
 
 }  // namespace xce::service

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "controller/filter/protocol.h"
+#include "controller/state/operations/commands/control.h"
+#include "controller/state/operations/jobs/recovery.h"
 #include "libxce/base/site_program.h"
 #include "libxce/json/json.h"
 
@@ -79,6 +81,37 @@ TEST(Judge, OneRejectedJobRejectsARequeue) {
   const FilterVerdict verdict = judge_with(above_64_mib(R"({"reject": true})"), &request);
   EXPECT_TRUE(verdict.rejected);
   EXPECT_EQ(verdict.message, "job 8: rejected by the site's submit filter");
+}
+
+Request change_of_memory(JobAction action, JobSpec job, uint64_t memory_mb) {
+  JobControl control{{7}, action};
+  control.modify_mask = bit_of(JobChange::memory_mb);
+  control.modify = job_of(memory_mb);
+  Request request = request_for(control);
+  request.filter_jobs.emplace_back().spec = std::move(job);
+  return request;
+}
+
+TEST(Judge, ARequeueIsJudgedWithItsChanges) {
+  const Filter filter = above_64_mib(R"({"reject": true})");
+  Request grows = change_of_memory(JobAction::kRequeue, job_of(50), 500);
+  Request shrinks = change_of_memory(JobAction::kRequeue, job_of(500), 50);
+  EXPECT_TRUE(judge_with(filter, &grows).rejected);
+  EXPECT_FALSE(judge_with(filter, &shrinks).rejected);
+}
+
+TEST(Judge, AChangeOfMemoryRenewsTheLimitOfRetries) {
+  const Filter filter = above_64_mib(R"({"reject": true})");
+  JobSpec job = job_of(10, 1);
+  state::set_retry_memory_limit(20, &job);
+  for (const JobAction action : {JobAction::kModify, JobAction::kRequeue}) {
+    Request fits = change_of_memory(action, job, 30), exceeds = change_of_memory(action, job, 40);
+    EXPECT_TRUE(judge_with(filter, &exceeds).rejected);
+    EXPECT_FALSE(judge_with(filter, &fits).rejected);
+    const JobControl& control = std::get<JobControl>(std::get<Op>(fits.what));
+    const JobSpec changed = state::with_changes(job, control.modify, control.modify_mask);
+    EXPECT_EQ(changed.recovery->retry_memory_limit_mb, 60U);
+  }
 }
 
 TEST(Judge, ARejectionCountsWhateverElseIsWrongWithIt) {

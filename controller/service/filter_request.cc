@@ -17,6 +17,13 @@ bool is_requeue(const JobControl& control) {
   return control.action == JobAction::kRequeue || control.action == JobAction::kRequeueHold;
 }
 
+// Whether the filter must judge the memory of the changed jobs' retries again.
+bool changes_retry_memory(const JobControl& control) {
+  return (control.modify_mask &
+          (bit_of(JobChange::memory_mb) | bit_of(JobChange::cpus) |
+           bit_of(JobChange::memory_per_cpu_mb) | bit_of(JobChange::queue))) != 0;
+}
+
 void add_defaults(const state::State& state, JobSpec* spec) {
   if (spec->account.empty()) spec->account = state.default_account(spec->user);
   for (const auto& [name, queue] : state.queues())
@@ -32,10 +39,12 @@ void add_defaults(const state::State& state, JobSpec* spec) {
 }
 
 // Collects the distinct jobs that a requeue may run again. That includes jobs that are waiting now,
-// because they can end before the request is applied.
-class RequeuedJobs {
+// because they can end before the request is applied. For a modification, collects only those whose
+// retries have a memory limit.
+class JobsToJudge {
  public:
-  RequeuedJobs(const state::State& state, Request* request) : state_(state), request_(*request) {}
+  JobsToJudge(const state::State& state, Request* request, bool modifies)
+      : state_(state), request_(*request), modifies_(modifies) {}
 
   // These return false if there are too many jobs.
   bool add(JobId id, bool whole_array) {
@@ -70,6 +79,7 @@ class RequeuedJobs {
   bool add_record(const Job& job) {
     const Identity& who = *request_.who;
     if (job.spec.step || (who.user != job.spec.user && !state::is_privileged(who))) return true;
+    if (modifies_ && job.spec.recovery->retry_memory_limit_mb == 0) return true;
     Job request_alone;
     request_alone.id = job.array_id != 0 ? job.array_id : job.id;
     request_alone.spec = job.spec;
@@ -82,6 +92,7 @@ class RequeuedJobs {
 
   const state::State& state_;
   Request& request_;
+  const bool modifies_;
   std::set<JobId> arrays_;
   std::set<std::string> seen_;
 };
@@ -103,9 +114,10 @@ bool prepare_for_filter(const state::State& state, Request* request) {
   }
   for (const auto& [name, host] : state.hosts())
     request->largest_memory_mb = std::max(request->largest_memory_mb, host.attrs.memory_mb);
-  if (spec != nullptr || !is_requeue(std::get<JobControl>(op))) return true;
+  if (spec != nullptr) return true;
   const JobControl& control = std::get<JobControl>(op);
-  RequeuedJobs jobs(state, request);
+  if (!is_requeue(control) && !changes_retry_memory(control)) return true;
+  JobsToJudge jobs(state, request, /*modifies=*/!is_requeue(control));
   return std::all_of(control.ids.begin(), control.ids.end(),
                      [&](JobId id) { return jobs.add(id, control.whole_array); });
 }

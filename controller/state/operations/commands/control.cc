@@ -151,23 +151,6 @@ Verdict kill(const Request& request, const Tasks& of) {
   return changed();
 }
 
-// The job's requests with those that the mask names taken from `to`.
-JobSpec merged(const JobSpec& spec, const JobSpec& to, uint32_t mask) {
-  JobSpec out = spec;
-  JobOptions options = spec.options;
-#define XCE_TAKE(member) \
-  if (mask & bit_of(JobChange::member)) out.member = to.member;
-#define XCE_TAKE_OPTION(member) \
-  if (mask & bit_of(JobChange::member)) options.member = to.options->member;
-  XCE_JOB_CHANGES(XCE_TAKE, XCE_TAKE_OPTION)
-#undef XCE_TAKE
-#undef XCE_TAKE_OPTION
-  if (mask & (kMemory | kMemoryPerCpu)) options.all_memory = false;
-  if ((mask & kMemory) && !(mask & kMemoryPerCpu)) options.memory_per_cpu_mb = 0;
-  out.options = std::move(options);
-  return out;
-}
-
 // Whether every asked for modification is right for the job; nothing is changed unless all are.
 Verdict check_modify(const Request& request, const Tasks& of) {
   const Job& job = of.job;
@@ -232,7 +215,7 @@ Verdict modify(const Request& request, const Tasks& of) {
   const JobSpec& to = request.control.modify;
   Verdict verdict = check_modify(request, of);
   if (verdict.status) return verdict;
-  JobSpec spec = merged(of.job.spec, to, mask);
+  JobSpec spec = with_changes(of.job.spec, to, mask);
   if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
   if (request.follows(rule::kJobChangesOf03) && (mask & ~kWhileRunning)) {
     if (++*request.checked > kMaxChecked)
@@ -280,7 +263,7 @@ Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   waiting.state = JobState::kPending;
   if (Verdict no = check_modify(request, {waiting, of.first, of.count}); no.status) return no;
   Job modified = of.job;
-  modified.spec = merged(of.job.spec, request.control.modify, mask);
+  modified.spec = with_changes(of.job.spec, request.control.modify, mask);
   if (Result r = check_change(request.context.tables, modified.spec); r.status) return refused(r);
   // This admits the request of `modified`, and then gives it to the stored job.
   return orders(request).requeue(request, {modified, of.first, of.count});
@@ -525,6 +508,27 @@ Result apply_control(ApplyContext& context, const Command& command, const JobCon
 
 }  // namespace
 }  // namespace controls
+
+JobSpec with_changes(const JobSpec& spec, const JobSpec& to, uint32_t mask) {
+  using controls::kMemory, controls::kMemoryPerCpu;
+  JobSpec out = spec;
+  JobOptions options = spec.options;
+#define XCE_TAKE(member) \
+  if (mask & bit_of(JobChange::member)) out.member = to.member;
+#define XCE_TAKE_OPTION(member) \
+  if (mask & bit_of(JobChange::member)) options.member = to.options->member;
+  XCE_JOB_CHANGES(XCE_TAKE, XCE_TAKE_OPTION)
+#undef XCE_TAKE
+#undef XCE_TAKE_OPTION
+  if (mask & (kMemory | kMemoryPerCpu)) options.all_memory = false;
+  if ((mask & kMemory) && !(mask & kMemoryPerCpu)) options.memory_per_cpu_mb = 0;
+  out.options = std::move(options);
+  // Only jobs that passed a submit filter have this limit, and the filter has judged the new one.
+  const uint64_t limit_mb = to.recovery->retry_memory_limit_mb;
+  if (limit_mb != 0 && spec.recovery->retry_memory_limit_mb != 0)
+    set_retry_memory_limit(limit_mb, &out);
+  return out;
+}
 
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
   return controls::apply_control(context, command, control);

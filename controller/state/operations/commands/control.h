@@ -34,6 +34,9 @@
 
 namespace xce::state {
 
+// A job's request, with the fields that the mask names taken from `to`.
+JobSpec with_changes(const JobSpec& spec, const JobSpec& to, uint32_t mask);
+
 // Result.count: jobs changed. E_XCE_NOENT, E_XCE_PERM, E_XCE_INVALID.
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control);
 
