@@ -101,6 +101,11 @@ class Faults:
             send(running, signal.SIGSTOP)
             stopped += running
 
+    def pause_worker(self, host: str) -> None:
+        """Stops the worker daemon, but not the host's jobs."""
+        self._frozen[host] = [int(ask_site(f"pid {self._worker(host)}"))]
+        send(self._frozen[host], signal.SIGSTOP)
+
     def power_off(self, host: str) -> None:
         """The host goes silent: its peers do not even see their connections close."""
         self.unplug(host)

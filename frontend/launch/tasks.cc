@@ -44,6 +44,7 @@ constexpr int64_t kKillWaitMs = 5000;  // from TERM to KILL
 constexpr int64_t kLastWordsMs = 5000;
 constexpr int64_t kGoodbyeMs = 2000;  // for the hosts' processes, after their last task
 constexpr int64_t kLookMs = 1000;     // whether this process is in the foreground again
+constexpr int64_t kStopOrderMs = 60'000;  // for the order to stop the job to reach this host
 constexpr size_t kMostGathered = size_t{64} << 20;
 
 absl::StatusOr<Ports> step_ports() {
@@ -133,6 +134,7 @@ class TaskRunner {
   void signal_all(int number);
   void end_all();
   bool over() const;
+  void await_stop_of_script(const Job& job, TaskSignals* signals);
 
   Session& session_;
   const TaskRun& run_;
@@ -154,6 +156,8 @@ class TaskRunner {
   bool awaits_others_ = false;           // kill_at_ms_ comes from TaskRun::wait_s
   int code_ = 0, interrupts_ = 0;
   bool ending_ = false, output_failed_ = false, failure_noted_ = false;
+  bool job_interrupted_ = false;  // the controllers stop the step in order to restart its job
+  bool got_sigterm_ = false;
   uint32_t attempt_ = 0;  // of the job
   absl::Status status_;
   std::vector<std::string> parts_;  // for the next meeting of all tasks, by host
@@ -442,6 +446,8 @@ void TaskRunner::take_records() {
   for (Job& job : records_->take()) {
     if (job.id < first_ || job.id - first_ >= hosts_.size()) continue;
     Host& host = hosts_[job.id - first_];
+    const StopCause stop = job.attempts->stop;
+    if (stop == StopCause::kPreempted || stop == StopCause::kHung) job_interrupted_ = true;
     if (job.spec.step)
       step_name_ = StrCat("StepId=", job.spec.step->job, ".", job.spec.step->number);
     if (!job.allocs.empty() && !std::exchange(host.placed, true)) {
@@ -541,6 +547,7 @@ void TaskRunner::look_at_clock() {
 }
 
 void TaskRunner::take_signal(int number) {
+  if (number == SIGTERM) got_sigterm_ = true;
   if (number == SIGINT && only_reports_interrupt()) return;
   if (number == SIGWINCH) {
     const TerminalSize size = terminal_size();
@@ -571,6 +578,24 @@ bool TaskRunner::over() const {
   for (uint32_t place = 0; place < hosts_.size(); ++place)
     busy = busy || hub_->connected(place) || (awaits_records && !hosts_[place].record);
   return !busy || stream::steady_ms() >= ended_ms_ + kGoodbyeMs;
+}
+
+// The order to stop a job can reach its steps before its script. If the script then exited with 0,
+// the job would count as completed and would not restart.
+void TaskRunner::await_stop_of_script(const Job& job, TaskSignals* signals) {
+  const char* const own_job = std::getenv("XCE_JOB_ID");
+  if (!job_interrupted_ || job.spec.options->launch != Launch::kProgram || own_job == nullptr ||
+      own_job != StrCat(job.id))
+    return;
+  const int64_t until_ms = stream::steady_ms() + kStopOrderMs;
+  while (!got_sigterm_ && stream::steady_ms() < until_ms) {
+    stream::Turn turn;
+    turn.add(signals->fd(), POLLIN, [&] {
+      for (const int number : signals->take()) got_sigterm_ = got_sigterm_ || number == SIGTERM;
+    });
+    turn.until(until_ms);
+    turn.run();
+  }
 }
 
 absl::StatusOr<int> TaskRunner::run() {
@@ -605,6 +630,7 @@ absl::StatusOr<int> TaskRunner::run() {
   }
   terminal.reset();
   for (const TaskEnd& end : untold_) tell_(end);
+  await_stop_of_script(job, &signals);
   if (!status_.ok()) return status_;
   return code_;
 }
