@@ -126,6 +126,7 @@ void View::roll_back(JobId id, uint32_t attempt, int64_t retry_ms) {
   record.retry_ms = retry_ms;
   if (retry_ms != 0) ++record.refusals;
   place(&record);
+  reconsider_singletons(record.name_key);
 }
 
 void View::evict_locally(JobId id, int64_t ends_ms) {
@@ -245,6 +246,7 @@ void View::place(JobRecord* record) {
   if (record->step || !is_waiting(record->state) || record->planned) {  // steps start by themselves
     record->place = Place::kHolding;
     if (record->step) return;
+    if (record->singleton) placed_singletons_.insert({record->name_key, record->id});
     hold(*record);
     count(*record, 1);
     return;
@@ -278,6 +280,7 @@ void View::unplace(JobRecord* record) {
   const Place place = std::exchange(record->place, Place::kNowhere);
   if (place == Place::kNowhere || (place == Place::kHolding && record->step)) return;
   if (place == Place::kHolding) {
+    if (record->singleton) placed_singletons_.erase({record->name_key, record->id});
     for (const Alloc& alloc : allocs_of(*record)) hosts_.release(alloc.host, record->id);
     if (record->key.licenses() != nullptr) hosts_.release("", record->id);
     count(*record, -1);

@@ -296,6 +296,7 @@ class View {
 
   Records jobs_;                                         // by first id
   absl::btree_set<std::pair<uint64_t, JobId>> by_name_;  // alive jobs, for singletons
+  std::set<std::pair<uint64_t, JobId>> placed_singletons_;  // those of by_name_ that hold hosts
   std::map<uint64_t, uint32_t> singletons_;              // waiting singletons by name key
   EndedJobs ended_;
   HostPool hosts_;

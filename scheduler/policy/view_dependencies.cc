@@ -229,9 +229,12 @@ void View::split_by_partners(JobId first, JobId end) {
 const JobRecord* View::first_of_name(const JobRecord& record) const {
   if (!record.singleton) return nullptr;
   auto first = by_name_.lower_bound({record.name_key, 0});
-  if (first == by_name_.end() || first->first != record.name_key || first->second >= record.id)
-    return nullptr;
-  return find(first->second);
+  if (first != by_name_.end() && first->first == record.name_key && first->second < record.id)
+    return find(first->second);
+  // A later singleton can have started between this job's end and its requeue.
+  const auto later = placed_singletons_.upper_bound({record.name_key, record.id});
+  if (later == placed_singletons_.end() || later->first != record.name_key) return nullptr;
+  return find(later->second);
 }
 
 void View::reconsider_singletons(uint64_t name_key) {

@@ -175,6 +175,7 @@ void View::put_alive(const Job& job, JobId first, JobId end) {
     old = old->first == first ? std::next(old) : forget(old);
   }
   JobRecord& record = jobs_[first];
+  const uint64_t old_name_key = record.name_key;
   if (!fresh) {
     count_tasks(record, -1);
     unplace(&record);
@@ -201,6 +202,8 @@ void View::put_alive(const Job& job, JobId first, JobId end) {
   }
   if (alive < end - first || started != (record.started() ? alive : 0)) fates_changed(first, end);
   fate_changed(job.array_id);
+  if (!fresh && old_name_key != record.name_key) reconsider_singletons(old_name_key);
+  reconsider_singletons(record.name_key);
 }
 
 void View::put_ended(JobId first, JobId end, const JobFate& fate, Index modify_index) {

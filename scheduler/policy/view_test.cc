@@ -204,6 +204,25 @@ TEST(Dependencies, SingletonsRunOneAfterTheOther) {
   EXPECT_EQ(s.reason(3), "waiting for job 2 to end (it has the same name and user)");
 }
 
+TEST(Dependencies, ARequeuedSingletonWaitsForALaterOneThatRuns) {
+  for (const JobState later : {JobState::kCompleted, JobState::kPending}) {
+    Story s;
+    s.host("h1", 4);
+    for (JobId id = 1; id <= 3; ++id)
+      s.job(id).spec.dependencies = {{DependencyKind::kSingleton, 0}};
+    s.tell();
+    EXPECT_THAT(s.round(), ElementsAre(1));
+    s.end(1, JobState::kFailed);
+    EXPECT_THAT(s.round(), ElementsAre(2));
+    s.job(1).spec.dependencies = {{DependencyKind::kSingleton, 0}};
+    s.tell(1);
+    EXPECT_THAT(s.round(), IsEmpty());
+    s.jobs[2].state = later;
+    s.tell(2);
+    EXPECT_THAT(s.round(), ElementsAre(1));
+  }
+}
+
 // Jobs 1 to 3 are an array; 4 waits for all of it, 5 for its second task only.
 Story story_of_an_array(DependencyKind kind) {
   Story s;
