@@ -54,17 +54,20 @@ FilterVerdict judge_request(Request* request, const RunFilter& run) {
   }
   JobControl& control = std::get<JobControl>(op);
   state::set_retry_memory_limit(0, &control.modify);
-  uint64_t limit_mb = 0;  // of retries: the lowest that the filter accepts for any of the jobs
+  uint64_t limit_mb = 0;  // of retries: the lowest that the filter accepts for any of the tasks
   for (const Job& job : std::exchange(request->filter_jobs, {})) {
-    Op copy = state::with_changes(job.spec, control.modify, control.modify_mask);
-    const bool renews = control.modify_mask != 0 && job.spec.recovery->retry_memory_limit_mb != 0;
-    if (renews) state::set_retry_memory_limit(0, &std::get<JobSpec>(copy));
-    FilterVerdict verdict = modifies ? judge_retries(*request, 0, run, &std::get<JobSpec>(copy))
-                                     : judge_job(*request, job.id, run, &copy);
+    JobSpec changed = state::with_changes(job.spec, control.modify, control.modify_mask);
+    FilterVerdict verdict;
+    if (Op copy = changed; !modifies) verdict = judge_job(*request, job.id, run, &copy);
+    if (!is_final(verdict) && state::renews_retry_limit(control) &&
+        changed.recovery->retry_memory_limit_mb != 0) {
+      state::set_retry_memory_limit(0, &changed);
+      verdict = judge_retries(*request, modifies ? 0 : job.id, run, &changed);
+      const uint64_t accepted_mb = changed.recovery->retry_memory_limit_mb;
+      limit_mb = limit_mb == 0 ? accepted_mb : std::min(limit_mb, accepted_mb);
+    }
     if (verdict.rejected) verdict.message = absl::StrCat("job ", job.id, ": ", verdict.message);
     if (is_final(verdict)) return verdict;
-    const uint64_t accepted_mb = std::get<JobSpec>(copy).recovery->retry_memory_limit_mb;
-    if (renews && (limit_mb == 0 || accepted_mb < limit_mb)) limit_mb = accepted_mb;
   }
   state::set_retry_memory_limit(limit_mb, &control.modify);
   return modifies ? on_change : FilterVerdict();

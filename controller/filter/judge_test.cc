@@ -114,6 +114,17 @@ TEST(Judge, AChangeOfMemoryRenewsTheLimitOfRetries) {
   }
 }
 
+TEST(Judge, ARequestCannotChooseTheLimitOfRetries) {
+  JobSpec job = job_of(10, 1);
+  state::set_retry_memory_limit(20, &job);
+  Request request = change_of_memory(JobAction::kModify, job, 30);
+  JobControl& control = std::get<JobControl>(std::get<Op>(request.what));
+  control.ids.push_back(8);  // which the filter has not seen
+  state::set_retry_memory_limit(999, &control.modify);
+  EXPECT_FALSE(judge_with(above_64_mib(R"({"reject": true})"), &request).rejected);
+  EXPECT_EQ(control.modify.recovery->retry_memory_limit_mb, 0U);
+}
+
 TEST(Judge, ARejectionCountsWhateverElseIsWrongWithIt) {
   for (const std::string& rest :
        {R"("message": ")" + std::string(100'000, 'x') + "\"",

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/state/operations/commands/control.h"
 #include "libxce/model/size.h"
 #include "libxce/wire/codec.h"
 
@@ -15,13 +16,6 @@ namespace {
 
 bool is_requeue(const JobControl& control) {
   return control.action == JobAction::kRequeue || control.action == JobAction::kRequeueHold;
-}
-
-// Whether the filter must judge the memory of the changed jobs' retries again.
-bool changes_retry_memory(const JobControl& control) {
-  return (control.modify_mask &
-          (bit_of(JobChange::memory_mb) | bit_of(JobChange::cpus) |
-           bit_of(JobChange::memory_per_cpu_mb) | bit_of(JobChange::queue))) != 0;
 }
 
 void add_defaults(const state::State& state, JobSpec* spec) {
@@ -116,7 +110,7 @@ bool prepare_for_filter(const state::State& state, Request* request) {
     request->largest_memory_mb = std::max(request->largest_memory_mb, host.attrs.memory_mb);
   if (spec != nullptr) return true;
   const JobControl& control = std::get<JobControl>(op);
-  if (!is_requeue(control) && !changes_retry_memory(control)) return true;
+  if (!is_requeue(control) && !state::renews_retry_limit(control)) return true;
   JobsToJudge jobs(state, request, /*modifies=*/!is_requeue(control));
   return std::all_of(control.ids.begin(), control.ids.end(),
                      [&](JobId id) { return jobs.add(id, control.whole_array); });

@@ -530,6 +530,11 @@ JobSpec with_changes(const JobSpec& spec, const JobSpec& to, uint32_t mask) {
   return out;
 }
 
+bool renews_retry_limit(const JobControl& control) {
+  return control.ids.size() == 1 &&
+         (control.modify_mask & (controls::kMemory | controls::kMemoryPerCpu)) != 0;
+}
+
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
   return controls::apply_control(context, command, control);
 }

@@ -37,6 +37,10 @@ namespace xce::state {
 // A job's request, with the fields that the mask names taken from `to`.
 JobSpec with_changes(const JobSpec& spec, const JobSpec& to, uint32_t mask);
 
+// Whether the submit filter sets a new limit for the memory of retries. A request carries only one
+// such limit, so it must name a single job or array.
+bool renews_retry_limit(const JobControl& control);
+
 // Result.count: jobs changed. E_XCE_NOENT, E_XCE_PERM, E_XCE_INVALID.
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control);
 
