@@ -123,6 +123,31 @@ TEST_F(Unfenced, ASingletonWaitsUntilItsOwnerAcceptsTheRisk) {
   c.start_again(second, {"n2"});
 }
 
+TEST_F(Unfenced, ARequeuedSingletonWaitsForALaterOneThatWasLost) {
+  JobSpec spec = a_job();
+  spec.dependencies = {{DependencyKind::kSingleton}};
+  const JobId first = c.start(spec, {"n2"});
+  c.end(first, JobState::kFailed, 1);
+  c.start(spec, {"n1"});
+  time_out("n1");
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, first), 0);
+  c.dispatch(c.plan(first, {"n2"}));
+  EXPECT_EQ(c.shows(first), "HELD");
+}
+
+TEST_F(Unfenced, ARequeuedJobOutlastsAHostThatIsLostMeanwhile) {
+  Recovery recovery;
+  recovery.no_kill = true;
+  const JobId id = c.start(AttemptCluster::job_with(false, recovery));
+  c.end(c.start_step(id), JobState::kCompleted);
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
+  c.end(id, JobState::kKilled);
+  time_out("n2");
+  EXPECT_EQ(c.shows(id), "HELD");
+  report_end("n2", id + 2);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
 TEST_F(Unfenced, AnExpiredLeaseIsProof) {
   const JobId id = c.start(AttemptCluster::job_with(true), {"n1"});
   c.silence("n1");

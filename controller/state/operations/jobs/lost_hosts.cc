@@ -11,6 +11,7 @@
 #include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
@@ -112,9 +113,13 @@ void abandon_step(ApplyContext& context, Job& step, JobState outcome, CodedText 
     mark_unfenced(*job);
   } else if (owner != nullptr && is_waiting(owner->state)) {
     Job& waiting = jobs.at(owner->id);
-    end_job(context, waiting, JobState::kLost, context.now_ms,
-            extended(code::kHostLost(step.allocs.front().host), code::kNotRequeuedUnfenced()));
-    waiting.why = Why::kHostLost;
+    if (waiting.spec.recovery->no_kill && context.tables.follows(rule::kUnfencedRuns)) {
+      await_predecessor(context, waiting, waiting.id);
+    } else {
+      end_job(context, waiting, JobState::kLost, context.now_ms,
+              extended(code::kHostLost(step.allocs.front().host), code::kNotRequeuedUnfenced()));
+      waiting.why = Why::kHostLost;
+    }
   }
   end_job(context, step, outcome, context.now_ms, std::move(reason));
   note_unfenced(context, step);

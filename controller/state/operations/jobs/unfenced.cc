@@ -116,7 +116,9 @@ JobId unfenced_namesake(const Tables& tables, const Job& job) {
   if (tables.unfenced.size() == 0 ||
       std::none_of(job.spec.dependencies.begin(), job.spec.dependencies.end(), is_singleton))
     return 0;
-  const JobId namesake = tables.unfenced.newest_named(name_hash_of(job.spec), job.id);
+  const uint64_t name_hash = name_hash_of(job.spec);
+  JobId namesake = tables.unfenced.newest_named(name_hash, tables.jobs.next_id());
+  if (namesake == job.id) namesake = tables.unfenced.newest_named(name_hash, job.id);
   // If it is the predecessor already, a user has released the job from that wait.
   return namesake > job.attempts->predecessor ? namesake : 0;
 }
