@@ -204,7 +204,7 @@ TEST(Routes, AMovedJobGetsTheRecoveryDefaultsOfItsNewQueue) {
   QueueControl safe;
   safe.queue.name = "safe";
   safe.queue.requeue = true;
-  safe.queue.grace_s = 30;
+  safe.queue.grace_s = 600;
   c.run(root(), safe);
   const JobId id = c.run(alice(), a_job()).job;
   JobControl move{{id}, JobAction::kModify};
@@ -212,7 +212,10 @@ TEST(Routes, AMovedJobGetsTheRecoveryDefaultsOfItsNewQueue) {
   move.modify.queue = "safe";
   EXPECT_EQ(c.run(alice(), move).message, "");
   EXPECT_TRUE(c.job(id).spec.requeue);
-  EXPECT_EQ(c.job(id).spec.recovery->grace_s, 30U);
+  EXPECT_EQ(c.job(id).spec.recovery->grace_s, 600U);
+  move.modify.queue = "default";
+  EXPECT_EQ(c.run(alice(), move).message, "");
+  EXPECT_EQ(c.job(id).spec.recovery->grace_s, 120U);
 }
 
 TEST(Routes, OnlyARequeueByHandChecksTheDependenciesAgain) {

@@ -81,11 +81,27 @@ Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
   return settle_recovery(queue, spec);
 }
 
+// A job cannot change its grace period, so the old queue's default must not keep it from moving.
+Result settle_moved_job(const Tables& tables, const JobSpec& before, const Queue& queue,
+                        JobSpec& spec) {
+  const auto old = tables.queues.find(before.queue);
+  if (old != tables.queues.end() && spec.recovery->grace_s == old->second.grace_s &&
+      spec.recovery->grace_s > max_grace_s(queue)) {
+    Recovery recovery = spec.recovery;
+    recovery.grace_s = max_grace_s(queue);
+    spec.recovery = std::move(recovery);
+  }
+  return settle_recovery(queue, spec);
+}
+
 // A job that has no time limit gets its queue's maximum, as a new one would.
-Result settle_existing_job(const Admission& admission, const Queue& queue, JobSpec& spec) {
+Result settle_existing_job(const Tables& tables, const Admission& admission, const Queue& queue,
+                           JobSpec& spec) {
   const Route route = admission.route;
-  if (route == Route::kModify)
-    return is_new_to_queue(admission, spec) ? settle_recovery(queue, spec) : Result();
+  if (route == Route::kModify) {
+    if (!is_new_to_queue(admission, spec)) return {};
+    return settle_moved_job(tables, *admission.before, queue, spec);
+  }
   const bool requested = route == Route::kRequeue || route == Route::kRelease;
   if (requested && is_privileged(admission.who)) return {};
   if (queue.max_time_s != 0 && (spec.time_limit_s == 0 || spec.time_limit_s > queue.max_time_s)) {
@@ -143,7 +159,7 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
   if (is_new || tables.follows(rule::kAdmitOnEveryRoute)) {
     if (Result r = check_entry(tables, admission, queue, spec); r.status) return r;
     if (Result r = is_new ? settle_new_job(tables, queue, spec)
-                          : settle_existing_job(admission, queue, spec);
+                          : settle_existing_job(tables, admission, queue, spec);
         r.status)
       return r;
   }
