@@ -132,8 +132,10 @@ void WriteHandler::add(Request request) {
     command.filter_rejected = request.filter->rejected;
     command.filter_message = std::move(request.filter->message);
   }
-  const bool is_from_this_cluster =
-      request.origin_cluster_id == 0 || request.origin_cluster_id == replica_->cluster_id();
+  // Jobs of older workers do not know their cluster.
+  const bool is_from_this_cluster = request.origin_cluster_id == 0
+                                        ? state_->job(request.origin_job) != nullptr
+                                        : request.origin_cluster_id == replica_->cluster_id();
   if (state_->version() < state::kVersion05) {
     if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
   } else if (is_from_this_cluster) {
