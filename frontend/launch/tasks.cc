@@ -157,7 +157,7 @@ class TaskRunner {
   int code_ = 0, interrupts_ = 0;
   bool ending_ = false, output_failed_ = false, failure_noted_ = false;
   bool job_interrupted_ = false;  // the controllers stop the step in order to restart its job
-  bool got_sigterm_ = false;
+  bool got_sigterm_ = false, has_grace_ = false;
   uint32_t attempt_ = 0;  // of the job
   absl::Status status_;
   std::vector<std::string> parts_;  // for the next meeting of all tasks, by host
@@ -573,7 +573,9 @@ void TaskRunner::take_signal(int number) {
 bool TaskRunner::over() const {
   if (left_ != 0 || !output_->empty()) return false;
   // Until the controllers have recorded the end, the job's next step would avoid these hosts.
-  const bool awaits_records = run_.allocation == nullptr && run_.job && run_.job->allocs.size() > 1;
+  // With a grace period, the records also say whether the whole job is being stopped.
+  const bool awaits_records =
+      run_.allocation == nullptr && (has_grace_ || (run_.job && run_.job->allocs.size() > 1));
   bool busy = false;
   for (uint32_t place = 0; place < hosts_.size(); ++place)
     busy = busy || hub_->connected(place) || (awaits_records && !hosts_[place].record);
@@ -601,6 +603,7 @@ void TaskRunner::await_stop_of_script(const Job& job, TaskSignals* signals) {
 absl::StatusOr<int> TaskRunner::run() {
   ASSIGN_OR_RETURN(const Job job, find_job());
   attempt_ = job.attempt;
+  has_grace_ = job.spec.recovery->grace_s != 0;
   RETURN_IF_ERROR(submit(job));
   TaskSignals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH});
   std::optional<RawTerminal> terminal;
