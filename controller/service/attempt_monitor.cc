@@ -30,6 +30,18 @@ uint64_t find_primary_ms(const Host& host, uint64_t spread_ms) {
   return is_old ? client::old_worker_search_ms(spread) : client::worker_search_ms(spread);
 }
 
+// Whether a host of an expedited job has missed its heartbeats. Once the job's processes there have
+// ended, the worker sends them only at the idle rate.
+bool is_late(const state::State& state, const std::string& host, uint64_t silent_ms,
+             uint64_t lease_ms) {
+  if (silent_ms < lease_ms / 2) return false;
+  if (silent_ms >= kLateHeartbeatMs) return true;
+  const std::vector<const Job*> work = state.work_on(host);
+  return std::any_of(work.begin(), work.end(), [](const Job* job) {
+    return job->attempts->lease_ms != 0 && job->desired != Desired::kKill;
+  });
+}
+
 }  // namespace
 
 void AttemptMonitor::restart() {
@@ -201,9 +213,10 @@ AttemptMonitor::Silence AttemptMonitor::survey() const {
       continue;
     }
     const auto lease = short_leases_.find(name);
-    silence.late += lease != short_leases_.end()
-                        ? short_silence_ms(host, lease->second) >= lease->second.length_ms / 2
-                        : silence_ms(host, resumed_ms_) >= kLateHeartbeatMs + 2 * spread_ms_;
+    silence.late +=
+        lease != short_leases_.end()
+            ? is_late(*state_, name, short_silence_ms(host, lease->second), lease->second.length_ms)
+            : silence_ms(host, resumed_ms_) >= kLateHeartbeatMs + 2 * spread_ms_;
   }
   std::sort(silence.unreachable_ms.begin(), silence.unreachable_ms.end());
   return silence;

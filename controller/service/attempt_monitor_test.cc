@@ -125,6 +125,20 @@ TEST_F(AttemptTimers, AnExpeditedJobSurvivesAMassSilence) {
   EXPECT_EQ(runs_for_ms(id, 5000), 5000u);
 }
 
+TEST_F(AttemptTimers, IdleHeartbeatsAfterAFailedScriptAreNoMassSilence) {
+  options.mass_silence_hosts = 2;
+  const JobId id = start(false, state::expedited());
+  c.end(c.start_step(id), JobState::kKilled);
+  c.end(id, JobState::kFailed, 1);
+  silent = {"n2"};
+  pass(1400);
+  silent = {"n1", "n2"};
+  pass(1100);
+  silent = {"n2"};
+  pass(200);
+  EXPECT_EQ(c.shows(id), "PENDING");
+}
+
 TEST_F(AttemptTimers, TheSiteTimeoutEndsJobsWithoutALease) {
   const JobId id = start(false);
   silence_first(7);
