@@ -164,7 +164,7 @@ bool MemberChanges::step_change() {
     case Change::kTakingIn:
       if (there == nullptr) {
         next.all.push_back(registry_->candidate()->member);
-        return submit(next);
+        return submit(registry_->with_founder_tags(std::move(next)));
       }
       change_->step = Change::kCatchingUp;
       return true;

@@ -280,6 +280,25 @@ TEST_F(MembershipTest, OneThatJoinedRefusesAMemberThatComesBackEmpty) {
   EXPECT_TRUE(cluster_->wait_until_equal());
 }
 
+TEST_F(MembershipTest, OneThatJoinedRefusesAnEmptyFounderThatItNeverMet) {
+  start(3);
+  propose_some(3);
+  ASSERT_TRUE(cluster_->run_until([&] { return cluster_->all_connected(); }));
+  cluster_->node(3).kill();
+  cluster_->add_node();
+  ASSERT_TRUE(cluster_->start(4).ok());
+  ASSERT_TRUE(cluster_->change(cluster_->add(4)).ok());
+  cluster_->settle()->consensus->transfer(4, [](absl::Status) {});
+  ASSERT_TRUE(cluster_->run_until([&] { return cluster_->node(4).leads(); }));
+  cluster_->lose_disk(3);
+  ASSERT_TRUE(cluster_->start(3).ok());
+  cluster_->run_for(1000);
+  EXPECT_TRUE(cluster_->node(3).applied.empty()) << "taken back without being replaced";
+  const absl::Status replaced = cluster_->change(TestCluster::replace(3));
+  ASSERT_TRUE(replaced.ok()) << replaced;
+  EXPECT_TRUE(all_agree({1, 2, 3, 4}));
+}
+
 // It never met the new member, and learns from the log alone which data directory is that one's.
 TEST_F(MembershipTest, OneThatWasAwayRefusesANewMemberThatHasLostItsDiskMeanwhile) {
   start(3);

@@ -185,6 +185,17 @@ void PeerRegistry::remember_founder(NodeId id, const InstanceId& instance) {
   raft_->log().writer()->enqueue(std::move(items));
 }
 
+Members PeerRegistry::with_founder_tags(Members members) const {
+  for (Member& member : members.all) {
+    if (member.tag != 0) continue;
+    if (member.id == raft_->options().self)
+      member.tag = dir_->instance().lo;
+    else if (const auto seen = instances_.find(member.id); seen != instances_.end())
+      member.tag = seen->second.lo;
+  }
+  return members;
+}
+
 void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string& why) {
   const Options& options = raft_->options();
   if (candidate_ && candidate_->probing && candidate_->member.id == peer) {

@@ -53,6 +53,9 @@ class PeerRegistry {
   std::string own_address() const;
   // Up to which entry that node has the history, by its hello.
   uint64_t history_of(NodeId id) const;
+  // Gives each founder the tag of its data directory, if this node knows it. A node that joins
+  // later may never have reached that founder, and would accept it with an empty directory.
+  Members with_founder_tags(Members members) const;
   // What the log holds beside entries.
   std::string checkpoint() const;
 
