@@ -22,7 +22,7 @@ mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | t
 [ "${1:-}" != host ] || wanted+=(qemu-system-x86 qemu-utils e2fsprogs)
 [ "${1:-}" != slurm-suite ] || wanted+=(expect)
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)
-[ "${1:-}" != lint ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 python3-venv shellcheck shfmt)
+[ "${1:-}" != lint ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt)
 command -v npm >/dev/null || wanted+=(npm)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
