@@ -88,13 +88,13 @@ def analyse(path: str, text: str) -> Source:
     return Source(f'{preamble}#line 1 "{path}"\n{text}\n{undefine}', private_names, used)
 
 
-def partition(sources: list[Source]) -> list[list[Source]]:
+def partition(sources: list[Source], max_files: int = MAX_FILES_PER_UNIT) -> list[list[Source]]:
     """Puts each source into the first unit that has room and hides nothing from it."""
     units: list[list[Source]] = []
     for source in sources:
         for unit in units:
             clash = any(earlier.private_names & source.used_names for earlier in unit)
-            if len(unit) < MAX_FILES_PER_UNIT and not clash:
+            if len(unit) < max_files and not clash:
                 unit.append(source)
                 break
         else:

@@ -26,6 +26,8 @@ import combine
 
 _CONFIG = toolbox.CONFIG.parents[2] / ".clang-tidy"
 _FINDING = r"^(\S[^:\n]*):\d+:\d+: (?:error|warning): "
+_MAX_FILES_PER_UNIT = 25
+_TEST_MACROS = {"TEST(", "TEST_F(", "TEST_P("}  # They look like file-local functions.
 
 
 def _is_header(path: str) -> bool:
@@ -110,9 +112,11 @@ def _plan_units(sources: list[str]) -> list[list[str]]:
         else:
             # The unit includes the file unchanged, so only its names and its path are needed.
             source = dataclasses.replace(combine.analyse("", text), text=path)
+            source.private_names -= _TEST_MACROS
             groups.setdefault(path.split("/")[0], []).append(source)
     for group in groups.values():
-        units += [[source.text for source in unit] for unit in combine.partition(group)]
+        parts = combine.partition(group, _MAX_FILES_PER_UNIT)
+        units += [[source.text for source in part] for part in parts]
     return sorted(units, key=len, reverse=True)
 
 
@@ -129,7 +133,9 @@ class _Report:
 
 
 def _analyse_file(path: str, common_flags: list[str]) -> _Report:
-    flags = ["-xc", "-std=gnu11"] if path.endswith(".c") else ["-xc++", "-std=c++17"]
+    # Parsing only the templates that are used skips most of the libraries' headers.
+    cxx = ["-xc++", "-std=c++17", "-fdelayed-template-parsing"]
+    flags = ["-xc", "-std=gnu11"] if path.endswith(".c") else cxx
     flags += common_flags
     rule = toolbox.output_of(["clang-14", "-M", *flags, path]).replace("\\\n", " ")
     inputs = [os.path.normpath(name) for name in shlex.split(rule.partition(": ")[2])]
