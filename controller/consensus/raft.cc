@@ -149,6 +149,7 @@ void Raft::send_messages(const xce_core_update& update) {
     } else if (m.type == XCE_MSG_APPEND_ENTRIES) {
       send_entries(m);
     } else {
+      if (m.type == XCE_MSG_APPEND_ENTRIES_RESULT) last_result_ = m;
       std::string frame;
       append_raft_frame(m, &frame);
       if (!frame.empty()) outbox_.send(m.peer, std::move(frame));
@@ -320,6 +321,30 @@ void Raft::on_disk_progress() {
     carry_out(rv, update, "a write");
   }
   if (!progress.error.ok()) fail(progress.error);
+}
+
+void Raft::keep_alive() {
+  if (!running() || now_ms() < next_keep_alive_ms_) return;
+  next_keep_alive_ms_ = now_ms() + static_cast<uint64_t>(options_->heartbeat_ms);
+  const uint64_t term = xce_core_term(core());
+  if (!leads()) {
+    if (last_result_.term != term || last_result_.rejected != 0) return;
+    std::string frame;
+    append_raft_frame(last_result_, &frame);
+    return outbox_.send(last_result_.peer, std::move(frame));
+  }
+  for (const Member& peer : configurations_.members().all) {
+    const uint64_t match = xce_core_match(core(), peer.id);
+    // A follower that has no entry of this term may still have entries that must be replaced.
+    if (!reaches_voter(peer.id) || log_.memory().term_at(match) != term) continue;
+    xce_core_message heartbeat{};
+    heartbeat.type = XCE_MSG_APPEND_ENTRIES;
+    heartbeat.peer = peer.id;
+    heartbeat.term = heartbeat.prev_log_term = term;
+    heartbeat.prev_log_index = match;
+    heartbeat.leader_commit = commit_;
+    send_entries(heartbeat);
+  }
 }
 
 void Raft::set_applied(uint64_t index) {

@@ -98,6 +98,9 @@ class Raft {
   uint64_t timeout_at_ms() const;
   void on_timeout();
   void on_disk_progress();
+  // A leader sends heartbeats and a follower repeats its last acknowledgement, at most once per
+  // heartbeat interval. The core is only read, so this is safe in the middle of applying an entry.
+  void keep_alive();
   // The entry at index, the next one, is being applied: a configuration is by this call.
   void set_applied(uint64_t index);
   // Brings role() up to what the core says now. A new leader begins its term with an entry.
@@ -140,6 +143,8 @@ class Raft {
   uint64_t own_first_ = 0;   // index of the first entry of our term while leader; 0: none yet
   NodeId heard_leader_ = 0;  // last leader that sent us entries or a heartbeat, and in which term
   uint64_t heard_term_ = 0;
+  xce_core_message last_result_{};  // the last answer to entries or a heartbeat
+  uint64_t next_keep_alive_ms_ = 0;
 };
 
 }  // namespace xce::consensus

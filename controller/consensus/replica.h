@@ -106,6 +106,10 @@ class Replica {
   // long as it is so. Does nothing where no leader is known.
   virtual void tell_cut_off(uint32_t hosts) = 0;
 
+  // Tells the other controllers that this one is making progress. Call it often while applying a
+  // long entry, so that they do not take the silence for a failure. It runs no callbacks.
+  virtual void keep_alive() = 0;
+
   // Adds, removes or replaces a controller (members.h); for the leader. The answer comes when that
   // is done: for one that was added or replaced, when it is a voter. What has begun goes on,
   // under any leader. Errors: InvalidArgument, NotFound and FailedPrecondition (refused, nothing was

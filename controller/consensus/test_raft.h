@@ -85,6 +85,56 @@ class RaftFixture : public testing::Test, private Raft::Events {
   }
 };
 
+// Node 1 leads three nodes. Node 3 acknowledged the first entry of the term before node 2.
+class LeaderFixture : public RaftFixture {
+ protected:
+  LeaderFixture() : RaftFixture(3) {
+    pass_ms(1000);
+    raft_.on_timeout();
+    for (const bool pre_vote : {true, false}) {
+      xce_core_message vote{};
+      vote.type = XCE_MSG_REQUEST_VOTE_RESULT;
+      vote.peer = 2;
+      vote.term = kTerm;
+      vote.pre_vote = pre_vote;
+      vote.vote_granted = true;
+      raft_.receive(vote, "a vote");
+      settle();
+    }
+    EXPECT_TRUE(raft_.leads());
+    acknowledge(3);
+    acknowledge(2);
+    hand_.sent.clear();
+  }
+
+  void submit() {
+    raft_.submit({{kTerm, XCE_ENTRY_COMMAND, pad_entry("x")}});
+    settle();
+    EXPECT_TRUE(failure_.ok()) << failure_;
+  }
+  void acknowledge(NodeId standby) {
+    xce_core_message result{};
+    result.type = XCE_MSG_APPEND_ENTRIES_RESULT;
+    result.version = 2;
+    result.peer = standby;
+    result.term = kTerm;
+    result.last_log_index = last_index();
+    result.features = 1;
+    result.capacity = UINT16_MAX;
+    raft_.receive(result, "an acknowledgement");
+  }
+  uint64_t last_index() { return raft_.log().memory().last_index(); }
+  unsigned entries_sent_to(NodeId standby) const {
+    unsigned entries = 0;
+    for (const auto& [to, message] : hand_.sent)
+      if (to == standby && message.raft.type == XCE_MSG_APPEND_ENTRIES)
+        entries += message.raft.n_entries;
+    return entries;
+  }
+
+  static constexpr uint64_t kTerm = 2;
+};
+
 }  // namespace xce::consensus
 
 #endif  // XCE_CONTROLLER_CONSENSUS_TEST_RAFT_H_

@@ -439,6 +439,7 @@ void Machine::to_clients(std::vector<service::Outgoing> outgoing) {
 
 void Machine::apply(uint64_t index, uint64_t term, std::string_view entry) {
   oracle_->applied(id(), index, term, entry);
+  if (index % 16 == 0) process_->consensus->keep_alive();  // no simulated entry is long enough
   process_->service->apply(index, entry);
   oracle_->compare(id(), index, *process_->state);
 }

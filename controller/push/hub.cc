@@ -174,9 +174,11 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
   }
 }
 
-void Hub::add(Index index, std::vector<Event> events) {
+void Hub::add(Index index, std::vector<Event> events, const std::function<void()>& on_progress) {
   applied_ = index;
+  size_t added = 0;
   for (Event& event : events) {
+    if (++added % 256 == 0 && on_progress) on_progress();
     const std::vector<std::string> hosts = audience(event);
     // Only workers get bodies: the ring must not keep those of jobs that have left the state.
     // Every job has a submit key, so without it most events are the same for all consumers.

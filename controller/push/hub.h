@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -54,7 +55,8 @@ class Hub {
   // After restored(): a job that holds hosts in the state that took their place.
   void holding(const Job& job);
   // The events of the entry at `index`, which rises.
-  void add(Index index, std::vector<Event> events);
+  // on_progress: called after every few hundred events.
+  void add(Index index, std::vector<Event> events, const std::function<void()>& on_progress = {});
 
   // From now on, events after `index` go to this connection. A second join or subscribe replaces
   // the first.

@@ -96,6 +96,22 @@ class Leading : public ::testing::Test {
                    }};
 };
 
+TEST_F(Leading, EveryPhaseOfALongEntryKeepsTheControllerAlive) {
+  EXPECT_EQ(replica_.keep_alives, 0) << "after a short entry";
+  JobSpec spec;
+  spec.user = "ann";
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}});
+  Command command;
+  command.who = *who(Role::kController, "c1");
+  command.op = spec;
+  Entry entry;
+  entry.commands.assign(512, command);
+  replica_.propose(wire::encode_entry(entry), [](const consensus::ProposalResult&) {});
+  replica_.commit();
+  ASSERT_NE(state_.job(512), nullptr);
+  EXPECT_GE(replica_.keep_alives, 6) << "twice each for the changes, the events and the pushes";
+}
+
 TEST_F(Leading, WhoeverIsConnectedLearnsOfNewMembers) {
   add_controller(2);
   is(NodeRole::kLeader, 1);

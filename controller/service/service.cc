@@ -258,13 +258,14 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (!entry) return;
   if (replayed_) tell_holders();
   const uint64_t begin_us = time_.now_us();
-  state::Applied applied = state_->apply(index, *entry, skip);
+  const std::function<void()> keep_alive = [this] { replica_->keep_alive(); };
+  state::Applied applied = state_->apply(index, *entry, skip, keep_alive);
   if (applied.digest) digest_ = applied.digest;
   if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);
   hosts_.on_events(applied.events, time_.now_ms());
   reader_.on_events(applied.events);
-  hub_.add(index, std::move(applied.events));
+  hub_.add(index, std::move(applied.events), keep_alive);
 }
 
 void Service::replay(Index index, std::string_view bytes) {

@@ -142,11 +142,12 @@ std::vector<Job> depart(ApplyContext& context) {
     context.tables.keys.job_removed(job.spec, job.tasks, context.tables.served_ms);
     context.jobs.erase(id);
     context.jobs_removed[id] = job.tasks;
+    context.count_progress();
   }
   return departed;
 }
 
-std::vector<Event> events_of(const ApplyContext& context) {
+std::vector<Event> events_of(ApplyContext& context) {
   const Tables& tables = context.tables;
   std::vector<Event> events;
   events.reserve(context.jobs_removed.size() + context.jobs.size());
@@ -183,6 +184,7 @@ std::vector<Event> events_of(const ApplyContext& context) {
     if (record == records.end() || record->first != id) record = records.find(id);
     events.push_back(tables.jobs.row(*record));
     ++record;
+    context.count_progress();
   }
   if (context.scheduler_changed) {
     events.push_back(SchedulerChanged{tables.scheduler.epoch, tables.scheduler.name});
@@ -207,15 +209,15 @@ State::State() : impl_(std::make_unique<StateImpl>()) {
 
 State::~State() = default;
 
-Applied State::apply(Index index, const Entry& entry, bool skip) {
-  return apply(index, entry, skip, /*with_events=*/true);
+Applied State::apply(Index index, const Entry& entry, bool skip, const std::function<void()>& on_progress) {
+  return apply(index, entry, skip, /*with_events=*/true, on_progress);
 }
 
 Applied State::replay(Index index, const Entry& entry) {
-  return apply(index, entry, /*skip=*/false, /*with_events=*/false);
+  return apply(index, entry, /*skip=*/false, /*with_events=*/false, {});
 }
 
-Applied State::apply(Index index, const Entry& entry, bool skip, bool with_events) {
+Applied State::apply(Index index, const Entry& entry, bool skip, bool with_events, const std::function<void()>& on_progress) {
   if (entry.version != kVersion01)
     upgrade_from_0_1(this);
   else if (impl_->tables.applied == 0)
@@ -225,7 +227,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   tables.applied = index;
   const int64_t second_before = tables.now_ms / 1000;
   tell_time(tables, entry.time_ms);
-  ApplyContext context{tables, index, tables.now_ms};
+  ApplyContext context{tables, index, tables.now_ms, on_progress};
   Applied applied;
   applied.results.reserve(entry.commands.size());
   for (const Command& command : entry.commands) {

@@ -31,6 +31,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -81,7 +82,9 @@ class State {
   // Applies one entry of the log. Indexes rise; an index that was applied before is a bug of the
   // caller and aborts. Entries without commands are welcome: they advance applied() and now_ms().
   // skip: nothing that it asks for is done, and a client that repeats one of its requests hears so.
-  Applied apply(Index index, const Entry& entry, bool skip = false);
+  // on_progress: called after every few hundred records. It must not use the state.
+  Applied apply(Index index, const Entry& entry, bool skip = false,
+                const std::function<void()>& on_progress = {});
   // As apply(), but without events, which nobody needs while the log is replayed after a restart.
   Applied replay(Index index, const Entry& entry);
 
@@ -161,7 +164,8 @@ class State {
 
  private:
   friend class StateBuilder;
-  Applied apply(Index index, const Entry& entry, bool skip, bool with_events);
+  Applied apply(Index index, const Entry& entry, bool skip, bool with_events,
+ const std::function<void()>& on_progress);
 
   std::unique_ptr<StateImpl> impl_;
 };

@@ -30,7 +30,7 @@ struct Member {
   NodeId id = 0;
   std::string host;
   uint16_t port = 0;
-  uint64_t tag = 0;    // names its data directory; 0: a founder
+  uint64_t tag = 0;    // names its data directory; 0: a founder, until a member is added
   bool voter = false;  // false: it gets the log, and becomes a voter when it has caught up
 };
 

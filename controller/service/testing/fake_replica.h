@@ -57,6 +57,8 @@ class FakeReplica : public consensus::Replica {
   std::vector<uint64_t> transfers;  // to whom
   std::vector<uint32_t> told_cut_off;
   void tell_cut_off(uint32_t hosts) override { told_cut_off.push_back(hosts); }
+  int keep_alives = 0;
+  void keep_alive() override { ++keep_alives; }
   absl::Status members_changed;  // what becomes of a change
   std::vector<consensus::MemberChange> wishes;
   void change_members(const consensus::MemberChange& wish,

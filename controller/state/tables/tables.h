@@ -4,6 +4,7 @@
 #define XCE_CONTROLLER_STATE_TABLES_TABLES_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -65,6 +66,8 @@ struct ApplyContext {
   Tables& tables;
   Index index;
   int64_t now_ms;
+  std::function<void()> on_progress;  // see State::apply(); may be empty
+  uint32_t progress = 0;
 
   std::set<JobId> jobs;                    // records, by their first ids
   std::map<JobId, uint32_t> jobs_removed;  // tasks, by their first ids
@@ -80,11 +83,16 @@ struct ApplyContext {
   std::map<std::string, uint64_t> outboxes;
   bool scheduler_changed = false, limits_changed = false;
 
+  void count_progress() {
+    if (++progress % 256 == 0 && on_progress) on_progress();
+  }
   void touch(Job& job) {
+    count_progress();
     job.modify_index = index;
     jobs.insert(jobs.end(), job.id);  // mostly the highest
   }
   void touch(Host& host) {
+    count_progress();
     host.modify_index = index;
     hosts.insert(host.attrs.name);
   }
