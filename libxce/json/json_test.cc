@@ -224,6 +224,8 @@ TEST(Json, Events) {
   EXPECT_EQ(event["revision"], 7);
   EXPECT_EQ(event["job"]["id"], 17);
   EXPECT_EQ(event["job"]["dependencies"].size(), 100u) << "many streams keep them";
+  EXPECT_TRUE(event.value("dependencies_truncated", false));
+  EXPECT_FALSE(json_of(7, Event(bare_job())).contains("dependencies_truncated"));
   EXPECT_EQ(json_of(8, Event(JobRemoved{3, 9})),
             Json({{"kind", "job_removed"}, {"revision", 8}, {"id", 3}, {"tasks", 9}}));
   EXPECT_EQ(json_of(8, Event(HostRemoved{"h"}))["name"], "h");
@@ -257,6 +259,7 @@ TEST(Array, IsTheSumOfItsTasks) {
   EXPECT_EQ(got["start_time"], "1970-01-01T00:00:01.000Z");
   EXPECT_EQ(got["end_time"], "1970-01-01T00:00:09.000Z");
   EXPECT_EQ(got["failed"], Json::array({1}));
+  EXPECT_EQ(got["failed_truncated"], false);
   EXPECT_EQ(got["exit_codes"], Json({{"0", 1}, {"3", 1}}));
   sum.add(task(2, JobState::kPending, 0, 0, 0));
   sum.add(task(3, JobState::kRunning, 4000, 0, 0));
@@ -283,6 +286,7 @@ TEST(Array, ARowOfManyTasksCountsThemAll) {
   EXPECT_EQ(got["tasks"], 5001);
   EXPECT_EQ(got["states"], Json({{"COMPLETED", 1}, {"KILLED", 5000}}));
   ASSERT_EQ(got["failed"].size(), 1000u) << "no more are named";
+  EXPECT_EQ(got["failed_truncated"], true);
   for (int i = 0; i < 6; ++i) EXPECT_EQ(got["failed"][i], (std::vector{1, 2, 3, 10, 15, 20})[i]);
   EXPECT_EQ(got["end_time"], "1970-01-01T00:00:03.000Z");
 }

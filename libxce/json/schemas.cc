@@ -141,6 +141,8 @@ Json array_schema() {
         type("string", "when the last task ended; null until all tasks have ended", true)},
        {"exit_codes", exit_codes},
        {"failed", failed},
+       {"failed_truncated",
+        type("boolean", "true if 'failed' is incomplete; list the array's jobs to get all")},
        {"failures", failures},
        {"modify_index", type("integer", "highest modify_index among the array's tasks")}}));
 }

@@ -52,6 +52,7 @@ struct EventWriter {
     first.resize(kMostEventDependencies);
     fewer.spec.dependencies = std::move(first);
     operator()(fewer);
+    (*to)["dependencies_truncated"] = true;
   }
   void operator()(const JobRemoved& removed) {
     (*begin("job_removed"))["id"] = removed.id;
@@ -200,6 +201,8 @@ Json ArraySummary::json() const {
   Json states = Json::object(), exit_codes = Json::object();
   for (const auto& [one, tasks] : states_) states[name_of(one)] = tasks;
   for (const auto& [code, tasks] : exit_codes_) exit_codes[std::to_string(code)] = tasks;
+  const auto completed = states_.find(JobState::kCompleted);
+  const uint64_t failed = ended_ - (completed == states_.end() ? 0 : completed->second);
   const JsonField time{"", kMoment};
   return {{"id", first_.array_id},
           {"name", first_.spec.name},
@@ -214,6 +217,7 @@ Json ArraySummary::json() const {
           {"end_time", write_number(time, ended_ == tasks_ ? end_ms_ : 0, false)},
           {"exit_codes", exit_codes},
           {"failed", failed_},
+          {"failed_truncated", failed > failed_.size()},
           {"modify_index", modify_index_}};
 }
 
