@@ -12,13 +12,17 @@
 #include "controller/service/scheduler_release.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
+#include "controller/service/worker_releases.h"
+#include "controller/state/attempts_testutil.h"
 #include "libxce/accounting/quota.h"
+#include "libxce/base/resource_limits.h"
 #include "libxce/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 JobSpec waiting_for(size_t dependencies, DependencyKind kind = DependencyKind::kAfterOk) {
@@ -43,6 +47,41 @@ JobSpec with_min_cpus() {
   options.min_cpus = 2;
   spec.options = options;
   return spec;
+}
+
+JobSpec sbatch_job(const std::string& limits = own_resource_limits()) {
+  JobSpec spec = waiting_for(0);
+  JobOptions options;
+  options.slurm = options.create_output_dirs = options.fill_hosts = true;
+  options.resource_limits = limits;
+  spec.options = options;
+  return spec;
+}
+
+auto send(TestClient& from, uint64_t number, const Op& op) {
+  return from.call([&](wire::Request::Builder request) {
+    request.setOpSeq(number);
+    request.setLowestUnanswered(number);
+    wire::write_op(op, request.initOp());
+  });
+}
+
+// Sends a scheduler's first placements, all on host s1. Returns their statuses.
+std::vector<int> place(TestClient& scheduler, uint64_t epoch, const std::vector<JobId>& jobs) {
+  Alloc alloc;
+  alloc.host = "s1";
+  alloc.cpus = 1;
+  Dispatches all;
+  all.epoch = epoch;
+  for (const JobId job : jobs) all.items.push_back(Dispatch{job, 1, {alloc}});
+  const auto answer = send(scheduler, 2, all);
+  std::vector<int> statuses;
+  for (const int status : answer->reply().getBody().getDispatched()) statuses.push_back(status);
+  return statuses;
+}
+
+uint64_t take_over(TestClient& scheduler) {
+  return scheduler.join(Role::kScheduler)->reply().getBody().getJoined().getEpoch();
 }
 
 class OlderPeersTest : public ::testing::Test {
@@ -86,6 +125,18 @@ class OlderPeersTest : public ::testing::Test {
     });
     message_ = answer->reply().getMessage().cStr();
     return answer->reply().getStatus();
+  }
+
+  std::unique_ptr<TestClient> join_worker_of_03() {
+    Join join;
+    join.role = Role::kWorker;
+    join.instance = 7;
+    join.host.cpus = 4;
+    join.host.memory_mb = 1000;
+    join.host.version = "0.3.0";
+    auto worker = connect(Role::kWorker, "0.3.0");
+    EXPECT_EQ(send(*worker, 1, join)->reply().getStatus(), 0);
+    return worker;
   }
 
   Job job_seen_by(Role role, const char* release, JobId id) {
@@ -209,35 +260,67 @@ TEST_F(OlderPeersTest, AtVersion04AWorkerOf03GetsNoJobWithAGracePeriod) {
   recovery.grace_s = 60;
   graceful.recovery = recovery;
   ASSERT_EQ(write(graceful), 0) << message_;
-  const auto send = [](TestClient& from, uint64_t number, const Op& op) {
-    return from.call([&](wire::Request::Builder request) {
-      request.setOpSeq(number);
-      request.setLowestUnanswered(number);
-      wire::write_op(op, request.initOp());
-    });
-  };
-  Join join;
-  join.role = Role::kWorker;
-  join.instance = 7;
-  join.host.cpus = 4;
-  join.host.memory_mb = 1000;
-  join.host.version = "0.3.0";
-  const auto worker = connect(Role::kWorker, "0.3.0");
-  ASSERT_EQ(send(*worker, 1, join)->reply().getStatus(), 0);
+  const auto worker = join_worker_of_03();
   EXPECT_EQ(write(graceful), E_XCE_INVALID);
   EXPECT_THAT(message_, HasSubstr("grace periods need release 0.4"));
 
   const auto scheduler = connect(Role::kScheduler, "0.4.0");
-  Dispatches both;
-  both.epoch = scheduler->join(Role::kScheduler)->reply().getBody().getJoined().getEpoch();
-  Alloc alloc;
-  alloc.host = "s1";
-  alloc.cpus = 1;
-  both.items = {Dispatch{1, 1, {alloc}}, Dispatch{2, 1, {alloc}}};
-  const auto answer = send(*scheduler, 2, both);
-  ASSERT_EQ(answer->reply().getStatus(), 0);
-  EXPECT_EQ(answer->reply().getBody().getDispatched()[0], 0);
-  EXPECT_EQ(answer->reply().getBody().getDispatched()[1], E_XCE_STALE);
+  EXPECT_THAT(place(*scheduler, take_over(*scheduler), {1, 2}), ElementsAre(0, E_XCE_STALE));
+}
+
+TEST_F(OlderPeersTest, AWorkerOf03GetsInheritedLimitsButNoRequestedOnes) {
+  set_controllers(kRelease);
+  ASSERT_EQ(write(sbatch_job("CORE=0")), 0) << message_;
+  const auto worker = join_worker_of_03();
+  ASSERT_EQ(write(sbatch_job()), 0) << message_;
+  EXPECT_EQ(write(sbatch_job("CORE=0")), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("resource limits need release 0.4"));
+  const auto scheduler = connect(Role::kScheduler, "0.4.0");
+  EXPECT_THAT(place(*scheduler, take_over(*scheduler), {2, 3}), ElementsAre(E_XCE_STALE, 0));
+}
+
+TEST_F(OlderPeersTest, AnActiveSchedulerStartsNoJobWhoseSettingsItIgnores) {
+  PolicyControl control;
+  control.complete = true;
+  control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.name = "small";
+  set_quota_limit(&control.policy.qos.all, &Quota::max_hosts, 1);
+  ASSERT_EQ(write(control), 0) << message_;
+  JobSpec limited = waiting_for(0);
+  JobOptions options;
+  options.qos = "small";
+  limited.options = options;
+  ASSERT_EQ(write(limited), 0) << message_;
+  const auto worker = join_worker_of_03();
+  // Only a 0.4 primary lets a 0.3 scheduler become active now, so its session starts as 0.4.
+  const auto earlier = connect(Role::kScheduler, "0.4.0");
+  const uint64_t epoch = take_over(*earlier);
+  --clients_;
+  const auto scheduler = connect(Role::kScheduler, "0.3.0");
+  ASSERT_EQ(take_over(*scheduler), epoch);
+  EXPECT_THAT(place(*scheduler, epoch, {1, 2}), ElementsAre(0, E_XCE_STALE));
+
+  Dispatches preempting;
+  preempting.evictions = {Eviction{1, 1}};
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 4, &preempting); });
+  EXPECT_EQ(preempting.evictions.size(), 1U);
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 3, &preempting); });
+  EXPECT_TRUE(preempting.evictions.empty());
+}
+
+class Version03Test : public OlderPeersTest {
+ protected:
+  void SetUp() override { set_controllers("0.3.0"); }
+};
+
+TEST_F(Version03Test, AcceptsAPlainSbatchOf04) {
+  root_ = connect(Role::kUser, "0.4.0");
+  ASSERT_EQ(write(sbatch_job()), 0) << message_;
+  EXPECT_EQ(job_seen_by(Role::kUser, kRelease, 1).spec.options->resource_limits, "");
+  EXPECT_EQ(write(sbatch_job("CORE=0")), E_XCE_INVALID);
+  EXPECT_EQ(send(*connect(Role::kUser, kRelease), 1, sbatch_job())->reply().getStatus(),
+            E_XCE_INVALID)
+      << "a current client decides itself what to leave out";
 }
 
 TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithNewerOptionsAsHeld) {
@@ -260,6 +343,25 @@ TEST_F(OlderPeersTest, ASchedulerThatWouldIgnoreASettingCannotTakeOver) {
   EXPECT_EQ(refused->reply().getStatus(), E_XCE_INVALID);
   EXPECT_THAT(refused->reply().getMessage().cStr(), HasSubstr("does not support limits of 0"));
   EXPECT_EQ(connect(Role::kScheduler, "0.4.0")->join(Role::kScheduler)->reply().getStatus(), 0);
+}
+
+TEST(OlderWorker, GetsNoRetryThatHasACheckpoint) {
+  state::AttemptCluster c;
+  const JobId id = c.start(state::AttemptCluster::job_with(true), {"n1"});
+  ASSERT_EQ(c.about(state::alice(), JobAction::kCheckpoint, id, 1, "/saved"), 0);
+  c.end(id, JobState::kLost);
+  Join join;
+  join.role = Role::kWorker;
+  join.instance = 1;
+  join.host = c.host("n2").attrs;
+  join.host.name = "old";
+  join.host.version = "0.3.0";
+  ASSERT_EQ(c.run(state::a_daemon(Role::kWorker, "old"), join).status, 0);
+  Dispatches both;
+  both.items = {c.plan(id, {"old"}), c.plan(id, {"n2"})};
+  void_placements_on_older_workers(c.state, &both);
+  EXPECT_EQ(both.items[0].attempt, 0U);
+  EXPECT_EQ(both.items[1].attempt, 2U);
 }
 
 TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
@@ -288,10 +390,16 @@ TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
 TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {
   JobSpec spec;
   JobOptions options;
-  options.fill_hosts = options.whole_hosts = options.create_output_dirs = true;
+  options.slurm = options.fill_hosts = options.create_output_dirs = true;
   options.resource_limits = "STACK=8388608";
   spec.options = options;
   EXPECT_EQ(scheduler_release_for(spec).version, 0);
+  options.whole_hosts = true;
+  spec.options = options;
+  EXPECT_EQ(scheduler_release_for(spec).version, 4);
+  options.slurm = options.whole_hosts = false;
+  spec.options = options;
+  EXPECT_EQ(scheduler_release_for(spec).version, 4) << "fill_hosts was requested";
 
   PolicyControl policy;
   policy.complete = true;

@@ -8,6 +8,7 @@
 
 #include "controller/service/dependency_limits.h"
 #include "controller/state/compat/rules.h"
+#include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
 
 namespace xce::service {
@@ -68,8 +69,6 @@ SchedulerRelease release_for_dependencies(const std::vector<Dependency>& depende
   return {};
 }
 
-// fill_hosts and whole_hosts are left out: clients set them for options that release 0.3 had too
-// (libxce/client/implicit_fields.h), and its scheduler places such jobs as it always did.
 SchedulerRelease release_for_job(const JobSpec& spec) {
   if (spec.step != nullptr) return {};  // no scheduler places it
   if (const auto needed = release_for_dependencies(spec.dependencies); needed.version != 0)
@@ -82,8 +81,24 @@ SchedulerRelease release_for_job(const JobSpec& spec) {
     return since_04("a minimum of sockets, cores or threads");
   if (!options.preferred_features.empty()) return since_04("preferred features");
   if (options.contiguous) return since_04("contiguous hosts");
+  if (options.whole_hosts) return since_04("allocating all resources of exclusive hosts");
+  // Slurm's commands set it by default for every job with several tasks.
+  if (options.fill_hosts && !options.slurm) return since_04("filling hosts in order");
   if (spec.recovery->expedite) return since_04("expedited restarts");
   return {};
+}
+
+// The release that the settings of the job's queue, accounts and QOS need.
+ClusterVersion release_for_settings_of(const state::State& state, const JobSpec& spec) {
+  ClusterVersion needed = 0;
+  if (const auto queue = state.queues().find(spec.queue); queue != state.queues().end())
+    needed = release_for_queue(queue->second, kAllChanges<QueueChange>).version;
+  const auto& policies = state.policies();
+  for (const Association* const link : account_chain(policies, spec.account, spec.user))
+    needed = std::max(needed, release_for_association(*link).version);
+  if (const auto qos = policies.find("qos " + spec.options->qos); qos != policies.end())
+    needed = std::max(needed, release_for_policy(qos->second).version);
+  return needed;
 }
 
 struct ReleaseForOp {
@@ -133,6 +148,17 @@ SchedulerRelease scheduler_release_for_site(const state::State& state) {
     include(release_for_queue(queue, kAllChanges<QueueChange>));
   for (const auto& [key, policy] : state.policies()) include(release_for_policy(policy));
   return newest;
+}
+
+void void_decisions_of_older_scheduler(const state::State& state, ClusterVersion release,
+                                       Dispatches* dispatches) {
+  for (Dispatch& item : dispatches->items) {
+    const Job* const job = state.job(item.job);
+    if (job == nullptr || !is_waiting(job->state)) continue;
+    if (release_for_settings_of(state, job->spec) > release) item.attempt = 0;  // they count from 1
+  }
+  if (!dispatches->evictions.empty() && scheduler_release_for_site(state).version > release)
+    dispatches->evictions.clear();
 }
 
 }  // namespace xce::service

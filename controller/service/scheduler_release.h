@@ -19,6 +19,12 @@ SchedulerRelease scheduler_release_for_job(const JobSpec& spec);
 // For the queues, accounts and QOS that exist. Visits all of them.
 SchedulerRelease scheduler_release_for_site(const state::State& state);
 
+// Makes a placement outdated if a scheduler of `release` ignores a setting of the job's queue,
+// accounts or QOS, so that the job keeps waiting. While any such setting exists, also removes the
+// evictions, because they may be meant for such a job.
+void void_decisions_of_older_scheduler(const state::State& state, ClusterVersion release,
+                                       Dispatches* dispatches);
+
 }  // namespace xce::service
 
 #endif  // XCE_CONTROLLER_SERVICE_SCHEDULER_RELEASE_H_

@@ -1,5 +1,5 @@
-// Keeps jobs away from workers that would ignore their options, while the cluster version is 0.4.
-// From 0.5 on, the state machine does this (rule::kWorkerReleases). PURE.
+// Keeps jobs away from workers that would ignore their options, resource limits or checkpoint. From
+// cluster version 0.5 on, the state machine checks the options (rule::kWorkerReleases). PURE.
 #ifndef XCE_CONTROLLER_SERVICE_WORKER_RELEASES_H_
 #define XCE_CONTROLLER_SERVICE_WORKER_RELEASES_H_
 
@@ -7,6 +7,9 @@
 #include "libxce/model/command.h"
 
 namespace xce::service {
+
+// Whether the limits are those that sbatch sends without --propagate: all ten, starting with AS.
+bool has_inherited_limits(const JobOptions& options);
 
 // Returns why a submission is refused, or an empty value.
 CodedText older_worker_refusal(const state::State& state, const JobSpec& spec);

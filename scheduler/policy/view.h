@@ -212,7 +212,7 @@ class View {
   template <typename Each>
   void each_holder(const ClassKey& key, Each each) const;
   // What a job like this is among those that wait. `heard`: it is there, and its names are kept.
-  ClassKey class_of(const JobSpec& spec, bool heard);
+  ClassKey class_of(const JobSpec& spec, bool heard, bool has_checkpoint = false);
   // On which hosts jobs of this class may run. Adds to `looks` what it costs to find out.
   Where where(const ClassKey& key, size_t* looks = nullptr) const;
   // What the class names as its reservation; null: it names none, or there is none of this name.
@@ -282,7 +282,8 @@ class View {
   void sweep_arrays();
   void licenses_changed();
   void count_again();
-  std::shared_ptr<const Terms> terms_of(const JobSpec& spec, std::optional<Shape> shape);
+  std::shared_ptr<const Terms> terms_of(const JobSpec& spec, std::optional<Shape> shape,
+                                        bool has_checkpoint);
   const Judged* judge_hosts(const Terms* terms, size_t* looks) const;
   JobFate fate_of_task(JobId id) const;
   int64_t due_ms(const JobRecord& record) const;

@@ -29,11 +29,12 @@ uint32_t held_seconds(const Job& job, int64_t now_ms) {
 
 }  // namespace
 
-ClassKey View::class_of(const JobSpec& spec, bool heard) {
+ClassKey View::class_of(const JobSpec& spec, bool heard, bool has_checkpoint) {
   std::optional<Shape> shape;
   ClassKey key;
   static_cast<Demand&>(key) = demand_of(spec, &shape);
-  if (!spec.options.empty() || !spec.recovery.empty()) key.terms = terms_of(spec, std::move(shape));
+  if (!spec.options.empty() || !spec.recovery.empty() || has_checkpoint)
+    key.terms = terms_of(spec, std::move(shape), has_checkpoint);
   key.queue = heard ? intern(spec.queue) : known(spec.queue);
   key.user = heard ? intern(spec.user) : known(spec.user);
   key.account = known(spec.account);  // others matter to nobody
@@ -60,8 +61,10 @@ void View::fill(JobRecord* record, const Job& job) {
   const JobSpec& spec = job.spec;
   note_expedited(record->id, job);
   record->array_id = job.array_id;
-  record->key = job.attempts->avoided.empty() ? class_of(spec, true)
-                                              : class_of(without_avoided_hosts(job), true);
+  // The path of the checkpoint is private, so schedulers do not get it.
+  const bool resumes = is_waiting(job.state) && job.attempts->checkpoint_attempt != 0;
+  record->key = job.attempts->avoided.empty() ? class_of(spec, true, resumes)
+                                              : class_of(without_avoided_hosts(job), true, resumes);
   record->key.limited_array = spec.array_limit > 0 ? job.array_id : 0;
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
   record->dead_dependency = spec.options->dead_dependency;

@@ -445,6 +445,14 @@ std::vector<std::string> environment_of(const Given& given, bool batch, Draft& d
   return out;
 }
 
+// A complete list of limits that starts with AS counts as inherited, and a 0.3 worker may ignore it
+// (controller/service/worker_releases.h). So requested limits have AS at the end.
+void mark_as_requested(std::string* limits) {
+  const size_t comma = limits->find(',');
+  if (comma == std::string::npos || !absl::StartsWith(*limits, "AS=")) return;
+  *limits = absl::StrCat(limits->substr(comma + 1), ",", limits->substr(0, comma));
+}
+
 }  // namespace
 
 absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings& around,
@@ -483,6 +491,7 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
     put_variable(entry, &environment);
   if (batch) {
     ASSIGN_OR_RETURN(draft.options.resource_limits, select_limits(given, around.limits));
+    if (given.has("propagate")) mark_as_requested(&draft.options.resource_limits);
   }
   draft.options.create_output_dirs = batch;
   if (!program.typed.empty()) draft.options.command = absolute(program.typed, around.dir);
