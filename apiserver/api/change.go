@@ -45,7 +45,13 @@ type said struct {
 	Name   string `json:"name,omitempty" doc:"name of the host, queue or user"`
 	Action string `json:"action"`
 
-	Notices []string `json:"notices,omitempty" doc:"messages to show to the user, for example why some tasks of an array were not changed"`
+	Notices     []string     `json:"notices,omitempty" doc:"messages to show to the user, for example why some tasks of an array were not changed"`
+	NoticeCodes []noticeCode `json:"notice_codes,omitempty" doc:"the code of each notice, in the same order"`
+}
+
+type noticeCode struct {
+	Code      *string           `json:"reason_code" doc:"stable code of the notice; null if an older controller sent none"`
+	Arguments map[string]string `json:"reason_arguments" doc:"arguments of that code, by name"`
 }
 
 type saidOutput struct{ Body said }
@@ -59,9 +65,9 @@ func (s *Server) change(ctx context.Context, once *Once, w write) (*saidOutput, 
 	if err != nil {
 		return nil, problemOf(ctx, err, !w.twice || once.IdempotencyKey != "")
 	}
-	var result struct{ Notices []string }
+	var result said
 	_ = json.Unmarshal(reply, &result) // the change is made, whatever the reply contains
-	w.said.Notices = result.Notices
+	w.said.Notices, w.said.NoticeCodes = result.Notices, result.NoticeCodes
 	return &saidOutput{w.said}, nil
 }
 

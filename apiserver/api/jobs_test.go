@@ -334,8 +334,8 @@ func TestAPageEndsBehindAllTasksOfItsLastRow(t *testing.T) {
 
 func TestPartlyRefusedArrayHasNotices(t *testing.T) {
 	s := newServer(t)
-	s.fake.changeReply = json.RawMessage(`{"changed":1,"notices":["job 6 is running"]}`)
+	s.fake.changeReply = json.RawMessage(`{"changed":1,"notices":["job 6 is running"],"notice_codes":[{"reason_code":"some_cause","reason_arguments":{"job":"6"}}]}`)
 	w := s.do("POST", "/api/v1/arrays/5/hold", "")
 	require.Equal(t, 202, w.Code, w.Body.String())
-	require.JSONEq(t, `{"id":5,"action":"hold","notices":["job 6 is running"]}`, w.Body.String())
+	require.JSONEq(t, `{"id":5,"action":"hold","notices":["job 6 is running"],"notice_codes":[{"reason_code":"some_cause","reason_arguments":{"job":"6"}}]}`, w.Body.String())
 }

@@ -29,7 +29,7 @@ type Problem struct {
 	JobID     uint64              `json:"job_id,omitempty" doc:"ID of the job that the error refers to"`
 	Errors    []*huma.ErrorDetail `json:"errors,omitempty" doc:"individual errors, with their locations in the request"`
 
-	ReasonCode      *string           `json:"reason_code" example:"primary_not_found" doc:"stable code of the cause, more specific than code; null if there is none"`
+	ReasonCode      *string           `json:"reason_code" example:"primary_not_found" doc:"stable code of the cause, usually more specific than code"`
 	ReasonArguments map[string]string `json:"reason_arguments" doc:"arguments of that code, by name"`
 	RetryClass      string            `json:"retry_class" enum:"never,soon,later,check" doc:"whether the request may succeed when it is sent again; check means that it may have been applied"`
 
@@ -46,7 +46,22 @@ func retryAfterText(after time.Duration) string {
 func newProblem(status int, code, detail, requestID string) *Problem {
 	p := &Problem{Type: "about:blank", Title: http.StatusText(status), Status: status, Detail: detail, Code: code, RequestID: requestID,
 		ReasonArguments: map[string]string{}, RetryClass: model.RetryNever}
-	return p.because(model.GenericReasons[code])
+	return p.because(genericReason(status, code))
+}
+
+// genericReason is the cause of an error that has no specific one.
+func genericReason(status int, code string) model.Reason {
+	switch reason, known := model.GenericReasons[code]; {
+	case known:
+		return reason
+	case status == http.StatusRequestEntityTooLarge:
+		return model.Reason{Code: "generic_too_large", RetryClass: model.RetryNever}
+	case status == http.StatusRequestTimeout:
+		return model.Reason{Code: "generic_timeout", RetryClass: model.RetryLater}
+	case status >= http.StatusInternalServerError:
+		return model.Reason{Code: "generic_system_error", RetryClass: model.RetryNever}
+	}
+	return model.GenericReasons["E_XCE_INVALID"]
 }
 
 // because sets the cause, unless reason is empty.

@@ -22,11 +22,21 @@ func TestTheReasonDecidesTheStatusAndRetryAfter(t *testing.T) {
 	require.Equal(t, "1", w.Header().Get("Retry-After"))
 }
 
-func TestTheServersOwnErrorsHaveAGenericReasonOrNone(t *testing.T) {
+func TestTheServersOwnErrorsHaveAGenericReason(t *testing.T) {
 	s := newServer(t)
 	require.Equal(t, "generic_noent", *s.problem(s.do("GET", "/api/v1/nothing", ""), 404).ReasonCode)
 	p := s.problem(s.do("PUT", "/api/v1/jobs", ""), 405)
-	require.Nil(t, p.ReasonCode)
+	require.NotNil(t, p.ReasonCode)
+	require.Equal(t, "generic_invalid", *p.ReasonCode)
 	require.Equal(t, map[string]string{}, p.ReasonArguments)
 	require.Equal(t, "never", p.RetryClass)
+	for status, want := range map[int]string{408: "generic_timeout", 413: "generic_too_large", 500: "generic_system_error"} {
+		require.Equal(t, &want, newProblem(status, codeOfStatus(status), "", "").ReasonCode)
+	}
+}
+
+func TestNoticesHaveCodes(t *testing.T) {
+	s := newServer(t)
+	w := s.do("POST", "/api/v1/jobs", `{"script": "#!/bin/sh\r\n#SBATCH -c 4\r\ntrue\r\n"}`)
+	require.Regexp(t, `"notice_codes":.*"script_converted".*"script_directives_ignored".*"command":"sbatch"`, w.Body.String())
 }

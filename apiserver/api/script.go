@@ -50,9 +50,15 @@ func (s *Server) parse(request any) (answer parsed, err error) {
 	return answer, json.Unmarshal(text, &answer)
 }
 
+// notice is a message of the API server, with a code from libxce/codes/cli.toml.
+type notice struct {
+	text, code string
+	arguments  map[string]string
+}
+
 // convertScript has libxce undo what editors on Windows do to a script, and puts the result into
 // the submission. It returns notices about that, and about option lines unless they were applied.
-func (s *Server) convertScript(script string, applied bool, submission object) ([]string, error) {
+func (s *Server) convertScript(script string, applied bool, submission object) ([]notice, error) {
 	if script == "" {
 		return nil, nil
 	}
@@ -61,10 +67,16 @@ func (s *Server) convertScript(script string, applied bool, submission object) (
 		return nil, err
 	}
 	submission["script"] = answer.Fields["script"]
+	var notices []notice
+	for _, text := range answer.Warnings {
+		notices = append(notices, notice{text, "script_converted", map[string]string{"message": text}})
+	}
 	if answer.Directives == nil || applied {
-		return answer.Warnings, nil
+		return notices, nil
 	}
 	command := map[string]string{"#SBATCH": "sbatch", "#XCE": "xce submit"}[*answer.Directives]
-	return append(answer.Warnings, "the script's "+*answer.Directives+" lines are ignored; turn "+
-		"them into fields with POST /api/v1/submissions/parse, or submit the script with "+command), nil
+	text := "the script's " + *answer.Directives + " lines are ignored; turn them into fields with " +
+		"POST /api/v1/submissions/parse, or submit the script with " + command
+	arguments := map[string]string{"directives": *answer.Directives, "command": command}
+	return append(notices, notice{text, "script_directives_ignored", arguments}), nil
 }

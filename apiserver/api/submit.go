@@ -34,6 +34,8 @@ type submitted struct {
 	Count    uint32   `json:"count" doc:"number of jobs created"`
 	Existing bool     `json:"existing" doc:"true if an earlier request with this Idempotency-Key already created the job"`
 	Notices  []string `json:"notices,omitempty" doc:"messages to show to the user, for example from the site's submit filter"`
+
+	NoticeCodes []noticeCode `json:"notice_codes,omitempty" doc:"the code of each notice, in the same order"`
 }
 
 type submitOutput struct {
@@ -92,7 +94,10 @@ func (s *Server) submitJob(ctx context.Context, in *submitInput) (*submitOutput,
 		}
 		return nil, p
 	}
-	out.Body.Notices = append(out.Body.Notices, notices...)
+	for i, one := range notices {
+		out.Body.Notices = append(out.Body.Notices, one.text)
+		out.Body.NoticeCodes = append(out.Body.NoticeCodes, noticeCode{&notices[i].code, one.arguments})
+	}
 	out.Location = "/api/v1/jobs/" + strconv.FormatUint(out.Body.ID, 10)
 	if out.Body.Existing {
 		out.Status = http.StatusOK

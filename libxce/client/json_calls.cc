@@ -13,6 +13,7 @@
 #include "libxce/client/parse_submission.h"
 #include "libxce/client/sorted_jobs.h"
 #include "libxce/client/workload_json.h"
+#include "libxce/codes/cli.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/json/array_description.h"
@@ -160,9 +161,17 @@ int workload_sums(JsonCall* call) {
 
 // ---- writes -------------------------------------------------------------------------------------
 
+void add_notice(const CodedText& notice, Json* answer) {
+  if (notice.empty()) return;
+  Json coded = Json::object();
+  write_code("reason", notice, &coded);
+  (*answer)["notices"].push_back(notice.text());
+  (*answer)["notice_codes"].push_back(std::move(coded));
+}
+
 int submit(JsonCall* call) {
-  std::vector<std::string> notices;
-  JobSpec spec = read_job_to_submit(call->request, &notices);
+  std::vector<std::string> warnings;
+  JobSpec spec = read_job_to_submit(call->request, &warnings);
   // Defaults differ between releases, but a repeated request must have the same hash in all.
   spec.body_hash = body_hash(spec);
   const uint32_t requested = requested_fields(spec);
@@ -184,8 +193,9 @@ int submit(JsonCall* call) {
   const bool array = !spec.array.empty();
   if (array) made.count = static_cast<uint32_t>(spec.array.size());
   call->answer = json_of(made, array || (spec.step != nullptr && made.count > 1));
-  if (!result.message.empty()) notices.push_back(result.message);
-  if (!notices.empty()) call->answer["notices"] = notices;
+  for (const std::string& warning : warnings)
+    add_notice(code::kSampleSheetWarning(warning), &call->answer);
+  add_notice(result.message, &call->answer);
   return 0;
 }
 
@@ -196,7 +206,7 @@ int change(JsonCall* call, const Op& op) {
   if (rc < 0) return rc;
   call->answer["changed"] = rc;
   // A control succeeds if any of its jobs accepts it. The message describes the others.
-  if (!result.message.empty()) call->answer["notices"].push_back(result.message.text());
+  add_notice(result.message, &call->answer);
   return rc;
 }
 

@@ -193,7 +193,8 @@ TEST(JsonCalls, AnOlderPrimaryLosesDefaultsButNoRequestedField) {
   Client client({primary.port()});
   ASSERT_EQ(xcecli_start(client), 0) << error().message;
   const json plain = {{"command", {"true"}}, {"stdout_path", "a/out"}, {"slurm_variables", true}};
-  const json fields = {{"create_output_dirs", true}, {"resource_limits", "CORE=0"}};
+  const json fields = {
+      {"create_output_dirs", true}, {"resource_limits", "CORE=0"}, {"fill_hosts", true}};
   for (const auto& field : fields.items()) {
     json request = plain;
     request[field.key()] = field.value();
@@ -214,6 +215,10 @@ TEST(JsonCalls, APartlyRefusedControlHasANotice) {
   ASSERT_EQ(xcecli_start(client), 0) << error().message;
   EXPECT_EQ(ask(client, "jobctrl", {{"ids", {42, 43}}, {"action", "hold"}})["notices"].dump(),
             R"(["job 43 is running"])");
+  json codes = ask(client, "jobctrl", {{"ids", {42, 43}}, {"action", "hold"}})["notice_codes"];
+  ASSERT_EQ(codes.size(), 1U);
+  EXPECT_TRUE(codes[0].contains("reason_code"));
+  EXPECT_TRUE(codes[0].contains("reason_arguments"));
 }
 
 }  // namespace

@@ -33,6 +33,13 @@ TEST(Codes, EveryRowIsFoundAndRendersItsArguments) {
   }
 }
 
+TEST(Codes, ATextFitsEveryCauseOfItsCode) {
+  const std::string origin = find_code("origin_attempt_given_up")->text;
+  EXPECT_EQ(origin.find("given up"), std::string::npos) << "an archived job may have completed";
+  const std::string filtered = find_code("too_many_filtered_jobs")->text;
+  EXPECT_NE(filtered.find("modify"), std::string::npos);
+}
+
 TEST(Codes, AnArgumentIsNotExpandedAgain) {
   const CodedText value = code::kFieldHasOtherType("{type}", "a list");
   EXPECT_EQ(value.text(), "field '{type}' is not a list");
