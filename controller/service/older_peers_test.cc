@@ -396,8 +396,11 @@ TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {
   EXPECT_EQ(scheduler_release_for(spec).version, 0);
   options.whole_hosts = true;
   spec.options = options;
-  EXPECT_EQ(scheduler_release_for(spec).version, 4);
-  options.slurm = options.whole_hosts = false;
+  EXPECT_EQ(scheduler_release_for(spec).version, 0) << "0.3 had --exclusive";
+  options.slurm = options.fill_hosts = false;
+  spec.options = options;
+  EXPECT_EQ(scheduler_release_for(spec).version, 4) << "whole_hosts was requested";
+  std::swap(options.fill_hosts, options.whole_hosts);
   spec.options = options;
   EXPECT_EQ(scheduler_release_for(spec).version, 4) << "fill_hosts was requested";
 

@@ -81,8 +81,8 @@ SchedulerRelease release_for_job(const JobSpec& spec) {
     return since_04("a minimum of sockets, cores or threads");
   if (!options.preferred_features.empty()) return since_04("preferred features");
   if (options.contiguous) return since_04("contiguous hosts");
-  if (options.whole_hosts) return since_04("allocating all resources of exclusive hosts");
-  // Slurm's commands set it by default for every job with several tasks.
+  // Slurm's commands set these two for options that 0.3 had too, and still honours in its own way.
+  if (options.whole_hosts && !options.slurm) return since_04("allocating whole hosts");
   if (options.fill_hosts && !options.slurm) return since_04("filling hosts in order");
   if (spec.recovery->expedite) return since_04("expedited restarts");
   return {};

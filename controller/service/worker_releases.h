@@ -8,9 +8,6 @@
 
 namespace xce::service {
 
-// Whether the limits are those that sbatch sends without --propagate: all ten, starting with AS.
-bool has_inherited_limits(const JobOptions& options);
-
 // Returns why a submission is refused, or an empty value.
 CodedText older_worker_refusal(const state::State& state, const JobSpec& spec);
 

@@ -15,6 +15,7 @@
 #include "controller/state/operations/site/queues.h"
 #include "libxce/codes/service.h"
 #include "libxce/model/size.h"
+#include "libxce/model/worker_release.h"
 #include "libxce/wire/since.h"
 #include "spdlog/spdlog.h"
 #include "xce/errnox.h"
@@ -57,7 +58,7 @@ void drop_sbatch_defaults(Op* op) {
   if (spec == nullptr || !has_inherited_limits(spec->options)) return;
   JobOptions options = spec->options;
   options.resource_limits.clear();
-  options.create_output_dirs = options.fill_hosts = false;
+  options.create_output_dirs = options.fill_hosts = options.whole_hosts = false;
   spec->options = std::move(options);
 }
 

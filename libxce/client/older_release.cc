@@ -30,7 +30,7 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
   if (!job.hasOptions()) return dropped;
   auto options = job.getOptions();
   drop(kImplicitOutputDirs, options, {"createOutputDirs"});
-  if (options.getSlurm()) drop(kImplicitLayout, options, {"fillHosts"});
+  if (options.getSlurm()) drop(kImplicitLayout, options, {"fillHosts", "wholeHosts"});
   if (options.getSlurm() || job.hasStep()) drop(kImplicitLimits, options, {"resourceLimits"});
   return dropped;
 }

@@ -30,7 +30,7 @@ MockMaster::Script refusing_primary_of_cluster(const std::string& version) {
 
 JobSpec plain_sbatch_job(const char* image = "") {
   JobOptions options;
-  options.slurm = options.create_output_dirs = options.fill_hosts = true;
+  options.slurm = options.create_output_dirs = options.fill_hosts = options.whole_hosts = true;
   options.resource_limits = "CORE=0";
   options.container_image = image;
   JobSpec spec;
@@ -82,18 +82,6 @@ TEST(OlderRelease, LeavesOutImplicitFieldsUnlessTheyWereRequested) {
   EXPECT_FALSE(primary.seen().back().has_resource_limits);
   set_implicit(client, kImplicitLimits, false);
   EXPECT_EQ(write(client, plain_sbatch_job()), -E_XCE_INVALID);
-}
-
-TEST(OlderRelease, RefusesWholeHosts) {
-  MockMaster primary(primary_of_release("0.3.0"));
-  Client client({primary.port()});
-  ASSERT_EQ(xcecli_start(client), 0);
-  JobOptions whole;
-  whole.slurm = whole.whole_hosts = true;
-  JobSpec spec;
-  spec.options = whole;
-  EXPECT_EQ(write(client, spec), -E_XCE_INVALID);
-  EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 0U);
 }
 
 TEST(OlderRelease, KeepsTheOutcomeOpenWhenAnEarlierPrimaryGotTheWrite) {

@@ -173,7 +173,7 @@ uint32_t requested_fields(const JobSpec& spec) {
   uint32_t requested = 0;
   if (spec.options->create_output_dirs) requested |= kImplicitOutputDirs;
   if (!spec.options->resource_limits.empty()) requested |= kImplicitLimits;
-  if (spec.options->fill_hosts) requested |= kImplicitLayout;
+  if (spec.options->fill_hosts || spec.options->whole_hosts) requested |= kImplicitLayout;
   return requested;
 }
 

@@ -3,6 +3,9 @@
 #ifndef XCE_LIBXCE_MODEL_WORKER_RELEASE_H_
 #define XCE_LIBXCE_MODEL_WORKER_RELEASE_H_
 
+#include <algorithm>
+#include <string>
+
 #include "libxce/base/version.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
@@ -30,6 +33,25 @@ inline WorkerRelease worker_release_for(const JobSpec& spec) {
   if (options.login_environment) return {4, "login environments"};
   if (spec.recovery->grace_s != 0) return {4, "grace periods"};
   return {};
+}
+
+// Whether the limits are those that sbatch sends without --propagate: all ten, starting with AS.
+// Release 0.4 has no field that says so.
+inline bool has_inherited_limits(const JobOptions& options) {
+  const std::string& limits = options.resource_limits;
+  return options.slurm && limits.rfind("AS=", 0) == 0 &&
+         std::count(limits.begin(), limits.end(), '=') == 10;
+}
+
+inline bool has_requested_limits(const JobOptions& options) {
+  return !options.resource_limits.empty() && !has_inherited_limits(options);
+}
+
+// Adds what the scheduler and the primary check, but the state machine does not.
+inline WorkerRelease worker_release_to_place(const JobSpec& spec, bool has_checkpoint) {
+  if (const WorkerRelease needed = worker_release_for(spec); needed.version != 0) return needed;
+  if (has_requested_limits(spec.options)) return {4, "resource limits"};
+  return has_checkpoint ? WorkerRelease{4, "checkpoints"} : WorkerRelease();
 }
 
 }  // namespace xce

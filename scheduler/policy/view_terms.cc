@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "scheduler/policy/view.h"
 
@@ -44,22 +43,12 @@ std::string words_of(const JobOptions& asked, const std::optional<Shape>& shape)
   return out;
 }
 
-// The primary checks placements by the same rule (controller/service/worker_releases.cc).
-WorkerRelease needed_worker(const JobSpec& spec, bool has_checkpoint) {
-  if (const WorkerRelease needed = worker_release_for(spec); needed.version != 0) return needed;
-  const std::string& limits = spec.options->resource_limits;
-  const bool are_inherited = spec.options->slurm && absl::StartsWith(limits, "AS=") &&
-                             std::count(limits.begin(), limits.end(), '=') == 10;
-  if (!limits.empty() && !are_inherited) return {4, "resource limits"};
-  return has_checkpoint ? WorkerRelease{4, "checkpoints"} : WorkerRelease();
-}
-
 }  // namespace
 
 std::shared_ptr<const Terms> View::terms_of(const JobSpec& spec, std::optional<Shape> shape,
                                             bool has_checkpoint) {
   const JobOptions& asked = spec.options.get();
-  const WorkerRelease worker = needed_worker(spec, has_checkpoint);
+  const WorkerRelease worker = worker_release_to_place(spec, has_checkpoint);
   std::string words = words_of(asked, shape);
   if (worker.version != 0) absl::StrAppend(&words, "worker for ", worker.options);
   if (words.empty()) return nullptr;

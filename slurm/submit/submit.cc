@@ -446,7 +446,7 @@ std::vector<std::string> environment_of(const Given& given, bool batch, Draft& d
 }
 
 // A complete list of limits that starts with AS counts as inherited, and a 0.3 worker may ignore it
-// (controller/service/worker_releases.h). So requested limits have AS at the end.
+// (libxce/model/worker_release.h). So requested limits have AS at the end.
 void mark_as_requested(std::string* limits) {
   const size_t comma = limits->find(',');
   if (comma == std::string::npos || !absl::StartsWith(*limits, "AS=")) return;

@@ -315,8 +315,6 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   if (status.ok()) status = find_awaited(**session, asked->awaited, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
   client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));
-  const bool asks_to_fill = job.options->fill_hosts && given->has("distribution");
-  client::set_implicit((*session)->ctx(), client::kImplicitLayout, !asks_to_fill);
   const auto unknown = unknown_queue(**session, asked->queues);
   if (!unknown.ok()) return say_refused(call, job, unknown.status(), why);
   if (!unknown->empty()) asked->queues = {*unknown};

@@ -86,7 +86,7 @@ MemberPlan plan_remove(const MemberView& view, const MemberChange& request) {
   const Member* const there = view.members.find(request.node_id);
   if (there == nullptr) {
     if (request.resent) return then(view.committed ? MemberPlan::kDone : MemberPlan::kWait);
-    return refuse(absl::StatusCode::kNotFound, code::kNoControllerToRemove(request.node_id));
+    return refuse(absl::StatusCode::kNotFound, code::kControllerNotFound(request.node_id));
   }
   if (!view.committed) return busy(view);
   if (there->voter && view.members.voters() == 1)
