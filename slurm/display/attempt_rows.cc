@@ -74,6 +74,15 @@ std::vector<Job> earlier_attempts(const Job& job) {
   return jobs;
 }
 
+bool is_step_of(const Job& record, const Job& job) {
+  // Each restore adds this to a finished job's attempt (controller/state/restore.h).
+  constexpr uint32_t kRestoreAttempts = 1000;
+  const Step& step = *record.spec.step;
+  if (step.job != job.id || step.attempt > job.attempt) return false;
+  return step.attempt == job.attempt ||
+         ((job.attempt - step.attempt) % kRestoreAttempts == 0 && record.submit_ms >= job.start_ms);
+}
+
 Usage script_usage(const Job& job, const Usage& steps) {
   if (!job.attempts->usage_has_steps) return job.usage;
   if (!job.attempts->script_usage.empty()) return job.attempts->script_usage;
@@ -110,7 +119,7 @@ std::string efficiency_report(const Job& job, const std::vector<Job>& records, c
   Usage steps;
   std::map<uint32_t, uint64_t> step_memory_kb;  // by step, on all of its hosts
   for (const Job& record : records) {
-    if (record.spec.step->job != job.id || record.spec.step->attempt != job.attempt) continue;
+    if (!is_step_of(record, job)) continue;
     steps.cpu_ms += record.usage->cpu_ms;
     steps.peak_memory_kb = std::max(steps.peak_memory_kb, record.usage->peak_memory_kb);
     step_memory_kb[record.spec.step->number] += record.usage->peak_memory_kb;

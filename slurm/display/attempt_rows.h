@@ -13,6 +13,9 @@ namespace xce::slurm {
 // The job as it was at the end of each earlier attempt, oldest first, for `sacct --duplicates`.
 std::vector<Job> earlier_attempts(const Job& job);
 
+// Whether the step ran in the job's current or last attempt, even if a restore has renumbered it.
+bool is_step_of(const Job& record, const Job& job);
+
 // What the job's script used. `steps` is the usage of the steps of the same attempt.
 Usage script_usage(const Job& job, const Usage& steps);
 

@@ -68,10 +68,9 @@ void restore_first_failure(const Job& job, Job* step) {
 
 // Adds what one more host did in a step.
 void add_record(const Job& record, Job* step) {
-  const bool worse =
-      !is_ended(record.state) ||
-      (is_ended(step->state) &&
-       (severity_of(record) > severity_of(*step) || step->state == JobState::kCompleted));
+  const bool worse = !is_ended(record.state) ||
+                     (is_ended(step->state) && (severity_of(record) > severity_of(*step) ||
+                                                step->state == JobState::kCompleted));
   if (worse) {
     step->state = record.state;
     step->why = record.why;
@@ -129,11 +128,10 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
     const bool has_script = job.start_ms != 0 && job.spec.options->launch != Launch::kHold;
     if (has_script) add_part(batch_row(job, facts));
     Rare<Usage> of_steps;
-    for (auto at = steps.lower_bound({job.id, job.attempt, 0});
-         at != steps.end() && at->second.spec.step->job == job.id &&
-         at->second.spec.step->attempt == job.attempt;
-         ++at) {
+    for (auto at = steps.lower_bound({job.id, 0, 0});
+         at != steps.end() && at->second.spec.step->job == job.id; ++at) {
       Job& step = at->second;
+      if (!is_step_of(step, job)) continue;
       restore_first_failure(job, &step);
       add_part({step, absl::StrCat(step.spec.step->number), &facts});
       rows[own].worst_step = std::max<int>(rows[own].worst_step, step.exit_code);

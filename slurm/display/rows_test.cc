@@ -237,5 +237,21 @@ TEST(JobRows, JsonHasTheKeysThatClientsRead) {
     EXPECT_NE(all.find(part), all.npos) << part;
 }
 
+TEST(RestoredRows, AFinishedJobKeepsItsSteps) {
+  Job parent = job(17, "a", JobState::kCompleted), step = job(18, "b", JobState::kCompleted);
+  step.spec.step = std::make_shared<const Step>(Step{17, {}, 1});
+  step.submit_ms = parent.start_ms = 5000;
+  const auto shows_step = [&](uint32_t attempt) {
+    parent.attempt = attempt;
+    return rows_of({parent}, {step}, kFacts).back().step == "0";
+  };
+  EXPECT_TRUE(shows_step(1));
+  EXPECT_TRUE(shows_step(1001));
+  EXPECT_TRUE(shows_step(2001));
+  EXPECT_FALSE(shows_step(1002));
+  parent.start_ms = 6000;  // it has really run 1,001 times
+  EXPECT_FALSE(shows_step(1001));
+}
+
 }  // namespace
 }  // namespace xce::slurm
