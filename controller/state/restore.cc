@@ -23,6 +23,7 @@ class Restorer final : public StateBuilder {
     totals.session_floor = how_.index;
     totals.scheduler.epoch += kRestoreEpochs;
     totals.scheduler.client = ClientId();
+    totals_ = totals;
     StateBuilder::totals(totals);
   }
   void job(const Job& from, bool) override {
@@ -37,6 +38,14 @@ class Restorer final : public StateBuilder {
       job.spec.requeue = false;
       job.reason = code::kRestoredRunning(how_.when);
       job.modify_index = how_.index;
+    } else if (job.spec.step && is_waiting(job.state) && how_.hold_waiting) {
+      job.state = JobState::kLost;
+      job.why = Why::kNone;
+      job.end_ms = std::max(now_ms_, job.submit_ms);
+      job.attempt += kRestoreAttempts;
+      job.reason = code::kRestoredRunning(how_.when);
+      job.modify_index = how_.index;
+      ++totals_.finished;
     } else {
       job.attempt += kRestoreAttempts;
       if (is_waiting(job.state)) {
@@ -54,9 +63,12 @@ class Restorer final : public StateBuilder {
     take_job(std::move(job), false);
   }
   void session(const SavedSession&) override {}
+  // Stores the totals again, with the steps that the restore has ended.
+  void update_totals() { StateBuilder::totals(totals_); }
 
  private:
   const RestoreOptions& how_;
+  SavedTotals totals_;
   int64_t now_ms_ = 0;
   bool has_hold_flags_ = false;
 };
@@ -66,6 +78,7 @@ class Restorer final : public StateBuilder {
 absl::StatusOr<std::unique_ptr<State>> restore(const State& old, const RestoreOptions& how) {
   Restorer restorer(how);
   old.save(restorer);
+  restorer.update_totals();
   return restorer.finish();
 }
 

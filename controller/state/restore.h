@@ -5,6 +5,7 @@
 // saw it are still there. So that no work is done twice and no old word is taken for a new one:
 //
 //   waiting jobs     are held, unless it is known that nothing ran since: they may have run
+//   waiting steps    end as lost in the same case, because a hold does not stop a step
 //   jobs on a host   go on where they still run, and are reported lost where they do not; none is
 //                    started again by itself, not even one that asked for it
 //   numbers          (job ids, attempts, the scheduler's epochs, log indexes) go on far above what
@@ -21,12 +22,12 @@
 
 #include "absl/status/statusor.h"
 #include "controller/state/state.h"
+#include "controller/state/tables/bounds.h"
 
 namespace xce::state {
 
 inline constexpr uint64_t kRestoreIndexes = uint64_t{1} << 40;
-inline constexpr JobId kRestoreJobIds = 1000000000;  // an array takes 100,000 at once
-inline constexpr uint32_t kRestoreAttempts = 1000;
+inline constexpr uint32_t kRestoreAttempts = 1000;  // also in slurm/display/attempt_rows.cc
 inline constexpr uint64_t kRestoreEpochs = 1000;
 
 struct RestoreOptions {

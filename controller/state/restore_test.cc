@@ -3,7 +3,8 @@
 
 #include <algorithm>
 
-#include "controller/state/state_testutil.h"
+#include "controller/state/attempts_testutil.h"
+#include "libxce/codes/worker.h"
 
 namespace xce::state {
 namespace {
@@ -73,6 +74,75 @@ TEST(RestoreOptions, AnOldClientsWriteIsNotAppliedAgain) {
   entry.commands[0].client = {3, 4};
   applied = state->apply(state->applied() + 1, entry);
   EXPECT_EQ(applied.results.at(0).status, 0);
+}
+
+// A job with a step on n1 and n2.
+struct StepCluster : AttemptCluster {
+  explicit StepCluster(ClusterVersion version = kVersion05, uint64_t data_dir_id = 1)
+      : AttemptCluster(2, version) {
+    join_with("n1", data_dir_id);
+    join_with("n2", data_dir_id);
+    id = start(a_job());
+    step = start_step(id);
+  }
+  void join_with(const std::string& name, uint64_t data_dir_id, const char* boot_id = "first") {
+    Join join{Role::kWorker, host(name).attrs, 1, 30000};
+    join.host.data_dir_id = data_dir_id;
+    join.host.boot_id = boot_id;
+    EXPECT_EQ(run(a_daemon(Role::kWorker, name), join).status, 0);
+  }
+  void restore_backup() {
+    state.swap(*restored_from(*this));
+    index = state.applied();
+  }
+  void report_lost(JobId record, bool unknown = true) {
+    const std::string name = job(record).allocs[0].host;
+    Report item = report(name, NotifyKind::kFail, record);
+    item.outcome = JobState::kLost;
+    item.why = Why::kHostLost;
+    if (unknown) item.message = code::kAttemptUnknownToWorker(name);
+    notify(name, {item});
+  }
+
+  JobId id = 0, step = 0;
+};
+
+TEST(RestoredSteps, AStepThatEndedAfterTheBackupDoesNotStopItsJob) {
+  StepCluster c;
+  c.restore_backup();
+  c.silence("n2");  // replaces the step's reason
+  for (const JobId row : {c.step, c.step + 1}) {
+    c.report_lost(row);
+    EXPECT_EQ(c.job(row).state, JobState::kLost);
+    EXPECT_EQ(c.shows(c.id), "RUNNING @n1 @n2");
+  }
+}
+
+TEST(RestoredSteps, EveryOtherLossStopsTheJob) {
+  for (const std::string loss :
+       {"wipe", "reboot", "shepherd", "new step", "no restore", "old worker", "0.4"}) {
+    StepCluster c(loss == "0.4" ? kVersion04 : kVersion05, loss == "old worker" ? 0 : 1);
+    if (loss != "no restore") c.restore_backup();
+    if (loss == "wipe") c.join_with("n2", 2);
+    if (loss == "reboot") c.join_with("n2", 1, "second");
+    if (loss == "new step") c.step = c.start_step(c.id);
+    c.report_lost(c.step + 1, loss != "shepherd");
+    EXPECT_EQ(c.job(c.id).attempts->stop, StopCause::kHostLost) << loss;
+  }
+}
+
+TEST(RestoredSteps, AWaitingStepDoesNotRunAgain) {
+  StepCluster c;
+  Step exact{c.id};
+  exact.share = StepShare::kExact;
+  JobSpec spec = a_job();
+  spec.step = std::make_shared<const Step>(exact);
+  const JobId first = c.run(alice(), spec).job, second = c.run(alice(), spec).job;
+  ASSERT_EQ(c.job(second).state, JobState::kPending);
+  EXPECT_EQ(restored_from(c, false)->job(second)->state, JobState::kPending);
+  c.restore_backup();
+  c.report_lost(first);
+  EXPECT_EQ(c.job(second).state, JobState::kLost);
 }
 
 }  // namespace

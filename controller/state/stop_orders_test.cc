@@ -73,5 +73,39 @@ TEST_F(LateStopOrders, ACompletedJobRunsAgainIfItsOwnerAsked) {
   }
 }
 
+JobState state_after_signal(AttemptCluster& c, JobId step, uint8_t signal) {
+  const std::string host = c.job(step).allocs[0].host;
+  Report item = c.report(host, NotifyKind::kFinish, step);
+  item.outcome = JobState::kFailed;
+  item.exit_code = 128 + signal;
+  item.exit_signal = signal;
+  c.notify(host, {item});
+  return c.job(step).state;
+}
+
+TEST(StoppedSteps, AreKilledWhetherTheyEndBeforeOrAfterTheScript) {
+  for (const ClusterVersion version : {kVersion04, kVersion05}) {
+    for (const JobAction action : {JobAction::kRequeue, JobAction::kKill}) {
+      AttemptCluster c(2, version);
+      const JobState expected = version == kVersion05 ? JobState::kKilled : JobState::kFailed;
+      const JobId id = c.start(a_job()), step = c.start_step(id);
+      c.order(alice(), action, id);
+      EXPECT_EQ(state_after_signal(c, step, 15), expected);
+      c.end(id, JobState::kKilled);
+      EXPECT_EQ(state_after_signal(c, step + 1, 15), expected);
+    }
+  }
+}
+
+TEST(StoppedSteps, KeepTheirOwnFailures) {
+  AttemptCluster c;
+  const JobId id = c.start(a_job()), failed = c.start_step(id), other = c.start_step(id);
+  c.end(failed, JobState::kFailed, 3);
+  EXPECT_EQ(state_after_signal(c, other, 15), JobState::kFailed);
+  c.order(alice(), JobAction::kRequeue, id);
+  EXPECT_EQ(state_after_signal(c, failed + 1, 15), JobState::kFailed);
+  EXPECT_EQ(state_after_signal(c, other + 1, 11), JobState::kFailed);
+}
+
 }  // namespace
 }  // namespace xce::state

@@ -31,6 +31,9 @@ inline constexpr size_t kMaxJobBytes = size_t{7} << 19;
 
 inline constexpr uint32_t kMaxGraceS = 3600;  // of a queue
 
+// The job IDs that a restore skips (restore.h). An array takes 100,000 at once.
+inline constexpr uint64_t kRestoreJobIds = 1000000000;
+
 }  // namespace xce::state
 
 #endif  // XCE_CONTROLLER_STATE_TABLES_BOUNDS_H_

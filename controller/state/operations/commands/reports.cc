@@ -1,8 +1,10 @@
 #include "controller/state/operations/commands/reports.h"
 
 #include <algorithm>
+#include <csignal>  // pure: only for the numbers of signals
 #include <utility>
 
+#include "controller/state/operations/commands/hosts.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
@@ -12,6 +14,8 @@
 #include "controller/state/operations/jobs/unfenced.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
+#include "libxce/codes/site.h"
+#include "libxce/codes/worker.h"
 
 namespace xce::state {
 namespace {
@@ -66,16 +70,46 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   context.touch(job);
 }
 
+// Whether the worker has forgotten the step because it reported its end before a restore.
+// join_host() detects a reboot, and a new data directory if the worker has an ID for it.
+bool ended_after_backup(Tables& tables, const Job& step, const ScriptEnd& end) {
+  const bool restored = tables.jobs.next_id() - step.id > kRestoreJobIds;
+  return tables.follows(rule::kForgottenSteps) && restored &&
+         end.reason.is(code::kAttemptUnknownToWorker) &&
+         tables.hosts.find(step.allocs.front().host)->attrs.data_dir_id != 0;
+}
+
+// Whether a step failed only because it was being stopped. srun passes the script's SIGTERM to the
+// tasks, so they can end before their worker has an order to stop them.
+bool ended_by_stop(const Tables& tables, const Job& step, const ScriptEnd& end) {
+  const bool terminated =
+      (end.why == Why::kSignal && (step.exit_signal == SIGTERM || step.exit_signal == SIGKILL)) ||
+      (end.why == Why::kExitCode && step.exit_code == 128 + SIGTERM);
+  if (!tables.follows(rule::kStoppedSteps) || end.outcome != JobState::kFailed || !terminated)
+    return false;
+  const Job* const job = tables.jobs.find(step.spec.step->job);
+  if (job != nullptr && job->attempt == step.spec.step->attempt) {
+    // srun also terminates the remaining tasks when one has failed.
+    const TaskFailure& failure = job->attempts->first_failure;
+    if (!failure.empty() && failure.step == step.spec.step->number) return false;
+    if (job->attempts->stop != StopCause::kNone) return true;
+  }
+  return step.attempts->stop != StopCause::kNone;
+}
+
 void end_reported(ApplyContext& context, Job& job, ScriptEnd end) {
   if (!job.spec.step) return end_script(context, job, std::move(end));
   Job* const owner = running_owner(context.tables, job);
   const bool lost = end.outcome == JobState::kLost;
-  if (lost && owner != nullptr && !owner->spec.recovery->no_kill)
+  const bool forgotten = lost && ended_after_backup(context.tables, job, end);
+  if (forgotten && job.reason.is(code::kRestoredRunning)) end.reason = job.reason;
+  if (lost && !forgotten && owner != nullptr && !owner->spec.recovery->no_kill)
     fail_attempt(context, *owner, job.allocs.front().host);
-  if (lost && job.attempts->stop == StopCause::kCancelled)
+  if ((lost && job.attempts->stop == StopCause::kCancelled) ||
+      ended_by_stop(context.tables, job, end))
     end = {JobState::kKilled, Why::kNone, end.time_ms, end.reason};
   else if (lost)
-    end.why = Why::kHostLost;
+    end.why = forgotten ? Why::kNone : Why::kHostLost;
   end_job(context, job, end.outcome, end.time_ms, std::move(end.reason));
   job.why = end.why;
   add_step_usage(context, job);
