@@ -15,6 +15,8 @@
 #include "frontend/text/parse.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
+#include "libxce/codes/client.h"
+#include "libxce/codes/coded_status.h"
 
 namespace xce::cli {
 namespace {
@@ -165,12 +167,39 @@ const CommandGroup* likely_group(const std::vector<std::string>& args) {
   return nullptr;
 }
 
+// The error's own code, or else the generic one of its kind, if there is one.
+CodedText reason_of(const absl::Status& error) {
+  CodedText own = coded_text_of(error);
+  if (!own.code().empty()) return own;
+  switch (error.code()) {
+    case absl::StatusCode::kInvalidArgument: return code::kGenericInvalidArgument();
+    case absl::StatusCode::kFailedPrecondition: return code::kGenericInvalid();
+    case absl::StatusCode::kNotFound: return code::kGenericNoent();
+    case absl::StatusCode::kPermissionDenied: return code::kGenericPerm();
+    case absl::StatusCode::kUnauthenticated: return code::kGenericAuth();
+    case absl::StatusCode::kUnavailable: return code::kGenericConnectionError();
+    case absl::StatusCode::kUnknown: return code::kGenericOutcomeUnknown();
+    default: return own;
+  }
+}
+
+// On standard error, because programs take any JSON on standard output for a result.
+void print_json_error(const absl::Status& error) {
+  if (error.message().empty() || absl::IsCancelled(error)) return;
+  Json json = {{"message", std::string(error.message())}};
+  write_code("reason", reason_of(error), &json);
+  write_all(2, json_text(json) + "\n");
+}
+
 int run_command(const Command& command, const GlobalOptions& global, const SplitArguments& split) {
   const auto context = context_of(global, split);
   if (!context.ok()) return fail(context.status(), command.own_codes());
   const absl::StatusOr<int> code = command.run(*context);
   if (code.ok()) return *code;
-  return fail(with_suggestion(code.status(), context->connection), command.own_codes());
+  const absl::Status error = with_suggestion(code.status(), context->connection);
+  const int exit_code = fail(error, command.own_codes());
+  if (context->json) print_json_error(error);
+  return exit_code;
 }
 
 // Returns nullopt, and runs nothing, unless `args` is a valid command of this group. Help and usage

@@ -69,7 +69,7 @@ type jobQuery struct {
 
 type jobList struct {
 	Jobs          []passed[model.Job] `json:"jobs"`
-	Total         uint64              `json:"total" doc:"total number of matching jobs. If you combine filters, the server examines only 5000 jobs, so the total may be too low."`
+	Total         uint64              `json:"total" doc:"lower bound of the number of matching jobs. Archived jobs count only if they were read for this page, and with combined filters the server examines only 5000 jobs. For an exact count, read all pages."`
 	NextPageToken *string             `json:"next_page_token" doc:"page_token for the next page; null on the last page"`
 	Revision      uint64              `json:"revision" doc:"revision of the cluster state that this page shows"`
 }

@@ -223,14 +223,20 @@ def steps_in_tasks(folder: pathlib.Path) -> None:
 
 
 def archived_failures(folder: pathlib.Path) -> None:
+    cases.sh("xce submit --wait --name early -- true", folder)
+    expect(folder, "xce jobs --all --name early >/dev/null", "")
     array = xce_submit(folder, "--hold --array 1-3 -- test -e repaired")
     cases.sh(f"xce release '{array}[1-2]'; xce wait '{array}[1-2]' || true", folder)
     filler = base64.b64encode(random.Random(1).randbytes(750_000))
     (folder / "large.sh").write_bytes(b"#!/bin/sh\nexit\n" + filler)
     cases.sh(f"xce submit --wait --array 1-{ARCHIVING_JOBS} -o /dev/null large.sh", folder)
-    eventually(
-        folder, "xce jobs --all --name test --state failed --json | grep -c array_index", "0"
-    )
+    failed = "xce jobs --all --name test --state failed"
+    eventually(folder, f"{failed} --json 2>/dev/null | grep -c array_index", "0")
+    expect_match(folder, "squeue -h -t all -n test -o %i:%T", f"^{array}_1:FAILED")
+    expect_match(folder, "xce jobs --name test --json", f'"id":{array},')
+    expect_match(folder, "xce jobs --name early", "early .* COMPLETED")
+    for form in ("", "--json"):
+        expect_match(folder, f"{failed} {form} >/dev/null", "archived jobs are not listed")
     cases.sh(f"xce release {array}_3; xce wait {array} || touch repaired", folder)
     skipped = rf"Requeued 1 job\n.*2 archived jobs \({array}\[1-2\]\) cannot be requeued"
     expect_match(folder, f"xce requeue {array} --state failed", skipped, code=1)

@@ -138,5 +138,63 @@ def variables_follow_updates(folder: pathlib.Path) -> None:
         checks.expect(folder, "cat out", shown)
 
 
+@case
+def requeued_job_lists_each_step_once(folder: pathlib.Path) -> None:
+    job = checks.submit(folder, "--wrap 'srun true; sleep 100'")
+    checks.eventually(folder, f"sacct -nP -j {job}.0 -o state", "COMPLETED")
+    for command, state in (("scontrol requeuehold", "PENDING"), ("scancel", "CANCELLED")):
+        cases.sh(f"{command} {job}", folder)
+        checks.await_state(folder, job, state)
+        checks.expect(folder, f"sacct -DnP -j {job}.0 -o jobid", f"{job}.0")
+
+
+@case
+def running_step_keeps_its_finished_hosts(folder: pathlib.Path) -> None:
+    (folder / "task").write_text("[ $SLURM_NODEID = 0 ] || sleep 100\n")
+    job = checks.submit(folder, "-N3 -w n[1-3] --wrap 'srun sh task'")
+    checks.eventually(folder, f"sstat -nP -j {job}.0 -o nodelist", "n[2-3]")
+    checks.expect(folder, f"squeue -h --steps={job}.0 -o %N:%A", "n[1-3]:3")
+    checks.expect_match(folder, f"scontrol show step {job}.0", r"NodeList=n\[1-3\]")
+
+
+@case
+def steps_are_selected_by_their_own_hosts(folder: pathlib.Path) -> None:
+    job = checks.submit(folder, "-N3 -w n[1-3] --wrap 'srun -N1 -n1 -w n2 sleep 100'")
+    checks.eventually(folder, f"squeue -h --steps={job}.0 -w n2 -o %N", "n2")
+    checks.expect(folder, f"squeue -hs -j {job} -w n3", "")
+
+
+@case
+def wide_step_is_not_called_an_array(folder: pathlib.Path) -> None:
+    job = checks.submit(folder, "-N2 --wrap 'srun false'")
+    checks.await_state(folder, job, "FAILED")
+    step = cases.sh(f"xce job {job} | awk '$1 == 0 {{print $3}}'", folder).strip()
+    checks.expect_match(folder, f"xce job {step}", rf"(?s)\AStep 0 of job {job} (?!.*requeue)")
+
+
+@case
+def only_the_failed_dependency_is_marked(folder: pathlib.Path) -> None:
+    good, bad = (checks.submit(folder, f"--wrap {command}") for command in ("true", "false"))
+    job = checks.submit(folder, f"-d afterok:{good}:{bad} --wrap true")
+    checks.eventually(folder, f"squeue -h -j {job} -o %r", "DependencyNeverSatisfied")
+    checks.expect(folder, f"squeue -h -j {job} -o %E", f"afterok:{bad}(failed)")
+
+
+@case
+def sacct_expands_arrays(folder: pathlib.Path) -> None:
+    job = checks.submit(folder, "-H -a 1,5 --wrap true")
+    checks.expect(folder, f"sacct --array -nP -j {job} -o jobid", f"{job}_1\n{job}_5")
+
+
+@case
+def json_refusal_has_its_code_on_stderr(folder: pathlib.Path) -> None:
+    for command, reason in (
+        ("submit -q nope -- true", "no_such_queue"),
+        ("job 999999", "generic_noent"),
+    ):
+        checks.expect(folder, f"xce --json {command} 2>errors", "", code=3)
+        checks.expect_match(folder, "tail -1 errors", f'^{{.*"reason_code":"{reason}".*}}$')
+
+
 if __name__ == "__main__":
     sys.exit(cases.run(CASES))

@@ -54,7 +54,7 @@ struct Question {
   std::vector<StepRef> refs;
   std::vector<std::string> features, reasons, groups;
   Range nodes, cpus, minutes;
-  bool steps = true, cut = false, attempts = false;
+  bool steps = true, cut = false, attempts = false, each_task = false;
 };
 
 // "4", "2-4".
@@ -122,6 +122,7 @@ int read_question(const Given& given, Question* question) {
   question->window.states = *std::move(states);
   question->steps = !given.has("allocations");
   question->attempts = given.has("duplicates");
+  question->each_task = given.has("array");
   question->cut = given.has("truncate");
   question->features = cli::split_commas(given.text("constraints"));
   question->reasons = cli::split_commas(given.text("reason"));
@@ -191,6 +192,7 @@ class Printer {
       : session_(session), question_(question), form_(std::move(form)), facts_(facts) {}
 
   void add(Job job) {
+    if (question_.each_task && job.tasks > 1) return add_tasks(job);
     for (Job& earlier : question_.attempts ? earlier_attempts(job) : std::vector<Job>())
       if (status_.ok() && takes(question_, earlier)) jobs_.push_back(std::move(earlier));
     if (status_.ok() && takes(question_, job)) jobs_.push_back(std::move(job));
@@ -203,6 +205,14 @@ class Printer {
   }
 
  private:
+  void add_tasks(const Job& record) {
+    if (!status_.ok() || !takes(question_, record)) return;
+    std::vector<Job> tasks = {record};
+    status_ = split_arrays(session_, &tasks);
+    if (!status_.ok()) return;
+    for (Job& task : tasks) add(std::move(task));
+  }
+
   void print() {
     if (!status_.ok()) return;
     std::vector<Job> records;
@@ -339,6 +349,7 @@ Command sacct() {
           {"allclusters", 'L', kNo, kHarmless, "", "XCE has only one cluster"},
           {"allocations", 'X', kNo, kHonoured, "", "show only jobs, not their steps"},
           {"allusers", 'a', kNo, kHonoured, "", "show the jobs of all users"},
+          {"array", 0, kNo, kHonoured, "", "print one line per pending array task"},
           {"associations", 'x', kNeeded, kRefused, "", "use --accounts and --user"},
           {"batch-script", 'B', kNo, kHonoured, "", "print the batch scripts"},
           {"brief", 'b', kNo, kHonoured, "", "print fewer columns"},

@@ -137,7 +137,8 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
     if (filter.states != 0) RETURN_IF_ERROR(read_jobs(session, filter, {}, false, take));
     filter.states = states & cli::kEndedStates;
     filter.since_ms = facts.now_ms - kRecentMs;
-    if (filter.states != 0) RETURN_IF_ERROR(read_jobs(session, filter, {}, false, take));
+    if (filter.states != 0 && !question.steps)
+      RETURN_IF_ERROR(read_jobs(session, filter, {}, true, take));
   }
   std::vector<Job> jobs;
   for (auto& [id, job] : found) jobs.push_back(std::move(job));
@@ -164,8 +165,11 @@ int show(cli::Session& session, const Question& question) {
   if (question.steps) {
     const auto records = read_steps(session, *jobs, false);
     if (!records.ok()) return complain(kCall, records.status());
+    Choice on_hosts;
+    on_hosts.hosts = question.choice.hosts;
     for (JobRow& row : rows_of(*jobs, *records, *facts))
-      if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, question.refs))
+      if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, question.refs) &&
+          on_hosts.takes(row.job))
         rows.push_back(std::move(row));
   } else {
     for (const Job& job : *jobs) rows.push_back({job, "", &*facts});

@@ -131,6 +131,8 @@ int run(const Given& given) {
   if (!status.ok()) return complain("slurm_job_step_stat", status);
   auto records = read_steps(**session, jobs, false);
   if (!records.ok()) return complain("slurm_job_step_stat", records.status());
+  const auto finished = [](const Job& record) { return is_ended(record.state); };
+  records->erase(std::remove_if(records->begin(), records->end(), finished), records->end());
   if (jobs.empty()) complain(absl::StrCat("couldn't get steps for job ", ids));
   std::vector<JobRow> rows = rows_of(jobs, *records, *facts);
   choose(*refs, given.has("allsteps"), &rows);

@@ -17,6 +17,7 @@
 #include "frontend/text/words.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
+#include "libxce/codes/code.h"
 #include "libxce/model/host_names.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/words.h"
@@ -85,6 +86,18 @@ void add_record(const Job& record, Job* step) {
   step->end_ms = is_ended(step->state) ? std::max(step->end_ms, record.end_ms) : 0;
 }
 
+// The dependencies on the job that the reason names. All of them if they are alternatives, or if
+// the reason names none, as that of an older scheduler.
+std::vector<Dependency> failed_dependencies(const Job& job) {
+  const std::string_view named = argument_of(job.reason, "job");
+  std::vector<Dependency> failed;
+  for (const Dependency& one : job.spec.dependencies)
+    if (absl::StrCat(one.job) == named) failed.push_back(one);
+  if (failed.empty() || job.spec.options->any_dependency)
+    failed.assign(job.spec.dependencies.begin(), job.spec.dependencies.end());
+  return failed;
+}
+
 std::string relative_time(tm now, tm when) {
   const auto days = [](tm day) {  // since the epoch, by the calendar
     day.tm_hour = 12;
@@ -129,7 +142,9 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
     const bool has_script = job.start_ms != 0 && job.spec.options->launch != Launch::kHold;
     if (has_script) add_part(batch_row(job, facts));
     Rare<Usage> of_steps;
-    for (auto at = steps.lower_bound({job.id, job.attempt, 0});
+    // A requeued job keeps the number of its previous attempt until it starts again.
+    const bool started = job.start_ms != 0 && !is_waiting(job.state);
+    for (auto at = started ? steps.lower_bound({job.id, job.attempt, 0}) : steps.end();
          at != steps.end() && at->second.spec.step->job == job.id &&
          at->second.spec.step->attempt == job.attempt;
          ++at) {
@@ -291,13 +306,15 @@ std::string dependency_text(const Job& job) {
   const bool open = job.state == JobState::kHeld || job.why == Why::kDependency ||
                     job.why == Why::kNone || job.why == Why::kBegin;
   if (!never && !(is_waiting(job.state) && open)) return "";
-  return absl::StrJoin(job.spec.dependencies, job.spec.options->any_dependency ? "?" : ",",
-                       [&](std::string* out, const Dependency& one) {
-                         absl::StrAppend(out, name_of(one.kind));
-                         if (one.job != 0) absl::StrAppend(out, ":", one.job);
-                         if (one.delay_s != 0) absl::StrAppend(out, "+", one.delay_s / 60);
-                         absl::StrAppend(out, never ? "(failed)" : "(unfulfilled)");
-                       });
+  const auto append = [&](std::string* out, const Dependency& one) {
+    absl::StrAppend(out, name_of(one.kind));
+    if (one.job != 0) absl::StrAppend(out, ":", one.job);
+    if (one.delay_s != 0) absl::StrAppend(out, "+", one.delay_s / 60);
+    absl::StrAppend(out, never ? "(failed)" : "(unfulfilled)");
+  };
+  const char* const separator = job.spec.options->any_dependency ? "?" : ",";
+  return never ? absl::StrJoin(failed_dependencies(job), separator, append)
+               : absl::StrJoin(job.spec.dependencies, separator, append);
 }
 
 std::string file_text(const Job& job, File file) {

@@ -7,11 +7,13 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/model/packed_step.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/older_scheduler.h"
 
@@ -27,6 +29,29 @@ absl::Status for_ids(const std::vector<JobId>& ids, const Ask& ask) {
     const auto from = ids.begin() + static_cast<std::ptrdiff_t>(at);
     const size_t count = std::min(kIdsPerQuestion, ids.size() - at);
     RETURN_IF_ERROR(ask(std::vector<JobId>(from, from + static_cast<std::ptrdiff_t>(count))));
+  }
+  return absl::OkStatus();
+}
+
+// Adds to the records of running steps those of the hosts on which they have finished. Asks step by
+// step, because a job may have any number of finished steps.
+absl::Status add_finished_hosts(cli::Session& session, std::vector<Job>* records) {
+  std::map<JobId, std::set<JobId>> partial;  // the known records of steps that may have more
+  for (const Job& record : *records) {
+    if (record.array_id == 0) continue;
+    std::set<JobId>& known = partial[record.array_id];
+    known.insert(record.id);
+    if (known.size() == job_hosts_of(*record.spec.step)) partial.erase(record.array_id);
+  }
+  for (const auto& step : partial) {
+    JobFilter filter;
+    filter.array_id = step.first;
+    filter.states = cli::kEndedStates;
+    RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
+      if (record.spec.step != nullptr && step.second.count(record.id) == 0)
+        records->push_back(record);
+      return true;
+    }));
   }
   return absl::OkStatus();
 }
@@ -102,6 +127,7 @@ absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::ve
       return true;
     });
   }));
+  if (!ended) RETURN_IF_ERROR(add_finished_hosts(session, &records));
   return records;
 }
 

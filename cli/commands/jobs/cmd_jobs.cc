@@ -1,6 +1,7 @@
 // xce jobs and xce job: what there is, and everything about one.
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -24,10 +25,39 @@ struct JobsOptions : JobSelection {
   bool all = false, steps = false;
 };
 
-// Such a filter is meant to find jobs of any age.
+// Such a filter is not limited to the last hour.
 bool searches(const JobFilter& filter) {
   return !filter.name_contains.empty() || filter.submitted_since_ms != 0 ||
          filter.submitted_until_ms != 0;
+}
+
+// Whether archived jobs may match. Compares the history with the list page by page, and stops at
+// the first difference, so that it never scans a long history.
+absl::StatusOr<bool> may_match_archived(Session& session, JobFilter filter) {
+  filter.states = filter.states == 0 ? kEndedStates : filter.states & kEndedStates;
+  if (filter.states == 0) return false;
+  filter.descending = false;
+  const auto read = [&](auto source) {
+    return session.read<client::JobPage>(
+        "cannot list jobs",
+        [&](xcecli_ctx_t ctx, client::JobPage* to) { return source(ctx, filter, to, false); });
+  };
+  do {
+    ASSIGN_OR_RETURN(const client::JobPage all, read(client::history));
+    ASSIGN_OR_RETURN(const client::JobPage listed, read(client::jobs));
+    if (all.next_after_id != 0 && all.next_after_id != listed.next_after_id) return true;
+    std::set<JobId> ids;
+    for (const Job& job : listed.jobs) ids.insert(job.id);
+    for (const Job& job : all.jobs)
+      if (ids.count(job.id) == 0) return true;
+    filter.after_id = all.next_after_id;
+  } while (filter.after_id != 0);
+  return false;
+}
+
+void warn_of_archived_jobs(Session& session, const JobFilter& filter) {
+  if (may_match_archived(session, filter).value_or(true))
+    complain("archived jobs are not listed; use 'xce history' with the same filters to find them");
 }
 
 absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options) {
@@ -47,6 +77,8 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
     if (jobs.table.rows() == 0) warn_of_unknown_names(*session, filter);
     if (jobs.table.rows() == 0 && searches(filter))
       complain("no job matches; to search archived jobs too, use 'xce history'");
+    else if (!usual && !jobs.more)
+      warn_of_archived_jobs(*session, filter);
     return kOk;
   }
   ASSIGN_OR_RETURN(const int64_t now, session->now_ms());
@@ -56,9 +88,11 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
   if (usual) {
     filter.states = kEndedStates;
     filter.since_ms = now - kRecentMs;
-    RETURN_IF_ERROR(list.add(*session, filter, options, false));
+    RETURN_IF_ERROR(list.add(*session, filter, options, true));
   }
-  return list.finish();
+  ASSIGN_OR_RETURN(const int code, list.finish());
+  if (!usual && options.refs.empty()) warn_of_archived_jobs(*session, filter);
+  return code;
 }
 
 // ---- xce job ID ----
@@ -273,6 +307,30 @@ absl::StatusOr<Job> job_in_full(Session& session, JobId id) {
   return std::move(page->jobs[0]);
 }
 
+// A step on several hosts is listed like an array, with one row per host.
+absl::StatusOr<int> show_step(Session& session, const Job& first, int64_t now_ms) {
+  Table hosts({{"ID"}, {"HOST"}, {"STATE"}, {"OUTCOME"}});
+  JobFilter filter;
+  filter.array_id = first.array_id;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& row) {
+    hosts.add_row(
+        {id_of(row), hosts_of(row), Cell(name_of(row.state), colour_of(row.state)), why(row)});
+    return true;
+  }));
+  const Step& step = *first.spec.step;
+  Sheet sheet(absl::StrCat(
+      paint(absl::StrCat("Step ", step.number, " of job ", step.job), Colour::kBold, use_colour()),
+      " ", printable(first.spec.name)));
+  sheet.line("User", printable(first.spec.user));
+  sheet.line("Submitted", absl::StrCat(local_time(first.submit_ms), " (",
+                                       relative_time(now_ms, first.submit_ms), ")"));
+  sheet.line("Runs", command_of(first.spec));
+  sheet.line("In", printable(first.spec.work_dir));
+  print(absl::StrCat(sheet.text(), "\n", hosts.render(terminal_width(), use_colour()),
+                     "Show one host: xce job ", id_of(first), "\n"));
+  return kOk;
+}
+
 absl::StatusOr<int> show_array(const Context& context, Session& session, const Job& first,
                                int64_t now_ms) {
   std::map<JobState, InState> states;
@@ -333,7 +391,8 @@ absl::StatusOr<int> run_job(const Context& context, const JobRef& ref) {
   ASSIGN_OR_RETURN(const auto job, job_in_full(*session, id));
   ASSIGN_OR_RETURN(const auto now, session->now_ms());
   if (job.array_id == job.id && !ref.indices.has_value())
-    return show_array(context, *session, job, now);
+    return job.spec.step != nullptr && !context.json ? show_step(*session, job, now)
+                                                     : show_array(context, *session, job, now);
   if (context.json) {
     print_json(json_of(job, true));
     return kOk;
@@ -350,7 +409,7 @@ void register_jobs(Registry* registry) {
       "jobs", "list running and pending jobs, and those that finished in the last hour",
       "  xce jobs                          at most 50 rows\n"
       "  xce jobs --all --limit 0          include older jobs; see also 'xce history'\n"
-      "  xce jobs -s failed,timeout        jobs in these states, of any age\n"
+      "  xce jobs -s failed,timeout        jobs in these states, unless archived\n"
       "  xce jobs -u ada -q night          one user's jobs in one queue\n"
       "  xce jobs --name-contains llama --submitted-since yesterday\n"
       "  xce jobs 20 --cause memory        the tasks of an array that ran out of memory\n"

@@ -85,7 +85,8 @@ absl::Status JobList::add(Session& session, const JobFilter& filter,
     if (limit_ != 0) one.limit = static_cast<uint32_t>(std::min(limit_ + 1, kPageRows));
     const auto each = [&](const Job& job) {
       if (!has_cause(job, selection.causes)) return true;
-      return (!history && !shown_.insert(job.id).second) || add(job);
+      const bool shown = history ? shown_.count(job.id) != 0 : !shown_.insert(job.id).second;
+      return shown || add(job);
     };
     RETURN_IF_ERROR(history ? session.ended_jobs(one, each) : session.all_jobs(one, each));
   }

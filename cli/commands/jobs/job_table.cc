@@ -46,10 +46,12 @@ uint64_t cpus_of(const Job& job) {
                    : uint64_t{job.spec.cpus} * std::max(job.spec.nodes, job.spec.options->tasks);
 }
 
+// A period includes archived jobs, which the history finds through its time index.
 absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& filter) {
-  return session.read<client::JobPage>(
-      "cannot list jobs",
-      [&](xcecli_ctx_t ctx, client::JobPage* to) { return client::jobs(ctx, filter, to); });
+  return session.read<client::JobPage>("cannot list jobs", [&](xcecli_ctx_t ctx,
+                                                               client::JobPage* to) {
+    return filter.since_ms != 0 ? client::history(ctx, filter, to) : client::jobs(ctx, filter, to);
+  });
 }
 
 // How many tasks of the array, selected by `filter`, have completed. Reads only as many as the budget
