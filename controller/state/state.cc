@@ -209,7 +209,8 @@ State::State() : impl_(std::make_unique<StateImpl>()) {
 
 State::~State() = default;
 
-Applied State::apply(Index index, const Entry& entry, bool skip, const std::function<void()>& on_progress) {
+Applied State::apply(Index index, const Entry& entry, bool skip,
+                     const std::function<void()>& on_progress) {
   return apply(index, entry, skip, /*with_events=*/true, on_progress);
 }
 
@@ -217,7 +218,8 @@ Applied State::replay(Index index, const Entry& entry) {
   return apply(index, entry, /*skip=*/false, /*with_events=*/false, {});
 }
 
-Applied State::apply(Index index, const Entry& entry, bool skip, bool with_events, const std::function<void()>& on_progress) {
+Applied State::apply(Index index, const Entry& entry, bool skip, bool with_events,
+                     const std::function<void()>& on_progress) {
   if (entry.version != kVersion01)
     upgrade_from_0_1(this);
   else if (impl_->tables.applied == 0)

@@ -30,8 +30,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -165,7 +165,7 @@ class State {
  private:
   friend class StateBuilder;
   Applied apply(Index index, const Entry& entry, bool skip, bool with_events,
- const std::function<void()>& on_progress);
+                const std::function<void()>& on_progress);
 
   std::unique_ptr<StateImpl> impl_;
 };
