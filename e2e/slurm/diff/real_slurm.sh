@@ -1,8 +1,9 @@
 #!/bin/bash
-# usage: real_slurm.sh [--suite] COMMAND [ARGUMENT...]
+# usage: real_slurm.sh [--release 22.05|24.11] [--suite | --timelines DIR] COMMAND [ARGUMENT...]
 #
 # Runs a command in a cluster of Debian's Slurm with the shape of "e2e/slurm/site --gpu-hosts 2".
 # With --suite, only n4 has GPUs, and the cluster records what Slurm's regression tests ask for.
+# With --timelines, it also has the hosts in DIR/hosts, and runs DIR/prolog and DIR/epilog.
 # The cluster has its own network, mounts, host names and process IDs, and ends with the command.
 # Needs root and the packages that fetch_slurm.sh unpacks.
 set -euo pipefail
@@ -15,6 +16,13 @@ if [ "${1:-}" != --inside ]; then
   exec unshare --net --mount --uts --pid --fork --mount-proc --kill-child "$0" --inside "$@"
 fi
 shift
+release=22.05
+if [ "${1:-}" = --release ]; then
+  release=$2
+  shift 2
+fi
+unpacked=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-$release
+hosts=(n1 n2 n3 n4)
 settings=('AccountingStorageEnforce=limits,qos' MinJobAge=30)
 n3_gpus=Gres=gpu:2 gpu_hosts='n[3-4]'
 if [ "${1:-}" = --suite ]; then
@@ -22,13 +30,30 @@ if [ "${1:-}" = --suite ]; then
   settings=(JobAcctGatherType=jobacct_gather/linux JobAcctGatherFrequency=1 MinJobAge=3600
     AccountingStorageTRES=gres/gpu AccountingStoreFlags=job_comment AuthInfo=cred_expire=5)
   n3_gpus='' gpu_hosts=n4
+elif [ "${1:-}" = --timelines ]; then
+  # cred_expire is also how long a requeued job waits.
+  settings=('AccountingStorageEnforce=limits,qos' MinJobAge=3600 AuthInfo=cred_expire=10
+    JobAcctGatherType=jobacct_gather/linux "Prolog=$2/prolog" "Epilog=$2/epilog"
+    BatchStartTimeout=600 PreemptType=preempt/partition_prio PreemptMode=REQUEUE
+    PriorityType=priority/multifactor PriorityDecayHalfLife=0 PriorityUsageResetPeriod=NONE)
+  while read -r host; do
+    hosts+=("$host")
+    settings+=("NodeName=$host NodeAddr=127.0.0.1 Port=$((17000 + ${#hosts[@]})) CPUs=2 RealMemory=4000")
+  done <"$2/hosts"
+  shift 2
 fi
 
 # All state is in a private file system, which disappears with the namespace.
 mount -t tmpfs -o mode=755 tmpfs /run
 dir=/run/cluster
 mkdir -p "$dir"/{state,spool,db} /run/munge
-mount -t overlay -o "lowerdir=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm/usr:/usr" overlay /usr
+if [ "$release" = 22.05 ]; then
+  mount -t overlay -o "lowerdir=$unpacked/usr:/usr" overlay /usr
+else
+  # Every program and library is Debian 13's, and the caller's files keep their paths.
+  mount --bind -o ro "$unpacked/usr" /usr
+  PATH=/usr/sbin:/usr/bin
+fi
 cp -a /etc "$dir/etc"
 mkdir -p "$dir/etc/slurm"
 mount --bind "$dir/etc" /etc
@@ -38,7 +63,7 @@ umask 022
 unset SLURM_CONF
 hostname login
 ip link set lo up
-echo "127.0.0.1 localhost login" >/etc/hosts
+echo "127.0.0.1 localhost login ${hosts[*]:4}" >/etc/hosts
 for i in 1 2 3 4; do
   ip address add "127.0.0.1$i/8" dev lo
   echo "127.0.0.1$i n$i" >>/etc/hosts
@@ -90,6 +115,7 @@ mknod "$dir/gpu0" c 1 3
 mknod "$dir/gpu1" c 1 5
 echo "NodeName=$gpu_hosts Name=gpu File=$dir/gpu[0-1]" >/etc/slurm/gres.conf
 touch /etc/slurm/cgroup.conf
+[ "$release" = 22.05 ] || echo CgroupPlugin=disabled >/etc/slurm/cgroup.conf
 (umask 077 && cat >/etc/slurm/slurmdbd.conf) <<CONF
 DbdHost=login
 SlurmUser=root
@@ -115,10 +141,10 @@ sacctmgr -i add user root account=lab >/dev/null
 sacctmgr -i modify user root set defaultaccount=lab >/dev/null
 slurmctld -D >"$dir/slurmctld.log" 2>&1 &
 await squeue
-for i in 1 2 3 4; do
-  unshare --uts sh -c "hostname n$i && exec slurmd -D" >"$dir/n$i.log" 2>&1 &
+for host in "${hosts[@]}"; do
+  unshare --uts sh -c "hostname $host && exec slurmd -D" >"$dir/$host.log" 2>&1 &
 done
-all_idle() { [ "$(sinfo -h -p normal -t idle -o %D)" = 4 ]; }
+all_idle() { [ "$(scontrol -o show nodes | grep -c 'State=IDLE ')" = ${#hosts[@]} ]; }
 await all_idle
 trap - ERR
 "$@"
