@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import re
+import resource
 import signal
 import subprocess
 import sys
@@ -38,6 +39,13 @@ STEP_LIMIT_S = 15 * PATIENCE
 # The reasons of a pending job that is about to start.
 PASSING = ("None", "Resources", "Priority", "Dependency", "JobArrayTaskLimit", "ReqNodeNotAvail")
 STUCK = "PD DependencyNeverSatisfied"
+
+
+def host_limits() -> Answer:
+    """The limits that the workers inherit, as the probe reports them."""
+    kinds = {"stack": resource.RLIMIT_STACK, "files": resource.RLIMIT_NOFILE}
+    soft = {name: resource.getrlimit(kind)[0] for name, kind in kinds.items()}
+    return {name: "unlimited" if value < 0 else str(value) for name, value in soft.items()}
 
 
 def _probe(log: pathlib.Path) -> str:

@@ -10,13 +10,13 @@ import sys
 
 import compare
 from case import Case
-from observe import Answer, observe
+from observe import Answer, host_limits, observe
 
 PATH = pathlib.Path(__file__).resolve().parent / "answers.jsonl"
 # Later seeds that are recorded too, because each once showed a kind of difference.
 REGRESSION_SEEDS = (
-    232, 453, 488, 494, 544, 639, 691, 845, 895, 950, 1030, 1102, 1260, 1264, 1321, 1374, 1390,
-    1460, 1564, 1800, 1815, 1904,
+    232, 279, 381, 453, 488, 494, 544, 639, 691, 824, 845, 895, 950, 1030, 1102, 1260, 1264, 1321,
+    1374, 1390, 1460, 1564, 1800, 1815, 1904,
 )  # fmt: skip
 
 
@@ -34,13 +34,14 @@ def read() -> list[tuple[Case, Answer]]:
 
 
 def main() -> int:
-    cases = read()
+    cases = dict(read())
     failed = 0
-    for case, expected in cases:
+    for case in cases:
+        expected, _ = compare.expected(case, cases.__getitem__, host_limits())
         answer, messages = observe(case)
-        if found := compare.differences(case, expected, answer)[0]:
+        if found := compare.differences(expected, answer):
             failed += 1
-            print(f"FAILED {case}\n  (Slurm, XCE): {found}\n{messages}")
+            print(f"FAILED {case}\n  (expected, XCE): {found}\n{messages}")
     print(f"{len(cases) - failed} passed, {failed} failed")
     return 1 if failed or not cases else 0
 

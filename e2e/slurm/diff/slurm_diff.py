@@ -13,10 +13,11 @@ import sys
 import zlib
 
 import compare
+import equivalent
 import recorded
 from case import Case
 from generate import generate
-from observe import Answer
+from observe import Answer, host_limits
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
@@ -27,7 +28,7 @@ class Clusters:
     """Identical clusters that each run one case at a time, and start on first use."""
 
     def __init__(self, wrapper: list[str], count: int) -> None:
-        self._command = [*wrapper, sys.executable, "-B", str(HERE / "observe.py")]
+        self._command = [*wrapper, "python3", "-B", str(HERE / "observe.py")]
         self._idle: queue.LifoQueue[subprocess.Popen[str] | None] = queue.LifoQueue()
         for _ in range(count):
             self._idle.put(None)
@@ -61,7 +62,7 @@ class Clusters:
 class CachedSlurm:
     """Slurm's answers are kept in a file, because it needs about a second for each."""
 
-    def __init__(self, clusters: Clusters) -> None:
+    def __init__(self, clusters: Clusters, release: str) -> None:
         self._clusters = clusters
         version = zlib.crc32(
             b"".join((HERE / name).read_bytes() for name in ("observe.py", "real_slurm.sh"))
@@ -70,7 +71,7 @@ class CachedSlurm:
             pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "xce"
         )
         cache.mkdir(parents=True, exist_ok=True)
-        self._path = cache / f"slurm-answers-{version:08x}.jsonl"
+        self._path = cache / f"slurm-answers-{release}-{version:08x}.jsonl"
         lines = self._path.read_text().splitlines() if self._path.exists() else []
         self._known = {key: (answer, messages) for key, answer, messages in map(json.loads, lines)}
 
@@ -82,11 +83,14 @@ class CachedSlurm:
                 file.write(json.dumps([key, *self._known[key]]) + "\n")
         return self._known[key]
 
+    def expected(self, case: Case) -> tuple[Answer, set[str]]:
+        return compare.expected(case, lambda one: self.ask(one)[0], host_limits())
+
 
 def shrink(case: Case, slurm: CachedSlurm, xce: Clusters) -> Case:
     """Removes parts of a case for as long as the answers still differ."""
     for smaller in case.smaller():
-        if compare.differences(smaller, slurm.ask(smaller)[0], xce.ask(smaller)[0])[0]:
+        if compare.differences(slurm.expected(smaller)[0], xce.ask(smaller)[0]):
             return shrink(smaller, slurm, xce)
     return case
 
@@ -94,16 +98,17 @@ def shrink(case: Case, slurm: CachedSlurm, xce: Clusters) -> Case:
 def check(seed: int, slurm: CachedSlurm, xce: Clusters, shrinks: bool) -> tuple[str, set[str]]:
     """Returns a report of the unexpected differences, or else the documented ones."""
     case = generate(seed)
-    expected, got = slurm.ask(case), xce.ask(case)
-    unexpected, documented = compare.differences(case, expected[0], got[0])
-    if not unexpected:
+    (expected, documented), got = slurm.expected(case), xce.ask(case)
+    if not compare.differences(expected, got[0]):
         return "", documented
     if shrinks and (smaller := shrink(case, slurm, xce)) != case:
-        case, expected, got = smaller, slurm.ask(smaller), xce.ask(smaller)
+        case, expected, got = smaller, slurm.expected(smaller)[0], xce.ask(smaller)
     lines = [f"seed {seed}: {case}"]
-    for key, (theirs, ours) in compare.differences(case, expected[0], got[0])[0].items():
-        lines.append(f"  {key}: Slurm {theirs!r}, XCE {ours!r}")
-    for name, (_, messages) in (("Slurm", expected), ("XCE", got)):
+    for key, (theirs, ours) in compare.differences(expected, got[0]).items():
+        real = slurm.ask(case)[0].get(key, "")
+        by_rule = f", a rule expects {theirs!r}" if theirs != real else ""
+        lines.append(f"  {key}: Slurm {real!r}, XCE {ours!r}{by_rule}")
+    for name, (_, messages) in (("Slurm", slurm.ask(case)), ("XCE", got)):
         lines += [
             f"  {name} printed: {line}"
             for line in messages.splitlines()
@@ -113,7 +118,14 @@ def check(seed: int, slurm: CachedSlurm, xce: Clusters, shrinks: bool) -> tuple[
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="./dev slurm-diff", description=__doc__)
+    parser = argparse.ArgumentParser(
+        prog="./dev slurm-diff",
+        description=__doc__,
+        epilog="To compare what happens to jobs later, see ./dev slurm-diff --timelines 1 --help.",
+    )
+    parser.add_argument(
+        "--slurm", choices=("22.05", "24.11"), default="22.05", help="reference (default: 22.05)"
+    )
     parser.add_argument(
         "--seeds", type=int, default=100, metavar="N", help="number of cases (default: 100)"
     )
@@ -140,16 +152,22 @@ def parse_arguments() -> argparse.Namespace:
 def main() -> int:
     arguments = parse_arguments()
     seeds = range(arguments.seed, arguments.seed + arguments.seeds)
-    real = Clusters([str(HERE / "real_slurm.sh")], arguments.clusters)
+    if subprocess.run([HERE / "fetch_slurm.sh", arguments.slurm], check=False).returncode:
+        return 2
+    real = Clusters([str(HERE / "real_slurm.sh"), "--release", arguments.slurm], arguments.clusters)
     xce = Clusters([str(ROOT / "bazel-bin/e2e/slurm/site"), "--gpu-hosts", "2"], arguments.clusters)
-    slurm = CachedSlurm(real)
+    slurm = CachedSlurm(real, arguments.slurm)
     pool = concurrent.futures.ThreadPoolExecutor(arguments.clusters)
     different = identical = 0
     documented: collections.Counter[str] = collections.Counter()
     try:
         if arguments.record:
             cases = map(generate, sorted({*seeds, *recorded.REGRESSION_SEEDS}))
-            recorded.write(list(pool.map(lambda case: (case, slurm.ask(case)[0]), cases)))
+            answers = list(pool.map(lambda case: (case, slurm.ask(case)[0]), cases))
+            for case, answer in answers:  # which grows, because a rewritten case may be rewritten
+                if found := equivalent.rewrite(case, answer):
+                    answers.append((found[1], slurm.ask(found[1])[0]))
+            recorded.write(answers)
             return 0
         for report, rules in pool.map(
             lambda seed: check(seed, slurm, xce, not arguments.no_shrink), seeds
