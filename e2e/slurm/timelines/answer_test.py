@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""Tests how answers are read and compared, without a cluster."""
+
+import unittest
+
+import answer
+import report
+
+RUNS = {"squeue State a": "RUNNING", "process state a.batch": "runs"}
+
+
+class AnswerTest(unittest.TestCase):
+    def test_names_jobs_expands_arrays_and_keeps_every_attempt(self) -> None:
+        text = "7_1|REQUEUED\n7_[1-2%1]|PENDING\n"
+        self.assertEqual(
+            answer.from_table("sacct", ["State"], text, {"7": "a"}),
+            {"sacct State a_1": "REQUEUED, PENDING", "sacct State a_2": "PENDING"},
+        )
+
+    def test_signals_belong_to_the_latest_event(self) -> None:
+        log = "start p 5 A=1\nsignal p SIGHUP\nevent x\nsignal p SIGCONT\n"
+        self.assertEqual(answer.from_log(log), ({"signal SIGCONT p": "received"}, {"p": 5}))
+        self.assertEqual(list(answer.from_log(log + "signal p SIGTERM")[0]), ["signal SIGTERM p"])
+
+    def test_usage_must_include_every_attempt(self) -> None:
+        verdicts = [answer.usage_verdict(used, [(1, 8), (1, 5)]) for used in ("5", "14", "16")]
+        self.assertEqual(verdicts, ["less than in sacct", "as in sacct", "more than in sacct"])
+
+    def test_xce_may_not_lose_the_usage_that_slurm_loses(self) -> None:
+        slurm = [("bill", {"sreport Used T|": "less than in sacct"})]
+        self.assertIn("sreport", report.describe(answer.with_exact_bill(slurm), slurm))
+
+    def test_a_running_job_is_awaited_until_its_script_runs(self) -> None:
+        self.assertTrue(answer.is_passing({"squeue State a": "RUNNING"}))
+        self.assertFalse(answer.is_passing(RUNS))
+
+    def test_wrong_missing_and_extra_values_are_reported_once(self) -> None:
+        expected = [("first", RUNS), ("second", RUNS)]
+        self.assertEqual(report.describe(expected, expected), "")
+        for wrong in (
+            RUNS | {"squeue State a": "PENDING"},
+            {"squeue State a": "RUNNING"},
+            RUNS | {"signal SIGHUP a.batch": "received"},
+        ):
+            text = report.describe(expected, [("first", wrong), ("second", wrong)])
+            self.assertEqual(text.count("expected"), 1, text)
+
+    def test_a_timeline_that_ends_early_differs(self) -> None:
+        self.assertIn("skipped", report.describe([("first", RUNS)], []))
+
+
+if __name__ == "__main__":
+    unittest.main()
