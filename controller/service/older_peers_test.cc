@@ -94,7 +94,7 @@ class OlderPeersTest : public ::testing::Test {
 
   std::unique_ptr<TestClient> connect(Role role, const char* release) {
     auto client = std::make_unique<TestClient>(harness_.port());
-    client->client_lo = ++clients_;
+    client->client_hi = client->client_lo = ++clients_;
     client->name = "s1";
     client->send_preamble();
     const auto answer = client->call([&](wire::Request::Builder request) {
