@@ -163,5 +163,29 @@ TEST_F(LargeCluster, AWorkerDoesNotFollowARevokedControllerOverASpareConnection)
   EXPECT_FALSE(absl::StrContains(cluster_->log("worker"), joined_line(successor)));
 }
 
+using LargeArray = ClusterTest;
+
+TEST_F(LargeArray, TheJobListDoesNotReadEveryRunningTask) {
+  ClusterOptions options;
+  options.schedulers = 1;
+  ASSERT_NO_FATAL_FAILURE(start(options));
+  Process hosts;
+  ASSERT_EQ(hosts.start({find_program("bench/hollow/xce_hollow"), cluster_->masters(), "0", "25",
+                         "100", "1000"},
+                        cluster_->dir() + "/logs/simulated.log"),
+            absl::OkStatus());
+  const auto xce = [this](const std::vector<std::string>& args) {
+    return run("cli/xce", args, {"XCE_MASTERS=" + cluster_->masters()});
+  };
+  ASSERT_EQ(xce({"submit", "--array", "1-2500", "--", "sleep", "3600"}).code, 0);
+  ASSERT_TRUE(wait_until(
+      [&] {
+        return !absl::StrContains(xce({"jobs", "-s", "pending,starting", "--json"}).out, "sleep");
+      },
+      milliseconds(60000)));
+  const std::string table = xce({"jobs"}).out;
+  EXPECT_TRUE(absl::StrContains(table, "at least 100 running")) << table;
+}
+
 }  // namespace
 }  // namespace xce::e2e

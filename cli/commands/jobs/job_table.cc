@@ -1,6 +1,7 @@
 #include "cli/commands/jobs/job_table.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -15,8 +16,8 @@ namespace xce::cli {
 namespace {
 
 constexpr uint32_t kWaitingStates = (1u << static_cast<int>(JobState::kStarting)) - 1;
-constexpr uint32_t kCompletedState = 1u << static_cast<int>(JobState::kCompleted);
-// Completed tasks that are counted for one table, and beyond these for each array.
+constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<int>(state); }
+// Running and completed tasks that are counted for one table, and beyond these for each array.
 constexpr size_t kCounted = 2000, kCountedOfEach = 100;
 constexpr size_t kStateColumn = 4;
 
@@ -54,27 +55,25 @@ absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& fil
   });
 }
 
-// How many tasks of the array, selected by `filter`, have completed. Reads only as many as the budget
-// allows, and sets `*more` if there may be others.
-absl::StatusOr<uint64_t> count_completed(Session& session, JobFilter filter, size_t* budget,
-                                         bool* more) {
-  filter.states = kCompletedState;
+// Reads only as many tasks as the budget allows. Returns whether there may be others.
+absl::StatusOr<bool> read_some(Session& session, JobFilter filter, size_t* budget,
+                               const std::function<bool(const Job&)>& each) {
   filter.limit = kCountedOfEach;
   uint64_t tasks = 0;
   do {
     ASSIGN_OR_RETURN(const auto page, read_page(session, filter));
+    for (const Job& job : page.jobs) each(job);
     tasks += page.jobs.size();
     filter.after_id = page.next_after_id;
     filter.limit = 0;
     if (page.total > *budget && tasks >= kCountedOfEach) break;  // the count cannot be complete
   } while (filter.after_id != 0 && tasks < std::max(*budget, kCountedOfEach));
   *budget -= std::min<size_t>(*budget, tasks);
-  *more = filter.after_id != 0;
-  return tasks;
+  return filter.after_id != 0;
 }
 
-// The row of `task`, for all tasks of its array that the filter selects. Tasks that have not
-// completed are always counted in full, because they decide the state.
+// The row of `task`, for all tasks of its array that the filter selects. Only the counts of running
+// and completed tasks may be incomplete, so that no failure is missed.
 absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, const Job& task,
                                             size_t* budget, int64_t now_ms) {
   filter.array_id = task.array_id;
@@ -82,27 +81,27 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
   std::map<JobState, uint64_t> tasks;
   std::string trouble;
   size_t records = 0;
-  filter.states = states & ~kCompletedState;
-  if (filter.states != 0) {
-    RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
-      tasks[record.state] += record.tasks;
-      if (is_unreachable(record)) trouble = "; " + place_of(record);
-      ++records;
-      return true;
-    }));
-  }
-  bool more = false;
-  if ((states & kCompletedState) != 0) {
-    ASSIGN_OR_RETURN(const uint64_t completed, count_completed(session, filter, budget, &more));
-    if (completed != 0) tasks[JobState::kCompleted] = completed;
-    records += completed;
+  const auto add = [&](const Job& record) {
+    tasks[record.state] += record.tasks;
+    if (is_unreachable(record)) trouble = "; " + place_of(record);
+    ++records;
+    return true;
+  };
+  filter.states = states & ~(bit_of(JobState::kRunning) | bit_of(JobState::kCompleted));
+  if (filter.states != 0) RETURN_IF_ERROR(session.all_jobs(filter, add));
+  std::set<JobState> incomplete;
+  for (const JobState state : {JobState::kRunning, JobState::kCompleted}) {
+    filter.states = states & bit_of(state);
+    if (filter.states == 0) continue;
+    ASSIGN_OR_RETURN(const bool more, read_some(session, filter, budget, add));
+    if (more) incomplete.insert(state);
   }
   std::vector<Cell> row = job_row(task, now_ms);
   if (records <= 1) return row;
   std::vector<std::string> counts;
   for (const auto& [state, count] : tasks)
     counts.insert(has_hosts(state) ? counts.begin() : counts.end(),
-                  absl::StrCat(more && state == JobState::kCompleted ? "at least " : "", count, " ",
+                  absl::StrCat(incomplete.count(state) != 0 ? "at least " : "", count, " ",
                                absl::AsciiStrToLower(name_of(state))));
   if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + task.reason.text() + ")";
   // One that has ended is COMPLETED only if all its tasks are.
