@@ -16,6 +16,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/version.h"
 #include "slurm/commands.h"
 #include "slurm/display/json.h"
 #include "slurm/display/show.h"
@@ -137,8 +138,12 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
     if (filter.states != 0) RETURN_IF_ERROR(read_jobs(session, filter, {}, false, take));
     filter.states = states & cli::kEndedStates;
     filter.since_ms = facts.now_ms - kRecentMs;
-    if (filter.states != 0 && !question.steps)
-      RETURN_IF_ERROR(read_jobs(session, filter, {}, true, take));
+    if (filter.states != 0 && !question.steps) {
+      ASSIGN_OR_RETURN(const auto status,
+                       session.read<ClusterStatus>("cannot list jobs", client::cluster_status));
+      const bool has_time_index = version_of(status.version + ".0") >= 5;
+      RETURN_IF_ERROR(read_jobs(session, filter, {}, has_time_index, take));
+    }
   }
   std::vector<Job> jobs;
   for (auto& [id, job] : found) jobs.push_back(std::move(job));

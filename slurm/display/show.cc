@@ -37,11 +37,17 @@ absl::Status for_ids(const std::vector<JobId>& ids, const Ask& ask) {
 // step, because a job may have any number of finished steps.
 absl::Status add_finished_hosts(cli::Session& session, std::vector<Job>* records) {
   std::map<JobId, std::set<JobId>> partial;  // the known records of steps that may have more
+  std::map<JobId, size_t> hosts;             // of each step, at most
   for (const Job& record : *records) {
     if (record.array_id == 0) continue;
     std::set<JobId>& known = partial[record.array_id];
+    if (known.empty()) {
+      const Step& step = *record.spec.step;
+      hosts[record.array_id] =
+          job_hosts_of(step) - std::count(step.tasks.begin(), step.tasks.end(), 0u);
+    }
     known.insert(record.id);
-    if (known.size() == job_hosts_of(*record.spec.step)) partial.erase(record.array_id);
+    if (known.size() == hosts[record.array_id]) partial.erase(record.array_id);
   }
   for (const auto& step : partial) {
     JobFilter filter;

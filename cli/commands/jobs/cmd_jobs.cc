@@ -88,7 +88,8 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
   if (usual) {
     filter.states = kEndedStates;
     filter.since_ms = now - kRecentMs;
-    RETURN_IF_ERROR(list.add(*session, filter, options, true));
+    ASSIGN_OR_RETURN(const bool history, has_time_index(*session));
+    RETURN_IF_ERROR(list.add(*session, filter, options, history));
   }
   ASSIGN_OR_RETURN(const int code, list.finish());
   if (!usual && options.refs.empty()) warn_of_archived_jobs(*session, filter);

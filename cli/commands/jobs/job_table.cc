@@ -11,6 +11,7 @@
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/version.h"
 
 namespace xce::cli {
 namespace {
@@ -47,12 +48,11 @@ uint64_t cpus_of(const Job& job) {
                    : uint64_t{job.spec.cpus} * std::max(job.spec.nodes, job.spec.options->tasks);
 }
 
-// A period includes archived jobs, which the history finds through its time index.
-absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& filter) {
-  return session.read<client::JobPage>("cannot list jobs", [&](xcecli_ctx_t ctx,
-                                                               client::JobPage* to) {
-    return filter.since_ms != 0 ? client::history(ctx, filter, to) : client::jobs(ctx, filter, to);
-  });
+absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& filter, bool history) {
+  return session.read<client::JobPage>(
+      "cannot list jobs", [&](xcecli_ctx_t ctx, client::JobPage* to) {
+        return history ? client::history(ctx, filter, to) : client::jobs(ctx, filter, to);
+      });
 }
 
 // Reads only as many tasks as the budget allows. Returns whether there may be others.
@@ -61,7 +61,7 @@ absl::StatusOr<bool> read_some(Session& session, JobFilter filter, size_t* budge
   filter.limit = kCountedOfEach;
   uint64_t tasks = 0;
   do {
-    ASSIGN_OR_RETURN(const auto page, read_page(session, filter));
+    ASSIGN_OR_RETURN(const auto page, read_page(session, filter, /*history=*/false));
     for (const Job& job : page.jobs) each(job);
     tasks += page.jobs.size();
     filter.after_id = page.next_after_id;
@@ -77,6 +77,7 @@ absl::StatusOr<bool> read_some(Session& session, JobFilter filter, size_t* budge
 absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, const Job& task,
                                             size_t* budget, int64_t now_ms) {
   filter.array_id = task.array_id;
+  filter.descending = false;  // the history knows where an array starts, but not where it ends
   const uint32_t states = filter.states == 0 ? kAliveStates | kEndedStates : filter.states;
   std::map<JobState, uint64_t> tasks;
   std::string trouble;
@@ -115,6 +116,12 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
 
 }  // namespace
 
+absl::StatusOr<bool> has_time_index(Session& session) {
+  ASSIGN_OR_RETURN(const auto status,
+                   session.read<ClusterStatus>("cannot list jobs", client::cluster_status));
+  return version_of(status.version + ".0") >= 5;
+}
+
 std::vector<Column> job_columns() {
   return {{"ID"},
           {"NAME", Align::kLeft, 24},
@@ -149,8 +156,9 @@ absl::StatusOr<JobTable> read_job_table(Session& session, const JobFilter& filte
   for (JobFilter part : running_first(filter, recent, now_ms)) {
     part.descending = true;
     part.limit = rows == 0 ? 0 : static_cast<uint32_t>(rows + 1);
+    ASSIGN_OR_RETURN(const bool history, part.since_ms != 0 ? has_time_index(session) : false);
     do {
-      ASSIGN_OR_RETURN(const auto page, read_page(session, part));
+      ASSIGN_OR_RETURN(const auto page, read_page(session, part, history));
       part.after_id = page.next_after_id;
       for (const Job& job : page.jobs) {
         const JobId id = job.array_id != 0 ? job.array_id : job.id;

@@ -14,7 +14,6 @@
 #include "controller/state/operations/jobs/unfenced.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
-#include "libxce/codes/site.h"
 #include "libxce/codes/worker.h"
 
 namespace xce::state {
@@ -102,7 +101,7 @@ void end_reported(ApplyContext& context, Job& job, ScriptEnd end) {
   Job* const owner = running_owner(context.tables, job);
   const bool lost = end.outcome == JobState::kLost;
   const bool forgotten = lost && ended_after_backup(context.tables, job, end);
-  if (forgotten && job.reason.is(code::kRestoredRunning)) end.reason = job.reason;
+  if (forgotten && !job.reason.empty()) end.reason = job.reason;
   if (lost && !forgotten && owner != nullptr && !owner->spec.recovery->no_kill)
     fail_attempt(context, *owner, job.allocs.front().host);
   if ((lost && job.attempts->stop == StopCause::kCancelled) ||
