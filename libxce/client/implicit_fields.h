@@ -15,7 +15,7 @@ enum ImplicitField : uint32_t {
   kImplicitOutputDirs = 1U << 2,   // create_output_dirs
   kImplicitComplete = 1U << 3,     // PolicyControl::complete
   kImplicitEnvironment = 1U << 4,  // Step::own_environment
-  kImplicitStepGpus = 1U << 5,     // Step::gpus and gpu_type
+  kImplicitStepShare = 1U << 5,    // Step::gpus, gpu_type and memory_mb
   kImplicitSubmitBound = 1U << 6,  // JobFilter::submitted_until_ms
 };
 

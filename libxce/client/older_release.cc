@@ -25,7 +25,7 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
   if (job.hasStep()) {
     drop(kImplicitLayout, job.getStep(), {"movable"});
     drop(kImplicitEnvironment, job.getStep(), {"ownEnvironment"});
-    drop(kImplicitStepGpus, job.getStep(), {"gpus", "gpuType"});
+    drop(kImplicitStepShare, job.getStep(), {"gpus", "gpuType", "memoryMb"});
   }
   if (!job.hasOptions()) return dropped;
   auto options = job.getOptions();

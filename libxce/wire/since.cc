@@ -96,8 +96,13 @@ ClusterVersion newest_in(capnp::DynamicStruct::Reader message) {
     newest = std::max(
         {newest, version_in(field.getProto().getAnnotations()), newest_of(message.get(field))});
   };
-  for (const auto field : message.getSchema().getNonUnionFields())
-    if (message.has(field, capnp::HasMode::NON_DEFAULT)) look_at(field);
+  for (const auto field : message.getSchema().getNonUnionFields()) {
+    if (!message.has(field, capnp::HasMode::NON_DEFAULT)) continue;
+    // Some structs are written even if they hold only defaults.
+    const bool is_empty = field.getType().isStruct() &&
+                          !first_newer_in(message.get(field), "", /*inherited=*/1, /*version=*/0);
+    if (!is_empty) look_at(field);
+  }
   KJ_IF_MAYBE (field, message.which()) look_at(*field);
   return newest;
 }

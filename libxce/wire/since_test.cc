@@ -34,6 +34,13 @@ TEST(Since, IsThatOfTheNewestFieldOrValueThatIsSet) {
             5);
 }
 
+TEST(Since, AStructOfDefaultsIsNotInUse) {
+  xce::PolicyControl control;
+  EXPECT_LE(version_needed(control), 3);
+  control.policy.association.user_defaults.max_running = 1;
+  EXPECT_EQ(version_needed(control), 4);
+}
+
 TEST(Since, WhatIsNewerCanBeLeftOut) {
   capnp::MallocMessageBuilder message;
   auto whole = message.initRoot<testing::Whole>();
