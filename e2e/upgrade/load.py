@@ -112,8 +112,8 @@ class Load:
         return _same_job(name, lambda: self._cluster.rest("jobs", body, name)["id"])
 
     def _steps(self, name: str) -> list[Job]:
-        script = f"srun --mem=200M sh -c '{_note(f'{name}.$SLURM_PROCID')}'"
-        number = self._sbatch(script, "--nodes=2", "--mem=200M", "--output=steps-%j.out")
+        script = f"srun --mem=1000M sh -c '{_note(f'{name}.$SLURM_PROCID')}'"
+        number = self._sbatch(script, "--nodes=2", "--mem=1000M", "--output=steps-%j.out")
         return [Job(number, (f"{name}.0", f"{name}.1"))]
 
     def _array(self, name: str) -> list[Job]:
