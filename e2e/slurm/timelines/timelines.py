@@ -33,6 +33,8 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if arguments.timelines < 1 or arguments.seed < 0 or not 1 <= arguments.at_once <= 100:
         parser.error("--timelines must be at least 1, --seed at least 0, and --at-once 1 to 100")
+    if arguments.record and (arguments.self_check or arguments.timelines > arguments.at_once):
+        parser.error("--record takes no --self-check, and at most --at-once timelines")
     return arguments
 
 
