@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "libxce/model/command.h"
+#include "libxce/model/ledger.h"
 #include "libxce/model/push.h"
 #include "libxce/model/reply.h"
 #include "libxce/model/request.h"
@@ -52,6 +53,8 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out);
 int change_configuration(xcecli_ctx_t ctx, const ConfigChange& change, uint32_t* refused_item);
 // Sums over all unfinished jobs, read in pages. For administrators.
 int workload(xcecli_ctx_t ctx, WorkloadPage* out);
+// All rows of the usage ledger for a period, read in pages.
+int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out);
 
 // Any controller answers these for itself, without a primary.
 int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);

@@ -11,6 +11,7 @@
 
 #include "libxce/model/command.h"
 #include "libxce/model/event.h"
+#include "libxce/model/ledger.h"
 #include "libxce/model/push.h"
 #include "libxce/model/reply.h"
 #include "libxce/model/request.h"
@@ -63,6 +64,9 @@
   S(WorkloadRow, XCE_WORKLOAD_ROW_FIELDS)               \
   S(StartWaits, XCE_START_WAITS_FIELDS)                 \
   S(WorkloadPage, XCE_WORKLOAD_PAGE_FIELDS)             \
+  S(LedgerQuery, XCE_LEDGER_QUERY_FIELDS)               \
+  S(LedgerRow, XCE_LEDGER_ROW_FIELDS)                   \
+  S(LedgerPage, XCE_LEDGER_PAGE_FIELDS)                 \
   S(Join, XCE_JOIN_FIELDS)                              \
   S(Dispatch, XCE_DISPATCH_FIELDS)                      \
   S(Eviction, XCE_EVICTION_FIELDS)                      \

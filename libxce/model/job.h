@@ -299,6 +299,7 @@ struct Attempt {
   int64_t checkpoint_ms = 0;
   Rare<TaskFailure> first_failure;
   Rare<OutputStart> output_start;
+  uint64_t suspended_ms = 0;
 };
 #define XCE_ATTEMPT_FIELDS(F)    \
   F(number, Number)              \
@@ -320,7 +321,8 @@ struct Attempt {
   F(usage, Usage)                \
   F(checkpoint_ms, CheckpointMs) \
   F(first_failure, FirstFailure) \
-  F(output_start, OutputStart)
+  F(output_start, OutputStart)   \
+  F(suspended_ms, SuspendedMs)
 
 // A job's earlier attempts, and the details of its current one. client.capnp documents the fields.
 struct AttemptLog {
@@ -336,6 +338,8 @@ struct AttemptLog {
   JobId predecessor = 0;
   // The current attempt:
   int64_t progress_ms = 0;
+  uint64_t suspended_ms = 0;
+  int64_t paused_at_ms = 0;
   uint32_t lease_ms = 0;
   StopCause stop = StopCause::kNone;
   std::string lost_host;
@@ -364,6 +368,8 @@ struct AttemptLog {
   F(checkpoint_ms, CheckpointMs)           \
   F(kept_hosts, KeptHosts)                 \
   F(progress_ms, ProgressMs)               \
+  F(suspended_ms, SuspendedMs)             \
+  F(paused_at_ms, PausedAtMs)              \
   F(lease_ms, LeaseMs)                     \
   F(stop, Stop)                            \
   F(lost_host, LostHost)                   \

@@ -93,6 +93,7 @@ struct Op {
     configChange @41 :ConfigChange $since("0.5");   # a write
     configRead @42 :Void $since("0.5");             # a read, in pages
     workload @43 :Void $since("0.5");               # a read, in pages
+    ledger @44 :LedgerQuery $since("0.5");          # a read, in pages
   }
 }
 
@@ -284,6 +285,7 @@ struct Attempt {
   firstFailure @18 :TaskFailure $since("0.5") $public;
   outputStart @19 :OutputStart $since("0.5") $public;
   reasonCode @20 :Code $since("0.5") $public;
+  suspendedMs @21 :UInt64 $since("0.5") $public;  # see AttemptLog
 }
 enum StopCause { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
 
@@ -317,6 +319,8 @@ struct AttemptLog {
   expeditedMs @24 :UInt64 $since("0.5") $public;  # how long it has held hosts since it last waited for its turn in the queue
   predecessor @25 :UInt64 $since("0.5") $public;  # the job whose unfenced run it waits or waited for; 0: none
   outcomeReasonCode @26 :Code $since("0.5") $public;
+  suspendedMs @27 :UInt64 $since("0.5") $public;  # the length of the attempt's finished pauses, which its time limit and its bill omit
+  pausedAtMs @28 :Int64 $since("0.5") $public;  # when an administrator suspended it; 0: it is not paused
 }
 
 # What few jobs ask for.
@@ -758,6 +762,35 @@ struct WorkloadPage {
   epoch @3 :UInt64;                   # changes with the primary, because startWaits is not replicated
 }
 
+# Usage within [sinceMs, untilMs), including that of running attempts.
+struct LedgerQuery {
+  sinceMs @0 :Int64;                  # 0: from the beginning
+  untilMs @1 :Int64;                  # 0: until now
+  user @2 :Text;                      # "": all
+  queue @3 :Text;                     # "": all
+  halfLifeS @4 :UInt32;               # for fair share: `used` decays, and omits usage before a reset; 0: the exact sums
+}
+# The usage of one user in one account and queue. Resources are those of TimeBudget, and gres/gpu:TYPE as a part of gres/gpu.
+struct LedgerRow {
+  account @0 :Text;                   # "": jobs without an account
+  user @1 :Text;
+  queue @2 :Text;
+  used @3 :List(TimeUsed);
+  failed @4 :List(TimeUsed);          # the part of `used` after the last checkpoint of attempts that failed, timed out or were lost
+  preempted @5 :List(TimeUsed);       # the same for preempted attempts
+  jobs @6 :UInt64;                    # first attempts that were placed in the period
+  attempts @7 :UInt64;                # all attempts that were placed in the period
+  waitS @8 :UInt64;                   # the sum of their waiting times
+  maxWaitS @9 :UInt64;
+}
+struct LedgerPage {
+  rows @0 :List(LedgerRow);           # ordered by account, user and queue
+  sinceMs @1 :Int64;                  # the period that the rows cover: the query's, moved to boundaries that the ledger has
+  untilMs @2 :Int64;
+  beganMs @3 :Int64;                  # attempts that ended before this time are only in the job history; 0: there are none
+  nowMs @4 :Int64;
+}
+
 struct RunTask { jobId @0 :UInt64; args @1 :List(Text); }   # as jobSubmit of a step on the job's first host
 
 struct Dispatch {
@@ -858,6 +891,7 @@ struct Body {
     policies @19 :List(Policy) $since("0.3");
     config @20 :ConfigPage $since("0.5");
     workload @21 :WorkloadPage $since("0.5");
+    ledger @22 :LedgerPage $since("0.5");
   }
 }
 

@@ -21,6 +21,11 @@ std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spe
 // Charges the attempt of a job that ends now. The job must still have its times and hosts.
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms);
 
+// A paused attempt is not charged. Call these just before AttemptLog::paused_at_ms is set or cleared.
+// An attempt that ends during a pause is resumed first.
+void pause_charge(ApplyContext& context, const Job& job);
+void resume_charge(ApplyContext& context, const Job& job);
+
 // Call when a running job may cost more than the scheduler has reserved for it. Any start that the
 // scheduler has decided under the job's budgets, and that is not applied yet, becomes stale.
 void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec);
