@@ -57,8 +57,9 @@ function periodsOf(job, now) {
   }
   waitUntil("waiting", "pending", ended || now);
   const running = kindOf(job.state) === "running" && job.start_time;
-  if (running && job.time_limit_s)
-    waitUntil("ahead", "until the time limit", at(job.start_time) + job.time_limit_s * 1000);
+  const allowedMs = job.time_limit_s * 1000 + (job.suspended_ms || 0);
+  if (running && job.time_limit_s && !job.suspend_time)
+    waitUntil("ahead", "until the time limit", at(job.start_time) + allowedMs);
   if (job.state === "PENDING")
     waitUntil("ahead", "until the estimated start", at(job.estimated_start_time));
   return periods;

@@ -12,7 +12,7 @@ const ADVICE_AFTER_MS = 60000, // shorter runs say too little
 /** @param {Resource} job */
 const wallMs = (job) =>
   job.start_time
-    ? (job.end_time ? Date.parse(job.end_time) : Date.now()) - Date.parse(job.start_time)
+    ? (Date.parse(job.end_time || job.suspend_time) || Date.now()) - Date.parse(job.start_time)
     : 0;
 
 /** @param {Resource[]} rows @param {(row: Resource) => number} of */
@@ -21,7 +21,7 @@ const sum = (rows, of) => rows.reduce((total, row) => total + of(row), 0);
 /** @param {Resource} job */
 function totalsOf(job) {
   const held = job.allocations || [],
-    wall = job.usage.wall_ms || wallMs(job),
+    wall = Math.max(0, (job.usage.wall_ms || wallMs(job)) - (job.suspended_ms || 0)),
     hosts = Math.max(1, job.hosts.length);
   return {
     wall,
@@ -140,7 +140,7 @@ export const stepTable = (steps) =>
         step.name,
         badge(step.state),
         hostLinks(step.hosts),
-        span(wallMs(step)),
+        span(Math.max(0, wallMs(step) - (step.suspended_ms || 0))),
         span(step.usage.cpu_ms),
         memory(Math.ceil(step.usage.peak_memory_kb / 1024)),
       ]),

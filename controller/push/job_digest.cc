@@ -32,10 +32,12 @@ Job digest_of(Job job) {
   job.spec.dependencies.clear();
   if (job.allocs.size() > 1) job.allocs = {job.allocs.front()};
   if (job.spec.step != nullptr) job = without_step_lists(std::move(job));
-  if (!job.attempts->earlier.empty() || !job.attempts->kept_hosts.empty()) {
+  if (!job.attempts->earlier.empty() || !job.attempts->kept_hosts.empty() ||
+      job.attempts->lent_cpus.size() > 1) {
     AttemptLog log = job.attempts;
     log.earlier.clear();
     log.kept_hosts.clear();
+    if (!log.lent_cpus.empty()) log.lent_cpus.resize(1);  // workers ask only whether it lends
     job.attempts = std::move(log);
   }
   return job;

@@ -9,6 +9,7 @@
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/snapshot.h"
+#include "libxce/model/pauses.h"
 
 namespace xce::state {
 namespace {
@@ -35,9 +36,10 @@ class Survey final : public StateSink {
     if (!has_hosts(job.state) || !why_lost(job).empty()) return;
     holding.insert(job.id);
     if (job.spec.step) return;  // what a step has is its job's
+    size_t place = 0;
     for (const Alloc& alloc : job.allocs) {
       Host& host = hosts[alloc.host];
-      host.used_cpus += alloc.cpus;
+      host.used_cpus += alloc.cpus - lent_cpus(job, place++);
       host.used_memory_mb += alloc.memory_mb;
       ++host.running_jobs;
       for (const Gres& gres : alloc.gres) {

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/state_impl.h"
+#include "libxce/model/pauses.h"
 
 namespace xce::state {
 
@@ -118,6 +119,8 @@ void StateBuilder::take_job(Job job, bool requeue_wanted) {
     tables.successors.insert({job.attempts->predecessor, id});
   if (has_hosts(job.state) && !job.spec.step) {  // what a step has is its job's
     for (const Alloc& alloc : job.allocs) tables.hosts.restore_indices(alloc);
+    for (size_t place = 0; place < job.allocs.size(); ++place)
+      if (lent_cpus(job, place) != 0) tables.hosts.restore_lender(job.allocs[place].host, id);
     tables.policies.use_licenses(job.spec, 1);
   }
   if (job.tasks > 1 && uint64_t{job.indices_at} + job.tasks > job.indices.get().size())

@@ -7,6 +7,9 @@
 #include "frontend/text/words.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
+#include "libxce/model/pauses.h"
+
+#include <algorithm>
 
 namespace xce::cli {
 
@@ -70,8 +73,11 @@ std::string id_of(const Job& job) {
 
 int64_t run_ms(const Job& job, int64_t now_ms) {
   if (job.start_ms == 0 || is_waiting(job.state)) return -1;
-  const int64_t end = job.end_ms != 0 ? job.end_ms : now_ms;
-  return end > job.start_ms ? end - job.start_ms : 0;
+  const int64_t until_ms = is_paused(job)    ? job.attempts->paused_at_ms
+                           : job.end_ms != 0 ? job.end_ms
+                                             : now_ms;
+  const int64_t span_ms = until_ms > job.start_ms ? until_ms - job.start_ms : 0;
+  return std::max<int64_t>(span_ms - int64_t{finished_pauses_s(job)} * 1000, 0);
 }
 
 std::string hosts_of(const Job& job) {

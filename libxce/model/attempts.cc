@@ -42,6 +42,7 @@ Attempt current_attempt(const Job& job) {
   attempt.host_count = static_cast<uint32_t>(hosts.size());
   attempt.start_ms = job.start_ms;
   attempt.end_ms = job.end_ms;
+  attempt.suspended_ms = log.suspended_ms;
   attempt.state = job.state;
   attempt.why = is_ended(job.state) ? job.why : Why::kNone;
   attempt.stop = log.stop;

@@ -140,6 +140,7 @@ struct JobControl {
   uint32_t attempt = 0;  // of kCheckpoint, kProgress, kConfirmHosts, kHung and kTaskFailed
   std::string checkpoint;
   Rare<TaskFailure> failure;  // of kTaskFailed
+  bool lend_cpus = false;     // of kSuspend
 };
 // But `modify`, which is there when the mask is not 0.
 #define XCE_JOB_CONTROL_FIELDS(F) \
@@ -151,7 +152,8 @@ struct JobControl {
   F(signal_to, SignalTo)          \
   F(attempt, Attempt)             \
   F(checkpoint, Checkpoint)       \
-  F(failure, Failure)
+  F(failure, Failure)             \
+  F(lend_cpus, LendCpus)
 
 struct QueueControl {
   QueueAction action = QueueAction::kCreate;

@@ -339,7 +339,8 @@ struct AttemptLog {
   // The current attempt:
   int64_t progress_ms = 0;
   uint64_t suspended_ms = 0;
-  int64_t paused_at_ms = 0;
+  int64_t paused_at_ms = 0, resumed_at_ms = 0, lent_at_ms = 0;
+  std::vector<uint32_t> lent_cpus;
   uint32_t lease_ms = 0;
   StopCause stop = StopCause::kNone;
   std::string lost_host;
@@ -368,8 +369,6 @@ struct AttemptLog {
   F(checkpoint_ms, CheckpointMs)           \
   F(kept_hosts, KeptHosts)                 \
   F(progress_ms, ProgressMs)               \
-  F(suspended_ms, SuspendedMs)             \
-  F(paused_at_ms, PausedAtMs)              \
   F(lease_ms, LeaseMs)                     \
   F(stop, Stop)                            \
   F(lost_host, LostHost)                   \
@@ -383,6 +382,11 @@ struct AttemptLog {
   F(script_usage, ScriptUsage)             \
   F(first_failure, FirstFailure)           \
   F(output_start, OutputStart)             \
+  F(suspended_ms, SuspendedMs)             \
+  F(paused_at_ms, PausedAtMs)              \
+  F(resumed_at_ms, ResumedAtMs)            \
+  F(lent_at_ms, LentAtMs)                  \
+  F(lent_cpus, LentCpus)                   \
   F(avoided, Avoided)                      \
   F(expedited_ms, ExpeditedMs)             \
   F(predecessor, Predecessor)

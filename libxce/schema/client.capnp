@@ -321,6 +321,9 @@ struct AttemptLog {
   outcomeReasonCode @26 :Code $since("0.5") $public;
   suspendedMs @27 :UInt64 $since("0.5") $public;  # the length of the attempt's finished pauses, which its time limit and its bill omit
   pausedAtMs @28 :Int64 $since("0.5") $public;  # when an administrator suspended it; 0: it is not paused
+  resumedAtMs @29 :Int64 $since("0.5") $public;  # when an administrator's suspension was last lifted
+  lentAtMs @30 :Int64 $since("0.5") $public;  # when it last began to lend CPUs
+  lentCpus @31 :List(UInt32) $since("0.5") $public;  # per allocation, the CPUs that other jobs may use; empty: none
 }
 
 # What few jobs ask for.
@@ -591,6 +594,7 @@ struct JobCtrl {
   attempt @7 :UInt32 $since("0.4");             # of checkpoint, progress, confirmHosts and hung
   checkpoint @8 :Text $since("0.4");            # of checkpoint: the path
   failure @9 :TaskFailure $since("0.5");        # of taskFailed, which also needs attempt
+  lendCpus @10 :Bool $since("0.5");             # of an administrator's suspend: other jobs may use the job's CPUs
 }
 
 enum QueueAction { create @0; update @1; remove @2; open @3; close @4; start @5; stop @6; }

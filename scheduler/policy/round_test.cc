@@ -237,6 +237,27 @@ TEST(Round, NoMoreThanOneCommandHolds) {
   EXPECT_FALSE(second.more);
 }
 
+TEST(Round, UsesLentCpusAndPlansWithoutPauses) {
+  Story s;
+  s.host("h1", 4);
+  s.job(1, 4).spec.time_limit_s = 60;
+  s.job(2, 4);
+  s.tell();
+  EXPECT_EQ(s.round(), std::vector<JobId>{1});
+  AttemptLog log;
+  const auto planned_end_ms = [&] {
+    s.jobs[1].attempts = log;
+    s.tell(1);
+    return s.view.hosts().hosts().at("h1").holds.at(1).ends_ms;
+  };
+  log.suspended_ms = 30'000;
+  EXPECT_EQ(planned_end_ms(), s.now_ms + 90'000);
+  log.paused_at_ms = s.now_ms;
+  log.lent_cpus = {4};
+  EXPECT_EQ(planned_end_ms(), 0);
+  EXPECT_EQ(s.round(), std::vector<JobId>{2});
+}
+
 // The cost of a round follows what can start, not how many jobs wait.
 TEST(Round, LooksAtKindsOfJobsNotAtJobs) {
   Story s;

@@ -233,10 +233,15 @@ void View::uncharge(JobRecord* record, int64_t until_ms) {
 void View::hold(const JobRecord& record) {
   const int64_t limit_s = time_limit_s(record.key);
   int64_t ends_ms = limit_s > 0 && record.start_ms > 0 ? record.start_ms + limit_s * 1000 : 0;
+  if (ends_ms != 0) ends_ms = record.paused ? 0 : ends_ms + int64_t{record.suspended_s} * 1000;
   if (is_evicted(record)) ends_ms = record.evicted_ends_ms;
   const Need& need = record.key.need;
-  for (const Alloc& alloc : allocs_of(record))
-    hosts_.hold(record.id, Hold{alloc, ends_ms, need.exclusive, need.owner});
+  const std::vector<uint32_t>& lent = record.lent_cpus.get();
+  size_t place = 0;
+  for (Alloc alloc : allocs_of(record)) {
+    if (place < lent.size()) alloc.cpus -= std::min(alloc.cpus, lent[place++]);
+    hosts_.hold(record.id, Hold{std::move(alloc), ends_ms, need.exclusive, need.owner});
+  }
   if (const Need* licenses = record.key.licenses())
     hosts_.hold(record.id, Hold{Alloc{"", 0, 0, licenses->gres}, ends_ms});
 }

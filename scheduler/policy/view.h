@@ -76,11 +76,14 @@ struct JobRecord {
   int64_t charged_from_ms = 0;  // fair share counts it from then on, with charged_cpus
   uint32_t charged_cpus = 0;    // 0: it does not
   uint32_t held_s = 0;          // how long it had held its hosts when it last changed
+  uint32_t suspended_s = 0;     // the length of its finished pauses
   Member charged_to;
   bool step = false;       // runs inside another job: holds and counts nothing by itself
+  bool paused = false;     // its end is unknown
   bool singleton = false;  // waits for others of its name and user
   Index modify_index = 0;
   std::vector<Alloc> allocs;
+  Rare<std::vector<uint32_t>> lent_cpus;    // per allocation
   std::shared_ptr<Waits> waits;             // what it waits for, while the controllers say it waits
   std::shared_ptr<const Dispatch> planned;  // decided here, not confirmed
 

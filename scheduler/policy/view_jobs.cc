@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "libxce/base/hash.h"
+#include "libxce/model/pauses.h"
 #include "libxce/model/precedence.h"
 #include "scheduler/policy/restart_delay.h"
 #include "scheduler/policy/view.h"
@@ -24,7 +25,8 @@ JobSpec without_avoided_hosts(const Job& job) {
 uint32_t held_seconds(const Job& job, int64_t now_ms) {
   const int64_t since_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
   if (!has_hosts(job.state) || since_ms == 0) return 0;
-  return static_cast<uint32_t>(std::clamp<int64_t>((now_ms - since_ms) / 1000, 0, UINT32_MAX));
+  const int64_t held_s = (now_ms - since_ms) / 1000 - paused_s(job, now_ms);
+  return static_cast<uint32_t>(std::clamp<int64_t>(held_s, 0, UINT32_MAX));
 }
 
 }  // namespace
@@ -74,6 +76,9 @@ void View::fill(JobRecord* record, const Job& job) {
   record->submit_ms = job.submit_ms;
   if (job.start_ms != 0 || !has_hosts(job.state)) record->start_ms = job.start_ms;
   record->held_s = held_seconds(job, now_ms_);
+  record->suspended_s = finished_pauses_s(job);
+  record->paused = is_paused(job);
+  record->lent_cpus = job.attempts->lent_cpus;
   record->step = spec.step != nullptr;
   record->name_key =
       fnv1a(record->step ? "step\n" + std::to_string(job.id) : spec.user + '\n' + spec.name);

@@ -203,6 +203,7 @@ int control_jobs(const Words& words) {
       if (as_owner && check_user_hold(session, call, job) != 0) return 1;
       JobControl control;
       control.action = action;
+      control.lend_cpus = action == JobAction::kSuspend;
       if (incomplete) {
         JobFilter filter = filter_of(job);
         filter.states = ~(bit_of(JobState::kCompleted) | kWaitingStates) & ((1U << kJobStates) - 1);

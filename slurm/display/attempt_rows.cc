@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/pauses.h"
 #include "slurm/display/words.h"
 
 namespace xce::slurm {
@@ -66,6 +67,7 @@ std::vector<Job> earlier_attempts(const Job& job) {
     then.usage = attempt.usage;
     AttemptLog log;
     log.stop = attempt.stop;
+    log.suspended_ms = attempt.suspended_ms;
     log.first_failure = attempt.first_failure;
     log.usage_has_steps = true;
     then.attempts = std::move(log);
@@ -128,7 +130,8 @@ std::string efficiency_report(const Job& job, const std::vector<Job>& records, c
   for (const auto& [number, kb] : step_memory_kb) memory_kb = std::max(memory_kb, kb);
   const uint64_t cpu_ms = total_usage(job, steps).cpu_ms, held_kb = memory_mb_of(job) * 1024;
   const int64_t end_ms = job.end_ms != 0 ? job.end_ms : facts.now_ms;
-  const uint64_t wall_ms = job.start_ms == 0 ? 0 : std::max<int64_t>(end_ms - job.start_ms, 0);
+  const int64_t ran_ms = end_ms - job.start_ms - paused_s(job, end_ms) * 1000;
+  const uint64_t wall_ms = job.start_ms == 0 ? 0 : std::max<int64_t>(ran_ms, 0);
   const int64_t wall_s = elapsed_s(job, facts.now_ms);
   absl::StrAppendFormat(
       &out,

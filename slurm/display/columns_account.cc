@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "frontend/text/parse.h"
+#include "libxce/model/pauses.h"
 #include "slurm/display/rows.h"
 #include "slurm/display/words.h"
 
@@ -189,7 +190,7 @@ constexpr Field<JobRow> kFields[] = {
     field("State", 10, state_text),
     field("Submit", 19, TEXT(time_text(facts, job.submit_ms, "Unknown"))),
     field("SubmitLine", 20, JOB_TEXT(job.spec.options->command)),
-    field("Suspended", 10, TEXT("00:00:00")),
+    field("Suspended", 10, TEXT(long_duration(facts, paused_s(job, facts.now_ms)))),
     field("SystemComment", 15, kNothing),
     field("SystemCPU", 10, kNothing),
     field("Timelimit", 10, TEXT(limit_text(row, false))),

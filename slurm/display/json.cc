@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "libxce/json/json.h"
+#include "libxce/model/pauses.h"
 #include "slurm/display/words.h"
 
 namespace xce::slurm {
@@ -21,9 +22,9 @@ constexpr char kJobDefaults[] = R"({
   "federation_siblings_active": "", "federation_siblings_viable": "", "mcs_label": "",
   "memory_per_tres": "", "tasks_per_core": null, "tasks_per_board": 0,
   "het_job_id": 0, "het_job_id_set": "", "het_job_offset": 0,
-  "preempt_time": 0, "pre_sus_time": 0, "profile": null,
+  "preempt_time": 0, "profile": null,
   "reboot": false, "resize_time": 0, "show_flags": [], "sockets_per_board": 0,
-  "sockets_per_node": null, "suspend_time": 0, "system_comment": "",
+  "sockets_per_node": null, "system_comment": "",
   "threads_per_core": null, "tres_bind": "", "tres_freq": "", "tres_per_job": "",
   "tres_per_socket": "", "wckey": ""})";
 
@@ -121,6 +122,8 @@ Json job_json(const JobRow& row) {
       {"last_sched_evaluation", job.eligible_ms / 1000},
       {"start_time", (is_waiting(job.state) ? job.estimated_start_ms : job.start_ms) / 1000},
       {"end_time", expected_end_ms(job) / 1000},
+      {"suspend_time", suspend_time_ms(job) / 1000},
+      {"pre_sus_time", ran_before_suspension_s(job)},
       {"time_limit", none_for((limit_s(job) + 59) / 60)},
   };
   Json held = Json::array(), gres = Json::array();
@@ -172,7 +175,7 @@ Json times_json(const JobRow& row) {
   return {{"elapsed", elapsed_s(job, row.facts->now_ms)},
           {"start", job.start_ms / 1000},
           {"end", job.end_ms / 1000},
-          {"suspended", 0},
+          {"suspended", paused_s(job, row.facts->now_ms)},
           {"total", seconds_json(job.usage->cpu_ms)},
           {"user", seconds_json(job.usage->cpu_ms)},  // workers report only the sum
           {"system", seconds_json(0)}};

@@ -24,7 +24,7 @@ constexpr char kJob[] =
     "   SubmitTime={SubmitTime} EligibleTime={Eligible}\n"
     "   AccrueTime={Eligible}\n"
     "   StartTime={Start} EndTime={End} Deadline={Deadline}\n"
-    "   SuspendTime=None SecsPreSuspend=0 LastSchedEval={Eligible} Scheduler=Main\n"
+    "   SuspendTime={PausedAt} SecsPreSuspend={RanBefore} LastSchedEval={Eligible} Scheduler=Main\n"
     "   Partition={Partition} AllocNode:Sid=(null):0\n"
     "   ReqNodeList={Wanted} ExcNodeList={Refused}\n"
     "   NodeList={NodeList}\n"
@@ -144,6 +144,8 @@ std::string job_value(const JobRow& row, std::string_view name) {
   }
   if (name == "Code") return exit_text(job);
   if (name == "RunTime") return long_duration(facts, elapsed_s(job, facts.now_ms));
+  if (name == "PausedAt") return time_text(facts, suspend_time_ms(job), "None");
+  if (name == "RanBefore") return absl::StrCat(ran_before_suspension_s(job));
   if (name == "Limit") return limit_s(job) == 0 ? "UNLIMITED" : long_duration(facts, limit_s(job));
   if (name == "Why") {  // no value has a blank
     std::string why = reason_text(job);

@@ -19,17 +19,25 @@
 #include "libxce/accounting/inheritance.h"
 #include "libxce/codes/code.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/pauses.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {
 
+AttemptLog only_pauses(const AttemptLog& from) {
+  AttemptLog log;
+  log.suspended_ms = from.suspended_ms;
+  log.paused_at_ms = from.paused_at_ms;
+  return log;
+}
+
 // What the script itself did, on the job's first host.
 JobRow batch_row(const Job& job, const Facts& facts) {
   JobRow row{job, "batch", &facts};
   row.job.spec.name = "batch";
-  row.job.attempts = AttemptLog();  // the script of a preempted job is CANCELLED
+  row.job.attempts = only_pauses(job.attempts);  // the script of a preempted job is CANCELLED
   if (!row.job.allocs.empty()) row.job.allocs = {job.allocs.front()};
   JobOptions options = job.spec.options;
   options.tasks = 1;
@@ -123,7 +131,8 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
   for (const Job& record : records) {
     const Step& of = *record.spec.step;
     const auto [step, first] = steps.emplace(std::tuple{of.job, of.attempt, of.number}, record);
-    step->second.attempts = AttemptLog();  // as in batch_row()
+    if (first || paused_s(record, facts.now_ms) > paused_s(step->second, facts.now_ms))
+      step->second.attempts = only_pauses(record.attempts);  // as in batch_row()
     if (!first) add_record(record, &step->second);
     JobOptions options = step->second.spec.options;
     const uint32_t tasks = record.allocs.empty() ? 1 : std::max(record.allocs[0].tasks, 1u);
@@ -272,7 +281,17 @@ std::string hosts_text(const Job& job) {
 int64_t elapsed_s(const Job& job, int64_t now_ms) {
   if (job.start_ms == 0 || is_waiting(job.state)) return 0;
   const int64_t end = job.end_ms != 0 ? job.end_ms : now_ms;
-  return std::max<int64_t>(end / 1000 - job.start_ms / 1000, 0);
+  return std::max<int64_t>(end / 1000 - job.start_ms / 1000 - paused_s(job, now_ms), 0);
+}
+
+int64_t suspend_time_ms(const Job& job) {
+  return is_paused(job) ? job.attempts->paused_at_ms : job.attempts->resumed_at_ms;
+}
+
+int64_t ran_before_suspension_s(const Job& job) {
+  if (job.start_ms == 0) return 0;
+  const int64_t span_s = suspend_time_ms(job) / 1000 - job.start_ms / 1000;
+  return std::max<int64_t>(span_s - finished_pauses_s(job), 0);
 }
 
 uint32_t limit_s(const Job& job) {
@@ -282,7 +301,8 @@ uint32_t limit_s(const Job& job) {
 int64_t expected_end_ms(const Job& job) {
   if (is_ended(job.state)) return job.end_ms;
   const int64_t start = is_waiting(job.state) ? job.estimated_start_ms : job.start_ms;
-  return start == 0 || limit_s(job) == 0 ? 0 : start + int64_t{limit_s(job)} * 1000;
+  if (start == 0 || limit_s(job) == 0) return 0;
+  return start + (int64_t{limit_s(job)} + finished_pauses_s(job)) * 1000;
 }
 
 uint64_t least_memory_mb(const Job& job) {

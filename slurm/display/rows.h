@@ -59,6 +59,9 @@ uint64_t memory_mb_of(const Job& job);      // on all hosts
 std::vector<Gres> gres_of(const Job& job);  // the same
 std::string hosts_text(const Job& job);     // "n[1-3]"
 int64_t elapsed_s(const Job& job, int64_t now_ms);
+// When an administrator last suspended or resumed the job; 0: never.
+int64_t suspend_time_ms(const Job& job);
+int64_t ran_before_suspension_s(const Job& job);
 uint32_t limit_s(const Job& job);         // of its time; 0: none
 int64_t expected_end_ms(const Job& job);  // 0: not known
 

@@ -108,7 +108,7 @@ class LocalHost final : public JobHost {
   void poll_for(int fd) const;
   void read_events_fifo(std::vector<HostEvent>* out);
   Preparation find_user(const JobSpec& spec, std::optional<UserOnHost>* user) const;
-  void bind(Key key, Key job, ShepherdSpec* spec) const;
+  void bind(Key key, Key job, const std::set<Key>* lenders, ShepherdSpec* spec) const;
 
   const Supervisor::Options options_;
   JobStore store_;
@@ -247,9 +247,9 @@ Preparation LocalHost::find_user(const JobSpec& spec, std::optional<UserOnHost>*
 }
 
 // A step runs on its job's CPUs, or on its own share of them.
-void LocalHost::bind(Key key, Key job, ShepherdSpec* spec) const {
+void LocalHost::bind(Key key, Key job, const std::set<Key>* lenders, ShepherdSpec* spec) const {
   if (options_.processors == nullptr) return;
-  spec->job_processors = options_.processors->take(job, {}, spec->job_cpus);
+  spec->job_processors = options_.processors->take(job, {}, spec->job_cpus, lenders);
   const Step* const step = spec->job.spec.step.get();
   if (step != nullptr && step->share == StepShare::kExact)
     spec->processors = options_.processors->take(key, job, spec->job.spec.cpus);
@@ -264,7 +264,7 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
     return found;
   ShepherdSpec spec = store_.spec_of(launch.job, user, held);
   if (!site_.prepare(job, spec)) return {Preparation::Result::kWait};
-  if (held.cpus != 0) bind(launch.key, job, &spec);
+  if (held.cpus != 0) bind(launch.key, job, held.lenders, &spec);
   spec.lease_epoch = lease_epoch;
   spec.lease_segment = shared_lease_name().segment;
   spec.lease_cookie = shared_lease_name().cookie;

@@ -89,16 +89,25 @@ uint32_t Processors::count() const {
   return static_cast<uint32_t>(std::max(hwloc_bitmap_weight(Set(all_).get()), 0));
 }
 
-std::string Processors::take(Key key, Key part_of, uint32_t count) {
+std::string Processors::take(Key key, Key part_of, uint32_t count, const std::set<Key>* lenders) {
   if (const auto has = held_.find(key); has != held_.end()) return has->second.list;
   const auto job = held_.find(part_of);
   if (part_of.job != 0 && job == held_.end()) return "";
   const Set left(part_of.job == 0 ? all_ : job->second.list);
-  for (const auto& [other, held] : held_)
-    if (held.part_of == part_of) hwloc_bitmap_andnot(left.get(), left.get(), Set(held.list).get());
+  const Set lent;
+  for (const auto& [other, held] : held_) {
+    if (lenders != nullptr && lenders->count(other) != 0)
+      hwloc_bitmap_or(lent.get(), lent.get(), Set(held.list).get());
+    else if (held.part_of == part_of)
+      hwloc_bitmap_andnot(left.get(), left.get(), Set(held.list).get());
+  }
   if (count == 0 || count_of(left.get(), left.get()) < count) return "";
   std::vector<unsigned> chosen;
-  move(hwloc_get_root_obj(topology_), count, left, &chosen);
+  hwloc_bitmap_and(lent.get(), lent.get(), left.get());
+  hwloc_bitmap_andnot(left.get(), left.get(), lent.get());
+  const uint32_t unused = std::min(count, count_of(left.get(), left.get()));
+  move(hwloc_get_root_obj(topology_), unused, left, &chosen);
+  move(hwloc_get_root_obj(topology_), count - unused, lent, &chosen);
   return held_.emplace(key, Held{part_of, absl::StrJoin(chosen, ",")}).first->second.list;
 }
 

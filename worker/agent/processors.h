@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "worker/lifecycle/lifecycle.h"
@@ -32,8 +33,8 @@ class Processors {
 
   // Chooses processors for a job or, from those of its job `part_of`, for a step that shares them
   // with no other. Who has some keeps them. Neighbours stand beside one another: "0,8,1,9". "":
-  // any, there are not so many.
-  std::string take(Key key, Key part_of, uint32_t count);
+  // any, there are not so many. If too few are free, those of `lenders` are used too.
+  std::string take(Key key, Key part_of, uint32_t count, const std::set<Key>* lenders = nullptr);
   // They were chosen before this process started.
   void restore(Key key, Key part_of, const std::string& list);
   void give_back(Key key) { held_.erase(key); }

@@ -52,6 +52,16 @@ TEST(Processors, AStepWithAShareOfItsOwnTakesItFromItsJobs) {
   EXPECT_EQ(machine.take(job(4), job(1), 2), "0,8");
 }
 
+TEST(Processors, LentOnesAreUsedLastAndOnce) {
+  Processors machine(kTwoSockets);
+  machine.restore(job(1), kNone, "0");
+  machine.restore(job(2), kNone, "1-14");
+  const std::set<Key> lenders = {job(1)};
+  EXPECT_EQ(machine.take(job(3), kNone, 1, &lenders), "15");
+  EXPECT_EQ(machine.take(job(4), kNone, 1, &lenders), "0");
+  EXPECT_EQ(machine.take(job(5), kNone, 1, &lenders), "");
+}
+
 TEST(Processors, WhoHasSomeKeepsThemAlsoOverARestart) {
   Processors machine(kTwoSockets);
   machine.restore(job(1), kNone, "0-3");

@@ -10,7 +10,7 @@
 namespace xce::worker {
 
 // Linux's numbers. Pure code cannot include <signal.h>.
-inline constexpr uint32_t kSigKill = 9, kSigTerm = 15, kSigCont = 18, kSigStop = 19;
+inline constexpr uint32_t kSigKill = 9, kSigTerm = 15, kSigCont = 18, kSigStop = 19, kSigTstp = 20;
 
 struct ProcessEnd {
   int32_t code = 0;     // 128 plus the signal, if one ended it

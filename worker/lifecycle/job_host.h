@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -41,6 +42,7 @@ using HostEvent =
 struct HeldResources {
   uint32_t cpus = 0;
   uint64_t memory_mb = 0;
+  const std::set<Key>* lenders = nullptr;  // jobs whose CPUs it may use
 };
 
 struct Preparation {

@@ -5,6 +5,7 @@
 
 #include "libxce/codes/worker.h"
 #include "libxce/model/packed_step.h"
+#include "libxce/model/pauses.h"
 
 namespace xce::worker {
 namespace {
@@ -108,6 +109,9 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
   local->wanted = job.desired;
   local->wanted_signal = job.kill_signal;
   local->wanted_limit_s = job.spec.time_limit_s;
+  local->wanted_stops = {finished_pauses_s(job), is_paused(job)};
+  lenders_.erase({job.id, job.attempt});
+  if (!job.attempts->lent_cpus.empty()) lenders_.insert({job.id, job.attempt});
   local->signals = job.signals;
   local->signal = job.signal;
   local->signal_to = job.signal_to;
@@ -276,12 +280,16 @@ void Lifecycle::align(Key key, LocalJob* local, Actions* out) {
 void Lifecycle::align_limit(Key key, LocalJob* local, Actions* out) {
   if (local->phase != Phase::kRunning && local->phase != Phase::kSuspended) return;
   if (local->orphan || local->modify_index == 0) return;  // nothing of it was observed yet
-  if (local->ordered_limit_s == local->wanted_limit_s) return;
+  if (local->ordered_limit_s == local->wanted_limit_s &&
+      local->ordered_stops == local->wanted_stops)
+    return;
+  local->ordered_stops = local->wanted_stops;
   local->ordered_limit_s = local->wanted_limit_s;
   Order order;
   order.key = key;
   order.control = Control::kLimit;
   order.time_limit_s = local->wanted_limit_s;
+  order.stops = local->wanted_stops;
   out->push_back(order);
 }
 
@@ -429,6 +437,7 @@ void Lifecycle::on(const NotLaunched& event, int64_t, Actions*) {
   jobs_.erase(it);
   remains_.erase(event.key);
   urgent_.erase(event.key);
+  lenders_.erase(event.key);
 }
 
 void Lifecycle::on(const FinalConfirmed& event, int64_t, Actions* out) {
@@ -447,6 +456,7 @@ void Lifecycle::on(const ControllersReset&, int64_t, Actions*) {
 void Lifecycle::forget(Key key) {
   jobs_.erase(key);
   urgent_.erase(key);
+  lenders_.erase(key);
   auto [it, added] = tombstones_.emplace(key.job, key.attempt);
   if (!added) {
     it->second = std::max(it->second, key.attempt);

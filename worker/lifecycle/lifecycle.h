@@ -124,6 +124,14 @@ struct Launch {  // make the job's directory, remember the attempt durably, then
 struct Send {  // put into the outbox
   Report report;
 };
+// The time that a job's limit omits, because an administrator has suspended the job.
+struct ClockStops {
+  uint32_t finished_s = 0;
+  bool stopped = false;
+  friend bool operator==(const ClockStops& a, const ClockStops& b) {
+    return a.finished_s == b.finished_s && a.stopped == b.stopped;
+  }
+};
 enum class Control : uint8_t { kKill, kSignal, kSuspend, kResume, kLimit };
 struct Order {  // to the job's shepherd
   Key key;
@@ -132,6 +140,7 @@ struct Order {  // to the job's shepherd
   uint32_t number = 0;  // of kSignal: the shepherd heeds each once, and not those before it
   SignalTo to = SignalTo::kAll;
   uint32_t time_limit_s = 0;  // of kLimit; 0: none
+  ClockStops stops = {};      // of kLimit
   // Of kKill:
   StopCause cause = StopCause::kNone;
   std::string lost_host = {};
@@ -160,6 +169,7 @@ struct LocalJob {
   uint32_t wanted_signal = 0;
   Desired ordered = Desired::kRun;  // what the shepherd was last told
   uint32_t ordered_signal = 0;
+  ClockStops wanted_stops, ordered_stops;
   uint32_t wanted_limit_s = 0;
   std::optional<uint32_t> ordered_limit_s;    // nullopt: what its shepherd has is not known here
   uint32_t signals = 0, ordered_signals = 0;  // so many were sent to it; the last one:
@@ -189,6 +199,8 @@ class Lifecycle {
   // Whether the controllers need frequent heartbeats: this host belongs to an expedited attempt, or
   // to one whose script failed, even if nothing of it runs here.
   bool needs_fast_hellos() const { return !urgent_.empty(); }
+  // The jobs whose CPUs other jobs may use.
+  const std::set<Key>& lenders() const { return lenders_; }
 
  private:
   using Actions = std::vector<Action>;
@@ -228,6 +240,7 @@ class Lifecycle {
   std::string host_;
   std::map<Key, LocalJob> jobs_;
   std::set<Key> remains_, urgent_;  // of jobs_, until they end
+  std::set<Key> lenders_;
   std::vector<Key> left_;  // of kElsewhere, and gone in this step: nobody confirms that
   // Newest attempts of jobs already forgotten: a listing read before their end was confirmed must
   // not start them again.

@@ -1,8 +1,22 @@
 #include "worker/lifecycle/orders.h"
 
+#include <algorithm>
+#include <cstdint>
+
 #include "absl/strings/str_cat.h"
 
 namespace xce::worker {
+namespace {
+
+// Shepherds of earlier releases read only the first number, so that one includes the pauses.
+std::string encode_limit(uint32_t limit_s, ClockStops stops) {
+  if (stops == ClockStops()) return absl::StrCat("limit ", limit_s, "\n");
+  const uint64_t sum_s = std::min<uint64_t>(uint64_t{limit_s} + stops.finished_s, UINT32_MAX);
+  return absl::StrCat("limit ", limit_s == 0 || stops.stopped ? 0 : sum_s, " ", limit_s, " ",
+                      stops.finished_s, " ", stops.stopped ? 1 : 0, "\n");
+}
+
+}  // namespace
 
 std::string encode_order(const Order& order) {
   switch (order.control) {
@@ -15,7 +29,7 @@ std::string encode_order(const Order& order) {
                           "\n");
     case Control::kSuspend: return "suspend\n";
     case Control::kResume: return "resume\n";
-    case Control::kLimit: return absl::StrCat("limit ", order.time_limit_s, "\n");
+    case Control::kLimit: return encode_limit(order.time_limit_s, order.stops);
   }
   return "";
 }

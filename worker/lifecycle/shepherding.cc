@@ -17,6 +17,7 @@ constexpr int64_t kCloseMs = 500;      // for closing the PAM session of a kille
 constexpr int64_t kBriefMs = 100;      // after a job that ends sooner, the shepherd takes another
 constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;  // between two looks at a short lease that has expired
+constexpr int64_t kStopWaitMs = 2000;  // from SIGTSTP to SIGSTOP, as in Slurm
 constexpr int64_t kMaxWaitMs = 1'000'000;
 
 // 0 if the word is missing or not a number.
@@ -69,8 +70,8 @@ bool Shepherding::run(bool reusable) {
 }
 
 int64_t Shepherding::timeout_ms() const {
-  const int64_t deadline_ms = std::min(
-      {warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, measure_at_, lease_look_at_});
+  const int64_t deadline_ms = std::min({warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_,
+                                        measure_at_, lease_look_at_, stop_at_});
   return deadline_ms == kNever ? -1 : std::clamp<int64_t>(deadline_ms - now_ms(), 0, kMaxWaitMs);
 }
 
@@ -168,6 +169,10 @@ bool Shepherding::finish(bool reusable) {
 void Shepherding::on_time() {
   const int64_t now = now_ms();
   keep_limits(now);
+  if (now >= stop_at_) {
+    stop_at_ = kNever;
+    if (!terminating_) signal_all(kSigStop);
+  }
   if (now_ms() >= kill_at_) start_sweep();
   if (now >= sweep_at_) {
     sweep_at_ = now + kSweepMs;
@@ -180,6 +185,7 @@ void Shepherding::keep_limits(int64_t now_ms) {
   if (now_ms >= warn_at_) {
     warn_at_ = kNever;
     warned_ = true;
+    if (gets_slurm_signals() && !suspended_) signal_part(kSigCont, spec_.job.spec.options->warn_to);
     signal_part(spec_.job.spec.warn_signal, spec_.job.spec.options->warn_to);
   }
   if (now_ms >= limit_at_) {
@@ -202,12 +208,13 @@ void Shepherding::keep_limits(int64_t now_ms) {
 // The limit counts from the job's start, also when it is changed later.
 void Shepherding::set_limit(uint32_t seconds) {
   const bool changed = std::exchange(spec_.job.spec.time_limit_s, seconds) != seconds;
+  limit_changed_ = limit_changed_ || (changed && started_);
   limit_at_ = warn_at_ = kNever;
-  if (seconds == 0 || terminating_) return;
-  limit_at_ = start_ms_ + int64_t{seconds} * 1000;
+  if (seconds == 0 || terminating_ || clock_stopped_) return;
+  limit_at_ = start_ms_ + (int64_t{seconds} + clock_stopped_s_) * 1000;
   if (spec_.job.spec.warn_signal == 0 || warned_) return;
   // A program that starts inside the warning period would die before it could handle the signal.
-  if (seconds <= spec_.job.spec.warn_before_s && !(changed && started_)) return;
+  if (seconds <= spec_.job.spec.warn_before_s && !limit_changed_) return;
   warn_at_ = std::max(start_ms_, limit_at_ - int64_t{spec_.job.spec.warn_before_s} * 1000);
 }
 
@@ -304,7 +311,9 @@ void Shepherding::obey(const std::string& order) {
   } else if (verb == "kill" && words.size() > 1) {
     kill_job(argument);
   } else if (verb == "limit" && words.size() > 1) {
-    set_limit(argument);
+    clock_stopped_s_ = number_at(words, 3);
+    clock_stopped_ = number_at(words, 4) != 0;
+    set_limit(words.size() > 2 ? number_at(words, 2) : argument);
   } else if (order == "suspend" || order == "resume") {
     set_suspended(order == "suspend");
   }
@@ -337,10 +346,16 @@ void Shepherding::signal_part(uint32_t signal, SignalTo to) {
   if (!paused_ || signal != kSigCont) job_->signal_script(signal);
 }
 
+bool Shepherding::gets_slurm_signals() const {
+  return spec_.job.spec.options->slurm && !is_ssh_step(spec_.job);
+}
+
 void Shepherding::set_suspended(bool suspended) {
   if (terminating_ || suspended == suspended_) return;
   suspended_ = suspended;
-  signal_all(suspended ? kSigStop : kSigCont);
+  const bool warns = suspended && gets_slurm_signals();
+  stop_at_ = warns ? now_ms() + kStopWaitMs : kNever;
+  signal_all(warns ? kSigTstp : suspended ? kSigStop : kSigCont);
   Status records;
   records.changes = {{suspended, clocks_->wall_ms()}};
   publish(records);
@@ -353,15 +368,19 @@ void Shepherding::announce() {
 
 void Shepherding::terminate() {
   const int64_t grace_ms = grace_left_ms();
-  if (grace_ms == 0) {
+  // Slurm does not wake a suspended job to end it, because other jobs may have its CPUs.
+  const bool stays_stopped =
+      clock_stopped_ && gets_slurm_signals() && spec_.job.spec.recovery->grace_s == 0;
+  if (grace_ms == 0 || stays_stopped) {
     start_sweep();
     return announce();
   }
   terminating_ = true;
   kill_at_ = now_ms() + grace_ms;
   announce();
+  if (gets_slurm_signals()) signal_all(kSigCont);
   signal_all(kSigTerm);
-  signal_all(kSigCont);  // a stopped process would not notice
+  if (!gets_slurm_signals()) signal_all(kSigCont);  // a stopped process would not notice
 }
 
 void Shepherding::start_sweep() {

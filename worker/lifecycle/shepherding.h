@@ -102,6 +102,7 @@ class Shepherding {
 
   int64_t now_ms() const { return clocks_->monotonic_ms(); }
   bool done() const { return first_ended_ && none_left_; }
+  bool gets_slurm_signals() const;
   int64_t timeout_ms() const;
   void take_signals(const ShepherdedJob::Wakeup& wakeup);
   void reap();
@@ -141,6 +142,9 @@ class Shepherding {
   Status last_records_;  // has the start, if that was seen together with the end
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
   int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
+  int64_t stop_at_ = kNever;      // SIGSTOP follows SIGTSTP
+  uint32_t clock_stopped_s_ = 0;  // see ClockStops
+  bool clock_stopped_ = false, limit_changed_ = false;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
   bool started_ = false, warned_ = false, announced_ = false;
   bool killed_outright_ = false;  // SIGKILL was ordered, and no SIGTERM before it

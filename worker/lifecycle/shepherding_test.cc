@@ -1,4 +1,5 @@
 // The shepherd's and the guard's decisions, with a job and a clock that exist only in the test.
+#include "worker/lifecycle/orders.h"
 #include "worker/lifecycle/shepherding.h"
 
 #include <gtest/gtest.h>
@@ -75,7 +76,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   }
   void signal_shepherd(Signal /*signal*/) override {}
   void signal_job(uint32_t signal) override {
-    if (end || signal == kSigCont) return;
+    if (end || (signal == kSigCont && !logs_sigcont)) return;
     absl::StrAppend(&signals, signal, "@", now_ms, " ");
     if (signal == kSigKill) end = {128 + kSigKill, kSigKill};
   }
@@ -85,6 +86,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   void kill_inherited() override {}
 
   int64_t now_ms = 0;
+  bool logs_sigcont = false;
   std::map<int64_t, std::function<void()>> script;  // what happens when
   Lease lease{kExpiryMs, 1, 0};
   Wakeup wakeup;
@@ -112,6 +114,60 @@ void freeze_until(
     job->now_ms = wake_ms;
     meanwhile();
   };
+}
+
+// The signals of a job with a limit of 60 s and a warning 10 s before it.
+std::string signals_after(bool slurm, const std::map<int64_t, std::string>& orders) {
+  ShepherdSpec spec;
+  spec.job.spec.time_limit_s = 60;
+  spec.job.spec.warn_signal = 12;
+  spec.job.spec.warn_before_s = 10;
+  JobOptions options;
+  options.slurm = slurm;
+  spec.job.spec.options = options;
+  FakeJob job;
+  job.logs_sigcont = true;
+  for (const auto& order : orders)
+    job.script[order.first] = [&job, &order] { job.orders = order.second; };
+  supervise(spec, &job);
+  return job.signals;
+}
+
+std::string limit_order(ClockStops stops) {
+  Order order;
+  order.control = Control::kLimit;
+  order.time_limit_s = 60;
+  order.stops = stops;
+  return encode_order(order);
+}
+
+TEST(Shepherding, APausePostponesTheWarningAndTheLimit) {
+  const std::map<int64_t, std::string> orders = {{1000, limit_order({0, true}) + "suspend\n"},
+                                                 {101'000, limit_order({100, false}) + "resume\n"}};
+  EXPECT_EQ(signals_after(false, orders),
+            "19@1000 18@101000 12@150000 15@160000 18@160000 9@165000 ");
+  EXPECT_EQ(signals_after(true, orders),
+            "20@1000 19@3000 18@101000 18@150000 12@150000 18@160000 15@160000 9@165000 ");
+}
+
+TEST(Shepherding, OlderShepherdsReadALimitThatIncludesThePauses) {
+  EXPECT_EQ(limit_order({100, false}), "limit 160 60 100 0\n");
+  EXPECT_EQ(limit_order({100, true}), "limit 0 60 100 1\n");
+}
+
+TEST(Shepherding, TheOwnersSuspensionCountsAndOutlastsTheWarning) {
+  EXPECT_EQ(signals_after(true, {{1000, "suspend\n"}}),
+            "20@1000 19@3000 12@50000 18@60000 15@60000 9@65000 ");
+}
+
+TEST(Shepherding, AnEarlyResumeCancelsSigstop) {
+  EXPECT_EQ(signals_after(true, {{1000, "suspend\n"}, {2000, "resume\n"}, {9000, "kill 9\n"}}),
+            "20@1000 18@2000 9@9000 ");
+}
+
+TEST(Shepherding, APausedSlurmJobIsKilledWithoutWaking) {
+  EXPECT_EQ(signals_after(true, {{1000, limit_order({0, true}) + "suspend\n"}, {9000, "kill 0\n"}}),
+            "20@1000 19@3000 9@9000 ");
 }
 
 TEST(Shepherding, ExpiredLeaseGivesFiveSecondsOfGrace) {

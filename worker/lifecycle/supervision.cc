@@ -253,7 +253,8 @@ void Supervision::launch(const Launch& launch) {
   const Key job = spec.step != nullptr ? job_of_step(launch.job) : launch.key;
   const LocalJob* const local = lifecycle_.find(job);
   const HeldResources held =
-      local == nullptr ? HeldResources() : HeldResources{local->cpus, local->memory_mb};
+      local == nullptr ? HeldResources()
+                       : HeldResources{local->cpus, local->memory_mb, &lifecycle_.lenders()};
   const Preparation prepared = host_->prepare(launch, job, held, lease.epoch);
   switch (prepared.result) {
     case Preparation::Result::kReady:

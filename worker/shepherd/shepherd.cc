@@ -44,7 +44,7 @@ namespace {
 constexpr int kIdleMs = 100;  // that a shepherd waits for another job
 
 static_assert(kSigKill == SIGKILL && kSigTerm == SIGTERM && kSigCont == SIGCONT &&
-              kSigStop == SIGSTOP);
+              kSigStop == SIGSTOP && kSigTstp == SIGTSTP);
 
 int64_t cpu_us(const rusage& usage) {
   return (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1000000 + usage.ru_utime.tv_usec +

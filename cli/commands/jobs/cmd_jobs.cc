@@ -14,6 +14,7 @@
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/json/array_description.h"
+#include "libxce/model/pauses.h"
 #include "libxce/sheet/sheet_rows.h"
 
 namespace xce::cli {
@@ -214,6 +215,10 @@ void add_timeline(const Job& job, int64_t now_ms, Sheet* sheet) {
         "Started",
         absl::StrCat(at(job.start_ms), ", after waiting ", long_duration(job.start_ms - since),
                      job.starts > 1 ? absl::StrCat(", start number ", job.starts) : ""));
+  }
+  if (const int64_t pause_s = paused_s(job, now_ms); pause_s != 0) {
+    sheet->line("Suspended", absl::StrCat("for ", long_duration(pause_s * 1000),
+                                          ", which does not count as run time"));
   }
   if (job.end_ms != 0) {
     const int64_t ran = run_ms(job, now_ms);

@@ -13,6 +13,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/pauses.h"
 
 namespace xce::cli {
 namespace {
@@ -53,9 +54,10 @@ std::string cause_words(const Attempt& attempt) {
   return "exit " + exit_code_words(attempt.exit_code, attempt.exit_signal);
 }
 
-std::string span_words(int64_t start_ms, int64_t end_ms, int64_t now_ms) {
+std::string span_words(int64_t start_ms, int64_t end_ms, int64_t now_ms, int64_t pause_s) {
   if (start_ms == 0) return "-";
-  return clock_duration(std::max<int64_t>((end_ms != 0 ? end_ms : now_ms) - start_ms, 0));
+  const int64_t span_ms = (end_ms != 0 ? end_ms : now_ms) - start_ms;
+  return clock_duration(std::max<int64_t>(span_ms - pause_s * 1000, 0));
 }
 
 // What all hosts of one step did.
@@ -84,7 +86,7 @@ struct StepSummary {
             absl::StrCat(first_id(worst)),
             worst.spec.name,
             Cell(name_of(worst.state), colour_of(worst.state)),
-            span_words(start_ms, ended ? end_ms : 0, now_ms),
+            span_words(start_ms, ended ? end_ms : 0, now_ms, paused_s(worst, now_ms)),
             ended ? long_duration(static_cast<int64_t>(usage.cpu_ms)) : "-",
             ended ? memory_words((usage.peak_memory_kb + 1023) / 1024) : "-",
             fold(hosts)};
@@ -145,7 +147,9 @@ std::string attempts_table(const Job& job, int64_t now_ms) {
     table.add_row(
         {absl::StrCat(attempt.number), Cell(name_of(attempt.state), colour_of(attempt.state)),
          attempt.start_ms != 0 ? local_time(attempt.start_ms) : "-",
-         span_words(attempt.start_ms, attempt.end_ms, now_ms),
+         span_words(attempt.start_ms, attempt.end_ms, now_ms,
+                    is_ended(attempt.state) ? static_cast<int64_t>(attempt.suspended_ms / 1000)
+                                            : paused_s(job, now_ms)),
          is_ended(attempt.state) ? long_duration(static_cast<int64_t>(attempt.usage.cpu_ms)) : "-",
          attempt.hosts, cause_words(attempt)});
   return "\n" + table.render(terminal_width(), use_colour());

@@ -43,6 +43,8 @@ struct AttemptFacts {
   // From the log.
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
   uint32_t shortest_limit_s = 0, longest_limit_s = 0;
+  // How often and how long an administrator has stopped its clock, and since when it is stopped.
+  uint64_t clock_stops = 0, clock_stopped_for = 0, clock_stopped_at = 0;
   bool requeued = false, signalled = false, suspended = false;
   bool overlap_accepted = false;  // a user requeued the job after this attempt was given up
 

@@ -130,6 +130,8 @@ std::string control_job(Caller& caller, EventKind kind, Sender sender) {
   if (kind == EventKind::kModify || (reruns && caller.random.one_in(3)))
     details = choose_change(caller, &control);
   if (kind == EventKind::kReport) details = choose_report(caller, &control);
+  control.lend_cpus = kind == EventKind::kSuspend && caller.job % 3 != 0;
+  if (control.lend_cpus) details = " and lend its CPUs";
   if (kind == EventKind::kSignal) control.signal = SIGUSR1;
   if (kind == EventKind::kKill && caller.random.one_in(4)) control.signal = SIGKILL;
   if (control.signal != 0) details = absl::StrCat(" --signal ", control.signal);

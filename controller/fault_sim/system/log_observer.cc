@@ -8,6 +8,7 @@
 #include "controller/fault_sim/system/code_checks.h"
 #include "controller/fault_sim/system/outcome_checks.h"
 #include "controller/service/request.h"
+#include "libxce/model/pauses.h"
 #include "xce/errnox.h"
 
 namespace xce::sim {
@@ -222,6 +223,9 @@ void LogObserver::job_changed(const Job& record) {
 void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
   const Job& record = job.record;
   const uint64_t now = scene_.world.now();
+  const uint64_t stopped_at = std::exchange(attempt.clock_stopped_at, is_paused(record) ? now : 0);
+  if (stopped_at != 0) attempt.clock_stopped_for += now - stopped_at;
+  if (stopped_at == 0 && is_paused(record)) ++attempt.clock_stops;
   if (has_hosts(record.state)) {
     const uint32_t limit_s = record.spec.time_limit_s;
     attempt.shortest_limit_s =

@@ -86,6 +86,11 @@ void check_result(Scene& scene, const AttemptFacts& attempt, const Attempt& reco
                           " is FAILED, but one of its hosts was lost");
 }
 
+// Whether the attempt's hosts learned of its pauses in time, and their lengths are right.
+bool has_exact_pauses(const Scene& scene, const AttemptFacts& attempt) {
+  return undisturbed(scene, attempt, attempt.placed) && !scene.troubles.any(Trouble::kClock, "", 0);
+}
+
 // Why nobody should have stopped the attempt in this way, or "".
 std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
                           const Attempt& recorded) {
@@ -108,6 +113,10 @@ std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
       (attempt.shortest_limit_s == 0 ||
        now - attempt.placed < at_least(attempt.shortest_limit_s * kSecond)))
     return "its time limit has not passed";
+  if (recorded.state == JobState::kTimeout && has_exact_pauses(scene, attempt) &&
+      now - attempt.placed + attempt.clock_stops * (kSecond + kDelay) <
+          at_least(attempt.shortest_limit_s * kSecond + attempt.clock_stopped_for))
+    return "its pauses do not count towards its time limit";
   if (recorded.state == JobState::kFailed && script == nullptr && !attempt.signalled &&
       undisturbed(scene, attempt, attempt.placed))
     return "it was never started";
@@ -180,7 +189,10 @@ void check_time_limit(Scene& scene, const AttemptFacts& attempt) {
   // A shepherd enforces the limit alone, but it learns of a new limit from its worker.
   const bool limit_changed = attempt.shortest_limit_s != attempt.longest_limit_s;
   if (limit_changed && !undisturbed(scene, attempt, attempt.placed)) return;
-  const uint64_t allowed = attempt.longest_limit_s * kSecond + grace_of(attempt.spec);
+  if (attempt.clock_stopped_at != 0) return;
+  if (attempt.clock_stops != 0 && !has_exact_pauses(scene, attempt)) return;
+  const uint64_t allowed = (attempt.longest_limit_s + attempt.clock_stops) * kSecond +
+                           attempt.clock_stopped_for + grace_of(attempt.spec);
   if (scene.world.now() - script->started > at_most(allowed) + kDelay)
     scene.findings.broken(Rule::kTimeLimit, attempt.name(), " runs beyond its time limit of ",
                           attempt.longest_limit_s, " s");

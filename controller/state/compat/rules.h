@@ -86,6 +86,8 @@ inline constexpr Rule kFitWarnings{kVersion04};
 inline constexpr Rule kAdmitOnEveryRoute{kVersion05};
 // holds.h.
 inline constexpr Rule kHoldFlags{kVersion05};
+// pausing.h and lent_cpus.h.
+inline constexpr Rule kPauses{kVersion05};
 // unfenced.h.
 inline constexpr Rule kUnfencedRuns{kVersion05};
 // origin.h.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/model/pauses.h"
 #include "libxce/model/size.h"
 
 namespace xce::state {
@@ -67,6 +68,8 @@ void check_holds(const Tables& tables, const Job& job, Faults& faults) {
     faults.unless(!job.awaits_earlier_run, "job ", job.id, " runs beside an earlier run");
     faults.unless(!job.admin_suspend || job.desired != Desired::kRun, "job ", job.id,
                   " runs although an administrator has suspended it");
+    faults.unless(!is_paused(job) || job.desired != Desired::kRun, "job ", job.id,
+                  " runs although its clock is stopped");
     faults.unless(!job.admin_kill || (job.desired == Desired::kKill &&
                                       !tables.requeue_wanted.contains(job.id)),
                   "job ", job.id, " continues although an administrator has killed it");
@@ -164,9 +167,10 @@ Recount recount(const Tables& tables, Faults& faults) {
     tally(sum.queues[job.spec.queue], job);
     tally(sum.users[job.spec.user], job);
     if (!has_hosts(job.state)) continue;
+    size_t place = 0;
     for (const Alloc& alloc : job.allocs) {
       Host& host = sum.hosts[alloc.host];
-      host.used_cpus += alloc.cpus;
+      host.used_cpus += alloc.cpus - lent_cpus(job, place++);
       host.used_memory_mb += alloc.memory_mb;
       ++host.running_jobs;
       for (const Gres& gres : alloc.gres) host.used_gres.push_back(gres);

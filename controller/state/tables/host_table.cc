@@ -129,10 +129,11 @@ void HostTable::allocate(const Alloc& alloc, JobId job, bool exclusive) {
   if (exclusive) exclusive_[alloc.host] = job;
 }
 
-void HostTable::release(const Alloc& alloc, JobId job) {
+void HostTable::release(const Alloc& alloc, JobId job, uint32_t lent_cpus) {
+  if (lent_cpus != 0) lenders_.erase({alloc.host, job});
   Host* host = find(alloc.host);
   if (!host) return;
-  host->used_cpus -= alloc.cpus;
+  host->used_cpus -= alloc.cpus - lent_cpus;
   host->used_memory_mb -= alloc.memory_mb;
   change(host->used_gres, alloc.gres, -1);
   --host->running_jobs;
@@ -143,6 +144,28 @@ void HostTable::release(const Alloc& alloc, JobId job) {
   if (has_shrunk(alloc.host)) note_size(*host);
   const auto it = exclusive_.find(alloc.host);
   if (it != exclusive_.end() && it->second == job) exclusive_.erase(it);
+}
+
+void HostTable::lend(Host& host, JobId job, uint32_t cpus) {
+  host.used_cpus -= cpus;
+  lenders_.emplace(host.attrs.name, job);
+}
+
+uint32_t HostTable::reclaim(const std::string& name, JobId job, uint32_t lent_cpus) {
+  Host* const host = find(name);
+  if (host == nullptr || host->used_cpus >= host->attrs.cpus) return lent_cpus;
+  const uint32_t taken = std::min(lent_cpus, host->attrs.cpus - host->used_cpus);
+  host->used_cpus += taken;
+  if (taken == lent_cpus) lenders_.erase({name, job});
+  return lent_cpus - taken;
+}
+
+std::vector<JobId> HostTable::lenders(const std::string& name) const {
+  std::vector<JobId> ids;
+  if (lenders_.empty()) return ids;
+  for (auto it = lenders_.lower_bound({name, 0}); it != lenders_.end() && it->first == name; ++it)
+    ids.push_back(it->second);
+  return ids;
 }
 
 uint64_t HostTable::outbox_applied(const std::string& name) const {

@@ -1,5 +1,5 @@
-// The host table. What a host has in use is the sum of the allocations of the jobs that hold it;
-// allocate() and release() maintain that sum. PURE.
+// The host table. What a host has in use is the sum of the allocations of the jobs that hold it,
+// less the CPUs that they have lent. PURE.
 #ifndef XCE_CONTROLLER_STATE_TABLES_HOST_TABLE_H_
 #define XCE_CONTROLLER_STATE_TABLES_HOST_TABLE_H_
 
@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "libxce/model/host.h"
@@ -29,7 +30,13 @@ class HostTable {
   // Chooses which of the host's generic resources alloc gets: the lowest free ones.
   void choose_indices(Alloc* alloc) const;
   void allocate(const Alloc& alloc, JobId job, bool exclusive);
-  void release(const Alloc& alloc, JobId job);
+  void release(const Alloc& alloc, JobId job, uint32_t lent_cpus = 0);
+
+  // See operations/jobs/lent_cpus.h.
+  void lend(Host& host, JobId job, uint32_t cpus);
+  // Takes back as many of the job's lent CPUs as are free. Returns how many remain lent.
+  uint32_t reclaim(const std::string& name, JobId job, uint32_t lent_cpus);
+  std::vector<JobId> lenders(const std::string& name) const;
 
   uint64_t outbox_applied(const std::string& name) const;
   // The job that has the host for itself, or 0.
@@ -44,6 +51,7 @@ class HostTable {
   // From a snapshot.
   void restore(const Host& host, bool shrunk, JobId holder);
   void restore_indices(const Alloc& alloc) { take_indices(alloc); }
+  void restore_lender(const std::string& name, JobId job) { lenders_.emplace(name, job); }
   void restore_outbox(const std::string& name, uint64_t seq) { removed_outboxes_[name] = seq; }
 
  private:
@@ -54,6 +62,7 @@ class HostTable {
   std::map<std::string, std::map<std::string, std::set<uint32_t>>> indices_;
   std::map<std::string, JobId> exclusive_;
   std::set<std::string> shrunk_;
+  std::set<std::pair<std::string, JobId>> lenders_;
   // A host that was removed and comes back goes on counting its reports where it left off.
   std::map<std::string, uint64_t> removed_outboxes_;
 };

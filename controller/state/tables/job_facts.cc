@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "libxce/model/pauses.h"
+
 namespace xce::state {
 
 bool has_lease(const Job& job, const Host& host) {
@@ -12,8 +14,9 @@ bool is_overdue(const Job& job, const std::string& host, int64_t now_ms) {
   constexpr int64_t kMarginS = 5;  // also the default grace period
   const int64_t limit_s = job.spec.time_limit_s;
   return !job.spec.step && limit_s != 0 && job.start_ms != 0 && !script_has_ended(job) &&
-         job.allocs.front().host == host &&
-         now_ms - job.start_ms >= (limit_s + job.spec.recovery->grace_s + kMarginS) * 1000;
+         job.allocs.front().host == host && !is_paused(job) &&
+         now_ms - job.start_ms >=
+             (limit_s + finished_pauses_s(job) + job.spec.recovery->grace_s + kMarginS) * 1000;
 }
 
 int64_t waiting_since_ms(const Job& job) {

@@ -3,9 +3,12 @@
 #include <utility>
 
 #include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/lent_cpus.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/pausing.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
 
@@ -17,8 +20,11 @@ Verdict suspend(const Request& request, const Tasks& of) {
   if (is_ended(of.job.state)) return refused(of, code::kJobHasEnded);
   if (of.job.desired == Desired::kKill) return refused(of, code::kJobBeingKilled);
   const bool admin = is_administrator(request);
-  if (of.job.desired == Desired::kSuspend && (!admin || of.job.admin_suspend)) return unchanged();
+  if (of.job.desired == Desired::kSuspend && !admin) return unchanged();
   Job& job = own(request, of);
+  const bool paused = admin && begin_pause(request.context, job);
+  const bool lent = admin && request.control.lend_cpus && lend_cpus(request.context, job);
+  if (job.admin_suspend && !paused && !lent) return unchanged();
   job.desired = Desired::kSuspend;
   job.admin_suspend = admin;
   job.reason = request.reason(code::kSuspendedByUser);
@@ -33,6 +39,12 @@ Verdict resume(const Request& request, const Tasks& of) {
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
   if (Verdict no = check_admin_suspend(request, of); no.status) return no;
   Job& job = own(request, of);
+  if (job.admin_suspend && request.follows(rule::kPauses)) {
+    const int64_t now_ms = request.context.now_ms;
+    end_pause(request.context, job, now_ms);
+    edit_attempts(job, [now_ms](AttemptLog& log) { log.resumed_at_ms = now_ms; });
+    take_back_free_cpus(request.context, job);
+  }
   job.desired = Desired::kRun;
   job.admin_suspend = false;
   job.reason.clear();

@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
@@ -61,6 +62,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   job.start_ms = time_of(context, report, std::max(job.submit_ms, job.placed_ms));
   if (context.tables.follows(rule::kOrderedTimes)) began_by(job, job.start_ms);
   ++job.starts;
+  if (job.admin_suspend) begin_pause(context, job);
   if (context.tables.follows(rule::kOutputStart) && !report.output_start.empty())
     edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
   job.reason = message_of(context, report);

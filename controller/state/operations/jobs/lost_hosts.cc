@@ -12,7 +12,9 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/lent_cpus.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
@@ -60,24 +62,31 @@ void count_loss(ApplyContext& context, Host& host, const Job& job) {
 }
 
 // Frees one host's share of a job that continues, and charges it until now.
-void release_share(ApplyContext& context, const Job& job, const Alloc& alloc) {
+void release_share(ApplyContext& context, Job& job, size_t place) {
+  const Alloc& alloc = job.allocs[place];
   Job share;
+  share.attempts = job.attempts;
   share.spec = job.spec;
   share.start_ms = job.start_ms;
   share.placed_ms = job.placed_ms;
   share.allocs = {alloc};
   charge_attempt(context, share, JobState::kRunning, context.now_ms);
-  context.tables.hosts.release(alloc, job.id);
+  release_alloc(context, job, place);
+  edit_attempts(job, [place](AttemptLog& log) {
+    if (place < log.lent_cpus.size())
+      log.lent_cpus.erase(log.lent_cpus.begin() + static_cast<std::ptrdiff_t>(place));
+  });
 }
 
 // Takes a host other than the first out of a job's allocation.
 void drop_host(ApplyContext& context, Job& job, Host& host) {
   JobTable& jobs = context.tables.jobs;
   const IdSet waiting = jobs.waiting_steps_of(job.id);  // they refer to hosts by position
+  const bool paused = end_pause(context, job, context.now_ms);  // as the charges require
   std::vector<Alloc> allocs;
   for (const Alloc& alloc : job.allocs) {
     if (alloc.host == host.attrs.name)
-      release_share(context, job, alloc);
+      release_share(context, job, allocs.size());
     else
       allocs.push_back(alloc);
   }
@@ -87,6 +96,7 @@ void drop_host(ApplyContext& context, Job& job, Host& host) {
             code::kStepJobLostHost(job.id, host.attrs.name));
   job.desired = desired;
   jobs.set_allocs(job, std::move(allocs));
+  if (paused) begin_pause(context, job);
   edit_attempts(job, [&host](AttemptLog& log) {
     if (log.lost_host.empty()) log.lost_host = host.attrs.name;
   });

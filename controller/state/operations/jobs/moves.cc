@@ -7,6 +7,8 @@
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/lent_cpus.h"
+#include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/charges.h"
 #include "libxce/codes/reasons.h"
@@ -53,13 +55,17 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
 void release_hosts(ApplyContext& context, Job& job) {
   if (job.spec.step) return;  // what it used is its job's
   context.tables.policies.use_licenses(job.spec, -1);
+  size_t place = 0;
   for (const Alloc& alloc : job.allocs) {
-    context.tables.hosts.release(alloc, job.id);
+    release_alloc(context, job, place++);
     if (Host* host = context.tables.hosts.find(alloc.host)) context.touch(*host);
   }
+  if (!job.attempts->lent_cpus.empty())
+    edit_attempts(job, [](AttemptLog& log) { log.lent_cpus.clear(); });
 }
 
 void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason) {
+  end_pause(context, job, end_ms);
   if (has_hosts(job.state)) charge_attempt(context, job, outcome, end_ms);
   if (has_hosts(job.state)) release_hosts(context, job);
   context.tables.jobs.set_state(job, outcome);

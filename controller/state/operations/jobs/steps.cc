@@ -22,6 +22,7 @@
 #include "libxce/codes/steps.h"
 #include "libxce/container/container_options.h"
 #include "libxce/model/packed_step.h"
+#include "libxce/model/pauses.h"
 #include "libxce/sheet/sheet_rows.h"
 
 namespace xce::state {
@@ -84,10 +85,10 @@ std::vector<std::string> merged(const SharedTexts& env, const SharedTexts& chang
   return out;
 }
 
-// What is left of the job's time limit; 0: it has none.
-uint32_t time_left_s(const Job& job, int64_t now_ms) {
+// What is left of the job's time limit; 0: it has none. `paused_for_s`: its pauses until `now_ms`.
+uint32_t time_left_s(const Job& job, int64_t now_ms, int64_t paused_for_s) {
   if (job.spec.time_limit_s == 0) return 0;
-  const int64_t ran_s = std::max<int64_t>(0, now_ms - job.start_ms) / 1000;
+  const int64_t ran_s = std::max<int64_t>(0, (now_ms - job.start_ms) / 1000 - paused_for_s);
   return static_cast<uint32_t>(std::max<int64_t>(1, int64_t{job.spec.time_limit_s} - ran_s));
 }
 
@@ -146,7 +147,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   made.nodes = 1;
   made.exclusive = made.hold = false;
   made.array_limit = 0;
-  const uint32_t left_s = time_left_s(job, context.now_ms);
+  const uint32_t left_s = time_left_s(job, context.now_ms, finished_pauses_s(job));
   made.time_limit_s = spec.time_limit_s && left_s ? std::min(spec.time_limit_s, left_s)
                                                   : std::max(spec.time_limit_s, left_s);
   const bool takes_over = spec.warn_signal == 0 && job.spec.options->warn_to == SignalTo::kSteps;
@@ -165,7 +166,7 @@ size_t place_of(const JobTable::StepPlace& step, const std::vector<uint32_t>& ta
 
 // The allocation names GPUs so that the worker knows which ones. They remain the job's.
 void begin(ApplyContext& context, Job& step, const Job& job, Alloc alloc) {
-  if (const uint32_t left_s = time_left_s(job, context.now_ms))
+  if (const uint32_t left_s = time_left_s(job, context.now_ms, finished_pauses_s(job)))
     step.spec.time_limit_s = std::min(step.spec.time_limit_s, left_s);
   step.attempt = 1;
   inherit_attempt(job, step);
@@ -419,7 +420,8 @@ void step_ended(ApplyContext& context, Job& step) {
 void limit_steps(ApplyContext& context, const Job& job) {
   for (const JobId id : context.tables.jobs.steps_of(job.id)) {
     Job& step = context.tables.jobs.at(id);
-    step.spec.time_limit_s = time_left_s(job, step.submit_ms);
+    const int64_t earlier_s = paused_s(job, context.now_ms) - paused_s(step, context.now_ms);
+    step.spec.time_limit_s = time_left_s(job, step.submit_ms, earlier_s);
     context.touch(step);
   }
 }
