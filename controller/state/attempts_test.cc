@@ -439,7 +439,25 @@ TEST_F(Attempts, AHungJobRestartsUntilTenStartsBringNoCheckpoint) {
   EXPECT_EQ(c.job(id).why, Why::kHung);
   EXPECT_EQ(c.job(id).reason,
             "no progress for 60 s; not requeued: it has already been started 10 times");
-  EXPECT_EQ(attempts_of(c.job(id)).size(), kMaxEarlierAttempts + 1);
+  EXPECT_EQ(attempts_of(c.job(id)).size(), 25u);
+}
+
+TEST_F(Attempts, AJobKeepsHundredsOfAttemptsAndCountsTheOlderOnes) {
+  const JobId id = start(false, {}, {"n1"});
+  JobControl requeue;
+  requeue.ids = {id};
+  requeue.action = JobAction::kRequeue;
+  for (size_t run = 0; run < kMaxEarlierAttempts + 3; ++run) {
+    c.end(id, JobState::kFailed, 1);
+    ASSERT_EQ(c.run(alice(), requeue).count, 1u);
+    c.start_again(id, {"n1"});
+  }
+  const std::vector<Attempt> attempts = attempts_of(c.job(id));
+  ASSERT_EQ(attempts.size(), kMaxEarlierAttempts + 1);
+  EXPECT_EQ(attempts.front().number, 4u);
+  EXPECT_EQ(attempts.front().state, JobState::kFailed);
+  EXPECT_EQ(omitted_attempts(c.job(id)), 3u);
+  EXPECT_EQ(c.state.check_invariants(), std::vector<std::string>{});
 }
 
 // ---- bad hosts and the record -------------------------------------------------------------------

@@ -47,8 +47,6 @@ def sreport_counts_every_attempt(folder: pathlib.Path) -> None:
     script = "[ -e once ] || { touch once; sleep 1; exit 1; }"
     cases.sh(f"sbatch -W -A again -c 10 --retries 1 --wrap '{script}'", folder)
     checks.expect_match(folder, report, r"\A\d{2,}\n\Z")
-    cases.sh("sbatch -W -A again -w n1 --retries 22 --wrap false", folder, code=1)
-    checks.expect_match(folder, report, "warning: the usage may be too low")
 
 
 @case
@@ -146,6 +144,15 @@ def requeued_job_lists_each_step_once(folder: pathlib.Path) -> None:
         cases.sh(f"{command} {job}", folder)
         checks.await_state(folder, job, state)
         checks.expect(folder, f"sacct -DnP -j {job}.0 -o jobid", f"{job}.0")
+        checks.expect_match(folder, f"scontrol show job {job}", " Restarts=1 ")
+
+
+@case
+def sacct_lists_every_run(folder: pathlib.Path) -> None:
+    script = '[ "$SLURM_RESTART_COUNT" = 23 ] || scontrol requeue $SLURM_JOB_ID'
+    job = checks.submit(folder, f"--wrap '{script}'")
+    runs = "".join(f"{run}|REQUEUED\n" for run in range(23)) + "23|COMPLETED"
+    checks.eventually(folder, f"sacct -DXnP -j {job} -o restarts,state", runs)
 
 
 @case

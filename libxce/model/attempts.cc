@@ -63,6 +63,11 @@ std::vector<Attempt> attempts_of(const Job& job) {
   return attempts;
 }
 
+uint32_t omitted_attempts(const Job& job) {
+  const size_t listed = job.attempts->earlier.size() + (job.start_ms != 0 ? 1 : 0);
+  return static_cast<uint32_t>(std::max<size_t>(job.starts, listed) - listed);
+}
+
 uint64_t useful_ms(const Attempt& attempt) {
   const bool completed = attempt.state == JobState::kCompleted;
   return span_ms(attempt.start_ms, completed ? attempt.end_ms : attempt.checkpoint_ms);

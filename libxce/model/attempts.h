@@ -11,7 +11,8 @@
 
 namespace xce {
 
-inline constexpr size_t kMaxEarlierAttempts = 20;    // older ones remain only in the totals
+inline constexpr size_t kMaxEarlierAttempts = 500;   // older ones remain only in the totals
+inline constexpr size_t kMaxDetailedAttempts = 20;   // of those; older ones have no reason
 inline constexpr size_t kMaxAttemptTextBytes = 256;  // of an attempt's hosts and reason
 inline constexpr size_t kMaxCheckpointBytes = 4095;
 
@@ -20,6 +21,9 @@ Attempt current_attempt(const Job& job);
 
 // The earlier attempts that are still kept, oldest first, and then the current one, if any.
 std::vector<Attempt> attempts_of(const Job& job);
+
+// The number of runs that attempts_of() no longer lists, at least.
+uint32_t omitted_attempts(const Job& job);
 
 // The part of an interrupted attempt that a later one need not repeat: up to its last checkpoint.
 uint64_t useful_ms(const Attempt& attempt);

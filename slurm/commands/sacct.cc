@@ -18,6 +18,7 @@
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
+#include "libxce/model/attempts.h"
 #include "slurm/commands.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/json.h"
@@ -193,9 +194,15 @@ class Printer {
 
   void add(Job job) {
     if (question_.each_task && job.tasks > 1) return add_tasks(job);
+    const size_t listed = jobs_.size();
+    const JobId id = job.id;
+    const uint32_t omitted = question_.attempts ? omitted_attempts(job) : 0;
     for (Job& earlier : question_.attempts ? earlier_attempts(job) : std::vector<Job>())
       if (status_.ok() && takes(question_, earlier)) jobs_.push_back(std::move(earlier));
     if (status_.ok() && takes(question_, job)) jobs_.push_back(std::move(job));
+    if (omitted != 0 && jobs_.size() != listed)
+      cli::complain(absl::StrCat("warning: the oldest runs of job ", id,
+                                 " are no longer stored (", omitted, " omitted)"));
     if (jobs_.size() >= kJobsAtOnce) print();
   }
   absl::Status finish() {

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "libxce/model/attempts.h"
 #include "libxce/model/host_names.h"
 #include "slurm/display/words.h"
 
@@ -49,10 +50,11 @@ double percent_of(uint64_t part, uint64_t whole) {
 
 std::vector<Job> earlier_attempts(const Job& job) {
   std::vector<Job> jobs;
+  const uint32_t omitted = omitted_attempts(job);
   for (const Attempt& attempt : job.attempts->earlier) {
     Job then = job;
     then.attempt = attempt.number;
-    then.starts = static_cast<uint16_t>(jobs.size() + 1);
+    then.starts = static_cast<uint16_t>(omitted + jobs.size() + (attempt.start_ms != 0 ? 1 : 0));
     then.allocs = allocs_of(attempt);
     then.eligible_ms = jobs.empty() ? job.submit_ms : jobs.back().end_ms;
     then.start_ms = attempt.start_ms;

@@ -185,6 +185,7 @@ constexpr Field<JobRow> kFields[] = {
     field("Reserved", 10, JOB_TEXT(long_duration(facts, waited_s(row)))),
     field("ResvCPU", 10, JOB_TEXT(long_duration(facts, waited_s(row) * cpus_of(job)))),
     field("ResvCPURAW", 10, JOB_TEXT(absl::StrCat(waited_s(row) * cpus_of(job)))),
+    field("Restarts", 8, JOB_TEXT(absl::StrCat(restarts_of(job)))),
     field("Start", 19, TEXT(time_text(facts, job.start_ms, "Unknown"))),
     field("State", 10, state_text),
     field("Submit", 19, TEXT(time_text(facts, job.submit_ms, "Unknown"))),

@@ -291,7 +291,7 @@ uint64_t least_memory_mb(const Job& job) {
 }
 
 uint32_t restarts_of(const Job& job) {
-  return is_waiting(job.state) || job.starts == 0 ? job.starts : job.starts - 1u;
+  return job.start_ms == 0 || job.starts == 0 ? job.starts : job.starts - 1u;
 }
 
 int64_t priority_of(const Job& job) {

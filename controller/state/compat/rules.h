@@ -108,6 +108,8 @@ inline constexpr Rule kRequeueWithChanges{kVersion05};
 inline constexpr Rule kForgottenSteps{kVersion05};
 // A step whose tasks are terminated while its attempt is being stopped is KILLED, not FAILED.
 inline constexpr Rule kStoppedSteps{kVersion05};
+// A job keeps kMaxEarlierAttempts instead of only kMaxDetailedAttempts.
+inline constexpr Rule kLongAttemptLog{kVersion05};
 // An attempt records where its output begins.
 inline constexpr Rule kOutputStart{kVersion05};
 // Steps are compared with the limits apart from jobs.

@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/model/attempts.h"
 #include "libxce/model/size.h"
 #include "libxce/sheet/sheet_rows.h"
 
@@ -149,7 +150,16 @@ uint64_t JobTable::unfinished(const std::string& holder, const std::string& user
 }
 
 size_t JobTable::bytes_of(const Job& job) {
-  return encoded_bytes(job.spec, true) - sheet_bytes_of(job) + encoded_bytes(job.allocs);
+  // Only attempts beyond those that release 0.4 keeps count. record_attempt() adds one while the job
+  // is still ended, and may drop the oldest; neither changes this count.
+  constexpr size_t kAttemptBytes = 256;
+  const std::vector<Attempt>& earlier = job.attempts->earlier;
+  const bool recorded =
+      !earlier.empty() && !job.allocs.empty() && earlier.back().number == job.attempt;
+  const size_t attempts = std::clamp<size_t>(earlier.size() - (recorded ? 1 : 0),
+                                             kMaxDetailedAttempts, kMaxEarlierAttempts - 1);
+  return encoded_bytes(job.spec, true) - sheet_bytes_of(job) + encoded_bytes(job.allocs) +
+         (attempts - kMaxDetailedAttempts) * kAttemptBytes;
 }
 
 size_t JobTable::sheet_bytes_of(const Job& job) {

@@ -201,11 +201,15 @@ StopCause stop_cause(const Tables& tables, const Job& job) {
 void record_attempt(const Tables& tables, Job& job) {
   if (!tables.follows(rule::kAttempts) || job.allocs.empty()) return;
   Attempt attempt = current_attempt(job);
-  edit_attempts(job, [&attempt](AttemptLog& log) {
+  const size_t most =
+      tables.follows(rule::kLongAttemptLog) ? kMaxEarlierAttempts : kMaxDetailedAttempts;
+  edit_attempts(job, [&attempt, most](AttemptLog& log) {
     if (log.first_start_ms == 0) log.first_start_ms = attempt.start_ms;
     log.useful_ms += useful_ms(attempt);
     log.earlier_cpu_ms += attempt.usage.cpu_ms;
-    if (log.earlier.size() >= kMaxEarlierAttempts) log.earlier.erase(log.earlier.begin());
+    if (log.earlier.size() >= most) log.earlier.erase(log.earlier.begin());
+    if (log.earlier.size() >= kMaxDetailedAttempts)
+      log.earlier[log.earlier.size() - kMaxDetailedAttempts].reason.clear();
     log.earlier.push_back(std::move(attempt));
   });
 }
