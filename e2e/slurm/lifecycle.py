@@ -70,7 +70,7 @@ def failing_task_keeps_its_code(folder: pathlib.Path) -> None:
         '[ $SLURM_PROCID = 0 ] && { trap "$2" TERM; touch up.$1; exec sleep 100; }\n'
         "until [ -e up.$1 ]; do sleep 0.1; done; exit $1\n"
     )
-    steps = 'srun -K -n2 sh ../task 41 ""; srun -K -n2 sh ../task 42 -'
+    steps = 'srun -K -n2 sh ../task 41 -; srun -K -n2 sh ../task 42 ""'
     for job in [
         checks.submit(folder, f"-N{hosts} -n2 --wrap 'mkdir {hosts}; cd {hosts}; {steps}'")
         for hosts in (1, 2)

@@ -18,6 +18,7 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/codes/code.h"
+#include "libxce/model/exit_severity.h"
 #include "libxce/model/host_names.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/words.h"
@@ -37,10 +38,12 @@ JobRow batch_row(const Job& job, const Facts& facts) {
   return row;
 }
 
-// At the job's time limit its parts are cancelled.
+// At the job's time limit its parts are cancelled. So is a step that a signal has killed.
 JobState state_of_part(const Job& part, const Job& job) {
   const bool both = part.state == JobState::kTimeout && job.state == JobState::kTimeout;
-  return both ? JobState::kKilled : part.state;
+  const bool signalled = part.spec.step != nullptr && part.state == JobState::kFailed &&
+                         part.exit_signal != 0 && part.why != Why::kMemory;
+  return both || signalled ? JobState::kKilled : part.state;
 }
 
 void add_usage(const Usage& more, Rare<Usage>* to) {
@@ -50,11 +53,18 @@ void add_usage(const Usage& more, Rare<Usage>* to) {
   *to = sum;
 }
 
-// Orders the results of a step's hosts. srun stops the other tasks with SIGTERM when one fails, so
-// that signal ranks below every other failure.
+// Orders the results of a step's hosts. An exceeded limit explains the other hosts' failures.
 int severity_of(const Job& record) {
-  if (record.exit_code == 0) return 0;
-  return record.why == Why::kSignal && record.exit_signal == SIGTERM ? 1 : record.exit_code + 1;
+  const bool over_limit = record.why == Why::kMemory || record.state == JobState::kTimeout;
+  return exit_severity(record.exit_code, record.exit_signal) + (over_limit ? kMaxExitSeverity : 0);
+}
+
+void derive_exit_code(const Job& step, JobRow* job) {
+  if (exit_severity(step.exit_code, step.exit_signal) <=
+      exit_severity(job->worst_step, job->worst_signal))
+    return;
+  job->worst_step = step.exit_code;
+  job->worst_signal = step.exit_signal;
 }
 
 // If tasks outlast that SIGTERM, the step is killed, and only its job has the failed task's result.
@@ -63,6 +73,7 @@ void restore_first_failure(const Job& job, Job* step) {
   if (failure.empty() || failure.step != step->spec.step->number || step->why == Why::kMemory ||
       (step->exit_signal != SIGTERM && step->exit_signal != SIGKILL))
     return;
+  if (step->state == JobState::kKilled) step->state = JobState::kFailed;
   step->exit_code = failure.exit_code;
   step->exit_signal = static_cast<uint8_t>(failure.exit_signal);
 }
@@ -149,7 +160,7 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
       if (!is_step_of(step, job)) continue;
       restore_first_failure(job, &step);
       add_part({step, absl::StrCat(step.spec.step->number), &facts});
-      rows[own].worst_step = std::max<int>(rows[own].worst_step, step.exit_code);
+      derive_exit_code(step, &rows[own]);
       add_usage(step.usage, &of_steps);
     }
     rows[own].job.usage = total_usage(job, of_steps);

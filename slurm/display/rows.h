@@ -32,7 +32,7 @@ struct JobRow {
   Job job;           // of a step: what all its hosts did
   std::string step;  // "0", "batch"; "": the job
   const Facts* facts;
-  int worst_step = 0;  // of a job: the highest exit code of its steps
+  int worst_step = 0, worst_signal = 0;  // of a job: the exit code and signal of its worst step
 };
 
 // The steps of these jobs, in their order, each job before its own. records: jobs that are steps,

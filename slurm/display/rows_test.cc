@@ -141,6 +141,28 @@ TEST(JobRows, AJobHasARowForItsScriptAndForEachStep) {
   EXPECT_EQ(account_text("derived%3", {rows[0]}), "3:0 \n");
 }
 
+// The state and exit code of a step whose hosts ended with these codes, and its job's derived code.
+std::string step_result(const std::vector<int>& codes) {
+  std::vector<Job> records;
+  for (const int code : codes) {
+    Job record = job(100 + records.size(), "solver", JobState::kFailed);
+    Step step;
+    step.job = 17;
+    record.spec.step = std::make_shared<Step>(step);
+    record.exit_code = code;
+    record.exit_signal = static_cast<uint8_t>(code > 128 ? code - 128 : 0);
+    records.push_back(std::move(record));
+  }
+  const std::vector<JobRow> rows = rows_of({job(17, "x", JobState::kTimeout)}, records, kFacts);
+  return account_text("state%9,exitcode%4", {rows.at(2)}) + account_text("derived%4", {rows[0]});
+}
+
+TEST(JobRows, TheFailedTaskOutranksThoseThatWereStopped) {
+  EXPECT_EQ(step_result({137, 42, 143}), "   FAILED 42:0 \n42:0 \n");
+  EXPECT_EQ(step_result({143, 134, 137}), "CANCELLED  0:6 \n 0:6 \n");
+  EXPECT_EQ(step_result({143}), "CANCELLED 0:15 \n0:15 \n");
+}
+
 TEST(JobRows, WhatASignalDidIsToldOfTheSteps) {
   Job killed = job(19, "x", JobState::kKilled);
   killed.exit_code = 143;

@@ -14,6 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "libxce/base/new_file.h"
+#include "libxce/model/exit_severity.h"
 #include "libxce/stream/labels.h"
 #include "libxce/stream/messages.h"
 #include "libxce/stream/turn.h"
@@ -40,11 +41,10 @@ int code_of(int status) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-// Orders the tasks' statuses. srun stops the other tasks with SIGTERM when one fails, so for
-// Slurm's accounting that signal ranks below every other failure.
+// Orders the tasks' statuses.
 int severity_of(int status, bool slurm) {
-  if (status == 0) return 0;
-  return slurm && WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM ? 1 : code_of(status) + 1;
+  if (!slurm) return code_of(status);
+  return exit_severity(code_of(status), WIFSIGNALED(status) ? WTERMSIG(status) : 0);
 }
 
 class Step {

@@ -1,5 +1,6 @@
 #include "controller/state/tables/job_table.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
