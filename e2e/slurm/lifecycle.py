@@ -127,6 +127,9 @@ def variables_follow_updates(folder: pathlib.Path) -> None:
     show = "echo $SLURM_NTASKS,$SLURM_CPUS_PER_TASK,$SLURM_MEM_PER_NODE,$SLURM_MEM_PER_CPU"
     for request, update, shown in (
         ("-n4 -c8 --mem=8G", "NumTasks=3 CPUsPerTask=2 MinMemoryNode=1000", "3,2,1000,"),
+        ("", "NumTasks=3 MinMemoryNode=300", "3,,300,"),
+        ("-N2 --ntasks-per-node=2 --mem=100", "NumNodes=1", "2,,100,"),
+        ("--gres=gpu:1 --mem-per-gpu=100", "MinMemoryNode=300", ",,300,"),
         ("--mem=8G", "MinMemoryCPU=100", ",,,100"),
         ("--mem-per-cpu=100", "MinMemoryNode=300", ",,300,"),
     ):

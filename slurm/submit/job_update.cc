@@ -134,6 +134,15 @@ JobControl JobUpdate::for_job(const Job& job) const {
   const auto will_have = [&](JobChange what, uint32_t given, uint32_t there) {
     return (control.modify_mask & bit_of(what)) != 0 ? given : there;
   };
+  // Tasks that --ntasks-per-node implied follow the number of hosts.
+  const uint64_t per_host = job.spec.options->tasks_per_host;
+  if (per_host != 0 && job.spec.options->tasks == per_host * job.spec.nodes &&
+      (control.modify_mask & (kNodes | bit_of(JobChange::tasks))) == kNodes) {
+    JobOptions options = to.options;
+    options.tasks = static_cast<uint32_t>(std::min<uint64_t>(per_host * to.nodes, UINT32_MAX));
+    to.options = std::move(options);
+    control.modify_mask |= bit_of(JobChange::tasks);
+  }
   if (all_cpus_ != 0) {  // a job without tasks has one a host
     const uint32_t tasks =
         std::max({will_have(JobChange::tasks, to.options->tasks, job.spec.options->tasks),

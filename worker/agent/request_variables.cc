@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <cstdlib>
 
+#include "libxce/model/host_choice.h"
+
 namespace xce::worker {
 namespace {
 
@@ -36,10 +38,28 @@ class NumericVariables {
   std::vector<std::string>* env_;
 };
 
+uint64_t requested_gpus(const std::vector<Gres>& resources) {
+  uint64_t gpus = 0;
+  for (const Gres& gres : resources) gpus += is_kind_of(gres.name, "gpu") ? gres.count : 0;
+  return gpus;
+}
+
+// Whether the request has the memory that --mem-per-gpu would give it.
+bool has_memory_per_gpu(const JobSpec& request, uint64_t per_gpu_mb) {
+  const uint64_t cpus = std::max(request.cpus, 1U);
+  const uint64_t per_task_mb = per_gpu_mb * requested_gpus(request.options->task_gres);
+  return request.memory_mb == per_gpu_mb * requested_gpus(request.gres) &&
+         request.options->memory_per_cpu_mb == (per_task_mb + cpus - 1) / cpus;
+}
+
 void refresh_memory(const JobSpec& request, uint64_t threads, NumericVariables* variables) {
   const uint64_t old_per_cpu_mb = variables->get("SLURM_MEM_PER_CPU");
-  if (old_per_cpu_mb == 0 && variables->get("SLURM_MEM_PER_NODE") == 0) return;
+  const uint64_t per_gpu_mb = variables->get("SLURM_MEM_PER_GPU");
   const uint64_t per_thread_mb = request.options->memory_per_cpu_mb;
+  if (per_gpu_mb != 0 && has_memory_per_gpu(request, per_gpu_mb)) return;
+  const bool submitted = old_per_cpu_mb + per_gpu_mb + variables->get("SLURM_MEM_PER_NODE") != 0;
+  if (!submitted && per_thread_mb != 0) return;  // like the queue's default: see tell_slurm()
+  variables->set("SLURM_MEM_PER_GPU", 0);
   variables->set("SLURM_MEM_PER_NODE", per_thread_mb == 0 ? request.memory_mb : 0);
   if ((old_per_cpu_mb + threads - 1) / threads != per_thread_mb) {  // the request was rounded up
     variables->set("SLURM_MEM_PER_CPU", per_thread_mb * threads);
@@ -51,12 +71,17 @@ void refresh_memory(const JobSpec& request, uint64_t threads, NumericVariables* 
 void refresh_request_variables(const JobSpec& request, std::vector<std::string>* env) {
   if (!request.options->slurm || request.step != nullptr) return;
   NumericVariables variables(env);
-  variables.update("SLURM_NTASKS", request.options->tasks);
-  variables.update("SLURM_NPROCS", request.options->tasks);
+  if (request.options->tasks != 0) {
+    variables.set("SLURM_NTASKS", request.options->tasks);
+    variables.set("SLURM_NPROCS", request.options->tasks);
+  }
 
   // With one thread per core, Slurm's variables count cores, while the request counts threads.
   const uint64_t task_threads = variables.get("XCE_CPUS_PER_TASK");
-  if (task_threads != 0 && variables.get("SLURM_CPUS_PER_GPU") != 0) return;  // ratio unknown
+  if (task_threads != 0 && variables.get("SLURM_CPUS_PER_GPU") != 0) {  // the ratio is unknown
+    if (request.options->memory_per_cpu_mb == 0) refresh_memory(request, 1, &variables);
+    return;
+  }
   const uint64_t task_cpus = std::max<uint64_t>(variables.get("SLURM_CPUS_PER_TASK"), 1);
   const uint64_t threads = std::max<uint64_t>(task_threads / task_cpus, 1);
   variables.update("SLURM_CPUS_PER_TASK", std::max<uint64_t>(request.cpus / threads, 1));

@@ -10,7 +10,7 @@
 
 namespace xce::worker {
 
-// Corrects the variables for tasks, CPUs per task and memory that `env` has. `request` is the job's
+// Corrects the variables for tasks, CPUs per task and memory in `env`. `request` is the job's
 // as the controllers have it, not this host's share.
 void refresh_request_variables(const JobSpec& request, std::vector<std::string>* env);
 

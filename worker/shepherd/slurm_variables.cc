@@ -95,6 +95,7 @@ Variables of_job(const Job& job, const std::vector<std::string>& env) {
   if (options.whole_hosts || options.min_cpus != 0 || !submitted(env, "SLURM_OVERCOMMIT").empty())
     tasks = slots_of(cpus, env);
   return {{"SLURM_JOB_NAME", job.spec.name},
+          {"SLURM_JOB_RESERVATION", options.reservation},
           {"SLURM_TASKS_PER_NODE", fold(tasks)},
           {"SLURM_JOB_CPUS_PER_NODE", fold(cpus)},
           {"SLURM_RESTART_COUNT", job.starts == 0 ? "" : std::to_string(job.starts)}};
