@@ -123,6 +123,16 @@ def variables_count_as_options(folder: pathlib.Path) -> None:
 
 
 @case
+def other_spellings_of_values(folder: pathlib.Path) -> None:
+    options = "-C small,small --qos=Normal --signal=b:USR1@7200 -d Singleton -m Cyclic -x 'n2 n3'"
+    job = checks.submit(folder, f"-H {options} --wrap true")
+    show = f"squeue -h -j {job} -o '%f %q %E'"
+    checks.expect(folder, show, "small&small normal singleton(unfulfilled)")
+    cases.sh(f"scontrol update jobid={job} QOS=NORMAL Dependency=0", folder)
+    checks.expect(folder, show, "small&small normal (null)")
+
+
+@case
 def variables_follow_updates(folder: pathlib.Path) -> None:
     show = "echo $SLURM_NTASKS,$SLURM_CPUS_PER_TASK,$SLURM_MEM_PER_NODE,$SLURM_MEM_PER_CPU"
     for request, update, shown in (

@@ -25,6 +25,7 @@
 #include "slurm/display/show.h"
 #include "slurm/display/words.h"
 #include "slurm/submit/job_update.h"
+#include "slurm/submit/stored_names.h"
 #include "slurm/submit/submitting.h"
 #include "slurm/submit/when.h"
 
@@ -224,6 +225,7 @@ int update_jobs(const std::string& ids, const Settings& settings) {
   if (!update.ok()) return complain(kCall, update.status());
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
     RETURN_IF_ERROR(find_awaited(session, update->awaited(), update->spec()));
+    RETURN_IF_ERROR(use_stored_names(session, update->spec()));
     return each_job(session, {ids}, [&](const cli::Resolved& target) {
       Job first;
       const absl::Status read = session.all_jobs(filter_of(target), [&](const Job& job) {

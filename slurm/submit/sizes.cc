@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "frontend/text/parse.h"
@@ -111,7 +112,10 @@ bool read_size_option(const std::string& option, const std::string& text, Reques
   }
   if (option == "nodes") return read_node_range(text, request);
   if (option == "nodelist") return read_nodelist(text, request);
-  if (option == "exclude") request->exclude = text;
+  if (option == "exclude") {
+    request->exclude =
+        absl::StrJoin(absl::StrSplit(text, absl::ByAnyChar(", "), absl::SkipEmpty()), ",");
+  }
   if (option == "relative") return read_number(text, &request->relative.emplace(), 0);
   if (option == "gres") return read_gres_option(text, request);
   if (option == "gpus") return read_gpu_option(text, &request->gpus);
@@ -119,13 +123,14 @@ bool read_size_option(const std::string& option, const std::string& text, Reques
   if (option == "gpus-per-task") return read_gpu_option(text, &request->gpus_per_task);
   if (option == "tres-per-task") return read_tres_per_task(text, request);
   if (option == "oversubscribe") request->exclusive = Request::kShared;
+  const std::string word = absl::AsciiStrToLower(text);
   if (option == "exclusive") {
-    const bool by_group = text == "user" || text == "mcs";
+    const bool by_group = word == "user" || word == "mcs";
     request->exclusive = by_group ? Request::kOwnHosts : Request::kWholeHosts;
-    return by_group || text.empty() || text == "exclusive" || text == "1" || text == "topo";
+    return by_group || word.empty() || word == "exclusive" || word == "1" || word == "topo";
   }
   if (option != "distribution") return true;
-  const auto distribution = layout::Distribution::parse(text);
+  const auto distribution = layout::Distribution::parse(word);
   if (distribution) request->distribution = *distribution;
   return distribution.has_value();
 }

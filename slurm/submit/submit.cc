@@ -109,8 +109,9 @@ bool read_licenses(const std::string& text, Draft& draft) {
 }
 
 // Which of "rack*2" hosts of several kinds are how many, XCE cannot say.
-bool read_constraint(const std::string& text, Draft& draft) {
-  draft.options.features = text;
+template <auto field>
+bool read_features(const std::string& text, Draft& draft) {
+  at(draft, field) = absl::StrJoin(absl::StrSplit(text, ',', absl::SkipEmpty()), "&");
   return text.find('*') == text.npos;
 }
 
@@ -146,7 +147,7 @@ bool read_begin(const std::string& text, Draft& draft) {
 // "USR1", "USR1@60", "B:USR1@60". "R:" is about reservations that begin late: there are none.
 bool read_signal(const std::string& text, Draft& draft) {
   const size_t colon = text.find(':');
-  const std::string whom = colon == text.npos ? "" : text.substr(0, colon);
+  const std::string whom = colon == text.npos ? "" : absl::AsciiStrToUpper(text.substr(0, colon));
   if (whom.find_first_not_of("BR") != whom.npos) return false;
   const size_t at = text.find('@');
   uint32_t before_s = 60;
@@ -178,7 +179,7 @@ bool read_array(const std::string& text, Draft& draft) {
 }
 
 bool read_dependency(const std::string& text, Draft& draft) {
-  if (text.empty()) return draft.awaited.clear(), true;
+  if (text.empty() || text == "0") return draft.awaited.clear(), true;
   auto awaited = parse_dependencies(text, &draft.options.any_dependency);
   if (!awaited.ok()) return false;
   draft.awaited = *std::move(awaited);
@@ -276,8 +277,8 @@ constexpr Reader kReaders[] = {
     {"partition", read_partition},
     {"qos", text<&JobOptions::qos>},
     {"reservation", first<&JobOptions::reservation>},
-    {"constraint", read_constraint, Why::kBadFeature},
-    {"prefer", text<&JobOptions::preferred_features>},
+    {"constraint", read_features<&JobOptions::features>, Why::kBadFeature},
+    {"prefer", read_features<&JobOptions::preferred_features>, Why::kBadFeature},
     {"exclude", text<&JobOptions::refused_hosts>},
     {"tmp", read_tmp},
     {"extra-node-info", read_node_info},
@@ -538,6 +539,7 @@ absl::StatusOr<std::vector<Awaited>> parse_dependencies(std::string_view text, b
   for (size_t at = 0; at <= text.size();) {
     const size_t end = std::min(text.find_first_of(",?:", at), text.size());
     std::string piece(text.substr(at, end - at));
+    absl::AsciiStrToLower(&piece);
     at = end + 1;
     if (piece == "singleton" && !open) {
       out.push_back({DependencyKind::kSingleton});

@@ -33,6 +33,7 @@
 #include "slurm/display/show.h"
 #include "slurm/display/words.h"
 #include "slurm/submit/sizes.h"
+#include "slurm/submit/stored_names.h"
 
 extern char** environ;  // POSIX
 
@@ -313,6 +314,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   const auto session = connect(kPatientMs);
   absl::Status status = session.status();
   if (status.ok()) status = find_awaited(**session, asked->awaited, &job);
+  if (status.ok()) status = use_stored_names(**session, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
   client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));
   const auto unknown = unknown_queue(**session, asked->queues);

@@ -102,6 +102,8 @@ inline constexpr Rule kBoundedPrecedence{kVersion05};
 inline constexpr Rule kChargeFromPlacement{kVersion05};
 // A job fails for lack of memory if one of its steps did.
 inline constexpr Rule kStepMemoryFailures{kVersion05};
+// A Slurm job's warning signal may be earlier than its queue's default time limit allows.
+inline constexpr Rule kEarlySlurmWarnings{kVersion05};
 // A requeue can change the resources of a finished job.
 inline constexpr Rule kRequeueWithChanges{kVersion05};
 // A step that ended after a restored backup was taken does not fail its attempt.
