@@ -1,6 +1,7 @@
 #include "slurm/command.h"
 
 #include <getopt.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
 #include "libxce/base/argv.h"
@@ -40,7 +42,9 @@ std::string long_form(const Option& option) {
 
 // What a variable says of an option without a value.
 bool is_on(std::string_view text) {
-  return text.empty() || text == "yes" || std::atoi(std::string(text).c_str()) != 0;
+  const std::string word = absl::AsciiStrToLower(std::string(text));
+  return word.empty() || word == "yes" || word == "true" || word == "t" ||
+         std::atoi(word.c_str()) != 0;
 }
 
 void print_warnings(const std::vector<std::string>& warnings) {
@@ -48,20 +52,61 @@ void print_warnings(const std::vector<std::string>& warnings) {
   for (const std::string& warning : warnings) cli::complain("warning: " + warning);
 }
 
-// Variables whose names do not begin with their command's prefix.
+enum class VariableScope { kAnywhere, kInJob, kOutsideJob };
+
+// Variables besides the one that an option names, which they override. The first one wins. Inside a
+// job, some of them only describe that job.
 constexpr struct {
   std::string_view command, option;
   const char* name;
+  VariableScope scope = VariableScope::kAnywhere;
 } kOtherVariables[] = {
-    {"srun", "container", "SRUN_CONTAINER"},  {"srun", "container-id", "SRUN_CONTAINER_ID"},
-    {"srun", "segment", "SRUN_SEGMENT_SIZE"}, {"srun", "input", "SRUN_INPUT"},
-    {"srun", "output", "SRUN_OUTPUT"},        {"srun", "error", "SRUN_ERROR"},
+    {"salloc", "clusters", "SLURM_CLUSTERS"},
+    {"salloc", "container", "SALLOC_CONTAINER_TYPE"},
+    {"salloc", "hint", "SLURM_HINT", VariableScope::kOutsideJob},
+    {"sbatch", "clusters", "SLURM_CLUSTERS"},
+    {"sbatch", "container", "SBATCH_CONTAINER_TYPE"},
+    {"sbatch", "hint", "SLURM_HINT", VariableScope::kOutsideJob},
+    {"srun", "chdir", "SLURM_WORKING_DIR"},
+    {"srun", "consolidate-segments", "SRUN_CONSOLIDATE_SEGMENTS"},
+    {"srun", "container", "SRUN_CONTAINER"},
+    {"srun", "container", "SRUN_CONTAINER_TYPE"},
+    {"srun", "container-id", "SRUN_CONTAINER_ID"},
+    {"srun", "cpus-per-task", "SRUN_CPUS_PER_TASK"},
+    {"srun", "cpus-per-task", "SLURM_CPUS_PER_TASK", VariableScope::kOutsideJob},
+    {"srun", "error", "SRUN_ERROR"},
+    {"srun", "export", "SRUN_EXPORT_ENV"},
+    {"srun", "gres", "SLURM_STEP_GRES", VariableScope::kInJob},
+    {"srun", "input", "SRUN_INPUT"},
+    {"srun", "ntasks-per-core", "SLURM_NTASKS_PER_CORE", VariableScope::kOutsideJob},
+    {"srun", "ntasks-per-socket", "SLURM_NTASKS_PER_SOCKET", VariableScope::kOutsideJob},
+    {"srun", "output", "SRUN_OUTPUT"},
+    {"srun", "segment", "SRUN_SEGMENT_SIZE"},
+    {"srun", "spread-segments", "SRUN_SPREAD_SEGMENTS"},
+    {"srun", "tres-per-task", "SLURM_TRES_PER_TASK"},
 };
+
+int error_exit_code = 1;
+int immediate_exit_code = 1;
+
+// Leaves `to` alone if the variable is unset or empty.
+absl::Status read_numeric_variable(const char* name, int base, int least, int most, int* to) {
+  const char* const text = std::getenv(name);
+  if (text == nullptr || *text == '\0') return absl::OkStatus();
+  char* end = nullptr;
+  const int64_t value = std::strtoll(text, &end, base);
+  if (*end != '\0' || value < least || value > most)
+    return absl::InvalidArgumentError(absl::StrCat("Invalid value of ", name));
+  *to = static_cast<int>(value);
+  return absl::OkStatus();
+}
 
 // The value that the environment gives to an option, or null.
 const char* variable_for(const Command& command, const Option& option) {
   for (const auto& other : kOtherVariables) {
     if (other.command != command.name || other.option != option.name) continue;
+    const bool in_job = std::getenv("SLURM_JOB_ID") != nullptr;
+    if (other.scope == (in_job ? VariableScope::kOutsideJob : VariableScope::kInJob)) continue;
     if (const char* const text = std::getenv(other.name)) return text;
   }
   if (*option.variable == '\0') return nullptr;
@@ -125,6 +170,8 @@ absl::StatusOr<Given> parse_variables(const Command& command) {
   for (const Option& option : command.options) {
     const char* text = variable_for(command, option);
     if (text == nullptr || (option.value == Option::kNo && !is_on(text))) continue;
+    if (*text == '\0' && option.value == Option::kNeeded && option.effect == Effect::kRefused)
+      continue;  // it asks for nothing
     // SBATCH_DEBUG=3 is the same as -vvv.
     const bool counts = std::string_view(option.name) == "verbose";
     for (int n = counts ? std::clamp(std::atoi(text), 1, 9) : 1; n > 0; --n)
@@ -133,6 +180,19 @@ absl::StatusOr<Given> parse_variables(const Command& command) {
   given.mark_inherited();
   return given;
 }
+
+absl::Status apply_submit_variables(const Command& command) {
+  const std::string_view name = command.name;
+  if (name != "sbatch" && name != "srun" && name != "salloc") return absl::OkStatus();
+  RETURN_IF_ERROR(read_numeric_variable("SLURM_EXIT_ERROR", 10, 1, 255, &error_exit_code));
+  RETURN_IF_ERROR(read_numeric_variable("SLURM_EXIT_IMMEDIATE", 10, 1, 255, &immediate_exit_code));
+  int mask = -1;
+  RETURN_IF_ERROR(read_numeric_variable("SLURM_UMASK", 8, 0, 0777, &mask));
+  if (mask >= 0 && name != "salloc") ::umask(static_cast<mode_t>(mask));
+  return absl::OkStatus();
+}
+
+void use_immediate_exit_code() { error_exit_code = immediate_exit_code; }
 
 absl::StatusOr<Given> parse_script(const Command& command, const std::string& name,
                                    const std::string& script, bool ignore_pbs) {
@@ -191,7 +251,7 @@ absl::StatusOr<std::unique_ptr<cli::Session>> connect(int deadline_ms) {
 
 int complain(const std::string& text) {
   cli::complain("error: " + text);
-  return 1;
+  return error_exit_code;
 }
 
 int complain(const std::string& call, const absl::Status& status) {

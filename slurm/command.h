@@ -31,6 +31,11 @@ struct Command {
 absl::StatusOr<Given> parse(const Command& command, const std::vector<std::string>& words);
 // The options that the environment gives by their variables.
 absl::StatusOr<Given> parse_variables(const Command& command);
+// Applies SLURM_UMASK, SLURM_EXIT_ERROR and SLURM_EXIT_IMMEDIATE to this process, if the command is
+// one that reads them.
+absl::Status apply_submit_variables(const Command& command);
+// Call when --immediate gives up. From then on, complain() returns SLURM_EXIT_IMMEDIATE.
+void use_immediate_exit_code();
 // The options of a script's #SBATCH, #PBS and #BSUB lines.
 absl::StatusOr<Given> parse_script(const Command& command, const std::string& name,
                                    const std::string& script, bool ignore_pbs = false);
@@ -44,7 +49,7 @@ inline constexpr int kReadMs = 8000;
 // Tells people at a terminal when it has to wait; programs take every word for an error.
 absl::StatusOr<std::unique_ptr<cli::Session>> connect(int deadline_ms = kReadMs);
 
-// "squeue: error: <text>" on standard error. Gives the exit code 1.
+// "squeue: error: <text>" on standard error. Gives the exit code: 1, or SLURM_EXIT_ERROR.
 int complain(const std::string& text);
 // The same in Slurm's form for calls that have failed: "slurm_load_jobs error: Unable to contact
 // slurm controller (connect failure)". call: "slurm_load_jobs".

@@ -45,6 +45,8 @@ int run(const Command& command, const std::vector<std::string>& words) {
   if (typed->has("help")) return cli::print(help_text(command)), 0;
   if (typed->has("usage")) return cli::print(usage_text(command)), 0;
   if (typed->has("version")) return cli::print("slurm 22.05.8\n"), 0;
+  if (const absl::Status applied = apply_submit_variables(command); !applied.ok())
+    return complain_of_usage(command, applied);
   given->add(*typed);
   if (given->has("verbose") && !command.first_word_ends_options && command.run != scancel().run)
     print_options(command, *given);

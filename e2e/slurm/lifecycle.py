@@ -133,6 +133,18 @@ def other_spellings_of_values(folder: pathlib.Path) -> None:
 
 
 @case
+def variables_without_options(folder: pathlib.Path) -> None:
+    checks.expect(folder, "SLURM_UMASK=027 sbatch -QW -o out --wrap umask; cat out", "0027")
+    checks.expect_match(folder, "SLURM_UMASK=9 srun true", "SLURM_UMASK", code=255)
+    cases.sh("SLURM_EXIT_ERROR=63 sbatch -p nope --wrap true", folder, code=63)
+    cases.sh("SLURM_EXIT_IMMEDIATE=64 salloc -I1 --begin=now+1hour true", folder, code=64)
+    checks.expect_match(folder, "SLURM_TEST_EXEC=1 srun nope", "Can not execute", code=1)
+    checks.expect(folder, "SLURM_WORKING_DIR=/usr srun -Q pwd", "/usr")
+    checks.expect(folder, "SLURM_CPUS_PER_TASK=3 srun -Q printenv SLURM_JOB_CPUS_PER_NODE", "3")
+    checks.expect(folder, "A=1 SLURM_EXPORT_ENV=NONE SRUN_EXPORT_ENV=ALL srun -Q printenv A", "1")
+
+
+@case
 def variables_follow_updates(folder: pathlib.Path) -> None:
     show = "echo $SLURM_NTASKS,$SLURM_CPUS_PER_TASK,$SLURM_MEM_PER_NODE,$SLURM_MEM_PER_CPU"
     for request, update, shown in (

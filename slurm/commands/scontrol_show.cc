@@ -481,6 +481,8 @@ int scontrol_write_config(std::string path) {
   if (!facts.ok()) return complain(kCall, facts.status());
   const auto text = config_file(**session, *facts);
   if (!text.ok()) return complain(kCall, text.status());
+  const char* const variable = std::getenv("SLURM_CONF_OUT");
+  if (path.empty() && variable != nullptr) path = variable;
   if (path.empty()) path = "slurm.conf." + time_text(Facts(), facts->now_ms, "");
   if (!(std::ofstream(path) << *text << std::flush)) return complain("cannot write " + path);
   cli::print("Slurm config saved to " + path + "\n");

@@ -152,6 +152,7 @@ int run_in(cli::Session& session, const Job& job, const Given& given, const Surr
   });
   if (killed) report_stopped_job(job.id);
   run_here(given.text("epilog"), tasks);
+  if (given.has("immediate") && absl::IsUnavailable(code.status())) use_immediate_exit_code();
   return code.ok() ? *code : refuse(code.status());
 }
 
@@ -178,10 +179,8 @@ int run_inside(const Given& given, Surroundings around, cli::TaskRun tasks) {
 // Variables that set an option besides those in the table. The options of `typed` override them.
 Given with_older_variables(const Given& typed) {
   Given given, rest;
-  for (const auto& [variable, option] : {std::pair("SLURM_NPROCS", "ntasks"),
-                                         {"SLURM_NNODES", "nodes"},
-                                         {"SRUN_CPUS_PER_TASK", "cpus-per-task"},
-                                         {"SRUN_EXPORT_ENV", "export"}})
+  for (const auto& [variable, option] :
+       {std::pair("SLURM_NPROCS", "ntasks"), {"SLURM_NNODES", "nodes"}})
     if (const char* const text = std::getenv(variable); text != nullptr && !typed.has(option))
       given.add(option, text);
   const char* const listed = std::getenv("SLURM_ARBITRARY_NODELIST");
@@ -209,6 +208,9 @@ int run(const Given& typed) {
   if (!given.ok()) return complain(std::string(given.status().message()));
   if (given->words.empty()) return complain("No command given to execute."), kUsage;
   print_options(*given);
+  if (std::getenv("SLURM_TEST_EXEC") != nullptr && !given->has("multi-prog") &&
+      find_command(given->words[0]).empty())
+    return complain("Can not execute " + given->words[0]);
   // Tasks that do not get this PATH still run the program that it names.
   if (!exports_all(given->text("export")) && !given->has("multi-prog") &&
       !given->has("container-image"))

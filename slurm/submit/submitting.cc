@@ -399,8 +399,10 @@ absl::StatusOr<std::unique_ptr<cli::Allocation>> allocate(
   });
   if (limited) ::timer_delete(timer);
   if (absl::IsCancelled(allocation.status())) {
-    if (limited && cli::steady_ms() >= give_up_ms)
+    if (limited && cli::steady_ms() >= give_up_ms) {
+      use_immediate_exit_code();
       return absl::CancelledError("Requested nodes are busy");
+    }
     if (id != 0) cli::complain(absl::StrCat("Job allocation ", id, " has been revoked."));
   }
   if (allocation.ok() && id != 0 && !quiet)
