@@ -213,6 +213,21 @@ def only_the_failed_dependency_is_marked(folder: pathlib.Path) -> None:
 
 
 @case
+def first_task_tells_its_id_from_the_arrays(folder: pathlib.Path) -> None:
+    (folder / "stop").write_text("scancel $SLURM_JOB_ID$1\n")
+    for command, states in (
+        ("scancel $SLURM_JOB_ID", "CA CD"),
+        ("scancel $SLURM_ARRAY_JOB_ID", "CA CA"),
+        ("scontrol requeuehold $SLURM_JOB_ID", "CD PD"),
+        ("sh stop", "CA CD"),
+        ('sh stop "_*"', "CA CA"),
+    ):
+        script = f"[ $SLURM_ARRAY_TASK_ID = 2 ] && exit; {command}; sleep 100"
+        job = checks.submit(folder, f"-a 1-2%1 --wrap '{script}'")
+        checks.eventually(folder, f"squeue -hr -t all -j {job} -o %t | sort | xargs", states)
+
+
+@case
 def sacct_expands_arrays(folder: pathlib.Path) -> None:
     job = checks.submit(folder, "-H -a 1,5 --wrap true")
     checks.expect(folder, f"sacct --array -nP -j {job} -o jobid", f"{job}_1\n{job}_5")

@@ -18,6 +18,7 @@
 #include "libxce/model/host_names.h"
 #include "slurm/commands.h"
 #include "slurm/display/choice.h"
+#include "slurm/display/own_task.h"
 #include "slurm/display/show.h"
 #include "slurm/display/words.h"
 
@@ -194,7 +195,7 @@ absl::StatusOr<JobControl> control_of(const Given& given) {
 absl::StatusOr<int> cancel(const Given& given) {
   ASSIGN_OR_RETURN(JobControl control, control_of(given));
   ASSIGN_OR_RETURN(const Choice choice, choice_of(given));
-  std::vector<cli::JobRef> jobs;
+  std::vector<StepRef> named;
   std::vector<std::pair<cli::JobRef, uint32_t>> steps;
   for (const std::string& word : given.words) {
     const auto refs = parse_steps(word);
@@ -207,13 +208,17 @@ absl::StatusOr<int> cancel(const Given& given) {
         continue;
       }
       if (ref.step == "batch") control.signal_to = SignalTo::kScript;
-      jobs.push_back(ref.job);
+      named.push_back(ref);
     }
   }
   if (given.words.empty() && !chooses(given))
     return absl::InvalidArgumentError("No job identification provided");
 
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
+  std::vector<cli::JobRef> jobs;
+  for (const StepRef& ref : named) {
+    ASSIGN_OR_RETURN(jobs.emplace_back(), narrow_to_own_task(*session, ref, IdUse::kCancel));
+  }
   const bool signals = is_signal(control);
   Canceller canceller(*session, given, std::move(control));
   Targets targets;

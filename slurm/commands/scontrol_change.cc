@@ -22,6 +22,7 @@
 #include "slurm/commands/scontrol_show.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/format.h"
+#include "slurm/display/own_task.h"
 #include "slurm/display/show.h"
 #include "slurm/display/words.h"
 #include "slurm/submit/job_update.h"
@@ -92,14 +93,17 @@ int with_cluster(const std::string& call, const std::function<absl::StatusOr<int
 
 // Calls `each` for every job, array and task of the lists. Gives the exit code.
 absl::StatusOr<int> each_job(Session& session, const Words& lists,
-                             const std::function<int(const cli::Resolved& job)>& each) {
+                             const std::function<int(const cli::Resolved& job)>& each,
+                             bool whole_arrays = false) {
   std::vector<cli::JobRef> refs;
   int code = 0;
   for (const std::string& list : lists) {
     const auto parsed = parse_steps(list);
     if (!parsed.ok()) code = complain("Invalid job id specified for job " + list);
-    if (parsed.ok())
-      for (const StepRef& one : *parsed) refs.push_back(one.job);
+    for (StepRef& one : parsed.value_or(std::vector<StepRef>())) {
+      one.all_tasks = one.all_tasks || whole_arrays;
+      ASSIGN_OR_RETURN(refs.emplace_back(), narrow_to_own_task(session, one, IdUse::kControl));
+    }
   }
   Words missing;
   ASSIGN_OR_RETURN(const auto jobs, cli::resolve(session, refs, &missing));
@@ -160,7 +164,7 @@ absl::Status add_jobs_named(Session& session, const std::string& name, Words* id
     if (job.spec.name == name) found.insert(job.array_id != 0 ? job.array_id : job.id);
     return true;
   }));
-  for (const JobId id : found) ids->push_back(absl::StrCat(id));
+  for (const JobId id : found) ids->push_back(absl::StrCat(id, "_*"));
   return found.empty() ? absl::NotFoundError("") : absl::OkStatus();
 }
 
@@ -226,7 +230,7 @@ int update_jobs(const std::string& ids, const Settings& settings) {
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
     RETURN_IF_ERROR(find_awaited(session, update->awaited(), update->spec()));
     RETURN_IF_ERROR(use_stored_names(session, update->spec()));
-    return each_job(session, {ids}, [&](const cli::Resolved& target) {
+    const auto update_one = [&](const cli::Resolved& target) {
       Job first;
       const absl::Status read = session.all_jobs(filter_of(target), [&](const Job& job) {
         first = job;
@@ -244,7 +248,9 @@ int update_jobs(const std::string& ids, const Settings& settings) {
       control.action = JobAction::kHold;
       control.modify_mask = 0;
       return std::max(code, change_jobs(session, kCall, control, {target}));
-    });
+    };
+    const bool throttles = (update->for_job({}).modify_mask & bit_of(JobChange::array_limit)) != 0;
+    return each_job(session, {ids}, update_one, throttles);
   });
 }
 
@@ -264,7 +270,8 @@ int update_steps(const std::string& ids, const Settings& settings) {
   }
   const StepRef& ref = refs->front();
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(const cli::Resolved job, cli::resolve_one(session, ref.job));
+    ASSIGN_OR_RETURN(const cli::JobRef named, narrow_to_own_task(session, ref, IdUse::kControl));
+    ASSIGN_OR_RETURN(const cli::Resolved job, cli::resolve_one(session, named));
     JobFilter filter;
     filter.states = cli::kAliveStates;
     filter.steps = Steps::kOnly;
@@ -327,7 +334,8 @@ int write_script(const Words& words) {
   if (!same_name(words.empty() ? "" : words[0], "batch_script") || !ref.ok())
     return complain("usage: scontrol write batch_script JOB [FILE]");
   return with_cluster("slurm_load_job_script", [&](Session& session) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(const auto job, cli::resolve_one(session, *ref));
+    ASSIGN_OR_RETURN(const auto named, narrow_to_own_task(session, {*ref, "batch"}, IdUse::kShow));
+    ASSIGN_OR_RETURN(const auto job, cli::resolve_one(session, named));
     ASSIGN_OR_RETURN(const auto page,
                      session.read<client::JobPage>("", [&](xcecli_ctx_t ctx, client::JobPage* out) {
                        return client::job(ctx, job.id, out);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
@@ -132,6 +133,8 @@ absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text) {
     StepRef ref;
     if (dot != word.npos) ref.step = word.substr(dot + 1);
     std::string job = word.substr(0, dot);
+    ref.all_tasks = absl::EndsWith(job, "_*");
+    if (ref.all_tasks) job.resize(job.size() - 2);
     if (const size_t list = job.find("_["); list != job.npos) job.erase(list, 1);
     auto parsed = cli::parse_job_ref(job);
     if (!parsed.ok()) return absl::InvalidArgumentError(word);

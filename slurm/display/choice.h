@@ -44,6 +44,7 @@ std::string all_states();
 struct StepRef {
   cli::JobRef job;
   std::string step;  // "": the job with its steps
+  bool all_tasks = false;  // "17_*"
 };
 absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text);
 

@@ -16,6 +16,7 @@
 #include "libxce/model/packed_step.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/older_scheduler.h"
+#include "slurm/display/own_task.h"
 
 namespace xce::slurm {
 namespace {
@@ -96,7 +97,9 @@ absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
   if (refs.empty()) return ask(base);
 
   std::vector<cli::JobRef> jobs;
-  for (const StepRef& ref : refs) jobs.push_back(ref.job);
+  for (const StepRef& ref : refs) {
+    ASSIGN_OR_RETURN(jobs.emplace_back(), narrow_to_own_task(session, ref, IdUse::kShow));
+  }
   std::vector<std::string> unknown;
   ASSIGN_OR_RETURN(const std::vector<cli::Resolved> found, cli::resolve(session, jobs, &unknown));
   if (missing != nullptr) *missing = unknown.size();
