@@ -41,10 +41,13 @@ int code_of(int status) {
   return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-// Orders the tasks' statuses.
-int severity_of(int status, bool slurm) {
+// Orders the tasks' statuses. A SIGKILL that the step did not send goes first, because the shepherd
+// recognizes a lack of memory by it.
+int severity_of(int status, bool slurm, bool sent_sigkill) {
   if (!slurm) return code_of(status);
-  return exit_severity(code_of(status), WIFSIGNALED(status) ? WTERMSIG(status) : 0);
+  const int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+  if (number == SIGKILL && !sent_sigkill) return kMaxExitSeverity;
+  return exit_severity(code_of(status), number);
 }
 
 class Step {
@@ -79,6 +82,8 @@ class Step {
   int signal_fd_ = -1;
   size_t told_ = 0;  // tasks whose end was told
   int worst_ = 0;    // status
+  int worst_severity_ = 0;
+  bool sent_sigkill_ = false;
   stream::Labels labels_;
   Pmi pmi_;
   std::unique_ptr<PmixServer> pmix_;
@@ -164,8 +169,11 @@ void Step::tell_ends() {
     }
     task.told = true;
     ++told_;
-    if (severity_of(task.status(), plan_.slurm) > severity_of(worst_, plan_.slurm))
+    const int severity = severity_of(task.status(), plan_.slurm, sent_sigkill_);
+    if (severity > worst_severity_) {
+      worst_severity_ = severity;
       worst_ = task.status();
+    }
     if (uplink_)
       uplink_->link().send(
           stream::encode({Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()), ""}));
@@ -173,6 +181,7 @@ void Step::tell_ends() {
 }
 
 void Step::signal_all(int number) {
+  sent_sigkill_ = sent_sigkill_ || number == SIGKILL;
   for (const Task& task : tasks_) task.signal(number);
 }
 
