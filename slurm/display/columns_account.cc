@@ -62,6 +62,10 @@ std::string code_text(const JobRow& row) {
              : exit_text(row.job);
 }
 
+std::string derived_code_text(const JobRow& row) {
+  return absl::StrCat(row.worst_signal != 0 ? 0 : row.worst_step, ":", row.worst_signal);
+}
+
 int64_t ran_s(const JobRow& row) { return elapsed_s(row.job, row.facts->now_ms); }
 int64_t held_s(const JobRow& row) { return ran_s(row) * cpus_of(row.job); }
 
@@ -127,8 +131,7 @@ constexpr Field<JobRow> kFields[] = {
     field("CPUTime", 10, TEXT(long_duration(facts, held_s(row)))),
     field("CPUTimeRAW", 10, TEXT(absl::StrCat(held_s(row)))),
     field("DBIndex", -10, TEXT(absl::StrCat(place_of(job).job))),
-    field("DerivedExitCode", 15,
-          JOB_TEXT(absl::StrCat(row.worst_signal != 0 ? 0 : row.worst_step, ":", row.worst_signal))),
+    field("DerivedExitCode", 15, JOB_TEXT(derived_code_text(row))),
     field("Elapsed", 10, TEXT(long_duration(facts, ran_s(row)))),
     field("ElapsedRaw", 10, TEXT(absl::StrCat(ran_s(row)))),
     field("Eligible", 19, TEXT(time_text(facts, job.eligible_ms, "Unknown"))),

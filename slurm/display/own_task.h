@@ -1,4 +1,4 @@
-// Lets the first task of an array name itself by its ID, which is also the array's. I/O; main thread.
+// Lets an array's first task name itself by its ID, which is also the array's. I/O; main thread.
 #ifndef XCE_SLURM_DISPLAY_OWN_TASK_H_
 #define XCE_SLURM_DISPLAY_OWN_TASK_H_
 

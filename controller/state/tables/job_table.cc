@@ -151,7 +151,7 @@ uint64_t JobTable::unfinished(const std::string& holder, const std::string& user
 }
 
 size_t JobTable::bytes_of(const Job& job) {
-  // Only attempts beyond those that release 0.4 keeps count. record_attempt() adds one while the job
+  // Only attempts beyond those that 0.4 keeps count. record_attempt() adds one while the job
   // is still ended, and may drop the oldest; neither changes this count.
   constexpr size_t kAttemptBytes = 256;
   const std::vector<Attempt>& earlier = job.attempts->earlier;
