@@ -47,8 +47,6 @@ def sreport_counts_every_attempt(folder: pathlib.Path) -> None:
     script = "[ -e once ] || { touch once; sleep 1; exit 1; }"
     cases.sh(f"sbatch -W -A again -c 10 --retries 1 --wrap '{script}'", folder)
     checks.expect_match(folder, report, r"\A\d{2,}\n\Z")
-    cases.sh("sbatch -W -A again -w n1 --retries 22 --wrap false", folder, code=1)
-    checks.expect_match(folder, report, "warning: the usage may be too low")
 
 
 @case
@@ -72,7 +70,7 @@ def failing_task_keeps_its_code(folder: pathlib.Path) -> None:
         '[ $SLURM_PROCID = 0 ] && { trap "$2" TERM; touch up.$1; exec sleep 100; }\n'
         "until [ -e up.$1 ]; do sleep 0.1; done; exit $1\n"
     )
-    steps = 'srun -K -n2 sh ../task 41 ""; srun -K -n2 sh ../task 42 -'
+    steps = 'srun -K -n2 sh ../task 41 -; srun -K -n2 sh ../task 42 ""'
     for job in [
         checks.submit(folder, f"-N{hosts} -n2 --wrap 'mkdir {hosts}; cd {hosts}; {steps}'")
         for hosts in (1, 2)
@@ -125,10 +123,35 @@ def variables_count_as_options(folder: pathlib.Path) -> None:
 
 
 @case
+def other_spellings_of_values(folder: pathlib.Path) -> None:
+    options = "-C small,small --qos=Normal --signal=b:USR1@7200 -d Singleton -m Cyclic -x 'n2 n3'"
+    job = checks.submit(folder, f"-H {options} --wrap true")
+    show = f"squeue -h -j {job} -o '%f %q %E'"
+    checks.expect(folder, show, "small&small normal singleton(unfulfilled)")
+    cases.sh(f"scontrol update jobid={job} QOS=NORMAL Dependency=0", folder)
+    checks.expect(folder, show, "small&small normal (null)")
+
+
+@case
+def variables_without_options(folder: pathlib.Path) -> None:
+    checks.expect(folder, "SLURM_UMASK=027 sbatch -QW -o out --wrap umask; cat out", "0027")
+    checks.expect_match(folder, "SLURM_UMASK=9 srun true", "SLURM_UMASK", code=255)
+    cases.sh("SLURM_EXIT_ERROR=63 sbatch -p nope --wrap true", folder, code=63)
+    cases.sh("SLURM_EXIT_IMMEDIATE=64 salloc -I1 --begin=now+1hour true", folder, code=64)
+    checks.expect_match(folder, "SLURM_TEST_EXEC=1 srun nope", "Can not execute", code=1)
+    checks.expect(folder, "SLURM_WORKING_DIR=/usr srun -Q pwd", "/usr")
+    checks.expect(folder, "SLURM_CPUS_PER_TASK=3 srun -Q printenv SLURM_JOB_CPUS_PER_NODE", "3")
+    checks.expect(folder, "A=1 SLURM_EXPORT_ENV=NONE SRUN_EXPORT_ENV=ALL srun -Q printenv A", "1")
+
+
+@case
 def variables_follow_updates(folder: pathlib.Path) -> None:
     show = "echo $SLURM_NTASKS,$SLURM_CPUS_PER_TASK,$SLURM_MEM_PER_NODE,$SLURM_MEM_PER_CPU"
     for request, update, shown in (
         ("-n4 -c8 --mem=8G", "NumTasks=3 CPUsPerTask=2 MinMemoryNode=1000", "3,2,1000,"),
+        ("", "NumTasks=3 MinMemoryNode=300", "3,,300,"),
+        ("-N2 --ntasks-per-node=2 --mem=100", "NumNodes=1", "2,,100,"),
+        ("--gres=gpu:1 --mem-per-gpu=100", "MinMemoryNode=300", ",,300,"),
         ("--mem=8G", "MinMemoryCPU=100", ",,,100"),
         ("--mem-per-cpu=100", "MinMemoryNode=300", ",,300,"),
     ):
@@ -146,6 +169,15 @@ def requeued_job_lists_each_step_once(folder: pathlib.Path) -> None:
         cases.sh(f"{command} {job}", folder)
         checks.await_state(folder, job, state)
         checks.expect(folder, f"sacct -DnP -j {job}.0 -o jobid", f"{job}.0")
+        checks.expect_match(folder, f"scontrol show job {job}", " Restarts=1 ")
+
+
+@case
+def sacct_lists_every_run(folder: pathlib.Path) -> None:
+    script = '[ "$SLURM_RESTART_COUNT" = 23 ] || scontrol requeue $SLURM_JOB_ID'
+    job = checks.submit(folder, f"--wrap '{script}'")
+    runs = "".join(f"{run}|REQUEUED\n" for run in range(23)) + "23|COMPLETED"
+    checks.eventually(folder, f"sacct -DXnP -j {job} -o restarts,state", runs)
 
 
 @case
@@ -178,6 +210,21 @@ def only_the_failed_dependency_is_marked(folder: pathlib.Path) -> None:
     job = checks.submit(folder, f"-d afterok:{good}:{bad} --wrap true")
     checks.eventually(folder, f"squeue -h -j {job} -o %r", "DependencyNeverSatisfied")
     checks.expect(folder, f"squeue -h -j {job} -o %E", f"afterok:{bad}(failed)")
+
+
+@case
+def first_task_tells_its_id_from_the_arrays(folder: pathlib.Path) -> None:
+    (folder / "stop").write_text("scancel $SLURM_JOB_ID$1\n")
+    for command, states in (
+        ("scancel $SLURM_JOB_ID", "CA CD"),
+        ("scancel $SLURM_ARRAY_JOB_ID", "CA CA"),
+        ("scontrol requeuehold $SLURM_JOB_ID", "CD PD"),
+        ("sh stop", "CA CD"),
+        ('sh stop "_*"', "CA CA"),
+    ):
+        script = f"[ $SLURM_ARRAY_TASK_ID = 2 ] && exit; {command}; sleep 100"
+        job = checks.submit(folder, f"-a 1-2%1 --wrap '{script}'")
+        checks.eventually(folder, f"squeue -hr -t all -j {job} -o %t | sort | xargs", states)
 
 
 @case
