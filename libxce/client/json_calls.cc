@@ -7,11 +7,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "frontend/submit/options.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "libxce/client/parse_submission.h"
+#include "libxce/client/report_json.h"
 #include "libxce/client/sorted_jobs.h"
+#include "libxce/client/usage_report.h"
 #include "libxce/client/workload_json.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/client.h"
@@ -159,6 +162,16 @@ int workload_sums(JsonCall* call) {
   return rc;
 }
 
+int report_usage(JsonCall* call) {
+  const int64_t now_ms = absl::ToUnixMillis(absl::Now());
+  const ReportRequest request = read_report_request(call->request, now_ms);
+  if (call->ctx == nullptr) return 0;
+  report::Report usage;
+  const int rc = usage_report(call->ctx, request.query, now_ms, &usage);
+  if (rc >= 0) call->answer = report_json(usage, request.csv);
+  return rc;
+}
+
 // ---- writes -------------------------------------------------------------------------------------
 
 void add_notice(const CodedText& notice, Json* answer) {
@@ -231,6 +244,7 @@ const struct {
     {"userlist", [](JsonCall* c) { return list(c, "users", users); }},
     {"reslist", [](JsonCall* c) { return list(c, "resources", resources); }},
     {"limitlist", limit_list},
+    {"report", report_usage},
     {"clusterstatus", cluster},
     {"parse_submission",
      [](JsonCall* c) {

@@ -147,6 +147,28 @@ Json array_schema() {
        {"modify_index", type("integer", "highest modify_index among the array's tasks")}}));
 }
 
+Json report_schema() {
+  Json row = {{"kind", {{"type", "string"}, {"enum", {"usage", "account_total", "total"}}}}};
+  for (const char* name : {"account", "parent", "user", "queue"}) row[name] = type("string");
+  for (const char* name : {"depth", "jobs", "attempts", "wait_s", "mean_wait_s", "max_wait_s"}) {
+    row[name] = type("integer");
+  }
+  for (const char* name : {"used_s", "failed_s", "preempted_s"}) {
+    row[name] = type("object", "seconds by resource, such as cpu, gres/gpu or mem (in MiB)");
+    row[name]["additionalProperties"] = type("integer");
+  }
+  row = all_required(object_schema(std::move(row)));
+  Json notice = Json::object();
+  describe_code("reason", &notice);
+  return all_required(
+      object_schema({{"since_time", type("string", "start of the period that the report covers")},
+                     {"until_time", type("string", "its end, which is not included")},
+                     {"notices", list_of(type("string"))},
+                     {"notice_codes", list_of(all_required(object_schema(std::move(notice))))},
+                     {"total", row},
+                     {"rows", list_of(row)}}));
+}
+
 }  // namespace
 
 void describe_code(const std::string& name, Json* properties) {
@@ -172,6 +194,7 @@ Json json_schemas() {
           {"License", policy_schema<License>("license")},
           {"User", written<User>()},
           {"LimitUse", limit_use_schema()},
+          {"Report", report_schema()},
           {"Cluster", written<ClusterStatus>()},
           {"Submission", submission_schema()},
           {"JobChange", changes<JobSpec>(kJobChanges)},

@@ -1,11 +1,9 @@
-// sreport: what users and accounts have used within a time, by the history of jobs.
+// sreport: what users and accounts have used within a period.
 #include <pwd.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <map>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,13 +11,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "frontend/session/terminal.h"
-#include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/client/implicit_fields.h"
 #include "slurm/commands.h"
-#include "slurm/display/account_tree.h"
-#include "slurm/display/attempt_rows.h"
+#include "slurm/commands/sreport_usage.h"
 #include "slurm/display/show.h"
 #include "slurm/submit/when.h"
 
@@ -27,7 +22,6 @@ namespace xce::slurm {
 namespace {
 
 constexpr char kCall[] = "slurmdb_report";
-constexpr std::array<uint32_t, 4> kSizes = {50, 250, 500, 1000};  // processors of a job
 
 struct Unit {
   const char *name, *words;
@@ -44,11 +38,7 @@ constexpr Unit kUnits[] = {
     {"HourPer", "Hours/Percentage of Total", 3600, true},
 };
 
-// Seconds of processors, unless said otherwise.
-struct UseRow {
-  std::string account, user;
-  double used = 0, total = 0;  // total: what there was
-  std::array<double, kSizes.size() + 1> by_size = {};
+struct UseRow : UsageLine {
   const Unit* unit = nullptr;
 
   std::string text(double seconds) const {
@@ -74,9 +64,9 @@ constexpr Field<UseRow> kFields[] = {
     {"Proper", 0, "Proper Name", 15, TEXT(full_name(row.user))},
     {"Accounts", 0, "Account", 15, TEXT(row.account)},
     {"Used", 0, "Used", 8, TEXT(row.text(row.used))},
-    {"Energy", 0, "Energy", 8, TEXT("0")},
-    {"TresCount", 0, "TRES Count", 10, TEXT("0")},
-    {"TresName", 0, "TRES Name", 14, TEXT("cpu")},
+    {"Energy", 0, "Energy", 8, kNone},
+    {"TresCount", 0, "TRES Count", 10, TEXT(absl::StrCat(row.count))},
+    {"TresName", 0, "TRES Name", 14, TEXT(row.resource)},
     {"Allocated", 0, "Allocated", 8, TEXT(row.text(row.used))},
     {"Down", 0, "Down", 8, kNone},
     {"PlannedDown", 0, "PLND Down", 8, kNone},
@@ -89,6 +79,7 @@ constexpr Field<UseRow> kFields[] = {
     {"Size3", 0, "250-499 CPUs", 13, TEXT(row.text(row.by_size[2]))},
     {"Size4", 0, "500-999 CPUs", 13, TEXT(row.text(row.by_size[3]))},
     {"Size5", 0, ">= 1000 CPUs", 13, TEXT(row.text(row.by_size[4]))},
+    {"TotalCount", 0, "Total Count", 11, TEXT(row.text(row.used))},
     {"Part", 0, "% of cluster", 12,
      TEXT(absl::StrFormat("%.2f%%", row.total == 0 ? 0 : row.used * 100 / row.total))},
 };
@@ -96,7 +87,7 @@ constexpr Field<UseRow> kFields[] = {
 
 struct Report {
   const char *type, *name, *title, *format;
-  enum { kCluster, kAccounts, kUsers } rows = kCluster;
+  UsageRows rows = UsageRows::kCluster;
   const char* instead = "";  // of what XCE cannot tell
 };
 constexpr char kSizesOf[] = "cluster,account,size1,size2,size3,size4,size5,part";
@@ -105,28 +96,23 @@ constexpr Report kReports[] = {
     {"cluster", "Utilization", "Cluster Utilization",
      "cluster,allocated,down,planneddown,idle,planned,reported"},
     {"cluster", "AccountUtilizationByUser", "Cluster/Account/User Utilization",
-     "cluster,accounts,login,proper,used,energy", Report::kAccounts},
+     "cluster,accounts,login,proper,used,energy", UsageRows::kAccounts},
     {"cluster", "UserUtilizationByAccount", "Cluster/User/Account Utilization",
-     "cluster,login,proper,accounts,used,energy", Report::kUsers},
-    {"cluster", "UserUtilizationByWckey", "", "", Report::kCluster, kNoKeys},
-    {"cluster", "WCKeyUtilizationByUser", "", "", Report::kCluster, kNoKeys},
-    {"job", "SizesByAccount", "Job Sizes", kSizesOf, Report::kAccounts},
-    {"job", "SizesByAccountAndWcKey", "", "", Report::kCluster, kNoKeys},
-    {"job", "SizesByWckey", "", "", Report::kCluster, kNoKeys},
-    {"reservation", "Utilization", "", "", Report::kCluster,
+     "cluster,login,proper,accounts,used,energy", UsageRows::kUsers},
+    {"cluster", "UserUtilizationByWckey", "", "", UsageRows::kCluster, kNoKeys},
+    {"cluster", "WCKeyUtilizationByUser", "", "", UsageRows::kCluster, kNoKeys},
+    {"job", "SizesByAccount", "Job Sizes", kSizesOf, UsageRows::kJobSizes},
+    {"job", "SizesByAccountAndWcKey", "", "", UsageRows::kCluster, kNoKeys},
+    {"job", "SizesByWckey", "", "", UsageRows::kCluster, kNoKeys},
+    {"reservation", "Utilization", "", "", UsageRows::kCluster,
      "XCE keeps no history of reservations; 'scontrol show reservation' lists the current ones"},
-    {"user", "TopUsage", "Top 10 Users", "cluster,login,proper,accounts,used,energy",
-     Report::kUsers},
+    {"user", "TopUsage", "", "cluster,login,proper,accounts,used,energy", UsageRows::kUsers},
 };
 
-struct Question {
+struct Question : UsageQuestion {
   const Report* report = nullptr;
   const Unit* unit = &kUnits[0];
-  int64_t since_ms = 0, until_ms = 0;
-  std::vector<std::string> accounts, users, queues;
   std::string format;
-  size_t most = 10;
-  bool group = false;
 };
 
 // "start=2027-01-20", "users=ann,bob", "group".
@@ -135,13 +121,18 @@ int read_option(const std::string& word, int64_t now_ms, Question* to) {
   const std::string name = word.substr(0, equals);
   const std::string value = word.substr(std::min(equals + 1, word.size()));
   if (name.empty()) return complain(" Unknown condition: " + word);
-  for (const char* const harmless :
-       {"clusters", "all_clusters", "tree", "flatview", "acctasparent"})
-    if (begins_with(harmless, name)) return 0;
-  if (begins_with("start", name) || begins_with("end", name)) {
+  const bool is_flag = equals == word.size();
+  if (begins_with("clusters", name) || (is_flag && begins_with("all_clusters", name))) return 0;
+  if (is_flag && begins_with("tree", name)) {
+    to->tree = true;
+  } else if (is_flag && begins_with("flatview", name)) {
+    to->flat = true;
+  } else if (is_flag && begins_with("acctasparent", name)) {
+    to->as_parent = true;
+  } else if (begins_with("start", name) || begins_with("end", name)) {
     const auto when = parse_when(value, now_ms);
     if (!when.ok()) return complain(std::string(when.status().message()));
-    (begins_with("start", name) ? to->since_ms : to->until_ms) = *when;
+    (begins_with("start", name) ? to->period.since_ms : to->period.until_ms) = *when;
   } else if (begins_with("accounts", name)) {
     to->accounts = cli::split_commas(value);
   } else if (begins_with("users", name)) {
@@ -164,8 +155,8 @@ int read_question(const Given& given, int64_t now_ms, Question* to) {
   const auto midnight = parse_when("today", now_ms), yesterday = parse_when("yesterday", now_ms);
   if (!midnight.ok() || !yesterday.ok())
     return complain("cannot determine the default report period");
-  to->since_ms = *yesterday;
-  to->until_ms = *midnight;
+  to->period.since_ms = *yesterday;
+  to->period.until_ms = *midnight;
   if (given.words.size() < 2)
     return complain(
         "specify a report, e.g. 'cluster utilization', 'user top' or 'job sizesbyaccount'");
@@ -177,6 +168,8 @@ int read_question(const Given& given, int64_t now_ms, Question* to) {
     return complain("Not valid report " + given.words[0] + " " + given.words[1]);
   if (*to->report->instead != '\0')
     return complain(std::string(to->report->name) + ": " + to->report->instead);
+  to->rows = to->report->rows;
+  if (given.has("tres")) to->resources = cli::split_commas(given.text("tres"));
   if (given.has("time")) {
     const auto* const unit =
         std::find_if(std::begin(kUnits), std::end(kUnits),
@@ -186,138 +179,99 @@ int read_question(const Given& given, int64_t now_ms, Question* to) {
   }
   for (size_t i = 2; i < given.words.size(); ++i)
     if (const int code = read_option(given.words[i], now_ms, to); code != 0) return code;
+  if (*to->report->type != 'u') to->most = SIZE_MAX;
   return 0;
 }
 
-// Whether attempts that the job's record no longer lists may have run within the period.
-bool lacks_attempts(const Job& job, int64_t since_ms, int64_t until_ms) {
-  std::vector<int64_t> kept_starts_ms;
-  for (const Attempt& attempt : job.attempts->earlier)
-    if (attempt.start_ms != 0) kept_starts_ms.push_back(attempt.start_ms);
-  if (job.start_ms != 0) kept_starts_ms.push_back(job.start_ms);
-  return kept_starts_ms.size() < job.starts && job.submit_ms < until_ms &&
-         (kept_starts_ms.empty() || kept_starts_ms.front() > since_ms);
+std::string default_report_format(const Question& question, bool tres) {
+  std::string format = question.report->format;
+  if (tres) {
+    format = absl::StrReplaceAll(format, {{"used,energy", "tresname,used"},
+                                          {"allocated", "tresname,allocated"},
+                                          {"account,", "account%9,"},
+                                          {"part", "totalcount,part"}});
+  }
+  return question.tree ? absl::StrReplaceAll(format, {{"accounts", "accounts%-20"}}) : format;
 }
 
-// Adds a row without a user for each account, which includes its sub-accounts. It is followed by
-// the account's users, and then by the sub-accounts.
-std::vector<UseRow> with_account_totals(const std::vector<UseRow>& rows, const AccountTree& tree,
-                                        const std::vector<std::string>& tops) {
-  std::map<std::vector<std::string>, std::vector<UseRow>> by_path;
-  for (const UseRow& row : rows) {
-    const std::vector<std::string> own = tree.path_to(row.account);
-    for (auto path = own; !path.empty() && tree.is_within(path.back(), tops); path.pop_back()) {
-      std::vector<UseRow>& group = by_path[path];
-      if (group.empty()) group.push_back({path.back(), "", 0, row.total, {}, row.unit});
-      group.front().used += row.used;
+std::vector<Field<UseRow>> report_fields(bool tres) {
+  constexpr std::array<std::pair<const char*, const char*>, 6> kTresHeaders = {
+      {{"Size1", "0-49 TRES"},
+       {"Size2", "50-249 TRES"},
+       {"Size3", "250-499 TRES"},
+       {"Size4", "500-999 TRES"},
+       {"Size5", ">= 1000 TRES"},
+       {"PlannedDown", "Planned Down"}}};
+  std::vector<Field<UseRow>> fields(std::begin(kFields), std::end(kFields));
+  for (Field<UseRow>& field : fields) {
+    for (const auto& [name, header] : kTresHeaders) {
+      if (tres && same_name(field.name, name)) field.header = header;
     }
-    by_path[own].push_back(row);
   }
-  std::vector<UseRow> out;
-  for (const auto& [path, group] : by_path) out.insert(out.end(), group.begin(), group.end());
-  return out;
+  return fields;
 }
 
-absl::StatusOr<std::vector<UseRow>> read(cli::Session& session, const Question& question,
-                                         int64_t now_ms) {
-  ASSIGN_OR_RETURN(const auto hosts,
-                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
-  UseRow all;
-  all.unit = question.unit;
-  const int64_t until_ms = std::min(question.until_ms, now_ms);
-  for (const Host& host : hosts)
-    all.total += host.attrs.cpus * std::max<double>(until_ms - question.since_ms, 0) / 1000;
-
-  ASSIGN_OR_RETURN(const auto policies,
-                   session.read<std::vector<Policy>>("cannot list accounts", client::policies));
-  const AccountTree tree(policies);
-  Choice choice;
-  if (question.accounts.size() == 1 && !tree.has_children(question.accounts[0]))
-    choice.accounts = question.accounts;  // lets the controller select the jobs
-  choice.users = question.users;
-  choice.queues = question.queues;
-  std::map<std::pair<std::string, std::string>, UseRow> rows;
-  const auto add_attempt = [&](const Job& job) {
-    const int64_t from = std::max(job.start_ms, question.since_ms);
-    const int64_t to = std::min(job.end_ms != 0 ? job.end_ms : now_ms, until_ms);
-    if (job.start_ms == 0 || from >= to) return;
-    const double used = static_cast<double>(to - from) / 1000 * cpus_of(job);
-    const bool by_account = question.report->rows != Report::kUsers || !question.group;
-    const bool by_user = *question.report->type != 'j';
-    UseRow& row = rows[{by_account ? job.spec.account.get() : "", by_user ? job.spec.user : ""}];
-    const size_t size =
-        std::upper_bound(kSizes.begin(), kSizes.end(), cpus_of(job)) - kSizes.begin();
-    row.used += used;
-    row.by_size[size] += used;
-    all.used += used;
-  };
-  std::set<JobId> alive, incomplete;
-  const auto add = [&](const Job& job) {
-    if (!tree.is_within(job.spec.account, question.accounts)) return;
-    // A job that ends between the two listings is in both.
-    if (!choice.takes(job) || alive.count(job.id) != 0) return;
-    if (!is_ended(job.state) && job.starts != 0) alive.insert(job.id);
-    if (lacks_attempts(job, question.since_ms, until_ms)) incomplete.insert(job.id);
-    for (const Job& earlier : earlier_attempts(job)) add_attempt(earlier);
-    add_attempt(job);
-  };
-  JobFilter filter = choice.filter();
-  client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
-  filter.submitted_until_ms = until_ms + 1;
-  filter.states = cli::kAliveStates;
-  RETURN_IF_ERROR(read_jobs(session, filter, {}, false, add));
-  filter.states = 0;
-  filter.since_ms = question.since_ms;
-  RETURN_IF_ERROR(read_jobs(session, filter, {}, true, add));
-  if (!incomplete.empty())
-    cli::complain(absl::StrCat("warning: the usage may be too low, because the oldest attempts of ",
-                               incomplete.size(), " job(s) are no longer recorded, e.g. of job ",
-                               *incomplete.begin()));
-
-  if (question.report->rows == Report::kCluster) return std::vector<UseRow>{all};
-  std::vector<UseRow> out;
-  for (auto& [who, row] : rows) {
-    row.account = who.first;
-    row.user = who.second;
-    row.total = *question.report->type == 'j' ? all.used : all.total;
-    row.unit = question.unit;
-    out.push_back(std::move(row));
+// Widens the columns of figures, so that none is cut.
+void fit_figures(const std::vector<UseRow>& rows, const Unit& unit,
+                 std::vector<Column<UseRow>>* columns) {
+  for (Column<UseRow>& column : *columns) {
+    const auto is_named = [&](const char* name) { return same_name(column.field->name, name); };
+    constexpr std::array kTexts = {"Cluster", "Login", "Proper", "Accounts", "TresName"};
+    if (column.field == nullptr || std::any_of(kTexts.begin(), kTexts.end(), is_named)) continue;
+    int& width = column.asked.width;
+    if (unit.parts && unit.seconds != 0) width = std::max(width, 17);
+    for (const UseRow& row : rows) {
+      width = std::max(width, static_cast<int>(column.field->text(row).size()));
+    }
   }
-  // The usage of some users is not an account's total.
-  if (same_name(question.report->name, "AccountUtilizationByUser") && question.users.empty())
-    return with_account_totals(out, tree, question.accounts);
-  if (question.report->rows == Report::kUsers)
-    std::stable_sort(out.begin(), out.end(),
-                     [](const UseRow& a, const UseRow& b) { return a.used > b.used; });
-  if (*question.report->type == 'u') out.resize(std::min(out.size(), question.most));
-  return out;
+}
+
+std::string report_heading(const Question& question, const Facts& facts, report::Period period,
+                           bool tres) {
+  const std::string line = std::string(80, '-') + "\n";
+  std::string out =
+      absl::StrCat(line,
+                   *question.report->type == 'u' ? absl::StrCat("Top ", question.most, " Users")
+                                                 : question.report->title,
+                   " ", time_text(facts, period.since_ms, ""), " - ",
+                   time_text(facts, period.until_ms - 1000, ""));
+  if (question.rows != UsageRows::kCluster) {
+    absl::StrAppend(&out, " (", (period.until_ms - period.since_ms) / 1000, " secs)");
+  }
+  if (question.rows == UsageRows::kJobSizes) {
+    if (tres) absl::StrAppend(&out, "\nTRES type is ", question.resources.front());
+    out += "\nTime reported in ";
+  } else {
+    out += "\nUsage reported in ";
+    if (question.unit->seconds != 0) out += tres ? "TRES " : "CPU ";
+  }
+  return absl::StrCat(out, question.unit->words, "\n", line);
 }
 
 int run(const Given& given) {
-  if (given.has("tres") && !same_name(given.text("tres"), "cpu"))
-    return complain("--tres: only cpu is supported");
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
   const auto facts = read_facts(**session);
   if (!facts.ok()) return complain(kCall, facts.status());
   Question question;
   if (const int code = read_question(given, facts->now_ms, &question); code != 0) return code;
-  const std::string format = question.format.empty() ? question.report->format : question.format;
+  const bool tres = given.has("tres");
+  if (const std::string error = resources_error(question); !error.empty()) return complain(error);
+  if (question.format.empty()) question.format = default_report_format(question, tres);
+  const std::vector<Field<UseRow>> fields = report_fields(tres);
   std::vector<std::string> unknown;
-  auto columns = columns_of(Fields<UseRow>(kFields), Spelling::kBeginnings, format, &unknown);
+  auto columns =
+      columns_of(Fields<UseRow>(fields), Spelling::kBeginnings, question.format, &unknown);
   if (!unknown.empty()) return complain(" Unknown field '" + unknown[0] + "'");
-  if (question.unit->parts)
-    for (auto& column : columns) column.asked.width = std::max(column.asked.width, 17);
+  const auto usage = read_usage_lines(**session, question, facts->now_ms);
+  if (!usage.ok()) return complain(kCall, usage.status());
+  for (const CodedText& notice : usage->notices) cli::complain("warning: " + notice.text());
+  std::vector<UseRow> rows;
+  for (const UsageLine& line : usage->lines) rows.push_back({line, question.unit});
+  fit_figures(rows, *question.unit, &columns);
   const Look look = parsed_look(given, &columns);
-  const auto rows = read(**session, question, facts->now_ms);
-  if (!rows.ok()) return complain(kCall, rows.status());
-  const std::string line(80, '-');
-  if (look.header)
-    cli::print(absl::StrCat(line, "\n", question.report->title, " ",
-                            time_text(*facts, question.since_ms, ""), " - ",
-                            time_text(*facts, question.until_ms - 1000, ""),
-                            "\nUsage reported in CPU ", question.unit->words, "\n", line, "\n"));
-  cli::print(render(columns, *rows, look));
+  if (look.header) cli::print(report_heading(question, *facts, usage->covered, tres));
+  cli::print(render(columns, rows, look));
   return 0;
 }
 
@@ -340,7 +294,8 @@ Command sreport() {
           {"quiet", 'Q', kNo, kHarmless, "", "sreport prints no informational messages"},
           {"time", 't', kNeeded, kHonoured, "",
            "unit of time in the report, e.g. Seconds, Minutes, Hours or Percent"},
-          {"tres", 'T', kNeeded, kHonoured, "TRES", "resource to report; only cpu is supported"},
+          {"tres", 'T', kNeeded, kHonoured, "TRES",
+           "resources to report: cpu, mem, node, billing, gres/gpu, gres/gpu:TYPE or ALL"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
       },
       run};

@@ -1,13 +1,8 @@
-#include "slurm/display/account_tree.h"
+#include "libxce/report/account_tree.h"
 
 #include <algorithm>
 
-namespace xce::slurm {
-namespace {
-
-constexpr char kTopAccount[] = "root";
-
-}  // namespace
+namespace xce::report {
 
 AccountTree::AccountTree(const std::vector<Policy>& policies) {
   for (const Policy& policy : policies) {
@@ -36,10 +31,8 @@ bool AccountTree::is_within(const std::string& account,
   return std::find_first_of(path.begin(), path.end(), tops.begin(), tops.end()) != path.end();
 }
 
-bool AccountTree::has_children(const std::string& account) const {
-  return account == kTopAccount ||
-         std::any_of(parents_.begin(), parents_.end(),
-                     [&account](const auto& child) { return child.second == account; });
+bool AccountTree::contains(const std::string& account) const {
+  return account == kTopAccount || parents_.count(account) != 0;
 }
 
-}  // namespace xce::slurm
+}  // namespace xce::report

@@ -1,6 +1,6 @@
 // The hierarchy of accounts, under Slurm's account "root". PURE.
-#ifndef XCE_SLURM_DISPLAY_ACCOUNT_TREE_H_
-#define XCE_SLURM_DISPLAY_ACCOUNT_TREE_H_
+#ifndef XCE_LIBXCE_REPORT_ACCOUNT_TREE_H_
+#define XCE_LIBXCE_REPORT_ACCOUNT_TREE_H_
 
 #include <map>
 #include <string>
@@ -8,7 +8,9 @@
 
 #include "libxce/model/policy.h"
 
-namespace xce::slurm {
+namespace xce::report {
+
+inline constexpr char kTopAccount[] = "root";
 
 class AccountTree {
  public:
@@ -21,13 +23,12 @@ class AccountTree {
   // Whether the account is one of `tops` or below one. Always true if `tops` is empty.
   bool is_within(const std::string& account, const std::vector<std::string>& tops) const;
 
-  // Whether jobs of other accounts can be within this one.
-  bool has_children(const std::string& account) const;
+  bool contains(const std::string& account) const;
 
  private:
   std::map<std::string, std::string> parents_;
 };
 
-}  // namespace xce::slurm
+}  // namespace xce::report
 
-#endif  // XCE_SLURM_DISPLAY_ACCOUNT_TREE_H_
+#endif  // XCE_LIBXCE_REPORT_ACCOUNT_TREE_H_

@@ -1,0 +1,96 @@
+#include "libxce/client/report_json.h"
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "libxce/codes/client.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/report/csv.h"
+
+namespace xce::client {
+namespace {
+
+Json resource_seconds_json(const std::vector<TimeUsed>& used) {
+  Json seconds = Json::object();
+  for (const char* const always : {"cpu", "gres/gpu", "mem", "billing"}) seconds[always] = 0;
+  for (const TimeUsed& one : used) seconds[one.resource] = one.seconds;
+  return seconds;
+}
+
+Json report_row_json(const char* kind, const report::Row& row) {
+  Json out = Json::object();
+  out["kind"] = kind;
+  out["account"] = row.account;
+  out["parent"] = row.parent;
+  out["depth"] = row.depth;
+  out["user"] = row.user;
+  out["queue"] = row.queue;
+  out["jobs"] = row.jobs;
+  out["attempts"] = row.attempts;
+  out["wait_s"] = row.wait_s;
+  out["mean_wait_s"] = report::mean_wait_s(row);
+  out["max_wait_s"] = row.max_wait_s;
+  out["used_s"] = resource_seconds_json(row.used);
+  out["failed_s"] = resource_seconds_json(row.failed);
+  out["preempted_s"] = resource_seconds_json(row.preempted);
+  return out;
+}
+
+}  // namespace
+
+ReportRequest read_report_request(const JsonRequest& from, int64_t now_ms) {
+  report::Options options;
+  std::string format = "json";
+  const std::map<std::string, std::string*> texts = {{"month", &options.period.month},
+                                                     {"year", &options.period.year},
+                                                     {"since", &options.period.since},
+                                                     {"until", &options.period.until},
+                                                     {"by", &options.by},
+                                                     {"account", &options.account},
+                                                     {"user", &options.user},
+                                                     {"queue", &options.queue},
+                                                     {"format", &format}};
+  for (const auto& [key, value] : from.items()) {
+    const auto text = texts.find(key);
+    if (text == texts.end()) {
+      throw BadRequest(code::kUnknownJsonKey(
+          key.substr(0, 100), "month, year, since, until, by, account, user, queue, format"));
+    }
+    if (value.is_null()) continue;
+    if (!value.is_string()) throw BadRequest(code::kInvalidJsonValue(key, "must be a string"));
+    *text->second = value.get<std::string>();
+  }
+  if (format != "json" && format != "csv") {
+    throw BadRequest(code::kInvalidJsonValue("format", "must be json or csv"));
+  }
+  auto query = report::parse_query(options, now_ms);
+  if (!query.ok()) throw BadRequest(coded_text_of(query.status()));
+  return {*std::move(query), format == "csv"};
+}
+
+Json report_json(const report::Report& report, bool csv) {
+  Json out = {{"since_time", report::utc_text(report.covered.since_ms)},
+              {"until_time", report::utc_text(report.covered.until_ms)},
+              {"notices", Json::array()},
+              {"notice_codes", Json::array()}};
+  for (const CodedText& notice : report.notices) {
+    Json coded = Json::object();
+    write_code("reason", notice, &coded);
+    out["notices"].push_back(notice.text());
+    out["notice_codes"].push_back(std::move(coded));
+  }
+  if (csv) {
+    out["csv"] = report::csv_of(report);
+    return out;
+  }
+  out["total"] = report_row_json("total", report.total);
+  Json& rows = out["rows"] = Json::array();
+  for (const report::Row& row : report.rows) {
+    rows.push_back(report_row_json(row.account_total ? "account_total" : "usage", row));
+  }
+  return out;
+}
+
+}  // namespace xce::client

@@ -1,0 +1,118 @@
+#include "libxce/report/period.h"
+
+#include <array>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/time/civil_time.h"
+#include "absl/time/time.h"
+#include "libxce/codes/client.h"
+#include "libxce/codes/coded_status.h"
+
+namespace xce::report {
+namespace {
+
+constexpr int kFirstYear = 1970, kLastYear = 9998;
+constexpr size_t kMaxQuotedBytes = 64;
+
+absl::Status period_error(const CodedText& reason) {
+  return coded_status(absl::StatusCode::kInvalidArgument, reason);
+}
+
+absl::Time start_of(absl::CivilSecond time) { return absl::FromCivil(time, absl::UTCTimeZone()); }
+
+template <typename MonthOrYear>
+Period whole(MonthOrYear unit) {
+  return {absl::ToUnixMillis(start_of(unit)), absl::ToUnixMillis(start_of(unit + 1))};
+}
+
+std::optional<int> number_between(const std::string& text, int least, int most) {
+  int number = 0;
+  if (text.find_first_not_of("0123456789") != std::string::npos ||
+      !absl::SimpleAtoi(text, &number) || number < least || number > most) {
+    return std::nullopt;
+  }
+  return number;
+}
+
+std::optional<absl::Time> parse_moment(const std::string& text, absl::Time now) {
+  const absl::CivilDay today = absl::ToCivilDay(now, absl::UTCTimeZone());
+  if (text == "now") return now;
+  if (text == "today") return start_of(today);
+  if (text == "yesterday") return start_of(today - 1);
+  if (const auto count = number_between(text.substr(0, text.size() - 1), 0, INT32_MAX)) {
+    if (text.back() == 'h') return now - absl::Hours(*count);
+    if (text.back() == 'd') return now - absl::Hours(*count) * 24;
+  }
+  for (const char* const form :
+       {"%Y-%m", "%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
+        "%Y-%m-%dT%H:%M:%E*S", "%Y-%m-%dT%H:%M%Ez", "%Y-%m-%dT%H:%M:%E*S%Ez"}) {
+    absl::Time time;
+    if (absl::ParseTime(form, text, &time, nullptr)) return time;
+  }
+  return std::nullopt;
+}
+
+absl::Status parse_bound(const std::string& text, int64_t now_ms, int64_t* bound_ms) {
+  if (text.empty()) return absl::OkStatus();
+  const auto time = parse_moment(text, absl::FromUnixMillis(now_ms));
+  if (!time || *time < absl::UnixEpoch() || *time > start_of(absl::CivilYear(kLastYear + 1))) {
+    return period_error(code::kInvalidReportTime(text.substr(0, kMaxQuotedBytes)));
+  }
+  *bound_ms = absl::ToUnixMillis(*time);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Period> parse_month(const std::string& text, std::optional<int> year,
+                                   absl::CivilMonth current) {
+  std::optional<int> month = month_named(text);
+  if (!month) month = number_between(text, 1, 12);
+  if (const size_t dash = text.find('-'); dash != std::string::npos) {
+    if (year) return period_error(code::kReportPeriodConflict());
+    year = number_between(text.substr(0, dash), kFirstYear, kLastYear);
+    if (year) month = number_between(text.substr(dash + 1), 1, 12);
+  }
+  if (!month) return period_error(code::kInvalidReportMonth(text.substr(0, kMaxQuotedBytes)));
+  if (year) return whole(absl::CivilMonth(*year, *month));
+  return whole(absl::CivilMonth(current.year() - (*month > current.month() ? 1 : 0), *month));
+}
+
+}  // namespace
+
+absl::StatusOr<Period> parse_period(const PeriodOptions& options, int64_t now_ms) {
+  if (!options.since.empty() || !options.until.empty()) {
+    if (!options.month.empty() || !options.year.empty()) {
+      return period_error(code::kReportPeriodConflict());
+    }
+    Period period{0, now_ms};
+    absl::Status status = parse_bound(options.since, now_ms, &period.since_ms);
+    status.Update(parse_bound(options.until, now_ms, &period.until_ms));
+    if (!status.ok()) return status;
+    if (period.since_ms < period.until_ms) return period;
+    return period_error(
+        code::kEmptyReportPeriod(utc_text(period.since_ms), utc_text(period.until_ms)));
+  }
+  const auto year = number_between(options.year, kFirstYear, kLastYear);
+  if (!year && !options.year.empty()) {
+    return period_error(code::kInvalidReportYear(options.year.substr(0, kMaxQuotedBytes)));
+  }
+  const auto current = absl::ToCivilMonth(absl::FromUnixMillis(now_ms), absl::UTCTimeZone());
+  if (!options.month.empty()) return parse_month(options.month, year, current);
+  return year ? whole(absl::CivilYear(*year)) : whole(current);
+}
+
+std::optional<int> month_named(const std::string& name) {
+  constexpr std::array kMonths = {"January",   "February", "March",    "April",
+                                  "May",       "June",     "July",     "August",
+                                  "September", "October",  "November", "December"};
+  for (size_t i = 0; i < kMonths.size() && name.size() >= 3; ++i) {
+    if (absl::StartsWithIgnoreCase(kMonths[i], name)) return static_cast<int>(i) + 1;
+  }
+  return std::nullopt;
+}
+
+std::string utc_text(int64_t time_ms) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMillis(time_ms), absl::UTCTimeZone());
+}
+
+}  // namespace xce::report

@@ -1,0 +1,218 @@
+#include "slurm/commands/sreport_usage.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/client/usage_report.h"
+#include "libxce/model/host_names.h"
+#include "libxce/report/job_usage.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr std::array kReportedTres = {"cpu", "mem", "node", "billing", "gres/gpu"};
+
+uint64_t tres_amount(const std::vector<TimeUsed>& amounts, const std::string& resource) {
+  uint64_t sum = 0;
+  for (const TimeUsed& one : amounts) {
+    if (absl::EqualsIgnoreCase(one.resource, resource)) sum = saturating_add(sum, one.seconds);
+  }
+  return sum;
+}
+
+// As in Slurm, ALL omits "node".
+std::vector<std::string> expand_tres(const std::vector<std::string>& typed,
+                                     const std::vector<std::string>& gpu_types) {
+  std::vector<std::string> resources;
+  const auto add = [&resources](const std::string& name) {
+    const std::string lower = absl::AsciiStrToLower(name);
+    if (!absl::c_linear_search(resources, lower)) resources.push_back(lower);
+  };
+  for (const std::string& name : typed) {
+    if (absl::EqualsIgnoreCase(name, "all")) {
+      for (const char* const one : {"cpu", "mem", "billing", "gres/gpu"}) add(one);
+      for (const std::string& type : gpu_types) add(type);
+    } else {
+      add(name);
+    }
+  }
+  return resources;
+}
+
+// The resources of all hosts. A host's billing is the highest among its queues.
+absl::StatusOr<std::vector<TimeUsed>> read_tres_capacity(cli::Session& session) {
+  ASSIGN_OR_RETURN(const auto hosts,
+                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(const auto queues,
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
+  const auto amounts = [](const BillingWeights& weights, const Host& host) {
+    return weights.of(host.attrs.cpus, host.attrs.memory_mb, 1, host.attrs.gres);
+  };
+  std::vector<uint64_t> billing(hosts.size());
+  for (const Queue& queue : queues) {
+    const auto weights = BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
+    const auto names = HostNames::parse(queue.hosts).value_or(HostNames());
+    for (size_t i = 0; i < hosts.size(); ++i) {
+      if (!queue.hosts.empty() && !names.contains(hosts[i].attrs.name)) continue;
+      billing[i] = std::max(billing[i], amounts(weights, hosts[i])[Resources::kBilling]);
+    }
+  }
+  std::vector<TimeUsed> capacity;
+  for (size_t i = 0; i < hosts.size(); ++i) {
+    Resources own = amounts({}, hosts[i]);
+    own[Resources::kBilling] = billing[i];
+    for (const TimeUsed& one : report::rates_of(own, hosts[i].attrs.gres))
+      report::add_seconds(one, &capacity);
+  }
+  return capacity;
+}
+
+// Slurm's tree starts at "root", whose own jobs are those without an account.
+std::vector<report::Row> rows_by_account(const UsageQuestion& question,
+                                         const report::Report& usage) {
+  const auto is_root = [](const report::Row& row) {
+    return row.account.empty() || row.account == report::kTopAccount;
+  };
+  const bool totals = question.users.empty();  // the usage of some users is not an account's total
+  const bool from_root =
+      question.accounts.empty() || absl::c_linear_search(question.accounts, report::kTopAccount);
+  std::vector<report::Row> rows;
+  if (totals && from_root && !usage.rows.empty())
+    rows.emplace_back(usage.total).account = report::kTopAccount;
+  for (const report::Row& row : usage.rows) {
+    if (row.account_total && (!totals || is_root(row))) continue;
+    rows.push_back(row);
+    if (from_root && !is_root(row)) ++rows.back().depth;
+  }
+  absl::c_stable_partition(rows, is_root);
+  if (question.tree && totals) {
+    for (report::Row& row : rows) row.account.insert(0, row.depth, ' ');
+  }
+  return rows;
+}
+
+std::vector<report::Row> rows_by_user(const UsageQuestion& question, const report::Report& usage,
+                                      const std::string& ranked_by) {
+  std::vector<report::Row> rows;
+  std::map<std::string, size_t> first_row_of;
+  for (const report::Row& row : usage.rows) {
+    if (row.account_total) continue;
+    const auto [first, is_new] = first_row_of.try_emplace(row.user, rows.size());
+    if (is_new || !question.group) {
+      rows.push_back(row);
+      continue;
+    }
+    report::Row& sum = rows[first->second];
+    sum.account += (sum.account.empty() ? "" : ", ") + row.account;
+    for (const TimeUsed& more : row.used) report::add_seconds(more, &sum.used);
+  }
+  absl::c_stable_sort(rows, [&](const report::Row& a, const report::Row& b) {
+    return tres_amount(a.used, ranked_by) > tres_amount(b.used, ranked_by);
+  });
+  rows.resize(std::min(rows.size(), question.most));
+  return rows;
+}
+
+// The line of the report on job sizes that counts the jobs of a selected account, if any.
+std::optional<std::string> job_sizes_line(const UsageQuestion& question,
+                                          const report::AccountTree& tree,
+                                          const std::string& account) {
+  const std::vector<std::string>& named = question.accounts;
+  if (named.empty() && (question.flat || !question.as_parent)) return account;
+  const std::vector<std::string> path = tree.path_to(account);
+  size_t level = path.size() - 1;
+  while (level > 0 && !absl::c_linear_search(named, path[level])) --level;
+  const bool is_own = level + 1 == path.size();
+  if (question.flat) return is_own ? std::optional(account) : std::nullopt;
+  if (question.as_parent) return is_own ? std::nullopt : std::optional(path[level + 1]);
+  return path[level];
+}
+
+// The ledger has no sizes, so this reads the jobs.
+absl::StatusOr<UsageLines> read_job_sizes(cli::Session& session, UsageQuestion question,
+                                          int64_t now_ms) {
+  ASSIGN_OR_RETURN(const auto policies,
+                   session.read<std::vector<Policy>>("cannot list accounts", client::policies));
+  const report::AccountTree tree(policies);
+  const std::string& resource = question.resources.front();
+  std::map<std::string, UsageLine> lines;
+  double total = 0;
+  const auto add = [&](const LedgerRow& attempt) {
+    const uint64_t used = tres_amount(attempt.used, resource);
+    if (used == 0 || !report::selects(question, tree, attempt)) return;
+    const auto account = job_sizes_line(question, tree, attempt.account);
+    if (!account) return;
+    const uint64_t size = used / std::max<uint64_t>(tres_amount(attempt.used, "wall"), 1);
+    const auto seconds = static_cast<double>(used);
+    UsageLine& line = lines[*account];
+    line.by_size[absl::c_upper_bound(kJobSizeBounds, size) - kJobSizeBounds.begin()] += seconds;
+    line.used += seconds;
+    total += seconds;
+  };
+  UsageLines out;
+  out.covered = question.period;
+  question.period.until_ms = std::min(question.period.until_ms, now_ms);
+  const auto read = [&](xcecli_ctx_t ctx) {
+    return client::usage_of_jobs(ctx, question, 0, add, &out.notices);
+  };
+  RETURN_IF_ERROR(session.call("cannot list jobs", read).status());
+  for (const auto& [account, line] : lines) {
+    out.lines.push_back({account, "", resource, line.used, total, 0, line.by_size});
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string resources_error(const UsageQuestion& question) {
+  const std::vector<std::string> resources = expand_tres(question.resources, {});
+  if (resources.empty()) return "No valid TRES given";
+  for (const std::string& name : resources) {
+    if (absl::c_linear_search(kReportedTres, name)) continue;
+    if (absl::StartsWith(name, report::kGpuTypePrefix) && name != report::kGpuTypePrefix) continue;
+    return "--tres: XCE does not record '" + name +
+           "'; use cpu, mem, node, billing, gres/gpu, gres/gpu:TYPE or ALL";
+  }
+  const bool too_many = question.rows == UsageRows::kJobSizes && resources.size() > 1;
+  return too_many ? "--tres: a job report takes only one resource" : "";
+}
+
+absl::StatusOr<UsageLines> read_usage_lines(cli::Session& session, const UsageQuestion& question,
+                                            int64_t now_ms) {
+  if (question.rows == UsageRows::kJobSizes) return read_job_sizes(session, question, now_ms);
+  const auto read = [&](xcecli_ctx_t ctx, report::Report* out) {
+    // Slurm's times are whole seconds, and "end=now" must mean the present.
+    return client::usage_report(ctx, question, now_ms / 1000 * 1000, out);
+  };
+  ASSIGN_OR_RETURN(const auto usage, session.read<report::Report>("cannot read the usage", read));
+  ASSIGN_OR_RETURN(const auto capacity, read_tres_capacity(session));
+  std::vector<TimeUsed> known = capacity;
+  known.insert(known.end(), usage.total.used.begin(), usage.total.used.end());
+  const std::vector<std::string> resources =
+      expand_tres(question.resources, report::gpu_types(known));
+
+  std::vector<report::Row> rows = {usage.total};
+  if (question.rows == UsageRows::kAccounts) rows = rows_by_account(question, usage);
+  if (question.rows == UsageRows::kUsers) rows = rows_by_user(question, usage, resources.front());
+  UsageLines out{usage.covered, {}, usage.notices};
+  const int64_t period_s =
+      std::max<int64_t>(std::min(usage.covered.until_ms, now_ms) - usage.covered.since_ms, 0) /
+      1000;
+  for (const report::Row& row : rows) {
+    for (const std::string& resource : resources) {
+      const uint64_t count = tres_amount(capacity, resource);
+      out.lines.push_back({row.account, row.user, resource,
+                           static_cast<double>(tres_amount(row.used, resource)),
+                           static_cast<double>(saturating_multiply(count, period_s)), count});
+    }
+  }
+  return out;
+}
+
+}  // namespace xce::slurm
