@@ -147,6 +147,7 @@ constexpr CommandGroup kGroups[] = {  // in the order of --help
     {register_reservations, "reservation"},
     {register_limits, "limits"},
     {register_policies, "account qos license"},
+    {register_report, "report"},
     {register_config, "config"},
     {register_import, "import"},
     {register_cluster, "hosts drain undrain host cluster"},

@@ -168,6 +168,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerReservations(api)
 	s.registerLimits(api)
 	s.registerPolicies(api)
+	s.registerReport(api)
 	s.registerCluster(api)
 	s.registerRaw(api, mux)
 	s.registerControllerMetrics(api, mux)

@@ -167,6 +167,8 @@ func (f *fake) answer(operation string, request any) (any, error) {
 	case "policylist":
 		return object{"policies": []any{whole("Association", object{"kind": "association", "account": "lab"}),
 			whole("License", object{"kind": "license", "name": "matlab", "total": 2})}}, nil
+	case "report":
+		return fakeReport(request.(*reportInput)), nil
 	case "userlist":
 		return object{"users": []any{whole("User", object{"name": "ann"})}}, nil
 	case "limitlist":

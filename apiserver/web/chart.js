@@ -72,6 +72,10 @@ export async function samplesOver(wanted) {
   return Object.assign(known, { range, samples, from, to });
 }
 
+/** The start of the hour in which a range begins. @param {string} range */
+export const firstHourOf = (range) =>
+  new Date(Math.floor((Date.now() - Reflect.get(RANGES, range)) / 3600e3) * 3600e3).toISOString();
+
 export const rangeLinks = (chosen) =>
   Object.keys(RANGES).map((name) => {
     const q = new URLSearchParams(location.search);

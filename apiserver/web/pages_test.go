@@ -3,6 +3,7 @@ package web
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -165,6 +166,40 @@ func TestAHostWithAllGPUsTakenLooksFullAndHasAPage(t *testing.T) {
 	p.shows("#job .actions", "Resume")
 }
 
+func sampleReport() object {
+	line := func(kind, user string, depth int) object {
+		return object{"kind": kind, "account": "<i>lab</i>", "user": user, "depth": depth, "jobs": 7,
+			"used_s":   object{"cpu": 1200 * 3600, "gres/gpu": 3 * 3600, "gres/gpu:h100": 7200, "mem": 4096 * 3600},
+			"failed_s": object{"cpu": 5 * 3600}, "preempted_s": object{}, "mean_wait_s": 5, "max_wait_s": 9}
+	}
+	return object{"since_time": "2026-03-01T00:00:00Z", "until_time": "2026-04-01T00:00:00Z",
+		"notices": []string{"a notice"}, "total": line("total", "", 0),
+		"rows": []any{line("account_total", "", 0), line("usage", "bob", 1)}}
+}
+
+func TestTheReportPage(t *testing.T) {
+	cluster := newMock(6, 0)
+	cluster.more = object{"report": sampleReport()}
+	p := browse(t, cluster, "?view=report&month=2026-03", 1280, 900)
+	p.shows("#hours-table", "<i>lab</i>")
+	require.Regexp(t, `bob\s+7\s+1,200\s+3\s+2\s+4\s+–\s+5\s`, p.text("#hours-table"))
+	p.shows("#job", "a notice")
+	p.inEveryLook("report")
+	asks := func(request string) {
+		require.Eventually(t, func() bool {
+			cluster.mu.Lock()
+			defer cluster.mu.Unlock()
+			return slices.Contains(cluster.asked, request)
+		}, 30*time.Second, 20*time.Millisecond, request)
+	}
+	p.do(chromedp.Evaluate("HTMLAnchorElement.prototype.click = () => {}; 0", nil)) // saves no file
+	p.click("#job .bar button")
+	asks("report?month=2026-03&by=account%2Cuser&format=csv")
+	p.do(chromedp.Evaluate("Object.assign(document.querySelector('#job [name=by]'), {value: 'user'})"+
+		".dispatchEvent(new Event('change'))", nil))
+	asks("report?month=2026-03&by=user")
+}
+
 func TestTheUsagePage(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.more = object{
@@ -176,10 +211,11 @@ func TestTheUsagePage(t *testing.T) {
 		"reservations": object{"reservations": []any{object{"name": "exam", "hosts": []string{"node01"}, "start_time": cluster.now, "end_time": cluster.now.Add(time.Hour),
 			"users": []string{"eve"}, "accounts": []string{}, "queues": []string{}}}},
 	}
+	cluster.more["report"] = sampleReport()
 	p := browse(t, cluster, "?view=usage", 1280, 900)
 	p.shows("#job .u-legend", "<i>ann</i>")
 	require.Equal(t, "CPUs by user | GPUs by user | CPUs by account | GPUs by account", p.text("#job figcaption"))
-	require.Regexp(t, `bob\s+1\s+0\s+13,850\s+–`, p.text("#users-table"), "600 CPUs in 277 samples of five minutes")
+	require.Regexp(t, `bob\s+1\s+0\s+1,200\s+3`, p.text("#users-table"), "from the ledger, not the samples")
 	p.shows("#accounts-table", "250 of 1,000 gres/gpu hours")
 	require.Equal(t, "40 | 1", p.text("#accounts-table td:nth-child(3)"))
 	p.shows("#licenses-table", "3 of 10")

@@ -1,9 +1,10 @@
 // The usage page: users and accounts over time, with shares, budgets, licenses and reservations.
 import { get } from "./api.js";
-import { rangeLinks, samplesOver } from "./chart.js";
+import { firstHourOf, rangeLinks, samplesOver } from "./chart.js";
 import { make } from "./dom.js";
 import { dateTime, hostLinks, level, showIn, table } from "./parts.js";
 import { figure, round } from "./plot.js";
+import { inHours, notesOf, reportOf } from "./report.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -54,6 +55,14 @@ function chart({ samples, from, to }, title, group, resource) {
   });
 }
 
+/** Looks up CPU and GPU hours by name. @param {Resource[]} rows @param {string} kind @param {string} key */
+const ledgerHours = (rows, kind, key) => (/** @type {string} */ name) => {
+  const own = rows.filter((row) => row.kind === kind && row[key] === name);
+  return ["cpu", "gres/gpu"].map((resource) =>
+    inHours(own.reduce((sum, row) => sum + row.used_s[resource], 0)),
+  );
+};
+
 /** @param {Resource} account */
 const budgetsOf = (account) =>
   (account.budgets || []).map((/** @type {Resource} */ { resource, minutes }) => {
@@ -77,15 +86,10 @@ export async function refreshUsage(range) {
     get("licenses"),
     get("reservations"),
   ]);
+  const report = await reportOf(`since=${firstHourOf(record.range)}`);
   if (new URLSearchParams(location.search).get("view") !== "usage") return;
-  /** @param {string} group */
-  const hours = (group) => {
-    const both = ["cpus", "gpus"].map((resource) => hoursOf(record.samples, group, resource));
-    return (/** @type {string} */ name) =>
-      both.map((of) => (of.has(name) ? round(of.get(name)) : "–"));
-  };
-  const userHours = hours("users"),
-    accountHours = hours("accounts");
+  const userHours = ledgerHours(report.rows, "usage", "user"),
+    accountHours = ledgerHours(report.rows, "account_total", "account");
   /** @param {Resource[]} list @param {(row: Resource) => any[]} cells */
   const rows = (list, cells) => list.slice(0, MAX_ROWS).map(cells);
   document.title = "Usage – XCE";
@@ -105,11 +109,8 @@ export async function refreshUsage(range) {
       chart(record, "CPUs by account", "accounts", "cpus"),
       chart(record, "GPUs by account", "accounts", "gpus"),
     ),
-    make(
-      "p",
-      { class: "quiet" },
-      "The charts, CPU hours and GPU hours are estimates, sampled once per minute. Budget figures are exact.",
-    ),
+    make("p", { class: "quiet" }, "The charts are sampled once per minute. The tables are exact."),
+    notesOf(report),
     table(
       "Users",
       ["User", "Running", "Pending", "CPU hours", "GPU hours"],

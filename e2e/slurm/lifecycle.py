@@ -48,7 +48,10 @@ def sreport_counts_every_attempt(folder: pathlib.Path) -> None:
     cases.sh(f"sbatch -W -A again -c 10 --retries 1 --wrap '{script}'", folder)
     checks.expect_match(folder, report, r"\A\d{2,}\n\Z")
     cases.sh("sbatch -W -A again -w n1 --retries 22 --wrap false", folder, code=1)
-    checks.expect_match(folder, report, "warning: the usage may be too low")
+    checks.expect_match(folder, report, r"\A\d{2,}\n\Z")
+    checks.expect_match(folder, "xce report --json --since 2d -A again", '"attempts":25,')
+    sizes = "sreport job sizesbyaccount end=now+1hour"  # the ledger has no sizes
+    checks.expect_match(folder, sizes, "warning: the usage may be too low")
 
 
 @case
@@ -62,7 +65,7 @@ def sreport_follows_the_account_tree(folder: pathlib.Path) -> None:
     rows = "faculty| bio| bio|root chem| chem|root"
     checks.expect(folder, f"{report} format=account,login | xargs", rows)
     total, bio, _, chem, _ = map(int, cases.sh(f"{report} format=used", folder).split())
-    if total == 0 or abs(total - bio - chem) > 1:  # each is rounded
+    if total == 0 or total != bio + chem:
         raise cases.Failed(f"{total} is not the sum of {bio} and {chem}")
 
 

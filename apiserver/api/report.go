@@ -1,0 +1,82 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"xce.example/apiserver/model"
+)
+
+// maxReports limits concurrent reports, because one from before the ledger reads the job history.
+const maxReports = 4
+
+// reportInput is also the request to libxce.
+type reportInput struct {
+	Month   string `query:"month" json:"month" doc:"a month in UTC, such as 2026-03 or March; the default is this month"`
+	Year    string `query:"year" json:"year" doc:"a whole year, or the year of month"`
+	Since   string `query:"since" json:"since" doc:"start of the period in UTC, such as 2026-03-01 or 7d"`
+	Until   string `query:"until" json:"until" doc:"end of the period, which is not included"`
+	By      string `query:"by" json:"by" doc:"any of account, user and queue, with commas; the default is account,user"`
+	Account string `query:"account" json:"account" doc:"only these accounts and their sub-accounts, with commas"`
+	User    string `query:"user" json:"user" doc:"only these users, with commas"`
+	Queue   string `query:"queue" json:"queue" doc:"only these queues, with commas"`
+	Format  string `query:"format" json:"format" enum:"json,csv" default:"json" doc:"with csv, each notice's code is in an X-XCE-Notice header"`
+}
+
+func (s *Server) registerReport(api huma.API) {
+	op := operation("get-report", http.MethodGet, "/api/v1/report",
+		"Report who used what within a period", "accounts", looks, http.StatusOK)
+	op = shows(op, schemaOf("Report"))
+	op.Responses["200"].Content["text/csv"] = &huma.MediaType{Schema: &huma.Schema{Type: huma.TypeString}}
+	running := make(chan struct{}, maxReports)
+	huma.Register(api, op, func(ctx context.Context, in *reportInput) (*huma.StreamResponse, error) {
+		select {
+		case running <- struct{}{}:
+			defer func() { <-running }()
+		case <-time.After(scanPatience):
+			busy := model.NotReady("too many reports are in progress; try again", time.Second)
+			return nil, problemOf(ctx, busy, true)
+		}
+		// libxce continues after the HTTP client has gone, so the report keeps its place.
+		text, err := s.backend.Ask(context.WithoutCancel(ctx), "report", in)
+		if err != nil {
+			return nil, problemOf(ctx, err, true)
+		}
+		if in.Format == "csv" {
+			return csvReport(text)
+		}
+		return &huma.StreamResponse{Body: func(out huma.Context) {
+			sendReport(out, "application/json", text)
+		}}, nil
+	})
+}
+
+func csvReport(text json.RawMessage) (*huma.StreamResponse, error) {
+	var report struct {
+		CSV     string `json:"csv"`
+		Notices []struct {
+			Code string `json:"reason_code"`
+		} `json:"notice_codes"`
+	}
+	if err := json.Unmarshal(text, &report); err != nil {
+		return nil, err
+	}
+	return &huma.StreamResponse{Body: func(out huma.Context) {
+		for _, notice := range report.Notices {
+			out.AppendHeader("X-XCE-Notice", notice.Code)
+		}
+		out.SetHeader("Content-Disposition", `attachment; filename="xce-report.csv"`)
+		sendReport(out, "text/csv; charset=utf-8", []byte(report.CSV))
+	}}, nil
+}
+
+func sendReport(out huma.Context, contentType string, body []byte) {
+	out.SetHeader("Content-Type", contentType)
+	out.SetHeader("Cache-Control", "no-store")
+	out.SetStatus(http.StatusOK)
+	_, _ = out.BodyWriter().Write(body) // fails only if the client has gone
+}

@@ -1,0 +1,140 @@
+// The report page: who used what in a month, from the usage ledger.
+import { ask, get } from "./api.js";
+import { make } from "./dom.js";
+import { showIn, table } from "./parts.js";
+import { round } from "./plot.js";
+import { span } from "./words.js";
+
+/** @typedef {import("./parts.js").Resource} Resource */
+
+const KEEP_MS = 30000,
+  MAX_ROWS = 1000,
+  GPU_TYPE = "gres/gpu:",
+  GROUPS = ["account,user", "account", "user", "queue"];
+/** @type {{ query: string, time: number, report: Resource }} */
+const last = { query: "", time: 0, report: {} };
+let downloadError = "";
+
+/**
+ * A recent report. After a failure it has no rows, and the error as its notice.
+ * @param {string} query @returns {Promise<Resource>}
+ */
+export async function reportOf(query) {
+  if (last.query === query && Date.now() - last.time < KEEP_MS) return last.report;
+  const report = await get(`report?${query}`).catch((error) => {
+    if (error.status === 401) throw error;
+    return { rows: [], notices: [`cannot read the usage: ${error.message}`] };
+  });
+  Object.assign(last, { query, time: Date.now(), report });
+  return report;
+}
+
+/** The covered period and the notices. @param {Resource} report */
+export const notesOf = (report) => [
+  report.total &&
+    make("p", { class: "quiet" }, `Hours used from ${report.since_time} to ${report.until_time}.`),
+  ...report.notices.map((/** @type {string} */ text) => make("p", {}, `Note: ${text}`)),
+];
+
+/** @param {number | undefined} seconds */
+export const inHours = (seconds) => (seconds ? round(seconds / 3600) : "–");
+
+/** @param {string} query @param {string} month */
+async function download(query, month) {
+  try {
+    const answer = await ask(`/api/v1/report?${query}&format=csv`);
+    const href = URL.createObjectURL(await answer.blob());
+    Object.assign(document.createElement("a"), { href, download: `xce-${month}.csv` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60000);
+    downloadError = "";
+  } catch (error) {
+    downloadError = `The download failed. ${error}`;
+  }
+}
+
+/** The last five years, newest first. */
+function months() {
+  const now = new Date();
+  return Array.from({ length: 60 }, (_, ago) =>
+    new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - ago)).toISOString().slice(0, 7),
+  );
+}
+
+/**
+ * A list that sets one parameter of the address.
+ * @param {string} label @param {string} name @param {string} value @param {string[]} choices
+ */
+function chooser(label, name, value, choices) {
+  const onChange = (/** @type {Event} */ event) => {
+    const address = new URLSearchParams(location.search);
+    address.set(name, /** @type {HTMLSelectElement} */ (event.target).value);
+    history.pushState(null, "", `?${address}`);
+    dispatchEvent(new PopStateEvent("popstate"));
+  };
+  const options = [...new Set([...choices, value])].map((one) =>
+    make("option", { value: one }, one),
+  );
+  return make("label", {}, `${label} `, make("select", { name, value, onChange }, options));
+}
+
+/** @param {Resource} row @param {string} name */
+const nameOf = (row, name) =>
+  name === "account" ? "\u2003".repeat(row.depth) + (row.account || "(none)") : row[name];
+
+/** @param {Resource} report @param {string[]} names */
+function hoursTable({ rows, total }, names) {
+  const types = Object.keys(total.used_s).filter((name) => name.startsWith(GPU_TYPE));
+  const figures = (/** @type {Resource} */ row) => [
+    row.jobs,
+    ...["cpu", "gres/gpu", ...types].map((resource) => inHours(row.used_s[resource])),
+    inHours(row.used_s.mem / 1024),
+    inHours(row.used_s.billing),
+    ...[row.failed_s, row.preempted_s].flatMap((lost) => [lost.cpu, lost["gres/gpu"]].map(inHours)),
+    span(row.mean_wait_s * 1000),
+    span(row.max_wait_s * 1000),
+  ];
+  const cells = (/** @type {Resource} */ row) => [
+    ...names.map((name) => nameOf(row, name)),
+    ...figures(row),
+  ];
+  return table(
+    "Hours",
+    [
+      ...names.map((name) => name[0].toUpperCase() + name.slice(1)),
+      ...["Jobs", "CPU", "GPU", ...types.map((type) => type.replace(GPU_TYPE, "GPU "))],
+      ...["Memory (GiB)", "Billing", "Failed CPU", "Failed GPU", "Preempted CPU", "Preempted GPU"],
+      ...["Mean wait", "Longest wait"],
+    ],
+    [
+      ...rows.slice(0, MAX_ROWS).map(cells),
+      [...names.map((_, i) => (i === 0 ? "(total)" : "")), ...figures(total)],
+    ],
+  );
+}
+
+export async function refreshReport() {
+  const search = location.search,
+    address = new URLSearchParams(search),
+    month = address.get("month") || months()[0],
+    by = address.get("by") || GROUPS[0],
+    query = String(new URLSearchParams({ month, by }));
+  const report = await reportOf(query);
+  if (location.search !== search) return;
+  document.title = "Report – XCE";
+  showIn(
+    "job",
+    make(
+      "div",
+      { class: "bar" },
+      make("h2", {}, "Report"),
+      chooser("Month (UTC)", "month", month, months()),
+      chooser("By", "by", by, GROUPS),
+      make("button", { type: "button", onClick: () => download(query, month) }, "Download CSV"),
+    ),
+    downloadError && make("p", { role: "alert" }, downloadError),
+    notesOf(report),
+    report.rows.length > MAX_ROWS &&
+      make("p", {}, `Showing ${MAX_ROWS} of ${report.rows.length} rows. The CSV has all of them.`),
+    report.total && hoursTable(report, by.split(",")),
+  );
+}
