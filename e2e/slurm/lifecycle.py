@@ -47,6 +47,9 @@ def sreport_counts_every_attempt(folder: pathlib.Path) -> None:
     script = "[ -e once ] || { touch once; sleep 1; exit 1; }"
     cases.sh(f"sbatch -W -A again -c 10 --retries 1 --wrap '{script}'", folder)
     checks.expect_match(folder, report, r"\A\d{2,}\n\Z")
+    cases.sh("sbatch -W -A again -w n1 --retries 22 --wrap false", folder, code=1)
+    checks.expect_match(folder, report, r"\A\d{2,}\n\Z")
+    checks.expect_match(folder, "xce report --json --since 2d -A again", '"attempts":25,')
 
 
 @case
@@ -60,7 +63,7 @@ def sreport_follows_the_account_tree(folder: pathlib.Path) -> None:
     rows = "faculty| bio| bio|root chem| chem|root"
     checks.expect(folder, f"{report} format=account,login | xargs", rows)
     total, bio, _, chem, _ = map(int, cases.sh(f"{report} format=used", folder).split())
-    if total == 0 or abs(total - bio - chem) > 1:  # each is rounded
+    if total == 0 or total != bio + chem:
         raise cases.Failed(f"{total} is not the sum of {bio} and {chem}")
 
 
