@@ -39,6 +39,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   expect_words(request, read_json<JobControl>);
   expect_words(request, read_json<MemberControl>);
   expect_words(request, read_json<OutputRequest>);
-  expect_words(request, read_json<ReservationControl>);
+  expect_words(request, read_reservation_control);
   return 0;
 }

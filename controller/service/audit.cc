@@ -138,8 +138,9 @@ struct Deed {
     return true;
   }
   bool operator()(const ReservationControl& control) {
-    const bool create = control.action == ReservationAction::kCreate;
-    line.add("what", create ? "create reservation" : "remove reservation");
+    line.add("what", control.action == ReservationAction::kRemove   ? "remove reservation"
+                     : control.action == ReservationAction::kUpdate ? "update reservation"
+                                                                    : "create reservation");
     line.add("name", control.reservation.name);
     return true;
   }

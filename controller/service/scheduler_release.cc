@@ -61,6 +61,13 @@ SchedulerRelease release_for_queue(const Queue& queue, uint32_t mask) {
   return {};
 }
 
+SchedulerRelease release_for_reservation(const Reservation& one) {
+  if (one.all_hosts || one.maintenance || one.overlap || one.repeat != Repetition::kNone ||
+      !one.denied_users.empty() || !one.denied_accounts.empty())
+    return {state::kVersion05, "reservations that repeat, overlap, exclude or cover all hosts"};
+  return {};
+}
+
 SchedulerRelease release_for_dependencies(const std::vector<Dependency>& dependencies) {
   if (dependencies.size() > kMaxDependencies04)
     return {state::kVersion05, "more than 1024 dependencies"};
@@ -116,6 +123,9 @@ struct ReleaseForOp {
   SchedulerRelease operator()(const PolicyControl& control) const {
     return control.remove ? SchedulerRelease() : release_for_policy(control.policy);
   }
+  SchedulerRelease operator()(const ReservationControl& control) const {
+    return release_for_reservation(control.reservation);
+  }
   SchedulerRelease operator()(const ConfigChange& change) const {
     SchedulerRelease newest;
     const auto include = [&newest](const SchedulerRelease& needed) {
@@ -125,6 +135,7 @@ struct ReleaseForOp {
       include(release_for_queue(queue, kAllChanges<QueueChange>));
     for (const Association& one : change.put.associations) include(release_for_association(one));
     for (const Qos& qos : change.put.qos) include(release_for_qos(qos));
+    for (const Reservation& one : change.put.reservations) include(release_for_reservation(one));
     return newest;
   }
   template <typename Other>
@@ -147,6 +158,7 @@ SchedulerRelease scheduler_release_for_site(const state::State& state) {
   for (const auto& [name, queue] : state.queues())
     include(release_for_queue(queue, kAllChanges<QueueChange>));
   for (const auto& [key, policy] : state.policies()) include(release_for_policy(policy));
+  for (const auto& [name, one] : state.reservations()) include(release_for_reservation(one));
   return newest;
 }
 

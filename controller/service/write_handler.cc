@@ -14,6 +14,7 @@
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/queues.h"
 #include "libxce/codes/service.h"
+#include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
 #include "libxce/model/worker_release.h"
 #include "libxce/wire/since.h"
@@ -283,15 +284,27 @@ void WriteHandler::add_own(Op op) {
   writes_.add(std::move(command), Waiter{}, us);
 }
 
+// Whether an occurrence has ended since the last check. Checks once per second.
+bool WriteHandler::reservation_has_ended() {
+  const int64_t time_ms = time_->time_ms();
+  if (time_ms / 1000 == reservations_checked_ms_ / 1000) return false;
+  const int64_t since_ms = std::exchange(reservations_checked_ms_, time_ms);
+  const auto& all = state_->reservations();
+  return std::any_of(all.begin(), all.end(), [&](const auto& entry) {
+    return Timetable(entry.second).next(since_ms).end_ms <= time_ms;
+  });
+}
+
 void WriteHandler::add_ticks(uint64_t now_ms) {
   if (common_version_ > state_->version()) add_own(Tick{});
+  if (reservation_has_ended()) add_own(Tick{});
   constexpr uint64_t kDeadlineTickMs = 10'000;
   const uint64_t passed_ms = now_ms - last_tick_ms_;
   if (passed_ms < std::min(options_->tick_ms, kDeadlineTickMs)) return;
   const auto stats = state_->stats();
   if (passed_ms < options_->tick_ms && stats.deadlines == 0) return;
   last_tick_ms_ = now_ms;
-  if (stats.sessions + stats.deadlines > 0) add_own(Tick{});
+  if (stats.sessions + stats.deadlines + state_->reservations().size() > 0) add_own(Tick{});
 }
 
 // ---- cluster versions ---------------------------------------------------------------------------

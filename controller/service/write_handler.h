@@ -54,6 +54,7 @@ class WriteHandler {
   const Writes& queue() const { return writes_; }
 
  private:
+  bool reservation_has_ended();
   // These return false after answering the request with an error.
   bool check_request(const Request& request);
   bool pass_filter(Request& request);  // or after handing it to the submit filter
@@ -79,6 +80,7 @@ class WriteHandler {
   Writes writes_;
   ClusterVersion common_version_ = 0;
   uint64_t last_tick_ms_ = 0;
+  int64_t reservations_checked_ms_ = 0;  // cluster time
 };
 
 }  // namespace xce::service

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "controller/state/state_testutil.h"
+#include "libxce/model/reservation.h"
 
 namespace xce::state {
 namespace {
@@ -38,6 +39,23 @@ class Reservations : public testing::Test {
     spec.time_limit_s = time_limit_s;
     spec.cpus = cpus;
     return c.run(who, spec).job;
+  }
+  static JobSpec job_in(const std::string& name) {
+    return Cluster::with([&name](JobOptions& options) { options.reservation = name; });
+  }
+  int set_end(int64_t end_ms) {
+    ReservationControl control = make("r", {}, 0, end_ms, {});
+    control.action = ReservationAction::kUpdate;
+    control.mask = bit_of(ReservationChange::end_ms);
+    return c.run(root(), control).status;
+  }
+  void tick_at(int64_t time_ms) {
+    c.time_ms = time_ms;
+    c.run(controller(), Tick{});
+  }
+  bool starts(JobId id, const std::string& host = "n1") {
+    c.dispatch(c.plan(id, {host}));
+    return has_hosts(c.job(id).state);
   }
   Cluster c;
 };
@@ -121,6 +139,72 @@ TEST_F(Reservations, AreForQueuesToo) {
   const JobId in_lab = c.run(alice(), spec).job, elsewhere = submit(alice(), 0);
   EXPECT_EQ(c.dispatch(c.plan(elsewhere, {"n1"})), "STALE: ");
   EXPECT_EQ(c.dispatch(c.plan(in_lab, {"n1"})), "ok: host n1 UP 1/4, job 1 STARTING @n1");
+}
+
+TEST_F(Reservations, TimeOutTheirJobsAtTheUpdatedEndAndHoldThoseThatWait) {
+  c.run(root(), make("r", {"n1"}, 0, 1'100'000, {"alice"}));
+  JobSpec spec = job_in("r");
+  spec.requeue = true;
+  const JobId inside = c.running(spec), beside = c.running(), waiting = c.run(alice(), spec).job;
+  ASSERT_EQ(set_end(1'200'000), 0);
+  tick_at(1'199'999);
+  EXPECT_EQ(c.job(inside).desired, Desired::kRun);
+  tick_at(1'200'000);
+  EXPECT_EQ(c.job(inside).desired, Desired::kKill);
+  EXPECT_EQ(c.job(beside).desired, Desired::kRun);
+  Report killed = c.report("n1", NotifyKind::kFinish, inside);
+  killed.outcome = JobState::kKilled;
+  c.notify("n1", {killed});
+  EXPECT_EQ(c.job(inside).state, JobState::kTimeout);
+  EXPECT_EQ(c.job(waiting).state, JobState::kHeld);
+  c.control(alice(), JobAction::kRelease, {waiting});
+  EXPECT_TRUE(starts(waiting, "n2"));
+}
+
+TEST_F(Reservations, RepeatAndKeepLongJobsOutOfTheNextOccurrence) {
+  ReservationControl hourly = make("r", {"n1"}, 0, 1'100'000, {"alice"});
+  hourly.reservation.repeat = Repetition::kHourly;
+  ASSERT_EQ(c.run(root(), hourly).status, 0);
+  EXPECT_EQ(set_end(4'600'001), E_XCE_INVALID);
+  EXPECT_EQ(c.says(root(), make("s", {"n1"}, 8'000'000, 8'200'001, {"bob"})), "BUSY: ");
+  const JobId first = c.running(job_in("r")), second = c.run(alice(), job_in("r")).job;
+  tick_at(1'100'000);
+  EXPECT_EQ(c.job(first).desired, Desired::kKill);
+  EXPECT_FALSE(starts(second));
+  EXPECT_FALSE(starts(submit(bob(), 3600)));
+  EXPECT_TRUE(starts(submit(bob(), 3500)));
+  tick_at(4'600'000);
+  EXPECT_TRUE(starts(second));
+  tick_at(4'650'000);
+  EXPECT_EQ(c.job(second).desired, Desired::kRun);
+}
+
+TEST_F(Reservations, MaintenanceOverridesOthersAndCoversNewHosts) {
+  c.run(root(), make("r", {"n1"}, 0, 2'000'000, {"alice"}));
+  ReservationControl outage = make("m", {}, 0, 2'000'000, {"bob"});
+  outage.reservation.all_hosts = true;
+  EXPECT_EQ(c.says(root(), outage), "BUSY: ");
+  outage.reservation.maintenance = true;
+  ASSERT_EQ(c.run(root(), outage).status, 0);
+  c.join_host("n3", 4);
+  EXPECT_FALSE(starts(c.run(alice(), job_in("r")).job));
+  EXPECT_FALSE(starts(submit(bob(), 1), "n3"));
+  EXPECT_TRUE(starts(c.run(bob(), job_in("m")).job));
+}
+
+TEST(Timetable, CountsWeekdaysAtItsOffsetFromUtc) {
+  constexpr int64_t kHour = 3'600'000;
+  Reservation late = make("r", {}, 47 * kHour, 48 * kHour, {}).reservation;  // Friday, 23:00 UTC
+  late.repeat = Repetition::kWeekday;
+  const Timetable weekdays(late);
+  EXPECT_EQ(weekdays.next(0).start_ms, 47 * kHour);
+  EXPECT_EQ(weekdays.next(48 * kHour).start_ms, (47 + 72) * kHour);
+  late.repeat = Repetition::kWeekend;
+  EXPECT_EQ(Timetable(late).next(0).start_ms, (47 + 24) * kHour);
+  EXPECT_FALSE(Timetable(late).meets(weekdays, 0));
+  late.utc_offset_s = 7200;
+  EXPECT_EQ(Timetable(late).next(0).start_ms, 47 * kHour);
+  EXPECT_TRUE(Timetable(late).meets(weekdays, 50 * kHour));
 }
 
 }  // namespace

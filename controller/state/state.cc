@@ -16,6 +16,7 @@
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/deadlines.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/reservation_ends.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/config_change.h"
@@ -55,6 +56,7 @@ Result tick(ApplyContext& context, const Command& command) {
   if (command.who.role != Role::kController) return refuse(code::kTickDenied());
   context.tables.sessions.expire(context.tables.served_ms);
   context.tables.keys.expire(context.tables.served_ms);
+  stop_jobs_of_ended_reservations(context);
   end_reservations(context);
   end_overdue_jobs(context);
   fence_returned_hosts(context);
@@ -244,6 +246,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
     keep_to(tables.version, &applied.results.back());
     remember(tables, command, applied.results.back());
   }
+  hold_jobs_of_removed_reservations(context);
   start_waiting_steps(context);
   follow_ends(context);
   if (!tables.follows(rule::kWhyCodes))

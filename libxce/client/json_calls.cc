@@ -244,7 +244,7 @@ const struct {
     {"queuectrl", [](JsonCall* c) { return change(c, read_queue_control(c->request)); }},
     {"hostctrl", [](JsonCall* c) { return change(c, read_json<HostControl>(c->request)); }},
     {"reservationctrl",
-     [](JsonCall* c) { return change(c, read_json<ReservationControl>(c->request)); }},
+     [](JsonCall* c) { return change(c, read_reservation_control(c->request)); }},
     {"policyctrl", [](JsonCall* c) { return change(c, read_policy_control(c->request)); }},
     {"limitctrl", [](JsonCall* c) { return change(c, read_limit_control(c->request)); }},
     {"memberctrl", member_control},

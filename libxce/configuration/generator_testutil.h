@@ -179,6 +179,11 @@ class ConfigGenerator {
     made.start_ms = kYear2031Ms + static_cast<int64_t>(below(1'000'000'000));
     made.end_ms = made.start_ms + 1 + static_cast<int64_t>(below(uint64_t{1} << (10 + below(42))));
     if (!made.queues.empty() || made.users.empty()) made.queues = {queue};
+    if (made.all_hosts) made.hosts.clear();
+    made.overlap = made.overlap || made.all_hosts;
+    made.repeat = static_cast<Repetition>(below(6));
+    if (made.repeat != Repetition::kNone) made.end_ms = made.start_ms + 60'000;
+    made.utc_offset_s %= 14 * 3600;
     return made;
   }
 

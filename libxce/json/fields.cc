@@ -332,6 +332,15 @@ constexpr Rule kRules[] = {
     {"Reservation.cpus", "CPUs reserved per host; null: whole hosts", kNone},
     {"Reservation.users",
      "users who may use the reservation, in addition to the listed queues and accounts"},
+    {"Reservation.accounts", "accounts that may use the reservation, with their sub-accounts"},
+    {"Reservation.denied_users", "users who may not use the reservation"},
+    {"Reservation.denied_accounts", "accounts that may not use it, with their sub-accounts"},
+    {"Reservation.all_hosts", "reserve all hosts, also those that join later; hosts is then empty"},
+    {"Reservation.maintenance", "may overlap other reservations, and admits only jobs that name it"},
+    {"Reservation.overlap", "may overlap other reservations"},
+    {"Reservation.repeat", "how it repeats; start_time and end_time describe the first occurrence"},
+    {"Reservation.utc_offset_s", "offset from UTC that decides which days are weekdays, in seconds"},
+    {"ReservationControl.mask", "", kHidden},  // follows from what is given
 
     {"Association.user", "user name; empty if this entry describes the account itself"},
     {"Association.parent", "parent account"},

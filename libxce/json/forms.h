@@ -21,6 +21,7 @@
 #include "libxce/json/json.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/packed_step.h"
+#include "libxce/model/reservation.h"
 
 namespace xce {
 
@@ -74,7 +75,7 @@ inline const char* name_of(HostAction value) {
   return pick_name({"drain", "resume", "remove", "remove_lost"}, value);
 }
 inline const char* name_of(ReservationAction value) {
-  return pick_name({"create", "remove"}, value);
+  return pick_name({"create", "remove", "update"}, value);
 }
 inline const char* name_of(MemberControl::Action value) {
   return pick_name({"add", "remove", "replace", "transfer"}, value);
@@ -145,6 +146,7 @@ void write_member(const JsonField& field, const T& value, Json* to) {
 
 // What may be changed of a job, a queue and limits, by the bits of the masks in client.capnp.
 extern const std::vector<std::string> kJobChanges, kQueueChanges, kLimitChanges;
+extern const std::vector<std::string> kReservationChanges;
 
 // Keeps account of which keys of an object are understood.
 class JsonReader {

@@ -92,9 +92,10 @@ struct JobQuery {
 JobQuery read_job_query(const JsonRequest& from);
 JobControl read_job_change(const JsonRequest& from);  // of XCE_JOB_CHANGES
 QueueControl read_queue_control(const JsonRequest& from);
+ReservationControl read_reservation_control(const JsonRequest& from);
 LimitControl read_limit_control(const JsonRequest& from);
 PolicyControl read_policy_control(const JsonRequest& from);
-// HostControl, JobControl, MemberControl, OutputRequest, ReservationControl.
+// HostControl, JobControl, MemberControl, OutputRequest.
 template <typename T>
 T read_json(const JsonRequest& from);
 // {"id": 17}, {"user": "ann"}, {}: requests of one value, or of none.

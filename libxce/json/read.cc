@@ -12,6 +12,9 @@ namespace xce {
   json_field("JobOptions", #member, std::is_same_v<decltype(JobOptions::member), int64_t>).name,
 #define XCE_QUEUE_KEY(member) json_field("Queue", #member, false).name,
 #define XCE_LIMIT_KEY(member, Name) json_field("Limits", #member, false).name,
+#define XCE_RESERVATION_KEY(member) \
+  json_field("Reservation", #member, std::is_same_v<decltype(Reservation::member), int64_t>).name,
+const std::vector<std::string> kReservationChanges = {XCE_RESERVATION_CHANGES(XCE_RESERVATION_KEY)};
 const std::vector<std::string> kJobChanges = {XCE_JOB_CHANGES(XCE_JOB_KEY, XCE_OPTION_KEY)};
 const std::vector<std::string> kQueueChanges = {XCE_QUEUE_CHANGES(XCE_QUEUE_KEY)};
 const std::vector<std::string> kLimitChanges = {XCE_LIMITS_FIELDS(XCE_LIMIT_KEY)};
@@ -147,7 +150,6 @@ template HostControl read_json(const JsonRequest&);
 template JobControl read_json(const JsonRequest&);
 template MemberControl read_json(const JsonRequest&);
 template OutputRequest read_json(const JsonRequest&);
-template ReservationControl read_json(const JsonRequest&);
 
 JobSpec read_submission(const JsonRequest& from) {
   JsonReader in(from);
@@ -212,6 +214,15 @@ QueueControl read_queue_control(const JsonRequest& from) {
   if ((mask & 1 << 5) != 0 && !control.queue.is_default)
     throw BadRequest(code::kDefaultQueueUnset());
   control.mask = mask;
+  return control;
+}
+
+ReservationControl read_reservation_control(const JsonRequest& from) {
+  auto control = read_json<ReservationControl>(from);
+  if (control.action != ReservationAction::kUpdate) return control;
+  JsonReader in(from);
+  control.mask = read_changes(kReservationChanges, from, &in, &control.reservation);
+  if (control.mask == 0) refuse_no_change(kReservationChanges);
   return control;
 }
 

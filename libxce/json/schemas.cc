@@ -162,6 +162,10 @@ Json json_schemas() {
   Json new_queue = queue;
   new_queue["properties"]["name"] = {{"type", "string"}, {"minLength", 1}, {"maxLength", 64}};
   new_queue["required"] = {"name"};
+  const Json reservation = changes<Reservation>(kReservationChanges);
+  Json new_reservation = reservation;
+  new_reservation["properties"]["name"] = new_queue["properties"]["name"];
+  new_reservation["required"] = {"name"};
   return {{"Job", job_schema()},
           {"Array", array_schema()},
           {"Host", written<Host>()},
@@ -177,6 +181,8 @@ Json json_schemas() {
           {"JobChange", changes<JobSpec>(kJobChanges)},
           {"NewQueue", new_queue},
           {"QueueChange", queue},
+          {"NewReservation", new_reservation},
+          {"ReservationChange", reservation},
           {"LimitsChange", changes<Limits>(kLimitChanges)}};
 }
 

@@ -117,10 +117,27 @@ struct Join {
   F(billing_weights)           \
   F(requeue)                   \
   F(grace_s)
+#define XCE_RESERVATION_CHANGES(F) \
+  F(hosts)                         \
+  F(cpus)                          \
+  F(start_ms)                      \
+  F(end_ms)                        \
+  F(users)                         \
+  F(queues)                        \
+  F(comment)                       \
+  F(accounts)                      \
+  F(denied_users)                  \
+  F(denied_accounts)               \
+  F(all_hosts)                     \
+  F(maintenance)                   \
+  F(overlap)                       \
+  F(repeat)                        \
+  F(utc_offset_s)
 
 #define XCE_NAME_CHANGE(member) member,
 enum class JobChange { XCE_JOB_CHANGES(XCE_NAME_CHANGE, XCE_NAME_CHANGE) kEnd };
 enum class QueueChange { XCE_QUEUE_CHANGES(XCE_NAME_CHANGE) kEnd };
+enum class ReservationChange { XCE_RESERVATION_CHANGES(XCE_NAME_CHANGE) kEnd };
 #undef XCE_NAME_CHANGE
 template <typename Change>
 constexpr uint32_t bit_of(Change change) {
@@ -169,8 +186,10 @@ struct HostControl {
 struct ReservationControl {
   ReservationAction action = ReservationAction::kCreate;
   Reservation reservation;  // of kRemove: its name
+  uint32_t mask = 0;        // of kUpdate: bits of ReservationChange
 };
-#define XCE_RESERVATION_CONTROL_FIELDS(F) F(action, Action) F(reservation, Reservation)
+#define XCE_RESERVATION_CONTROL_FIELDS(F) \
+  F(action, Action) F(reservation, Reservation) F(mask, Mask)
 
 // What one user may have at a time; client.capnp documents the fields. 0: no limit.
 struct Limits {

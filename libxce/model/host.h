@@ -170,18 +170,29 @@ struct Reservation {  // see client.capnp
   std::vector<std::string> users, queues, accounts;
   std::string comment;
   Index modify_index = 0;
+  std::vector<std::string> denied_users, denied_accounts;
+  bool all_hosts = false, maintenance = false, overlap = false;
+  Repetition repeat = Repetition::kNone;
+  int32_t utc_offset_s = 0;
 };
-#define XCE_RESERVATION_FIELDS(F) \
-  F(name, Name)                   \
-  F(hosts, Hosts)                 \
-  F(cpus, Cpus)                   \
-  F(start_ms, StartMs)            \
-  F(end_ms, EndMs)                \
-  F(users, Users)                 \
-  F(queues, Queues)               \
-  F(comment, Comment)             \
-  F(modify_index, ModifyIndex)    \
-  F(accounts, Accounts)
+#define XCE_RESERVATION_FIELDS(F)    \
+  F(name, Name)                      \
+  F(hosts, Hosts)                    \
+  F(cpus, Cpus)                      \
+  F(start_ms, StartMs)               \
+  F(end_ms, EndMs)                   \
+  F(users, Users)                    \
+  F(queues, Queues)                  \
+  F(comment, Comment)                \
+  F(modify_index, ModifyIndex)       \
+  F(accounts, Accounts)              \
+  F(denied_users, DeniedUsers)       \
+  F(denied_accounts, DeniedAccounts) \
+  F(all_hosts, AllHosts)             \
+  F(maintenance, Maintenance)        \
+  F(overlap, Overlap)                \
+  F(repeat, Repeat)                  \
+  F(utc_offset_s, UtcOffsetS)
 
 struct User {
   std::string name;

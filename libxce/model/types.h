@@ -85,7 +85,8 @@ enum class StopCause : uint8_t {
   kHung,
   kTimeLimit,
 };
-enum class ReservationAction : uint8_t { kCreate, kRemove };
+enum class ReservationAction : uint8_t { kCreate, kRemove, kUpdate };
+enum class Repetition : uint8_t { kNone, kHourly, kDaily, kWeekly, kWeekday, kWeekend };
 enum class NotifyKind : uint8_t { kStart, kFinish, kFail, kStop, kChkpt, kResumed };
 enum class DependencyKind : uint8_t {
   kAfter,

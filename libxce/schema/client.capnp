@@ -626,9 +626,21 @@ struct Reservation {
   comment @7 :Text;
   modifyIndex @8 :UInt64;
   accounts @9 :List(Text) $since("0.3");    # as users and queues
+  deniedUsers @10 :List(Text) $since("0.5");
+  deniedAccounts @11 :List(Text) $since("0.5");
+  allHosts @12 :Bool $since("0.5");         # instead of hosts; includes those that join later
+  maintenance @13 :Bool $since("0.5");      # may overlap others, and admits only jobs that name it
+  overlap @14 :Bool $since("0.5");          # may overlap others
+  repeat @15 :Repetition $since("0.5");     # startMs and endMs then describe the first occurrence
+  utcOffsetS @16 :Int32 $since("0.5");      # decides on which day of the week an occurrence starts
 }
-enum ReservationAction { create @0; remove @1; }
-struct ReservationCtrl { action @0 :ReservationAction; reservation @1 :Reservation; }   # of remove: its name
+enum Repetition { none @0; hourly @1; daily @2; weekly @3; weekday @4; weekend @5; }
+enum ReservationAction { create @0; remove @1; update @2 $since("0.5"); }
+struct ReservationCtrl {
+  action @0 :ReservationAction;
+  reservation @1 :Reservation;    # of remove: its name. Of update: a modifyIndex other than 0 must be the current one
+  mask @2 :UInt32 $since("0.5");  # of update: bits in the order of XCE_RESERVATION_CHANGES
+}
 
 # What one user may have at a time. 0: no limit.
 struct Limits {

@@ -23,8 +23,9 @@ Found first_free(const HostPool& pool, const Need& need, uint32_t nodes, const W
   for (const auto& [name, host] : pool.hosts()) {
     if (!host.usable() || !host.could_fit(need) || !where.allows(host)) continue;
     const uint32_t short_of = need.cpus > host.free.cpus ? need.cpus - host.free.cpus : 0;
-    candidates.emplace_back(HostProfile(host, now_ms).earliest(need, now_ms, duration_ms), short_of,
-                            candidates.size(), &host);
+    const int64_t start_ms = HostProfile(host, now_ms).earliest(need, now_ms, duration_ms);
+    if (start_ms == kNever && host.excludes_repeatedly(need.owner)) continue;
+    candidates.emplace_back(start_ms, short_of, candidates.size(), &host);
   }
   Found found;
   if (candidates.size() < nodes) return found;
@@ -39,6 +40,10 @@ Found first_dealt(const HostPool& pool, const Demand& asks, const Where& where, 
                   int64_t duration_ms) {
   Plan::Slot slot = Plan(pool, now_ms).find(asks, where, duration_ms);
   if (slot.starts_ms == kNever) slot.hosts = pool.if_idle(asks, where);
+  // A job that fits no gap of a repeating reservation must not keep its hosts idle.
+  for (const Share& share : slot.hosts)
+    if (slot.starts_ms == kNever && share.host->excludes_repeatedly(asks.need.owner))
+      return {kNever, {}};
   return {slot.starts_ms, std::move(slot.hosts)};
 }
 

@@ -79,8 +79,8 @@ class Gatherer {
     if (cls.possible) cls.where = view_.where(key, &looks_);  // the others have their turn later
     if (key.terms && !key.terms->reservation.empty()) {
       const HostReservation* in = view_.reservation(key);
-      cls.from_ms = in == nullptr ? 0 : in->start_ms;
-      cls.possible = cls.possible && in != nullptr && in->end_ms > out_.now_ms;
+      cls.from_ms = in == nullptr ? 0 : in->times.next(out_.now_ms).start_ms;
+      cls.possible = cls.possible && in != nullptr && !in->times.is_over(out_.now_ms);
     }
     const uint64_t cpus = key.cpus(), gpus = key.gpus();
     view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {

@@ -9,17 +9,37 @@ namespace {
 
 auto tightest_first(const Offer& offer) { return std::tie(offer.free_cpus, offer.host->name); }
 
+void enter_reservation(const std::shared_ptr<const HostReservation>& reservation,
+                       std::vector<std::shared_ptr<const HostReservation>>* list) {
+  const auto before = [](const auto& a, const auto& b) {
+    return a->maintenance != b->maintenance ? a->maintenance : a->record.name < b->record.name;
+  };
+  list->insert(std::upper_bound(list->begin(), list->end(), reservation, before), reservation);
+}
+
 }  // namespace
+
+bool HostSlot::admits(const HostReservation& reservation, const Owner& job) const {
+  const HostReservation* named = nullptr;
+  for (size_t i = 0; job.reservation != 0 && i < kept.size(); ++i)
+    if (kept[i]->id == job.reservation) named = kept[i].get();
+  return reservation_admits(reservation, named, job);
+}
+
+bool HostSlot::excludes_repeatedly(const Owner& job) const {
+  return std::any_of(kept.begin(), kept.end(),
+                     [&](const auto& each) { return each->times.repeats() && !admits(*each, job); });
+}
 
 const HostReservation* HostSlot::excludes(const Need& need, int64_t from_ms,
                                           int64_t until_ms) const {
   for (const auto& each : kept) {
-    if (!each->overlaps(from_ms, until_ms) || each->is_for(need.owner)) continue;
-    if (each->cpus == 0 || need.exclusive) return each.get();
-    uint64_t cpus = uint64_t{each->cpus} + need.cpus;
+    if (!each->times.overlaps(from_ms, until_ms) || admits(*each, need.owner)) continue;
+    if (each->record.cpus == 0 || need.exclusive) return each.get();
+    uint64_t cpus = uint64_t{each->record.cpus} + need.cpus;
     for (const auto& [job, hold] : holds) {
       const bool gone = hold.ends_ms != 0 && hold.ends_ms <= from_ms;
-      if (!gone && !each->is_for(hold.owner)) cpus += hold.alloc.cpus;
+      if (!gone && !admits(*each, hold.owner)) cpus += hold.alloc.cpus;
     }
     if (cpus > total.cpus) return each.get();
   }
@@ -72,11 +92,12 @@ std::vector<Share> deal(std::vector<Offer> offers, const Shape& shape) {
 }
 
 void HostPool::add_reservation(const std::shared_ptr<const HostReservation>& reservation) {
-  const auto add_to = [&reservation](auto& list) {
-    const auto by_name = [](const auto& a, const auto& b) { return a->name < b->name; };
-    list.insert(std::upper_bound(list.begin(), list.end(), reservation, by_name), reservation);
-  };
-  for (const std::string& host : reservation->hosts) {
+  const auto add_to = [&reservation](auto& list) { enter_reservation(reservation, &list); };
+  if (reservation->record.all_hosts) {
+    add_to(kept_everywhere_);
+    for (auto& [name, slot] : hosts_) add_to(slot.kept);
+  }
+  for (const std::string& host : reservation->record.hosts) {
     add_to(kept_[host]);
     if (const auto slot = hosts_.find(host); slot != hosts_.end()) add_to(slot->second.kept);
   }
@@ -88,7 +109,11 @@ void HostPool::remove_reservation(const HostReservation& reservation) {
     const auto same = [&reservation](const auto& each) { return each.get() == &reservation; };
     list.erase(std::remove_if(list.begin(), list.end(), same), list.end());
   };
-  for (const std::string& host : reservation.hosts) {
+  if (reservation.record.all_hosts) {
+    remove_from(kept_everywhere_);
+    for (auto& [name, slot] : hosts_) remove_from(slot.kept);
+  }
+  for (const std::string& host : reservation.record.hosts) {
     remove_from(kept_[host]);
     if (kept_[host].empty()) kept_.erase(host);
     if (const auto slot = hosts_.find(host); slot != hosts_.end()) remove_from(slot->second.kept);
@@ -115,6 +140,7 @@ HostSlot& HostPool::slot_of(const std::string& name) {
     ++changes_;
     const auto kept = kept_.find(name);
     if (kept != kept_.end()) slot.kept = kept->second;
+    for (const auto& each : kept_everywhere_) enter_reservation(each, &slot.kept);
   }
   return slot;
 }

@@ -57,6 +57,9 @@ struct HostSlot {
   // What keeps this job from running here from from_ms until until_ms (INT64_MAX: for ever) because
   // it is for others, or null.
   const HostReservation* excludes(const Need& need, int64_t from_ms, int64_t until_ms) const;
+  bool admits(const HostReservation& reservation, const Owner& job) const;
+  // Whether a repeating reservation is in the job's way.
+  bool excludes_repeatedly(const Owner& job) const;
 };
 
 // On which hosts a job may run at all: by its own terms, and by its queue's hosts.
@@ -127,7 +130,8 @@ class HostPool {
   void hold(JobId job, Hold hold);  // on hold.alloc.host; "": licences
   void release(const std::string& host, JobId job);
 
-  // Enters a reservation on its hosts, or removes it. Each host lists its reservations by name.
+  // Enters a reservation on its hosts, or removes it. Each host lists its maintenance windows first,
+  // and is otherwise sorted by name.
   void add_reservation(const std::shared_ptr<const HostReservation>& reservation);
   void remove_reservation(const HostReservation& reservation);
 
@@ -166,6 +170,7 @@ class HostPool {
 
   std::map<std::string, HostSlot, std::less<>> hosts_;
   std::map<std::string, std::vector<std::shared_ptr<const HostReservation>>> kept_;  // by host
+  std::vector<std::shared_ptr<const HostReservation>> kept_everywhere_;
   struct Listed {
     uint32_t free_cpus = 0;
     std::string_view name;  // the slot's

@@ -84,7 +84,8 @@ uint32_t HostProfile::tasks_at(const Demand& asks, int64_t from_ms, int64_t dura
 
 int64_t HostProfile::last_change_ms() const {
   int64_t last_ms = steps_.back().from_ms;
-  for (const auto& kept : host_->kept) last_ms = std::max(last_ms, kept->end_ms);
+  for (const auto& kept : host_->kept)
+    last_ms = std::max(last_ms, kept->times.next(steps_.back().from_ms).end_ms);
   return last_ms;
 }
 
@@ -100,7 +101,13 @@ int64_t HostProfile::earliest(const Need& need, int64_t from_ms, int64_t duratio
     if (start_ms == kNever || host_->kept.empty()) return start_ms;
     const HostReservation* kept = host_->excludes(need, start_ms, later(start_ms, duration_ms));
     if (kept == nullptr) return start_ms;
-    from_ms = kept->end_ms;  // after start_ms, as it overlaps
+    if (kept->times.repeats()) {
+      // Several repeating reservations may leave no common gap, so the search needs an end.
+      constexpr int64_t kHorizonMs = int64_t{35} * 86'400'000;
+      const bool too_long = kept->record.cpus == 0 && duration_ms > kept->times.longest_gap_ms();
+      if (too_long || start_ms - steps_.front().from_ms > kHorizonMs) return kNever;
+    }
+    from_ms = kept->times.next(start_ms).end_ms;  // after start_ms, as it overlaps
   }
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "libxce/model/reservation.h"
 #include "libxce/model/types.h"
 
 namespace xce::sched {
@@ -18,27 +19,26 @@ using NameId = uint32_t;  // of an interned name; 0: ""
 
 struct Owner {  // of a job
   NameId user = 0, queue = 0, account = 0;
+  NameId reservation = 0;  // that it names
+
+  // For is_reservation_member().
+  using Names = std::vector<NameId>;
+  bool user_in(const Names& names) const { return has(names, user); }
+  bool queue_in(const Names& names) const { return has(names, queue); }
+  bool account_in(const Names& names) const { return has(names, account); }
+  static bool has(const Names& names, NameId name) {
+    return name != 0 && std::binary_search(names.begin(), names.end(), name);
+  }
 };
 
 struct HostReservation {
-  std::string name;
-  uint32_t cpus = 0;  // of each host; 0: all of it
-  int64_t start_ms = 0, end_ms = 0;
-  std::vector<std::string> hosts;
-  std::vector<NameId> users, queues, accounts;
-  Index modify_index = 0;
+  Reservation record;
+  NameId id = 0;
+  Timetable times;
+  bool maintenance = false, overlap = false;
+  // Sorted. The accounts include their sub-accounts.
+  std::vector<NameId> users, queues, accounts, denied_users, denied_accounts;
   uint32_t seen = 0;  // retake in which it was last seen
-
-  bool is_for(const Owner& job) const {
-    const auto has = [](const std::vector<NameId>& names, NameId name) {
-      return std::find(names.begin(), names.end(), name) != names.end();
-    };
-    return has(users, job.user) || has(queues, job.queue) || has(accounts, job.account);
-  }
-  // Whether a job from from_ms until until_ms (INT64_MAX: for ever) runs while it is in force.
-  bool overlaps(int64_t from_ms, int64_t until_ms) const {
-    return from_ms < end_ms && until_ms > start_ms;
-  }
 };
 
 }  // namespace xce::sched

@@ -114,7 +114,8 @@ Limit limit_of(const View& view, const ClassKey& key) {
     return {Why::kQueueStopped, Limit::kJobs, 0, {Holder::kQueue, key.queue}};
   if (key.terms && !key.terms->reservation.empty()) {
     const HostReservation* in = view.reservation(key);
-    if (in == nullptr || !in->overlaps(view.now_ms(), view.now_ms() + 1))
+    if (in == nullptr || !in->times.is_active(view.now_ms()) ||
+        !is_reservation_member(*in, key.need.owner))
       return {Why::kReservation};
   }
   return first_exceeded(view, key, [&] { return least_resources(view, key); });

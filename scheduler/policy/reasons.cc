@@ -59,6 +59,8 @@ struct Survey {  // of the usable hosts
   uint64_t capable_tasks = 0, free_tasks = 0;
   size_t drained = 0, unreachable = 0;
   size_t capable_but_away = 0;
+  size_t reserved = 0;  // capable hosts, free or busy, that are wholly reserved for others
+  const HostReservation* reserved_by = nullptr;
   const HostReservation* kept = nullptr;  // what keeps the job off a host that is free
   Amounts largest;                        // totals, each the largest of any usable host
   Amounts largest_free;                   // of capable hosts
@@ -96,13 +98,18 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
     s.capable_tasks += could;
     raise(&s.largest_free, host.free, need);
     const uint32_t tasks = asks.tasks_in(host.free, host.total, host.idle());
-    if (tasks == 0) continue;
     const HostReservation* kept =
         host.kept.empty() ? nullptr : host.excludes(need, now_ms, until_ms);
+    if (kept != nullptr && kept->record.cpus == 0) {
+      ++s.reserved;
+      s.reserved_by = kept;
+    }
+    if (tasks == 0) continue;
     if (kept == nullptr) {
       ++s.free;
       s.free_tasks += tasks;
-    } else if (s.kept == nullptr || kept->end_ms < s.kept->end_ms) {
+    } else if (s.kept == nullptr ||
+               kept->times.next(now_ms).end_ms < s.kept->times.next(now_ms).end_ms) {
       s.kept = kept;
     }
   }
@@ -135,9 +142,11 @@ CodedText impossible_words(const Survey& s, const Need& need) {
 
 // Hosts are free, but kept for others.
 CodedText kept_words(const HostReservation& kept, int64_t now_ms) {
-  if (kept.start_ms <= now_ms)
-    return code::kHostsReservedUntil(utc_words(kept.end_ms, now_ms), kept.name);
-  return code::kHostsReservedFrom(utc_words(kept.start_ms, now_ms), kept.name);
+  const Occurrence next = kept.times.next(now_ms);
+  const std::string start = utc_words(next.start_ms, now_ms), end = utc_words(next.end_ms, now_ms);
+  if (kept.maintenance) return code::kHostsReservedForMaintenance(start, end, kept.record.name);
+  if (next.start_ms <= now_ms) return code::kHostsReservedUntil(end, kept.record.name);
+  return code::kHostsReservedFrom(start, kept.record.name);
 }
 
 // Hosts could run the job, but are not free.
@@ -172,8 +181,10 @@ CodedText limit_words(const View& view, const ClassKey& key, const Limit& limit,
   const HostReservation* in = view.reservation(key);
   const std::string& name = key.terms->reservation;
   if (in == nullptr) return code::kJobReservationDeleted(name);
-  return in->start_ms > now_ms ? code::kWaitingForReservation(name, utc_words(in->start_ms, now_ms))
-                               : code::kJobReservationOver(name);
+  if (!is_reservation_member(*in, key.need.owner)) return code::kJobOutsideReservation(name);
+  const int64_t start_ms = in->times.next(now_ms).start_ms;
+  return start_ms > now_ms ? code::kWaitingForReservation(name, utc_words(start_ms, now_ms))
+                           : code::kJobReservationOver(name);
 }
 
 // Some licences are not free.
@@ -333,6 +344,8 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
   if (const Limit limit = busy ? limit_if_idle(view, key, where) : limit_on(view, key, &likely))
     return {limit.why, limit_words(view, key, limit, now_ms)};
   if (busy && s.kept != nullptr) return {Why::kReservation, kept_words(*s.kept, now_ms)};
+  if (s.reserved_by != nullptr && s.capable - s.reserved < key.nodes)
+    return {Why::kReservation, kept_words(*s.reserved_by, now_ms)};
   if (busy) return {Why::kResources, busy_words(s, key)};
   if (first_in_line != 0) return {Why::kPriority, code::kWaitingBehindJob(first_in_line)};
   return {};

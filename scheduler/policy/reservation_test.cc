@@ -154,5 +154,33 @@ TEST_F(ReservationTest, NobodyIsPushedOutForAJobThatMayNotStartThere) {
   EXPECT_EQ(run_round(&s.view, s.now_ms).evictions.size(), 1u);
 }
 
+TEST_F(ReservationTest, AJobThatFitsNoGapDoesNotBlockOthers) {
+  Reservation hourly{"check", {}, 0, s.now_ms - 200'000, s.now_ms - 100'000};
+  hourly.all_hosts = hourly.maintenance = true;
+  hourly.repeat = Repetition::kHourly;
+  s.view.put_reservation(hourly);
+  s.host("h1", 4);
+  job(1, 3600, "ann", 4);
+  job(2, 60);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(2));
+  EXPECT_THAT(s.reason(1), HasSubstr("reserved for maintenance"));
+}
+
+TEST_F(ReservationTest, FollowsTheAccountTree) {
+  s.host("h1", 4);
+  Reservation ours{"ours", {"h1"}, 0, s.now_ms, s.now_ms + 100'000};
+  ours.accounts = {"dept"};
+  ours.denied_accounts = {"guests"};
+  s.view.put_reservation(ours);
+  s.account("dept");
+  s.account("group", "", 1, {}, "dept");
+  s.account("guests", "", 1, {}, "dept");
+  job(1, 10).spec.account = "group";
+  job(2, 10).spec.account = "guests";
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -189,7 +189,9 @@ class Round {
   }
 
   bool consider_promise(const ClassKey& key, const Where& where, int64_t duration_ms) {
-    const int64_t ends_ms = duration_ms == kNever ? 0 : now_ms_ + duration_ms;
+    int64_t ends_ms = duration_ms == kNever ? 0 : now_ms_ + duration_ms;
+    if (const HostReservation* named = view_.reservation(key))  // the job ends with it
+      ends_ms = std::min(later(now_ms_, duration_ms), named->times.next(now_ms_).end_ms);
     std::vector<Share> hosts =
         hosts_for(key, where, duration_ms, [&](const HostSlot& host, const Need& need) {
           make_promise();

@@ -177,6 +177,7 @@ class View {
   // The time that rounds go by; ends of which no time is known are taken to be then.
   void set_now(int64_t now_ms) {
     now_ms_ = now_ms;
+    if (recount_) refresh_reserved_accounts();
     if (std::exchange(recount_, false)) count_again();
   }
   int64_t now_ms() const { return now_ms_; }
@@ -249,6 +250,8 @@ class View {
   const absl::btree_set<JobId>& unexplained() const { return unexplained_; }
 
  private:
+  void replace_reservation(const Reservation& record, std::shared_ptr<HostReservation>* kept);
+  void refresh_reserved_accounts();  // after the account tree has changed
   NameId intern(const std::string& name);
   NameId known(const std::string& name) const;  // 0: it is not
   using Records = std::map<JobId, JobRecord>;

@@ -40,6 +40,8 @@ ClassKey View::class_of(const JobSpec& spec, bool heard, bool has_checkpoint) {
   key.account = known(spec.account);  // others matter to nobody
   key.qos = known(spec.options->qos);
   key.need.owner = {key.user, key.queue, key.account};
+  if (const std::string& named = spec.options->reservation; !named.empty())
+    key.need.owner.reservation = heard ? intern(named) : known(named);
   key.negated_priority = -static_cast<int64_t>(spec.priority);
   key.time_limit_s = spec.time_limit_s;
   key.grace_s = spec.recovery->grace_s;

@@ -2,28 +2,64 @@
 #include "scheduler/policy/view.h"
 
 namespace xce::sched {
+namespace {
+
+std::vector<NameId> with_sub_accounts(const Accounts& tree, const std::vector<NameId>& listed) {
+  std::vector<NameId> all = listed;
+  if (listed.empty()) return all;
+  tree.each([&](const Member& who, const Association&) {
+    if (who.user != 0) return;
+    tree.each_up(who, [&](const Member& ancestor, const Association*) {
+      if (Owner::has(listed, ancestor.account)) all.push_back(who.account);
+    });
+  });
+  std::sort(all.begin(), all.end());
+  return all;
+}
+
+}  // namespace
 
 void View::put_reservation(const Reservation& reservation) {
   const auto gone = gone_.find("reservation " + reservation.name);
   if (gone != gone_.end() && reservation.modify_index < gone->second) return;
   std::shared_ptr<HostReservation>& kept = reservations_[reservation.name];
-  if (kept && reservation.modify_index < kept->modify_index) {
-    kept->seen = seen_;
-    return;
-  }
-  if (kept) hosts_.remove_reservation(*kept);
-  kept = std::make_shared<HostReservation>();  // another one may be looked at elsewhere: estimate.h
-  kept->name = reservation.name;
-  kept->cpus = reservation.cpus;
-  kept->start_ms = reservation.start_ms;
-  kept->end_ms = reservation.end_ms;
-  kept->hosts = reservation.hosts;
-  for (const std::string& user : reservation.users) kept->users.push_back(intern(user));
-  for (const std::string& queue : reservation.queues) kept->queues.push_back(intern(queue));
-  for (const std::string& of : reservation.accounts) kept->accounts.push_back(intern(of));
-  kept->modify_index = reservation.modify_index;
+  if (!kept || reservation.modify_index >= kept->record.modify_index)
+    replace_reservation(reservation, &kept);
   kept->seen = seen_;
-  hosts_.add_reservation(kept);
+}
+
+// Makes a new object, because an estimate may still read the old one (estimate.h).
+void View::replace_reservation(const Reservation& record, std::shared_ptr<HostReservation>* kept) {
+  const auto ids_of = [this](const std::vector<std::string>& names) {
+    std::vector<NameId> ids;
+    ids.reserve(names.size());
+    for (const std::string& one : names) ids.push_back(intern(one));
+    std::sort(ids.begin(), ids.end());
+    return ids;
+  };
+  auto made = std::make_shared<HostReservation>();
+  made->record = record;
+  made->id = intern(record.name);
+  made->times = Timetable(record);
+  made->maintenance = record.maintenance;
+  made->overlap = record.overlap;
+  made->users = ids_of(record.users);
+  made->queues = ids_of(record.queues);
+  made->accounts = with_sub_accounts(accounts_, ids_of(record.accounts));
+  made->denied_users = ids_of(record.denied_users);
+  made->denied_accounts = with_sub_accounts(accounts_, ids_of(record.denied_accounts));
+  if (*kept) {
+    made->seen = (*kept)->seen;
+    hosts_.remove_reservation(**kept);
+  }
+  hosts_.add_reservation(made);
+  *kept = std::move(made);
+}
+
+void View::refresh_reserved_accounts() {
+  for (auto& [name, kept] : reservations_)
+    if (!kept->accounts.empty() || !kept->denied_accounts.empty())
+      replace_reservation(kept->record, &kept);
 }
 
 void View::remove_reservation(const std::string& name, Index revision) {

@@ -93,7 +93,7 @@ const Judged* View::judge_hosts(const Terms* terms, size_t* looks) const {
   auto verdicts = std::make_shared<std::vector<Verdict>>(rows * judged.row, Verdict::kRefused);
   for (const auto& [name, host] : hosts_.hosts()) {
     if (host.attrs == nullptr || !terms->worker.is_met_by(*host.attrs)) continue;
-    const auto keeps = [&](const auto& kept) { return kept->name == terms->reservation; };
+    const auto keeps = [&](const auto& kept) { return kept->record.name == terms->reservation; };
     if (!terms->reservation.empty() && std::none_of(host.kept.begin(), host.kept.end(), keeps))
       continue;
     Verdict verdict = Verdict::kAllowed;

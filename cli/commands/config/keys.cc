@@ -101,12 +101,19 @@ std::vector<ConfigKey> keys_of(LimitControl* limits) {
 
 std::vector<ConfigKey> keys_of(Reservation* reservation) {
   return {{"hosts", host_list_value(&reservation->hosts)},
+          {"all_hosts", flag_value(&reservation->all_hosts)},
           {"cpus", limit_value(&reservation->cpus)},
           {"start", time_value(&reservation->start_ms)},
           {"end", time_value(&reservation->end_ms)},
+          {"repeat", repetition_value(&reservation->repeat)},
+          {"utc_offset_s", priority_value(&reservation->utc_offset_s)},
+          {"maintenance", flag_value(&reservation->maintenance)},
+          {"overlap", flag_value(&reservation->overlap)},
           {"users", names_value(&reservation->users)},
           {"queues", names_value(&reservation->queues)},
           {"accounts", names_value(&reservation->accounts)},
+          {"deny_users", names_value(&reservation->denied_users)},
+          {"deny_accounts", names_value(&reservation->denied_accounts)},
           {"comment", text_value(&reservation->comment)}};
 }
 

@@ -12,6 +12,7 @@
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/configuration/records.h"
+#include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
 
 namespace xce::cli {
@@ -77,14 +78,14 @@ class ConfigPlanner {
     const auto current = by_key(current_.reservations);
     for (Reservation& reservation : wanted_.reservations) {
       const std::string key = record_key(reservation);
-      for (const char* required : {"hosts", "end"})
+      for (const char* required : {reservation.all_hosts ? "all_hosts" : "hosts", "end"})
         if (!file_.has_key(key, required)) return error(key, "", key, " needs the key ", required);
       const auto old = current.find(key);
       if (reservation.start_ms == 0)
         reservation.start_ms = old == current.end() ? now_ms_ : old->second->start_ms;
       if (file_.has_key(key, "start") && reservation.end_ms <= reservation.start_ms)
         return error(key, "end", "a reservation must end after its start");
-      if (reservation.end_ms > now_ms_) continue;
+      if (!Timetable(reservation).is_over(now_ms_)) continue;
       if (old != current.end() && !prune_)
         return error(key, "end", "this end is in the past; to remove ", key, ", use --prune");
       plan_.notes.push_back(absl::StrCat(file_.where(key), ": skipped ", key, ", which has ended"));
@@ -251,7 +252,7 @@ class ConfigPlanner {
 
 Configuration exported_part(Configuration configuration, int64_t now_ms) {
   erase_records(&configuration.reservations,
-                [now_ms](const Reservation& reservation) { return reservation.end_ms <= now_ms; });
+                [now_ms](const Reservation& one) { return Timetable(one).is_over(now_ms); });
   erase_records(&configuration.limits, [](const LimitControl& limits) { return limits.mask == 0; });
   return configuration;
 }

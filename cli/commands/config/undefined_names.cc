@@ -39,6 +39,7 @@ std::vector<UndefinedUse> undefined_uses(const Configuration& configuration) {
   }
   for (const Reservation& reservation : configuration.reservations) {
     check(reservation, "accounts", reservation.accounts, &UndefinedNames::accounts);
+    check(reservation, "deny_accounts", reservation.denied_accounts, &UndefinedNames::accounts);
   }
   return uses;
 }

@@ -20,6 +20,7 @@
 #include "frontend/text/parse.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/reservation.h"
 
 namespace xce::cli {
 namespace {
@@ -295,6 +296,15 @@ ConfigValue user_limit_value(LimitControl* record, uint64_t Limits::*field, uint
 ConfigValue time_value(int64_t* ms) {
   return {[ms] { return write_time_ms(*ms); },
           [ms](const toml::node& node) { *ms = read_time_ms(node); }};
+}
+
+ConfigValue repetition_value(Repetition* field) {
+  return {[field] { return *field == Repetition::kNone ? "" : toml_string(name_of(*field)); },
+          [field](const toml::node& node) {
+            const std::optional<Repetition> repeat = repetition_named(read_text(node));
+            if (!repeat) throw TomlError(node, absl::StrCat("expected ", kRepetitionNames));
+            *field = *repeat;
+          }};
 }
 
 ConfigValue host_pattern_value(std::string* pattern) {

@@ -41,6 +41,7 @@ ConfigValue budgets_value(std::vector<TimeBudget>* budgets);
 // One field of Limits, which is set if the mask has `bit`.
 ConfigValue user_limit_value(LimitControl* record, uint64_t Limits::*field, uint32_t bit);
 ConfigValue time_value(int64_t* ms);
+ConfigValue repetition_value(Repetition* field);
 ConfigValue host_pattern_value(std::string* pattern);
 ConfigValue host_list_value(std::vector<std::string>* hosts);
 

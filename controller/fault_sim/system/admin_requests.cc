@@ -7,6 +7,7 @@
 #include "controller/fault_sim/system/requests.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
+#include "libxce/model/reservation.h"
 
 namespace xce::sim {
 namespace {
@@ -148,6 +149,24 @@ std::string some_host(Caller& caller) {
   return absl::StrCat("n", few(caller.random, caller.scene.setup.hosts));
 }
 
+// Moves a waiting job into the reservation, if it has an owner who may use it.
+std::optional<AdminRequest> use_reservation(Caller& caller) {
+  const auto window = caller.scene.state.reservations().find(kReservationName);
+  if (!caller.is_admin() || window == caller.scene.state.reservations().end()) return std::nullopt;
+  for (const auto& [id, job] : caller.scene.history.jobs) {
+    if (!is_waiting(job.record.state) || job.record.spec.user != window->second.users[0]) continue;
+    JobControl control;
+    control.ids = {id};
+    control.action = JobAction::kModify;
+    control.modify_mask = bit_of(JobChange::reservation);
+    JobOptions options;
+    options.reservation = kReservationName;
+    control.modify.options = std::move(options);
+    return AdminRequest{control, absl::StrCat("move job ", id, " into the reservation")};
+  }
+  return std::nullopt;
+}
+
 AdminRequest change_reservation(Caller& caller) {
   ReservationControl control;
   Reservation& window = control.reservation;
@@ -160,8 +179,17 @@ AdminRequest change_reservation(Caller& caller) {
   window.users = {one_of(caller.random, kJobOwners)};
   const uint32_t length_s = few(caller.random, 30);
   window.end_ms = Process::current()->wall_ns() / 1'000'000 + int64_t{length_s} * 1000;
-  return {control, absl::StrCat("reserve ", window.hosts[0], " for ", window.users[0], ", ",
-                                length_s, " s")};
+  if (caller.scene.state.reservations().count(kReservationName) != 0 || caller.random.one_in(4)) {
+    control.action = ReservationAction::kUpdate;
+    control.mask = bit_of(ReservationChange::end_ms);
+    return {control, absl::StrCat("let the reservation end in ", length_s, " s")};
+  }
+  window.all_hosts = window.maintenance = caller.random.one_in(4);
+  if (window.all_hosts) window.hosts.clear();
+  if (caller.random.one_in(4)) window.repeat = Repetition::kHourly;
+  return {control,
+          absl::StrCat("reserve ", window.all_hosts ? "all hosts" : window.hosts[0], " for ",
+                       window.users[0], ", ", length_s, " s, repeat ", name_of(window.repeat))};
 }
 
 AdminRequest control_host(Caller& caller) {
@@ -246,6 +274,8 @@ std::string send_admin_request(Caller& caller, EventKind kind) {
   if (status >= 0 && !caller.is_admin())
     caller.scene.findings.broken(Rule::kPermission, caller.client.who().user, " could ",
                                  request.text);
+  if (const auto use = kind == EventKind::kReservation ? use_reservation(caller) : std::nullopt)
+    return with_outcome(request.text, status) + "; " + with_outcome(use->text, caller.write(use->op));
   return with_outcome(request.text, status);
 }
 

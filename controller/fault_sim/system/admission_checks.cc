@@ -109,10 +109,14 @@ std::string exceeded_limit(const Scene& scene, const Job& job) {
   if (!job.spec.options->licenses.empty() && license->license.used > license->license.total)
     return "no license is free";
   for (const Alloc& alloc : job.allocs)
-    for (const auto& [name, reserved] : scene.state.reservations())
-      if (contains(reserved.hosts, alloc.host) && !contains(reserved.users, job.spec.user) &&
-          reserved.end_ms > scene.state.now_ms())
+    for (const auto& [name, reserved] : scene.state.reservations()) {
+      if (!reserved.all_hosts && !contains(reserved.hosts, alloc.host)) continue;
+      const bool allowed = contains(reserved.users, job.spec.user) &&
+                           (!reserved.maintenance || job.spec.options->reservation == name);
+      const bool meets_next = reserved.repeat != Repetition::kNone && job.spec.time_limit_s == 0;
+      if (!allowed && (reserved.end_ms > scene.state.now_ms() || meets_next))
         return alloc.host + " is reserved for another user";
+    }
   return "";
 }
 

@@ -44,6 +44,7 @@ struct AttemptFacts {
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
   uint32_t shortest_limit_s = 0, longest_limit_s = 0;
   bool requeued = false, signalled = false, suspended = false;
+  bool reservation_ended = false;  // or was removed
   bool overlap_accepted = false;  // a user requeued the job after this attempt was given up
 
   const Execution* script() const {

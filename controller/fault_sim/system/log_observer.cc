@@ -8,6 +8,7 @@
 #include "controller/fault_sim/system/code_checks.h"
 #include "controller/fault_sim/system/outcome_checks.h"
 #include "controller/service/request.h"
+#include "libxce/model/reservation.h"
 #include "xce/errnox.h"
 
 namespace xce::sim {
@@ -22,6 +23,27 @@ bool is_requeue(JobAction action) {
   return action == JobAction::kRequeue || action == JobAction::kRequeueHold;
 }
 
+// Notes whose reservation is over. If an entry of ticks has removed it, they must be stopping.
+void check_reservation_ends(Scene& scene, const Entry& entry, const state::Applied& applied) {
+  const auto is_tick = [](const Command& one) { return std::holds_alternative<Tick>(one.op); };
+  const auto is_removal = [](const Event& one) {
+    return std::holds_alternative<ReservationRemoved>(one);
+  };
+  const bool expired = std::all_of(entry.commands.begin(), entry.commands.end(), is_tick) &&
+                       std::any_of(applied.events.begin(), applied.events.end(), is_removal);
+  const auto& all = scene.state.reservations();
+  for (auto& [id, job] : scene.history.jobs) {
+    AttemptFacts* const attempt = job.open_attempt();
+    if (attempt == nullptr || attempt->spec.options->reservation.empty()) continue;
+    const auto named = all.find(attempt->spec.options->reservation);
+    if (named == all.end() || !Timetable(named->second).is_active(scene.state.now_ms()))
+      attempt->reservation_ended = true;
+    const Job* const record = scene.state.job(id);
+    if (expired && record != nullptr && has_hosts(record->state) && record->desired != Desired::kKill)
+      scene.findings.broken(Rule::kTimeLimit, attempt->name(), " outlives its reservation");
+  }
+}
+
 }  // namespace
 
 void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
@@ -33,6 +55,7 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     check_origin(entry.commands[i], applied.results[i]);
     if (applied.results[i].status == 0) accepted(entry.commands[i], applied.results[i]);
   }
+  check_reservation_ends(scene_, entry, applied);
   for (const Event& event : applied.events) {
     const auto* const record = std::get_if<Job>(&event);
     if (record == nullptr || record->spec.step) continue;

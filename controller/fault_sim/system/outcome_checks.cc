@@ -104,7 +104,7 @@ std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
                         script->was_stopped || attempt.suspended;
     return silent || !undisturbed(scene, attempt, attempt.placed) ? "" : "it was making progress";
   }
-  if (recorded.state == JobState::kTimeout &&
+  if (recorded.state == JobState::kTimeout && !attempt.reservation_ended &&
       (attempt.shortest_limit_s == 0 ||
        now - attempt.placed < at_least(attempt.shortest_limit_s * kSecond)))
     return "its time limit has not passed";

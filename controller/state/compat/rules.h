@@ -88,6 +88,10 @@ inline constexpr Rule kAdmitOnEveryRoute{kVersion05};
 inline constexpr Rule kHoldFlags{kVersion05};
 // unfenced.h.
 inline constexpr Rule kUnfencedRuns{kVersion05};
+// A reservation can be updated, and includes the sub-accounts of its accounts.
+inline constexpr Rule kReservationUpdates{kVersion05}, kReservedSubAccounts{kVersion05};
+// reservation_ends.h.
+inline constexpr Rule kReservationEnds{kVersion05};
 // origin.h.
 inline constexpr Rule kCheckOrigin{kVersion05};
 // failed_tasks.h.

@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/reservation_ends.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
@@ -216,6 +217,7 @@ Result admit_automatically(const Tables& tables, Route route, JobSpec& spec) {
 
 void admit_or_hold(ApplyContext& context, Job& job, Route route) {
   if (!context.tables.follows(rule::kAdmitOnEveryRoute)) return;
+  hold_if_reservation_is_gone(context, job);
   JobSpec spec = job.spec;
   const Result result = admit_automatically(context.tables, route, spec);
   if (result.status == 0) return context.tables.jobs.set_spec(job, std::move(spec));

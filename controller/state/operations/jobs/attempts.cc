@@ -122,6 +122,11 @@ ScriptEnd verdict_on(const Job& job) {
     end.outcome = JobState::kTimeout;
     end.why = Why::kHung;
     end.reason = code::kNoProgress(job.spec.recovery->progress_timeout_s);
+  } else if (log.stop == StopCause::kTimeLimit && !job.spec.options->reservation.empty() &&
+             end.outcome != JobState::kCompleted && end.outcome != JobState::kTimeout) {
+    end.outcome = JobState::kTimeout;
+    end.why = Why::kTimeLimit;
+    end.reason = code::kStoppedAtReservationEnd(job.spec.options->reservation);
   } else if (log.stop == StopCause::kCancelled && end.outcome == JobState::kLost) {
     end.outcome = JobState::kKilled;
     end.why = Why::kNone;

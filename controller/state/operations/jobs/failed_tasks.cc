@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/fitting.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/reservation.h"
 
 namespace xce::state {
 namespace {
@@ -42,8 +43,7 @@ std::vector<std::string> unusable_hosts(const Tables& tables, const JobSpec& spe
   std::vector<std::string> names;
   for (const auto& [name, host] : tables.hosts.all()) {
     const bool outside =
-        reservation != tables.reservations.end() &&
-        std::count(reservation->second.hosts.begin(), reservation->second.hosts.end(), name) == 0;
+        reservation != tables.reservations.end() && !reserves_host(reservation->second, name);
     if (outside || host.state != HostState::kUp || !host.attrs.fault.empty()) names.push_back(name);
   }
   return names;

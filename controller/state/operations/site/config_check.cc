@@ -13,6 +13,7 @@
 #include "controller/state/operations/site/reservations.h"
 #include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
+#include "libxce/model/reservation.h"
 
 namespace xce::state {
 namespace {
@@ -177,7 +178,7 @@ class ChangeCheck {
     for (const auto& [name, queue] : tables_.queues) check_references(queue);
     for (const auto& [key, policy] : tables_.policies.all()) check_references(policy.association);
     for (const auto& [name, reservation] : tables_.reservations)
-      if (reservation.end_ms > tables_.now_ms) check_references(reservation);
+      if (!Timetable(reservation).is_over(tables_.now_ms)) check_references(reservation);
   }
 
   void check_default_queue() {
@@ -219,25 +220,21 @@ class ChangeCheck {
   }
 
   void check_overlaps() {
-    std::map<std::string, std::vector<const Reservation*>> by_host;
-    for (const Reservation& reservation : change_.put.reservations)
-      for (const std::string& host : reservation.hosts) {
-        auto& list = by_host[host];
-        if (list.empty() || list.back() != &reservation) list.push_back(&reservation);
+    if (failed()) return;
+    std::vector<const Reservation*> others;
+    for (const auto& [name, reservation] : tables_.reservations)
+      if (!Timetable(reservation).is_over(tables_.now_ms) && keeps(record_key(reservation)))
+        others.push_back(&reservation);
+    std::vector<Reservation> added = change_.put.reservations;
+    for (Reservation& one : added) {
+      std::sort(one.hosts.begin(), one.hosts.end());
+      for (const Reservation* other : others) {
+        const auto host = contested_host(*other, one, tables_.now_ms);
+        if (!host) continue;
+        const bool first = std::tie(one.start_ms, one.name) < std::tie(other->start_ms, other->name);
+        return first ? fail_overlap(*host, one, *other) : fail_overlap(*host, *other, one);
       }
-    if (by_host.empty()) return;
-    for (const auto& [name, reservation] : tables_.reservations) {
-      if (reservation.end_ms <= tables_.now_ms || !keeps(record_key(reservation))) continue;
-      for (const std::string& host : reservation.hosts)
-        if (const auto list = by_host.find(host); list != by_host.end())
-          list->second.push_back(&reservation);
-    }
-    for (auto& [host, list] : by_host) {
-      std::sort(list.begin(), list.end(), [](const Reservation* a, const Reservation* b) {
-        return std::tie(a->start_ms, a->name) < std::tie(b->start_ms, b->name);
-      });
-      for (size_t i = 1; i < list.size() && !failed(); ++i)
-        if (list[i]->start_ms < list[i - 1]->end_ms) fail_overlap(host, *list[i - 1], *list[i]);
+      others.push_back(&one);
     }
   }
 

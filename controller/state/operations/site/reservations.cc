@@ -6,7 +6,9 @@
 
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
+#include "libxce/accounting/inheritance.h"
 #include "libxce/codes/site.h"
+#include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
 
 namespace xce::state {
@@ -14,43 +16,89 @@ namespace {
 
 constexpr size_t kMaxKeptHosts = 10000;
 constexpr size_t kMaxBytes = size_t{1} << 20;
-// The scheduler's clock may be this much ahead: what it planned to end in time is believed to.
-constexpr int64_t kSlackMs = 10'000;
+constexpr int64_t kYear10000Ms = 253'402'300'800'000;
+constexpr int32_t kMaxUtcOffsetS = 86'400;
 
-bool is_for(const Reservation& reservation, const JobSpec& spec) {
-  return is_one_of(reservation.users, spec.user) || is_one_of(reservation.queues, spec.queue) ||
-         (!spec.account.empty() && is_one_of(reservation.accounts, spec.account));
-}
+// The job of is_reservation_member().
+struct ReservationCandidate {
+  using Names = std::vector<std::string>;
+  const Tables& tables;
+  const JobSpec& spec;
 
-// Whether what lasts from from_ms until until_ms (0: for ever) does so while it is in force.
-bool overlaps(const Reservation& reservation, int64_t from_ms, int64_t until_ms) {
-  return from_ms < reservation.end_ms && (until_ms == 0 || until_ms > reservation.start_ms);
-}
-
-// The first reservation that keeps one of these hosts at the same time, or null.
-const Reservation* clash(const Tables& tables, const Reservation& wanted) {
-  for (const auto& [name, other] : tables.reservations) {
-    if (!overlaps(other, wanted.start_ms, wanted.end_ms)) continue;
-    for (const std::string& host : other.hosts)
-      if (is_one_of(wanted.hosts, host)) return &other;
+  bool user_in(const Names& names) const { return is_one_of(names, spec.user); }
+  bool queue_in(const Names& names) const { return is_one_of(names, spec.queue); }
+  bool account_in(const Names& names) const {
+    if (names.empty() || spec.account.empty()) return false;
+    if (is_one_of(names, spec.account)) return true;
+    if (!tables.follows(rule::kReservedSubAccounts)) return false;
+    const AccountChain chain = account_chain(tables.policies.all(), spec.account, "");
+    return std::any_of(chain.begin(), chain.end(), [&names](const Association* link) {
+      return is_one_of(names, link->account);
+    });
   }
-  return nullptr;
+};
+
+bool may_use_reserved(const Tables& tables, const Reservation& reservation, const JobSpec& spec) {
+  return reservation_admits(reservation, named_reservation(tables, spec),
+                            ReservationCandidate{tables, spec});
 }
 
-Result check(const ApplyContext& context, const Reservation& wanted) {
+// `old` is the version that it replaces, or null. Its hosts and queues may have been removed since.
+Result store_reservation(ApplyContext& context, Reservation wanted, const Reservation* old) {
+  Tables& tables = context.tables;
+  if (wanted.start_ms == 0) wanted.start_ms = context.now_ms;
+  std::sort(wanted.hosts.begin(), wanted.hosts.end());
+  wanted.hosts.erase(std::unique(wanted.hosts.begin(), wanted.hosts.end()), wanted.hosts.end());
+  if (Result r = check_reservation_terms(tables, wanted); r.status) return r;
+  for (const std::string& queue : wanted.queues) {
+    if (!tables.queues.count(queue) && (old == nullptr || !is_one_of(old->queues, queue)))
+      return refuse(code::kReservationQueueNotFound(queue));
+  }
+  const bool same_hosts = old != nullptr && old->hosts == wanted.hosts && old->cpus == wanted.cpus;
+  if (Result r =
+          same_hosts ? check_reserved_host_count(wanted) : check_reserved_hosts(tables, wanted);
+      r.status)
+    return r;
+  for (const auto& [name, other] : tables.reservations) {
+    if (&other != old && contested_host(other, wanted, tables.now_ms))
+      return refuse(code::kHostsAlreadyReserved(name));
+  }
+  Reservation& stored = tables.reservations[wanted.name];
+  context.touch(stored = std::move(wanted));
+  return {};
+}
+
+Result create_reservation(ApplyContext& context, Reservation wanted) {
   const Tables& tables = context.tables;
   if (!is_good_name(wanted.name)) return refuse(code::kInvalidReservationName());
   if (tables.reservations.count(wanted.name)) return refuse(code::kReservationExists(wanted.name));
   if (tables.reservations.size() >= kMaxReservations)
     return refuse(code::kTooManyReservations(kMaxReservations));
-  if (Result r = check_reservation_terms(tables, wanted); r.status) return r;
-  for (const std::string& queue : wanted.queues) {
-    if (!tables.queues.count(queue)) return refuse(code::kReservationQueueNotFound(queue));
+  wanted.comment.resize(std::min(wanted.comment.size(), kMaxReservationCommentBytes));
+  return store_reservation(context, std::move(wanted), nullptr);
+}
+
+Result update_reservation(ApplyContext& context, const ReservationControl& update) {
+  const Reservation& given = update.reservation;
+  const auto found = context.tables.reservations.find(given.name);
+  if (found == context.tables.reservations.end())
+    return refuse(code::kReservationNotFound(given.name));
+  const Reservation& old = found->second;
+  if ((update.mask & ~kAllChanges<ReservationChange>) != 0)
+    return refuse(code::kUnknownReservationSetting());
+  if (given.modify_index != 0 && given.modify_index != old.modify_index)
+    return refuse(code::kReservationChanged(old.name));
+  Reservation wanted = updated_reservation(old, update, context.now_ms);
+  if (wanted.comment.size() > kMaxReservationCommentBytes)
+    return refuse(code::kReservationCommentTooLong(kMaxReservationCommentBytes));
+  if (Timetable(old).is_active(context.now_ms)) {
+    if (wanted.start_ms > context.now_ms + kReservationSlackMs)
+      return refuse(code::kReservationAlreadyStarted(old.name));
+    // An end of "now" has passed when the request arrives.
+    if (wanted.repeat == Repetition::kNone && wanted.end_ms > context.now_ms - kReservationSlackMs)
+      wanted.end_ms = std::max(wanted.end_ms, context.now_ms + 1);
   }
-  if (Result r = check_reserved_hosts(tables, wanted); r.status) return r;
-  if (const Reservation* other = clash(tables, wanted))
-    return refuse(code::kHostsAlreadyReserved(other->name));
-  return {};
+  return store_reservation(context, std::move(wanted), &old);
 }
 
 // Cpus of the host that running jobs hold which are not those of the reservation.
@@ -59,22 +107,47 @@ uint64_t held_by_others(const Tables& tables, const Reservation& reservation,
   uint64_t cpus = 0;
   for (const JobId id : tables.jobs.of_host(host)) {
     const Job* job = tables.jobs.find(id);
-    if (!has_hosts(job->state) || job->spec.step || is_for(reservation, job->spec)) continue;
+    if (!has_hosts(job->state) || job->spec.step ||
+        may_use_reserved(tables, reservation, job->spec))
+      continue;
     for (const Alloc& alloc : job->allocs)
       if (alloc.host == host) cpus += alloc.cpus;
   }
   return cpus;
 }
 
+bool is_inside_reservation(const Tables& tables, const JobSpec& spec,
+                           const std::vector<Alloc>& allocs) {
+  const Reservation* const named = named_reservation(tables, spec);
+  if (named == nullptr || !may_use_reserved(tables, *named, spec)) return false;
+  const Timetable times(*named);
+  if (times.next(tables.now_ms).start_ms > tables.now_ms + kReservationSlackMs) return false;
+  if (times.is_over(tables.now_ms) && tables.follows(rule::kReservationEnds)) return false;
+  return std::all_of(allocs.begin(), allocs.end(),
+                     [named](const Alloc& alloc) { return reserves_host(*named, alloc.host); });
+}
+
 }  // namespace
 
+const Reservation* named_reservation(const Tables& tables, const JobSpec& spec) {
+  const auto found = tables.reservations.find(spec.options->reservation);
+  return found == tables.reservations.end() ? nullptr : &found->second;
+}
+
 Result check_reservation_terms(const Tables& tables, const Reservation& wanted) {
-  if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || wanted.end_ms <= tables.now_ms)
+  const Timetable times(wanted);
+  if (wanted.start_ms < 0 || wanted.end_ms <= wanted.start_ms || times.is_over(tables.now_ms))
     return refuse(code::kInvalidReservationTime());
-  if (wanted.users.empty() && wanted.queues.empty() && wanted.accounts.empty())
+  if (wanted.repeat != Repetition::kNone &&
+      (wanted.end_ms - wanted.start_ms > times.period_ms() || wanted.end_ms >= kYear10000Ms))
+    return refuse(code::kInvalidReservationRepetition());
+  if (wanted.utc_offset_s < -kMaxUtcOffsetS || wanted.utc_offset_s > kMaxUtcOffsetS)
+    return refuse(code::kInvalidReservationUtcOffset());
+  const size_t names = std::max({wanted.users.size(), wanted.accounts.size(),
+                                 wanted.denied_users.size(), wanted.denied_accounts.size()});
+  if (names == 0 && wanted.queues.empty() && !wanted.maintenance)
     return refuse(code::kReservationNeedsUsers());
-  if (wanted.users.size() > kMaxAllowedNames || wanted.queues.size() > kMaxQueues ||
-      wanted.accounts.size() > kMaxAllowedNames)
+  if (names > kMaxAllowedNames || wanted.queues.size() > kMaxQueues)
     return refuse(code::kTooManyReservationUsers(kMaxAllowedNames));
   if (const size_t bytes = encoded_bytes(wanted);
       bytes > kMaxBytes && tables.follows(rule::kBoundedSizes))
@@ -83,6 +156,8 @@ Result check_reservation_terms(const Tables& tables, const Reservation& wanted) 
 }
 
 Result check_reserved_host_count(const Reservation& wanted) {
+  if (wanted.all_hosts)
+    return wanted.hosts.empty() ? Result() : refuse(code::kReservationHostsWithAllHosts());
   if (wanted.hosts.empty() || wanted.hosts.size() > kMaxKeptHosts)
     return refuse(code::kInvalidReservationHostCount(kMaxKeptHosts));
   return {};
@@ -109,20 +184,16 @@ Result control_reservation(ApplyContext& context, const Command& command,
     context.reservations_removed.insert(name);
     return {};
   }
-  Reservation wanted = control.reservation;
-  if (wanted.start_ms == 0) wanted.start_ms = context.now_ms;
-  std::sort(wanted.hosts.begin(), wanted.hosts.end());
-  wanted.hosts.erase(std::unique(wanted.hosts.begin(), wanted.hosts.end()), wanted.hosts.end());
-  wanted.comment.resize(std::min(wanted.comment.size(), kMaxReservationCommentBytes));
-  if (Result r = check(context, wanted); r.status) return r;
-  context.touch(reservations[name] = std::move(wanted));
-  return {};
+  if (control.action == ReservationAction::kUpdate &&
+      context.tables.follows(rule::kReservationUpdates))
+    return update_reservation(context, control);
+  return create_reservation(context, control.reservation);
 }
 
 void end_reservations(ApplyContext& context) {
   auto& reservations = context.tables.reservations;
   for (auto it = reservations.begin(); it != reservations.end();) {
-    if (it->second.end_ms > context.now_ms) {
+    if (!Timetable(it->second).is_over(context.now_ms)) {
       ++it;
       continue;
     }
@@ -136,26 +207,22 @@ Result check_reservation(const Tables& tables, const JobSpec& spec) {
   if (name.empty()) return {};
   const auto it = tables.reservations.find(name);
   if (it == tables.reservations.end()) return refuse(code::kJobReservationNotFound(name));
-  return is_for(it->second, spec) ? Result() : refuse(code::kReservationAccessDenied(name));
+  return may_use_reserved(tables, it->second, spec) ? Result()
+                                                    : refuse(code::kReservationAccessDenied(name));
 }
 
 bool reservations_permit(const Tables& tables, const Job& job, const std::vector<Alloc>& allocs) {
-  if (const std::string& name = job.spec.options->reservation; !name.empty()) {
-    const auto it = tables.reservations.find(name);
-    if (it == tables.reservations.end() || !is_for(it->second, job.spec) ||
-        it->second.start_ms > tables.now_ms + kSlackMs ||
-        !std::all_of(allocs.begin(), allocs.end(),
-                     [&](const Alloc& alloc) { return is_one_of(it->second.hosts, alloc.host); }))
-      return false;
-  }
+  if (!job.spec.options->reservation.empty() && !is_inside_reservation(tables, job.spec, allocs))
+    return false;
+  const int64_t limit_ms = int64_t{job.spec.time_limit_s} * 1000;
+  const int64_t until_ms =
+      limit_ms == 0 ? INT64_MAX
+                    : tables.now_ms + std::max<int64_t>(limit_ms - kReservationSlackMs, 1);
   for (const auto& [name, reservation] : tables.reservations) {
-    const int64_t limit_ms = int64_t{job.spec.time_limit_s} * 1000;
-    const int64_t until_ms =
-        limit_ms == 0 ? 0 : tables.now_ms + std::max<int64_t>(limit_ms - kSlackMs, 1);
-    if (!overlaps(reservation, tables.now_ms, until_ms)) continue;
-    if (is_for(reservation, job.spec)) continue;
+    if (!Timetable(reservation).overlaps(tables.now_ms, until_ms)) continue;
+    if (may_use_reserved(tables, reservation, job.spec)) continue;
     for (const Alloc& alloc : allocs) {
-      if (!is_one_of(reservation.hosts, alloc.host)) continue;
+      if (!reserves_host(reservation, alloc.host)) continue;
       if (reservation.cpus == 0) return false;
       const Host* host = tables.hosts.find(alloc.host);
       const uint64_t others = held_by_others(tables, reservation, alloc.host);

@@ -18,6 +18,11 @@ struct ApplyContext;
 
 inline constexpr size_t kMaxReservations = 1000;
 inline constexpr size_t kMaxReservationCommentBytes = 1024;
+// How far the clock of a scheduler or a command may differ from an entry's time.
+inline constexpr int64_t kReservationSlackMs = 10'000;
+
+// The reservation that the job names, or null.
+const Reservation* named_reservation(const Tables& tables, const JobSpec& spec);
 
 // The checks of a new reservation: its time, users and size; its number of hosts; and whether these
 // hosts exist and have enough CPUs, which includes the second check.
