@@ -13,7 +13,7 @@ Command& Registry::add(const std::string& name, const std::string& help,
   commands_.emplace_back();
   Command& command = commands_.back();
   command.app = (parent == nullptr ? root_ : parent)->add_subcommand(name, help);
-  // Otherwise 'xce reservation modify' would be read as two commands.
+  // Otherwise 'xce reservation kill' would be read as two commands.
   root_->require_subcommand(0, 1);
   command.app->fallthrough();
   command.app->allow_extras();

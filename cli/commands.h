@@ -78,7 +78,7 @@ void register_logs(Registry* registry);          // logs
 void register_control(Registry* registry);       // kill hold release suspend resume requeue modify
 void register_checkpoint(Registry* registry);    // checkpoint, progress
 void register_queues(Registry* registry);        // queues, queue add modify ...
-void register_reservations(Registry* registry);  // reservation create list delete
+void register_reservations(Registry* registry);  // reservation create modify list delete
 void register_limits(Registry* registry);        // limits, limits set reset
 void register_policies(Registry* registry);      // account, qos, license
 void register_config(Registry* registry);        // config export diff apply

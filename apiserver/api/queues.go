@@ -86,12 +86,3 @@ func (s *Server) registerQueues(api huma.API) {
 		"empty queue", administers, http.StatusOK),
 		func(in *removeQueueInput) write { return controlOf(in.Name, "remove", object{}) })
 }
-
-func (s *Server) registerReservations(api huma.API) {
-	about := func(event *model.Event) bool { return strings.HasPrefix(event.Kind, "reservation") }
-	huma.Register(api, shows(readable(operation("list-reservations", http.MethodGet, "/api/v1/reservations",
-		"List reservations", "reservations", looks, http.StatusOK)), listOf("reservations", "Reservation")),
-		func(ctx context.Context, in *listInput) (*answer, error) {
-			return poll(ctx, s, &in.Conditional, about, s.ask(ctx, "reservationlist", nil))
-		})
-}

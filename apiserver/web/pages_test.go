@@ -174,7 +174,8 @@ func TestTheUsagePage(t *testing.T) {
 			object{"account": "vision", "user": "bob", "shares": 0}}},
 		"licenses": object{"licenses": []any{object{"name": "matlab", "total": 10, "used": 3, "elsewhere": 1}}},
 		"reservations": object{"reservations": []any{object{"name": "exam", "hosts": []string{"node01"}, "start_time": cluster.now, "end_time": cluster.now.Add(time.Hour),
-			"users": []string{"eve"}, "accounts": []string{}, "queues": []string{}}}},
+			"users": []string{"eve"}, "accounts": []string{}, "queues": []string{},
+			"denied_users": []string{}, "denied_accounts": []string{}, "repeat": "daily"}}},
 	}
 	p := browse(t, cluster, "?view=usage", 1280, 900)
 	p.shows("#job .u-legend", "<i>ann</i>")
@@ -184,6 +185,7 @@ func TestTheUsagePage(t *testing.T) {
 	require.Equal(t, "40 | 1", p.text("#accounts-table td:nth-child(3)"))
 	p.shows("#licenses-table", "3 of 10")
 	p.shows("#reservations-table", "exam")
+	p.shows("#reservations-table", "repeats: daily")
 	p.inEveryLook("usage")
 }
 

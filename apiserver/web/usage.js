@@ -149,13 +149,21 @@ export async function refreshUsage(range) {
     ),
     table(
       "Reservations",
-      ["Name", "Hosts", "Start", "End", "For"],
+      ["Name", "Hosts", "Start", "End", "For", "Except", "Options"],
       rows(reservations, (one) => [
         one.name,
-        hostLinks(one.hosts),
+        one.all_hosts ? "all" : hostLinks(one.hosts),
         dateTime(one.start_time),
         dateTime(one.end_time),
         [...one.users, ...one.accounts, ...one.queues].join(", "),
+        [...one.denied_users, ...one.denied_accounts].join(", "),
+        [
+          one.maintenance && "maintenance",
+          one.overlap && "overlap",
+          one.repeat !== "none" && `repeats: ${one.repeat}`,
+        ]
+          .filter(Boolean)
+          .join(", "),
       ]),
     ),
   );

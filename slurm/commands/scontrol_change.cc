@@ -17,11 +17,18 @@
 #include "frontend/text/slurm_settings.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/client.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/service.h"
+#include "libxce/codes/site.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/reservation.h"
 #include "slurm/command.h"
+#include "slurm/commands/reservation_settings.h"
 #include "slurm/commands/scontrol_show.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/format.h"
+#include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"
 #include "slurm/display/words.h"
 #include "slurm/submit/job_update.h"
@@ -40,7 +47,6 @@ constexpr int kSettleMs = 20000;  // for hosts to stop a job, or to let it go on
 constexpr int kLookMs = 50;
 constexpr uint32_t kWaitingStates = bit_of(JobState::kPending) | bit_of(JobState::kHeld);
 constexpr size_t kMostHosts = 10000;
-constexpr uint32_t kYearS = 365 * 86400;  // of reservations without an end
 
 int unsupported(const Setting& setting, const std::string& why = "") {
   cli::write_all(2,
@@ -462,35 +468,18 @@ int delete_queue(const std::string& name, const Settings&) {
 
 // ---- reservations
 
-// Reads one setting; InvalidArgument: its value is wrong, Unimplemented: there is no such thing.
-absl::Status take_reservation(const Setting& setting, int64_t now_ms, Reservation* to,
-                              uint32_t* duration_s) {
-  const auto is = [&](const char* key) { return cli::same_word(key, setting.key); };
-  const std::string& value = setting.value;
-  if (is("StartTime")) {
-    ASSIGN_OR_RETURN(to->start_ms, parse_when(value, now_ms, true));
-  } else if (is("EndTime")) {
-    ASSIGN_OR_RETURN(to->end_ms, parse_when(value, now_ms, true));
-  } else if (is("Duration")) {
-    ASSIGN_OR_RETURN(*duration_s, cli::parse_slurm_time(value));
-    if (*duration_s == 0) *duration_s = kYearS;
-  } else if (is("Users") || is("User")) {
-    to->users = cli::split_commas(value);
-  } else if (is("Accounts") || is("Account")) {
-    to->accounts = cli::split_commas(value);
-  } else if (is("Comment")) {
-    to->comment = value;
-  } else if (is("Nodes")) {
-    ASSIGN_OR_RETURN(const HostNames hosts, HostNames::parse(value));
-    to->hosts = hosts.expand(kMostHosts + 1);
-  } else if (is("Flags")) {
-    for (const std::string& flag : cli::split_commas(value))
-      if (!cli::same_word(flag, "MAINT") && !cli::same_word(flag, "IGNORE_JOBS") &&
-          !cli::same_word(flag, "SPEC_NODES"))
-        return absl::UnimplementedError("unsupported reservation flag " + flag);
-  } else {
-    return absl::UnimplementedError("list the hosts to reserve, e.g. Nodes=n[1-4] or Nodes=ALL");
+// Earlier releases accepted Nodes=ALL and Flags=MAINT, so these must work during an upgrade.
+absl::Status create_plain_reservation(Session& session, ReservationControl control) {
+  Reservation& made = control.reservation;
+  made.maintenance = false;
+  if (std::exchange(made.all_hosts, false)) {
+    ASSIGN_OR_RETURN(const auto hosts, session.read<std::vector<Host>>("", client::hosts));
+    for (const Host& host : hosts) made.hosts.push_back(host.attrs.name);
   }
+  RETURN_IF_ERROR(session.write("cannot create it", control).status());
+  cli::write_all(2,
+                 "scontrol: warning: the cluster does not run release 0.5 yet, so this is an "
+                 "ordinary reservation of the current hosts\n");
   return absl::OkStatus();
 }
 
@@ -501,30 +490,52 @@ int create_reservation(const std::string& name, const Settings& settings) {
     ReservationControl control;
     Reservation& made = control.reservation;
     made.name = name.empty() ? absl::StrCat("reservation-", now_ms) : name;
-    uint32_t duration_s = 0;
-    for (const Setting& setting : settings)
-      if (const auto taken = take_reservation(setting, now_ms, &made, &duration_s); !taken.ok())
-        return unsupported(setting, std::string(taken.message()));
-    if (made.hosts == Words{"ALL"}) {
-      made.hosts.clear();
-      ASSIGN_OR_RETURN(const auto hosts, session.read<std::vector<Host>>("", client::hosts));
-      for (const Host& host : hosts) made.hosts.push_back(host.attrs.name);
-    }
-    if (duration_s != 0) made.end_ms = std::max(made.start_ms, now_ms) + int64_t{duration_s} * 1000;
-    if (made.start_ms <= now_ms) made.start_ms = 0;  // at once
-    const int code = change(session, kCall, control);
-    if (code == 0) cli::print("Reservation created: " + made.name + "\n");
-    return code;
+    made.start_ms = made.end_ms = now_ms;
+    ASSIGN_OR_RETURN(made, with_settings(made, settings, now_ms));
+    absl::Status status = session.write("cannot create it", control).status();
+    if (coded_text_of(status).is(code::kPrimaryTooOld, code::kFeatureNeedsRelease,
+                                 code::kSchedulerTooOld))
+      status = create_plain_reservation(session, control);
+    if (status.ok()) cli::print("Reservation created: " + made.name + "\n");
+    return report_write(kCall, control, status);
   });
 }
 
-int update_reservation(const std::string& name, const Settings&) {
-  return complain("updating a reservation is not supported; run scontrol delete ReservationName=" +
-                  name + " and create it again");
+// Starts again if another update came between its read and its write.
+int update_reservation(const std::string& name, const Settings& settings) {
+  constexpr char kCall[] = "slurm_update";
+  if (settings.empty()) return complain("No changes specified");
+  return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
+    for (int tries_left = 50;; --tries_left) {
+      ASSIGN_OR_RETURN(const int64_t now_ms, session.now_ms());
+      ASSIGN_OR_RETURN(auto all, read_reservations(session, now_ms));
+      ReservationControl control{ReservationAction::kUpdate, {}};
+      control.reservation.name = name;
+      for (Reservation& old : all) {
+        if (old.name != name) continue;
+        ASSIGN_OR_RETURN(control.reservation, with_settings(old, settings, now_ms));
+        if (old.all_hosts) old.hosts.clear();
+        control.mask = reservation_changes(old, control.reservation);
+      }
+      const absl::Status status = session.write("cannot change it", control).status();
+      if (tries_left > 0 && coded_text_of(status).is(code::kReservationChanged)) continue;
+      if (status.ok()) cli::print("Reservation updated.\n");
+      return report_write(kCall, control, status);
+    }
+  });
 }
 
 int delete_reservation(const std::string& name, const Settings&) {
-  return with_cluster("slurm_delete_reservation", [&](Session& session) {
+  return with_cluster("slurm_delete_reservation", [&](Session& session) -> absl::StatusOr<int> {
+    JobFilter filter;
+    filter.states = cli::kAliveStates;
+    filter.steps = Steps::kNone;
+    bool used = false;
+    RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
+      used = !name.empty() && job.spec.options->reservation == name && job.desired != Desired::kKill;
+      return !used;
+    }));
+    if (used) return complain("Requested reservation is in use");
     ReservationControl control{ReservationAction::kRemove, {}};
     control.reservation.name = name;
     return change(session, "slurm_delete_reservation", control);

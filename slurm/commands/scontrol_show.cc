@@ -21,6 +21,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/model/host_names.h"
+#include "slurm/display/read_reservations.h"
 #include "slurm/display/records.h"
 #include "slurm/display/show.h"
 
@@ -132,6 +133,9 @@ absl::StatusOr<Cluster> read_cluster(cli::Session& session) {
 int show_hosts(const Request& request) {
   const auto cluster = read_cluster(request.session);
   if (!cluster.ok()) return complain("slurm_load_node", cluster.status());
+  Facts facts = request.facts;
+  if (const auto read = read_reserved_hosts(request.session, cluster->hosts, &facts); !read.ok())
+    return complain("slurm_load_node", read);
   std::vector<std::string> names;
   if (request.id.empty()) {
     for (const Host& host : cluster->hosts) names.push_back(host.attrs.name);
@@ -149,7 +153,7 @@ int show_hosts(const Request& request) {
     if (host == cluster->hosts.end()) code = 1;
     cli::print(host == cluster->hosts.end()
                    ? "Node " + name + " not found\n"
-                   : host_record(*host, queues, request.facts, request.one_line));
+                   : host_record(*host, queues, facts, request.one_line));
   }
   return code;
 }
@@ -183,8 +187,7 @@ int show_queues(const Request& request) {
 }
 
 int show_reservations(const Request& request) {
-  const auto all = request.session.read<std::vector<Reservation>>("cannot list reservations",
-                                                                  client::reservations);
+  const auto all = read_reservations(request.session, request.facts.now_ms);
   if (!all.ok()) return complain("slurm_load_reservations", all.status());
   const auto hosts = request.session.read<std::vector<Host>>("cannot list hosts", client::hosts);
   if (!hosts.ok()) return complain("slurm_load_reservations", hosts.status());

@@ -10,6 +10,8 @@
 #include "slurm/commands.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/json.h"
+#include "slurm/display/read_reservations.h"
+#include "slurm/display/reservation_words.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -50,18 +52,18 @@ constexpr State kStates[] = {
     {"fail", "?"},
     {"future", "?"},
     {"futr", "?"},
-    {"maint", "?"},
+    {"maint", "+maintenance"},
     {"npc", "?"},
     {"perfctrs", "?"},
-    {"planned", "?"},
+    {"planned", "+planned"},
     {"power_down", "?"},
     {"powering_down", "?"},
     {"powered_down", "?"},
     {"powering_up", "?"},
     {"reboot_issued", "?"},
     {"reboot_requested", "?"},
-    {"resv", "?"},
-    {"reserved", "?"},
+    {"resv", "+reserved"},
+    {"reserved", "+reserved"},
 };
 
 bool is_in(const Host& host, const std::string& state) {
@@ -71,15 +73,16 @@ bool is_in(const Host& host, const std::string& state) {
          full_host_state(host).rfind(state + "+", 0) == 0;
 }
 
-bool is_wanted(const Host& host, const Question& question) {
+bool is_wanted(const Host& host, const Question& question, const Facts& facts) {
   const std::string state = host_state(host, false);
   const bool down = state.rfind("down", 0) == 0;
   if ((question.up && down) || (question.down && !down)) return false;
   if (question.reasons && !down && state.rfind("drain", 0) != 0) return false;
   if (question.hosts.has_value() && !question.hosts->contains(host.attrs.name)) return false;
   const auto in_all = [&](const std::vector<std::string>& states) {
-    return std::all_of(states.begin(), states.end(),
-                       [&](const std::string& one) { return is_in(host, one); });
+    return std::all_of(states.begin(), states.end(), [&](const std::string& one) {
+      return is_in(host, one) || reserved_flags(host, facts).find(one) != std::string::npos;
+    });
   };
   return question.states.empty() ||
          std::any_of(question.states.begin(), question.states.end(), in_all);
@@ -140,8 +143,7 @@ int read_question(const Given& given, Question* question) {
 }
 
 int show_reservations(cli::Session& session, const Question& question, Facts facts) {
-  const auto all =
-      session.read<std::vector<Reservation>>("cannot list reservations", client::reservations);
+  const auto all = read_reservations(session, facts.now_ms);
   if (!all.ok()) return complain("slurm_load_reservations", all.status());
   if (all->empty()) return cli::print("No reservations in the system\n"), 0;
   std::vector<ReservationRow> rows;
@@ -158,6 +160,8 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   if (!queues.ok()) return complain(kCall, queues.status());
   auto hosts = session.read<std::vector<Host>>("cannot list hosts", client::hosts);
   if (!hosts.ok()) return complain("slurm_load_node", hosts.status());
+  if (const absl::Status read = read_reserved_hosts(session, *hosts, &*facts); !read.ok())
+    return complain("slurm_load_node", read);
   facts->gres = kinds_of_gres(*hosts);
   const auto other_queue = [&](const Queue& queue) {
     return !question.queues.empty() && std::find(question.queues.begin(), question.queues.end(),
@@ -165,7 +169,7 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   };
   queues->erase(std::remove_if(queues->begin(), queues->end(), other_queue), queues->end());
   hosts->erase(std::remove_if(hosts->begin(), hosts->end(),
-                              [&](const Host& host) { return !is_wanted(host, question); }),
+                              [&](const Host& host) { return !is_wanted(host, question, *facts); }),
                hosts->end());
   std::vector<HostRow> rows = rows_of(*queues, *hosts, *facts);
   if (given.has("json") || given.has("yaml")) return cli::print(host_json(rows)), 0;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "libxce/model/host_names.h"
 #include "slurm/display/host_rows.h"
+#include "slurm/display/reservation_words.h"
 
 namespace xce::slurm {
 namespace {
@@ -155,9 +156,12 @@ constexpr Field<HostRow> kFields[] = {
     {"NodeAI", 'A', "NODES(A/I)", 0,
      TEXT(absl::StrCat(hosts_of(row).used, "/", hosts_of(row).idle))},
     {"CPUsState", 'C', "CPUS(A/I/O/T)", 0, cpus_text},
-    {"StateCompact", 't', "STATE", 0, HOST_TEXT("n/a", host_state(host, true)), kApart},
-    {"StateLong", 'T', "STATE", 0, HOST_TEXT("n/a", host_state(host, false)), kApart},
-    {"StateComplete", 0, "STATECOMPLETE", 0, HOST_TEXT("n/a", full_host_state(host)), kApart},
+    {"StateCompact", 't', "STATE", 0,
+     HOST_TEXT("n/a", reserved_state(host_state(host, true), host, facts, true)), kApart},
+    {"StateLong", 'T', "STATE", 0,
+     HOST_TEXT("n/a", reserved_state(host_state(host, false), host, facts, false)), kApart},
+    {"StateComplete", 0, "STATECOMPLETE", 0,
+     HOST_TEXT("n/a", full_host_state(host) + reserved_flags(host, facts)), kApart},
     {"Reason", 'E', "REASON", 0, HOST_TEXT("none", reason_of(host)), kApart},
     {"User", 'u', "USER", 0, kUnknown},
     {"UserLong", 'U', "USER", 0, kUnknown},
@@ -205,8 +209,11 @@ constexpr Field<ReservationRow> kReservationFields[] = {
      TEXT(long_duration(*row.facts, (row.reservation->end_ms - row.reservation->start_ms) / 1000))},
     {"Nodes", 'N', "NODELIST", 0, TEXT(fold(row.reservation->hosts))},
     {"NodeCnt", 0, "NODES", 0, TEXT(absl::StrCat(row.reservation->hosts.size()))},
-    {"Users", 0, "USERS", 0, TEXT(names_or(row.reservation->users, "(null)"))},
-    {"Accounts", 0, "ACCOUNTS", 0, TEXT(names_or(row.reservation->accounts, "(null)"))},
+    {"Users", 0, "USERS", 0,
+     TEXT(members_text(row.reservation->users, row.reservation->denied_users))},
+    {"Accounts", 0, "ACCOUNTS", 0,
+     TEXT(members_text(row.reservation->accounts, row.reservation->denied_accounts))},
+    {"Flags", 0, "FLAGS", 0, TEXT(reservation_flags(*row.reservation))},
     {"PartitionName", 0, "PARTITION", 0, TEXT(names_or(row.reservation->queues, "(null)"))},
 };
 #undef TEXT

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "libxce/codes/reasons.h"
 #include "slurm/display/rows.h"
 #include "slurm/display/words.h"
 
@@ -97,8 +98,10 @@ constexpr Field<JobRow> kFields[] = {
     {"Nice", 'y', "NICE", 0,
      TEXT(absl::StrCat(job.spec.priority < 0 ? -int64_t{job.spec.priority} : 0))},
     // how it is
-    {"StateCompact", 't', "ST", 0, TEXT(short_state_word(job))},
-    {"State", 'T', "STATE", 0, TEXT(state_word(job))},
+    {"StateCompact", 't', "ST", 0,
+     TEXT(job.reason.is(code::kHeldReservationGone) ? "RD" : short_state_word(job))},
+    {"State", 'T', "STATE", 0,
+     TEXT(job.reason.is(code::kHeldReservationGone) ? "RESV_DEL_HOLD" : state_word(job))},
     {"Reason", 'r', "REASON", 0, TEXT(reason_text(job))},
     {"ReasonList", 'R', "NODELIST(REASON)", 0, place_text},
     {"NodeList", 'N', "NODELIST", 0, TEXT(hosts_text(job))},

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "slurm/display/reservation_words.h"
 
 namespace xce::slurm {
 namespace {
@@ -74,6 +75,7 @@ constexpr char kHost[] =
     "   CapWatts=n/a\n"
     "   CurrentWatts=0 AveWatts=0\n"
     "   ExtSensorsJoules=n/s ExtSensorsWatts=0 ExtSensorsTemp=n/s\n"
+    "?   ReservationName={Reservation}\n"
     "?   Reason={Why}";
 
 constexpr char kPartition[] =
@@ -96,7 +98,7 @@ constexpr char kPartition[] =
 constexpr char kReservation[] =
     "ReservationName={Name} StartTime={StartTime} EndTime={EndTime} Duration={Duration}\n"
     "   Nodes={Nodes} NodeCnt={NodeCnt} CoreCnt={Cores} Features=(null) "
-    "PartitionName={PartitionName} Flags=SPEC_NODES\n"
+    "PartitionName={PartitionName} Flags={Flags}\n"
     "   TRES=cpu={Cores}\n"
     "   Users={Users} Groups=(null) Accounts={Accounts} Licenses=(null) State={State} "
     "BurstBuffer=(null) Watts=n/a\n"
@@ -270,7 +272,10 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
   const HostAttrs& attrs = host.attrs;
   const auto value = [&](std::string_view name) -> std::string {
     if (name == "UsedCpus") return absl::StrCat(host.used_cpus);
-    if (name == "State") return absl::AsciiStrToUpper(full_host_state(host));
+    if (name == "State")
+      return absl::AsciiStrToUpper(full_host_state(host) + reserved_flags(host, facts));
+    if (name == "Reservation")
+      return facts.reserved.count(attrs.name) == 0 ? "" : facts.reserved.at(attrs.name).reservation;
     if (name == "Queues") return absl::StrJoin(queues, ",");
     if (name == "Joined") return time_text(facts, host.joined_ms, "None");
     if (name == "AllTres") return tres_text(facts, attrs.cpus, attrs.memory_mb, 0, attrs.gres);

@@ -25,6 +25,12 @@ struct Facts {
   bool sorting = false;             // durations and times as plain numbers
   std::set<std::string> gres = {};  // kinds that any host has: "gpu"
   std::map<std::string, std::string> billing_weights = {};  // by queue; see read_billing_weights()
+  struct Reserved {
+    std::string reservation;
+    bool maintenance = false;
+    bool planned = false;  // the host is partly used, and a job waits for the reservation's end
+  };
+  std::map<std::string, Reserved> reserved = {};  // by host; see read_reserved_hosts()
 };
 
 // A job, or a step of one.

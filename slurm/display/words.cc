@@ -3,6 +3,8 @@
 #include <string_view>
 
 #include "libxce/codes/coded_status.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/scheduler.h"
 
 namespace xce::slurm {
 namespace {
@@ -84,6 +86,8 @@ const char* state_word(const Job& job) { return words_of(job).word; }
 const char* short_state_word(const Job& job) { return words_of(job).short_word; }
 
 std::string reason_word(const Job& job) {
+  if (job.reason.is(code::kHeldReservationGone))
+    return "Reservation " + std::string(argument_of(job.reason, "reservation")) + " was deleted";
   switch (why_of(job)) {
     case Why::kHeld: return "JobHeldUser";
     case Why::kHeldByAdmin: return "JobHeldAdmin";
@@ -99,7 +103,12 @@ std::string reason_word(const Job& job) {
     case Why::kAccountLimit:
     case Why::kQosLimit: return limit_word(job);
     case Why::kLicense: return "Licenses";
-    case Why::kReservation: return "Reservation";
+    case Why::kReservation:
+      if (job.reason.is(code::kHostsReservedForMaintenance))
+        return "ReqNodeNotAvail, Reserved for maintenance";
+      if (job.reason.is(code::kHostsReservedUntil, code::kHostsReservedFrom))
+        return "ReqNodeNotAvail, May be reserved for other job";
+      return "Reservation";
     case Why::kNoHost: return "ReqNodeNotAvail";
     case Why::kExitCode:
     case Why::kProcesses: return "NonZeroExitCode";

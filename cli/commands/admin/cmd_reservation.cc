@@ -1,19 +1,23 @@
-// xce reservation create|list|delete: hosts that are kept for some users and queues for a time.
+// xce reservation create|modify|list|delete.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "cli/commands.h"
 #include "frontend/text/when.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/reservation.h"
 
 namespace xce::cli {
 namespace {
 
 struct ReservationOptions {
   Reservation reservation;  // but for its window
-  std::string start = "now", end, duration;
+  std::string start, end, duration;
+  uint32_t mask = 0;  // the settings that were given
   bool quiet = false;
 };
 
@@ -23,18 +27,29 @@ absl::StatusOr<std::vector<std::string>> parse_hosts(const std::string& text) {
   return names.expand(kMost);
 }
 
+absl::StatusOr<Repetition> parse_repetition(const std::string& text) {
+  if (const auto repeat = repetition_named(text)) return *repeat;
+  return absl::InvalidArgumentError(absl::StrCat("expected ", kRepetitionNames));
+}
+
+// A new start alone keeps the length.
 absl::Status read_window(const ReservationOptions& options, int64_t now_ms, Reservation* to) {
-  ASSIGN_OR_RETURN(const auto start, parse_ahead(options.start, now_ms));
-  to->start_ms = options.start == "now" ? 0 : start;
-  if (options.end.empty() == options.duration.empty())
+  if (!options.end.empty() && !options.duration.empty())
     return absl::InvalidArgumentError("specify either --end or --duration");
-  if (!options.end.empty()) {
-    ASSIGN_OR_RETURN(const auto end, parse_ahead(options.end, now_ms));
-    to->end_ms = end;
-    return absl::OkStatus();
+  if (!options.start.empty()) {
+    ASSIGN_OR_RETURN(const int64_t start_ms, parse_ahead(options.start, now_ms));
+    to->end_ms += start_ms - to->start_ms;
+    to->start_ms = start_ms;
   }
-  ASSIGN_OR_RETURN(const auto duration_s, parse_duration_s(options.duration));
-  to->end_ms = start + int64_t{duration_s} * 1000;
+  if (!options.end.empty()) {
+    ASSIGN_OR_RETURN(to->end_ms, parse_ahead(options.end, now_ms));
+  } else if (!options.duration.empty()) {
+    ASSIGN_OR_RETURN(const auto duration_s, parse_duration_s(options.duration));
+    to->end_ms = to->start_ms + int64_t{duration_s} * 1000;
+  }
+  const bool sets_days = !options.start.empty() || options.reservation.repeat != Repetition::kNone;
+  if (sets_days && Timetable(*to).depends_on_weekday())
+    to->utc_offset_s = absl::LocalTimeZone().At(absl::FromUnixMillis(to->start_ms)).offset;
   return absl::OkStatus();
 }
 
@@ -43,7 +58,13 @@ absl::StatusOr<int> run_create(const Context& context, const ReservationOptions&
   const std::string& name = reservation.name;
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto now_ms, session->now_ms());
+  if (options.end.empty() && options.duration.empty())
+    return absl::InvalidArgumentError("specify either --end or --duration");
+  if (reservation.hosts.empty() && !reservation.all_hosts)
+    return absl::InvalidArgumentError("specify either --hosts or --all-hosts");
+  reservation.start_ms = now_ms;
   RETURN_IF_ERROR(read_window(options, now_ms, &reservation));
+  if (reservation.start_ms == now_ms) reservation.start_ms = 0;
   RETURN_IF_ERROR(session
                       ->write("cannot create reservation " + name,
                               ReservationControl{ReservationAction::kCreate, reservation})
@@ -53,6 +74,34 @@ absl::StatusOr<int> run_create(const Context& context, const ReservationOptions&
   else if (!options.quiet)
     print(absl::StrCat("Created reservation ", name, "\n"));
   return kOk;
+}
+
+absl::StatusOr<int> run_modify_reservation(const Context& context,
+                                           const ReservationOptions& options) {
+  ReservationControl control{ReservationAction::kUpdate, options.reservation, options.mask};
+  const std::string& name = options.reservation.name;
+  const bool sets_times = !options.start.empty() || !options.end.empty() ||
+                          !options.duration.empty() ||
+                          (options.mask & bit_of(ReservationChange::repeat)) != 0;
+  if (options.mask == 0 && !sets_times)
+    return absl::InvalidArgumentError("specify at least one setting to change");
+  if (sets_times) {
+    ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+    ASSIGN_OR_RETURN(const auto now_ms, session->now_ms());
+    ASSIGN_OR_RETURN(const auto all, session->read<std::vector<Reservation>>(
+                                         "cannot list reservations", client::reservations));
+    for (const Reservation& stored : all) {
+      if (stored.name != name) continue;
+      const Reservation old = at_occurrence(stored, now_ms);
+      control.reservation = updated_reservation(old, control, now_ms);
+      RETURN_IF_ERROR(read_window(options, now_ms, &control.reservation));
+      control.mask = reservation_changes(old, control.reservation);
+    }
+  }
+  return change_each(
+      context, "reservations", {name}, options.quiet, [&](const std::string&) -> Change {
+        return {control, "modify reservation " + name, "Modified reservation " + name};
+      });
 }
 
 struct DeleteOptions {
@@ -79,7 +128,17 @@ std::string for_words(const Reservation& reservation) {
   };
   add("queue", reservation.queues);
   add("account", reservation.accounts);
+  add("not user", reservation.denied_users);
+  add("not account", reservation.denied_accounts);
   return out;
+}
+
+std::string option_words(const Reservation& reservation) {
+  std::vector<std::string> words;
+  if (reservation.maintenance) words.emplace_back("maintenance");
+  if (reservation.overlap) words.emplace_back("overlap");
+  if (reservation.repeat != Repetition::kNone) words.emplace_back(name_of(reservation.repeat));
+  return absl::StrJoin(words, ",");
 }
 
 absl::StatusOr<int> run_list(const Context& context, const std::string& name) {
@@ -89,31 +148,79 @@ absl::StatusOr<int> run_list(const Context& context, const std::string& name) {
     out->erase(std::remove_if(out->begin(), out->end(), is_other), out->end());
     return rc;
   };
-  return show_list<Reservation>(context, "reservations", read,
-                                {{"RESERVATION", Align::kLeft, 30},
-                                 {"HOSTS", Align::kLeft, 30},
-                                 {"CPUS", Align::kRight},
-                                 {"FROM"},
-                                 {"UNTIL"},
-                                 {"FOR", Align::kLeft, 30},
-                                 {"COMMENT", Align::kLeft, 30}},
-                                [](const Reservation& r) -> std::vector<Cell> {
-                                  return {r.name,
-                                          absl::StrJoin(r.hosts, ","),
-                                          r.cpus == 0 ? "all" : absl::StrCat(r.cpus),
-                                          local_time(r.start_ms),
-                                          local_time(r.end_ms),
-                                          for_words(r),
-                                          r.comment};
-                                },
-                                name.empty() ? "" : "no reservation has this name");
+  return show_list<Reservation>(
+      context, "reservations", read,
+      {{"RESERVATION", Align::kLeft, 30},
+       {"HOSTS", Align::kLeft, 30},
+       {"CPUS", Align::kRight},
+       {"FROM"},
+       {"UNTIL"},
+       {"FOR", Align::kLeft, 30},
+       {"COMMENT", Align::kLeft, 30},
+       {"OPTIONS"}},
+      [](const Reservation& r) -> std::vector<Cell> {
+        const Occurrence next = Timetable(r).next(absl::ToUnixMillis(absl::Now()));
+        return {r.name,
+                r.all_hosts ? "all" : absl::StrJoin(r.hosts, ","),
+                r.cpus == 0 ? "all" : absl::StrCat(r.cpus),
+                local_time(next.start_ms),
+                local_time(next.end_ms),
+                for_words(r),
+                r.comment,
+                option_words(r)};
+      },
+      name.empty() ? "" : "no reservation has this name");
+}
+
+void add_reservation_options(CLI::App* app, ReservationOptions* options) {
+  using Field = ReservationChange;
+  Reservation& what = options->reservation;
+  const auto sets = [options](Field field, CLI::Option* option) {
+    option->each([options, field](const std::string&) { options->mask |= bit_of(field); });
+  };
+  const auto names = [&](Field field, const char* flag, std::vector<std::string>* list,
+                         const char* help) {
+    sets(field, add_parsed(app, flag, list, parse_names, help, "LIST"));
+  };
+  app->add_option("NAME", what.name, "the reservation")->required();
+  sets(Field::hosts, add_parsed(app, "--hosts", &what.hosts, parse_hosts,
+                                "hosts to reserve, such as n[1-4],m1", "LIST"));
+  sets(Field::all_hosts, app->add_flag("--all-hosts", what.all_hosts,
+                                       "reserve all hosts, including those that join later"));
+  sets(Field::cpus, add_parsed(app, "--cpus", &what.cpus, number<uint32_t>(0, UINT32_MAX),
+                               "CPUs to reserve per host (default or 0: whole hosts)", "N"));
+  app->add_option("--start", options->start,
+                  "start time, such as now, +2h, 14:30 or '2026-12-01 09:00'")
+      ->type_name("TIME");
+  app->add_option("--end", options->end, "end time, in the same formats as --start")
+      ->type_name("TIME");
+  app->add_option("--duration", options->duration,
+                  "length of the reservation, such as 90m, 2h or 3d (instead of --end)")
+      ->type_name("TIME");
+  sets(Field::repeat,
+       add_parsed(app, "--repeat", &what.repeat, parse_repetition, kRepetitionNames, "WHEN"));
+  sets(Field::maintenance, app->add_flag("--maintenance,!--no-maintenance", what.maintenance,
+                                         "admit only jobs that name this reservation"));
+  sets(Field::overlap, app->add_flag("--overlap,!--no-overlap", what.overlap,
+                                     "allow it to overlap other reservations"));
+  names(Field::users, "--users", &what.users, "users who may use the reservation");
+  names(Field::queues, "--queues", &what.queues, "queues whose jobs may use the reservation");
+  names(Field::accounts, "--accounts", &what.accounts,
+        "accounts whose jobs may use the reservation");
+  names(Field::denied_users, "--deny-users", &what.denied_users, "users who may not use it");
+  names(Field::denied_accounts, "--deny-accounts", &what.denied_accounts,
+        "accounts whose jobs may not use it");
+  sets(Field::comment,
+       app->add_option("--comment", what.comment, "a note to keep with the reservation")
+           ->type_name("TEXT"));
+  app->add_flag("--quiet", options->quiet, "print nothing");
 }
 
 }  // namespace
 
 void register_reservations(Registry* registry) {
   Command& reservation = registry->add(
-      "reservation", "manage reservations: create, list, delete",
+      "reservation", "manage reservations: create, modify, list, delete",
       "  xce reservation create exam --hosts n1,n2 --start '2026-12-01 09:00' --duration 2h "
       "--users ann\n"
       "  xce reservation list");
@@ -122,30 +229,12 @@ void register_reservations(Registry* registry) {
       "create", "reserve hosts, or some of their CPUs (root only)",
       "  xce reservation create lab --hosts n1 --cpus 8 --duration 1d --queues lab", run_create,
       reservation.app);
-  CLI::App* app = create.app;
-  Reservation& what = made.reservation;
-  app->add_option("NAME", what.name, "the reservation")->required();
-  add_parsed(app, "--hosts", &what.hosts, parse_hosts, "hosts to reserve, such as n[1-4],m1",
-             "LIST")
-      ->required();
-  add_parsed(app, "--cpus", &what.cpus, number<uint32_t>(1, UINT32_MAX),
-             "CPUs to reserve per host (default: whole hosts)", "N");
-  app->add_option("--start", made.start,
-                  "start time, such as now, +2h, 14:30 or '2026-12-01 09:00'")
-      ->type_name("TIME")
-      ->capture_default_str();
-  app->add_option("--end", made.end, "end time, in the same formats as --start")->type_name("TIME");
-  app->add_option("--duration", made.duration,
-                  "length of the reservation, such as 90m, 2h or 3d (instead of --end)")
-      ->type_name("TIME");
-  add_parsed(app, "--users", &what.users, parse_names, "users who may use the reservation", "LIST");
-  add_parsed(app, "--queues", &what.queues, parse_names,
-             "queues whose jobs may use the reservation", "LIST");
-  add_parsed(app, "--accounts", &what.accounts, parse_names,
-             "accounts whose jobs may use the reservation", "LIST");
-  app->add_option("--comment", what.comment, "a note to keep with the reservation")
-      ->type_name("TEXT");
-  app->add_flag("--quiet", made.quiet, "print nothing");
+  add_reservation_options(create.app, &made);
+
+  auto [modify, changed] = registry->add_with<ReservationOptions>(
+      "modify", "change the given settings of a reservation (root only)",
+      "  xce reservation modify exam --duration 3h", run_modify_reservation, reservation.app);
+  add_reservation_options(modify.app, &changed);
 
   auto [list, name] =
       registry->add_with<std::string>("list", "list current and future reservations",

@@ -216,7 +216,7 @@ scancel $job""",
     ),
     "unsupported changes are refused by name": (
         """{ salloc -Q -N2 sh -c 'scontrol update job $SLURM_JOB_ID numnodes=1'
-scontrol update reservation=r duration=5; sacctmgr load a; sdiag --reset
+scontrol takeover; sacctmgr load a; sdiag --reset
 } 2>&1 | grep -c 'is not supported; '
 """,
         "4",

@@ -1,0 +1,188 @@
+#include "slurm/commands/reservation_settings.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "frontend/text/words.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/host_names.h"
+#include "libxce/model/reservation.h"
+#include "slurm/submit/when.h"
+
+namespace xce::slurm {
+namespace {
+
+class ReservationEditor {
+ public:
+  ReservationEditor(Reservation old, int64_t now_ms)
+      : made_(std::move(old)), now_ms_(now_ms), length_ms_(made_.end_ms - made_.start_ms) {}
+
+  absl::Status take(const cli::Setting& setting) {
+    std::string key = setting.key;
+    const std::string& value = setting.value;
+    const char sign = !key.empty() && is_sign(key.back()) ? key.back() : '=';
+    if (sign != '=') key.pop_back();
+    const auto is = [&key](const char* name) {
+      return key.size() >= 3 && absl::StartsWithIgnoreCase(name, key);
+    };
+    if (is("Users")) return take_members(sign, value, &made_.users, &made_.denied_users);
+    if (is("Accounts")) return take_members(sign, value, &made_.accounts, &made_.denied_accounts);
+    if (is("Nodes")) return take_hosts(sign, value);
+    if (is("Flags")) return take_flags(sign, value);
+    if (is("Duration")) return take_duration(sign, value);
+    if (sign != '=') return absl::InvalidArgumentError("this setting does not accept += or -=");
+    if (is("StartTime")) {
+      ASSIGN_OR_RETURN(start_ms_, parse_when(value, now_ms_, true));
+    } else if (is("EndTime")) {
+      ASSIGN_OR_RETURN(end_ms_, parse_when(value, now_ms_, true));
+    } else if (is("Comment")) {
+      made_.comment = value;
+    } else {
+      return absl::InvalidArgumentError(
+          "use StartTime, EndTime, Duration, Nodes, Users, Accounts, Flags or Comment");
+    }
+    return absl::OkStatus();
+  }
+
+  Reservation finish() {
+    if (start_ms_) {
+      const bool repeats = made_.repeat != Repetition::kNone;
+      made_.start_ms =
+          repeats ? *start_ms_ : std::max(*start_ms_, std::min(made_.start_ms, now_ms_));
+    }
+    made_.end_ms = end_ms_.value_or(made_.start_ms + length_ms_);
+    if ((start_ms_ || sets_repetition_) && Timetable(made_).depends_on_weekday()) {
+      made_.utc_offset_s = absl::LocalTimeZone().At(absl::FromUnixMillis(made_.start_ms)).offset;
+    }
+    if (made_.all_hosts) made_.hosts.clear();
+    return std::move(made_);
+  }
+
+ private:
+  using NameList = std::vector<std::string>;
+  static constexpr size_t kMaxHosts = 10'000;
+  static constexpr int64_t kUnlimitedS = int64_t{365} * 86'400;
+
+  static bool is_sign(char letter) { return letter == '+' || letter == '-'; }
+  // Removes a leading sign from the word and returns it, or else returns `otherwise`.
+  static char take_sign(std::string* word, char otherwise) {
+    if (word->empty() || !is_sign(word->front())) return otherwise;
+    const char sign = word->front();
+    word->erase(0, 1);
+    return sign;
+  }
+  static bool erase_name(const std::string& name, NameList* list) {
+    const size_t before = list->size();
+    list->erase(std::remove(list->begin(), list->end(), name), list->end());
+    return list->size() != before;
+  }
+
+  // A minus removes a listed name, and excludes any other. A plus undoes either.
+  static absl::Status take_members(char sign, const std::string& value, NameList* allowed,
+                                   NameList* denied) {
+    if (sign == '=' && (value.empty() || !is_sign(value.front()))) {
+      allowed->clear();
+      denied->clear();
+    }
+    const bool only_excludes = allowed->empty() && !denied->empty();
+    for (std::string name : cli::split_commas(value)) {
+      const bool adds = take_sign(&name, sign) != '-';
+      if (name.empty()) return absl::InvalidArgumentError("a name is missing");
+      const bool was_allowed = erase_name(name, allowed);
+      erase_name(name, denied);
+      if (adds && !only_excludes) allowed->push_back(name);
+      if (!adds && !was_allowed) denied->push_back(name);
+      if (was_allowed && allowed->empty() && !denied->empty()) {
+        return absl::InvalidArgumentError(
+            "only exclusions would remain, which admit everybody else");
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status take_hosts(char sign, std::string value) {
+    sign = take_sign(&value, sign);
+    made_.all_hosts =
+        (sign != '-' && cli::same_word(value, "ALL")) || (sign == '+' && made_.all_hosts);
+    if (made_.all_hosts) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const HostNames hosts, HostNames::parse(value));
+    if (sign == '=') made_.hosts.clear();
+    for (const std::string& host : hosts.expand(kMaxHosts + 1)) {
+      if (sign != '-') {
+        made_.hosts.push_back(host);
+      } else if (!erase_name(host, &made_.hosts)) {
+        return absl::InvalidArgumentError("the reservation does not have host " + host);
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status take_flags(char sign, const std::string& value) {
+    for (std::string flag : cli::split_commas(value)) {
+      const bool on = take_sign(&flag, sign) != '-';
+      const std::string word = absl::AsciiStrToLower(flag);
+      const Repetition repeat = repetition_named(word).value_or(Repetition::kNone);
+      if (word == "maint" || word == "maintenance") {
+        made_.maintenance = on;
+      } else if (word == "overlap") {
+        made_.overlap = on;
+      } else if (repeat != Repetition::kNone) {
+        RETURN_IF_ERROR(take_repetition(repeat, on));
+      } else if (!on || (word != "ignore_jobs" && word != "spec_nodes" && word != "static_alloc")) {
+        // These three describe every reservation.
+        return absl::InvalidArgumentError("unsupported reservation flag " + flag);
+      }
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status take_repetition(Repetition repeat, bool on) {
+    if (on && std::exchange(sets_repetition_, true)) {
+      return absl::InvalidArgumentError("a reservation can repeat in only one way");
+    }
+    if (on || made_.repeat == repeat) made_.repeat = on ? repeat : Repetition::kNone;
+    return absl::OkStatus();
+  }
+
+  absl::Status take_duration(char sign, std::string value) {
+    if (length_ms_ != 0) sign = take_sign(&value, sign);  // a new reservation's -1 is unlimited
+    ASSIGN_OR_RETURN(const int64_t seconds, cli::parse_slurm_time(value));
+    if (sign == '=') {
+      const bool is_zero = value.find_first_not_of("0:-") == std::string::npos;
+      length_ms_ = (seconds == 0 && !is_zero ? kUnlimitedS : seconds) * 1000;
+    } else {
+      length_ms_ += (sign == '+' ? seconds : -seconds) * 1000;
+    }
+    end_ms_.reset();
+    return absl::OkStatus();
+  }
+
+  Reservation made_;
+  const int64_t now_ms_;
+  int64_t length_ms_;
+  std::optional<int64_t> start_ms_, end_ms_;
+  bool sets_repetition_ = false;
+};
+
+}  // namespace
+
+absl::StatusOr<Reservation> with_settings(Reservation reservation,
+                                          const std::vector<cli::Setting>& settings,
+                                          int64_t now_ms) {
+  ReservationEditor editor(std::move(reservation), now_ms);
+  for (const cli::Setting& setting : settings) {
+    if (const absl::Status taken = editor.take(setting); !taken.ok()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(setting.key, "=", setting.value, ": ", taken.message()));
+    }
+  }
+  return editor.finish();
+}
+
+}  // namespace xce::slurm
