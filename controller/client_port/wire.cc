@@ -27,7 +27,7 @@ struct SmallMessage : private FirstSegment, capnp::MallocMessageBuilder {
 
 using OpReader = wire::Op::Reader;
 
-static_assert(static_cast<int>(wire::Op::WORKLOAD) == static_cast<int>(OpCode::kWorkload),
+static_assert(static_cast<int>(wire::Op::LEDGER) == static_cast<int>(OpCode::kLedger),
               "OpCode has Op's numbers");
 
 using wire::read;
@@ -55,7 +55,7 @@ absl::Status invalid_request(const CodedText& refusal) {
 
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::WORKLOAD) return invalid_request(code::kOperationUnsupported());
+  if (op.which() > wire::Op::LEDGER) return invalid_request(code::kOperationUnsupported());
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
     case OpCode::kTick:
@@ -71,6 +71,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kResVal: request.what = text(op.getResVal()); break;
     case OpCode::kSchedAdmin: request.what = text(op.getSchedAdmin()); break;
     case OpCode::kLimitList: request.what = text(op.getLimitList()); break;
+    case OpCode::kLedger: request.what = read<LedgerQuery>(op.getLedger()); break;
     case OpCode::kJobLog: request.what = read<OutputRequest>(op.getJobLog()); break;
     case OpCode::kJobLogData: request.what = read<OutputChunk>(op.getJobLogData()); break;
     case OpCode::kBackupRead: request.what = read<BackupPosition>(op.getBackupRead()); break;
@@ -144,6 +145,7 @@ struct BodyWriter {
   }
   void operator()(const ConfigPage& from) { wire::write_fields(from, to.initConfig()); }
   void operator()(const WorkloadPage& from) { wire::write_fields(from, to.initWorkload()); }
+  void operator()(const LedgerPage& from) { wire::write_fields(from, to.initLedger()); }
   void operator()(const std::vector<int32_t>& from) {
     wire::write_list(from, to.initDispatched(from.size()));
   }

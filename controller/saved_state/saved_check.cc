@@ -53,6 +53,16 @@ class Parts final : public state::StateSink {
   void policy(const Policy& policy) override {
     part("", key_of(policy), encoded_bytes(policy), policy.modify_index);
   }
+  void ledger_line(const state::LedgerKey& key, const state::LedgerLine& line) override {
+    uint64_t sum = 0;
+    for (const state::LedgerSeries& series : line.columns)
+      for (const state::LedgerPoint& point : series)
+        sum += point.amount + point.change * point.last + point.first;
+    part("the recorded usage of ", key.user, line.reset, sum);
+  }
+  void meter(JobId id, const state::LedgerMeter& meter) override {
+    part("the charge of job ", std::to_string(id), meter.rates.size(), meter.spans.size());
+  }
   void limit(const LimitControl& limit) override {
     part("the limits of ", limit.user, limit.mask, limit.limits.jobs, limit.limits.bytes);
   }

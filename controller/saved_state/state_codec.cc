@@ -10,9 +10,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/saved_state/ledger_codec.h"
 #include "controller/saved_state/release_0_1.h"
 #include "controller/saved_state/step_codec.h"
 #include "controller/state/compat/release_0_1.h"
+#include "controller/state/compat/rules.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/size.h"
 #include "libxce/schema/snapshot.capnp.h"
@@ -69,12 +71,20 @@ class Encoder final : public state::StateSink {
       to.setSchedulerClientHi(from.scheduler.client.hi);
       to.setSchedulerClientLo(from.scheduler.client.lo);
       to.setSchedulerName(from.scheduler.name);
+      if (state::rule::kLedger.holds_at(from.version))
+        write_ledger_head(from.ledger, to.initLedger());
     });
   }
   void queue(const Queue& from) override { put(from, &Record::initQueues); }
   void reservation(const Reservation& from) override { put(from, &Record::initReservations); }
   void policy(const Policy& from) override { put(from, &Record::initPolicies); }
   void limit(const LimitControl& from) override { put(from, &Record::initLimits); }
+  void ledger_line(const state::LedgerKey& key, const state::LedgerLine& line) override {
+    emit([&](Record record) { write_ledger_line(key, line, record.initLedgerLine()); });
+  }
+  void meter(JobId id, const state::LedgerMeter& meter) override {
+    emit([&](Record record) { write_meter(id, meter, record.initMeter()); });
+  }
   void user(const User& from) override {
     emit([&](Record record) {
       auto to = record.initUsers(1)[0];
@@ -319,6 +329,14 @@ class Decoder {
         each(from.getPolicies(), "an account, a QOS or a license",
              [&](auto policy) { to_.policy(wire::read<Policy>(policy)); });
         break;
+      case wire::StateRecord::LEDGER_LINE:
+        each(std::array{from.getLedgerLine()}, "a user's recorded usage in one account and queue",
+             [&](auto line) { read_ledger_line(line, &to_); });
+        break;
+      case wire::StateRecord::METER:
+        each(std::array{from.getMeter()}, "the charge of a running job",
+             [&](auto meter) { read_meter(meter, &to_); });
+        break;
       case wire::StateRecord::LIMITS:
         each(from.getLimits(), "the limits of a user",
              [&](auto limit) { to_.limit(wire::read<LimitControl>(limit)); });
@@ -414,6 +432,7 @@ class Decoder {
     totals.scheduler.epoch = from.getSchedulerEpoch();
     totals.scheduler.client = {from.getSchedulerClientHi(), from.getSchedulerClientLo()};
     totals.scheduler.name = string_of(from.getSchedulerName());
+    totals.ledger = read_ledger_head(from.getLedger());
     to_.totals(totals);
   }
   static std::vector<std::string> texts_of(capnp::List<capnp::Text>::Reader from) {

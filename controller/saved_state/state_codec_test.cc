@@ -51,6 +51,26 @@ absl::Status checked(const State& state, const std::string& bytes) {
   });
 }
 
+TEST(SavedLedger, KeepsEveryField) {
+  state::Ledger ledger;
+  ledger.start(7, {"lab", "ann", "gpu"}, "cpu=2", {{"n1", 2, 100, {{"gpu:h100", 1}}}}, 1000);
+  for (state::LedgerTime time = 1000; time < 2000; time += 10) {
+    ledger.pause(7, time + 3);
+    ledger.resume(7, time + 10);
+  }
+  ledger.reset("lab", "", 2000);
+  state::SavedTotals totals;
+  totals.version = state::kVersion05;
+  totals.ledger = {99, {{5, 4, 3, 2, 1}}, {"a", "b", "c"}, 6};
+  state::StateBuilder builder;
+  builder.totals(totals);
+  for (const auto& [key, line] : ledger.lines()) builder.ledger_line(key, line);
+  builder.meter(7, ledger.meters().at(7));
+  const auto state = builder.finish().value();
+  EXPECT_TRUE(checked(*state, saved(*state)).ok());
+  EXPECT_EQ(loaded(saved(*state)).value()->fingerprint(), state->fingerprint());
+}
+
 class RoundTrip : public testing::TestWithParam<uint32_t> {};
 
 TEST_P(RoundTrip, AReplicaThatIsLoadedGoesOnAsTheOneThatWasSaved) {

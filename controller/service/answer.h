@@ -13,6 +13,7 @@
 #include "controller/service/request.h"
 #include "libxce/model/coded_text.h"
 #include "libxce/model/command.h"
+#include "libxce/model/ledger.h"
 #include "libxce/model/reply.h"
 
 namespace xce::service {
@@ -42,7 +43,7 @@ using Body =
                  std::vector<User>, std::vector<Gres>, ClusterConf, ClusterStatus, OutputChunk,
                  Joined, Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
                  std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>, ConfigPage,
-                 WorkloadPage>;
+                 WorkloadPage, LedgerPage>;
 
 struct Answer {
   ConnId conn = 0;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "controller/service/ledger_read.h"
 #include "controller/service/site_reads.h"
 #include "libxce/codes/service.h"
 
@@ -33,6 +34,8 @@ void ReadHandler::answer(const Request& request) {
   Answer reply = replies_->answer_to(request);
   if (request.ask == OpCode::kHello)
     reply.body = connections_->hello_body(request);
+  else if (request.ask == OpCode::kLedger)
+    answer_ledger(*state_, time_->time_ms(), request, &reply);
   else if (is_site_read(request.ask))
     answer_site_read(*state_, start_waits_, request, &reply);
   else

@@ -14,6 +14,7 @@
 #include "controller/service/replies.h"
 #include "controller/service/request.h"
 #include "controller/service/start_waits.h"
+#include "controller/service/timekeeper.h"
 #include "controller/state/state.h"
 
 namespace xce::service {
@@ -22,12 +23,13 @@ class ReadHandler {
  public:
   // `archive` may be null.
   ReadHandler(const state::State* state, history::Archive* archive, const Connections* connections,
-              DaemonQueries* daemons, Replies* replies)
+              DaemonQueries* daemons, Replies* replies, const Timekeeper* time)
       : state_(state),
         has_archive_(archive != nullptr),
         connections_(connections),
         daemons_(daemons),
         replies_(replies),
+        time_(time),
         archive_turns_(archive) {}
 
   // Answers now, or when the archive or a daemon has answered.
@@ -53,6 +55,7 @@ class ReadHandler {
   const Connections* const connections_;
   DaemonQueries* const daemons_;
   Replies* const replies_;
+  const Timekeeper* const time_;
   ArchiveTurns archive_turns_;
   Estimates estimates_;
   StartWaitTable start_waits_;

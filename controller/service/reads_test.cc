@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "controller/client_port/wire.h"
+#include "controller/service/ledger_read.h"
+#include "controller/state/snapshot.h"
 #include "controller/state/state.h"
 #include "libxce/net/frame.h"
 
@@ -169,6 +171,40 @@ TEST_F(Reads, AListHasARowARecordAndANamedTaskIsItself) {
   request.what = uint64_t{3};
   const Answer one = ask(request);
   EXPECT_EQ(std::get<JobPageBody>(one.body).jobs.at(0).array_index, 7u);
+}
+
+TEST_F(Reads, AllPagesOfTheLedgerEndAtTheTimeOfTheFirst) {
+  Request request;
+  request.what = LedgerQuery{};
+  const auto read_at = [&](int64_t time_ms) {
+    Answer answer;
+    answer_ledger(state_, time_ms, request, &answer);
+    return answer;
+  };
+  EXPECT_EQ(read_at(1).message.code(), "feature_needs_release");
+  state::Ledger ledger;
+  for (JobId id = 1; id <= 1200; ++id)
+    ledger.start(id, {"a,b", std::to_string(id), "q"}, "", {{"n1", 1, 0, {}}}, 10);
+  state::SavedTotals totals;
+  totals.version = own_version();
+  state::StateBuilder builder;
+  builder.totals(totals);
+  for (const auto& [key, line] : ledger.lines()) builder.ledger_line(key, line);
+  state_.swap(*builder.finish().value());
+
+  uint64_t cpu_s = 0;
+  for (const int64_t time_ms : {12'000, 13'000, 14'000}) {
+    const Answer answer = read_at(time_ms);
+    for (const LedgerRow& row : std::get<LedgerPage>(answer.body).rows)
+      cpu_s += used_seconds(row.used, "cpu");
+    request.after = answer.next_after;
+  }
+  EXPECT_EQ(request.after, "");
+  EXPECT_EQ(cpu_s, 2400U);
+  request.after = "x";
+  EXPECT_EQ(read_at(1).message.code(), "ledger_cursor_invalid");
+  request.what = LedgerQuery{2, 1, "", ""};
+  EXPECT_EQ(read_at(1).message.code(), "ledger_period_invalid");
 }
 
 }  // namespace

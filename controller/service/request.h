@@ -13,6 +13,7 @@
 #include "controller/push/batch.h"
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
+#include "libxce/model/ledger.h"
 #include "libxce/model/push.h"
 #include "libxce/model/request.h"
 
@@ -70,6 +71,7 @@ enum class OpCode : uint16_t {
   kConfigChange,
   kConfigRead,
   kWorkload,
+  kLedger,
 };
 const char* name_of(OpCode ask);       // "jobSubmit", ...
 constexpr bool is_write(OpCode ask) {  // becomes a command of the replicated log
@@ -80,7 +82,7 @@ constexpr bool is_write(OpCode ask) {  // becomes a command of the replicated lo
 constexpr bool is_read(OpCode ask) {  // answered from the state, after a barrier
   return (ask >= OpCode::kJobList && ask <= OpCode::kResVal) || ask == OpCode::kReservationList ||
          ask == OpCode::kLimitList || ask == OpCode::kPolicyList || ask == OpCode::kConfigRead ||
-         ask == OpCode::kWorkload;
+         ask == OpCode::kWorkload || ask == OpCode::kLedger;
 }
 constexpr bool is_one_way(OpCode ask) {  // no reply when all is well
   return ask == OpCode::kNotify || ask == OpCode::kHeartbeat || ask == OpCode::kWakeup ||
@@ -114,7 +116,7 @@ struct Request {
   // Of writes an Op; of jobList and jobHist a JobFilter; of jobInfo a number; of
   // resVal and schedAdmin a text.
   std::variant<std::monostate, Op, JobFilter, uint64_t, std::string, OutputRequest, OutputChunk,
-               MemberControl, BackupPosition, EstimateList, Subscription>
+               MemberControl, BackupPosition, EstimateList, Subscription, LedgerQuery>
       what;
   std::shared_ptr<const Identity> who;
   std::vector<std::string> groups;  // of the user that it is for; only where they matter

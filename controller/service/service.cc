@@ -55,7 +55,7 @@ Service::Service(ServiceOptions options, Clock clock, state::State* state, Repli
                queue_.add(sender, {std::move(request), true});
              }),
       daemons_(&options_, &time_, &node_, &connections_, &hub_, &replies_),
-      reader_(state, archive, &connections_, &daemons_, &replies_),
+      reader_(state, archive, &connections_, &daemons_, &replies_, &time_),
       admin_(replica, &node_, &replies_),
       backups_(replica, &node_, &connections_, &replies_),
       status_(state, replica, &time_, &node_, &reach_, &scheduler_) {

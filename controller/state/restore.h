@@ -27,7 +27,6 @@
 namespace xce::state {
 
 inline constexpr uint64_t kRestoreIndexes = uint64_t{1} << 40;
-inline constexpr uint32_t kRestoreAttempts = 1000;  // also in slurm/display/attempt_rows.cc
 inline constexpr uint64_t kRestoreEpochs = 1000;
 
 struct RestoreOptions {

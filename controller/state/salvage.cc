@@ -55,6 +55,8 @@ class Survey final : public StateSink {
   void orphan(const SubmitKeys::Orphan&) override {}
   void reservation(const Reservation&) override {}
   void policy(const Policy&) override {}
+  void ledger_line(const LedgerKey&, const LedgerLine&) override {}
+  void meter(JobId, const LedgerMeter&) override {}
   void limit(const LimitControl&) override {}
 
   // Why a job that has hosts cannot go on; empty: it can.
@@ -128,6 +130,7 @@ absl::StatusOr<std::unique_ptr<State>> salvaged(const State& holed,
   holed.save(there);
   Mender mender(there, lost);
   holed.save(mender);
+  mender.repair_ledger();
   return mender.finish();
 }
 

@@ -35,6 +35,12 @@ class Leaky final : public StateSink {
   void orphan(const SubmitKeys::Orphan& orphan) override { to_->orphan(orphan); }
   void reservation(const Reservation& reservation) override { to_->reservation(reservation); }
   void policy(const Policy& policy) override { to_->policy(policy); }
+  void ledger_line(const LedgerKey& key, const LedgerLine& line) override {
+    if (stays()) to_->ledger_line(key, line);
+  }
+  void meter(JobId id, const LedgerMeter& meter) override {
+    if (stays()) to_->meter(id, meter);
+  }
   void limit(const LimitControl& limit) override { to_->limit(limit); }
 
  private:

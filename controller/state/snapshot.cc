@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/operations/site/charges.h"
 #include "controller/state/state_impl.h"
 
 namespace xce::state {
@@ -19,6 +20,7 @@ void State::save(StateSink& sink) const {
   totals.session_floor = tables.sessions.floor();
   totals.scheduler = tables.scheduler;
   totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
+  totals.ledger = tables.ledger.head();
   sink.totals(totals);
   for (const auto& [name, queue] : tables.queues) sink.queue(queue);
   for (const auto& [name, reservation] : tables.reservations) sink.reservation(reservation);
@@ -31,6 +33,8 @@ void State::save(StateSink& sink) const {
   for (const auto& [name, host] : tables.hosts.all())
     sink.host(host, tables.hosts.has_shrunk(name), tables.hosts.exclusive_holder(name));
   for (const auto& [name, seq] : tables.hosts.removed_outboxes()) sink.outbox(name, seq);
+  for (const auto& [key, line] : tables.ledger.lines()) sink.ledger_line(key, line);
+  for (const auto& [id, meter] : tables.ledger.meters()) sink.meter(id, meter);
   SavedStep step;
   for (const auto& [id, job] : tables.jobs.all()) {
     const StepRecord* const record =
@@ -76,6 +80,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   tables.now_ms = totals.now_ms;
   tables.served_ms = totals.served_ms;
   tables.scheduler = totals.scheduler;
+  tables.ledger.restore(totals.ledger);
   tables.jobs.restore_counts(totals.next_job, totals.finished);
   tables.jobs.to_notify().insert(totals.to_notify.begin(), totals.to_notify.end());
   tables.sessions.restore_floor(totals.session_floor);
@@ -92,6 +97,18 @@ void StateBuilder::reservation(const Reservation& reservation) {
 }
 
 void StateBuilder::policy(const Policy& policy) { state_->impl_->tables.policies.put(policy); }
+
+void StateBuilder::ledger_line(const LedgerKey& key, const LedgerLine& line) {
+  if (!state_->impl_->tables.ledger.restore(key, line))
+    fault(absl::StrCat("the recorded usage of user ", key.user, " is malformed"));
+}
+
+void StateBuilder::meter(JobId id, const LedgerMeter& meter) {
+  if (!state_->impl_->tables.ledger.restore(id, meter))
+    fault(absl::StrCat("the recorded usage of job ", id, " is malformed"));
+}
+
+void StateBuilder::repair_ledger() { repair_charges(state_->impl_->tables); }
 
 void StateBuilder::limit(const LimitControl& limit) { state_->impl_->tables.limits.set(limit); }
 

@@ -29,6 +29,7 @@ struct SavedTotals {
   Index session_floor = 0;
   State::Scheduler scheduler;
   std::vector<JobId> to_notify;
+  LedgerHead ledger;
 };
 
 struct SavedSession {
@@ -78,6 +79,8 @@ class StateSink {
   virtual void orphan(const SubmitKeys::Orphan& orphan) = 0;
   virtual void reservation(const Reservation& reservation) = 0;
   virtual void policy(const Policy& policy) = 0;
+  virtual void ledger_line(const LedgerKey& key, const LedgerLine& line) = 0;
+  virtual void meter(JobId id, const LedgerMeter& meter) = 0;
   virtual void limit(const LimitControl& limit) = 0;  // what was set, as it could be set again
 };
 
@@ -97,9 +100,13 @@ class StateBuilder : public StateSink {
   void orphan(const SubmitKeys::Orphan& orphan) override;
   void reservation(const Reservation& reservation) override;
   void policy(const Policy& policy) override;
+  void ledger_line(const LedgerKey& key, const LedgerLine& line) override;
+  void meter(JobId id, const LedgerMeter& meter) override;
   void limit(const LimitControl& limit) override;
   void take_job(Job job, bool requeue_wanted) override;
 
+  // Call before finish() if jobs or parts of the ledger may be missing.
+  void repair_ledger();
   // The state, once everything was handed over. DataLoss: the parts do not fit together; says
   // which.
   absl::StatusOr<std::unique_ptr<State>> finish();

@@ -18,6 +18,7 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/config_change.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/policies.h"
@@ -253,6 +254,8 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   };
   if (begins(rule::kHoldFlags)) convert_holds_of_04(context);
   if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
+  if (begins(rule::kLedger)) begin_ledger(context);
+  tables.ledger.compact(ledger_time(tables.now_ms));
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
   applied.limits_changed = context.limits_changed;
@@ -333,6 +336,8 @@ ConfigPage State::configuration(const std::string& after, std::string* next_afte
 std::vector<WorkloadRow> State::workload(JobId after, JobId* next_after) const {
   return sum_workload(impl_->tables, after, next_after);
 }
+
+const Ledger& State::ledger() const { return impl_->tables.ledger; }
 
 State::Stats State::stats() const {
   const Tables& tables = impl_->tables;

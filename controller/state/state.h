@@ -11,6 +11,7 @@
 //   operations/site/      the configuration: queues, accounts, limits, reservations
 //   queries/              reading: listings, the workload, invariants, digests
 //   tables/               the data and its indexes; Tables and ApplyContext
+//   ledger/               the usage ledger
 //   compat/               the rules that differ between releases
 //
 // Thread: none of its own. One thread applies; queries belong on that thread or between two
@@ -37,6 +38,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/state/ledger/read.h"
 #include "controller/state/queries/listing.h"
 #include "controller/state/queries/workload.h"
 #include "controller/state/tables/active_scheduler.h"
@@ -123,6 +125,8 @@ class State {
   // Sums over a bounded number of unfinished jobs with IDs above `after`. *next_after is the
   // `after` of the next page, or 0 if this is the last one.
   std::vector<WorkloadRow> workload(JobId after, JobId* next_after) const;
+  // For read_ledger(). Empty before rule::kLedger holds.
+  const Ledger& ledger() const;
 
   struct Stats {            // tasks of arrays count each; steps only in `finished`
     uint64_t pending = 0;   // waiting, held ones included

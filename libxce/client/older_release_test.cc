@@ -56,6 +56,8 @@ TEST(OlderRelease, RefusesReadsThatAreTooNew) {
   ASSERT_EQ(xcecli_start(client), 0);
   WorkloadPage sums;
   EXPECT_EQ(workload(client, &sums), -E_XCE_INVALID);
+  LedgerPage usage;
+  EXPECT_EQ(ledger(client, {}, &usage), -E_XCE_INVALID);
   JobFilter filter;
   filter.submitted_until_ms = 1;
   JobPage page;

@@ -1,4 +1,4 @@
-// The operations of operations.h on the whole site: its configuration and its workload.
+// The operations of operations.h on the whole site: its configuration, workload and usage.
 #include <algorithm>
 #include <map>
 #include <string>
@@ -15,7 +15,7 @@
 namespace xce::client {
 namespace {
 
-constexpr int kMaxConfigReads = 10;
+constexpr int kMaxConfigReads = 10, kMaxLedgerReads = 10;
 constexpr size_t kMaxWorkloadRows = 20'000;  // further accounts are summed as "(other)"
 
 // Calls take(body) for each page of a read. It returns false for a body of another kind.
@@ -117,6 +117,31 @@ int workload(xcecli_ctx_t ctx, WorkloadPage* out) {
   first.rows = sums.rows();
   *out = std::move(first);
   return 0;
+}
+
+int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out) {
+  for (int attempt = 0; attempt < kMaxLedgerReads; ++attempt) {
+    LedgerPage whole;
+    bool first = true, moved = false;  // the ledger can give up a boundary between two pages
+    const auto take = [&](wire::Body::Reader body) {
+      if (!body.isLedger()) return false;
+      auto page = wire::read<LedgerPage>(body.getLedger());
+      if (std::exchange(first, false)) {
+        whole = std::move(page);
+        return true;
+      }
+      moved = moved || page.since_ms != whole.since_ms || page.until_ms != whole.until_ms;
+      for (LedgerRow& row : page.rows) whole.rows.push_back(std::move(row));
+      return true;
+    };
+    const int rc = read_site_pages(
+        ctx, [&query](wire::Op::Builder to) { wire::write_fields(query, to.initLedger()); }, take);
+    if (rc < 0) return rc;
+    if (moved) continue;
+    *out = std::move(whole);
+    return 0;
+  }
+  return refuse(-E_XCE_STALE, code::kLedgerKeptChanging());
 }
 
 }  // namespace xce::client

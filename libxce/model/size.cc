@@ -218,6 +218,7 @@ size_t encoded_bytes(const Policy& policy) { return bytes_of(policy); }
 size_t encoded_bytes(const Configuration& from) { return bytes_of(from); }
 size_t encoded_bytes(const User& user) { return bytes_of(user); }
 size_t encoded_bytes(const LimitUse& use) { return bytes_of(use); }
+size_t encoded_bytes(const LedgerPage& page) { return bytes_of(page); }
 size_t encoded_bytes(const Result& result) { return bytes_of(result); }
 
 size_t encoded_bytes(const Event& event, bool full) {

@@ -9,6 +9,7 @@
 
 #include "libxce/model/command.h"
 #include "libxce/model/event.h"
+#include "libxce/model/ledger.h"
 
 namespace xce {
 
@@ -25,6 +26,7 @@ size_t encoded_bytes(const Policy& policy);
 size_t encoded_bytes(const Configuration& configuration);
 size_t encoded_bytes(const User& user);
 size_t encoded_bytes(const LimitUse& use);
+size_t encoded_bytes(const LedgerPage& page);
 size_t encoded_bytes(const Event& event, bool full);
 size_t encoded_bytes(const Result& result);
 // With all that a log entry says of it.

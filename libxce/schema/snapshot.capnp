@@ -23,6 +23,8 @@ struct StateRecord {
     limits @13 :List(Client.LimitCtrl);  # what was set, as it could be set again
     policies @14 :List(Client.Policy) $Client.since("0.3");
     step @15 :SavedStep $Client.since("0.5");  # among the jobs, by the ids of its rows
+    ledgerLine @16 :SavedLedgerLine $Client.since("0.5");
+    meter @17 :SavedMeter $Client.since("0.5");
   }
 }
 
@@ -39,6 +41,7 @@ struct SavedTotals {
   schedulerName @9 :Text;
   servedMs @10 :Int64;
   toNotify @11 :List(UInt64) $Client.since("0.3");   # ended jobs whose mail or webhook is still to be sent
+  ledger @12 :SavedLedgerHead $Client.since("0.5");
 }
 
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }
@@ -63,6 +66,22 @@ struct SavedStepHost {
   status @0 :Client.Job;             # without a spec; its id counts from common.job.arrayId
   cpus @1 :UInt32;
   timeLimitS @2 :UInt32;
+}
+
+# The usage ledger. controller/state/ledger/ documents the fields. Times without a unit are in seconds.
+struct SavedLedgerKey { account @0 :Text; user @1 :Text; queue @2 :Text; }
+struct SavedLedgerHead { beganMs @0 :Int64; keptFrom @1 :List(UInt32); nextKey @2 :SavedLedgerKey; nextColumn @3 :UInt32; }
+struct SavedLedgerPoint { first @0 :UInt32; last @1 :UInt32; change @2 :UInt64; amount @3 :UInt64; }
+struct SavedLedgerSeries { points @0 :List(SavedLedgerPoint); }
+struct SavedLedgerLine { key @0 :SavedLedgerKey; gpuTypes @1 :List(Text); columns @2 :List(SavedLedgerSeries); reset @3 :UInt32; }
+struct SavedLedgerSpan { from @0 :UInt32; to @1 :UInt32; }
+struct SavedMeter {
+  job @0 :UInt64;
+  key @1 :SavedLedgerKey;
+  weights @2 :Text;
+  rates @3 :List(UInt64);
+  spans @4 :List(SavedLedgerSpan);
+  earlierS @5 :UInt32;
 }
 
 struct SavedSession {

@@ -35,6 +35,7 @@ namespace xce::sim {
   F(kLimit, "limit")                    \
   F(kBudget, "budget")                  \
   F(kCharge, "charge")                  \
+  F(kLedger, "ledger")                  \
   F(kPrecedence, "precedence")          \
   F(kPreemption, "preemption")          \
   F(kPrivacy, "privacy")                \

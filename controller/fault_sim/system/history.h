@@ -39,6 +39,7 @@ struct AttemptFacts {
   JobSpec spec;
   std::vector<std::string> hosts;
   uint64_t cpus = 0;
+  uint64_t uncharged = 0;  // the length of an administrator's pauses
   std::deque<Execution> executions;
   // From the log.
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;

@@ -43,6 +43,7 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
       cluster_time_ms_ < before_ms)
     scene_.findings.broken(Rule::kClusterTime, "cluster time goes back by ",
                            before_ms - cluster_time_ms_, " ms");
+  ledger_.applied(applied, changes_.released);
   const uint64_t charged_before_s = std::exchange(charged_cpu_s_, charged_cpu_s(scene_));
   if (changes_.rules) return;  // the state no longer shows the rules that held for each command
   for (const auto& [id, decided] : changes_.admitted) {

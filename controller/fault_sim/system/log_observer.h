@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "controller/fault_sim/system/admission_checks.h"
+#include "controller/fault_sim/system/ledger_checker.h"
 #include "controller/fault_sim/system/scene.h"
 
 namespace xce::sim {
@@ -41,6 +42,7 @@ class LogObserver {
 
   Scene& scene_;
   Changes changes_;
+  LedgerChecker ledger_{&scene_};
   int64_t cluster_time_ms_ = 0;
   uint64_t charged_cpu_s_ = 0;
 };

@@ -38,6 +38,8 @@ void read_site(Caller& caller) {
   xcecli_resval(caller.client.context(), "gpu", &gpus);
   caller.client.call(client::Category::kRead, [](auto to) { to.initOp().setConfigRead(); });
   caller.client.call(client::Category::kRead, [](auto to) { to.initOp().setWorkload(); });
+  LedgerPage usage;
+  client::ledger(caller.client.context(), {}, &usage);
 }
 
 void read_cluster(Caller& caller) {

@@ -100,6 +100,8 @@ inline constexpr Rule kOwnEndWins{kVersion05};
 inline constexpr Rule kBoundedPrecedence{kVersion05};
 // An attempt is charged from its placement, not from its start report.
 inline constexpr Rule kChargeFromPlacement{kVersion05};
+// Usage is recorded in the ledger (ledger/ledger.h), at the prices of the placement.
+inline constexpr Rule kLedger{kVersion05};
 // A job fails for lack of memory if one of its steps did.
 inline constexpr Rule kStepMemoryFailures{kVersion05};
 // A requeue can change the resources of a finished job.

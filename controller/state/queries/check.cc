@@ -250,6 +250,17 @@ void check_host(const Tables& tables, const Host& host, const Host& counted, Fau
                 holder, " among ", host.running_jobs);
 }
 
+void check_ledger(const Tables& tables, Faults& faults) {
+  faults.unless(tables.ledger.is_consistent(), "the ledger does not match the running attempts");
+  for (const auto& [id, meter] : tables.ledger.meters()) {
+    const Job* const job = tables.jobs.find(id);
+    const bool runs = job != nullptr && has_hosts(job->state);
+    faults.unless(runs, "job ", id, " is being charged but has no hosts");
+    faults.unless(!runs || meter.paused() == (job->attempts->paused_at_ms != 0), "job ", id,
+                  " and its charge are not paused together");
+  }
+}
+
 void check_sessions(const Sessions& sessions, Faults& faults) {
   std::map<std::string, size_t> places;
   size_t all = 0;
@@ -283,6 +294,7 @@ std::vector<std::string> find_faults(const Tables& tables) {
   for (const auto& [name, host] : tables.hosts.all())
     check_host(tables, host, sum.hosts[name], faults);
   check_unfenced(tables, faults);
+  check_ledger(tables, faults);
   check_sessions(tables.sessions, faults);
   for (const JobId id : tables.requeue_wanted) {
     const Job* job = tables.jobs.find(id);

@@ -37,6 +37,7 @@ class Sample {
     });
     add_part(tables.keys.all(),
              [this](const auto& entry) { hash_.all(entry.first, entry.second.size()); });
+    add_ledger(tables);
     return hash_.hash().a;
   }
 
@@ -108,6 +109,21 @@ class Sample {
                 session.lowest);
       for (const auto& [seq, result] : session.results) hash_.all(seq, result);
     });
+  }
+
+  void add_ledger(const Tables& tables) {
+    constexpr size_t kPointsPerSeries = 64;
+    const Ledger& ledger = tables.ledger;
+    const auto add = [this](const auto&... values) { hash_.all(values...); };
+    add(ledger.points());
+    each_value(ledger.head(), add);
+    add_part(ledger.lines(), [&](const auto& entry) {
+      each_value(entry.first, add);
+      each_value(entry.second, add, kPointsPerSeries, static_cast<uint32_t>(draw()));
+    });
+    const JobId first = tables.jobs.all().empty() ? 0 : any_record(tables.jobs.all())->first;
+    add_from(ledger.meters(), ledger.meters().lower_bound(first),
+             [&](const auto& entry) { each_value(entry.second, add); });
   }
 
   Hash128 random_;

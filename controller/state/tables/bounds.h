@@ -33,6 +33,7 @@ inline constexpr uint32_t kMaxGraceS = 3600;  // of a queue
 
 // The job IDs that a restore skips (restore.h). An array takes 100,000 at once.
 inline constexpr uint64_t kRestoreJobIds = 1000000000;
+inline constexpr uint32_t kRestoreAttempts = 1000;  // also in slurm/display/attempt_rows.cc
 
 }  // namespace xce::state
 

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/compat/rules.h"
+#include "controller/state/ledger/ledger.h"
 #include "controller/state/tables/active_scheduler.h"
 #include "controller/state/tables/bounds.h"
 #include "controller/state/tables/cluster_time.h"
@@ -35,6 +36,7 @@ struct Tables {
   std::map<std::string, Queue> queues;
   std::map<std::string, Reservation> reservations;
   PolicyTable policies;
+  Ledger ledger;
   JobTable jobs{&queues};
   HostTable hosts;
   Sessions sessions;

@@ -21,6 +21,19 @@ void add_sessions(FieldHash& digest, const Sessions& sessions) {
   }
 }
 
+void add_ledger(FieldHash& digest, const Ledger& ledger) {
+  const auto add = [&digest](const auto&... values) { digest.all(values...); };
+  each_value(ledger.head(), add);
+  for (const auto& [key, line] : ledger.lines()) {
+    each_value(key, add);
+    each_value(line, add);
+  }
+  for (const auto& [id, meter] : ledger.meters()) {
+    add(id);
+    each_value(meter, add);
+  }
+}
+
 }  // namespace
 
 std::string State::fingerprint() const {
@@ -39,6 +52,7 @@ std::string State::fingerprint() const {
   for (const auto& [name, queue] : tables.queues) digest.add(queue);
   for (const auto& [name, reservation] : tables.reservations) digest.add(reservation);
   for (const auto& [key, policy] : tables.policies.all()) digest.add(policy);
+  add_ledger(digest, tables.ledger);
   add_sessions(digest, tables.sessions);
   digest.all(tables.limits.each(), tables.limits.all());
   for (const auto& [user, own] : tables.limits.own()) digest.all(user, own.mask, own.limits);

@@ -61,12 +61,7 @@ void count_loss(ApplyContext& context, Host& host, const Job& job) {
 
 // Frees one host's share of a job that continues, and charges it until now.
 void release_share(ApplyContext& context, const Job& job, const Alloc& alloc) {
-  Job share;
-  share.spec = job.spec;
-  share.start_ms = job.start_ms;
-  share.placed_ms = job.placed_ms;
-  share.allocs = {alloc};
-  charge_attempt(context, share, JobState::kRunning, context.now_ms);
+  charge_dropped_host(context, job, alloc);
   context.tables.hosts.release(alloc, job.id);
 }
 

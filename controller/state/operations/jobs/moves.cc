@@ -42,6 +42,7 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   job.signals = job.signal = 0;
   job.signal_to = SignalTo::kAll;
   begin_attempt(context, job);
+  start_charge(context, job);
   context.tables.policies.use_licenses(job.spec, 1);
   for (const Alloc& alloc : job.allocs) {
     context.tables.hosts.allocate(alloc, job.id, job.spec.exclusive);
@@ -92,7 +93,8 @@ void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const CodedText& 
 void give_back(ApplyContext& context, Job& job, CodedText reason) {
   const int64_t eligible_ms = job.eligible_ms;
   context.tables.requeue_wanted.erase(job.id);
-  if (job.placed_ms != 0) charge_attempt(context, job, JobState::kLost, context.now_ms);
+  if (context.tables.follows(rule::kLedger))
+    charge_attempt(context, job, JobState::kLost, context.now_ms);
   release_hosts(context, job);
   wait_again(context, job, std::move(reason));
   admit_or_hold(context, job, Route::kRestart);

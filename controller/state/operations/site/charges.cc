@@ -34,14 +34,81 @@ int64_t last_known_end_ms(const JobTable& jobs, const Job& job, int64_t script_e
 // From placement to release, in whole seconds, rounded as the elapsed time in job listings is. Past
 // the time limit and the grace period, only the time that the job is known to have run counts.
 int64_t charged_seconds(const ApplyContext& context, const Job& job, bool lost, int64_t end_ms) {
-  if (job.placed_ms == 0) return charged_seconds_of_04(job, lost, end_ms);
-  const int64_t placed_s = job.placed_ms / 1000, held_s = context.now_ms / 1000 - placed_s;
+  const LedgerMeter& meter = context.tables.ledger.meters().at(job.id);
+  const int64_t held_s = meter.seconds_until(ledger_time(context.now_ms));
   if (job.spec.time_limit_s == 0) return held_s;
   const int64_t grace_s = job.spec.recovery->grace_s;
-  const int64_t allowed_s = job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS);
+  const int64_t allowed_s = std::max<int64_t>(
+      job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS), meter.earlier_s);
   if (lost || held_s <= allowed_s) return std::min(held_s, allowed_s);
-  const int64_t ran_s = last_known_end_ms(context.tables.jobs, job, end_ms) / 1000 - placed_s;
+  const int64_t ran_s =
+      meter.seconds_until(ledger_time(last_known_end_ms(context.tables.jobs, job, end_ms)));
   return std::clamp(ran_s, allowed_s, held_s);
+}
+
+std::string billing_weights_of(const Tables& tables, const JobSpec& spec) {
+  const auto queue = tables.queues.find(spec.queue);
+  return queue == tables.queues.end() ? "" : queue->second.billing_weights;
+}
+
+Resources rates_of_04(const Tables& tables, const JobSpec& spec, const std::vector<Alloc>& allocs) {
+  return BillingWeights::parse(billing_weights_of(tables, spec))
+      .value_or(BillingWeights())
+      .of(allocs);
+}
+
+void charge_budgets(ApplyContext& context, const Job& job, const Resources& rates,
+                    int64_t seconds) {
+  PolicyTable& policies = context.tables.policies;
+  if (!context.tables.follows(rule::kBudgets) || seconds <= 0 || policies.all().empty()) return;
+  for (const std::string& key : policy_keys_of(context.tables, job.spec)) {
+    Policy* const policy = policies.find(key);
+    if (policy == nullptr) continue;
+    add_used(rates, static_cast<uint64_t>(seconds), &used_of(*policy));
+    // The modify index stays, or changes to a busy account would always conflict.
+    if (!budgets_of(*policy).empty()) context.policies.insert(key);
+  }
+  const int64_t reserved_s = int64_t{job.spec.time_limit_s} + job.spec.recovery->grace_s;
+  if (seconds > reserved_s) outdate_budget_decisions(context, job.spec);
+}
+
+bool is_metered(const Tables& tables, const Job& job) {
+  return tables.ledger.meters().count(job.id) != 0;
+}
+
+void start_meter(Tables& tables, const Job& job, int64_t from_ms) {
+  LedgerKey key{job.spec.account, job.spec.user, job.spec.queue};
+  // Without accounts, users can invent names. Those must not use up the lines of other users.
+  const auto& lines = tables.ledger.lines();
+  if (lines.size() >= kMaxLedgerLines / 2 && !key.account.empty() && lines.count(key) == 0 &&
+      tables.policies.account(key.account) == nullptr)
+    key.account = kLedgerOther;
+  tables.ledger.start(job.id, std::move(key), billing_weights_of(tables, job.spec), job.allocs,
+                      ledger_time(from_ms));
+}
+
+void meter_attempt(Tables& tables, const Job& job, int64_t from_ms) {
+  start_meter(tables, job, from_ms);
+  const bool first = job.attempt % kRestoreAttempts == 1 && job.attempts->earlier.empty();
+  const LedgerTime from = ledger_time(from_ms);
+  tables.ledger.count_placement(job.id, first,
+                                from - std::min(from, ledger_time(waiting_since_ms(job))));
+}
+
+template <typename Visit>
+void each_unmetered_attempt(const Tables& tables, const Visit& visit) {
+  for (const JobState state : {JobState::kStarting, JobState::kRunning, JobState::kSuspended}) {
+    for (const JobId id : tables.jobs.of_state(state)) {
+      const Job* const job = tables.jobs.all().at(id);  // null for most steps
+      if (job != nullptr && !job->spec.step && !is_metered(tables, *job)) visit(*job);
+    }
+  }
+}
+
+LedgerLine::Use use_of_attempt(const Job& job, JobState outcome) {
+  if (outcome == JobState::kCompleted) return LedgerLine::kUsed;
+  if (job.attempts->stop == StopCause::kPreempted) return LedgerLine::kPreempted;
+  return outcome == JobState::kKilled ? LedgerLine::kUsed : LedgerLine::kFailed;
 }
 
 }  // namespace
@@ -58,30 +125,71 @@ std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spe
   return keys;
 }
 
-// With the outcome kRunning, `job` holds only the hosts that a continuing attempt gives up.
-void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms) {
-  PolicyTable& policies = context.tables.policies;
-  if (!context.tables.follows(rule::kBudgets) || job.spec.step || policies.all().empty()) return;
-  const bool continues = outcome == JobState::kRunning;
-  const int64_t seconds =
-      charged_seconds(context, job, outcome == JobState::kLost || continues, end_ms);
-  if (seconds <= 0) return;
+void begin_ledger(ApplyContext& context) {
+  Tables& tables = context.tables;
+  LedgerHead head;
+  if (tables.jobs.finished() != 0) head.began_ms = context.now_ms;
+  tables.ledger.restore(head);
+  each_unmetered_attempt(tables, [&](const Job& job) {
+    meter_attempt(tables, job, job.start_ms != 0 ? job.start_ms : context.now_ms);
+    context.count_progress();
+  });
+}
 
-  BillingWeights weights;
-  if (const auto queue = context.tables.queues.find(job.spec.queue);
-      queue != context.tables.queues.end())
-    weights = BillingWeights::parse(queue->second.billing_weights).value_or(weights);
-  Resources rates = weights.of(job.allocs);
-  if (continues) rates[Resources::kWall] = 0;  // charged once, when the attempt ends
-  for (const std::string& key : policy_keys_of(context.tables, job.spec)) {
-    Policy* const policy = policies.find(key);
-    if (policy == nullptr) continue;
-    add_used(rates, static_cast<uint64_t>(seconds), &used_of(*policy));
-    // The modify index stays, or changes to a busy account would always conflict.
-    if (!budgets_of(*policy).empty()) context.policies.insert(key);
+void repair_charges(Tables& tables) {
+  if (!tables.follows(rule::kLedger)) return;
+  Ledger& ledger = tables.ledger;
+  const LedgerTime now = ledger_time(tables.now_ms);
+  ledger.repair(now);
+  for (auto it = ledger.meters().begin(); it != ledger.meters().end();) {
+    const auto& [id, meter] = *it++;
+    if (tables.jobs.all().count(id) == 0) ledger.release(id, {}, {meter.seconds_until(now)});
   }
-  const int64_t reserved_s = int64_t{job.spec.time_limit_s} + job.spec.recovery->grace_s;
-  if (seconds > reserved_s) outdate_budget_decisions(context, job.spec);
+  each_unmetered_attempt(tables, [&](const Job& job) {
+    start_meter(tables, job, tables.now_ms);
+    if (job.attempts->paused_at_ms != 0) ledger.pause(job.id, now);
+  });
+}
+
+void start_charge(ApplyContext& context, const Job& job) {
+  if (context.tables.follows(rule::kLedger)) meter_attempt(context.tables, job, context.now_ms);
+}
+
+void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dropped) {
+  Tables& tables = context.tables;
+  if (!is_metered(tables, job)) {
+    Resources rates = rates_of_04(tables, job.spec, {dropped});
+    rates[Resources::kWall] = 0;  // charged once, when the attempt ends
+    return charge_budgets(context, job, rates, charged_seconds_of_04(job, true, context.now_ms));
+  }
+  std::vector<Alloc> kept;
+  for (const Alloc& alloc : job.allocs)
+    if (alloc.host != dropped.host) kept.push_back(alloc);
+  const int64_t seconds = charged_seconds(context, job, true, context.now_ms);
+  charge_budgets(context, job, tables.ledger.release(job.id, kept, {seconds}), seconds);
+}
+
+void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms) {
+  Tables& tables = context.tables;
+  if (job.spec.step) return;
+  const bool lost = outcome == JobState::kLost;
+  if (!is_metered(tables, job))
+    return charge_budgets(context, job, rates_of_04(tables, job.spec, job.allocs),
+                          charged_seconds_of_04(job, lost, end_ms));
+  Ledger::Release how{charged_seconds(context, job, lost, end_ms), use_of_attempt(job, outcome)};
+  if (job.attempts->checkpoint_attempt == job.attempt)
+    how.checkpoint = ledger_time(job.attempts->checkpoint_ms);
+  charge_budgets(context, job, tables.ledger.release(job.id, {}, how), how.seconds);
+}
+
+void pause_charge(ApplyContext& context, const Job& job) {
+  if (is_metered(context.tables, job))
+    context.tables.ledger.pause(job.id, ledger_time(context.now_ms));
+}
+
+void resume_charge(ApplyContext& context, const Job& job) {
+  if (is_metered(context.tables, job))
+    context.tables.ledger.resume(job.id, ledger_time(context.now_ms));
 }
 
 void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec) {
@@ -105,11 +213,17 @@ void reset_used(ApplyContext& context, const std::string& key) {
       sum.seconds -= std::min(sum.seconds, used_seconds(used, sum.resource));
     context.touch(above);
   }
+  Ledger& ledger = context.tables.ledger;
+  ledger.reset(top->account, top->user, ledger_time(context.now_ms));
   if (!top->user.empty()) return;
   for (const auto& [other, policy] : policies.all()) {
-    if (policy.association.used.empty()) continue;
+    const bool is_account =
+        policy.kind == PolicyKind::kAssociation && policy.association.user.empty();
+    if (policy.association.used.empty() && !is_account) continue;
     const AccountChain chain = account_chain(policies.all(), policy.association.account, "");
     if (std::find(chain.begin(), chain.end(), top) == chain.end()) continue;
+    if (is_account) ledger.reset(policy.association.account, "", ledger_time(context.now_ms));
+    if (policy.association.used.empty()) continue;
     Policy& below = *policies.find(other);
     below.association.used.clear();
     context.touch(below);

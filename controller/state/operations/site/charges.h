@@ -1,5 +1,5 @@
-// Records what accounts, users and QOS have used of their budgets. Each attempt is charged once, by
-// the log entry that ends it, so every controller has the same sums after any failover. The
+// Charges attempts to the ledger (docs/internals/ledger.md). When an attempt releases hosts, the
+// same charge is added to what its accounts, user and QOS have used of their budgets. The
 // scheduler enforces the budgets (scheduler/policy/quotas.h). PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_CHARGES_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_SITE_CHARGES_H_
@@ -18,6 +18,15 @@ struct Tables;
 // The keys of the associations and QOS whose limits and budgets apply to the job. Some may not exist.
 std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spec);
 
+// Starts the ledger in the entry that raises the cluster's version, with the attempts that run.
+void begin_ledger(ApplyContext& context);
+// Makes the ledger fit the jobs again after parts of a snapshot were lost.
+void repair_charges(Tables& tables);
+
+// Starts to charge an attempt that has just been placed.
+void start_charge(ApplyContext& context, const Job& job);
+// Charges a host that a continuing attempt gives up now. The job must still have it.
+void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dropped);
 // Charges the attempt of a job that ends now. The job must still have its times and hosts.
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms);
 
@@ -31,7 +40,7 @@ void resume_charge(ApplyContext& context, const Job& job);
 void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec);
 
 // Clears the usage of the policy with this key and of everything below it, and subtracts it from
-// the accounts above.
+// the accounts above. The ledger keeps that usage, but omits it for fair share.
 void reset_used(ApplyContext& context, const std::string& key);
 
 }  // namespace xce::state

@@ -1,0 +1,51 @@
+// Checks the usage ledger against two accounts of its own. One adds up, second by second, what the
+// hosts were told to hold. The ledger must equal it, except that time past a job's limit may be
+// free. The other is the true time for which the scripts ran, which the ledger must cover.
+#ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_
+#define XCE_CONTROLLER_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controller/fault_sim/system/scene.h"
+
+namespace xce::sim {
+
+class LedgerChecker {
+ public:
+  explicit LedgerChecker(Scene* scene) : scene_(*scene) {}
+
+  // After the reference state has applied an entry, and the History has recorded it.
+  void applied(const state::Applied& applied, const std::vector<const AttemptFacts*>& released);
+
+ private:
+  static constexpr std::array kResources{"cpu", "mem", "node", "gres/gpu", "wall"};
+  using Amounts = std::array<uint64_t, kResources.size()>;
+  using Key = std::array<std::string, 3>;  // account, user, queue
+
+  struct Holding {  // of one attempt
+    Key key;
+    Amounts at_first{}, now{}, sum{};
+    uint64_t held_s = 0, shortest_limit_s = UINT64_MAX;
+    uint64_t ran_s = 0;  // in true time, if nothing disturbed it
+    bool open = false, paused = false;
+  };
+
+  void pass(uint64_t seconds);
+  void job_changed(const Job& job);
+  void note_true_time(const AttemptFacts& attempt);
+  void compare();
+
+  Scene& scene_;
+  std::map<std::pair<JobId, uint32_t>, Holding> holdings_;
+  int64_t now_s_ = 0;
+  bool complete_ = true;  // no attempt began before the ledger did
+};
+
+}  // namespace xce::sim
+
+#endif  // XCE_CONTROLLER_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_

@@ -1,0 +1,20 @@
+// The parts of the usage ledger in a snapshot. Reading throws wire::CodecError.
+#ifndef XCE_CONTROLLER_SAVED_STATE_LEDGER_CODEC_H_
+#define XCE_CONTROLLER_SAVED_STATE_LEDGER_CODEC_H_
+
+#include "controller/state/snapshot.h"
+#include "libxce/schema/snapshot.capnp.h"
+
+namespace xce::service {
+
+void write_ledger_head(const state::LedgerHead& head, wire::SavedLedgerHead::Builder to);
+void write_ledger_line(const state::LedgerKey& key, const state::LedgerLine& line,
+                       wire::SavedLedgerLine::Builder to);
+void write_meter(JobId id, const state::LedgerMeter& meter, wire::SavedMeter::Builder to);
+state::LedgerHead read_ledger_head(wire::SavedLedgerHead::Reader from);
+void read_ledger_line(wire::SavedLedgerLine::Reader from, state::StateSink* to);
+void read_meter(wire::SavedMeter::Reader from, state::StateSink* to);
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_SAVED_STATE_LEDGER_CODEC_H_

@@ -1,0 +1,55 @@
+#include "controller/service/ledger_read.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "controller/state/compat/rules.h"
+#include "libxce/codes/service.h"
+#include "libxce/model/size.h"
+
+namespace xce::service {
+namespace {
+
+// Carries the first page's time to the later pages. These texts sort as their keys do.
+std::string ledger_cursor(int64_t now_ms, const state::LedgerKey& key) {
+  return absl::StrCat(now_ms, ",", absl::BytesToHexString(key.account), ",",
+                      absl::BytesToHexString(key.user), ",", absl::BytesToHexString(key.queue));
+}
+
+std::optional<state::LedgerKey> parse_ledger_cursor(const std::string& cursor, int64_t* now_ms) {
+  if (cursor.size() > 3 * state::kMaxLedgerKeyBytes) return std::nullopt;
+  const std::vector<std::string> parts = absl::StrSplit(cursor, ',');
+  if (parts.size() != 4 || !absl::SimpleAtoi(parts[0], now_ms) || *now_ms < 0) return std::nullopt;
+  return state::LedgerKey{absl::HexStringToBytes(parts[1]), absl::HexStringToBytes(parts[2]),
+                          absl::HexStringToBytes(parts[3])};
+}
+
+}  // namespace
+
+void answer_ledger(const state::State& state, int64_t time_ms, const Request& request,
+                   Answer* answer) {
+  const auto& query = std::get<LedgerQuery>(request.what);
+  if (!state::rule::kLedger.holds_at(state.version()))
+    return answer->refuse(code::kFeatureNeedsRelease("0.5"));
+  if (query.since_ms < 0 || (query.until_ms != 0 && query.until_ms < query.since_ms))
+    return answer->refuse(code::kLedgerPeriodInvalid());
+  int64_t now_ms = std::max(time_ms, state.now_ms());
+  std::optional<state::LedgerKey> position;
+  if (!request.after.empty()) {
+    position = parse_ledger_cursor(request.after, &now_ms);
+    if (!position) return answer->refuse(code::kLedgerCursorInvalid());
+  }
+  LedgerPage page = state::read_ledger(state.ledger(), query, now_ms, &position);
+  if (position) answer->next_after = ledger_cursor(now_ms, *position);
+  answer->bytes = static_cast<int64_t>(encoded_bytes(page));
+  answer->body = std::move(page);
+}
+
+}  // namespace xce::service

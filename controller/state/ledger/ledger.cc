@@ -1,0 +1,241 @@
+#include "controller/state/ledger/ledger.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/match.h"
+
+namespace xce::state {
+namespace {
+
+constexpr size_t kMaxMeterSpans = 64;
+constexpr size_t kCompactedPerEntry = 4096;  // points, and the rest of the last series
+// A growing series merges its newest points at every eighth length.
+constexpr size_t kMergeEvery = 8, kNewestPoints = 96;
+
+size_t resource_of_gpu_type(LedgerLine& line, std::string type) {
+  std::vector<std::string>& types = line.gpu_types;
+  const auto position = [&] {
+    return static_cast<size_t>(std::find(types.begin(), types.end(), type) - types.begin());
+  };
+  if (position() >= kMaxLedgerGpuTypes) type = kLedgerOther;
+  if (position() == types.size()) {
+    types.push_back(type);
+    line.columns.resize(line.columns.size() + LedgerLine::kUses);
+  }
+  return Resources::kKinds + position();
+}
+
+LedgerRates rates_of(LedgerLine& line, const std::string& weights,
+                     const std::vector<Alloc>& allocs) {
+  if (allocs.empty()) return {};
+  const Resources resources = BillingWeights::parse(weights).value_or(BillingWeights()).of(allocs);
+  LedgerRates rates(resources.amounts.begin(), resources.amounts.end());
+  for (const Alloc& alloc : allocs) {
+    for (const Gres& gres : alloc.gres) {
+      if (!absl::StartsWithIgnoreCase(gres.name, "gpu:")) continue;
+      const size_t resource = resource_of_gpu_type(line, gres.name.substr(gres.name.find(':') + 1));
+      rates.resize(line.resources());
+      rates[resource] += gres.count;
+    }
+  }
+  return rates;
+}
+
+}  // namespace
+
+int64_t LedgerMeter::seconds_until(LedgerTime time) const {
+  int64_t seconds = earlier_s;
+  for (const LedgerSpan& span : spans) seconds += std::clamp(time, span.from, span.to) - span.from;
+  return seconds;
+}
+
+template <typename Edit>
+void Ledger::edit_series(LedgerSeries& series, const Edit& edit) {
+  points_ -= series.size();
+  if (series.size() > kMaxSeriesPoints) --long_series_;
+  edit(series);
+  points_ += series.size();
+  if (series.size() > kMaxSeriesPoints) ++long_series_;
+}
+
+void Ledger::change(LedgerLine& line, LedgerLine::Use use, const LedgerRates& rates, int sign,
+                    LedgerTime time) {
+  for (size_t resource = 0; resource < std::min(rates.size(), line.resources()); ++resource) {
+    if (rates[resource] == 0) continue;
+    const uint64_t by = sign > 0 ? rates[resource] : 0 - rates[resource];
+    edit_series(line.columns[LedgerLine::column_of(resource, use)], [&](LedgerSeries& series) {
+      const size_t before = series.size();
+      LedgerPoint& point = point_at(series, time);
+      point.change += by;
+      point.amount += by * (point.last - time);
+      if (series.size() != before && series.size() % kMergeEvery == 0)
+        merge_points({head_.periods, time, line.reset, false}, kNewestPoints, &series);
+    });
+  }
+}
+
+void Ledger::start(JobId id, LedgerKey key, const std::string& weights,
+                   const std::vector<Alloc>& allocs, LedgerTime time) {
+  if (key.account.size() + key.user.size() + key.queue.size() > kMaxLedgerKeyBytes ||
+      (lines_.size() >= kMaxLedgerLines && lines_.count(key) == 0))
+    key = {kLedgerOther, kLedgerOther, kLedgerOther};
+  LedgerLine& line = lines_[key];
+  LedgerMeter meter{
+      std::move(key), weights, rates_of(line, weights, allocs), {{time, LedgerMeter::kOpen}}};
+  change(line, LedgerLine::kUsed, meter.rates, 1, time);
+  meters_.emplace_hint(meters_.end(), id, std::move(meter));
+}
+
+void Ledger::count_placement(JobId id, bool first_attempt, uint64_t wait_s) {
+  const LedgerMeter& meter = meters_.at(id);
+  LedgerLine& line = lines_[meter.key];
+  const auto count = [&](LedgerLine::Counter counter, uint64_t value) {
+    if (value == 0) return;
+    edit_series(line.columns[counter], [&](LedgerSeries& series) {
+      uint64_t& amount = point_at(series, start_of_hour(meter.spans.front().from)).amount;
+      amount = counter == LedgerLine::kMaxWait ? std::max(amount, value) : amount + value;
+    });
+  };
+  count(LedgerLine::kJobs, first_attempt ? 1 : 0);
+  count(LedgerLine::kAttempts, 1);
+  count(LedgerLine::kWait, wait_s);
+  count(LedgerLine::kMaxWait, wait_s);
+}
+
+void Ledger::pause(JobId id, LedgerTime now) {
+  LedgerMeter& meter = meters_.at(id);
+  LedgerSpan& span = meter.spans.back();
+  if (meter.paused()) return;
+  span.to = std::max(span.from, now);
+  change(lines_[meter.key], LedgerLine::kUsed, meter.rates, -1, span.to);
+}
+
+void Ledger::resume(JobId id, LedgerTime now) {
+  LedgerMeter& meter = meters_.at(id);
+  if (!meter.paused()) return;
+  meter.spans.push_back({std::max(meter.spans.back().to, now), LedgerMeter::kOpen});
+  change(lines_[meter.key], LedgerLine::kUsed, meter.rates, 1, meter.spans.back().from);
+  if (meter.spans.size() <= kMaxMeterSpans) return;
+  meter.earlier_s += meter.spans.front().to - meter.spans.front().from;
+  meter.spans.erase(meter.spans.begin());
+}
+
+Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Release& how) {
+  LedgerMeter& meter = meters_.at(id);
+  LedgerLine& line = lines_[meter.key];
+  LedgerRates freed = std::exchange(meter.rates, rates_of(line, meter.weights, kept));
+  freed.resize(line.resources());
+  for (size_t i = 0; i < meter.rates.size(); ++i) freed[i] -= meter.rates[i];
+
+  int64_t left_s = how.seconds - meter.earlier_s;
+  for (const LedgerSpan& span : meter.spans) {
+    const auto end =
+        static_cast<LedgerTime>(std::clamp<int64_t>(span.from + left_s, span.from, span.to));
+    left_s -= end - span.from;
+    change(line, LedgerLine::kUsed, freed, -1, end);
+    // This end replaces the one that pause() has recorded.
+    if (span.to != LedgerMeter::kOpen) change(line, LedgerLine::kUsed, freed, 1, span.to);
+    const LedgerTime wasted_from = std::max(span.from, how.checkpoint);
+    if (how.use == LedgerLine::kUsed || wasted_from >= end) continue;
+    change(line, how.use, freed, 1, wasted_from);
+    change(line, how.use, freed, -1, end);
+  }
+  if (kept.empty()) meters_.erase(id);
+  Resources rates;
+  std::copy_n(freed.begin(), rates.amounts.size(), rates.amounts.begin());
+  return rates;
+}
+
+void Ledger::reset(const std::string& account, const std::string& user, LedgerTime now) {
+  for (auto it = lines_.lower_bound({account, user, ""});
+       it != lines_.end() && it->first.account == account &&
+       (user.empty() || it->first.user == user);
+       ++it)
+    it->second.reset = now;
+}
+
+void Ledger::compact(LedgerTime now, size_t max_points) {
+  // A clock that was far ahead must not cost the future its boundaries.
+  for (LedgerTime& from : head_.periods.kept_from) from = std::min(from, now);
+  if (points_ <= max_points && long_series_ == 0) return;
+  auto it = lines_.lower_bound(head_.next_key);
+  uint32_t& column = head_.next_column;
+  for (size_t visits = 0; it != lines_.end() && visits < kCompactedPerEntry;) {
+    LedgerLine& line = it->second;
+    if (column >= line.columns.size()) {
+      ++it;
+      column = 0;
+      continue;
+    }
+    edit_series(line.columns[column], [&](LedgerSeries& series) {
+      visits += 1 + series.size();
+      merge_points({head_.periods, now, line.reset, column == LedgerLine::kMaxWait}, series.size(),
+                   &series);
+      series.shrink_to_fit();
+    });
+    ++column;
+  }
+  head_.next_key = it == lines_.end() ? LedgerKey() : it->first;
+  if (it == lines_.end() && (points_ > max_points || long_series_ != 0)) head_.periods.coarsen(now);
+}
+
+bool Ledger::restore(const LedgerKey& key, const LedgerLine& line) {
+  if (line.columns.size() != LedgerLine::column_of(line.resources(), LedgerLine::kUsed) ||
+      !std::all_of(line.columns.begin(), line.columns.end(), is_in_order) ||
+      !lines_.emplace(key, line).second)
+    return false;
+  for (const LedgerSeries& series : line.columns) {
+    points_ += series.size();
+    if (series.size() > kMaxSeriesPoints) ++long_series_;
+  }
+  return true;
+}
+
+bool Ledger::restore(JobId id, const LedgerMeter& meter) {
+  const auto backwards = [](const LedgerSpan& span) { return span.to < span.from; };
+  return !meter.spans.empty() && std::none_of(meter.spans.begin(), meter.spans.end(), backwards) &&
+         meters_.emplace(id, meter).second;
+}
+
+std::map<LedgerKey, LedgerRates> Ledger::unmetered_rates() const {
+  std::map<LedgerKey, LedgerRates> all;
+  for (const auto& [key, line] : lines_) {
+    LedgerRates& rates = all[key];
+    for (size_t resource = 0; resource < line.resources(); ++resource)
+      rates.push_back(final_rate(line.columns[LedgerLine::column_of(resource, LedgerLine::kUsed)]));
+  }
+  for (const auto& [id, meter] : meters_) {
+    if (meter.paused()) continue;
+    LedgerRates& rates = all[meter.key];
+    rates.resize(std::max(rates.size(), meter.rates.size()));
+    for (size_t i = 0; i < meter.rates.size(); ++i) rates[i] -= meter.rates[i];
+  }
+  return all;
+}
+
+void Ledger::repair(LedgerTime now) {
+  for (auto it = meters_.begin(); it != meters_.end();)
+    it = lines_.count(it->second.key) == 0 ? meters_.erase(it) : std::next(it);
+  for (const auto& [key, rates] : unmetered_rates()) {
+    LedgerLine& line = lines_[key];
+    LedgerTime end = now;
+    for (const LedgerSeries& series : line.columns)
+      if (!series.empty()) end = std::max(end, series.back().last);
+    change(line, LedgerLine::kUsed, rates, -1, end);
+  }
+}
+
+bool Ledger::is_consistent() const {
+  for (const auto& [key, rates] : unmetered_rates())
+    if (rates != LedgerRates(rates.size())) return false;
+  size_t counted = 0;
+  for (const auto& [key, line] : lines_) {
+    if (!std::all_of(line.columns.begin(), line.columns.end(), is_in_order)) return false;
+    for (const LedgerSeries& series : line.columns) counted += series.size();
+  }
+  return counted == points_;
+}
+
+}  // namespace xce::state

@@ -1,0 +1,93 @@
+#include "controller/state/ledger/read.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace xce::state {
+namespace {
+
+// In units of one summed point. A page takes about a millisecond, and has at most 500 rows.
+constexpr size_t kPageCost = 200'000, kRowCost = 400, kLineCost = 20, kDecayedPointCost = 4;
+
+int64_t boundary_ms(const Ledger& ledger, int64_t time_ms, int64_t now_ms) {
+  if (time_ms >= now_ms) return now_ms;
+  return int64_t{ledger.head().periods.nearest(ledger_time(time_ms), ledger_time(now_ms))} * 1000;
+}
+
+uint64_t counted_in(const LedgerLine& line, LedgerLine::Counter counter, const LedgerPage& page) {
+  const int64_t last_ms = page.until_ms == page.now_ms ? page.now_ms : page.until_ms - 1;
+  uint64_t value = 0;
+  for (const LedgerPoint& point : line.columns[counter]) {
+    const int64_t time_ms = int64_t{point.first} * 1000;
+    if (time_ms < page.since_ms || time_ms > last_ms) continue;
+    value = counter == LedgerLine::kMaxWait ? std::max(value, point.amount) : value + point.amount;
+  }
+  return value;
+}
+
+std::vector<TimeUsed> used_in(const LedgerLine& line, LedgerLine::Use use, const LedgerPage& page,
+                              uint32_t half_life_s) {
+  const LedgerTime now = ledger_time(page.now_ms);
+  LedgerSpan span{ledger_time(page.since_ms), ledger_time(page.until_ms)};
+  if (half_life_s != 0) span.from = std::max(span.from, line.reset);
+  std::vector<TimeUsed> used;
+  for (size_t resource = 0; resource < line.resources(); ++resource) {
+    const LedgerSeries& series = line.columns[LedgerLine::column_of(resource, use)];
+    const uint64_t seconds = half_life_s == 0 ? usage_in(series, span)
+                                              : decayed_usage_in(series, span, now, half_life_s);
+    if (seconds == 0) continue;
+    used.push_back({resource < Resources::kKinds
+                        ? Resources::kNames[resource]
+                        : "gres/gpu:" + line.gpu_types[resource - Resources::kKinds],
+                    seconds});
+  }
+  return used;
+}
+
+LedgerRow row_of_line(const LedgerKey& key, const LedgerLine& line, const LedgerPage& page,
+                      uint32_t half_life_s) {
+  LedgerRow row;
+  row.account = key.account;
+  row.user = key.user;
+  row.queue = key.queue;
+  row.used = used_in(line, LedgerLine::kUsed, page, half_life_s);
+  row.failed = used_in(line, LedgerLine::kFailed, page, 0);
+  row.preempted = used_in(line, LedgerLine::kPreempted, page, 0);
+  row.jobs = counted_in(line, LedgerLine::kJobs, page);
+  row.attempts = counted_in(line, LedgerLine::kAttempts, page);
+  row.wait_s = counted_in(line, LedgerLine::kWait, page);
+  row.max_wait_s = counted_in(line, LedgerLine::kMaxWait, page);
+  return row;
+}
+
+}  // namespace
+
+LedgerPage read_ledger(const Ledger& ledger, const LedgerQuery& query, int64_t now_ms,
+                       std::optional<LedgerKey>* position) {
+  LedgerPage page;
+  page.now_ms = now_ms;
+  page.began_ms = ledger.head().began_ms;
+  page.since_ms = boundary_ms(ledger, query.since_ms, now_ms);
+  page.until_ms = query.until_ms == 0 ? now_ms : boundary_ms(ledger, query.until_ms, now_ms);
+  auto it = ledger.lines().lower_bound(position->value_or(LedgerKey()));
+  position->reset();
+  if (query.since_ms >= now_ms) return page;
+  for (size_t cost = 0; it != ledger.lines().end() && cost < kPageCost; ++it) {
+    const auto& [key, line] = *it;
+    cost += kLineCost;
+    if ((!query.user.empty() && key.user != query.user) ||
+        (!query.queue.empty() && key.queue != query.queue))
+      continue;
+    cost += kRowCost;
+    for (const LedgerSeries& series : line.columns)
+      cost += series.size() * (query.half_life_s == 0 ? 1 : kDecayedPointCost);
+    LedgerRow row = row_of_line(key, line, page, query.half_life_s);
+    if (!row.used.empty() || row.attempts != 0) page.rows.push_back(std::move(row));
+  }
+  if (it != ledger.lines().end()) *position = it->first;
+  return page;
+}
+
+}  // namespace xce::state
