@@ -1,5 +1,5 @@
 // Checks the usage ledger against two accounts of its own. One adds up, second by second, what the
-// hosts were told to hold. The ledger must equal it, except that time past a job's limit may be
+// hosts had allocated. The ledger must equal it, except that time past a job's limit may be
 // free. The other is the true time for which the scripts ran, which the ledger must cover.
 #ifndef XCE_CONTROLLER_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_
 #define XCE_CONTROLLER_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_

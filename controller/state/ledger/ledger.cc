@@ -10,7 +10,8 @@ namespace xce::state {
 namespace {
 
 constexpr size_t kMaxMeterSpans = 64;
-constexpr size_t kCompactedPerEntry = 4096;  // points, and the rest of the last series
+// The points that one entry visits, apart from the rest of the last series.
+constexpr size_t kMinCompacted = 4000, kMaxCompacted = 64'000;
 // A growing series merges its newest points at every eighth length.
 constexpr size_t kMergeEvery = 8, kNewestPoints = 96;
 
@@ -160,9 +161,11 @@ void Ledger::compact(LedgerTime now, size_t max_points) {
   // A clock that was far ahead must not cost the future its boundaries.
   for (LedgerTime& from : head_.periods.kept_from) from = std::min(from, now);
   if (points_ <= max_points && long_series_ == 0) return;
+  const size_t excess = points_ - std::min(points_, max_points);
+  const size_t most = std::clamp(excess, kMinCompacted, kMaxCompacted);
   auto it = lines_.lower_bound(head_.next_key);
   uint32_t& column = head_.next_column;
-  for (size_t visits = 0; it != lines_.end() && visits < kCompactedPerEntry;) {
+  for (size_t visits = 0; it != lines_.end() && visits < most;) {
     LedgerLine& line = it->second;
     if (column >= line.columns.size()) {
       ++it;

@@ -47,14 +47,15 @@ LedgerTime LedgerPeriods::nearest(LedgerTime time, LedgerTime now) const {
 void LedgerPeriods::coarsen(LedgerTime now) {
   // Each stage shortens the time for which a kind is kept to this number of days.
   constexpr std::pair<Kind, int64_t> kStages[] = {
-      {kHour, 400},       {kDay, 800}, {kLocalMonth, 800}, {kHour, 35},       {kDay, 400},
-      {kLocalMonth, 400}, {kHour, 1},  {kDay, 92},         {kLocalMonth, 40}, {kMonth, 1100},
-      {kLocalMonth, 0},   {kHour, 0},  {kDay, 0},          {kMonth, 0},       {kYear, 0}};
+      {kHour, 400}, {kHour, 100},       {kDay, 800},    {kHour, 35},      {kHour, 8},
+      {kDay, 400},  {kLocalMonth, 400}, {kHour, 1},     {kDay, 200},      {kLocalMonth, 100},
+      {kDay, 92},   {kLocalMonth, 40},  {kMonth, 1100}, {kLocalMonth, 0}, {kHour, 0},
+      {kDay, 35},   {kMonth, 400},      {kDay, 0},      {kMonth, 0},      {kYear, 0}};
   const int64_t today = now / kDayS;
-  for (const auto& [kind, least_days] : kStages) {
-    const int64_t days = today - kept_from[kind] / kDayS;
-    if (days <= least_days) continue;
-    kept_from[kind] = static_cast<LedgerTime>((today - std::max(least_days, days * 3 / 4)) * kDayS);
+  for (const auto& [kind, days] : kStages) {
+    const int64_t from = (today - days) * kDayS;
+    if (from <= kept_from[kind]) continue;
+    kept_from[kind] = static_cast<LedgerTime>(from);
     return;
   }
 }
