@@ -19,6 +19,7 @@
 #include "controller/state/operations/jobs/reservation_ends.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/config_change.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/policies.h"
@@ -256,6 +257,8 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   };
   if (begins(rule::kHoldFlags)) convert_holds_of_04(context);
   if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
+  if (begins(rule::kLedger)) begin_ledger(context);
+  tables.ledger.compact(ledger_time(tables.now_ms));
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
   applied.limits_changed = context.limits_changed;
@@ -336,6 +339,8 @@ ConfigPage State::configuration(const std::string& after, std::string* next_afte
 std::vector<WorkloadRow> State::workload(JobId after, JobId* next_after) const {
   return sum_workload(impl_->tables, after, next_after);
 }
+
+const Ledger& State::ledger() const { return impl_->tables.ledger; }
 
 State::Stats State::stats() const {
   const Tables& tables = impl_->tables;
