@@ -167,6 +167,8 @@ constexpr Rule kRules[] = {
     {"AttemptLog.checkpoint_attempt", "", kHidden},
     {"AttemptLog.kept_hosts", "", kHidden},
     {"AttemptLog.expedited_ms", "", kHidden},
+    {"AttemptLog.behind_job", "", kHidden},
+    {"AttemptLog.admin_time_limit", "", kHidden},
     {"AttemptLog.predecessor", "", kHidden},
     {"Recovery.retry_memory_limit_mb", "", kHidden},
     {"AttemptLog.lease_ms", "", kHidden},

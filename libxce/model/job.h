@@ -335,6 +335,8 @@ struct AttemptLog {
   int64_t checkpoint_ms = 0;
   std::string kept_hosts;
   uint64_t expedited_ms = 0;
+  JobId behind_job = 0;
+  bool admin_time_limit = false;
   JobId predecessor = 0;
   // The current attempt:
   int64_t progress_ms = 0;
@@ -385,6 +387,8 @@ struct AttemptLog {
   F(output_start, OutputStart)             \
   F(avoided, Avoided)                      \
   F(expedited_ms, ExpeditedMs)             \
+  F(behind_job, BehindJob)                 \
+  F(admin_time_limit, AdminTimeLimit)      \
   F(predecessor, Predecessor)
 
 inline bool AttemptLog::empty() const {

@@ -321,6 +321,8 @@ struct AttemptLog {
   outcomeReasonCode @26 :Code $since("0.5") $public;
   suspendedMs @27 :UInt64 $since("0.5") $public;  # the length of the attempt's finished pauses, which its time limit and its bill omit
   pausedAtMs @28 :Int64 $since("0.5") $public;  # when an administrator suspended it; 0: it is not paused
+  behindJob @29 :UInt64 $since("0.5") $public;  # it waits as if it had been submitted just after this job; 0: by its own ID
+  adminTimeLimit @30 :Bool $since("0.5") $public;  # an administrator chose its time limit, so its queue's maximum does not delay it
 }
 
 # What few jobs ask for.

@@ -69,13 +69,15 @@ class Gatherer {
     cls.precedence = view_.precedence(key.queue, key.qos);
     cls.negated_priority = key.negated_priority;
     cls.rank = tree_.rank({key.user, key.account});
+    cls.requeued = key.requeued;
     cls.asks = key;
     cls.run_ms = run_ms(key);
     cls.possible =
         (queue == nullptr || queue->active) && (!key.terms || looks_ < limits_.host_budget);
-    // Nobody knows when a budget, or a limit of 0, will be raised.
+    // Nobody knows when a budget, a limit per job, or a limit of 0 will be raised.
     if (const Limit limit = limit_of(view_, key); limit && limit.why != Why::kReservation)
-      cls.possible = cls.possible && limit.of != Limit::kBudget && limit.most != 0;
+      cls.possible = cls.possible && limit.of != Limit::kBudget && limit.most != 0 &&
+                     limit.of != Limit::kTime && limit.of != Limit::kHosts;
     if (cls.possible) cls.where = view_.where(key, &looks_);  // the others have their turn later
     if (key.terms && !key.terms->reservation.empty()) {
       const HostReservation* in = view_.reservation(key);
@@ -246,7 +248,8 @@ class Solver {
   std::vector<Estimate> run() {
     const auto place = [this](const Outlook::Waiting& job) {
       const Outlook::Class& cls = in_.classes[job.cls];
-      return std::tie(cls.precedence, cls.negated_priority, cls.rank, job.job);
+      return std::make_pair(std::tie(cls.precedence, cls.negated_priority, cls.rank),
+                            cls.requeued.arrival(job.job));
     };
     std::sort(in_.ready.begin(), in_.ready.end(),
               [&](const auto& a, const auto& b) { return place(a) < place(b); });

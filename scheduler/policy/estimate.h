@@ -45,6 +45,7 @@ struct Outlook {
     Precedence precedence;
     int64_t negated_priority = 0;
     FairTree::Rank rank;
+    Requeued requeued;
     Demand asks;
     Where where;
     int64_t run_ms = 0;

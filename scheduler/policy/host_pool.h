@@ -73,8 +73,10 @@ class Where {
   }
   bool everywhere() const { return !job_ && !queue_; }
   bool allows(const HostSlot& host) const {
-    return (!job_ || (*job_)[from_ + host.number] != Verdict::kRefused) &&
-           (!queue_ || (*queue_)[host.number] != Verdict::kRefused);
+    return (!job_ || (*job_)[from_ + host.number] != Verdict::kRefused) && is_in_queue(host);
+  }
+  bool is_in_queue(const HostSlot& host) const {
+    return !queue_ || (*queue_)[host.number] != Verdict::kRefused;
   }
   bool wants(const HostSlot& host) const {
     return job_ && (*job_)[from_ + host.number] == Verdict::kWanted;

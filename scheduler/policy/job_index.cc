@@ -12,7 +12,12 @@ bool less_gres(const Gres& a, const Gres& b) {
 auto scalars(const ClassKey& k) {
   return std::tie(k.queue, k.negated_priority, k.user, k.nodes, k.time_limit_s, k.grace_s,
                   k.limited_array, k.array_limit, k.need.cpus, k.need.memory_mb, k.need.exclusive, k.account, k.qos,
-                  k.need.tasks, k.need.all_memory, k.need.whole_host, k.need.memory_per_cpu_mb);
+                  k.need.tasks, k.need.all_memory, k.need.whole_host, k.need.memory_per_cpu_mb,
+                  k.admin_time_limit, k.requeued.behind_job, k.requeued.time_s);
+}
+
+Position position_of(const ClassKey& key, JobId id) {
+  return {key.negated_priority, key.requeued.arrival(id)};
 }
 
 uint64_t terms_of(const ClassKey& k) { return k.terms ? k.terms->number : 0; }
@@ -35,8 +40,8 @@ void JobIndex::add(const ClassKey& key, JobId id, uint32_t tasks) {
   ++size_;
   if (!fresh && old_head < id) return;
   auto& heads = heads_[line_of(key)];
-  if (!fresh) heads.erase(Position{key.negated_priority, old_head});
-  heads[Position{key.negated_priority, id}] = &cls;
+  if (!fresh) heads.erase(position_of(key, old_head));
+  heads[position_of(key, id)] = &cls;
 }
 
 void JobIndex::remove(const ClassKey& key, JobId id) {
@@ -48,9 +53,9 @@ void JobIndex::remove(const ClassKey& key, JobId id) {
   --size_;
   if (!was_head) return;
   auto heads = heads_.find(line_of(key));
-  heads->second.erase(Position{key.negated_priority, id});
+  heads->second.erase(position_of(key, id));
   if (!cls.waiting.empty()) {
-    heads->second[Position{key.negated_priority, cls.waiting.begin()->first}] = &cls;
+    heads->second[position_of(key, cls.waiting.begin()->first)] = &cls;
     return;
   }
   if (heads->second.empty()) heads_.erase(heads);

@@ -19,6 +19,19 @@
 
 namespace xce::sched {
 
+// The last criterion of the order of jobs. The smaller one goes first.
+using Arrival = std::tuple<JobId, int64_t, JobId>;
+
+// Where a job waits that has lost its place in the queue.
+struct Requeued {
+  JobId behind_job = 0;  // AttemptLog::behind_job; 0: it has its original place
+  int64_t time_s = 0;    // orders the jobs that are behind the same job
+
+  Arrival arrival(JobId id) const {
+    return behind_job == 0 ? Arrival{id, -1, id} : Arrival{behind_job, time_s, id};
+  }
+};
+
 struct ClassKey : Demand {
   NameId queue = 0, qos = 0, user = 0, account = 0;
   int64_t negated_priority = 0;  // of the jobs, not of queue and QOS
@@ -26,6 +39,8 @@ struct ClassKey : Demand {
   uint32_t grace_s = 0;          // Recovery::grace_s
   JobId limited_array = 0;       // the array, if it has a limit of its own
   uint32_t array_limit = 0;
+  bool admin_time_limit = false;  // AttemptLog::admin_time_limit
+  Requeued requeued;
 
   // What a budget must cover: the time limit and the grace period. 0: there is no limit.
   uint64_t budgeted_s() const { return time_limit_s == 0 ? 0 : uint64_t{time_limit_s} + grace_s; }
@@ -40,9 +55,9 @@ struct JobClass {
 // Where a walk over a queue's classes stands.
 struct Position {
   int64_t negated_priority = INT64_MIN;
-  JobId id = 0;
+  Arrival arrival;
   friend bool operator<(const Position& a, const Position& b) {
-    return std::tie(a.negated_priority, a.id) < std::tie(b.negated_priority, b.id);
+    return std::tie(a.negated_priority, a.arrival) < std::tie(b.negated_priority, b.arrival);
   }
 };
 

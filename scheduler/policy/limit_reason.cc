@@ -52,7 +52,11 @@ CodedText limit_reason(const View& view, const Limit& limit) {
   if (limit.why == Why::kArrayLimit) return code::kAtArrayLimit(limit.most);
   const Holder& holder = limit.holder;
   const std::string& name = view.name(static_cast<NameId>(holder.name));
-  if (limit.why == Why::kQueueStopped) return code::kWaitingForStoppedQueue(name);
+  if (limit.why == Why::kQueueStopped) {
+    return view.queue(static_cast<NameId>(holder.name))->open
+               ? code::kWaitingForStoppedQueue(name)
+               : code::kWaitingForInactiveQueue(name);
+  }
   const char* const kind = kHolderKinds.at(holder.kind);
   const char* const resource = Resources::kNames[limit.resource];
   const char* const unit = limit.resource == Resources::kMemory ? "M" : "";

@@ -101,12 +101,12 @@ std::vector<InLine> first_in_line(const View& view, int64_t now_ms, size_t most)
     Precedence precedence;
     int64_t negated_priority;
     FairTree::Rank rank;
-    JobId id;
+    Arrival arrival;
     Waiting at;
     const JobClass* cls;
     bool operator>(const Turn& b) const {
-      return std::tie(precedence, negated_priority, rank, id) >
-             std::tie(b.precedence, b.negated_priority, b.rank, b.id);
+      return std::tie(precedence, negated_priority, rank, arrival) >
+             std::tie(b.precedence, b.negated_priority, b.rank, b.arrival);
     }
   };
   std::priority_queue<Turn, std::vector<Turn>, std::greater<>> turns;
@@ -115,16 +115,16 @@ std::vector<InLine> first_in_line(const View& view, int64_t now_ms, size_t most)
     const FairTree::Rank rank = tree.rank(line.member);
     for (const auto& [position, cls] : heads) {
       const Waiting first = cls->waiting.begin();
-      turns.push(Turn{precedence, position.negated_priority, rank, first->first, first, cls});
+      turns.push(Turn{precedence, position.negated_priority, rank, position.arrival, first, cls});
     }
   }
   std::vector<InLine> out;
   while (!turns.empty() && out.size() < most) {
     Turn turn = turns.top();
     turns.pop();
-    out.push_back({turn.id, turn.at->second, turn.cls->key});
+    out.push_back({turn.at->first, turn.at->second, turn.cls->key});
     if (++turn.at == turn.cls->waiting.end()) continue;
-    turn.id = turn.at->first;
+    turn.arrival = turn.cls->key->requeued.arrival(turn.at->first);
     turns.push(std::move(turn));
   }
   return out;

@@ -109,9 +109,17 @@ bool may_get_more(const ClassKey& key) {
 }
 
 Limit limit_of(const View& view, const ClassKey& key) {
+  if (key.limited_array != 0) {  // Slurm names this limit before any other
+    const Holder array{Holder::kArray, key.limited_array};
+    if (view.running().of(array).jobs >= key.array_limit)
+      return {Why::kArrayLimit, Limit::kJobs, key.array_limit, array};
+  }
   const Queue* queue = view.queue(key.queue);
   if (queue != nullptr && !queue->active)
     return {Why::kQueueStopped, Limit::kJobs, 0, {Holder::kQueue, key.queue}};
+  if (queue != nullptr && queue->max_time_s != 0 && key.time_limit_s > queue->max_time_s &&
+      !key.admin_time_limit)
+    return {Why::kQueueLimit, Limit::kTime, queue->max_time_s, {Holder::kQueue, key.queue}};
   if (key.terms && !key.terms->reservation.empty()) {
     const HostReservation* in = view.reservation(key);
     if (in == nullptr || !in->overlaps(view.now_ms(), view.now_ms() + 1))

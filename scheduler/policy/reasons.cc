@@ -1,6 +1,8 @@
 #include "scheduler/policy/reasons.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -59,6 +61,7 @@ struct Survey {  // of the usable hosts
   uint64_t capable_tasks = 0, free_tasks = 0;
   size_t drained = 0, unreachable = 0;
   size_t capable_but_away = 0;
+  size_t of_queue = 0, usable_of_queue = 0;
   const HostReservation* kept = nullptr;  // what keeps the job off a host that is free
   Amounts largest;                        // totals, each the largest of any usable host
   Amounts largest_free;                   // of capable hosts
@@ -81,6 +84,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
   for (const auto& [name, host] : pool.hosts()) {
     if (!host.joined) continue;
     ++s.joined;
+    if (where.is_in_queue(host)) ++s.of_queue;
     const uint32_t could = where.allows(host) ? asks.tasks_in(host.total, host.total, true) : 0;
     if (!host.usable()) {
       ++(host.state == HostState::kUnreachable ? s.unreachable : s.drained);
@@ -88,6 +92,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
       continue;
     }
     ++s.usable;
+    if (where.is_in_queue(host)) ++s.usable_of_queue;
     if (!where.allows(host)) continue;
     ++s.allowed;
     raise(&s.largest, host.total, need);
@@ -187,6 +192,36 @@ CodedText license_words(const HostSlot& licenses, const Need& need) {
   return {};
 }
 
+bool lacks_queue_hosts(const Reason& reason) {
+  return reason.words.is(code::kNoHostAcceptingJobs, code::kQueueHostsUnavailable);
+}
+
+// As in Slurm, only the front of a queue waits for resources: its first job, and the tasks of the
+// same array that follow it directly. The other jobs wait for their turn.
+class QueueFront {
+ public:
+  // Turns the reason of a class into that of one job. Call it in the order of a ClassWalk.
+  Reason reason_of(const JobRecord& job, const Reason& reason) {
+    if (reason.why != Why::kResources && !lacks_queue_hosts(reason)) return reason;
+    if (!array_id_) {
+      array_id_ = job.array_id;
+      return reason;
+    }
+    const Arrival arrival = job.key.requeued.arrival(job.id);
+    if (job.array_id == 0 || job.array_id != *array_id_) end_ = std::min(end_, arrival);
+    const bool in_front = arrival < end_;
+    const CodedText& words = reason.words;
+    if (reason.why == Why::kResources) return {in_front ? Why::kResources : Why::kPriority, words};
+    // Clients warn about Why::kNoHost, so only the code changes.
+    return {Why::kNoHost, in_front ? code::kHostsUnavailableBehindTasks(words.code(), words)
+                                   : code::kHostsUnavailableBehindJobs(words.code(), words)};
+  }
+
+ private:
+  std::optional<JobId> array_id_;  // of the first job
+  Arrival end_{UINT64_MAX, 0, 0};  // of the first job that is not of that array
+};
+
 // Collects the changes of one pass.
 class Pass {
  public:
@@ -204,7 +239,8 @@ class Pass {
     // Only the text is compared, because a cluster of an older version drops the code.
     const uint64_t hash = fnv1a(reason.words.text());
     if (hash == job->reason_hash && reason.why == job->why) return true;
-    if (!repeat_at_once && reason.why == job->why && now_ms_ - job->reason_ms < limits_.repeat_ms)
+    if (!repeat_at_once && job->reason_hash != 0 && reason.why == job->why &&
+        now_ms_ - job->reason_ms < limits_.repeat_ms)
       return true;
     if (full()) return false;
     // Of a job that nobody knows any more it cannot be said what became of it.
@@ -242,6 +278,7 @@ class Pass {
   void in_line() {
     ClassWalk walk(view_, now_ms_);
     JobId first_in_line = 0;
+    std::map<NameId, QueueFront> fronts;
     size_t jobs = 0, looks = 0;
     while (jobs < limits_.max_jobs && looks < limits_.max_looks) {
       const JobClass* cls = walk.next();
@@ -256,10 +293,12 @@ class Pass {
       // One kind of job must not use up the room of all others.
       const size_t most =
           std::min<size_t>(limits_.max_jobs - jobs, std::max<size_t>(limits_.max_jobs / 4, 1));
+      const bool changes_rarely = reason.why == Why::kQueueStopped || lacks_queue_hosts(reason);
       size_t told = 0;
       for (const auto& [id, tasks] : cls->waiting) {
         if (told++ == most) break;
-        if (id != first_in_line && !offer(id, reason)) return;
+        const Reason own = fronts[cls->key->queue].reason_of(*view_.find(id), reason);
+        if (id != first_in_line && !offer(id, own, changes_rarely)) return;
       }
       jobs += std::max<size_t>(told, 1);
     }
@@ -302,6 +341,10 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
   if (s.joined == 0) return {Why::kNoHost, code::kNoHostJoined()};
   if (s.usable == 0)
     return {Why::kNoHost, code::kNoHostAcceptingJobs(s.drained, s.unreachable, away_words(s))};
+  if (s.usable_of_queue < key.nodes && s.capable + s.capable_but_away >= key.nodes) {
+    return {Why::kNoHost,
+            code::kQueueHostsUnavailable(view.name(key.queue), s.usable_of_queue, s.of_queue)};
+  }
   if (s.allowed == 0)
     return {Why::kNoHost, s.capable_but_away == 0 ? code::kNoHostMatches()
                                                   : code::kRequestedHostsUnavailable(

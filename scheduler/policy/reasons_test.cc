@@ -6,6 +6,7 @@
 #include <set>
 
 #include "libxce/codes/scheduler.h"
+#include "scheduler/policy/order.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {
@@ -78,6 +79,74 @@ TEST(Reasons, TheFirstInLineIsToldWhenItStartsAtTheLatest) {
             "waiting for 4 free cpus; the most available on one host is 2; next in line, "
             "starts by 10:51 UTC at the latest");
   EXPECT_EQ(s.reason(3), "waiting for 4 free cpus; the most available on one host is 2");
+}
+
+TEST(Reasons, OnlyTheFrontOfEachQueueWaitsForResources) {
+  Story s;
+  s.host("h1", 1);
+  for (JobId id = 1; id <= 5; ++id) s.job(id);
+  s.jobs[2].array_id = s.jobs[3].array_id = 2;
+  s.jobs[5].spec.queue = "x";
+  s.tell();
+  ASSERT_THAT(s.round(), ElementsAre(1));
+  EXPECT_EQ(s.why(2), Why::kResources);
+  EXPECT_EQ(s.why(3), Why::kResources);
+  EXPECT_EQ(s.why(4), Why::kPriority);
+  EXPECT_EQ(s.why(5), Why::kResources);
+}
+
+TEST(Reasons, AJobThatLostItsPlaceWaitsBetweenOlderAndNewerJobs) {
+  Story s;
+  s.host("h1", 1);
+  for (JobId id = 1; id <= 5; ++id) s.job(id);
+  s.jobs[2].array_id = s.jobs[3].array_id = 2;
+  AttemptLog log;
+  log.behind_job = 4;
+  s.jobs[2].attempts = log;
+  s.tell();
+  ASSERT_THAT(s.round(), ElementsAre(1));
+  EXPECT_EQ(s.why(3), Why::kResources);
+  EXPECT_EQ(s.why(2), Why::kPriority);
+  std::vector<JobId> listed;
+  for (const InLine& job : first_in_line(s.view, s.now_ms, 9)) listed.push_back(job.id);
+  EXPECT_THAT(listed, ElementsAre(3, 4, 2, 5));
+  s.host("h2", 4);
+  EXPECT_EQ(s.round(), listed);
+}
+
+TEST(Reasons, TheHostsOfAQueueAreDrained) {
+  Story s;
+  s.host("h1", 1);
+  s.host_state("h2", 1, HostState::kDrained);
+  s.queue("default").hosts = "h2";
+  s.job(1);
+  s.job(2);
+  s.tell();
+  EXPECT_EQ(s.reason(1), "too few hosts of queue 'default' are accepting jobs: 0 of 1");
+  EXPECT_TRUE(s.coded_reason(2).is(code::kHostsUnavailableBehindJobs));
+  EXPECT_EQ(s.why(2), Why::kNoHost);
+}
+
+TEST(Reasons, JobsWaitWhileTheyExceedTheLimitsOfTheirQueue) {
+  Story s;
+  s.host("h1", 8);
+  s.host("h2", 8);
+  s.queue("default").max_time_s = 60;
+  s.queue("default").max_nodes = 1;
+  s.job(1).spec.time_limit_s = 61;
+  s.job(2).spec.nodes = 2;
+  s.job(3).spec.time_limit_s = 60;
+  s.job(4).spec.time_limit_s = 61;
+  AttemptLog log;
+  log.admin_time_limit = true;
+  s.jobs[4].attempts = log;
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(3, 4));
+  EXPECT_EQ(s.reason(1), "the job needs a time limit of 60 s or less to run in queue 'default'");
+  EXPECT_EQ(s.reason(2), "a job may have at most 1 host in queue 'default'");
+  s.queue("default").max_time_s = s.queue("default").max_nodes = 0;
+  s.tell_queues();
+  EXPECT_THAT(s.round(), ElementsAre(1, 2));
 }
 
 TEST(Reasons, HaveCodesAndArguments) {

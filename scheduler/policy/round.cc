@@ -33,8 +33,8 @@ void ClassWalk::advance(size_t cursor) {
   Cursor& c = cursors_[cursor];
   const JobClass* cls = view_.ready().next(c.line, &c.at);
   if (cls == nullptr) return;
-  turns_.push(Turn{c.precedence, c.at.negated_priority, tree_.rank(c.line.member), c.at.id, cursor,
-                   cls, false});
+  turns_.push(Turn{c.precedence, c.at.negated_priority, tree_.rank(c.line.member),
+                   cls->waiting.begin()->first, cursor, cls, false, c.at.arrival});
 }
 
 const JobClass* ClassWalk::next() {
@@ -70,6 +70,7 @@ void ClassWalk::follow() {
   else
     return;
   turn.follower = true;
+  turn.arrival = turn.cls->key->requeued.arrival(turn.id);
   turns_.push(turn);
 }
 

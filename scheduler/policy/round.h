@@ -76,9 +76,10 @@ class ClassWalk {
     size_t cursor = 0;
     const JobClass* cls = nullptr;
     bool follower = false;
+    Arrival arrival;
     friend bool operator>(const Turn& a, const Turn& b) {
-      return std::tie(a.precedence, a.negated_priority, a.rank, a.id) >
-             std::tie(b.precedence, b.negated_priority, b.rank, b.id);
+      return std::tie(a.precedence, a.negated_priority, a.rank, a.arrival) >
+             std::tie(b.precedence, b.negated_priority, b.rank, b.arrival);
     }
   };
   struct Cursor {

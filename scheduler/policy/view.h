@@ -344,6 +344,7 @@ void View::each_holder(const ClassKey& key, Each each) const {
     const Queue* const in = &record->second.queue;
     of_queue = record->second.limits_qos;
     all.max_running = in->max_running;
+    all.max_nodes = in->max_nodes;
     each_user.max_running = in->max_running_per_user;
     each_user.max_cpus = in->max_cpus_per_user;
   }

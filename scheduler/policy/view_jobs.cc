@@ -21,6 +21,13 @@ JobSpec without_avoided_hosts(const Job& job) {
   return spec;
 }
 
+// Jobs that are preempted together stay in the order of their IDs, whichever of them ends first.
+Requeued requeued_of(const AttemptLog& log) {
+  if (log.behind_job == 0) return {};
+  const bool on_request = !log.earlier.empty() && log.earlier.back().stop == StopCause::kRequeued;
+  return {log.behind_job, on_request ? log.earlier.back().end_ms / 1000 : 0};
+}
+
 uint32_t held_seconds(const Job& job, int64_t now_ms) {
   const int64_t since_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
   if (!has_hosts(job.state) || since_ms == 0) return 0;
@@ -67,6 +74,8 @@ void View::fill(JobRecord* record, const Job& job) {
                                               : class_of(without_avoided_hosts(job), true, resumes);
   record->key.limited_array = spec.array_limit > 0 ? job.array_id : 0;
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
+  record->key.admin_time_limit = job.attempts->admin_time_limit;
+  record->key.requeued = requeued_of(job.attempts);
   record->dead_dependency = spec.options->dead_dependency;
   record->state = job.state;
   record->attempt = job.attempt;

@@ -202,6 +202,9 @@ std::string indices_text(const JobRow& row) {
 }
 
 std::string reason_text(const Job& job) {
+  if (waits_for_queue_hosts(job))
+    return "Nodes required for job are DOWN, DRAINED or reserved for jobs in higher priority "
+           "partitions";
   return job.why == Why::kRequeuedHeld ? "job requeued in held state" : reason_word(job);
 }
 

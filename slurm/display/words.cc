@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "libxce/codes/coded_status.h"
+#include "libxce/codes/scheduler.h"
 
 namespace xce::slurm {
 namespace {
@@ -40,6 +41,18 @@ Why why_of(const Job& job) {
     case JobState::kLost: return Why::kHostLost;
     default: return Why::kNone;
   }
+}
+
+const char* queue_limit_word(const CodedText& reason) {
+  if (reason.is(code::kOverJobTimeLimit)) return "PartitionTimeLimit";
+  return reason.is(code::kOverJobHostLimit) ? "PartitionNodeLimit" : "QOSMaxJobsPerUserLimit";
+}
+
+const char* no_host_word(const Job& job) {
+  if (job.reason.is(code::kHostsUnavailableBehindJobs)) return "Priority";
+  return waits_for_queue_hosts(job) || job.reason.is(code::kHostsUnavailableBehindTasks)
+             ? "Resources"
+             : "ReqNodeNotAvail";
 }
 
 // The endings of Slurm's words for limits, by the placeholder in a code's row and its `resource`.
@@ -94,13 +107,14 @@ std::string reason_word(const Job& job) {
     case Why::kResources: return "Resources";
     case Why::kPriority: return "Priority";
     case Why::kArrayLimit: return "JobArrayTaskLimit";
-    case Why::kQueueStopped: return "PartitionInactive";
-    case Why::kQueueLimit: return "QOSMaxJobsPerUserLimit";
+    case Why::kQueueStopped:
+      return job.reason.is(code::kWaitingForInactiveQueue) ? "PartitionInactive" : "PartitionDown";
+    case Why::kQueueLimit: return queue_limit_word(job.reason);
     case Why::kAccountLimit:
     case Why::kQosLimit: return limit_word(job);
     case Why::kLicense: return "Licenses";
     case Why::kReservation: return "Reservation";
-    case Why::kNoHost: return "ReqNodeNotAvail";
+    case Why::kNoHost: return no_host_word(job);
     case Why::kExitCode:
     case Why::kProcesses: return "NonZeroExitCode";
     case Why::kSignal:
@@ -111,6 +125,11 @@ std::string reason_word(const Job& job) {
     case Why::kHostLost: return "NodeDown";
     default: return "None";
   }
+}
+
+bool waits_for_queue_hosts(const Job& job) {
+  return job.why == Why::kNoHost &&
+         job.reason.is(code::kNoHostAcceptingJobs, code::kQueueHostsUnavailable);
 }
 
 std::string specific_refusal_words(const absl::Status& status) {

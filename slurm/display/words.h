@@ -15,6 +15,8 @@ const char* state_word(const Job& job);
 const char* short_state_word(const Job& job);
 // Why it waits or how it ended, in one word: "JobHeldUser", "Resources"; "None".
 std::string reason_word(const Job& job);
+// Whether it is the first job of a queue in which too many hosts are drained or unreachable.
+bool waits_for_queue_hosts(const Job& job);
 // What the controller of Slurm answers to a refused request: "Invalid partition name specified".
 // kNone: the status's own words.
 std::string refusal_words(const absl::Status& status, Why why);

@@ -22,6 +22,23 @@ std::string words_for_limit(const CodedText& reason) {
   return of_account + " " + reason_word(job);
 }
 
+TEST(SlurmWords, ReasonsAboutTheQueueAreNamedByCode) {
+  const auto word = [](Why why, const CodedText& reason) {
+    Job job;
+    job.why = why;
+    job.reason = reason;
+    return reason_word(job);
+  };
+  EXPECT_EQ(word(Why::kQueueStopped, code::kWaitingForStoppedQueue("q")), "PartitionDown");
+  EXPECT_EQ(word(Why::kQueueStopped, code::kWaitingForInactiveQueue("q")), "PartitionInactive");
+  EXPECT_EQ(word(Why::kQueueLimit, code::kOverJobTimeLimit("queue", "q", 9)), "PartitionTimeLimit");
+  EXPECT_EQ(word(Why::kQueueLimit, code::kOverJobHostLimit("queue", "q", 1, "")),
+            "PartitionNodeLimit");
+  EXPECT_EQ(word(Why::kNoHost, code::kQueueHostsUnavailable("q", 0, 1)), "Resources");
+  EXPECT_EQ(word(Why::kNoHost, code::kHostsUnavailableBehindJobs("a", "b")), "Priority");
+  EXPECT_EQ(word(Why::kNoHost, code::kNoHostMatches()), "ReqNodeNotAvail");
+}
+
 TEST(SlurmWords, LimitsAreNamedByCodeAndResource) {
   const std::pair<CodedText, const char*> cases[] = {
       {code::kOverTimeBudget("QOS", "a", "mem", 9, 8, 1, 2),

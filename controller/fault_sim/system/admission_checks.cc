@@ -91,6 +91,9 @@ uint64_t cpus_of(const Job& job) {
 std::string exceeded_limit(const Scene& scene, const Job& job) {
   const Queue& queue = scene.state.queues().at(job.spec.queue);
   if (!queue.active) return "its queue is stopped";
+  if (job.spec.time_limit_s != 0 && too_long(job.spec, queue.max_time_s) &&
+      !job.attempts->admin_time_limit)
+    return "it exceeds its queue's time limit";
   std::vector<Scope> scopes = account_scopes(scene, job.spec);
   for (Scope& scope : queue_scopes(queue, job.spec.user)) scopes.push_back(std::move(scope));
   for (const Scope& scope : scopes) {

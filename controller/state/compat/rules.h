@@ -104,6 +104,10 @@ inline constexpr Rule kChargeFromPlacement{kVersion05};
 inline constexpr Rule kStepMemoryFailures{kVersion05};
 // A requeue can change the resources of a finished job.
 inline constexpr Rule kRequeueWithChanges{kVersion05};
+// A job from a Slurm command loses its place in the queue when it is requeued or preempted.
+inline constexpr Rule kRequeueToBack{kVersion05};
+// A job records whether an administrator chose its time limit.
+inline constexpr Rule kAdminTimeLimit{kVersion05};
 // A step that ended after a restored backup was taken does not fail its attempt.
 inline constexpr Rule kForgottenSteps{kVersion05};
 // A step whose tasks are terminated while its attempt is being stopped is KILLED, not FAILED.

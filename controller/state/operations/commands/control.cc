@@ -11,6 +11,7 @@
 #include "controller/state/operations/commands/orders.h"
 #include "controller/state/operations/commands/submit.h"
 #include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/after_end.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
@@ -210,6 +211,15 @@ Result check_size_with(Job job, const JobSpec& spec) {
   return check_size(job);
 }
 
+// Call after a change. An administrator may give a job more time than its queue allows.
+void note_who_set_time_limit(const Request& request, Job& job) {
+  const bool admin = is_privileged(request.command.who);
+  if (request.follows(rule::kAdminTimeLimit) && !job.spec.step &&
+      (request.control.modify_mask & (kTimeLimit | kQueue)) &&
+      admin != job.attempts->admin_time_limit)
+    edit_attempts(job, [admin](AttemptLog& log) { log.admin_time_limit = admin; });
+}
+
 Verdict modify(const Request& request, const Tasks& of) {
   const uint32_t mask = request.control.modify_mask;
   const JobSpec& to = request.control.modify;
@@ -242,6 +252,7 @@ Verdict modify(const Request& request, const Tasks& of) {
     job.why = why_waits(job.spec, request.context.now_ms);
     job.reason.clear();
   }
+  note_who_set_time_limit(request, job);
   if ((mask & kTimeLimit) && has_hosts(job.state)) {
     limit_steps(request.context, job);
     outdate_budget_decisions(request.context, job.spec);
@@ -266,7 +277,9 @@ Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   modified.spec = with_changes(of.job.spec, request.control.modify, mask);
   if (Result r = check_change(request.context.tables, modified.spec); r.status) return refused(r);
   // This admits the request of `modified`, and then gives it to the stored job.
-  return orders(request).requeue(request, {modified, of.first, of.count});
+  Verdict verdict = orders(request).requeue(request, {modified, of.first, of.count});
+  if (!verdict.status) note_who_set_time_limit(request, request.context.tables.jobs.at(of.first));
+  return verdict;
 }
 
 // What is done to a running job is done to the commands that run in it.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/moves.h"
@@ -115,6 +116,7 @@ Verdict requeue_ended(const Request& request, const Tasks& of) {
   if (is_administrator(request)) job.admin_hold = job.admin_suspend = false;
   if (request.control.action == JobAction::kRequeueHold) set_hold(request, job);
   wait_again(request.context, job, request.reason(code::kRequeuedByUser));
+  lose_place(request.context.tables, job);
   tables.jobs.set_spec(job, std::move(spec));
   return changed();
 }

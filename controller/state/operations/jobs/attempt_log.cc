@@ -31,6 +31,13 @@ void begin_attempt(ApplyContext& context, Job& job) {
   });
 }
 
+void lose_place(const Tables& tables, Job& job) {
+  if (!tables.follows(rule::kRequeueToBack) || !job.spec.options->slurm ||
+      job.spec.recovery->expedite)
+    return;
+  edit_attempts(job, [&tables](AttemptLog& log) { log.behind_job = tables.jobs.next_id() - 1; });
+}
+
 void inherit_attempt(const Job& job, Job& step) {
   if (job.attempts.empty()) return;
   edit_attempts(step, [&job](AttemptLog& log) {

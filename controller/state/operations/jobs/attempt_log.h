@@ -21,6 +21,9 @@ Job* running_owner(Tables& tables, const Job& step);
 
 // The job has just been given hosts.
 void begin_attempt(ApplyContext& context, Job& job);
+// Call after a requeue or a preemption. Slurm treats these as a new submission, so a job from a
+// Slurm command then waits behind all existing jobs of its priority, unless it is expedited.
+void lose_place(const Tables& tables, Job& job);
 // What a step takes over from its job's attempt.
 void inherit_attempt(const Job& job, Job& step);
 // Clears the fields that describe the current attempt.
