@@ -235,5 +235,37 @@ TEST(Routes, OnlyARequeueByHandChecksTheDependenciesAgain) {
   EXPECT_EQ(c.job(id).spec.dependencies.begin()->kind, DependencyKind::kSingleton);
 }
 
+TEST(PlaceInQueue, OnlySlurmJobsLoseItAtAPreemptionOrRequeue) {
+  for (const ClusterVersion version : {kVersion04, kVersion05}) {
+    for (const bool slurm : {false, true}) {
+      const bool loses = slurm && version == kVersion05;
+      AttemptCluster c(1, version);
+      const JobId id = c.start(Cluster::with([&](JobOptions& o) { o.slurm = slurm; }), {"n1"});
+      const JobId second = c.run(alice(), a_job()).job;
+      c.preempt(id);
+      c.end(id, JobState::kKilled);
+      EXPECT_EQ(c.job(id).attempts->behind_job, loses ? second : 0);
+      c.start_again(id, {"n1"});
+      c.end(id, JobState::kCompleted);
+      const JobId third = c.run(alice(), a_job()).job;
+      EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
+      EXPECT_EQ(c.job(id).attempts->behind_job, loses ? third : 0);
+    }
+  }
+}
+
+TEST(AdminTimeLimit, LastsUntilTheOwnerSetsAnother) {
+  AttemptCluster c;
+  JobControl change;
+  change.ids = {c.run(alice(), a_job()).job};
+  change.action = JobAction::kModify;
+  change.modify_mask = bit_of(JobChange::time_limit_s);
+  change.modify.time_limit_s = 600;
+  for (const bool admin : {true, false}) {
+    EXPECT_EQ(c.run(admin ? root() : alice(), change).status, 0);
+    EXPECT_EQ(c.job(change.ids[0]).attempts->admin_time_limit, admin);
+  }
+}
+
 }  // namespace
 }  // namespace xce::state

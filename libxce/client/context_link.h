@@ -58,6 +58,9 @@ class ContextLink : public Link {
     return client::reservations(ctx_, out);
   }
   int policies(std::vector<Policy>* out) override { return client::policies(ctx_, out); }
+  int ledger(const LedgerQuery& query, LedgerPage* out) override {
+    return client::ledger(ctx_, query, out);
+  }
   int cluster_status(ClusterStatus* out) override { return client::cluster_status(ctx_, out); }
   int estimates(const EstimateList& all) override { return client::send_estimates(ctx_, all); }
   int answer_output(const OutputChunk& chunk) override {

@@ -55,6 +55,7 @@ class Link {
   virtual int queues(std::vector<Queue>*) { return -ENOSYS; }
   virtual int reservations(std::vector<Reservation>*) { return -ENOSYS; }
   virtual int policies(std::vector<Policy>*) { return -ENOSYS; }
+  virtual int ledger(const LedgerQuery&, LedgerPage*) { return -ENOSYS; }
   virtual int cluster_status(ClusterStatus*) { return -ENOSYS; }
   virtual int estimates(const EstimateList&) { return -ENOSYS; }
   virtual int answer_output(const OutputChunk&) { return -ENOSYS; }

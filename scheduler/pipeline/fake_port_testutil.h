@@ -131,6 +131,10 @@ class FakePort : public client::Link {
     Lock lock(mutex_);
     old_.push_back(job);
   }
+  void put_ledger(const LedgerPage& page) {
+    Lock lock(mutex_);
+    ledger_ = page;
+  }
   // The job alone, also when it is one of a record's tasks.
   Job get(JobId id) {
     Lock lock(mutex_);
@@ -444,6 +448,11 @@ class FakePort : public client::Link {
     }
     return 0;
   }
+  int ledger(const LedgerQuery&, LedgerPage* out) override {
+    Lock lock(mutex_);
+    *out = ledger_;
+    return ledger_.now_ms == 0 ? -ENOSYS : 0;
+  }
   int hosts(std::vector<Host>* out) override {
     Lock lock(mutex_);
     for (const auto& [name, host] : hosts_) out->push_back(host);
@@ -512,6 +521,7 @@ class FakePort : public client::Link {
   std::condition_variable changed_;
   std::map<std::string, Host> hosts_;
   std::map<JobId, Job> jobs_;
+  LedgerPage ledger_;
   std::vector<Job> old_;
   std::map<JobId, int> refuse_;
   std::map<JobId, std::string> reasons_;

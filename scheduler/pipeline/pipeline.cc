@@ -40,10 +40,15 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
       options_(options),
       now_ms_(now_ms),
       log_(log),
+      ledger_(link, &shared_, options.fair_share_half_life_ms, options.session.past_jobs),
       session_(link, &shared_, options.session, now_ms,
                {[this](Index revision, Event event) { take(revision, std::move(event)); },
                 [this] { replan(); },
-                [this](SchedAdmin question) { questions_.ask(std::move(question)); }},
+                [this](SchedAdmin question) {
+                  if (question.command == "shares") ledger_.wake();
+                  questions_.ask(std::move(question));
+                },
+                [this] { ledger_.synced(); }},
                log),
       round_requests_(options.round_requests),
       decisions_(options.decisions_capacity),
@@ -70,6 +75,7 @@ void Pipeline::run() {
   std::thread questions([this] { questions_.run(); });
   std::thread licenses([this] { licenses_.run(); });
   std::thread notifier([this] { notifier_.run(); });
+  std::thread ledger([this] { ledger_.run(); });
   publisher_.run();
   stop();
   session.join();
@@ -79,6 +85,7 @@ void Pipeline::run() {
   questions.join();
   licenses.join();
   notifier.join();
+  ledger.join();
 }
 
 void Pipeline::stop() {
@@ -88,6 +95,7 @@ void Pipeline::stop() {
   estimator_.stop();
   questions_.stop();
   licenses_.stop();
+  ledger_.stop();
   {
     std::lock_guard<std::mutex> lock(mutex_);
     stop_ = true;
@@ -146,6 +154,11 @@ void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>
       std::visit(Apply{&shared_.view, revision}, event);
       if (const auto* changed = std::get_if<SchedulerChanged>(&event))
         shared_.reach_epoch(changed->epoch);
+      // An association without usage may have been reset.
+      if (const auto* policy = std::get_if<Policy>(&event);
+          policy != nullptr && policy->kind == PolicyKind::kAssociation &&
+          policy->association.used.empty())
+        ledger_.wake();
     }
     unasked = shared_.view.has_unasked();
   });

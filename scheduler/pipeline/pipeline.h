@@ -7,7 +7,8 @@
 //   publisher  publishes decisions in order (publisher.h). Runs on the thread that calls run().
 // Beside them the session (scheduler_session.h) keeps the view in step with the controllers, the
 // estimator (estimator.h) tells when waiting jobs may start, questions.h answers people,
-// license_program.h asks the site's licence server, and notifier.h tells of jobs that have ended.
+// license_program.h asks the site's licence server, ledger_reader.h reads the usage for fair share,
+// and notifier.h tells of jobs that have ended.
 //
 // During an outage the publisher retries one decision while at most five more wait and the
 // allocator and the picker hold one each; then all stall, and go on when the cluster is back:
@@ -29,6 +30,7 @@
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/estimator.h"
 #include "scheduler/pipeline/fifo.h"
+#include "scheduler/pipeline/ledger_reader.h"
 #include "scheduler/pipeline/license_program.h"
 #include "scheduler/pipeline/notifier.h"
 #include "scheduler/pipeline/publisher.h"
@@ -93,6 +95,7 @@ class Pipeline {
   const Publisher::Clock now_ms_;
   const LogFn log_;
   SharedView shared_;
+  LedgerReader ledger_;
   SchedulerSession session_;
   Fifo<RoundRequest> round_requests_;
   Fifo<Decision> decisions_;

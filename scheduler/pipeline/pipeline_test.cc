@@ -590,6 +590,35 @@ TEST_F(PipelineTest, FairShareRemembersWhatAnotherSchedulerStarted) {
   EXPECT_THAT(port.dispatched(), ElementsAre(3));
 }
 
+TEST_F(PipelineTest, FairShareReadsTheLedgerAtTheStartAndAfterAReset) {
+  options.fair_share_half_life_ms = 3'600'000'000;
+  Job past;
+  past.id = 1;
+  past.spec.user = "bob";
+  past.state = JobState::kCompleted;
+  past.start_ms = 10'000;
+  past.end_ms = 20'000;
+  past.allocs = {{"h1", 4, 0, {}}};
+  port.put_history(past);
+  LedgerPage page;
+  page.began_ms = page.now_ms = 30'000;
+  page.rows = {{"lab", "ann", "default", {{"billing", 500}}}};
+  port.put_ledger(page);
+  const auto usage_of = [&](const std::string& user) {
+    std::lock_guard<std::mutex> lock(pipeline->shared_view()->mutex);
+    return pipeline->shared_view()->view.usage_of(user, page.now_ms);
+  };
+  start();
+  EXPECT_EQ(usage_of("ann"), 500);
+  page.rows.clear();
+  port.put_ledger(page);
+  Policy reset;
+  reset.association.account = "lab";
+  port.push(Event(reset));
+  EXPECT_TRUE(until([&] { return usage_of("ann") == 0; }));
+  EXPECT_NEAR(usage_of("bob"), 40, 0.1);  // from before the ledger, and counted once
+}
+
 TEST_F(PipelineTest, TakesTheStateInPages) {
   options.session.page_rows = 7;
   port.add_host("h1", 200);

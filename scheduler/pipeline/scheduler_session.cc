@@ -153,6 +153,7 @@ int SchedulerSession::take_state(Index) {
   lock.unlock();
   if (!resumed) return load_state();
   ++resumes_;
+  handlers_.synced();
   log_(XCE_LOG_INFO, "resumed following the cluster's events; no reload is needed");
   return 0;
 }
@@ -242,6 +243,7 @@ int SchedulerSession::load_state() {
     cursor_.end_load();
   }
   take_past();
+  handlers_.synced();
   log_(XCE_LOG_INFO,
        absl::StrCat("loaded the cluster state: ", rows, " job records, ", hosts.size(), " hosts, ",
                     queues.size(), " queues in ", now_ms_() - began_ms, " ms"));

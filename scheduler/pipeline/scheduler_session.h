@@ -35,6 +35,7 @@ class SchedulerSession : public client::Reflector::Member {
     std::function<void(Index, Event)> event;   // for the view; on libxce's thread
     std::function<void()> replan;              // the view has changed as a whole
     std::function<void(SchedAdmin)> question;  // of an administrator; on libxce's thread
+    std::function<void()> synced = [] {};      // the view has caught up; decisions wait for it
   };
 
   SchedulerSession(client::Link* link, SharedView* shared, const SessionOptions& options,

@@ -1,8 +1,8 @@
 // How much of the cluster each user has had lately, for fair share; fair_tree.h makes an order of
 // it. PURE; the time comes with what is told.
 //
-// A cpu-second counts in full while it is used and half after each half-life. A running job uses
-// its cpus all the time, so a member's usage u follows du/dt = cpus - u * ln 2 / half_life. That
+// Usage is in billing units multiplied by seconds, and halves with each half-life. Between reads of
+// the ledger, a member's usage u follows du/dt = units - u * ln 2 / half_life. That
 // has a closed form: it takes constant room and time a member, whatever ran, and the order in which
 // starts and ends are told does not matter. (Kay and Lauder, "A fair share scheduler", 1988.)
 #ifndef XCE_SCHEDULER_POLICY_FAIR_SHARE_H_
@@ -32,12 +32,14 @@ class FairShare {
   explicit FairShare(int64_t half_life_ms = 0) : half_life_ms_(half_life_ms) {}
 
   bool on() const { return half_life_ms_ > 0; }
-  // A job of this member holds so many cpus since from_ms.
-  void start(const Member& who, uint32_t cpus, int64_t from_ms);
-  // A job that was told to have started holds them no longer since until_ms; the same cpus and time
+  // Replaces all usage up to at_ms with the ledger's. Running jobs keep counting from then on.
+  void set_usage(const std::map<Member, double>& usage, int64_t at_ms);
+  // A job of this member holds this number of billing units since from_ms.
+  void start(const Member& who, uint32_t units, int64_t from_ms);
+  // A job that was told to have started holds them no longer since until_ms; the same units
   // as at its start. With until_ms == from_ms it is as if it had never run.
-  void end(const Member& who, uint32_t cpus, int64_t until_ms);
-  // Cpu-seconds, decayed, at that time (never earlier than what was told last).
+  void end(const Member& who, uint32_t units, int64_t until_ms);
+  // Decayed usage at that time (never earlier than what was told last).
   double usage(const Member& who, int64_t now_ms) const;
   // The same of a user in all accounts together.
   double usage_of_user(NameId user, int64_t now_ms) const;
@@ -49,18 +51,19 @@ class FairShare {
 
  private:
   struct Used {
-    double cpu_s = 0;  // decayed, at at_ms
+    double unit_s = 0;  // decayed, at at_ms
     int64_t at_ms = 0;
-    int64_t cpus = 0;  // held now
+    int64_t units = 0;  // held now
   };
-  // What is left after so long of one cpu-second.
+  // What is left after so long of one unit-second.
   double decay(int64_t ms) const;
-  // What one cpu used all that time is worth at its end.
+  // What one unit used all that time is worth at its end.
   double accrued(int64_t ms) const;
   double value(const Used& used, int64_t at_ms) const;
-  void change(const Member& who, int64_t cpus, int64_t time_ms);
+  void change(const Member& who, int64_t units, int64_t time_ms);
 
   int64_t half_life_ms_;
+  int64_t ledger_ms_ = INT64_MIN;  // of the last set_usage()
   std::map<Member, Used> members_;
 };
 

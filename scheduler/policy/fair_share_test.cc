@@ -148,5 +148,48 @@ TEST(FairShareRound, OffIsFirstComeFirstServed) {
   EXPECT_THAT(s.round(), IsEmpty());
 }
 
+LedgerPage ledger_of_ann(uint64_t billing_s, int64_t now_ms) {
+  LedgerPage page;
+  page.now_ms = now_ms;
+  for (const char* const queue : {"a", "b"})
+    page.rows.push_back({"", "ann", queue, {{"cpu", 7}, {"billing", billing_s / 2}}});
+  return page;
+}
+
+TEST(FairShareLedger, ReplacesUsageAndRunningJobsCountFromThenOn) {
+  Story s;
+  s.view.set_fair_share(1000 * kHour);
+  s.host("h1", 2);
+  s.job(1, 2);
+  s.tell();
+  s.round();
+  s.view.put_ledger(ledger_of_ann(500, s.now_ms += 100'000));
+  EXPECT_NEAR(s.view.usage_of("ann", s.now_ms + 10'000), 520, 0.1);
+  s.view.put_ledger(ledger_of_ann(0, s.now_ms));
+  EXPECT_NEAR(s.view.usage_of("ann", s.now_ms + 10'000), 20, 0.1);
+  s.view.put_ledger(ledger_of_ann(100, s.now_ms + 10'000));
+  s.end(1);  // the ledger already knew of this end
+  EXPECT_NEAR(s.view.usage_of("ann", s.now_ms + 20'000), 100, 0.1);
+}
+
+TEST(FairShareLedger, JobsCountInBillingUnitsExceptWhilePaused) {
+  Story s;
+  s.view.set_fair_share(1000 * kHour);
+  s.host("h1", 2, 1000, {{"gpu", 4}});
+  s.queue("default").billing_weights = "cpu=1,gres/gpu=100";
+  s.job(1).spec.gres = {{"gpu", 4}};
+  s.tell();
+  s.round();
+  for (const bool paused : {true, false}) {
+    s.view.set_now(s.now_ms += 10'000);
+    AttemptLog log;
+    log.paused_at_ms = paused ? s.now_ms : 0;
+    log.suspended_ms = paused ? 0 : 10'000;
+    s.jobs[1].attempts = log;
+    s.tell(1);
+  }
+  EXPECT_NEAR(s.view.usage_of("ann", s.now_ms + 10'000), 20 * 401, 1);
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -7,19 +7,19 @@ namespace xce::sched {
 FairTree::FairTree(const FairShare& usage, const Accounts& accounts, int64_t now_ms)
     : usage_(usage), accounts_(accounts), now_ms_(now_ms) {
   if (accounts_.empty()) return;
-  usage_.each(now_ms_, [this](const Member& who, double cpu_s) { add(who, cpu_s); });
+  usage_.each(now_ms_, [this](const Member& who, double unit_s) { add(who, unit_s); });
 }
 
-void FairTree::add(const Member& who, double cpu_s) {
-  accounts_.each_up(who, [&](const Member& each, const Association*) { used_[each] += cpu_s; });
+void FairTree::add(const Member& who, double unit_s) {
+  accounts_.each_up(who, [&](const Member& each, const Association*) { used_[each] += unit_s; });
 }
 
-void FairTree::charge(const Member& who, double cpu_s) {
+void FairTree::charge(const Member& who, double unit_s) {
   if (!usage_.on()) return;
   if (accounts_.empty())
-    used_[Member{who.user, 0}] += cpu_s;
+    used_[Member{who.user, 0}] += unit_s;
   else
-    add(who, cpu_s);
+    add(who, unit_s);
 }
 
 double FairTree::used(const Member& who) const {

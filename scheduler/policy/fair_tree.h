@@ -18,19 +18,19 @@ namespace xce::sched {
 
 class FairTree {
  public:
-  // Cpu-seconds for each share, a level each. The smaller one goes first.
+  // Usage for each share, a level each. The smaller one goes first.
   using Rank = absl::InlinedVector<double, 3>;
 
   // Both must outlive it.
   FairTree(const FairShare& usage, const Accounts& accounts, int64_t now_ms);
   Rank rank(const Member& who) const;  // without fair share: the same for all
-  // Counts so many cpu-seconds more, in this tree alone.
-  void charge(const Member& who, double cpu_s);
-  // Decayed cpu-seconds of an account, or of a user in one.
+  // Counts more usage, in this tree alone.
+  void charge(const Member& who, double unit_s);
+  // Decayed usage of an account, or of a user in one.
   double used(const Member& who) const;
 
  private:
-  void add(const Member& who, double cpu_s);
+  void add(const Member& who, double unit_s);
 
   const FairShare& usage_;
   const Accounts& accounts_;

@@ -13,7 +13,7 @@
 namespace xce::sched {
 namespace {
 
-// What a start counts for its user's fair share, a cpu, in the round that makes it: so that one
+// What a start counts for its user's fair share, per unit, in the round that makes it: so that one
 // round over an empty cluster does not give all of it to one user.
 constexpr double kChargeAtStartS = 60;
 
@@ -74,9 +74,11 @@ void ClassWalk::follow() {
   turns_.push(turn);
 }
 
-void ClassWalk::charge(uint32_t cpus) {
+void ClassWalk::charge(const std::vector<Alloc>& allocs) {
   charged_ = view_.fair_share().on();
-  tree_.charge(cursors_[last_.cursor].line.member, kChargeAtStartS * cpus);
+  if (!charged_) return;
+  const Line& line = cursors_[last_.cursor].line;
+  tree_.charge(line.member, kChargeAtStartS * view_.billing_units(line.queue, allocs));
 }
 
 namespace {
@@ -250,13 +252,11 @@ class Round {
   void start(const ClassKey& key, const std::vector<Share>& hosts) {
     Dispatch dispatch;
     dispatch.job = walk_.id();
-    uint32_t cpus = 0;
     for (const Share& share : hosts) {
       dispatch.allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
-      cpus += dispatch.allocs.back().cpus;
       if (claimed_) claimed_->use(*share.host, key.of(share.tasks));
     }
-    walk_.charge(cpus);
+    walk_.charge(dispatch.allocs);
     if (plan_ ? plan_->reservations() > result_.dispatches.size() + 1 : promise_.made())
       ++result_.backfilled;
     view_.start_locally(dispatch.job, std::move(dispatch.allocs), now_ms_);

@@ -64,8 +64,8 @@ class ClassWalk {
   void drop_queue() { dropped_.insert(last_.cls->key->queue); }
   // The last job does not start: the one after it in its class comes in its turn, too.
   void follow();
-  // The last job starts with so many cpus: with fair share this counts at once against its user.
-  void charge(uint32_t cpus);
+  // The last job starts on these hosts: with fair share this counts at once against its user.
+  void charge(const std::vector<Alloc>& allocs);
 
  private:
   struct Turn {

@@ -16,16 +16,6 @@ void add_to(Map* map, const Key& key, int64_t by) {
 
 }  // namespace
 
-void View::set_fair_share(int64_t half_life_ms) {
-  fair_share_ = FairShare(half_life_ms);
-  if (fair_share_.on()) ready_.set_by_member();
-}
-
-double View::usage_of(const std::string& user, int64_t now_ms) const {
-  auto it = name_ids_.find(user);
-  return it == name_ids_.end() ? 0 : fair_share_.usage_of_user(it->second, now_ms);
-}
-
 NameId View::intern(const std::string& name) {
   auto [it, fresh] = name_ids_.try_emplace(name, static_cast<NameId>(names_.size()));
   if (fresh) names_.push_back(name);
@@ -111,7 +101,7 @@ uint32_t View::start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms
       Dispatch{id, attempt, std::move(allocs), record.version + 1, rules_index_});
   record.start_ms = now_ms;
   place(&record);
-  charge(&record);
+  charge(&record, now_ms);
   return attempt;
 }
 
@@ -203,31 +193,14 @@ void View::count(const JobRecord& record, int by) {
 
 void View::count_again() {
   running_.clear();
-  for (const auto& [id, record] : jobs_)
+  for (auto& [id, record] : jobs_) {
     if (record.place == Place::kHolding && !record.step) count(record, 1);
+    if (record.charged_units != 0) charge(&record, now_ms_);
+  }
 }
 
 const std::vector<Alloc>& View::allocs_of(const JobRecord& record) {
   return record.planned ? record.planned->allocs : record.allocs;
-}
-
-// Fair share counts the job from its start, if it holds hosts, and no longer if it does not. Called
-// whenever the record changed; does nothing when that changed nothing.
-void View::charge(JobRecord* record) {
-  if (!fair_share_.on() || record->step) return;
-  if (record->place != Place::kHolding) return uncharge(record, now_ms_);
-  if (record->charged_cpus != 0 || record->start_ms == 0) return;
-  for (const Alloc& alloc : allocs_of(*record)) record->charged_cpus += alloc.cpus;
-  record->charged_from_ms = record->start_ms;
-  record->charged_to = {record->key.user, record->key.account};
-  fair_share_.start(record->charged_to, record->charged_cpus, record->charged_from_ms);
-}
-
-void View::uncharge(JobRecord* record, int64_t until_ms) {
-  if (record->charged_cpus == 0) return;
-  fair_share_.end(record->charged_to, record->charged_cpus,
-                  std::max(until_ms, record->charged_from_ms));
-  record->charged_cpus = 0;
 }
 
 void View::hold(const JobRecord& record) {

@@ -25,6 +25,7 @@
 #include "libxce/model/host.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/job.h"
+#include "libxce/model/ledger.h"
 #include "libxce/model/policy.h"
 #include "scheduler/policy/accounts.h"
 #include "scheduler/policy/dependencies.h"
@@ -73,8 +74,8 @@ struct JobRecord {
   int64_t start_ms = 0;
   int64_t evicted_ends_ms = 0;
   int64_t retry_ms = 0;         // not before: its own wish, a dependency's delay or a refusal
-  int64_t charged_from_ms = 0;  // fair share counts it from then on, with charged_cpus
-  uint32_t charged_cpus = 0;    // 0: it does not
+  int64_t charged_from_ms = 0;  // fair share counts it from then on, with charged_units
+  uint32_t charged_units = 0;   // 0: it does not
   uint32_t held_s = 0;          // how long it had held its hosts when it last changed
   Member charged_to;
   bool step = false;       // runs inside another job: holds and counts nothing by itself
@@ -143,6 +144,10 @@ class View {
   // A job that ended before anything else was heard: what it used counts for fair share, and how
   // long it ran for estimates. Nothing when the job is known otherwise.
   void put_past(const Job& job);
+  // Replaces the usage of fair share with the decayed sums of the ledger.
+  void put_ledger(const LedgerPage& page);
+  // Each later put_ledger() adds the usage of this job, which ended before the ledger began.
+  void put_before_ledger(const Job& job);
   // Jobs that waiting jobs depend on and of which nothing is known, each told once: ask for them,
   // then put_job or set_unknown each, or ask_again when the asking failed.
   // A job that is the first of an array stands for it: a task of the array that ended and did not
@@ -201,6 +206,7 @@ class View {
   const std::map<NameId, QueueRecord>& queues() const { return queues_; }
   const Qos* qos(NameId id) const;  // null: none, or not known
   const BillingWeights& billing_weights(NameId queue) const;
+  uint32_t billing_units(NameId queue, const std::vector<Alloc>& allocs) const;
   struct Budgets {  // both null: the holder has none
     const std::vector<TimeBudget>* budgets = nullptr;
     const std::vector<TimeUsed>* used = nullptr;
@@ -231,7 +237,7 @@ class View {
   // Jobs that wait for a time.
   void each_parked(const std::function<void(const JobRecord&)>& each) const;
   const FairShare& fair_share() const { return fair_share_; }
-  // Decayed cpu-seconds of a user for fair share.
+  // Decayed usage of a user for fair share.
   double usage_of(const std::string& user, int64_t now_ms) const;
   FairTree fair_tree(int64_t now_ms) const { return {fair_share_, accounts_, now_ms}; }
   size_t records() const { return jobs_.size(); }
@@ -265,7 +271,9 @@ class View {
   static const std::vector<Alloc>& allocs_of(const JobRecord& record);
   void hold(const JobRecord& record);
   void count(const JobRecord& record, int by);
-  void charge(JobRecord* record);
+  void charge(JobRecord* record, int64_t from_ms);
+  void update_charge(JobRecord* record, const Job& job);
+  void charge_past(const Job& job, FairShare* to);
   void uncharge(JobRecord* record, int64_t until_ms);
   Records::iterator forget(Records::iterator it);
   void wait_for(JobRecord* record, const Job& job);
@@ -305,7 +313,7 @@ class View {
   Running running_;
   std::map<JobId, Expedited> expedited_;
   std::set<JobId> keeping_;  // see hold_kept()
-  FairShare fair_share_;
+  FairShare fair_share_, before_ledger_;
   std::map<NameId, double> usual_run_ms_;  // moving averages
   double usual_run_of_all_ms_ = 0;
   std::map<JobId, ArrayFate> arrays_;

@@ -201,7 +201,7 @@ void View::put_alive(const Job& job, JobId first, JobId end) {
   count_tasks(record, 1);
   wait_for(&record, job);
   place(&record);
-  charge(&record);
+  update_charge(&record, job);
   if (record.waits && !record.waits->partners().empty()) {
     Dependency which;
     JobFate fate;
@@ -236,17 +236,6 @@ void View::put_ended(JobId first, JobId end, const JobFate& fate, Index modify_i
   for (const uint64_t name_key : names) reconsider_singletons(name_key);
   fates_changed(first, end);
   fate_changed(fate.array_id);
-}
-
-void View::put_past(const Job& job) {
-  if (!is_ended(job.state) || knows(job.id) || job.spec.step) return;
-  if (job.start_ms <= 0 || job.end_ms <= job.start_ms) return;
-  const Member who{intern(job.spec.user), known(job.spec.account)};
-  note_run(who.user, job.end_ms - job.start_ms);
-  uint32_t cpus = 0;
-  for (const Alloc& alloc : job.allocs) cpus += alloc.cpus;
-  fair_share_.start(who, cpus, job.start_ms);
-  fair_share_.end(who, cpus, job.end_ms);
 }
 
 // A record that reaches over this id becomes two, of which the second begins with it.

@@ -63,6 +63,7 @@ void add_rare_options(Dice& dice, JobSpec* spec, JobOptions* options) {
       spec->recovery->retries == 0)
     options->never_again = true;
   if (dice.uses(Feature::kRareOptions, 8)) spec->priority = -1;
+  options->slurm = dice.uses(Feature::kRareOptions, 3);
 }
 
 }  // namespace
