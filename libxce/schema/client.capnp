@@ -776,7 +776,7 @@ struct LedgerQuery {
 struct LedgerRow {
   account @0 :Text;                   # "": jobs without an account
   user @1 :Text;
-  queue @2 :Text;
+  queue @2 :Text;                     # "", only with halfLifeS: the usage before beganMs of this user, or of all ("") was reset
   used @3 :List(TimeUsed);
   failed @4 :List(TimeUsed);          # the part of `used` after the last checkpoint of attempts that failed, timed out or were lost
   preempted @5 :List(TimeUsed);       # the same for preempted attempts

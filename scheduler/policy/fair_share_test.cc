@@ -191,5 +191,24 @@ TEST(FairShareLedger, JobsCountInBillingUnitsExceptWhilePaused) {
   EXPECT_NEAR(s.view.usage_of("ann", s.now_ms + 10'000), 20 * 401, 1);
 }
 
+TEST(FairShareLedger, EarlierUsageCountsUntilItIsReset) {
+  Story s;
+  s.view.set_fair_share(1000 * kHour);
+  s.account("lab");
+  Job& past = s.job(1);
+  past.spec.account = "lab";
+  past.start_ms = 10'000;
+  past.end_ms = 20'000;
+  past.allocs = {{"h1", 4, 0, {}}};
+  s.view.put_before_ledger(past);
+  LedgerPage page = ledger_of_ann(100, s.now_ms);
+  page.rows.push_back({"lab", "bob", ""});
+  s.view.put_ledger(page);
+  EXPECT_NEAR(s.view.usage_of("ann", s.now_ms), 140, 0.1);
+  page.rows.push_back({"lab", "", ""});
+  s.view.put_ledger(page);
+  EXPECT_NEAR(s.view.usage_of("ann", s.now_ms), 100, 0.1);
+}
+
 }  // namespace
 }  // namespace xce::sched

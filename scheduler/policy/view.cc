@@ -193,10 +193,8 @@ void View::count(const JobRecord& record, int by) {
 
 void View::count_again() {
   running_.clear();
-  for (auto& [id, record] : jobs_) {
+  for (const auto& [id, record] : jobs_)
     if (record.place == Place::kHolding && !record.step) count(record, 1);
-    if (record.charged_units != 0) charge(&record, now_ms_);
-  }
 }
 
 const std::vector<Alloc>& View::allocs_of(const JobRecord& record) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,11 +37,15 @@ uint32_t View::billing_units(NameId queue, const std::vector<Alloc>& allocs) con
 
 void View::put_ledger(const LedgerPage& page) {
   std::map<Member, double> usage;
-  before_ledger_.each(page.now_ms, [&](const Member& who, double unit_s) { usage[who] = unit_s; });
+  std::set<Member> reset;
   for (const LedgerRow& row : page.rows) {
+    if (row.queue.empty()) reset.insert({intern(row.user), intern(row.account)});
     const uint64_t unit_s = used_seconds(row.used, Resources::kNames[Resources::kBilling]);
     if (unit_s != 0) usage[{intern(row.user), known(row.account)}] += static_cast<double>(unit_s);
   }
+  before_ledger_.each(page.now_ms, [&](const Member& who, double unit_s) {
+    if (reset.count(who) == 0 && reset.count({0, who.account}) == 0) usage[who] += unit_s;
+  });
   fair_share_.set_usage(usage, page.now_ms);
 }
 
