@@ -76,6 +76,7 @@ void failovers(Run* run);       // rows_failover.cc
 void suspicions(Run* run);      // rows_failover.cc
 void many_jobs(Run* run);       // rows_queue.cc: memory, listing, failover with much memory
 void large_history(Run* run);   // rows_history.cc
+void yearly_report(Run* run);   // rows_usage.cc
 void whole_jobs(Run* run);      // rows_jobs.cc: submit -> running, end to end
 void many_hosts(Run* run);      // rows_hosts.cc
 void recoveries(Run* run);      // rows_recovery.cc

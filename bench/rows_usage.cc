@@ -1,0 +1,113 @@
+// A year's usage report. The controller starts from a snapshot that holds a generated ledger.
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "bench/bench.h"
+#include "bench/year_of_usage.h"
+#include "controller/consensus/snapshots/backup_file.h"
+#include "controller/history/store.h"
+#include "controller/saved_state/state_codec.h"
+#include "controller/state/snapshot.h"
+#include "e2e/cluster/run.h"
+#include "libxce/base/status_macros.h"
+#include "nlohmann/json.hpp"
+
+namespace xce::bench {
+namespace {
+
+constexpr double kTargetReportMs = 1000;
+
+state::LedgerTime start_of_year(absl::CivilYear year) {
+  return state::ledger_time(absl::ToUnixMillis(absl::FromCivil(year, absl::UTCTimeZone())));
+}
+
+absl::StatusOr<std::unique_ptr<state::State>> state_with_ledger(const state::Ledger& ledger) {
+  state::SavedTotals totals;
+  totals.version = own_version();
+  totals.applied = 1000;
+  totals.now_ms = absl::ToUnixMillis(absl::Now());
+  totals.ledger = ledger.head();
+  state::StateBuilder builder;
+  builder.totals(totals);
+  builder.queue(state::State().queues().at("default"));
+  for (const auto& [key, line] : ledger.lines()) builder.ledger_line(key, line);
+  return builder.finish();
+}
+
+absl::Status restart_with_ledger(Cluster* cluster, const state::Ledger& ledger) {
+  ASSIGN_OR_RETURN(const auto filled, state_with_ledger(ledger));
+  cluster->controller(0).terminate();
+  cluster->lose_disk(0);
+  const std::string address = cluster->address(0);
+  const size_t colon = address.rfind(':');
+  consensus::Founding founding;
+  founding.data_dir = cluster->data_dir(0);
+  founding.self = founding.term = 1;
+  founding.host = address.substr(0, colon);
+  founding.port = static_cast<uint16_t>(std::stoi(address.substr(colon + 1)));
+  founding.index = filled->applied();
+  const auto save = [&](const auto& write) {
+    const auto store = history::Store::open(founding.data_dir + "/history", /*max_jobs=*/0);
+    return store.ok() && (*store)->write({}, founding.index).ok() && (*store)->sync().ok() &&
+           service::save_state(*filled, write);
+  };
+  RETURN_IF_ERROR(consensus::found_with_state(nullptr, founding, save));
+  RETURN_IF_ERROR(cluster->start_controller(0));
+  cluster->use_masters({0});  // forgets the ID of the earlier cluster
+  return cluster->wait_primary(-1, milliseconds(60000)) < 0
+             ? absl::UnavailableError(cluster->log_tails())
+             : absl::OkStatus();
+}
+
+bool report_has_totals(const std::string& text, uint64_t jobs, uint64_t cpu_s) {
+  auto report = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  return report.is_object() && report["total"]["jobs"] == jobs &&
+         report["total"]["used_s"]["cpu"] == cpu_s;
+}
+
+}  // namespace
+
+void yearly_report(Run* run) {
+  if (!run->settings.wants({"report"})) return;
+  ClusterOptions options;
+  options.controllers = 1;
+  const auto cluster = run->cluster(options);
+  if (cluster == nullptr) return;
+  const uint64_t jobs = run->settings.pick(100'000, 5'000'000, 5'000'000);
+  note(absl::StrCat("a ledger of ", jobs, " jobs"));
+  const absl::CivilYear year = absl::ToCivilYear(absl::Now(), absl::UTCTimeZone()) - 1;
+  state::Ledger ledger;
+  const uint64_t cpu_s = charge_year(jobs, {start_of_year(year), start_of_year(year + 1)}, &ledger);
+  if (const absl::Status status = restart_with_ledger(cluster.get(), ledger); !status.ok())
+    return run->failed("no controller with a large ledger: " + status.ToString());
+
+  const e2e::ClientTls tls = cluster->user_certificate();
+  const std::vector<std::string> env = {"XCE_MASTERS=" + cluster->masters(), "XCE_TLS_CA=" + tls.ca,
+                                        "XCE_TLS_CERT=" + tls.cert, "XCE_TLS_KEY=" + tls.key,
+                                        "TZ=UTC"};
+  Samples times;
+  for (int round = 0; round < run->settings.pick(3, 11, 31); ++round) {
+    const auto begin = Clock::now();
+    const e2e::Finished done =
+        e2e::run("cli/xce", {"report", "--year", absl::StrCat(year.year()), "--json"}, env);
+    times.add(since_us(begin));
+    if (done.code != 0 || !report_has_totals(done.out, jobs, cpu_s))
+      return run->failed("wrong usage report: " + done.err + done.out.substr(0, 1000));
+  }
+  Row row{"report", absl::StrCat("xce report for a year of ", jobs, " jobs (p50)"),
+          times.quantile(0.5) / 1000, "ms"};
+  row.detail = absl::StrCat("longest ", ms(times.quantile(1)), "; the ledger has ",
+                            ledger.lines().size(), " lines and ", ledger.points(), " points");
+  row.target = absl::StrCat("<= ", kTargetReportMs, " ms");
+  row.met = row.value <= kTargetReportMs;
+  row.bound = "summing the points of the ledger";
+  run->report.add(std::move(row));
+}
+
+}  // namespace xce::bench
