@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -197,19 +196,18 @@ bool lacks_queue_hosts(const Reason& reason) {
 }
 
 // As in Slurm, only the front of a queue waits for resources: its first job, and the tasks of the
-// same array that follow it directly. The other jobs wait for their turn.
+// same array that were queued with it. The other jobs wait for their turn.
 class QueueFront {
  public:
   // Turns the reason of a class into that of one job. Call it in the order of a ClassWalk.
   Reason reason_of(const JobRecord& job, const Reason& reason) {
     if (reason.why != Why::kResources && !lacks_queue_hosts(reason)) return reason;
-    if (!array_id_) {
-      array_id_ = job.array_id;
+    if (first_ == nullptr) {
+      first_ = &job;
       return reason;
     }
-    const Arrival arrival = job.key.requeued.arrival(job.id);
-    if (job.array_id == 0 || job.array_id != *array_id_) end_ = std::min(end_, arrival);
-    const bool in_front = arrival < end_;
+    const bool in_front = job.array_id != 0 && job.array_id == first_->array_id &&
+                          job.key.requeued.behind_job == first_->key.requeued.behind_job;
     const CodedText& words = reason.words;
     if (reason.why == Why::kResources) return {in_front ? Why::kResources : Why::kPriority, words};
     // Clients warn about Why::kNoHost, so only the code changes.
@@ -218,8 +216,7 @@ class QueueFront {
   }
 
  private:
-  std::optional<JobId> array_id_;  // of the first job
-  Arrival end_{UINT64_MAX, 0, 0};  // of the first job that is not of that array
+  const JobRecord* first_ = nullptr;
 };
 
 // Collects the changes of one pass.
