@@ -12,7 +12,7 @@ namespace xce::bench {
 uint64_t charge_year(uint64_t jobs, state::LedgerSpan year, state::Ledger* ledger) {
   using state::LedgerLine;
   using state::LedgerTime;
-  constexpr uint32_t kYearUsers = 500, kYearAccounts = 50, kMaxRunS = 4 * 3600, kMaxArrayTasks = 39;
+  constexpr uint32_t kYearUsers = 500, kYearAccounts = 50, kMaxRunS = 4 * 3600, kMaxArrayTasks = 79;
   std::mt19937 random(jobs);
   const auto below = [&random](uint32_t end) { return static_cast<uint32_t>(random() % end); };
   using End = std::pair<LedgerTime, JobId>;
@@ -39,7 +39,7 @@ uint64_t charge_year(uint64_t jobs, state::LedgerSpan year, state::Ledger* ledge
     std::vector<Alloc> allocs = {{"node", 1 + below(16), 4096, {}}};
     if (gpu) allocs[0].gres = std::vector<Gres>{{"gpu:a100", 1}};
     for (uint32_t tasks = 1 + below(kMaxArrayTasks); tasks > 0 && id <= jobs; --tasks, ++id) {
-      const uint32_t run_s = usual_run_s + below(60);
+      const uint32_t run_s = usual_run_s + below(2);
       ledger->start(id, key, "", allocs, now);
       ledger->count_placement(id, true, below(3600));
       ends.emplace(now + run_s, id);
