@@ -143,5 +143,17 @@ TEST_F(UsageLedger, SumsFurtherUsersInOneRowAndReadsInPages) {
   EXPECT_EQ(total_s, kMaxLedgerLines + 3);
 }
 
+TEST_F(UsageLedger, OnlyFairShareSeesAResetOfEarlierUsage) {
+  LedgerHead head;
+  head.began_ms = 1000;
+  ledger_.restore(head);
+  ledger_.reset("lab", "", kJanuary);
+  EXPECT_TRUE(read(0, 0).rows.empty());
+  const LedgerPage page = read(0, 0, kDay);
+  ASSERT_EQ(page.rows.size(), 1U);
+  EXPECT_EQ(page.rows[0].account, "lab");
+  EXPECT_EQ(page.rows[0].queue, "");
+}
+
 }  // namespace
 }  // namespace xce::state

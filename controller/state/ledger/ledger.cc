@@ -149,6 +149,10 @@ Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Releas
 }
 
 void Ledger::reset(const std::string& account, const std::string& user, LedgerTime now) {
+  // A line without a queue records that the usage from before the ledger is reset, too.
+  if (head_.began_ms != 0 && lines_.size() < kMaxLedgerLines &&
+      account.size() + user.size() <= kMaxLedgerKeyBytes)
+    lines_.try_emplace({account, user, ""});
   for (auto it = lines_.lower_bound({account, user, ""});
        it != lines_.end() && it->first.account == account &&
        (user.empty() || it->first.user == user);

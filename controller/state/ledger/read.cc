@@ -84,7 +84,8 @@ LedgerPage read_ledger(const Ledger& ledger, const LedgerQuery& query, int64_t n
     for (const LedgerSeries& series : line.columns)
       cost += series.size() * (query.half_life_s == 0 ? 1 : kDecayedPointCost);
     LedgerRow row = row_of_line(key, line, page, query.half_life_s);
-    if (!row.used.empty() || row.attempts != 0) page.rows.push_back(std::move(row));
+    const bool marks_reset = key.queue.empty() && query.half_life_s != 0;
+    if (!row.used.empty() || row.attempts != 0 || marks_reset) page.rows.push_back(std::move(row));
   }
   if (it != ledger.lines().end()) *position = it->first;
   return page;
