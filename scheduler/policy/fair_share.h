@@ -36,10 +36,10 @@ class FairShare {
   void set_usage(const std::map<Member, double>& usage, int64_t at_ms);
   // A job of this member holds this number of billing units since from_ms.
   void start(const Member& who, uint32_t units, int64_t from_ms);
-  // A job that was told to have started holds them no longer since until_ms; the same units
+  // A job that was passed to start() releases its units at until_ms; pass the same units
   // as at its start. With until_ms == from_ms it is as if it had never run.
   void end(const Member& who, uint32_t units, int64_t until_ms);
-  // Decayed usage at that time (never earlier than what was told last).
+  // Decayed usage at that time (never earlier than the last change).
   double usage(const Member& who, int64_t now_ms) const;
   // The same of a user in all accounts together.
   double usage_of_user(NameId user, int64_t now_ms) const;
