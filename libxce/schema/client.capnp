@@ -324,6 +324,8 @@ struct AttemptLog {
   resumedAtMs @29 :Int64 $since("0.5") $public;  # when an administrator's suspension was last lifted
   lentAtMs @30 :Int64 $since("0.5") $public;  # when it last began to lend CPUs
   lentCpus @31 :List(UInt32) $since("0.5") $public;  # per allocation, the CPUs that other jobs may use; empty: none
+  behindJob @32 :UInt64 $since("0.5") $public;  # it waits as if it had been submitted just after this job; 0: by its own ID
+  adminTimeLimit @33 :Bool $since("0.5") $public;  # an administrator chose its time limit, so its queue's maximum does not delay it
 }
 
 # What few jobs ask for.
@@ -790,7 +792,7 @@ struct LedgerQuery {
 struct LedgerRow {
   account @0 :Text;                   # "": jobs without an account
   user @1 :Text;
-  queue @2 :Text;
+  queue @2 :Text;                     # "", only with halfLifeS: the usage before beganMs of this user, or of all ("") was reset
   used @3 :List(TimeUsed);
   failed @4 :List(TimeUsed);          # the part of `used` after the last checkpoint of attempts that failed, timed out or were lost
   preempted @5 :List(TimeUsed);       # the same for preempted attempts

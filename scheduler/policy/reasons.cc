@@ -1,6 +1,7 @@
 #include "scheduler/policy/reasons.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -61,6 +62,7 @@ struct Survey {  // of the usable hosts
   size_t capable_but_away = 0;
   size_t reserved = 0;  // capable hosts, free or busy, that are wholly reserved for others
   const HostReservation* reserved_by = nullptr;
+  size_t of_queue = 0, usable_of_queue = 0;
   const HostReservation* kept = nullptr;  // what keeps the job off a host that is free
   Amounts largest;                        // totals, each the largest of any usable host
   Amounts largest_free;                   // of capable hosts
@@ -83,6 +85,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
   for (const auto& [name, host] : pool.hosts()) {
     if (!host.joined) continue;
     ++s.joined;
+    if (where.is_in_queue(host)) ++s.of_queue;
     const uint32_t could = where.allows(host) ? asks.tasks_in(host.total, host.total, true) : 0;
     if (!host.usable()) {
       ++(host.state == HostState::kUnreachable ? s.unreachable : s.drained);
@@ -90,6 +93,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
       continue;
     }
     ++s.usable;
+    if (where.is_in_queue(host)) ++s.usable_of_queue;
     if (!where.allows(host)) continue;
     ++s.allowed;
     raise(&s.largest, host.total, need);
@@ -198,6 +202,34 @@ CodedText license_words(const HostSlot& licenses, const Need& need) {
   return {};
 }
 
+bool lacks_queue_hosts(const Reason& reason) {
+  return reason.words.is(code::kNoHostAcceptingJobs, code::kQueueHostsUnavailable);
+}
+
+// As in Slurm, only the front of a queue waits for resources: its first job, and the tasks of the
+// same array that were queued with it. The other jobs wait for their turn.
+class QueueFront {
+ public:
+  // Turns the reason of a class into that of one job. Call it in the order of a ClassWalk.
+  Reason reason_of(const JobRecord& job, const Reason& reason) {
+    if (reason.why != Why::kResources && !lacks_queue_hosts(reason)) return reason;
+    if (first_ == nullptr) {
+      first_ = &job;
+      return reason;
+    }
+    const bool in_front = job.array_id != 0 && job.array_id == first_->array_id &&
+                          job.key.requeued.behind_job == first_->key.requeued.behind_job;
+    const CodedText& words = reason.words;
+    if (reason.why == Why::kResources) return {in_front ? Why::kResources : Why::kPriority, words};
+    // Clients warn about Why::kNoHost, so only the code changes.
+    return {Why::kNoHost, in_front ? code::kHostsUnavailableBehindTasks(words.code(), words)
+                                   : code::kHostsUnavailableBehindJobs(words.code(), words)};
+  }
+
+ private:
+  const JobRecord* first_ = nullptr;
+};
+
 // Collects the changes of one pass.
 class Pass {
  public:
@@ -215,7 +247,8 @@ class Pass {
     // Only the text is compared, because a cluster of an older version drops the code.
     const uint64_t hash = fnv1a(reason.words.text());
     if (hash == job->reason_hash && reason.why == job->why) return true;
-    if (!repeat_at_once && reason.why == job->why && now_ms_ - job->reason_ms < limits_.repeat_ms)
+    if (!repeat_at_once && job->reason_hash != 0 && reason.why == job->why &&
+        now_ms_ - job->reason_ms < limits_.repeat_ms)
       return true;
     if (full()) return false;
     // Of a job that nobody knows any more it cannot be said what became of it.
@@ -253,6 +286,7 @@ class Pass {
   void in_line() {
     ClassWalk walk(view_, now_ms_);
     JobId first_in_line = 0;
+    std::map<NameId, QueueFront> fronts;
     size_t jobs = 0, looks = 0;
     while (jobs < limits_.max_jobs && looks < limits_.max_looks) {
       const JobClass* cls = walk.next();
@@ -267,10 +301,12 @@ class Pass {
       // One kind of job must not use up the room of all others.
       const size_t most =
           std::min<size_t>(limits_.max_jobs - jobs, std::max<size_t>(limits_.max_jobs / 4, 1));
+      const bool changes_rarely = reason.why == Why::kQueueStopped || lacks_queue_hosts(reason);
       size_t told = 0;
       for (const auto& [id, tasks] : cls->waiting) {
         if (told++ == most) break;
-        if (id != first_in_line && !offer(id, reason)) return;
+        const Reason own = fronts[cls->key->queue].reason_of(*view_.find(id), reason);
+        if (id != first_in_line && !offer(id, own, changes_rarely)) return;
       }
       jobs += std::max<size_t>(told, 1);
     }
@@ -313,6 +349,10 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
   if (s.joined == 0) return {Why::kNoHost, code::kNoHostJoined()};
   if (s.usable == 0)
     return {Why::kNoHost, code::kNoHostAcceptingJobs(s.drained, s.unreachable, away_words(s))};
+  if (s.usable_of_queue < key.nodes && s.capable + s.capable_but_away >= key.nodes) {
+    return {Why::kNoHost,
+            code::kQueueHostsUnavailable(view.name(key.queue), s.usable_of_queue, s.of_queue)};
+  }
   if (s.allowed == 0)
     return {Why::kNoHost, s.capable_but_away == 0 ? code::kNoHostMatches()
                                                   : code::kRequestedHostsUnavailable(

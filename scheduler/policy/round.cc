@@ -13,7 +13,7 @@
 namespace xce::sched {
 namespace {
 
-// What a start counts for its user's fair share, a cpu, in the round that makes it: so that one
+// What a start counts for its user's fair share, per unit, in the round that makes it: so that one
 // round over an empty cluster does not give all of it to one user.
 constexpr double kChargeAtStartS = 60;
 
@@ -33,8 +33,8 @@ void ClassWalk::advance(size_t cursor) {
   Cursor& c = cursors_[cursor];
   const JobClass* cls = view_.ready().next(c.line, &c.at);
   if (cls == nullptr) return;
-  turns_.push(Turn{c.precedence, c.at.negated_priority, tree_.rank(c.line.member), c.at.id, cursor,
-                   cls, false});
+  turns_.push(Turn{c.precedence, c.at.negated_priority, tree_.rank(c.line.member),
+                   cls->waiting.begin()->first, cursor, cls, false, c.at.arrival});
 }
 
 const JobClass* ClassWalk::next() {
@@ -70,12 +70,15 @@ void ClassWalk::follow() {
   else
     return;
   turn.follower = true;
+  turn.arrival = turn.cls->key->requeued.arrival(turn.id);
   turns_.push(turn);
 }
 
-void ClassWalk::charge(uint32_t cpus) {
+void ClassWalk::charge(const std::vector<Alloc>& allocs) {
   charged_ = view_.fair_share().on();
-  tree_.charge(cursors_[last_.cursor].line.member, kChargeAtStartS * cpus);
+  if (!charged_) return;
+  const Line& line = cursors_[last_.cursor].line;
+  tree_.charge(line.member, kChargeAtStartS * view_.billing_units(line.queue, allocs));
 }
 
 namespace {
@@ -251,13 +254,11 @@ class Round {
   void start(const ClassKey& key, const std::vector<Share>& hosts) {
     Dispatch dispatch;
     dispatch.job = walk_.id();
-    uint32_t cpus = 0;
     for (const Share& share : hosts) {
       dispatch.allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
-      cpus += dispatch.allocs.back().cpus;
       if (claimed_) claimed_->use(*share.host, key.of(share.tasks));
     }
-    walk_.charge(cpus);
+    walk_.charge(dispatch.allocs);
     if (plan_ ? plan_->reservations() > result_.dispatches.size() + 1 : promise_.made())
       ++result_.backfilled;
     view_.start_locally(dispatch.job, std::move(dispatch.allocs), now_ms_);

@@ -22,6 +22,13 @@ JobSpec without_avoided_hosts(const Job& job) {
   return spec;
 }
 
+// Jobs that are preempted together stay in the order of their IDs, whichever of them ends first.
+Requeued requeued_of(const AttemptLog& log) {
+  if (log.behind_job == 0) return {};
+  const bool on_request = !log.earlier.empty() && log.earlier.back().stop == StopCause::kRequeued;
+  return {log.behind_job, on_request ? log.earlier.back().end_ms / 1000 : 0};
+}
+
 uint32_t held_seconds(const Job& job, int64_t now_ms) {
   const int64_t since_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
   if (!has_hosts(job.state) || since_ms == 0) return 0;
@@ -71,6 +78,8 @@ void View::fill(JobRecord* record, const Job& job) {
                                               : class_of(without_avoided_hosts(job), true, resumes);
   record->key.limited_array = spec.array_limit > 0 ? job.array_id : 0;
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
+  record->key.admin_time_limit = job.attempts->admin_time_limit;
+  record->key.requeued = requeued_of(job.attempts);
   record->dead_dependency = spec.options->dead_dependency;
   record->state = job.state;
   record->attempt = job.attempt;
@@ -199,7 +208,7 @@ void View::put_alive(const Job& job, JobId first, JobId end) {
   count_tasks(record, 1);
   wait_for(&record, job);
   place(&record);
-  charge(&record);
+  update_charge(&record, job);
   if (record.waits && !record.waits->partners().empty()) {
     Dependency which;
     JobFate fate;
@@ -234,17 +243,6 @@ void View::put_ended(JobId first, JobId end, const JobFate& fate, Index modify_i
   for (const uint64_t name_key : names) reconsider_singletons(name_key);
   fates_changed(first, end);
   fate_changed(fate.array_id);
-}
-
-void View::put_past(const Job& job) {
-  if (!is_ended(job.state) || knows(job.id) || job.spec.step) return;
-  if (job.start_ms <= 0 || job.end_ms <= job.start_ms) return;
-  const Member who{intern(job.spec.user), known(job.spec.account)};
-  note_run(who.user, job.end_ms - job.start_ms);
-  uint32_t cpus = 0;
-  for (const Alloc& alloc : job.allocs) cpus += alloc.cpus;
-  fair_share_.start(who, cpus, job.start_ms);
-  fair_share_.end(who, cpus, job.end_ms);
 }
 
 // A record that reaches over this id becomes two, of which the second begins with it.

@@ -44,6 +44,18 @@ Why why_of(const Job& job) {
   }
 }
 
+const char* queue_limit_word(const CodedText& reason) {
+  if (reason.is(code::kOverJobTimeLimit)) return "PartitionTimeLimit";
+  return reason.is(code::kOverJobHostLimit) ? "PartitionNodeLimit" : "QOSMaxJobsPerUserLimit";
+}
+
+const char* no_host_word(const Job& job) {
+  if (job.reason.is(code::kHostsUnavailableBehindJobs)) return "Priority";
+  return waits_for_queue_hosts(job) || job.reason.is(code::kHostsUnavailableBehindTasks)
+             ? "Resources"
+             : "ReqNodeNotAvail";
+}
+
 // The endings of Slurm's words for limits, by the placeholder in a code's row and its `resource`.
 constexpr struct {
   std::string_view placeholder, resource;
@@ -98,8 +110,9 @@ std::string reason_word(const Job& job) {
     case Why::kResources: return "Resources";
     case Why::kPriority: return "Priority";
     case Why::kArrayLimit: return "JobArrayTaskLimit";
-    case Why::kQueueStopped: return "PartitionInactive";
-    case Why::kQueueLimit: return "QOSMaxJobsPerUserLimit";
+    case Why::kQueueStopped:
+      return job.reason.is(code::kWaitingForInactiveQueue) ? "PartitionInactive" : "PartitionDown";
+    case Why::kQueueLimit: return queue_limit_word(job.reason);
     case Why::kAccountLimit:
     case Why::kQosLimit: return limit_word(job);
     case Why::kLicense: return "Licenses";
@@ -109,7 +122,7 @@ std::string reason_word(const Job& job) {
       if (job.reason.is(code::kHostsReservedUntil, code::kHostsReservedFrom))
         return "ReqNodeNotAvail, May be reserved for other job";
       return "Reservation";
-    case Why::kNoHost: return "ReqNodeNotAvail";
+    case Why::kNoHost: return no_host_word(job);
     case Why::kExitCode:
     case Why::kProcesses: return "NonZeroExitCode";
     case Why::kSignal:
@@ -120,6 +133,11 @@ std::string reason_word(const Job& job) {
     case Why::kHostLost: return "NodeDown";
     default: return "None";
   }
+}
+
+bool waits_for_queue_hosts(const Job& job) {
+  return job.why == Why::kNoHost &&
+         job.reason.is(code::kNoHostAcceptingJobs, code::kQueueHostsUnavailable);
 }
 
 std::string specific_refusal_words(const absl::Status& status) {
