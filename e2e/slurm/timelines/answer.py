@@ -85,14 +85,6 @@ def usage_verdict(reported: str, attempts: list[tuple[int, int]]) -> str:
     return "more than in sacct" if excess > 0 else "less than in sacct"
 
 
-def with_exact_bill(timeline: Timeline) -> Timeline:
-    """What XCE must answer. Slurm's sreport loses some jobs, such as those held while running."""
-    return [
-        (event, got | {key: EXACT for key in got if key.startswith("sreport ")})
-        for event, got in timeline
-    ]
-
-
 def is_passing(answer: Answer) -> bool:
     """Whether the answer shows a state that should change without another event."""
     hooks = " ".join(value for key, value in answer.items() if key.startswith("hook "))

@@ -3,6 +3,7 @@
 
 import unittest
 
+import accepted
 import answer
 import report
 
@@ -28,7 +29,29 @@ class AnswerTest(unittest.TestCase):
 
     def test_xce_may_not_lose_the_usage_that_slurm_loses(self) -> None:
         slurm = [("bill", {"sreport Used T|": "less than in sacct"})]
-        self.assertIn("sreport", report.describe(answer.with_exact_bill(slurm), slurm))
+        self.assertIn("sreport", report.describe(accepted.expected(slurm), slurm))
+
+    def test_only_a_reason_that_cannot_apply_becomes_priority(self) -> None:
+        def reason(event: str, slurm: str, others: answer.Answer) -> str:
+            found = others | {"squeue State c_2": "PENDING", "squeue Reason c_2": slurm}
+            return accepted.expected([(event, found)])[0][1]["squeue Reason c_2"]
+
+        front = {"squeue State b": "PENDING", "squeue Reason b": "Resources"}
+        hosts, throttle = "ReqNodeNotAvail, Reserved for maintenance", "JobArrayTaskLimit"
+        self.assertEqual(reason("unreserve", hosts, front), "Priority")
+        self.assertEqual(reason("x", throttle, front), "Priority")
+        self.assertEqual(reason("reserve Users=a", hosts, front), hosts)
+        self.assertEqual(reason("unreserve", hosts, {}), hosts)
+        self.assertEqual(reason("x", throttle, front | {"squeue State c_1": "RUNNING"}), throttle)
+        self.assertEqual(reason("x", "Dependency", front), "Dependency")
+
+    def test_a_task_that_slurm_loses_has_exactly_one_right_row(self) -> None:
+        first, last = accepted.expected([("x", {"squeue State a_2": "PENDING"}), ("y", {})])
+        self.assertEqual(first[1]["sacct State a_2"], "PENDING")
+        right = {"sacct State a_2": "CANCELLED by 0", "sacct ExitCode a_2": "0:0"}
+        self.assertEqual(report.describe([last], [("y", right)]), "")
+        for wrong in ({}, right | {"sacct State a_2": "FAILED"}):
+            self.assertIn("sacct State", report.describe([last], [("y", wrong)]))
 
     def test_a_running_job_is_awaited_until_its_script_runs(self) -> None:
         self.assertTrue(answer.is_passing({"squeue State a": "RUNNING"}))

@@ -9,9 +9,10 @@ import pathlib
 import subprocess
 import sys
 
+import accepted
 import clusters
 import report
-from answer import Timeline, with_exact_bill
+from answer import Timeline
 
 FOLDER = clusters.HERE / "recorded"
 PATIENCE_S = 60  # only a failure waits this long
@@ -19,7 +20,7 @@ PATIENCE_S = 60  # only a failure waits this long
 
 def record(timelines: dict[int, Timeline]) -> None:
     for seed, timeline in timelines.items():
-        lines = (json.dumps(pair, sort_keys=True) + "\n" for pair in with_exact_bill(timeline))
+        lines = (json.dumps(pair, sort_keys=True) + "\n" for pair in accepted.expected(timeline))
         (FOLDER / f"{seed}.jsonl").write_text("".join(lines))
 
 

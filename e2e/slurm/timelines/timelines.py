@@ -10,10 +10,11 @@ import subprocess
 import sys
 import zlib
 
+import accepted
 import clusters
 import replay
 import report
-from answer import Timeline, with_exact_bill
+from answer import Timeline
 
 BUILT = clusters.HERE.parents[2] / "bazel-bin"
 # The files on which Slurm's answers depend.
@@ -61,11 +62,13 @@ def main() -> int:
     cluster = clusters.slurm(arguments.slurm) if arguments.self_check else clusters.xce(BUILT)
     options = f"--slurm {arguments.slurm}" + " --self-check" * arguments.self_check
     kinds = collections.defaultdict(list)
-    failed = 0
+    failed = corrected = 0
     for i in range(0, len(seeds), arguments.at_once):
         expected = reference(arguments.slurm, seeds[i : i + arguments.at_once], arguments.fresh)
         if not arguments.self_check:
-            expected = {seed: with_exact_bill(timeline) for seed, timeline in expected.items()}
+            for seed, timeline in expected.items():
+                expected[seed] = accepted.expected(timeline)
+                corrected += expected[seed] != [tuple(pair) for pair in timeline]
         for seed, got in clusters.play(cluster, expected).items():
             if text := report.describe(expected[seed], got):
                 failed += 1
@@ -74,6 +77,7 @@ def main() -> int:
                 kinds[kind].append(seed)
     for kind, found in sorted(kinds.items()):
         print(f"{len(found):6} differ in {kind}, first seed {found[0]}")
+    print(f"{corrected:6} have a documented difference")
     print(f"{len(seeds) - failed} passed, {failed} failed")
     return 1 if failed else 0
 
