@@ -102,6 +102,8 @@ HostAttrs host_attrs(const Options& options, uint64_t worker, const Processors* 
   host.cpus = options.cpus;
   host.memory_mb = options.memory_mb;
   host.features = options.features;
+  host.has_prolog = !options.prolog.empty();
+  host.has_epilog = !options.epilog.empty();
   const auto shape = processors ? processors->shape() : Processors::Shape{1, options.cpus, 1};
   host.sockets = shape.sockets;
   host.cores = shape.cores;

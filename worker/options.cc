@@ -181,7 +181,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--site-timeout-s", o.site_timeout_s,
                  "timeout for the prolog, epilog and health check, in seconds. If one of them "
                  "fails or times out, the host is drained; after a failed prolog, the job is also "
-                 "requeued")
+                 "held")
       ->check(CLI::Range(1, 24 * 3600))
       ->capture_default_str();
   app.add_option("--hello-interval-ms", o.hello_interval_ms,

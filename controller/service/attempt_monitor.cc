@@ -91,7 +91,7 @@ void AttemptMonitor::scan(uint64_t now_ms, int64_t time_ms, std::vector<Op>* ops
 void AttemptMonitor::scan_job(const Job& job) {
   JobTimers& timers = timers_of(job, now_ms_);
   const AttemptLog& log = job.attempts;
-  if (log.lease_ms != 0) {
+  if (log.lease_ms != 0 && !is_completing(job)) {
     for (const Alloc& alloc : job.allocs) {
       ShortLease& lease = short_leases_[alloc.host];
       lease.length_ms = std::max(lease.length_ms, log.lease_ms);

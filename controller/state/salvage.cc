@@ -85,8 +85,11 @@ class Mender final : public StateBuilder {
     lost_->push_back(absl::StrCat("the default queue; queue ", queue.name, " is now the default"));
   }
   void host(const Host& host, bool shrunk, JobId holder) override {
-    StateBuilder::host(there_.hosts.at(host.attrs.name), shrunk,
-                       there_.holding.count(holder) != 0 ? holder : 0);
+    Host counted = there_.hosts.at(host.attrs.name);
+    counted.completing.clear();
+    for (const CompletingJob& each : host.completing)
+      if (there_.holding.count(each.job) != 0) counted.completing.push_back(each);
+    StateBuilder::host(counted, shrunk, there_.holding.count(holder) != 0 ? holder : 0);
   }
   void job(const Job& from, bool requeue_wanted) override {
     if (has_hosts(from.state) && there_.holding.count(from.id) == 0) {

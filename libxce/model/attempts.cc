@@ -40,6 +40,7 @@ Attempt current_attempt(const Job& job) {
   attempt.number = job.attempt;
   attempt.hosts = shortened(fold(hosts));
   attempt.host_count = static_cast<uint32_t>(hosts.size());
+  attempt.placed_ms = job.placed_ms;
   attempt.start_ms = job.start_ms;
   attempt.end_ms = job.end_ms;
   attempt.state = job.state;

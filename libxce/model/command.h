@@ -301,6 +301,8 @@ struct Report {  // of a worker: see client.capnp
   std::string stdout_file, stderr_file;
   Why why = Why::kNone;
   Rare<OutputStart> output_start;  // of kStart
+  SiteEvent site_event = SiteEvent::kNone;
+  JobId site_job = 0;
 };
 #define XCE_REPORT_FIELDS(F) \
   F(outbox_seq, OutboxSeq)   \
@@ -316,6 +318,8 @@ struct Report {  // of a worker: see client.capnp
   F(stdout_file, StdoutFile) \
   F(stderr_file, StderrFile) \
   F(why, Why)                \
+  F(site_event, SiteEvent)   \
+  F(site_job, SiteJob)       \
   F(output_start, OutputStart)
 
 struct Notify {

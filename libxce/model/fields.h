@@ -37,6 +37,7 @@
   S(Enforcement, XCE_ENFORCEMENT_FIELDS)                \
   S(HostAttrs, XCE_HOST_ATTRS_FIELDS)                   \
   S(HostLoss, XCE_HOST_LOSS_FIELDS)                     \
+  S(CompletingJob, XCE_COMPLETING_JOB_FIELDS)           \
   S(UnfencedRun, XCE_UNFENCED_RUN_FIELDS)               \
   S(Host, XCE_HOST_FIELDS)                              \
   S(Queue, XCE_QUEUE_FIELDS)                            \

@@ -33,6 +33,7 @@ struct HostAttrs {
   Rare<Enforcement> enforces;                    // empty: not reported
   uint32_t tmp_mb = 0;                           // size of /tmp; 0: unknown
   uint64_t data_dir_id = 0;  // changes when the worker's data directory is lost; 0: unknown
+  bool has_prolog = false, has_epilog = false;
 };
 #define XCE_HOST_ATTRS_FIELDS(F) \
   F(name, Name)                  \
@@ -50,6 +51,8 @@ struct HostAttrs {
   F(cores, Cores)                \
   F(threads, Threads)            \
   F(tmp_mb, TmpMb)               \
+  F(has_prolog, HasProlog)       \
+  F(has_epilog, HasEpilog)       \
   F(data_dir_id, DataDirId)
 
 struct HostLoss {  // an outage of a host, and the first attempt that it ended
@@ -69,6 +72,14 @@ struct UnfencedRun {
 #define XCE_UNFENCED_RUN_FIELDS(F) \
   F(job, JobId) F(attempt, Attempt) F(step, StepId) F(name_hash, NameHash)
 
+// A job that keeps its share of a host only until its epilogs have ended.
+struct CompletingJob {
+  JobId job = 0;
+  uint32_t cpus = 0;
+  bool awaited = false;  // it waits for this host's epilog
+};
+#define XCE_COMPLETING_JOB_FIELDS(F) F(job, JobId) F(cpus, Cpus) F(awaited, Awaited)
+
 struct Host {
   HostAttrs attrs;
   HostState state = HostState::kUp;
@@ -87,6 +98,7 @@ struct Host {
   uint32_t drain_after = 0;     // number of losses in 24 hours that drains it; 0: never
   int64_t unreachable_ms = 0;   // when it became unreachable; 0: it is reachable
   std::vector<HostLoss> losses;
+  std::vector<CompletingJob> completing;
   std::vector<UnfencedRun> unfenced;
 };
 #define XCE_HOST_FIELDS(F)         \
@@ -107,6 +119,7 @@ struct Host {
   F(drain_after, DrainAfter)       \
   F(unreachable_ms, UnreachableMs) \
   F(losses, Losses)                \
+  F(completing, Completing)        \
   F(unfenced, Unfenced)
 
 struct Queue {

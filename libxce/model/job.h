@@ -300,6 +300,7 @@ struct Attempt {
   Rare<TaskFailure> first_failure;
   Rare<OutputStart> output_start;
   uint64_t suspended_ms = 0;
+  int64_t placed_ms = 0;
 };
 #define XCE_ATTEMPT_FIELDS(F)    \
   F(number, Number)              \
@@ -322,6 +323,7 @@ struct Attempt {
   F(checkpoint_ms, CheckpointMs) \
   F(first_failure, FirstFailure) \
   F(output_start, OutputStart)   \
+  F(placed_ms, PlacedMs)         \
   F(suspended_ms, SuspendedMs)
 
 // A job's earlier attempts, and the details of its current one. client.capnp documents the fields.
@@ -348,6 +350,7 @@ struct AttemptLog {
   Why outcome_why = Why::kNone;
   CodedText outcome_reason;
   int64_t outcome_ms = 0;
+  int64_t completing_ms = 0;
   bool unconfirmed = false;
   bool usage_has_steps = false;
   Usage script_usage;
@@ -383,6 +386,7 @@ struct AttemptLog {
   F(script_usage, ScriptUsage)             \
   F(first_failure, FirstFailure)           \
   F(output_start, OutputStart)             \
+  F(completing_ms, CompletingMs)           \
   F(avoided, Avoided)                      \
   F(expedited_ms, ExpeditedMs)             \
   F(predecessor, Predecessor)
@@ -479,6 +483,9 @@ struct Job {
   F(placed_ms, PlacedMs)
 
 static_assert(sizeof(Job) <= 544, "a million jobs wait in a cluster");
+
+// Whether the job's attempt has its result, and keeps its hosts only until its epilogs have ended.
+inline bool is_completing(const Job& job) { return job.attempts->completing_ms != 0; }
 
 // The same record for fewer of its tasks: `count` of them from the id `first` on.
 Job part_of(const Job& record, JobId first, uint32_t count);

@@ -87,6 +87,7 @@ enum class StopCause : uint8_t {
 };
 enum class ReservationAction : uint8_t { kCreate, kRemove };
 enum class NotifyKind : uint8_t { kStart, kFinish, kFail, kStop, kChkpt, kResumed };
+enum class SiteEvent : uint8_t { kNone, kPrologFailed, kEpilogFailed, kEpilogEnded };
 enum class DependencyKind : uint8_t {
   kAfter,
   kAfterOk,

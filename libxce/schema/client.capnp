@@ -182,6 +182,8 @@ struct HostAttrs {
   enforces @13 :Enforcement $since("0.4");
   tmpMb @14 :UInt32 $since("0.4");  # size of /tmp in MiB; 0: unknown
   dataDirId @15 :UInt64 $since("0.5");  # changes when the worker's data directory is lost; 0: unknown
+  hasProlog @16 :Bool $since("0.5");
+  hasEpilog @17 :Bool $since("0.5");    # its worker answers AttemptLog.completingMs with epilogEnded
 }
 
 struct Enforcement {         # how a host enforces each limit on its jobs; "": not reported
@@ -286,6 +288,7 @@ struct Attempt {
   outputStart @19 :OutputStart $since("0.5") $public;
   reasonCode @20 :Code $since("0.5") $public;
   suspendedMs @21 :UInt64 $since("0.5") $public;  # see AttemptLog
+  placedMs @22 :Int64 $since("0.5") $public;  # when it was given its hosts; 0: not known
 }
 enum StopCause { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
 
@@ -321,6 +324,7 @@ struct AttemptLog {
   outcomeReasonCode @26 :Code $since("0.5") $public;
   suspendedMs @27 :UInt64 $since("0.5") $public;  # the length of the attempt's finished pauses, which its time limit and its bill omit
   pausedAtMs @28 :Int64 $since("0.5") $public;  # when an administrator suspended it; 0: it is not paused
+  completingMs @29 :Int64 $since("0.5") $public;  # since when it only waits for epilogs; 0: it does not
 }
 
 # What few jobs ask for.
@@ -514,6 +518,11 @@ struct UnfencedRun {
   nameHash @3 :UInt64;       # of the job's user and name, for singleton dependencies
 }
 enum HostState { up @0; drained @1; unreachable @2; gone @3; }
+struct CompletingJob {
+  jobId @0 :UInt64;
+  cpus @1 :UInt32;           # that it holds on this host
+  awaited @2 :Bool;          # it waits for this host's epilog
+}
 struct Host {
   attrs @0 :HostAttrs;
   state @1 :HostState;
@@ -534,6 +543,7 @@ struct Host {
   losses @16 :List(HostLoss) $since("0.4");     # recent outages that ended an attempt, oldest first
   unfenced @17 :List(UnfencedRun) $since("0.5");  # what the controllers have given up there, and may still be running
   drainReasonCode @18 :Code $since("0.5");
+  completing @19 :List(CompletingJob) $since("0.5");  # those of runningJobs that only wait for epilogs
 }
 
 struct Queue {
@@ -819,6 +829,7 @@ struct Estimates { epoch @0 :UInt64; items @1 :List(Estimate); }
 enum MemberAction { add @0; remove @1; replace @2; transfer @3; }
 struct MemberCtrl { action @0 :MemberAction; nodeId @1 :UInt64; host @2 :Text; port @3 :UInt16; }
 
+enum SiteEvent { none @0; prologFailed @1; epilogFailed @2; epilogEnded @3; }
 enum NotifyKind { start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5; }
 struct Notify {
   host @0 :Text;
@@ -841,6 +852,9 @@ struct Report {
   why @12 :Why $since("0.3");
   outputStart @13 :OutputStart $since("0.5");   # of start
   messageCode @14 :Code $since("0.5");
+  # A report about a prolog or epilog has the kind chkpt and no jobId, so older controllers skip it.
+  siteEvent @15 :SiteEvent $since("0.5");
+  siteJob @16 :UInt64 $since("0.5");
 }
 
 struct BackupRead { id @0 :UInt64; offset @1 :UInt64; }
@@ -916,6 +930,7 @@ struct BackupPart {           # of the bytes of a backup; the answer to `backup`
   crc @5 :UInt32;             # CRC32C of all bytes up to the end of data
 }
 struct JobPage { jobs @0 :List(Job); nextAfterId @1 :UInt64; total @2 :UInt64; }   # nextAfterId 0: last page
+# active: a scheduler may dispatch; for a worker, the controllers act on Report.siteEvent.
 struct Joined { revision @0 :UInt64; epoch @1 :UInt64; active @2 :Bool; outboxApplied @3 :UInt64; }
 struct Submitted { jobId @0 :UInt64; count @1 :UInt32; existing @2 :Bool; }
 struct Node {

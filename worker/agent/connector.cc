@@ -166,7 +166,8 @@ int Connector::join(Index* revision) {
   if (status < 0) return status;
   spdlog::info("xcecd ready on {}", host.name);
   *revision = answer.revision;
-  supervisor_->post(JoinAnswered{answer.outbox_applied, answer.revision, host.fault});
+  supervisor_->post(
+      JoinAnswered{answer.outbox_applied, answer.revision, host.fault, answer.active});
   return 0;
 }
 

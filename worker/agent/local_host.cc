@@ -51,6 +51,8 @@ class LocalHost final : public JobHost {
   void wake() override;
   uint64_t random_number() override { return (uint64_t{random_()} << 32) | random_(); }
   std::string site_fault() override { return site_.fault(); }
+  bool owes_epilog(Key job) override { return site_.owes_epilog(job); }
+  std::vector<SiteFailure> take_site_failures() override { return site_.take_failures(); }
 
   std::optional<Lease> read_lease() override;
   void share_lease(const Lease& lease) override {

@@ -270,4 +270,15 @@ std::vector<Report> Outbox::unconfirmed_finals() const {
   return out;
 }
 
+std::vector<Report> Outbox::unconfirmed_site_failures() const {
+  std::vector<Report> out;
+  const absl::MutexLock lock(&mutex_);
+  for (const Report& report : reports_) {
+    const SiteEvent event = report.site_event;
+    if (event == SiteEvent::kPrologFailed || event == SiteEvent::kEpilogFailed)
+      out.push_back(report);
+  }
+  return out;
+}
+
 }  // namespace xce::worker

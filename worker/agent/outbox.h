@@ -69,6 +69,8 @@ class Outbox final : public Journal {
   std::map<Key, LaunchState> launches() const override;
   // Last reports that wait for confirmation.
   std::vector<Report> unconfirmed_finals() const override;
+  // The same for reports of failed prologs and epilogs.
+  std::vector<Report> unconfirmed_site_failures() const override;
 
  private:
   Outbox(std::unique_ptr<OutboxFile> file, size_t compact_bytes)

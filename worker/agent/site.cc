@@ -56,8 +56,7 @@ struct Site::State {
   absl::Mutex mutex;
   Prologs prologs ABSL_GUARDED_BY(mutex);
   std::map<Key, std::vector<std::string>> environments ABSL_GUARDED_BY(mutex);
-  std::string failure ABSL_GUARDED_BY(mutex), illness ABSL_GUARDED_BY(mutex);
-  int64_t failure_until_ms ABSL_GUARDED_BY(mutex) = 0;
+  std::string illness ABSL_GUARDED_BY(mutex);
   int64_t next_check_ms ABSL_GUARDED_BY(mutex) = 0;
   bool checking ABSL_GUARDED_BY(mutex) = false;
 };
@@ -88,8 +87,7 @@ bool Site::State::ended(Key job, bool epilog, const std::string& why) {
   absl::MutexLock lock(&mutex);
   if (gone) return false;
   if (!why.empty()) {
-    failure = absl::StrCat(epilog ? "epilog" : "prolog", " of job ", job.job, ": ", why);
-    failure_until_ms = monotonic_ms() + settings.distrust_ms;
+    prologs.add_failure({job, epilog, why});
   } else if (!epilog && std::rename((file(job) + kNotDone).c_str(), file(job).c_str()) != 0) {
     spdlog::warn("cannot write {}; the prolog will run again if the worker restarts", file(job));
   }
@@ -118,11 +116,15 @@ void Site::run(const std::shared_ptr<State>& state, Key job, bool epilog) {
       return state->ended(job, is_epilog,
                           run_site_program(program, env, limit, &state->gone).failure);
     };
-    if (run_one(epilog)) run_one(true);
+    if (run_one(epilog)) {
+      state->tell_news();
+      run_one(true);
+    }
     state->tell_news();
   });
   if (!runs && state->ended(job, epilog, "cannot create a thread to run the program"))
     state->ended(job, true, "");
+  if (!runs) state->tell_news();
 }
 
 bool Site::prepare(Key job, const ShepherdSpec& given) {
@@ -154,6 +156,16 @@ void Site::leave(Key job) {
   run(state_, job, true);
 }
 
+bool Site::owes_epilog(Key job) {
+  const absl::MutexLock lock(&state_->mutex);
+  return state_->prologs.owes_epilog(job);
+}
+
+std::vector<SiteFailure> Site::take_failures() {
+  const absl::MutexLock lock(&state_->mutex);
+  return state_->prologs.take_failures();
+}
+
 std::string Site::fault() {
   const int64_t now_ms = monotonic_ms();
   absl::MutexLock lock(&state_->mutex);
@@ -174,8 +186,7 @@ std::string Site::fault() {
       state->tell_news();
     });
   }
-  if (now_ms >= state_->failure_until_ms) state_->failure.clear();
-  return state_->failure.empty() ? state_->illness : state_->failure;
+  return state_->illness;
 }
 
 std::vector<Site::Left> Site::restore() {

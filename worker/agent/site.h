@@ -1,6 +1,6 @@
 // The site's own programs on this host: a prolog and an epilog around each job (prologs.h tells
 // when), and a health check now and then. They run as this process's user, off its threads and for
-// a limited time. One that fails keeps the host from starting jobs.
+// a limited time.
 //
 // A job has a file in DATA/site from the beginning of its prolog to the end of its epilog, called
 // 17.2.prolog until that has ended well. So a worker that starts anew knows what is owed; what was
@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "worker/lifecycle/lifecycle.h"
+#include "worker/lifecycle/prologs.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce::worker {
@@ -26,7 +27,6 @@ class Site {
     std::string prolog, epilog, health_check;  // paths; "": none
     int64_t limit_ms = 300 * 1000;             // of one run
     int64_t check_every_ms = 60 * 1000;
-    int64_t distrust_ms = 600 * 1000;  // so long a failed prolog or epilog keeps the host from jobs
   };
   Site(Settings settings, const std::string& data_dir);
   ~Site();
@@ -40,8 +40,10 @@ class Site {
   bool prepare(Key job, const ShepherdSpec& spec);
   // Nothing of the job runs here any more.
   void leave(Key job);
-  // Why this host should start no jobs, or "". To be called now and then: it also begins the health
-  // check.
+  // See Prologs.
+  bool owes_epilog(Key job);
+  std::vector<SiteFailure> take_failures();
+  // Why the health check has failed, or "". To be called now and then: it also begins the check.
   std::string fault();
 
   // Before all else: jobs that an earlier process prepared this host for, and has not left.

@@ -47,7 +47,7 @@ TEST_F(SiteTest, APrologComesBeforeTheJobAndAnEpilogAfterIt) {
   EXPECT_TRUE(eventually([&] { return rmdir((data_ + "/site").c_str()) == 0; })) << "all is done";
 }
 
-TEST_F(SiteTest, APrologThatFailsDrainsTheHostAndTheJobWaitsAgain) {
+TEST_F(SiteTest, UnderOlderControllersAFailedPrologIsTheHostsFault) {
   start_with("echo no scratch disk; exit 3", "echo epilog >> log");
   daemon_->link.dispatch(17, 1, {"sh", "-c", "echo job >> log"}, data_);
   ASSERT_TRUE(reaches(17, JobState::kPending)) << message(17);

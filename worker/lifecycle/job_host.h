@@ -17,6 +17,7 @@
 #include "worker/lifecycle/job_records.h"
 #include "worker/lifecycle/lease.h"
 #include "worker/lifecycle/lifecycle.h"
+#include "worker/lifecycle/prologs.h"
 
 namespace xce::worker {
 
@@ -79,8 +80,11 @@ class JobHost {
   // From any thread.
   virtual void wake() = 0;
   virtual uint64_t random_number() = 0;
-  // Why the site's programs say that this host should start no jobs, or "".
+  // Why the health check says that this host should start no jobs, or "".
   virtual std::string site_fault() = 0;
+  // See Prologs.
+  virtual bool owes_epilog(Key job) = 0;
+  virtual std::vector<SiteFailure> take_site_failures() = 0;
 
   // ---- the lease that the shepherds read
   // Returns what an earlier worker process left. Before the next two.

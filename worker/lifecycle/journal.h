@@ -31,6 +31,7 @@ class Journal {
   virtual uint64_t confirmed() const = 0;
   virtual std::map<Key, LaunchState> launches() const = 0;
   virtual std::vector<Report> unconfirmed_finals() const = 0;
+  virtual std::vector<Report> unconfirmed_site_failures() const = 0;
 };
 
 }  // namespace xce::worker

@@ -92,6 +92,7 @@ void Lifecycle::observe_known(Key key, LocalJob* local, const Job& job, Actions*
            local, out);
     return;
   }
+  if (is_completing(job)) return orphan({key, "its attempt has ended", true}, local, out);
   if (local->orphan) return;
   take_in(job, local);
   align_limit(key, local, out);
@@ -125,6 +126,10 @@ void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
 
   LocalJob local;
   local.modify_index = job.modify_index;
+  if (is_completing(job)) {  // a step of it may have run the prolog here
+    local.phase = Phase::kElsewhere;
+    return observe_known(key, &jobs_.emplace(key, local).first->second, job, out);
+  }
   take_in(job, &local);
   if (job.allocs.front().host != host_) {  // a job of many hosts runs from its first one
     local.phase = Phase::kElsewhere;
@@ -417,6 +422,7 @@ void Lifecycle::on(const GivenBack& event, int64_t, Actions* out) {
   if (it == jobs_.end() || it->second.phase != Phase::kLaunching) return;
   Report report = report_of(event.key, NotifyKind::kFail, event.time_ms);
   report.outcome = JobState::kPending;
+  report.why = event.why;
   report.message = event.message;
   out->push_back(
       Note{true, words(event.key) + " was returned to the queue: " + event.message.text()});

@@ -103,6 +103,7 @@ struct GivenBack {  // this host cannot start it, through no fault of the job's
   Key key;
   int64_t time_ms = 0;
   CodedText message;
+  Why why = Why::kNone;  // kLaunch: its own prolog has failed
 };
 struct NotLaunched {  // its launch was put off and is dropped: it is launched when observed again
   Key key;

@@ -15,7 +15,7 @@ Prologs::Next Prologs::enter(Key job) {
   const bool behind = std::any_of(jobs_.begin(), jobs_.end(), [&state](const auto& other) {
     return other.second.stage == Stage::kEpilog && other.second.epilog <= state.epilog;
   });
-  if (behind) return Next::kWait;
+  if (behind || !failures_.empty()) return Next::kWait;
   state.stage = Stage::kProlog;
   return Next::kRunProlog;
 }

@@ -10,10 +10,19 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "worker/lifecycle/lifecycle.h"
 
 namespace xce::worker {
+
+struct SiteFailure {
+  Key job;
+  bool epilog = false;  // or else its prolog
+  std::string detail;
+};
 
 class Prologs {
  public:
@@ -31,6 +40,12 @@ class Prologs {
   // A job whose prolog had ended well, or had begun, before a restart.
   void restore(Key job, bool ready) { jobs_[job] = {ready ? Stage::kReady : Stage::kBroken}; }
   bool knows(Key job) const { return jobs_.count(job) != 0; }
+  // Whether the job's prolog has begun, and its epilog has not ended.
+  bool owes_epilog(Key job) const { return knows(job) && jobs_.at(job).stage != Stage::kNew; }
+
+  // Call it before ended(). No prolog begins until the failure has been taken.
+  void add_failure(SiteFailure failure) { failures_.push_back(std::move(failure)); }
+  std::vector<SiteFailure> take_failures() { return std::exchange(failures_, {}); }
 
  private:
   enum class Stage : uint8_t { kNew, kProlog, kReady, kBroken, kEpilog };
@@ -42,6 +57,7 @@ class Prologs {
   bool begin_epilog(State* state);
 
   std::map<Key, State> jobs_;
+  std::vector<SiteFailure> failures_;
   uint64_t epilogs_ = 0;  // begun so far
 };
 

@@ -55,6 +55,16 @@ TEST(Prologs, AJobWaitsForTheEpilogsBeforeItAndNotForLaterOnes) {
   EXPECT_EQ(site.enter(k3), Next::kRunProlog);
 }
 
+TEST(Prologs, NoPrologBeginsUntilAFailureIsTaken) {
+  Prologs site;
+  site.add_failure({k1, true, "ended with 1"});
+  EXPECT_EQ(site.enter(k2), Next::kWait);
+  EXPECT_FALSE(site.owes_epilog(k2));
+  EXPECT_EQ(site.take_failures().size(), 1U);
+  EXPECT_EQ(site.enter(k2), Next::kRunProlog);
+  EXPECT_TRUE(site.owes_epilog(k2));
+}
+
 TEST(Prologs, OverARestart) {
   Prologs site;
   site.restore(k1, true);

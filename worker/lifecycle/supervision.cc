@@ -38,7 +38,8 @@ Supervision::Supervision(Settings settings, JobHost* host, Journal* journal, con
       daemon_(daemon),
       lifecycle_(settings_.host),
       health_(settings_.data_dir, settings_.health),
-      remains_(host, clocks) {}
+      remains_(host, clocks),
+      site_reports_(settings_.host, host, journal) {}
 
 // ---- turns --------------------------------------------------------------------------------------
 
@@ -77,6 +78,7 @@ void Supervision::finish_turn() {
     waits_for_remains_ = false;
     launch_deferred();
   }
+  report_site_events();
   if (lifecycle_.needs_fast_hellos() != fast_hellos_) {
     fast_hellos_ = !fast_hellos_;
     daemon_->fast_hellos_changed(fast_hellos_);
@@ -123,7 +125,10 @@ bool Supervision::is_launching(Key key) const {
 
 // ---- what the controllers say -------------------------------------------------------------------
 
-void Supervision::on(const Observed& input) { step(input); }
+void Supervision::on(const Observed& input) {
+  step(input);
+  if (is_completing(input.job)) site_reports_.await_epilog({input.job.id, input.job.attempt});
+}
 
 void Supervision::on(const Disowned& input) { step(input); }
 
@@ -134,6 +139,7 @@ void Supervision::on(const JobDeleted& input) {
 
 void Supervision::on(const ReportsApplied& input) {
   for (const Key key : journal_->confirm(input.seq)) step(FinalConfirmed{key});
+  site_reports_.confirmed();
 }
 
 void Supervision::on(const JoinAnswered& input) {
@@ -151,11 +157,15 @@ void Supervision::on(const JoinAnswered& input) {
   joined_fault_ = input.fault;
   revision_ = input.revision;
   reconciling_ = !alive().empty();
+  site_reports_.joined(input.controllers_drain);
   on(ReportsApplied{input.applied});
   journal_->rebase(input.applied);
 }
 
-void Supervision::on(const Reconciled& /*input*/) { reconciling_ = out_of_contact_ = false; }
+void Supervision::on(const Reconciled& /*input*/) {
+  reconciling_ = out_of_contact_ = false;
+  site_reports_.reconciled();
+}
 
 void Supervision::on(const ContactLost& /*input*/) { out_of_contact_ = true; }
 
@@ -241,6 +251,7 @@ void Supervision::act(const Note& note) {
 
 void Supervision::launch(const Launch& launch) {
   look_at_health();
+  if (give_back_after_site_failure(launch)) return;
   const JobSpec& spec = launch.job.spec;
   const Lease lease = this->lease();
   if (!health_.fault().empty() || (spec.requeue && clocks_->boot_ms() >= lease.until_ms))
@@ -288,6 +299,20 @@ void Supervision::ask_for_shepherds() {
   }
 }
 
+// The steps of other jobs still start, as on any drained host.
+bool Supervision::give_back_after_site_failure(const Launch& launch) {
+  const bool is_step = launch.job.spec.step != nullptr;
+  const Key job = is_step ? job_of_step(launch.job) : launch.key;
+  if (const CodedText own = site_reports_.prolog_failure(job); !own.empty()) {
+    step(GivenBack{launch.key, clocks_->wall_ms(), own, Why::kLaunch});
+    return true;
+  }
+  const CodedText other = site_reports_.obstacle_to(job);
+  if (is_step || other.empty()) return false;
+  give_back(launch.key, clocks_->wall_ms(), other);
+  return true;
+}
+
 // A job is given back only once the controllers know the fault. Before that, it would come back.
 void Supervision::defer_or_give_back(const Launch& launch) {
   if (!health_.fault().empty() && !joined_fault_.empty())
@@ -319,6 +344,7 @@ bool Supervision::cancel_launch(Key key) {
 }
 
 void Supervision::on(const LaunchesUnblocked& /*event*/) {
+  report_site_events();
   look_at_health();
   launch_deferred();
 }
@@ -346,8 +372,15 @@ void Supervision::on(const LauncherExited& /*event*/) {
   }
 }
 
+void Supervision::report_site_events() {
+  for (const CodedText& failure : site_reports_.report(clocks_->monotonic_ms()))
+    daemon_->log(Severity::kError, failure.text());
+}
+
 void Supervision::look_at_health() {
-  health_.look(clocks_->monotonic_ms(), host_->site_fault());
+  const int64_t now_ms = clocks_->monotonic_ms();
+  const std::string illness = host_->site_fault();
+  health_.look(now_ms, illness.empty() ? site_reports_.fault(now_ms) : illness);
   if (health_.fault() == fault_) return;
   fault_ = health_.fault().text();
   if (fault_.empty())
@@ -465,6 +498,7 @@ void Supervision::lost_in_reboot(Key key) {
 void Supervision::recover() {
   const Lease lease = host_->read_lease().value_or(Lease());
   daemon_->exclusively([&] { leases_.restore(lease); });
+  site_reports_.recover();
   const std::vector<PreparedJob> prologs = host_->restore_prologs();
   adopt_jobs();
   for (const PreparedJob& each : prologs) {

@@ -27,6 +27,7 @@
 #include "worker/lifecycle/lease_keeper.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/lifecycle/remains.h"
+#include "worker/lifecycle/site_reports.h"
 
 namespace xce::worker {
 
@@ -45,6 +46,7 @@ struct ClusterFound {
 struct JoinAnswered {  // the jobs of this host are observed again after it
   uint64_t applied = 0, revision = 0;
   std::string fault;  // as reported in the join
+  bool controllers_drain = false;  // after a failed prolog or epilog
 };
 struct Reconciled {};  // since the join, every job of this host has been observed or disowned
 // The worker has been silent, and has dropped the inputs that it had not handled. The controllers may
@@ -136,6 +138,7 @@ class Supervision {
   void commit();
 
   void launch(const Launch& launch);
+  bool give_back_after_site_failure(const Launch& launch);
   void defer_or_give_back(const Launch& launch);
   void give_back(Key key, int64_t time_ms, const CodedText& fault);
   void launch_deferred();
@@ -145,6 +148,7 @@ class Supervision {
   bool may_have_remains() const { return reconciling_ || lifecycle_.has_remains(); }
   bool can_confirm_leases() const;
   void look_at_health();
+  void report_site_events();
   void host_failed(const CodedText& why);
   void launch_failed(const Job& job);
 
@@ -168,6 +172,7 @@ class Supervision {
   LeaseKeeper leases_;  // only under Daemon::exclusively()
   HostHealth health_;
   Remains remains_;
+  SiteReports site_reports_;
 
   std::map<Key, Track> tracks_;
   std::vector<Launch> deferred_;

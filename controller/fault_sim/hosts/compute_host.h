@@ -44,6 +44,13 @@ class Workload {
   virtual std::unique_ptr<Program> execute(const Job& job, ComputeHost* host, Exit exit) = 0;
   // The site's prolog begins for a job on a host with Options::prolog. Returns its duration.
   virtual uint64_t prolog(const Job& job, ComputeHost* host) = 0;
+  // The same for the epilog, which such a host also has.
+  virtual uint64_t epilog(JobId /*job*/, uint32_t /*attempt*/, ComputeHost* /*host*/) { return 0; }
+  // One of the two has ended. Returns whether it has succeeded.
+  virtual bool site_program_ended(JobId /*job*/, uint32_t /*attempt*/, ComputeHost* /*host*/,
+                                  bool /*is_epilog*/) {
+    return true;
+  }
 };
 
 class ComputeHost {

@@ -47,6 +47,10 @@ class SimulatedJobHost final : public worker::JobHost {
   }
   uint64_t random_number() override { return host_->random.next(); }
   std::string site_fault() override { return ""; }
+  bool owes_epilog(Key job) override { return prologs_.owes_epilog(job); }
+  std::vector<worker::SiteFailure> take_site_failures() override {
+    return prologs_.take_failures();
+  }
 
   std::optional<worker::Lease> read_lease() override {
     if (host_->lease == nullptr) host_->lease = std::make_shared<worker::Lease>();
@@ -144,6 +148,8 @@ class SimulatedJobHost final : public worker::JobHost {
     wake();
   }
   void run_prolog(const Job& launched, Key job);
+  void run_epilog(Key job);
+  void end_site_program(Key job, bool is_epilog);
 
   SharedHost* const host_;
   DataDirectory& data_;
@@ -173,29 +179,38 @@ Preparation SimulatedJobHost::prepare(const worker::Launch& launch, Key job,
   return {};
 }
 
-// The epilog takes no time.
 void SimulatedJobHost::run_prolog(const Job& launched, Key job) {
   const Step* const step = launched.spec.step.get();
   data_.prologs[job] = {false, step != nullptr && !step->hosts.empty() &&
                                    step->hosts.front() != host_->options.attrs.name};
   host_->world->after(0, [this, launched, job, lifetime = std::weak_ptr<bool>(lifetime_)] {
     if (lifetime.expired()) return;
-    process_->after(host_->workload->prolog(launched, host_->self), [this, job] {
-      data_.prologs[job].ended = true;
-      if (prologs_.ended(job, true)) {
-        data_.prologs.erase(job);
-        prologs_.ended(job, true);
-      }
-      unblock_launches();
-    });
+    process_->after(host_->workload->prolog(launched, host_->self),
+                    [this, job] { end_site_program(job, /*is_epilog=*/false); });
   });
 }
 
-void SimulatedJobHost::release(Key key) {
-  if (process_->ending() || !prologs_.knows(key) || !prologs_.leave(key)) return;
-  data_.prologs.erase(key);
-  prologs_.ended(key, true);
+void SimulatedJobHost::run_epilog(Key job) {
+  host_->world->after(0, [this, job, lifetime = std::weak_ptr<bool>(lifetime_)] {
+    if (lifetime.expired()) return;
+    process_->after(host_->workload->epilog(job.job, job.attempt, host_->self),
+                    [this, job] { end_site_program(job, /*is_epilog=*/true); });
+  });
+}
+
+void SimulatedJobHost::end_site_program(Key job, bool is_epilog) {
+  const bool ok = host_->workload->site_program_ended(job.job, job.attempt, host_->self, is_epilog);
+  if (!ok) prologs_.add_failure({job, is_epilog, "ended with 1"});
+  if (is_epilog)
+    data_.prologs.erase(job);
+  else
+    data_.prologs[job].ended = ok;
+  if (prologs_.ended(job, ok)) run_epilog(job);
   unblock_launches();
+}
+
+void SimulatedJobHost::release(Key key) {
+  if (!process_->ending() && prologs_.leave(key)) run_epilog(key);
 }
 
 std::vector<worker::PreparedJob> SimulatedJobHost::restore_prologs() {

@@ -43,6 +43,7 @@ WorkerProcess::~WorkerProcess() {
 
 HostAttrs WorkerProcess::attributes() const {
   HostAttrs attrs = host_->options.attrs;
+  attrs.has_prolog = attrs.has_epilog = host_->options.prolog;
   attrs.version = kRelease;
   attrs.boot_id = host_->boot_id;
   attrs.worker_id = host_->options.fixed_worker_id ? host_->options.address : host_->disk.data().id;

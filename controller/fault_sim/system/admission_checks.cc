@@ -219,7 +219,7 @@ void check_charge(Scene& scene, const std::vector<const AttemptFacts*>& released
         scene.troubles.any(Trouble::kControllers, "", earlier(attempt->placed, kSecond)) ||
         std::any_of(attempt->hosts.begin(), attempt->hosts.end(), troubled))
       continue;
-    least_s += attempt->cpus * (earlier(attempt->released - attempt->placed, kRounding) / kSecond);
+    least_s += attempt->cpus * (earlier(attempt->decided - attempt->placed, kRounding) / kSecond);
   }
   if (cpu_s < least_s)
     scene.findings.broken(Rule::kCharge, released[0]->name(), " held at least ", least_s,

@@ -19,6 +19,7 @@ namespace xce::sim {
   F(kStartsOnce, "starts-once")         \
   F(kOverlap, "overlap")                \
   F(kSuccessor, "successor")            \
+  F(kEpilog, "epilog")                  \
   F(kStaleSignal, "stale-signal")       \
   F(kStaleWrite, "stale-write")         \
   F(kResult, "result")                  \

@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,8 +41,11 @@ struct AttemptFacts {
   std::vector<std::string> hosts;
   uint64_t cpus = 0;
   std::deque<Execution> executions;
+  std::set<std::string> epilogs_owed;  // by these hosts
+  bool prolog_failed = false;
   // From the log.
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
+  uint64_t decided = 0;  // when it began to wait for epilogs, or else was released
   uint32_t shortest_limit_s = 0, longest_limit_s = 0;
   bool requeued = false, signalled = false, suspended = false;
   bool overlap_accepted = false;  // a user requeued the job after this attempt was given up

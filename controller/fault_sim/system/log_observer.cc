@@ -222,6 +222,8 @@ void LogObserver::job_changed(const Job& record) {
 void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
   const Job& record = job.record;
   const uint64_t now = scene_.world.now();
+  if (attempt.decided == 0 && (is_completing(record) || !has_hosts(record.state)))
+    attempt.decided = now;
   if (has_hosts(record.state)) {
     const uint32_t limit_s = record.spec.time_limit_s;
     attempt.shortest_limit_s =

@@ -15,6 +15,8 @@ constexpr uint64_t kFindNewPrimary = 2 * kSecond;
 constexpr uint32_t kMostFruitlessStarts = 10;
 // A silence is counted from the last heartbeat, which is up to this much older.
 constexpr uint64_t kHeartbeat = 1500 * kMs, kFastHeartbeat = 800 * kMs;
+// A simulated prolog that was under way, and the epilog after it.
+constexpr uint64_t kLongestSitePrograms = 11 * kSecond;
 // For scans, commits and reports.
 constexpr uint64_t kDelay = 2 * kSecond;
 
@@ -163,7 +165,7 @@ void check_final_end(Scene& scene, const AttemptFacts& attempt, const Attempt& r
       !wants_restart(attempt, recorded, job.attempts->retried))
     return;
   // A job with a lease can always restart. Any other needs proof that its processes have stopped.
-  const bool proven = undisturbed(scene, attempt, earlier(scene.world.now(), 2 * kDelay));
+  const bool proven = undisturbed(scene, attempt, earlier(attempt.decided, 2 * kDelay));
   const bool overdue = attempt.shortest_limit_s != 0 &&
                        scene.world.now() - attempt.placed > attempt.shortest_limit_s * kSecond;
   if (proven || (attempt.spec.requeue && !overdue))
@@ -196,7 +198,8 @@ void check_recovery_time(Scene& scene, const AttemptFacts& attempt, const Job& j
   if (place == attempt.hosts.end() ||
       (place != attempt.hosts.begin() && attempt.spec.recovery->no_kill))
     return;
-  const uint64_t from = std::max({off[0]->from, attempt.placed, attempt.cancelled});
+  const uint64_t from =
+      std::max({off[0]->from, attempt.placed, attempt.cancelled, attempt.decided});
   const uint64_t failover = scene.primary_since > from ? scene.primary_since + kFindNewPrimary : 0;
   const uint64_t calm_since = earlier(off[0]->from, 3 * scene.setup.host_grace_ms * kMs);
   if (scene.troubles.any(Trouble::kControllers, "", earlier(from, kDelay))) return;
@@ -209,6 +212,11 @@ void check_recovery_time(Scene& scene, const AttemptFacts& attempt, const Job& j
   // A script that was already being stopped may use its grace period.
   if (job.attempts->stop != StopCause::kHostLost && job.desired == Desired::kKill)
     wait += at_most(grace_of(attempt.spec));
+  if (is_completing(job)) {
+    wait = std::max<uint64_t>(at_most(kLongestSitePrograms), scene.setup.host_grace_ms * kMs);
+    if (job.attempts->stop == StopCause::kNone)
+      wait = std::max<uint64_t>(wait, scene.setup.lease_ms * kMs / 10 * 11 + kFenceMargin);
+  }
   if (now > std::max(from, failover) + wait + kDelay)
     scene.findings.broken(Rule::kRecoveryTime, attempt.name(), " still holds its hosts ",
                           (now - off[0]->from) / kMs, " ms after ", host, " lost power");
@@ -225,6 +233,14 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
   }
   const Attempt& recorded = all.back();
   check_result(scene, attempt, recorded);
+  if (!attempt.epilogs_owed.empty() && undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
+    scene.findings.broken(Rule::kEpilog, attempt.name(), " is over before its epilog on ",
+                          *attempt.epilogs_owed.begin());
+  if (attempt.prolog_failed && recorded.why == Why::kLaunch) {
+    if (job.state == JobState::kPending && scene.history.jobs.at(job.id).changed < attempt.placed)
+      scene.findings.broken(Rule::kEpilog, "job ", job.id, " is not held after a failed prolog");
+    return;
+  }
   const bool result_may_be_lost = may_lose(scene, attempt, attempt.hosts[0]) ||
                                   (recorded.state == JobState::kTimeout &&
                                    scene.troubles.any_on(attempt.hosts[0], attempt.placed));

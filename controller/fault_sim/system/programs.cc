@@ -208,4 +208,22 @@ uint64_t Programs::prolog(const Job& job, ComputeHost* host) {
   return random.below(random.one_in(4) && !scene_.peace ? 8 * kSecond : 200 * kMs);
 }
 
+uint64_t Programs::epilog(JobId job, uint32_t attempt, ComputeHost* host) {
+  Random random(job * 2000 + uint64_t{attempt} * 100 + host->address());
+  return random.below(random.one_in(4) && !scene_.peace ? 3 * kSecond : 100 * kMs);
+}
+
+bool Programs::site_program_ended(JobId job, uint32_t attempt, ComputeHost* host, bool is_epilog) {
+  AttemptFacts& facts = scene_.history.jobs.at(job).attempts.at(attempt);
+  const bool fails = !scene_.peace && Random(scene_.world.now()).one_in(40);
+  scene_.world.tell(absl::StrCat(is_epilog ? "the epilog of " : "the prolog of ", facts.name(),
+                                 fails ? " fails on " : " ends on ", host->name()));
+  if (is_epilog)
+    facts.epilogs_owed.erase(host->name());
+  else
+    facts.epilogs_owed.insert(host->name());
+  if (fails && !is_epilog) facts.prolog_failed = true;
+  return !fails;
+}
+
 }  // namespace xce::sim

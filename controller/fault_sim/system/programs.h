@@ -16,6 +16,8 @@ class Programs final : public Workload {
 
   std::unique_ptr<Program> execute(const Job& job, ComputeHost* host, Exit exit) override;
   uint64_t prolog(const Job& job, ComputeHost* host) override;
+  uint64_t epilog(JobId job, uint32_t attempt, ComputeHost* host) override;
+  bool site_program_ended(JobId job, uint32_t attempt, ComputeHost* host, bool is_epilog) override;
 
  private:
   Scene& scene_;

@@ -88,6 +88,8 @@ inline constexpr Rule kAdmitOnEveryRoute{kVersion05};
 inline constexpr Rule kHoldFlags{kVersion05};
 // unfenced.h.
 inline constexpr Rule kUnfencedRuns{kVersion05};
+// epilogs.h. Also, a failed prolog holds its job, and resuming a host reports a remaining fault.
+inline constexpr Rule kSitePrograms{kVersion05};
 // origin.h.
 inline constexpr Rule kCheckOrigin{kVersion05};
 // failed_tasks.h.

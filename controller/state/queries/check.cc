@@ -112,6 +112,8 @@ void check_job(const Tables& tables, const Job& job, Faults& faults) {
                 " waits for the end of an attempt that has no hosts");
   faults.unless(!job.attempts->unconfirmed || tables.jobs.monitored().contains(job.id), "job ",
                 job.id, " waits for a confirmation that will not come");
+  faults.unless(!is_completing(job) || script_has_ended(job), "job ", job.id,
+                " is completing without a result");
   faults.unless(job.starts <= job.attempt, "job ", job.id,
                 " started more often than it was dispatched");
   faults.unless(is_ended(job.state) == (job.end_ms != 0), "job ", job.id, " is ",
@@ -245,6 +247,11 @@ void check_host(const Tables& tables, const Host& host, const Host& counted, Fau
                                                   host.used_memory_mb <= host.attrs.memory_mb),
                 "host ", name, " gives away ", host.used_cpus, " CPUs and ", host.used_memory_mb,
                 " MB and has ", host.attrs.cpus, " and ", host.attrs.memory_mb);
+  for (const CompletingJob& each : host.completing) {
+    const Job* const job = tables.jobs.find(each.job);
+    faults.unless(job != nullptr && is_completing(*job), "host ", name, " lists job ", each.job,
+                  ", which is not completing");
+  }
   const JobId holder = tables.hosts.exclusive_holder(name);
   faults.unless(!holder || host.running_jobs == 1, "host ", name, " is exclusively held by job ",
                 holder, " among ", host.running_jobs);

@@ -136,6 +136,9 @@ void HostTable::release(const Alloc& alloc, JobId job) {
   host->used_memory_mb -= alloc.memory_mb;
   change(host->used_gres, alloc.gres, -1);
   --host->running_jobs;
+  const auto completing = std::find_if(host->completing.begin(), host->completing.end(),
+                                       [job](const auto& each) { return each.job == job; });
+  if (completing != host->completing.end()) host->completing.erase(completing);
   const auto taken = indices_.find(alloc.host);
   for (const Gres& gres : alloc.gres)
     for (const uint32_t index : gres.indices)

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/state/compat/old_texts.h"
+#include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -158,13 +159,23 @@ Result join_host(ApplyContext& context, const Join& join) {
   else if (host->lease_ms != 0)
     host->lease_ms = join.lease_ms == 0 ? 0 : std::max(host->lease_ms, join.lease_ms);
   hosts.note_size(*host);
+  if (!host->attrs.has_epilog) give_up_epilogs(context, *host);
   host->instance = join.instance;
   host->joined_ms = context.now_ms;
   bring_up(context, *host);
   Result result;
   result.revision = context.index;
   result.outbox_applied = host->outbox_applied;
+  result.active =
+      context.tables.follows(rule::kSitePrograms) && (join.host.has_prolog || join.host.has_epilog);
   return result;
+}
+
+void drain_for_failure(ApplyContext& context, Host& host, const CodedText& reason) {
+  if (std::exchange(host.drained, true)) return;
+  host.drain_reason = bounded_reason(reason);
+  settle_state(host);
+  context.touch(host);
 }
 
 void hear_from(ApplyContext& context, Host& host) {
@@ -231,7 +242,11 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
     default: return refuse(code::kUnknownHostAction());
   }
   context.touch(*host);
-  return {};
+  Result result;
+  if (control.action == HostAction::kResume && !host->attrs.fault.empty() &&
+      context.tables.follows(rule::kSitePrograms))
+    result.message = code::kHostStaysOutOfService(control.name, host->attrs.fault);
+  return result;
 }
 
 Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update) {

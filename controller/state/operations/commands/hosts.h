@@ -32,6 +32,9 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
 Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update);
 Result lose_host(ApplyContext& context, const Command& command, const HostLost& lost);
 
+// Drains a host whose prolog or epilog has failed. One that is drained already keeps its reason.
+void drain_for_failure(ApplyContext& context, Host& host, const CodedText& reason);
+
 }  // namespace xce::state
 
 #endif  // XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_HOSTS_H_

@@ -7,6 +7,7 @@
 #include "controller/state/operations/commands/hosts.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -115,12 +116,24 @@ void end_reported(ApplyContext& context, Job& job, ScriptEnd end) {
   note_step_failure(context, job);
 }
 
+void fail_prolog_of_step(ApplyContext& context, const Job& step, const Report& report) {
+  Job* const job = running_owner(context.tables, step);
+  if (job != nullptr && job->desired != Desired::kKill && !script_has_ended(*job) &&
+      !job->spec.recovery->no_kill)
+    fail_prolog(context, *job, message_of(context, report));
+}
+
 void ended(ApplyContext& context, Job& job, const Report& report) {
   // The host could not start it, through no fault of the job's.
   const bool never_started = report.kind == NotifyKind::kFail &&
                              report.outcome == JobState::kPending &&
                              job.state == JobState::kStarting;
   const bool killed = job.desired == Desired::kKill;
+  if (never_started && !killed && report.why == Why::kLaunch &&
+      context.tables.follows(rule::kSitePrograms)) {
+    if (!job.spec.step) return fail_prolog(context, job, message_of(context, report));
+    fail_prolog_of_step(context, job, report);
+  }
   if (never_started && !killed && !job.spec.step)
     return give_back(context, job, message_of(context, report));
   JobState outcome = !never_started ? report.outcome
@@ -182,6 +195,14 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
   }
 }
 
+void apply_site_event(ApplyContext& context, Host& host, const Report& report) {
+  if (report.site_event == SiteEvent::kNone || !context.tables.follows(rule::kSitePrograms)) return;
+  if (report.site_event == SiteEvent::kEpilogEnded)
+    end_epilog(context, host, report.site_job, report.attempt);
+  else
+    drain_for_failure(context, host, report.message);
+}
+
 }  // namespace
 
 Result notify(ApplyContext& context, const Command& command, const Notify& notify) {
@@ -199,6 +220,7 @@ Result notify(ApplyContext& context, const Command& command, const Notify& notif
     if (report.kind == NotifyKind::kFinish || report.kind == NotifyKind::kFail)
       fence_run(context, *host, report.job, report.attempt);
     apply_report(context, notify.host, report);
+    apply_site_event(context, *host, report);
   }
   context.outboxes[notify.host] = host->outbox_applied;
   Result result;

@@ -9,6 +9,7 @@
 
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
@@ -242,6 +243,8 @@ void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
 }
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
+  if (job.attempts->outcome_why == Why::kLaunch && context.tables.follows(rule::kSitePrograms))
+    end = {JobState::kFailed, Why::kLaunch, end.time_ms, job.attempts->outcome_reason};
   if (end.outcome == JobState::kLost) fail_attempt(context, job, job.allocs.front().host);
   if (context.tables.follows(rule::kOwnEndWins) &&
       ended_before_stop(context.tables, job, end.outcome))
@@ -274,6 +277,28 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (unconfirmed) blame_unreachable_host(context, job);
 }
 
+void fail_prolog(ApplyContext& context, Job& job, const CodedText& reason) {
+  const bool restarts = !job.spec.options->never_again;
+  if (restarts) {
+    job.user_hold = true;
+    context.tables.requeue_wanted.insert(job.id);
+  }
+  job.desired = Desired::kKill;
+  job.kill_signal = 0;
+  job.reason = reason;
+  edit_attempts(job, [&reason](AttemptLog& log) {  // end_script() keeps these
+    log.outcome_why = Why::kLaunch;
+    log.outcome_reason = reason;
+  });
+  stop_attempt(context, job, restarts ? StopCause::kRequeued : StopCause::kCancelled);
+  if (job.state != JobState::kStarting) return;
+  // As in Slurm, the attempt counts as a start.
+  job.start_ms = job.placed_ms != 0 ? std::min(job.placed_ms, context.now_ms) : context.now_ms;
+  ++job.starts;
+  job.exit_code = 1;
+  end_script(context, job, {JobState::kFailed, Why::kLaunch, context.now_ms, reason});
+}
+
 void finish_attempt(ApplyContext& context, Job& job) {
   ScriptEnd end = verdict_on(job);
   const bool requested = context.tables.requeue_wanted.erase(job.id) != 0;
@@ -299,6 +324,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
   if (!restart.refusal.empty()) end.reason = extended(end.reason, restart.refusal);
   end_job(context, job, end.outcome, end.time_ms, end.reason);
   job.why = end.why;
+  if (is_completing(job)) edit_attempts(job, [](AttemptLog& log) { log.completing_ms = 0; });
   if (!restart.wanted) return;
   record_attempt(context.tables, job);
   job.why = hold;
@@ -309,6 +335,9 @@ void finish_attempt(ApplyContext& context, Job& job) {
     log.kept_hosts = kept_hosts;
     log.expedited_ms = expedited_ms;
   });
+  if (requested && end.why == Why::kLaunch && is_held(job) &&
+      context.tables.follows(rule::kSitePrograms))
+    job.reason = end.reason;
   if (awaits_proof) await_predecessor(context, job, job.id);
   if (automatic && context.tables.follows(rule::kAdmitOnEveryRoute))
     drop_met_dependencies(context.tables.jobs, job);
@@ -323,7 +352,8 @@ void settle_attempts(ApplyContext& context) {
     const JobId id = context.unsettled.extract(context.unsettled.begin()).value();
     Job& job = context.tables.jobs.at(id);
     if (has_hosts(job.state) && script_has_ended(job) && !job.attempts->unconfirmed &&
-        !waits_for_steps(context.tables, job))
+        (is_completing(job) || !waits_for_steps(context.tables, job)) &&
+        !await_epilogs(context, job))
       finish_attempt(context, job);
   }
 }

@@ -6,7 +6,8 @@
 // A job keeps its hosts after its script has ended only while it waits for one of these:
 //   - a heartbeat from each host, if the script failed;
 //   - steps that use their grace period;
-//   - all steps, if it is expedited, so that it can keep its healthy hosts.
+//   - all steps, if it is expedited, so that it can keep its healthy hosts;
+//   - after all of these, the epilogs (epilogs.h).
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_H_
 
@@ -36,6 +37,8 @@ struct ScriptEnd {
 };
 // The job's script has ended, or is given up.
 void end_script(ApplyContext& context, Job& job, ScriptEnd end);
+// A prolog of the attempt has failed. The job is stopped and held, or fails if it cannot restart.
+void fail_prolog(ApplyContext& context, Job& job, const CodedText& reason);
 // Ends the attempt of a job whose script has ended, without waiting for anything.
 void finish_attempt(ApplyContext& context, Job& job);
 // Finishes those of ApplyContext::unsettled that wait for nothing. Runs after each command.

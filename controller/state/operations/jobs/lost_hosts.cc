@@ -11,6 +11,7 @@
 #include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -213,7 +214,7 @@ void on_reboot(ApplyContext& context, Host& host) {
   bool counted = false;
   for (const JobId id : live_ids_on(context.tables.jobs, host.attrs.name)) {
     Job& job = context.tables.jobs.at(id);
-    if (job.spec.step || job.state == JobState::kStarting) continue;
+    if (job.spec.step || job.state == JobState::kStarting || is_completing(job)) continue;
     if (!std::exchange(counted, true)) count_loss(context, host, job);
     if (job.allocs.front().host != host.attrs.name && !job.spec.recovery->no_kill)
       fail_attempt(context, job, host.attrs.name);
@@ -231,9 +232,11 @@ void give_up_host(ApplyContext& context, Host& host, HostAction evidence) {
       end_overdue(context, job);
     else if (job.spec.step)
       lose_step(context, job, name, proven);
-    else
+    else if (!is_completing(job))
       lose_part(context, job, host, proven);
   }
+  if (evidence != HostAction::kExpire && evidence != HostAction::kOverdue)
+    give_up_epilogs(context, host);
   if (evidence == HostAction::kGiveUp) fence_leased_runs(context, host);
   if (evidence == HostAction::kFenced) fence_host(context, host);
   if (evidence != HostAction::kRemoveLost) return;
@@ -241,7 +244,7 @@ void give_up_host(ApplyContext& context, Host& host, HostAction evidence) {
   settle_fenced_jobs(context);
   for (const JobId id : live_ids_on(jobs, name)) {
     Job& job = jobs.at(id);
-    if (job.allocs.front().host == name)
+    if (job.allocs.front().host == name || is_completing(job))
       finish_attempt(context, job);
     else
       drop_host(context, job, host);

@@ -42,6 +42,10 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   job.signals = job.signal = 0;
   job.signal_to = SignalTo::kAll;
   begin_attempt(context, job);
+  if (const std::string& first = job.allocs.front().host;
+      context.tables.follows(rule::kSitePrograms) &&
+      context.tables.hosts.find(first)->attrs.has_prolog)
+    job.reason = code::kWaitingForProlog(first);
   context.tables.policies.use_licenses(job.spec, 1);
   for (const Alloc& alloc : job.allocs) {
     context.tables.hosts.allocate(alloc, job.id, job.spec.exclusive);

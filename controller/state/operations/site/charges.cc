@@ -35,7 +35,8 @@ int64_t last_known_end_ms(const JobTable& jobs, const Job& job, int64_t script_e
 // the time limit and the grace period, only the time that the job is known to have run counts.
 int64_t charged_seconds(const ApplyContext& context, const Job& job, bool lost, int64_t end_ms) {
   if (job.placed_ms == 0) return charged_seconds_of_04(job, lost, end_ms);
-  const int64_t placed_s = job.placed_ms / 1000, held_s = context.now_ms / 1000 - placed_s;
+  const int64_t until_ms = is_completing(job) ? job.attempts->completing_ms : context.now_ms;
+  const int64_t placed_s = job.placed_ms / 1000, held_s = until_ms / 1000 - placed_s;
   if (job.spec.time_limit_s == 0) return held_s;
   const int64_t grace_s = job.spec.recovery->grace_s;
   const int64_t allowed_s = job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS);
