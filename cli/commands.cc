@@ -5,6 +5,8 @@
 
 #include "absl/time/time.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/reasons.h"
 
 namespace xce::cli {
 
@@ -63,7 +65,11 @@ absl::StatusOr<int> change_each(const Context& context, Session& session, const 
   std::vector<std::string> changed;
   for (const std::string& name : names) {
     const Change one = change(name);
-    const auto rc = session.write("cannot " + one.what, one.op);
+    Result result;
+    auto rc = session.call("cannot " + one.what,
+                           [&](xcecli_ctx_t ctx) { return client::write(ctx, one.op, &result); });
+    if (rc.ok() && result.message.is(code::kHostStaysOutOfService))
+      rc = coded_status(absl::StatusCode::kFailedPrecondition, result.message);
     if (rc.ok()) {
       changed.push_back(name);
       if (!context.json && !quiet) print(one.done + "\n");

@@ -160,7 +160,7 @@ absl::StatusOr<int> Allocation::run(const std::vector<std::string>& command, boo
     join(&turn);
     turn.add(records->fd(), POLLIN, [&] {
       for (const Job& job : records->take())
-        if (is_ended(job.state) && !std::exchange(*revoked, true))
+        if ((is_ended(job.state) || is_completing(job)) && !std::exchange(*revoked, true))
           kill(pid, end_signal != 0 ? end_signal : SIGHUP);
       holder_->ended = *revoked;
     });

@@ -112,7 +112,7 @@ std::string place_of(const Job& job) {
   if (job.spec.step != nullptr) absl::StrAppend(&out, " in job ", job.spec.step->job);
   if (!is_ended(job.state)) {
     if (is_unreachable(job)) add("unreachable");
-    if (job.desired == Desired::kKill) add("being killed");
+    if (job.desired == Desired::kKill) add(is_completing(job) ? "epilog" : "being killed");
   } else if (job.state == JobState::kFailed && job.why == Why::kMemory) {
     add("out of memory");
   } else if (job.state == JobState::kFailed &&

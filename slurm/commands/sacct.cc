@@ -20,6 +20,7 @@
 #include "libxce/client/implicit_fields.h"
 #include "slurm/commands.h"
 #include "slurm/display/attempt_rows.h"
+#include "slurm/display/completing.h"
 #include "slurm/display/json.h"
 #include "slurm/display/show.h"
 #include "slurm/display/words.h"
@@ -192,9 +193,11 @@ class Printer {
       : session_(session), question_(question), form_(std::move(form)), facts_(facts) {}
 
   void add(Job job) {
+    job = as_accounted(std::move(job));
     if (question_.each_task && job.tasks > 1) return add_tasks(job);
     for (Job& earlier : question_.attempts ? earlier_attempts(job) : std::vector<Job>())
-      if (status_.ok() && takes(question_, earlier)) jobs_.push_back(std::move(earlier));
+      if (status_.ok() && takes(question_, earlier))
+        jobs_.push_back(as_accounted(std::move(earlier)));
     if (status_.ok() && takes(question_, job)) jobs_.push_back(std::move(job));
     if (jobs_.size() >= kJobsAtOnce) print();
   }

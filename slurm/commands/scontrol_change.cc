@@ -17,6 +17,7 @@
 #include "frontend/text/slurm_settings.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/reasons.h"
 #include "libxce/model/host_names.h"
 #include "slurm/command.h"
 #include "slurm/commands/scontrol_show.h"
@@ -65,7 +66,11 @@ int report_write(const std::string& call, const Op& op, const absl::Status& stat
 
 // One write. Returns the exit code.
 int change(Session& session, const std::string& call, const Op& op) {
-  return report_write(call, op, session.write("cannot change it", op).status());
+  Result result;  // the session prints its message
+  const bool of_host = std::holds_alternative<HostControl>(op);
+  const auto done = session.write("cannot change it", op, of_host ? &result : nullptr);
+  if (result.message.is(code::kHostStaysOutOfService)) return 1;
+  return report_write(call, op, done.status());
 }
 
 // Applies the control to each of the jobs. Returns the exit code.

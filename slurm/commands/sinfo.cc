@@ -8,6 +8,7 @@
 #include "frontend/session/terminal.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
+#include "slurm/display/completing.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/json.h"
 #include "slurm/display/show.h"
@@ -45,8 +46,8 @@ constexpr State kStates[] = {
     {"unk", "?"},
     {"unknown", "?"},
     {"cloud", "?"},
-    {"comp", "?"},
-    {"completing", "?"},
+    {"comp", "completing"},
+    {"completing", "completing"},
     {"fail", "?"},
     {"future", "?"},
     {"futr", "?"},
@@ -65,6 +66,7 @@ constexpr State kStates[] = {
 };
 
 bool is_in(const Host& host, const std::string& state) {
+  if (state == "completing") return runs_epilog(host);
   const std::string own = host_state(host, false);
   return own.rfind(state, 0) == 0 ||  // "down" is also "down*"; "drain" both of its kinds
          (state == "allocated" && own == "mixed") ||

@@ -18,6 +18,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
 #include "slurm/commands.h"
+#include "slurm/display/completing.h"
 #include "slurm/display/json.h"
 #include "slurm/display/show.h"
 
@@ -83,7 +84,7 @@ int read_question(const Given& given, Question* question) {
   question->refs = *std::move(refs);
 
   std::string states = given.text("states");
-  if (states.empty()) states = given.has("start") ? "PD" : question->json ? "all" : "PD,R,S,CF";
+  if (states.empty()) states = given.has("start") ? "PD" : question->json ? "all" : "PD,R,S,CF,CG";
   auto words_of_states = parse_states(states);
   if (!words_of_states.ok()) {
     complain("Invalid job state specified: " + std::string(words_of_states.status().message()));
@@ -120,6 +121,19 @@ void forget_cancelled_tasks(std::vector<Job>* jobs) {
   jobs->erase(std::remove_if(jobs->begin(), jobs->end(), earlier), jobs->end());
 }
 
+absl::Status explain_tasks_behind_epilogs(cli::Session& session, const Facts& facts,
+                                          std::vector<Job>* jobs) {
+  const std::vector<Job*> tasks = tasks_behind_epilogs(jobs);
+  if (tasks.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto queues,
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
+  ASSIGN_OR_RETURN(const auto hosts,
+                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  const std::vector<HostRow> rows = rows_of(queues, hosts, facts);
+  for (Job* const task : tasks) explain_by_hosts(rows, task);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& question,
                                       const Facts& facts) {
   std::map<JobId, Job> found;  // a job may end between two questions
@@ -148,6 +162,7 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
   std::vector<Job> jobs;
   for (auto& [id, job] : found) jobs.push_back(std::move(job));
   forget_cancelled_tasks(&jobs);
+  RETURN_IF_ERROR(explain_tasks_behind_epilogs(session, facts, &jobs));
   RETURN_IF_ERROR(estimate_nodes(session, &jobs));
   if (question.one_a_task) {
     RETURN_IF_ERROR(split_arrays(session, &jobs));

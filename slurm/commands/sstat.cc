@@ -125,7 +125,7 @@ int run(const Given& given) {
   JobFilter filter;
   filter.states = cli::kAliveStates;
   const auto keep = [&](const Job& job) {
-    if (has_hosts(job.state)) jobs.push_back(job);
+    if (has_hosts(job.state) && !is_completing(job)) jobs.push_back(job);
   };
   const absl::Status status = read_jobs(**session, filter, *refs, false, keep);
   if (!status.ok()) return complain("slurm_job_step_stat", status);

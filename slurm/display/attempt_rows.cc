@@ -55,6 +55,7 @@ std::vector<Job> earlier_attempts(const Job& job) {
     then.starts = static_cast<uint16_t>(jobs.size() + 1);
     then.allocs = allocs_of(attempt);
     then.eligible_ms = jobs.empty() ? job.submit_ms : jobs.back().end_ms;
+    then.placed_ms = attempt.placed_ms;
     then.start_ms = attempt.start_ms;
     then.end_ms = attempt.end_ms;
     then.state = attempt.state;

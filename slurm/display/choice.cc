@@ -33,7 +33,8 @@ constexpr uint32_t kWaitingStates = bit_of(JobState::kPending) | bit_of(JobState
 uint32_t states_shown_as(const std::string& word) {
   if (word == "PENDING") return kWaitingStates;
   if (word == "CONFIGURING") return bit_of(JobState::kStarting);
-  if (word == "RUNNING") return bit_of(JobState::kRunning);
+  if (word == "RUNNING") return bit_of(JobState::kStarting) | bit_of(JobState::kRunning);
+  if (word == "COMPLETING") return cli::kAliveStates & ~kWaitingStates;
   if (word == "SUSPENDED") return bit_of(JobState::kSuspended);
   return cli::kEndedStates;
 }

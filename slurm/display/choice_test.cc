@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "libxce/codes/reasons.h"
+
 namespace xce::slurm {
 namespace {
 
@@ -64,7 +66,10 @@ TEST(Choice, TheClusterSendsEveryJobThatIsWantedAndNoOtherUnfinishedOne) {
         if (!is_waiting(job.state)) job.allocs = {{"n1", 1, 0, {}}};
         SCOPED_TRACE(testing::Message() << words << " on " << hosts << ": " << name_of(job.state));
         const bool sent = matches(job, choice.filter());
-        if (choice.takes(job)) {
+        Job stopping = job, in_prolog = job;
+        stopping.desired = Desired::kKill;
+        in_prolog.reason = code::kWaitingForProlog("n1");
+        if (choice.takes(job) || choice.takes(stopping) || choice.takes(in_prolog)) {
           EXPECT_TRUE(sent);
         } else if (!is_ended(job.state) && !(choice.hosts && std::string(words) == "PD")) {
           EXPECT_FALSE(sent);

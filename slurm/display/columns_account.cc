@@ -56,6 +56,7 @@ std::string state_text(const JobRow& row) {
 
 // What a signal did is told of the steps.
 std::string code_text(const JobRow& row) {
+  if (row.step == "batch" && has_failed_prolog(row.job) && row.job.exit_signal == 0) return "";
   const JobState state = row.job.state;
   return row.step.empty() && (state == JobState::kKilled || state == JobState::kTimeout)
              ? "0:0"

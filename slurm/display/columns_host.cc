@@ -9,7 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "libxce/codes/worker.h"
 #include "libxce/model/host_names.h"
+#include "slurm/display/completing.h"
 #include "slurm/display/host_rows.h"
 
 namespace xce::slurm {
@@ -21,7 +23,9 @@ bool takes_jobs(const Host& host) {
 bool is_down(const Host& host) {
   return host.state == HostState::kUnreachable || host.state == HostState::kGone;
 }
-bool is_used(const Host& host) { return host.used_cpus > 0 || host.running_jobs > 0; }
+bool is_used(const Host& host) {
+  return busy_cpus(host) > 0 || host.running_jobs > host.completing.size() || runs_epilog(host);
+}
 
 // Rows of a queue are in this order.
 int rank_of(const HostRow& row) {
@@ -81,7 +85,7 @@ struct Counts {
 std::string cpus_text(const HostRow& row) {
   Counts counts;
   for (const Host* host : row.hosts)
-    counts.add(host->used_cpus, host->attrs.cpus, takes_jobs(*host));
+    counts.add(busy_cpus(*host), host->attrs.cpus, takes_jobs(*host));
   return counts.text();
 }
 
@@ -93,6 +97,8 @@ Counts hosts_of(const HostRow& row) {
 
 std::string reason_of(const Host& host) {
   if (takes_jobs(host)) return "none";
+  if (host.drain_reason.is(code::kPrologFailed)) return "Prolog error";
+  if (host.drain_reason.is(code::kEpilogFailed)) return "Epilog error";
   if (!host.drain_reason.empty()) return host.drain_reason;
   if (!host.attrs.fault.empty()) return host.attrs.fault;
   return is_down(host) ? "Not responding" : "none";
@@ -263,7 +269,10 @@ std::string host_state(const Host& host, bool in_short) {
   if (!takes_jobs(host) && is_used(host)) return in_short ? "drng" : "draining";
   if (!takes_jobs(host)) return in_short ? "drain" : "drained";
   if (!is_used(host)) return "idle";
-  if (host.used_cpus < host.attrs.cpus) return in_short ? "mix" : "mixed";
+  const bool full = busy_cpus(host) >= host.attrs.cpus;
+  if (runs_epilog(host) && full) return in_short ? "alloc+" : "allocated+";
+  if (runs_epilog(host)) return in_short ? "comp" : "completing";
+  if (!full) return in_short ? "mix" : "mixed";
   return in_short ? "alloc" : "allocated";
 }
 
@@ -273,7 +282,9 @@ std::string full_host_state(const Host& host) {
   willing.drained = false;
   willing.state = HostState::kUp;
   willing.attrs.fault.clear();
-  return host_state(willing, false) + (takes_jobs(host) ? "" : "+drain");
+  for (CompletingJob& job : willing.completing) job.awaited = false;
+  return host_state(willing, false) + (runs_epilog(host) ? "+completing" : "") +
+         (takes_jobs(host) ? "" : "+drain");
 }
 
 std::string used_gres_text(const Host& host, const Facts& facts) {

@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "libxce/json/json.h"
 #include "slurm/display/words.h"
 
@@ -294,15 +295,16 @@ std::string host_json(const std::vector<HostRow>& rows) {
       }
       const std::string full = full_host_state(*host);
       const size_t plus = full.find('+');
+      std::vector<std::string> flags;
+      if (plus != full.npos)
+        flags = absl::StrSplit(absl::AsciiStrToUpper(full.substr(plus + 1)), '+');
       const bool up = host->state == HostState::kUp && !host->drained;
       out = {
           {"name", attrs.name},
           {"hostname", attrs.name},
           {"address", attrs.address},
           {"state", full.substr(0, plus)},
-          {"state_flags", plus == full.npos
-                              ? Json::array()
-                              : Json::array({absl::AsciiStrToUpper(full.substr(plus + 1))})},
+          {"state_flags", flags},
           {"reason", host->drain_reason.text()},
           {"partitions", Json::array({row.queue->name})},
           {"cpus", attrs.cpus},

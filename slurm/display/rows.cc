@@ -202,6 +202,7 @@ std::string indices_text(const JobRow& row) {
 }
 
 std::string reason_text(const Job& job) {
+  if (job.state == JobState::kHeld && has_failed_prolog(job)) return "launch failed requeued held";
   return job.why == Why::kRequeuedHeld ? "job requeued in held state" : reason_word(job);
 }
 
@@ -417,7 +418,7 @@ std::string gres_text(const std::vector<Gres>& gres, const std::string& begin) {
 }
 
 std::string exit_text(const Job& job) {
-  const int code = job.exit_signal != 0 ? 0 : job.exit_code;
+  const int code = job.exit_signal != 0 || has_failed_prolog(job) ? 0 : job.exit_code;
   return absl::StrCat(code, ":", job.exit_signal);
 }
 

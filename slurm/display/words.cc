@@ -3,6 +3,8 @@
 #include <string_view>
 
 #include "libxce/codes/coded_status.h"
+#include "libxce/codes/reasons.h"
+#include "libxce/codes/worker.h"
 
 namespace xce::slurm {
 namespace {
@@ -19,6 +21,9 @@ constexpr StateWords kStates[kJobStates] = {
 };
 
 StateWords words_of(const Job& job) {
+  if (has_hosts(job.state) && job.desired == Desired::kKill && job.spec.step == nullptr)
+    return {"COMPLETING", "CG"};
+  if (is_in_prolog(job)) return {"RUNNING", "R"};
   if (job.state == JobState::kFailed && job.why == Why::kMemory) return {"OUT_OF_MEMORY", "OOM"};
   if (job.state == JobState::kKilled && job.why == Why::kDeadline) return {"DEADLINE", "DL"};
   if (job.state == JobState::kKilled && job.attempts->stop == StopCause::kPreempted)
@@ -27,11 +32,14 @@ StateWords words_of(const Job& job) {
   const bool exited = job.state == JobState::kCompleted || job.state == JobState::kFailed;
   if ((exited || job.state == JobState::kKilled) && job.attempts->stop == StopCause::kRequeued)
     return {"REQUEUED", "RQ"};
+  if (is_ended(job.state) && has_failed_prolog(job)) return {"CANCELLED", "CA"};
   return kStates[static_cast<int>(job.state)];
 }
 
 // Of jobs that ended before XCE 0.3, which tell no reason.
 Why why_of(const Job& job) {
+  if (is_completing(job)) return job.attempts->outcome_why;
+  if (is_ended(job.state) && has_failed_prolog(job)) return Why::kNone;
   if (job.why != Why::kNone) return job.why;
   switch (job.state) {
     case JobState::kHeld: return job.admin_hold ? Why::kHeldByAdmin : Why::kHeld;
@@ -79,6 +87,12 @@ std::string limit_word(const Job& job) {
 }
 
 }  // namespace
+
+bool is_in_prolog(const Job& job) {
+  return job.state == JobState::kStarting && job.reason.is(code::kWaitingForProlog);
+}
+
+bool has_failed_prolog(const Job& job) { return job.reason.is(code::kPrologFailed); }
 
 const char* state_word(const Job& job) { return words_of(job).word; }
 const char* short_state_word(const Job& job) { return words_of(job).short_word; }

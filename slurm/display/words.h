@@ -10,6 +10,11 @@
 
 namespace xce::slurm {
 
+// Whether the job has its hosts, and waits for the prolog on the first one.
+bool is_in_prolog(const Job& job);
+// Whether a failed prolog is why the job has ended or is held.
+bool has_failed_prolog(const Job& job);
+
 // "CANCELLED", "OUT_OF_MEMORY"; short: "CA", "OOM".
 const char* state_word(const Job& job);
 const char* short_state_word(const Job& job);

@@ -237,7 +237,7 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
                            " ", printable(job.spec.name)));
   std::string state = paint(name_of(job.state), colour_of(job.state), use_colour());
   if (!is_ended(job.state) && job.desired == Desired::kKill)
-    absl::StrAppend(&state, " (being killed)");
+    absl::StrAppend(&state, is_completing(job) ? " (epilog)" : " (being killed)");
   if (job.desired == Desired::kSuspend && job.state == JobState::kRunning)
     absl::StrAppend(&state, " (being suspended)");
   sheet.line("State", state);

@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""Slow and failing prologs and epilogs. Each test has its own hosts."""
+
+import subprocess
+
+import machine
+from machine import BIN, HOME, TOP, ClusterTest, wait_until
+
+# It waits while the file PROGRAM.slow exists, and fails while PROGRAM.fails exists.
+PROGRAM = """#!/bin/sh
+while [ -e $0.slow ]; do sleep 0.05; done
+[ ! -e $0.fails ] || { echo no scratch disk; exit 3; }
+"""
+
+
+def program(name: str) -> str:
+    path = TOP / name
+    if not path.exists():
+        path.write_text(PROGRAM)
+        path.chmod(0o755)
+    return str(path)
+
+
+class PrologsTest(ClusterTest):
+    def worker(self, host: str) -> subprocess.Popen[bytes]:
+        options = (f"--{kind}={program(f'{host}.{kind}')}" for kind in ("prolog", "epilog"))
+        return self.start_worker(host, *options)
+
+    def flag(self, name: str) -> None:
+        (TOP / name).touch()
+        self.addCleanup((TOP / name).unlink, missing_ok=True)
+
+    def sbatch(self, arguments: str) -> str:
+        return self.sh(f"sbatch --parsable --mem=100 {arguments}").split()[-1]
+
+    def shows(self, command: str, expected: str) -> None:
+        script = f"xce-slurm 2> /dev/null {command}"
+        wait_until(f"{command} to print {expected}", lambda: self.sh(script) == expected)
+
+    def administer(self, command: str) -> subprocess.CompletedProcess[str]:
+        name, *arguments = command.split()
+        return subprocess.run(
+            [str(BIN / name), *arguments], env=self.env, capture_output=True, text=True, check=False
+        )
+
+    def test_failed_prolog_drains_its_host_and_holds_the_job(self) -> None:
+        self.worker("a1")
+        self.flag("a1.prolog.fails")
+        job = self.sbatch("-w a1 --wrap true")
+        self.shows(f"squeue -h -j {job} -o %T,%r", "PENDING,launch failed requeued held")
+        self.shows("sinfo -hN -n a1 -o %T,%E", "drained,Prolog error")
+        self.shows(
+            f"sacct -DnP -j {job} -o state,exitcode | xargs", "REQUEUED|0:0 CANCELLED| PENDING|0:0"
+        )
+        self.assertIn("no scratch disk", self.job(job)["reason"])
+        self.assertIn("no scratch disk", self.host("a1")["drain_reason"])
+        (TOP / "a1.prolog.fails").unlink()
+        self.assertEqual(self.administer("xce undrain a1").returncode, 0)
+        self.sh(f"xce release {job}")
+        self.wait_for_state(job, "COMPLETED")
+
+    def test_failed_prolog_ends_a_job_that_cannot_restart(self) -> None:
+        self.worker("b1")
+        self.flag("b1.prolog.fails")
+        job = self.sbatch("-w b1 --no-requeue --wrap true")
+        self.wait_for_state(job, "FAILED")
+        self.shows(f"sacct -XnP -j {job} -o state,exitcode", "CANCELLED by 0|0:0")
+
+    def test_failed_prolog_on_another_host_holds_the_job(self) -> None:
+        self.worker("c1")
+        self.worker("c2")
+        script = "echo $SLURMD_NODENAME > first; until [ -e go ]; do sleep .05; done; srun true"
+        job = self.sbatch(f"-N 2 -w c1,c2 --wrap '{script}; sleep 600'")
+        wait_until("the script", lambda: self.attempt("test -s first").returncode == 0)
+        self.flag("c1.prolog.fails")
+        self.flag("c2.prolog.fails")
+        (HOME / "go").touch()
+        self.shows(f"squeue -h -j {job} -o %T,%r", "PENDING,launch failed requeued held")
+        up = [host for host in ("c1", "c2") if self.host(host)["state"] == "UP"]
+        self.assertEqual(up, [self.sh("cat first")])
+
+    def test_job_is_running_during_its_prolog(self) -> None:
+        self.worker("d1")
+        self.flag("d1.prolog.slow")
+        job = self.sbatch("-w d1 --wrap true")
+        self.shows(f"squeue -h -t R -j {job} -o %T,%r", "RUNNING,None")
+        self.shows(f"sacct -nP -j {job} -o state | xargs", "RUNNING RUNNING")
+
+    def test_dependent_job_waits_for_every_epilog_across_a_worker_restart(self) -> None:
+        self.worker("e1")
+        worker = self.worker("e2")
+        self.flag("e2.epilog.slow")
+        job = self.sbatch("-N 2 -w e1,e2 --wrap 'srun true'")
+        dependent = self.sbatch(f"-w e1 -d afterok:{job} --wrap '[ ! -e {TOP}/e2.epilog.slow ]'")
+        self.shows("sinfo -hN -n e1,e2 -o %T,%C | xargs", "idle,0/8/0/8 completing,0/8/0/8")
+        worker.terminate()
+        worker.wait()
+        self.worker("e2")
+        self.shows(f"squeue -h -t CG -j {job} -o %T", "COMPLETING")
+        self.shows(f"sacct -XnP -j {job} -o state", "COMPLETED")
+        (TOP / "e2.epilog.slow").unlink()
+        self.wait_for_state(dependent, "COMPLETED")
+
+    def test_failed_epilog_returns_the_job_that_waited_for_it(self) -> None:
+        self.worker("f1")
+        self.flag("f1.epilog.slow")
+        self.flag("f1.epilog.fails")
+        first = self.sbatch("-w f1 --wrap true")
+        self.shows(f"squeue -h -j {first} -o %t", "CG")
+        second = self.sbatch("-w f1 --wrap true")
+        self.wait_for_state(second, "STARTING")
+        (TOP / "f1.epilog.slow").unlink()
+        self.wait_for_state(first, "COMPLETED")
+        self.wait_for_state(second, "PENDING")
+        self.shows("sinfo -hN -n f1 -o %T,%E", "drained,Epilog error")
+
+    def test_next_task_of_a_limited_array_waits_for_the_epilog(self) -> None:
+        self.worker("h1")
+        self.flag("h1.epilog.slow")
+        self.sbatch("-J limited -w h1 -a 1-2%1 --wrap true")
+        self.shows("squeue -h -n limited -o %t,%r | sort | xargs", "CG,None PD,Resources")
+
+    def test_resuming_an_unhealthy_host_names_its_fault(self) -> None:
+        self.flag("check.fails")
+        options = (f"--data-dir={machine.data_dir('g1')}", f"--health-check={program('check')}")
+        self.start("xcecd", "--name=g1", "--jobs-as=ann", *options)
+        wait_until("the fault", lambda: "no scratch disk" in (self.host("g1").get("fault") or ""))
+        for command in ("xce undrain g1", "xce-slurm scontrol update NodeName=g1 State=RESUME"):
+            done = self.administer(command)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("no scratch disk", done.stderr)
+
+
+if __name__ == "__main__":
+    machine.main()

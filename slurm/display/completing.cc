@@ -1,0 +1,78 @@
+#include "slurm/display/completing.h"
+
+#include <algorithm>
+#include <set>
+
+#include "libxce/codes/scheduler.h"
+#include "slurm/display/words.h"
+
+namespace xce::slurm {
+namespace {
+
+// A job that may restart shows no result, because workflow managers would take it for final.
+bool has_final_result(const Job& job) {
+  const AttemptLog& log = job.attempts;
+  if (!is_completing(job) || log.outcome == JobState::kLost) return false;
+  if (log.stop != StopCause::kNone)
+    return log.stop == StopCause::kCancelled || log.stop == StopCause::kTimeLimit;
+  return log.outcome != JobState::kFailed || log.retried >= job.spec.recovery->retries;
+}
+
+}  // namespace
+
+Job as_accounted(Job job) {
+  if (has_final_result(job)) {
+    job.state = job.attempts->outcome;
+    job.why = job.attempts->outcome_why;
+    job.reason = job.attempts->outcome_reason;
+    job.end_ms = job.attempts->outcome_ms;
+  }
+  if (is_ended(job.state) && has_failed_prolog(job)) {
+    job.state = JobState::kKilled;
+    if (job.attempts->stop != StopCause::kRequeued) job.ended_by = 1;  // root
+  }
+  if (job.placed_ms != 0 &&
+      (job.start_ms != 0 || is_in_prolog(job) || job.state == JobState::kKilled))
+    job.start_ms = job.placed_ms;
+  if (is_in_prolog(job)) job.state = JobState::kRunning;
+  if (job.desired == Desired::kKill) job.desired = Desired::kRun;
+  return job;
+}
+
+std::vector<Job*> tasks_behind_epilogs(std::vector<Job>* jobs) {
+  std::set<JobId> arrays;
+  for (const Job& job : *jobs)
+    if (is_completing(job)) arrays.insert(job.array_id);
+  std::vector<Job*> tasks;
+  for (Job& job : *jobs)
+    if (job.why == Why::kArrayLimit && arrays.count(job.array_id) != 0) tasks.push_back(&job);
+  return tasks;
+}
+
+void explain_by_hosts(const std::vector<HostRow>& rows, Job* task) {
+  uint32_t up = 0, drained = 0, unreachable = 0;
+  for (const HostRow& row : rows) {
+    if (row.queue->name != task->spec.queue) continue;
+    for (const Host* const host : row.hosts) {
+      if (host->state == HostState::kUp) ++up;
+      if (host->state == HostState::kDrained) ++drained;
+      if (host->state >= HostState::kUnreachable) ++unreachable;
+    }
+  }
+  task->why = up >= task->spec.nodes ? Why::kResources : Why::kNoHost;
+  if (task->why == Why::kNoHost)
+    task->reason = code::kNoHostAcceptingJobs(drained, unreachable, "");
+}
+
+bool runs_epilog(const Host& host) {
+  return std::any_of(host.completing.begin(), host.completing.end(),
+                     [](const CompletingJob& job) { return job.awaited; });
+}
+
+uint32_t busy_cpus(const Host& host) {
+  uint32_t cpus = host.used_cpus;
+  for (const CompletingJob& job : host.completing) cpus -= std::min(cpus, job.cpus);
+  return cpus;
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,30 @@
+// Slurm counts a job as running during its prolog. During its epilog it is COMPLETING, but its
+// accounting record has ended and its CPUs are shown as free. No I/O.
+#ifndef XCE_SLURM_DISPLAY_COMPLETING_H_
+#define XCE_SLURM_DISPLAY_COMPLETING_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "libxce/model/host.h"
+#include "libxce/model/job.h"
+#include "slurm/display/host_rows.h"
+
+namespace xce::slurm {
+
+// The job or earlier attempt as sacct shows it. It starts at its placement, as its charge does.
+Job as_accounted(Job job);
+
+// The waiting tasks whose array is at its limit only because of an epilog.
+std::vector<Job*> tasks_behind_epilogs(std::vector<Job>* jobs);
+// Gives such a task Slurm's reason: it waits for resources, or for a host of its queue.
+void explain_by_hosts(const std::vector<HostRow>& rows, Job* task);
+
+// Whether a job waits for an epilog on the host.
+bool runs_epilog(const Host& host);
+// The allocated CPUs without those of completing jobs.
+uint32_t busy_cpus(const Host& host);
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_COMPLETING_H_
