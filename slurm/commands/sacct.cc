@@ -21,6 +21,7 @@
 #include "libxce/model/attempts.h"
 #include "slurm/commands.h"
 #include "slurm/display/attempt_rows.h"
+#include "slurm/display/completing.h"
 #include "slurm/display/json.h"
 #include "slurm/display/show.h"
 #include "slurm/display/words.h"
@@ -193,12 +194,14 @@ class Printer {
       : session_(session), question_(question), form_(std::move(form)), facts_(facts) {}
 
   void add(Job job) {
+    job = as_accounted(std::move(job));
     if (question_.each_task && job.tasks > 1) return add_tasks(job);
     const size_t listed = jobs_.size();
     const JobId id = job.id;
     const uint32_t omitted = question_.attempts ? omitted_attempts(job) : 0;
     for (Job& earlier : question_.attempts ? earlier_attempts(job) : std::vector<Job>())
-      if (status_.ok() && takes(question_, earlier)) jobs_.push_back(std::move(earlier));
+      if (status_.ok() && takes(question_, earlier))
+        jobs_.push_back(as_accounted(std::move(earlier)));
     if (status_.ok() && takes(question_, job)) jobs_.push_back(std::move(job));
     if (omitted != 0 && jobs_.size() != listed)
       cli::complain(absl::StrCat("warning: the oldest runs of job ", id,

@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,8 +42,11 @@ struct AttemptFacts {
   uint64_t cpus = 0;
   uint64_t uncharged = 0;  // the length of an administrator's pauses
   std::deque<Execution> executions;
+  std::set<std::string> epilogs_owed;  // by these hosts
+  bool prolog_failed = false;
   // From the log.
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
+  uint64_t decided = 0;  // when it began to wait for epilogs, or else was released
   uint32_t shortest_limit_s = 0, longest_limit_s = 0;
   // How often and how long an administrator has stopped its clock, and since when it is stopped.
   uint64_t clock_stops = 0, clock_stopped_for = 0, clock_stopped_at = 0;

@@ -38,7 +38,7 @@ void LedgerChecker::job_changed(const Job& job) {
        it != holdings_.end() && it->first.first == job.id; ++it)
     if (std::exchange(it->second.open, false))
       it->second.shortest_limit_s = std::min(it->second.shortest_limit_s, limit_s);
-  if (!has_hosts(job.state)) return;
+  if (!has_hosts(job.state) || is_completing(job)) return;
   complete_ = complete_ && job.placed_ms != 0;
   uint64_t cpus = 0, memory_mb = 0, gpus = 0;
   for (const Alloc& alloc : job.allocs) {

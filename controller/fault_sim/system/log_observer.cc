@@ -250,6 +250,8 @@ void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
   const uint64_t stopped_at = std::exchange(attempt.clock_stopped_at, is_paused(record) ? now : 0);
   if (stopped_at != 0) attempt.clock_stopped_for += now - stopped_at;
   if (stopped_at == 0 && is_paused(record)) ++attempt.clock_stops;
+  if (attempt.decided == 0 && (is_completing(record) || !has_hosts(record.state)))
+    attempt.decided = now;
   if (has_hosts(record.state)) {
     const uint32_t limit_s = record.spec.time_limit_s;
     attempt.shortest_limit_s =

@@ -94,6 +94,8 @@ inline constexpr Rule kUnfencedRuns{kVersion05};
 inline constexpr Rule kReservationUpdates{kVersion05}, kReservedSubAccounts{kVersion05};
 // reservation_ends.h.
 inline constexpr Rule kReservationEnds{kVersion05};
+// epilogs.h. Also, a failed prolog holds its job, and resuming a host reports a remaining fault.
+inline constexpr Rule kSitePrograms{kVersion05};
 // origin.h.
 inline constexpr Rule kCheckOrigin{kVersion05};
 // failed_tasks.h.

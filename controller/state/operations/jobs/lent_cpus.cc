@@ -38,7 +38,8 @@ void return_borrowed_cpus(ApplyContext& context, const Job& job, const std::stri
   for (const JobId id : context.tables.hosts.lenders(host)) {
     if (id == job.id) continue;
     Job& lender = context.tables.jobs.at(id);
-    if (!lender.admin_suspend && !is_paused(lender) && may_have_borrowed(job, lender))
+    if (!lender.admin_suspend && !is_paused(lender) && !is_completing(lender) &&
+        may_have_borrowed(job, lender))
       reclaim_cpus(context, lender, host);
   }
 }

@@ -147,7 +147,7 @@ void repair_charges(Tables& tables) {
   }
   each_unmetered_attempt(tables, [&](const Job& job) {
     start_meter(tables, job, tables.now_ms);
-    if (job.attempts->paused_at_ms != 0) ledger.pause(job.id, now);
+    if (job.attempts->paused_at_ms != 0 || is_completing(job)) ledger.pause(job.id, now);
   });
 }
 
