@@ -208,6 +208,7 @@ void AttemptMonitor::take_fenced() {
 AttemptMonitor::Silence AttemptMonitor::survey() const {
   Silence silence;
   for (const auto& [name, host] : state_->hosts()) {
+    if (host.reboot->issued()) continue;
     if (host.state >= HostState::kUnreachable) {
       silence.unreachable_ms.push_back(host.unreachable_ms);
       continue;

@@ -79,6 +79,10 @@ const ConnectionInfo* Connections::join(ConnId id) {
   if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
       host->second.short_lease_ms != 0)
     hub_->send_digests(id);
+  // The entry of this join may have issued a reboot, which neither its answer nor a push reports.
+  if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
+      host->second.reboot->issued())
+    hub_->send(id, std::make_shared<const Event>(host->second));
   spdlog::info("{} {} joined", name_of(connection.who->role), connection.who->name);
   return &connection;
 }

@@ -9,6 +9,7 @@ namespace xce::service {
 namespace {
 
 constexpr uint64_t kMaxScanIntervalMs = 500;
+constexpr uint64_t kRebootScanIntervalMs = 1000;
 
 }  // namespace
 
@@ -79,7 +80,22 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
     ops.emplace_back(HostControl{HostAction::kGiveUp, std::move(host), ""});
   }
   attempts_.scan(now_ms, time_ms, &ops);
+  scan_reboots(now_ms, time_ms, &ops);
   return ops;
+}
+
+void HostMonitor::scan_reboots(uint64_t now_ms, int64_t time_ms, std::vector<Op>* ops) {
+  // A host that returned while there was no primary needs time to find this one.
+  if (now_ms - liveness_.since_ms() < options_->host_grace_ms + uint64_t{2} * spread_ms() ||
+      now_ms - reboots_scanned_ms_ < kRebootScanIntervalMs)
+    return;
+  reboots_scanned_ms_ = now_ms;
+  for (const auto& [name, host] : state_->hosts()) {
+    if (!host.reboot->is_overdue(time_ms)) continue;
+    spdlog::warn("host {} is not back in service {} s after its reboot began", name,
+                 host.reboot->timeout_s);
+    ops->emplace_back(HostControl{HostAction::kRebootOverdue, name, ""});
+  }
 }
 
 }  // namespace xce::service

@@ -60,6 +60,7 @@ class HostMonitor {
 
  private:
   uint32_t spread_ms() const { return reconnect_spread_ms(*options_, state_->hosts().size()); }
+  void scan_reboots(uint64_t now_ms, int64_t time_ms, std::vector<Op>* ops);
 
   const ServiceOptions* const options_;
   const state::State* const state_;
@@ -68,7 +69,7 @@ class HostMonitor {
   push::Hub* const hub_;
   Liveness liveness_;
   AttemptMonitor attempts_;
-  uint64_t scanned_ms_ = 0;
+  uint64_t scanned_ms_ = 0, reboots_scanned_ms_ = 0;
   std::array<uint64_t, 4> counts_{};
 };
 

@@ -47,6 +47,7 @@ std::vector<std::string> Liveness::lost(const std::map<std::string, Host>& hosts
   std::vector<std::string> out;
   for (const auto& [name, host] : hosts) {
     if (host.state != HostState::kUp && host.state != HostState::kDrained) continue;
+    if (host.reboot->issued()) continue;
     if (now_ms - last_heard(name) < grace_ms_ + 2 * spread_ms_) continue;
     if (now_ms < arriving_until_ms_ && !heard_ms_.contains(name)) continue;
     uint64_t& named = named_ms_[name];

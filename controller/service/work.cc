@@ -37,6 +37,9 @@ struct Records {
     const size_t looks = state::may_not_fit(op) ? std::min(state.hosts().size(), kMostLooks) : 0;
     return 1 + looks / kLooksARecord;
   }
+  uint64_t operator()(const HostControl& op) const {
+    return op.all ? state.hosts().size() : 1 + op.hosts.size();
+  }
   uint64_t operator()(const Dispatches& op) const { return op.items.size() + op.evictions.size(); }
   uint64_t operator()(const PendReasons& op) const { return op.items.size(); }
   uint64_t operator()(const Notify& op) const { return op.items.size(); }

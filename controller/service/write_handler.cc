@@ -84,6 +84,10 @@ void fill_result(OpCode ask, const Result& result, Answer* answer) {
     case OpCode::kSetPendReason:
       if (ok) answer->body = AffectedBody{result.count};
       break;
+    case OpCode::kHostCtrl:  // only reboots have a count or a notice
+      if (ok && (result.count != 0 || !result.message.empty()))
+        answer->body = AffectedBody{result.count};
+      break;
     case OpCode::kConfigChange:
       if (!ok) answer->body = AffectedBody{result.count};
       break;

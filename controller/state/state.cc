@@ -9,6 +9,7 @@
 #include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/commands/hosts.h"
 #include "controller/state/operations/commands/origin.h"
+#include "controller/state/operations/commands/reboots.h"
 #include "controller/state/operations/commands/reports.h"
 #include "controller/state/operations/commands/scheduler.h"
 #include "controller/state/operations/commands/submit.h"
@@ -58,6 +59,7 @@ Result tick(ApplyContext& context, const Command& command) {
   end_reservations(context);
   end_overdue_jobs(context);
   fence_returned_hosts(context);
+  context.check_reboots = true;
   return {};
 }
 
@@ -246,6 +248,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   }
   start_waiting_steps(context);
   follow_ends(context);
+  issue_reboots(context);
   if (!tables.follows(rule::kWhyCodes))
     for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
   const auto begins = [&](Rule rule) {

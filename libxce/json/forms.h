@@ -70,7 +70,15 @@ inline const char* name_of(JobAction value) {
 inline const char* name_of(QueueAction value) {
   return pick_name({"create", "update", "remove", "open", "close", "start", "stop"}, value);
 }
+inline const char* name_of(RebootPhase value) {
+  return pick_name({"none", "waiting", "issued", "checking", "failed"}, value);
+}
+inline const char* name_of(AfterReboot value) {
+  return pick_name({"keep", "resume", "drain"}, value);
+}
 inline const char* name_of(HostAction value) {
+  if (value == HostAction::kReboot) return "reboot";
+  if (value == HostAction::kCancelReboot) return "cancel_reboot";
   return pick_name({"drain", "resume", "remove", "remove_lost"}, value);
 }
 inline const char* name_of(ReservationAction value) {
@@ -124,7 +132,7 @@ constexpr bool is_merged =
 // These are null when they are empty.
 template <typename T>
 constexpr bool may_be_absent = std::is_same_v<T, TaskFailure> || std::is_same_v<T, OutputStart> ||
-                               std::is_same_v<T, AvoidedHosts>;
+                               std::is_same_v<T, AvoidedHosts> || std::is_same_v<T, HostReboot>;
 
 inline void append(Json* to, const std::string& name, Json value) {
   to->get_ref<Json::object_t&>().push_back({name, std::move(value)});  // looks for no twin
@@ -229,10 +237,17 @@ void describe_code(const std::string& name, Json* properties);
 
 template <typename T>
 struct JsonForm<T, std::enable_if_t<std::is_enum_v<T>>> {
+  // Those that have a word. The primary's own host actions have none, and lie between the others.
+  static std::vector<T> values() {
+    std::vector<T> all;
+    for (int i = 0; *name_of(static_cast<T>(i)) != '?'; ++i) all.push_back(static_cast<T>(i));
+    if constexpr (std::is_same_v<T, HostAction>)
+      for (const T value : {T::kReboot, T::kCancelReboot}) all.push_back(value);
+    return all;
+  }
   static std::vector<std::string> words() {
     std::vector<std::string> all;
-    for (int i = 0; *name_of(static_cast<T>(i)) != '?'; ++i)
-      all.emplace_back(name_of(static_cast<T>(i)));
+    for (const T value : values()) all.emplace_back(name_of(value));
     return all;
   }
   static Json write(const JsonField&, T value) { return name_of(value); }
@@ -240,7 +255,7 @@ struct JsonForm<T, std::enable_if_t<std::is_enum_v<T>>> {
     const std::vector<std::string> all = words();
     for (size_t i = 0; i < all.size(); ++i) {
       if (from != all[i]) continue;
-      *to = static_cast<T>(i);
+      *to = values()[i];
       return;
     }
     refuse(field, absl::StrCat("must be one of ", absl::StrJoin(all, ", ")));

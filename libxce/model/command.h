@@ -74,6 +74,8 @@ struct Join {
   uint32_t lease_ms = 0;  // set by the primary
   bool short_leases = false;                     // the worker enforces AttemptLog::lease_ms
   uint32_t short_lease_ms = 0, drain_after = 0;  // set by the primary: see Host
+  Index failed_reboot = 0;  // the HostReboot::order for which the reboot program failed
+  std::string reboot_error = {};
 };
 #define XCE_JOIN_FIELDS(F)        \
   F(role, Role)                   \
@@ -82,7 +84,9 @@ struct Join {
   F(lease_ms, LeaseMs)            \
   F(short_leases, ShortLeases)    \
   F(short_lease_ms, ShortLeaseMs) \
-  F(drain_after, DrainAfter)
+  F(drain_after, DrainAfter)      \
+  F(failed_reboot, FailedReboot)  \
+  F(reboot_error, RebootError)
 
 // What can be changed of a job and of a queue. A mask has a bit for each field, in this order. F:
 // fields of JobSpec, O: of its options.
@@ -163,8 +167,23 @@ struct QueueControl {
 struct HostControl {
   HostAction action = HostAction::kDrain;
   std::string name, reason;
+  // Only for reboots; see client.capnp.
+  std::vector<std::string> hosts = {};
+  bool all = false;
+  uint32_t at_once = 0, timeout_s = 0;
+  bool keep_scheduling = false;
+  AfterReboot after = AfterReboot::kKeep;
 };
-#define XCE_HOST_CONTROL_FIELDS(F) F(action, Action) F(name, Name) F(reason, Reason)
+#define XCE_HOST_CONTROL_FIELDS(F)   \
+  F(action, Action)                  \
+  F(name, Name)                      \
+  F(reason, Reason)                  \
+  F(hosts, Hosts)                    \
+  F(all, All)                        \
+  F(at_once, AtOnce)                 \
+  F(timeout_s, TimeoutS)             \
+  F(keep_scheduling, KeepScheduling) \
+  F(after, After)
 
 struct ReservationControl {
   ReservationAction action = ReservationAction::kCreate;
@@ -376,7 +395,7 @@ struct Result {
   uint32_t count = 0;     // of a submission: tasks; of a control: jobs changed
   bool existing = false;  // of a submission: the job was there already (submit key)
   Index revision = 0;     // of a join: the index it was applied at
-  uint64_t epoch = 0;     // of a scheduler's join
+  uint64_t epoch = 0;     // of a scheduler's join; of a worker's: the reboot order, or 0
   bool active = false;
   uint64_t outbox_applied = 0;       // of a worker's join or notify
   std::vector<int32_t> item_status;  // of dispatches

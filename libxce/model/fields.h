@@ -38,6 +38,7 @@
   S(HostAttrs, XCE_HOST_ATTRS_FIELDS)                   \
   S(HostLoss, XCE_HOST_LOSS_FIELDS)                     \
   S(UnfencedRun, XCE_UNFENCED_RUN_FIELDS)               \
+  S(HostReboot, XCE_HOST_REBOOT_FIELDS)                 \
   S(Host, XCE_HOST_FIELDS)                              \
   S(Queue, XCE_QUEUE_FIELDS)                            \
   S(Reservation, XCE_RESERVATION_FIELDS)                \

@@ -33,6 +33,7 @@ struct HostAttrs {
   Rare<Enforcement> enforces;                    // empty: not reported
   uint32_t tmp_mb = 0;                           // size of /tmp; 0: unknown
   uint64_t data_dir_id = 0;  // changes when the worker's data directory is lost; 0: unknown
+  bool can_reboot = false;   // its worker has a reboot program
 };
 #define XCE_HOST_ATTRS_FIELDS(F) \
   F(name, Name)                  \
@@ -50,7 +51,8 @@ struct HostAttrs {
   F(cores, Cores)                \
   F(threads, Threads)            \
   F(tmp_mb, TmpMb)               \
-  F(data_dir_id, DataDirId)
+  F(data_dir_id, DataDirId)      \
+  F(can_reboot, CanReboot)
 
 struct HostLoss {  // an outage of a host, and the first attempt that it ended
   int64_t time_ms = 0;
@@ -68,6 +70,44 @@ struct UnfencedRun {
 };
 #define XCE_UNFENCED_RUN_FIELDS(F) \
   F(job, JobId) F(attempt, Attempt) F(step, StepId) F(name_hash, NameHash)
+
+inline constexpr uint32_t kMaxHostsPerRequest = 100'000;
+inline constexpr uint32_t kDefaultRebootTimeoutS = 900, kMaxRebootTimeoutS = 24 * 3600;
+
+struct HostReboot {  // a planned reboot; see client.capnp
+  RebootPhase phase = RebootPhase::kNone;
+  std::string reason, user;
+  uint32_t uid = 0;
+  int64_t requested_ms = 0, issued_ms = 0;
+  Index order = 0;
+  uint32_t at_once = 0, timeout_s = 0;
+  bool keep_scheduling = false;
+  AfterReboot after = AfterReboot::kKeep;
+  CodedText failure;
+
+  bool empty() const { return phase == RebootPhase::kNone; }
+  bool waiting() const { return phase == RebootPhase::kWaiting; }
+  bool issued() const { return phase == RebootPhase::kIssued; }
+  bool failed() const { return phase == RebootPhase::kFailed; }
+  bool stops_jobs() const { return waiting() ? !keep_scheduling : !empty(); }
+  bool is_overdue(int64_t now_ms) const {
+    return (issued() || phase == RebootPhase::kChecking) &&
+           now_ms - int64_t{timeout_s} * 1000 >= issued_ms;
+  }
+};
+#define XCE_HOST_REBOOT_FIELDS(F)    \
+  F(phase, Phase)                    \
+  F(reason, Reason)                  \
+  F(user, User)                      \
+  F(uid, Uid)                        \
+  F(requested_ms, RequestedMs)       \
+  F(issued_ms, IssuedMs)             \
+  F(order, Order)                    \
+  F(at_once, AtOnce)                 \
+  F(timeout_s, TimeoutS)             \
+  F(keep_scheduling, KeepScheduling) \
+  F(after, After)                    \
+  F(failure, Failure)
 
 struct Host {
   HostAttrs attrs;
@@ -88,6 +128,10 @@ struct Host {
   int64_t unreachable_ms = 0;   // when it became unreachable; 0: it is reachable
   std::vector<HostLoss> losses;
   std::vector<UnfencedRun> unfenced;
+  std::string drained_by;  // who caused drain_reason; "": it is automatic
+  uint32_t drained_by_uid = 0;
+  int64_t drained_ms = 0;  // 0: in service, or drained before 0.5
+  Rare<HostReboot> reboot;
 };
 #define XCE_HOST_FIELDS(F)         \
   F(attrs, Attrs)                  \
@@ -107,7 +151,11 @@ struct Host {
   F(drain_after, DrainAfter)       \
   F(unreachable_ms, UnreachableMs) \
   F(losses, Losses)                \
-  F(unfenced, Unfenced)
+  F(unfenced, Unfenced)            \
+  F(drained_by, DrainedBy)         \
+  F(drained_by_uid, DrainedByUid)  \
+  F(drained_ms, DrainedMs)         \
+  F(reboot, Reboot)
 
 struct Queue {
   std::string name;

@@ -74,7 +74,12 @@ enum class HostAction : uint8_t {
   kExpire,
   kOverdue,
   kTimeOut,
+  kReboot,
+  kCancelReboot,
+  kRebootOverdue,
 };
+enum class RebootPhase : uint8_t { kNone, kWaiting, kIssued, kChecking, kFailed };
+enum class AfterReboot : uint8_t { kKeep, kResume, kDrain };
 // Why the controllers stop an attempt.
 enum class StopCause : uint8_t {
   kNone,

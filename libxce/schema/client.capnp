@@ -163,6 +163,8 @@ struct Join {
   shortLeases @5 :Bool $since("0.4");           # the worker enforces AttemptLog.leaseMs
   shortLeaseMs @6 :UInt32 $since("0.4");        # set by the primary: see Host
   drainAfter @7 :UInt32 $since("0.4");          # set by the primary: see Host
+  failedReboot @8 :UInt64 $since("0.5");        # the HostReboot.order for which the reboot program failed; 0: none
+  rebootError @9 :Text $since("0.5");           # how it failed
 }
 
 struct HostAttrs {
@@ -182,6 +184,7 @@ struct HostAttrs {
   enforces @13 :Enforcement $since("0.4");
   tmpMb @14 :UInt32 $since("0.4");  # size of /tmp in MiB; 0: unknown
   dataDirId @15 :UInt64 $since("0.5");  # changes when the worker's data directory is lost; 0: unknown
+  canReboot @16 :Bool $since("0.5");    # its worker has a reboot program
 }
 
 struct Enforcement {         # how a host enforces each limit on its jobs; "": not reported
@@ -513,6 +516,29 @@ struct UnfencedRun {
   stepId @2 :UInt64;         # 0: the job's script
   nameHash @3 :UInt64;       # of the job's user and name, for singleton dependencies
 }
+enum RebootPhase {
+  none @0;
+  waiting @1;                # for the host's jobs to end, or for its turn
+  issued @2;                 # its worker has the order, and may be silent
+  checking @3;               # it has booted, but its worker still reports a fault
+  failed @4;                 # it stays out of service until an administrator acts
+}
+enum AfterReboot { keep @0; resume @1; drain @2; }   # what happens to Host.drained
+struct HostReboot {
+  phase @0 :RebootPhase;
+  reason @1 :Text;
+  user @2 :Text;             # who requested it
+  uid @3 :UInt32;
+  requestedMs @4 :Int64;
+  issuedMs @5 :Int64;
+  order @6 :UInt64;          # the log index at which it was issued
+  atOnce @7 :UInt32;         # this and the next three: as in HostCtrl, with the defaults filled in
+  timeoutS @8 :UInt32;
+  keepScheduling @9 :Bool;
+  after @10 :AfterReboot;
+  failure @11 :Text;
+  failureCode @12 :Code;
+}
 enum HostState { up @0; drained @1; unreachable @2; gone @3; }
 struct Host {
   attrs @0 :HostAttrs;
@@ -534,6 +560,10 @@ struct Host {
   losses @16 :List(HostLoss) $since("0.4");     # recent outages that ended an attempt, oldest first
   unfenced @17 :List(UnfencedRun) $since("0.5");  # what the controllers have given up there, and may still be running
   drainReasonCode @18 :Code $since("0.5");
+  drainedBy @19 :Text $since("0.5");            # who caused drainReason; empty: it is automatic
+  drainedByUid @20 :UInt32 $since("0.5");
+  drainedMs @21 :Int64 $since("0.5");           # when; 0: in service, or drained before 0.5
+  reboot @22 :HostReboot $since("0.5");
 }
 
 struct Queue {
@@ -610,8 +640,23 @@ enum HostAction {
   expire @6 $since("0.4");    # from the primary: the short leases of an unreachable host have expired
   overdue @7 $since("0.4");   # from the primary: jobs on an unreachable host are past their time limits
   timeOut @8 $since("0.4");   # from the primary: the host has been unreachable for the site timeout
+  reboot @9 $since("0.5");
+  cancelReboot @10 $since("0.5");
+  rebootOverdue @11 $since("0.5");   # from the primary: a rebooting host has not returned in time
 }
-struct HostCtrl { action @0 :HostAction; name @1 :Text; reason @2 :Text; }
+struct HostCtrl {
+  action @0 :HostAction;
+  name @1 :Text;
+  reason @2 :Text;
+  # Of reboot and cancelReboot, instead of the name:
+  hosts @3 :List(Text) $since("0.5");
+  all @4 :Bool $since("0.5");
+  # Of reboot:
+  atOnce @5 :UInt32 $since("0.5");           # a host waits while this many are rebooting or have failed to; 0: default
+  timeoutS @6 :UInt32 $since("0.5");         # from the order until the host must be healthy again; 0: default
+  keepScheduling @7 :Bool $since("0.5");     # jobs may start on a host while it waits
+  after @8 :AfterReboot $since("0.5");
+}
 
 # Hosts, or cpus of them, that are kept for some users and queues for a time. Jobs of others start there only when they end before
 # it begins, by their time limits.
@@ -916,6 +961,7 @@ struct BackupPart {           # of the bytes of a backup; the answer to `backup`
   crc @5 :UInt32;             # CRC32C of all bytes up to the end of data
 }
 struct JobPage { jobs @0 :List(Job); nextAfterId @1 :UInt64; total @2 :UInt64; }   # nextAfterId 0: last page
+# epoch: for a worker, the HostReboot.order that it must carry out now, or 0.
 struct Joined { revision @0 :UInt64; epoch @1 :UInt64; active @2 :Bool; outboxApplied @3 :UInt64; }
 struct Submitted { jobId @0 :UInt64; count @1 :UInt32; existing @2 :Bool; }
 struct Node {

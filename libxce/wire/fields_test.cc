@@ -48,7 +48,8 @@ void expect_listed(const std::set<std::string>& but = {}) {
 }
 
 TEST(Fields, OfEachStructAreListed) {
-  expect_listed<xce::Host, Host>();
+  expect_listed<xce::Host, Host>({"reboot"});  // too deep for Filler: the next one
+  expect_listed<xce::HostReboot, HostReboot>();
   expect_listed<xce::HostAttrs, HostAttrs>();
   expect_listed<xce::Enforcement, Enforcement>();
   expect_listed<xce::Queue, Queue>();

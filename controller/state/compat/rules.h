@@ -88,6 +88,10 @@ inline constexpr Rule kAdmitOnEveryRoute{kVersion05};
 inline constexpr Rule kHoldFlags{kVersion05};
 // unfenced.h.
 inline constexpr Rule kUnfencedRuns{kVersion05};
+// A drain records its user and time (drains.h).
+inline constexpr Rule kDrainAuthors{kVersion05};
+// reboots.h.
+inline constexpr Rule kReboots{kVersion05};
 // origin.h.
 inline constexpr Rule kCheckOrigin{kVersion05};
 // failed_tasks.h.

@@ -81,6 +81,7 @@ struct ApplyContext {
   std::set<std::string> policies;                  // by key_of
   std::map<std::string, Policy> policies_removed;  // kind and names
   std::map<std::string, uint64_t> outboxes;
+  bool check_reboots = false;  // a waiting host may have its turn now: see reboots.h
   bool scheduler_changed = false, limits_changed = false;
 
   void count_progress() {

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "controller/state/compat/old_texts.h"
+#include "controller/state/operations/commands/reboots.h"
+#include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -23,13 +25,6 @@ CodedText no_news(const Tables& tables, const std::string& host) {
 }
 
 bool lost_sight_of(const Host& host) { return host.state >= HostState::kUnreachable; }
-
-// An operator's wish to drain goes before the worker's own word that it can start nothing.
-void settle_state(Host& host) {
-  if (!host.drained) host.drain_reason = unless_empty(code::kHostFault, host.attrs.fault);
-  if (lost_sight_of(host)) return;
-  host.state = host.drained || !host.attrs.fault.empty() ? HostState::kDrained : HostState::kUp;
-}
 
 // Gives up the jobs that hold something on a host that does not answer. Those that ask for it wait
 // again; the others end as LOST if `all`, else they stay.
@@ -77,8 +72,7 @@ void bring_up(ApplyContext& context, Host& host) {
   const bool was_lost = lost_sight_of(host);
   host.state = HostState::kUp;
   host.unreachable_ms = 0;
-  settle_state(host);
-  context.touch(host);
+  settle_host(context, host);
   if (!was_lost) return;
   mark_jobs(context, host.attrs.name, /*lost=*/false);
   const IdSet jobs = context.tables.jobs.of_host(host.attrs.name);  // a copy: steps may join them
@@ -143,8 +137,9 @@ Result join_host(ApplyContext& context, const Join& join) {
   if (host && has_lost_its_data(*host, join.host)) on_data_loss(context, *host);
   if (!host) host = &hosts.add(join.host);
   const std::string& boot_id = host->attrs.boot_id;
-  if (context.tables.follows(rule::kAttempts) && !boot_id.empty() && !join.host.boot_id.empty() &&
-      boot_id != join.host.boot_id) {
+  const bool new_boot =
+      !boot_id.empty() && !join.host.boot_id.empty() && boot_id != join.host.boot_id;
+  if (context.tables.follows(rule::kAttempts) && new_boot) {
     on_reboot(context, *host);
     fence_host(context, *host);
   }
@@ -162,6 +157,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   host->joined_ms = context.now_ms;
   bring_up(context, *host);
   Result result;
+  result.epoch = follow_reboot(context, *host, join, new_boot);
   result.revision = context.index;
   result.outbox_applied = host->outbox_applied;
   return result;
@@ -174,24 +170,31 @@ void hear_from(ApplyContext& context, Host& host) {
 }
 
 Result control_host(ApplyContext& context, const Command& command, const HostControl& control) {
-  const bool internal =
-      control.action >= HostAction::kGiveUp && control.action != HostAction::kFenced;
+  const bool about_reboots =
+      control.action == HostAction::kReboot || control.action == HostAction::kCancelReboot;
+  const bool internal = control.action >= HostAction::kGiveUp &&
+                        control.action != HostAction::kFenced && !about_reboots;
   if (!is_privileged(command.who) || (internal && command.who.role != Role::kController))
     return refuse(code::kHostControlNeedsAdmin());
+  if (Result r = check_reboot_options(control); r.status) return r;
+  if (about_reboots) return control_reboots(context, command.who, control);
   Host* host = context.tables.hosts.find(control.name);
   if (!host) return refuse(code::kNoSuchHost(control.name));
   switch (control.action) {
     case HostAction::kDrain:
-      host->drained = true;
-      host->drain_reason = bounded_reason(unless_empty(code::kDrainedByAdmin, control.reason));
-      settle_state(*host);
-      break;
-    case HostAction::kResume:
-      host->drained = false;
-      host->losses.clear();
-      settle_state(*host);
-      break;
+      drain_for_user(context, *host, unless_empty(code::kDrainedByAdmin, control.reason),
+                     owner_of(command.who), command.who.uid);
+      return {};
+    case HostAction::kResume: {
+      Result result;
+      result.message = drop_reboot(context, *host);
+      undrain(context, *host);
+      return result;
+    }
+    case HostAction::kRebootOverdue: fail_overdue_reboot(context, *host); return {};
     case HostAction::kRemove:
+      // Its worker would join as a new host, and get jobs just before it goes down.
+      if (host->reboot->issued()) return refuse(code::kHostIsRebooting(control.name));
       if (const size_t running = jobs_there(context, control.name))
         return refuse(lost_sight_of(*host) ? code::kLostHostHasJobs(control.name, running)
                                            : code::kHostHasJobs(control.name, running));
@@ -254,7 +257,7 @@ Result lose_host(ApplyContext& context, const Command& command, const HostLost& 
   if (command.who.role != Role::kController) return refuse(code::kHostLossNeedsPrimary());
   Host* host = context.tables.hosts.find(lost.name);
   if (!host) return refuse(code::kLostHostUnknown(lost.name));
-  if (lost_sight_of(*host)) return {};
+  if (lost_sight_of(*host) || host->reboot->issued()) return {};
   host->state = HostState::kUnreachable;
   context.touch(*host);
   mark_jobs(context, lost.name, /*lost=*/true);

@@ -2,7 +2,7 @@
 //
 //   UP           its worker is heard of
 //   DRAINED      the same, but no job starts there: an operator wants it so, or its worker says
-//                that it cannot (HostAttrs::fault)
+//                that it cannot (HostAttrs::fault). Also during a planned reboot (reboots.h)
 //   UNREACHABLE  silent for the grace time: its jobs may well go on
 //   GONE         silent for so long that the leases of its jobs with requeue have run out: they are
 //                started elsewhere. The others count as running until the site timeout: see

@@ -11,6 +11,7 @@
 #include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -51,12 +52,11 @@ void count_loss(ApplyContext& context, Host& host, const Job& job) {
   if (host.drained || host.drain_after == 0 || losses.size() < host.drain_after ||
       !may_drain_another(context.tables.hosts))
     return;
-  host.drained = true;
   const auto describe = [](std::string* out, const HostLoss& loss) {
     absl::StrAppend(out, "job ", loss.job, " attempt ", loss.attempt);
   };
-  host.drain_reason =
-      code::kHostLostRepeatedly(losses.size(), absl::StrJoin(losses, ", ", describe));
+  const std::string attempts = absl::StrJoin(losses, ", ", describe);
+  drain_automatically(context, host, code::kHostLostRepeatedly(losses.size(), attempts));
 }
 
 // Frees one host's share of a job that continues, and charges it until now.
