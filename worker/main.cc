@@ -38,6 +38,7 @@
 #include "worker/agent/output_reader.h"
 #include "worker/agent/processors.h"
 #include "worker/agent/reporter.h"
+#include "worker/agent/site_reboot.h"
 #include "worker/agent/supervisor.h"
 #include "worker/agent/users.h"
 #include "worker/isolation.h"
@@ -225,7 +226,9 @@ bool choose_pam(const Options& options, JobSettings* settings) {
 
 // False: one of the site's programs cannot be run; it has been explained.
 bool choose_programs(Options* options) {
-  for (std::string* program : {&options->prolog, &options->epilog, &options->health_check}) {
+  std::vector<std::string*> programs = {&options->prolog, &options->epilog, &options->health_check};
+  if (!options->reboot_command.empty()) programs.push_back(&options->reboot_command.front());
+  for (std::string* program : programs) {
     if (program->empty()) continue;
     *program = absolute(*program);
     if (access(program->c_str(), X_OK) == 0) continue;
@@ -343,6 +346,10 @@ int run(Options options) {
   for_connector.hello_interval_ms = options.hello_interval_ms;
   for_connector.exit_if_unreachable = options.exit_if_unreachable;
   for_connector.cluster_id_file = options.data_dir + "/cluster_id";
+  SiteReboot reboot({options.reboot_command, options.name, for_connector.host.boot_id,
+                     options.data_dir, std::chrono::seconds(options.site_timeout_s)},
+                    &supervisor);
+  if (!options.reboot_command.empty()) for_connector.reboot_program = &reboot;
   Connector connector(for_connector, &link, &supervisor,
                       [&logs](const OutputQuery& query) { logs.ask(query); });
   Reporter reporter({options.name, instance}, &link, outbox->get(), &connector);

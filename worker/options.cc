@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdlib>
 #include <initializer_list>
 #include <iostream>
 #include <iterator>
@@ -131,7 +132,7 @@ std::string find_shepherd() {
 ParsedOptions parse_options(int argc, char** argv) {
   ParsedOptions parsed;
   Options& o = parsed.options;
-  std::string gres, features;
+  std::string gres, features, reboot_program;
   CLI::App app(kAbout, "xcecd");
   app.set_version_flag("--version", std::string("xcecd ") + kRelease);
   app.add_option("--peers", o.peers,
@@ -188,6 +189,9 @@ ParsedOptions parse_options(int argc, char** argv) {
                  "interval between heartbeats to the controller")
       ->check(CLI::Range(10, 3600 * 1000))
       ->capture_default_str();
+  app.add_option("--reboot-program", reboot_program,
+                 "path and arguments of the program that 'xce host reboot' runs on this host, or "
+                 "'none'; default: /sbin/reboot under xce-worker.service, otherwise none");
   app.add_option("--call-deadline-ms", o.call_deadline_ms,
                  "timeout for a request to the controllers; a request that times out is logged and "
                  "retried")
@@ -270,6 +274,13 @@ ParsedOptions parse_options(int argc, char** argv) {
     return parsed;
   }
   o.gres = *resources;
+  // There is no built-in default, so that a test or a private worker cannot reboot the machine.
+  const char* const of_unit = std::getenv("XCE_UNIT_REBOOT_PROGRAM");
+  if (app.count("--reboot-program") == 0 && of_unit != nullptr && access(of_unit, X_OK) == 0)
+    o.reboot_command = {of_unit};
+  else if (reboot_program != "none")
+    o.reboot_command =
+        std::vector<std::string>(absl::StrSplit(reboot_program, ' ', absl::SkipEmpty()));
   o.features = std::vector<std::string>(absl::StrSplit(features, ',', absl::SkipEmpty()));
   for (const std::string& feature : o.features) {
     if (feature.size() <= kMaxFeatureBytes &&

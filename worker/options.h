@@ -41,6 +41,7 @@ struct Options {
   std::string container_runtime = "apptainer", container_dir = "/var/tmp";
   std::string prolog, epilog, health_check;
   int site_timeout_s = 300;
+  std::vector<std::string> reboot_command;  // the path, then its arguments; empty: none
   uint32_t cpus = 0;
   uint64_t memory_mb = 0;
   uint64_t reserved_memory_mb = 0;  // of the machine's memory, for the system

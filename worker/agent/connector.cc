@@ -52,8 +52,13 @@ void Connector::stop() {
 void Connector::event(Index, Push push) {
   if (supervisor_->silent()) return;  // even an answer to a query would count as a heartbeat
   if (const auto* query = std::get_if<OutputQuery>(&push)) ask_output_(*query);
+  if (std::holds_alternative<Gap>(push)) reboot_hint_ = true;
   auto* event = std::get_if<xce::Event>(&push);
   if (event == nullptr) return;
+  if (const auto* host = std::get_if<Host>(event); host != nullptr && host->reboot->issued()) {
+    const Index order = host->reboot->order;
+    if (std::exchange(announced_reboot_, order) != order) reboot_hint_ = true;
+  }
   if (auto* job = std::get_if<Job>(event))
     supervisor_->post(Observed{std::move(*job)});
   else if (const auto* removed = std::get_if<JobRemoved>(event))
@@ -75,6 +80,7 @@ bool Connector::wait_for_supervisor() {
 
 int Connector::hello(bool* joined) {
   if (!wait_for_supervisor()) return -ECANCELED;
+  if (reboots_.wants_join(reboot_hint_.exchange(false))) reflector_.rejoin();
   xce_hello_t hello = {};
   const int64_t sent_ms = SystemClocks().boot_ms();
   int status = link_->hello(&hello, 0);
@@ -161,12 +167,14 @@ int Connector::join(Index* revision) {
   if (options_.gres) host.gres = options_.gres();
   Join join{Role::kWorker, host, options_.instance, 0};
   join.short_leases = true;
+  reboots_.describe(&join);
   supervisor_->post(ClusterFound{cluster_});  // before the first push
   const int status = link_->write(join, &answer);
   if (status < 0) return status;
   spdlog::info("xcecd ready on {}", host.name);
   *revision = answer.revision;
   supervisor_->post(JoinAnswered{answer.outbox_applied, answer.revision, host.fault});
+  reboots_.joined(answer.epoch);
   return 0;
 }
 

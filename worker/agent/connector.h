@@ -17,6 +17,7 @@
 #include "libxce/client/reflector.h"
 #include "libxce/model/host.h"
 #include "worker/agent/supervisor_loop.h"
+#include "worker/lifecycle/reboot_orders.h"
 
 namespace xce::worker {
 
@@ -30,6 +31,7 @@ class Connector : public client::Reflector::Member {
     bool exit_if_unreachable = false;
     std::string cluster_id_file;  // remembers whose jobs lie in the data directory, and how far
                                   // that cluster's log went
+    RebootProgram* reboot_program = nullptr;  // null: none. Used on the connector's thread
   };
 
   // Takes a question for a job's output. It is called on libxce's thread, and must not block.
@@ -75,6 +77,9 @@ class Connector : public client::Reflector::Member {
   std::function<void()> on_joined_, on_fatal_;
   std::thread thread_;
   std::atomic<bool> stopping_{false};
+  RebootOrders reboots_{options_.reboot_program};
+  std::atomic<bool> reboot_hint_{false};
+  Index announced_reboot_ = 0;  // used only by event()
   Stall stall_ = Stall::kNone;
   bool reached_ = false;  // some controller has answered
   uint64_t cluster_ = 0;  // that this worker serves; 0: not known yet

@@ -54,6 +54,8 @@ class ComputeHost {
     int64_t clock_rate_percent = 100;
     bool fixed_worker_id = false;  // started with --worker-id, as a diskless host is
     bool prolog = false;
+    // The site's reboot program, which a thread of the worker calls. Returns its failure, or "".
+    std::function<std::string(Index order, const std::string& boot_id)> reboot = nullptr;
   };
 
   // All must outlive the host, which is powered off at first.

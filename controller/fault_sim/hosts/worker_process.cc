@@ -26,6 +26,21 @@ worker::Supervision::Settings settings_of(const SharedHost& host) {
   return settings;
 }
 
+class SimulatedReboot final : public worker::RebootProgram {
+ public:
+  SimulatedReboot(const SharedHost* host, const worker::SupervisorLoop* supervisor)
+      : host_(host), supervisor_(supervisor) {}
+
+  bool host_is_idle() override { return supervisor_->alive().empty(); }
+  void start(Index order) override { failure_ = host_->options.reboot(order, host_->boot_id); }
+  std::string failure() override { return failure_; }
+
+ private:
+  const SharedHost* const host_;
+  const worker::SupervisorLoop* const supervisor_;
+  std::string failure_;
+};
+
 }  // namespace
 
 WorkerProcess::WorkerProcess(SharedHost* host, Clients* clients)
@@ -79,6 +94,8 @@ void WorkerProcess::main() {
   client::ContextLink link(context.get());
   worker::Connector::Options options;
   options.host = attributes();
+  SimulatedReboot reboot(host_, &supervisor);
+  if (host_->options.reboot) options.reboot_program = &reboot;
   options.instance = host_->random.next() | 1;
   worker::Connector connector(options, &link, &supervisor, [this](const OutputQuery& query) {
     queries_.push_back(query);

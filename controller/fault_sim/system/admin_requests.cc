@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/fault_sim/system/reboot_checks.h"
 #include "controller/fault_sim/system/requests.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
@@ -164,6 +165,20 @@ AdminRequest change_reservation(Caller& caller) {
                                 length_s, " s")};
 }
 
+AdminRequest plan_reboots(Caller& caller) {
+  HostControl control;
+  control.all = caller.random.one_in(3);
+  if (!control.all) control.name = some_host(caller);
+  const std::string hosts = control.all ? "all hosts" : control.name;
+  control.action = caller.random.one_in(4) ? HostAction::kCancelReboot : HostAction::kReboot;
+  if (control.action != HostAction::kReboot) return {control, "cancel the reboot of " + hosts};
+  control.at_once = reboots_at_once(caller.scene.setup);
+  control.timeout_s = static_cast<uint32_t>(caller.random.between(3, 30));
+  control.keep_scheduling = caller.random.one_in(2);
+  control.after = static_cast<AfterReboot>(caller.random.below(3));
+  return {control, absl::StrCat("reboot ", hosts, " within ", control.timeout_s, " s")};
+}
+
 AdminRequest control_host(Caller& caller) {
   // An administrator declares a host dead only if it is off, and will stay off for a while.
   const uint64_t later = caller.scene.world.now() + uint64_t{3} * kCommandDeadlineMs * kMs;
@@ -174,6 +189,7 @@ AdminRequest control_host(Caller& caller) {
     return {HostControl{fenced ? HostAction::kFenced : HostAction::kRemoveLost, name, ""},
             absl::StrCat(fenced ? "declare fenced: " : "remove as lost: ", name)};
   }
+  if (caller.random.one_in(2)) return plan_reboots(caller);
   constexpr std::pair<HostAction, const char*> kChoices[] = {{HostAction::kDrain, "drain "},
                                                              {HostAction::kResume, "undrain "},
                                                              {HostAction::kRemove, "remove "}};

@@ -65,7 +65,8 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
     }
     std::vector<Op> requests;
     for (const auto& [name, host] : scene.state.hosts()) {
-      if (host.drained) requests.emplace_back(HostControl{HostAction::kResume, name, ""});
+      if (host.drained || host.reboot->waiting() || host.reboot->failed())
+        requests.emplace_back(HostControl{HostAction::kResume, name, ""});
       if (dead.count(name) == 0 && is_refused_and_empty(scene, host))
         requests.emplace_back(HostControl{HostAction::kRemoveLost, name, ""});
     }

@@ -27,6 +27,7 @@ namespace xce::sim {
   F(kUnaskedRestart, "unasked-restart") \
   F(kOwedRestart, "owed-restart")       \
   F(kRecoveryTime, "recovery-time")     \
+  F(kReboot, "reboot")                  \
   F(kTimeLimit, "time-limit")           \
   F(kUserHold, "user-hold")             \
   F(kAdminOrder, "admin-order")         \

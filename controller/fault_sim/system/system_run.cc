@@ -13,6 +13,7 @@
 #include "controller/fault_sim/system/log_observer.h"
 #include "controller/fault_sim/system/outcome_checks.h"
 #include "controller/fault_sim/system/programs.h"
+#include "controller/fault_sim/system/reboot_checks.h"
 #include "controller/fault_sim/system/requests.h"
 #include "controller/fault_sim/system/site_programs.h"
 #include "controller/fault_sim/system/watcher.h"
@@ -32,8 +33,10 @@ class SystemRun {
     report_.planned_events = plan_.events;
     report_.story = {plan_.setup.describe()};
     world_.tell(report_.story[0]);
-    oracle_.set_observer(
-        [this](const auto& entry, const auto& applied) { log_observer_.applied(entry, applied); });
+    oracle_.set_observer([this](const auto& entry, const auto& applied) {
+      log_observer_.applied(entry, applied);
+      reboots_.applied(entry, applied);
+    });
     calls_.set_reader([this](const auto& who, const auto& message) {
       check_privacy(who, message);
       check_refusal_code(findings_, message);
@@ -120,6 +123,9 @@ class SystemRun {
       options.attrs.cpus = plan_.setup.cpus;
       options.attrs.memory_mb = kHostMemoryMb;
       options.attrs.gres = {{"gpu", kHostGpus}};
+      options.reboot = [this, name = options.attrs.name](Index order, const std::string& boot_id) {
+        return reboots_.run_program(name, order, boot_id);
+      };
       options.address = kFirstComputeHost + i;
       if (random.one_in(3))
         options.clock_rate_percent = static_cast<int64_t>(random.between(91, 109));
@@ -238,6 +244,7 @@ class SystemRun {
   LogObserver log_observer_{&scene_};
   Programs programs_{&scene_};
   HostFaults host_faults_{&scene_};
+  RebootChecks reboots_{&scene_, &host_faults_};
   std::vector<std::unique_ptr<Machine>> controllers_;
   std::vector<std::unique_ptr<SchedulerHost>> schedulers_;
   ClusterFaults cluster_faults_{&scene_, &controllers_, &schedulers_};

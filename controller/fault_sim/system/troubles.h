@@ -24,6 +24,7 @@ struct Trouble {
     kHungDisk,
     kPowerOff,  // also silent
     kDamage,    // the host lost a shepherd or its data directory
+    kRebooting,  // the controllers expect its silence, so it is not part of a mass silence
   };
   Kind kind = kSilent;
   std::string host;  // of kSilent and the kinds after it
