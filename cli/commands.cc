@@ -63,7 +63,8 @@ absl::StatusOr<int> change_each(const Context& context, Session& session, const 
   std::vector<std::string> changed;
   for (const std::string& name : names) {
     const Change one = change(name);
-    const auto rc = session.write("cannot " + one.what, one.op);
+    Result result;  // makes write() print the notices
+    const auto rc = session.write("cannot " + one.what, one.op, &result);
     if (rc.ok()) {
       changed.push_back(name);
       if (!context.json && !quiet) print(one.done + "\n");

@@ -51,6 +51,7 @@ func TestRolesMayDoOnlyWhatTheyAreFor(t *testing.T) {
 		{"PATCH", "/api/v1/jobs/1", `{"priority": 1}`, 401, 403, 202, 202},
 		{"POST", "/api/v1/arrays/1/hold", "", 401, 403, 202, 202},
 		{"POST", "/api/v1/hosts/h/drain", "", 401, 403, 403, 200},
+		{"POST", "/api/v1/reboots", `{"all": true}`, 401, 403, 403, 200},
 		{"DELETE", "/api/v1/hosts/h", "", 401, 403, 403, 200},
 		{"POST", "/api/v1/queues", `{"name": "q"}`, 401, 403, 403, 201},
 		{"POST", "/api/v1/queues/default/stop", "", 401, 403, 403, 200},

@@ -37,6 +37,18 @@ func TestArraysAreOneThing(t *testing.T) {
 		`jobctrl {"action":"hold","ids":[5],"whole_array":true}`}, s.fake.controls)
 }
 
+func TestRebootsAreRequestedAndCancelled(t *testing.T) {
+	s := newServer(t)
+	require.Equal(t, 200, s.do("POST", "/api/v1/reboots", `{"hosts": ["h1", "h2"], "at_once": 2}`).Code)
+	require.Equal(t, 200, s.do("POST", "/api/v1/reboots/cancel", `{"all": true}`).Code)
+	require.Equal(t, 200, s.do("POST", "/api/v1/hosts/h1/reboot?reason=kernel", "").Code)
+	s.problem(s.do("POST", "/api/v1/reboots", `{"all": true, "at_once": 0}`), 400)
+	require.Equal(t, []string{
+		`hostctrl {"action":"reboot","after":"keep","all":false,"at_once":2,"hosts":["h1","h2"],"keep_scheduling":false,"reason":"","timeout_s":0}`,
+		`hostctrl {"action":"cancel_reboot","all":true,"hosts":null}`,
+		`hostctrl {"action":"reboot","name":"h1","reason":"kernel"}`}, s.fake.controls)
+}
+
 func TestHostsArePagedSortedAndControlled(t *testing.T) {
 	s := newServer(t)
 	for i, name := range []string{"h3", "h1", "h2", "h4"} {

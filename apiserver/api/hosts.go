@@ -39,8 +39,8 @@ type nameInput struct {
 type hostActionInput struct {
 	Once
 	Name   string `path:"name" maxLength:"255"`
-	Action string `path:"action" enum:"drain,resume"`
-	Reason string `query:"reason" maxLength:"1024" doc:"reason for the drain, shown to users"`
+	Action string `path:"action" enum:"drain,resume,reboot,cancel_reboot"`
+	Reason string `query:"reason" maxLength:"1024" doc:"reason for the drain or reboot, shown to users"`
 }
 
 type removeHostInput struct {
@@ -59,11 +59,12 @@ func (s *Server) registerHosts(api huma.API) {
 		func(ctx context.Context, in *nameInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, aboutHosts, named(s, ctx, "workerlist", "host", in.Name, func(host *model.Host) string { return host.Name }))
 		})
-	drain := op("control-host", http.MethodPost, "/api/v1/hosts/{name}/{action}", "Drain a host, or return it to service", administers, http.StatusOK)
+	drain := op("control-host", http.MethodPost, "/api/v1/hosts/{name}/{action}", "Drain or reboot a host, or return it to service", administers, http.StatusOK)
 	drain.Description = "A drained host finishes its jobs and gets no new ones."
 	changes(s, api, drain, func(in *hostActionInput) write {
-		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, false}
+		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, in.Action == "reboot"}
 	})
+	s.registerReboots(api)
 	changes(s, api, op("remove-host", http.MethodDelete, "/api/v1/hosts/{name}", "Remove a host", administers, http.StatusOK),
 		func(in *removeHostInput) write {
 			action := map[bool]string{false: "remove", true: "remove_lost"}[in.Lost]

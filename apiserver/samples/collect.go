@@ -84,7 +84,7 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 			continue
 		}
 		one.Hosts++
-		if host.Drained || host.Fault != "" { // what is idle there cannot be used
+		if host.State == "DRAINED" || host.Drained || host.Fault != "" { // what is idle there cannot be used
 			host.CPUs, host.Gres = host.UsedCPUs, host.UsedGres
 		}
 		one.CPUs += host.CPUs

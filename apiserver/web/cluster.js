@@ -26,7 +26,7 @@ export function showFigures(cluster, hosts) {
   const up = hosts.filter((host) => host.state === "UP" || host.state === "DRAINED");
   // What is idle on a drained host cannot be used, so it does not count as capacity.
   const capacity = (all, used) =>
-    sum(up, (host) => (host.drained || host.fault ? used : all)(host));
+    sum(up, (host) => (host.state === "DRAINED" || host.drained || host.fault ? used : all)(host));
   const figure = (words, used, all) =>
     make(
       "div",
@@ -67,11 +67,20 @@ export function showFigures(cluster, hosts) {
 
 export const outageOf = (host) => ({ UNREACHABLE: "not responding", GONE: "down" })[host.state];
 
+// A recorded change has no `reboot`, but a drain reason that describes it.
+function rebootOf(host) {
+  if (!host.drained && host.drain_reason && host.drain_reason !== host.fault)
+    return host.drain_reason;
+  const phases = { waiting: "reboot requested", issued: "reboot issued", checking: "rebooted" };
+  return host.reboot && (phases[host.reboot.phase] ?? host.reboot.failure);
+}
+
 // What is wrong with a host; "": nothing.
 export function wrongWith(host) {
   return [
     outageOf(host),
     host.drained && `drained${host.drain_reason ? `: ${host.drain_reason}` : ""}`,
+    rebootOf(host),
     host.fault,
   ]
     .filter(Boolean)
@@ -114,7 +123,7 @@ export function showHosts(hosts, chosen) {
   const kind = (host) =>
     ["UNREACHABLE", "GONE"].includes(host.state)
       ? "down"
-      : host.drained
+      : host.drained || (host.reboot && host.state === "DRAINED")
         ? "drained"
         : host.fault
           ? "faulty"
@@ -163,7 +172,7 @@ export function showHosts(hosts, chosen) {
       : "Color shows the utilization of each host's most used resource.";
 }
 
-// The button that drains or resumes a host.
+// The buttons that drain, resume or reboot a host.
 export function hostActions(host) {
   const path = `hosts/${encodeURIComponent(host.name)}`;
   const drain = () =>
@@ -194,14 +203,28 @@ export function hostActions(host) {
       "Resume",
       [{ name: host.name, path: `${path}/resume` }],
     );
+  const reboot = () =>
+    propose(
+      `Reboot ${host.name}?`,
+      make("p", {}, "No new jobs will start, and the host reboots when its jobs have ended."),
+      "Reboot",
+      [{ name: host.name, path: `${path}/reboot` }],
+    );
+  const cancel = () =>
+    propose(
+      `Cancel the reboot of ${host.name}?`,
+      make("p", {}, "A host that is drained, or whose reboot has failed, stays out of service."),
+      "Cancel reboot",
+      [{ name: host.name, path: `${path}/cancel_reboot` }],
+    );
+  const button = (text, onclick) => make("button", { type: "button", onclick }, text);
+  const phase = host.reboot?.phase;
   return make(
     "p",
     { class: "actions" },
-    make(
-      "button",
-      { type: "button", onclick: host.drained ? resume : drain },
-      host.drained ? "Resume" : "Drain",
-    ),
+    host.drained || phase === "failed" ? button("Resume", resume) : button("Drain", drain),
+    Boolean(host.can_reboot) && !phase && button("Reboot", reboot),
+    (phase === "waiting" || phase === "failed") && button("Cancel reboot", cancel),
   );
 }
 

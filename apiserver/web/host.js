@@ -119,6 +119,8 @@ export async function refreshHost(name) {
     facts([
       ["Features", one.features?.join(", ")],
       ["Limits enforced by", enforced.map(([limit, how]) => `${limit}: ${how}`).join(", ")],
+      ["Drained since", one.drained_time && dateTime(one.drained_time)],
+      ["Drained by", one.drained_time && (one.drained_by || "XCE, automatically")],
       ["Worker version", one.version],
       ["Connected since", !outage && one.joined_time && dateTime(one.joined_time)],
       ["No contact since", outage && one.unreachable_time && dateTime(one.unreachable_time)],

@@ -30,6 +30,8 @@ Valid <COMMAND> values are:
   pidinfo PID                     print which job a process belongs to, and the job's time left
   ping                            print the primary controller
   quit, exit                      stop reading commands
+  reboot [OPTION...] NODES|ALL    reboot idle nodes: ASAP, nextstate=RESUME|DOWN, reason=TEXT
+  cancel_reboot NODES|ALL         cancel the reboots that have not begun
   reconfigure                     has no effect; accepted for compatibility with Slurm
   release JOBS                    let held jobs start
   requeue JOBS                    put jobs back in the queue to run again

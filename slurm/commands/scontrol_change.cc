@@ -19,6 +19,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
 #include "slurm/command.h"
+#include "slurm/commands/scontrol_reboot.h"
 #include "slurm/commands/scontrol_show.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/format.h"
@@ -379,6 +380,8 @@ int update_hosts(const std::string& list, const Settings& settings) {
       given = true;
       undrain = state({"UNDRAIN"});
       control.action = HostAction::kResume;
+    } else if (state({"CANCEL_REBOOT"}) && settings.size() == 1) {
+      return scontrol_cancel_reboot({list});
     } else if (state({"DOWN"})) {
       given = down = true;
     } else {
@@ -406,12 +409,15 @@ int update_hosts(const std::string& list, const Settings& settings) {
     if (every)
       for (const Host& host : all) names.push_back(host.attrs.name);
     else
-      names = hosts->expand(kMostHosts);
+      names = hosts->expand(kMaxHostsPerRequest + 1);
+    if (names.size() > kMaxHostsPerRequest)
+      return complain(absl::StrCat("too many nodes; the limit is ", kMaxHostsPerRequest));
     int code = 0;
     for (const std::string& host : names) {
       const Host* const known = by_name[host];  // the controller refuses unknown names
       control.name = host;
-      if (known != nullptr && resumes && known->state == HostState::kUp) {
+      if (known != nullptr && resumes && known->state == HostState::kUp &&
+          (undrain || known->reboot.empty())) {
         if (!undrain && !every)
           code = complain(kCall, absl::InvalidArgumentError("Invalid node state specified"));
       } else if (known != nullptr && !given && !known->drained) {
@@ -599,9 +605,9 @@ constexpr Verb kVerbs[] = {
     {"reconfigure", nothing},  // daemons read their settings when they start
     {"wait_job", nothing},     // hosts are up when a job starts
     {"abort", nullptr, "stop the daemons with systemctl"},
-    {"cancel_reboot", nullptr, "XCE never reboots hosts"},
+    {"cancel_reboot", scontrol_cancel_reboot},
     {"notify", nullptr, "contact the job's owner directly"},
-    {"reboot", nullptr, "drain the host, then reboot it by hand"},
+    {"reboot_nodes", scontrol_reboot},
     {"setdebug", nullptr, "to change a daemon's log level, restart it with --log-level"},
     {"shutdown", nullptr, "stop the daemons with systemctl"},
     {"takeover", nullptr, "use 'xce cluster transfer' to change the primary controller"},

@@ -58,13 +58,17 @@ constexpr State kStates[] = {
     {"powering_down", "?"},
     {"powered_down", "?"},
     {"powering_up", "?"},
-    {"reboot_issued", "?"},
-    {"reboot_requested", "?"},
+    {"reboot_issued", "reboot_issued"},
+    {"reboot_requested", "reboot_requested"},
+    {"reboot", "reboot"},
     {"resv", "?"},
     {"reserved", "?"},
 };
 
 bool is_in(const Host& host, const std::string& state) {
+  if (state == "reboot_issued") return host.reboot->issued();
+  if (state == "reboot_requested" || state == "reboot") return host.reboot->waiting();
+  if (state == "drain" && host.state == HostState::kDrained) return true;
   const std::string own = host_state(host, false);
   return own.rfind(state, 0) == 0 ||  // "down" is also "down*"; "drain" both of its kinds
          (state == "allocated" && own == "mixed") ||
@@ -75,7 +79,7 @@ bool is_wanted(const Host& host, const Question& question) {
   const std::string state = host_state(host, false);
   const bool down = state.rfind("down", 0) == 0;
   if ((question.up && down) || (question.down && !down)) return false;
-  if (question.reasons && !down && state.rfind("drain", 0) != 0) return false;
+  if (question.reasons && host.state == HostState::kUp) return false;
   if (question.hosts.has_value() && !question.hosts->contains(host.attrs.name)) return false;
   const auto in_all = [&](const std::vector<std::string>& states) {
     return std::all_of(states.begin(), states.end(),

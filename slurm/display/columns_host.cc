@@ -93,9 +93,25 @@ Counts hosts_of(const HostRow& row) {
 
 std::string reason_of(const Host& host) {
   if (takes_jobs(host)) return "none";
+  const HostReboot& reboot = host.reboot;
+  if (!host.drained && reboot.stops_jobs() && (reboot.waiting() || reboot.issued())) {
+    const std::string why =
+        reboot.reason.empty() && !reboot.keep_scheduling ? "Reboot ASAP" : reboot.reason;
+    return reboot.waiting() ? why : absl::StrCat(why, why.empty() ? "" : " : ", "reboot issued");
+  }
   if (!host.drain_reason.empty()) return host.drain_reason;
   if (!host.attrs.fault.empty()) return host.attrs.fault;
   return is_down(host) ? "Not responding" : "none";
+}
+
+std::string reason_user_long(const Host& host) {
+  if (reason_time_ms(host) == 0) return "Unknown";
+  return absl::StrCat(reason_user(host), "(", host.drained_by_uid, ")");
+}
+
+Host without_reboot(Host host) {
+  host.reboot.clear();
+  return host;
 }
 
 std::string queue_state(const Queue& queue) {
@@ -124,7 +140,6 @@ bool is_active(const ReservationRow& row) {
 }
 
 constexpr Apart kQueue = Apart::kQueue, kApart = Apart::kAlways, kExact = Apart::kExact;
-constexpr auto kUnknown = TEXT("Unknown");
 
 constexpr Field<HostRow> kFields[] = {
     // of the queue
@@ -159,9 +174,10 @@ constexpr Field<HostRow> kFields[] = {
     {"StateLong", 'T', "STATE", 0, HOST_TEXT("n/a", host_state(host, false)), kApart},
     {"StateComplete", 0, "STATECOMPLETE", 0, HOST_TEXT("n/a", full_host_state(host)), kApart},
     {"Reason", 'E', "REASON", 0, HOST_TEXT("none", reason_of(host)), kApart},
-    {"User", 'u', "USER", 0, kUnknown},
-    {"UserLong", 'U', "USER", 0, kUnknown},
-    {"TimeStamp", 'H', "TIMESTAMP", 0, kUnknown},
+    {"User", 'u', "USER", 0, HOST_TEXT("Unknown", reason_user(host)), kApart},
+    {"UserLong", 'U', "USER", 0, HOST_TEXT("Unknown", reason_user_long(host)), kApart},
+    {"TimeStamp", 'H', "TIMESTAMP", 0,
+     HOST_TEXT("Unknown", time_text(facts, reason_time_ms(host), "Unknown")), kApart},
     {"NodeHost", 'n', "HOSTNAMES", 0, HOST_TEXT("", host.attrs.name), kApart},
     {"NodeAddr", 'o', "NODE_ADDR", 0, HOST_TEXT("", host.attrs.address), kApart},
     {"Features", 'f', "AVAIL_FEATURES", 0,
@@ -259,6 +275,11 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
 }
 
 std::string host_state(const Host& host, bool in_short) {
+  if (host.reboot->issued()) return in_short ? "boot^" : "reboot^";
+  if (host.reboot->waiting() && !is_down(host)) {
+    if (is_used(host)) return host_state(without_reboot(host), in_short) + "@";
+    return in_short ? "boot" : "reboot";
+  }
   if (is_down(host)) return host.state == HostState::kGone ? "down" : "down*";
   if (!takes_jobs(host) && is_used(host)) return in_short ? "drng" : "draining";
   if (!takes_jobs(host)) return in_short ? "drain" : "drained";
@@ -268,12 +289,26 @@ std::string host_state(const Host& host, bool in_short) {
 }
 
 std::string full_host_state(const Host& host) {
+  if (host.reboot->waiting()) return full_host_state(without_reboot(host)) + "+reboot_requested";
+  if (host.reboot->issued()) {
+    const bool drains = host.drained || !host.reboot->keep_scheduling;
+    return drains ? "down+drain+reboot_issued" : "down+reboot_issued";
+  }
   if (is_down(host)) return host.state == HostState::kGone ? "down" : "down+not_responding";
   Host willing = host;
   willing.drained = false;
   willing.state = HostState::kUp;
   willing.attrs.fault.clear();
   return host_state(willing, false) + (takes_jobs(host) ? "" : "+drain");
+}
+
+int64_t reason_time_ms(const Host& host) {
+  return host.drained || host.drained_ms != 0 ? host.drained_ms : host.unreachable_ms;
+}
+
+std::string reason_user(const Host& host) {
+  if (reason_time_ms(host) == 0) return "Unknown";
+  return host.drained_by.empty() ? "root" : host.drained_by;
 }
 
 std::string used_gres_text(const Host& host, const Facts& facts) {

@@ -32,6 +32,10 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
 std::string host_state(const Host& host, bool in_short);
 // "idle+drain": what it does, and what is wished of it.
 std::string full_host_state(const Host& host);
+// When the host went out of service; 0: it is in service, or the time is unknown.
+int64_t reason_time_ms(const Host& host);
+// Who caused that. Like Slurm, it names root for what the daemons did.
+std::string reason_user(const Host& host);
 // Every kind of resource, with how many of it are taken: "gpu:0" also where there are none.
 std::string used_gres_text(const Host& host, const Facts& facts);
 std::string cores_text(const Host& host);  // "2:16:1": sockets, their cores, threads of a core

@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "libxce/json/json.h"
 #include "slurm/display/words.h"
 
@@ -302,7 +303,8 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"state", full.substr(0, plus)},
           {"state_flags", plus == full.npos
                               ? Json::array()
-                              : Json::array({absl::AsciiStrToUpper(full.substr(plus + 1))})},
+                              : Json(std::vector<std::string>(absl::StrSplit(
+                                    absl::AsciiStrToUpper(full.substr(plus + 1)), '+')))},
           {"reason", host->drain_reason.text()},
           {"partitions", Json::array({row.queue->name})},
           {"cpus", attrs.cpus},
@@ -328,6 +330,9 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"slurmd_version", attrs.version},
       };
       out.update(defaults);
+      if (reason_time_ms(*host) == 0) continue;
+      out["reason_changed_at"] = reason_time_ms(*host) / 1000;
+      out["reason_set_by_user"] = reason_user(*host);
     }
   }
   Json list = Json::array();

@@ -66,6 +66,7 @@ constexpr char kHost[] =
     "   OS=Linux\n"
     "   RealMemory={Memory} AllocMem={AllocMem} FreeMem=N/A Sockets={Sockets} Boards=1\n"
     "   State={State} ThreadsPerCore={Threads} TmpDisk={Disk} Weight=1 Owner=N/A MCS_label=N/A\n"
+    "?   NextState={NextState}\n"
     "   Partitions={Queues}\n"
     "   BootTime=None SlurmdStartTime={Joined}\n"
     "   LastBusyTime=Unknown\n"
@@ -277,8 +278,13 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
     if (name == "UsedTres" && host.used_cpus == 0) return "";
     if (name == "UsedTres")
       return tres_text(facts, host.used_cpus, host.used_memory_mb, 0, host.used_gres, false);
-    const std::string text = column(host_fields(), name == "Why" ? "Reason" : name, row);
-    return name == "Why" && text == "none" ? "" : text;
+    if (name == "NextState" && host.reboot->after == AfterReboot::kKeep) return "";
+    if (name == "NextState") return host.reboot->after == AfterReboot::kDrain ? "DOWN" : "RESUME";
+    if (name != "Why") return column(host_fields(), name, row);
+    const std::string text = column(host_fields(), "Reason", row);
+    if (reason_time_ms(host) == 0) return text == "none" ? "" : text;
+    return absl::StrCat(text, " [", reason_user(host), "@",
+                        time_text(facts, reason_time_ms(host), ""), "]");
   };
   return record(kHost, value, one_line);
 }

@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/admin/host_details.h"
+#include "cli/commands/admin/host_maintenance.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/host_port.h"
@@ -55,14 +56,14 @@ absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& opt
        {"REASON"}},
       [](const Host& host) -> std::vector<Cell> {
         return {host.attrs.name,
-                Cell(name_of(host.state), colour_of(host.state)),
+                Cell(host_state_word(host), colour_of(host.state)),
                 absl::StrCat(host.used_cpus, "/", host.attrs.cpus),
                 absl::StrCat(memory_words(host.used_memory_mb), "/",
                              memory_words(host.attrs.memory_mb)),
                 host.attrs.gres.empty() ? "-" : gres_use_words(host),
                 absl::StrJoin(host.attrs.features, ","),
                 absl::StrCat(host.running_jobs),
-                host.drain_reason.text()};
+                host_reason_words(host)};
       },
       "no host has joined yet; start the worker (xcecd) on a machine");
 }
@@ -70,7 +71,8 @@ absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& opt
 struct HostOptions {
   std::vector<std::string> names;
   std::string reason;
-  bool lost = false;
+  bool lost = false, wait = false;
+  int64_t timeout_ms = 0;  // of the wait; 0: none
 };
 
 absl::StatusOr<int> control_hosts(const Context& context, HostAction action,
@@ -94,7 +96,14 @@ absl::StatusOr<int> control_hosts(const Context& context, HostAction action,
                              options.lost ? ": its jobs are requeued or end as LOST" : "")};
     }
   };
-  return change_each(context, "hosts", options.names, false, change);
+  std::vector<std::string> names = options.names;
+  if (action == HostAction::kDrain || action == HostAction::kResume) {
+    ASSIGN_OR_RETURN(names, expand_host_lists(options.names));
+  }
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  RETURN_IF_ERROR(change_each(context, *session, "hosts", names, false, change).status());
+  if (!options.wait) return kOk;
+  return wait_until_empty(context, *session, names, options.timeout_ms);
 }
 
 std::string status_text(const ClusterStatus& s, int64_t now_ms) {
@@ -282,10 +291,16 @@ void register_cluster(Registry* registry) {
   };
   auto [drain, drained] = registry->add_with<HostOptions>(
       "drain", "stop starting jobs on hosts; running jobs continue",
-      "  xce drain n1 --reason 'new disk'", control(HostAction::kDrain));
+      "  xce drain n1 --reason 'new disk'\n  xce drain 'n[1-4]' --wait --timeout 2h",
+      control(HostAction::kDrain));
   drain.app->add_option("HOST", drained.names, "hosts to drain")->required();
   drain.app->add_option("--reason", drained.reason, "reason to show to other users")
       ->type_name("TEXT");
+  CLI::Option* const wait =
+      drain.app->add_flag("--wait", drained.wait, "wait until the hosts have no jobs");
+  add_parsed(drain.app, "--timeout", &drained.timeout_ms, parse_duration_ms,
+             "exit with 7 after waiting this long; the hosts stay drained", "TIME")
+      ->needs(wait);
   auto [undrain, back] = registry->add_with<HostOptions>(
       "undrain", "let jobs start on hosts again", "  xce undrain n1", control(HostAction::kResume));
   undrain.app->add_option("HOST", back.names, "hosts to return to service")->required();
@@ -314,6 +329,8 @@ void register_cluster(Registry* registry) {
   remove.app->add_flag(
       "--lost", gone.lost,
       "remove the host even if it has jobs; make sure first that it is powered off");
+
+  register_host_reboot(registry, host.app);
 
   auto [fenced, off] = registry->add_with<HostOptions>(
       "fenced",

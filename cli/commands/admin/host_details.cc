@@ -16,6 +16,26 @@ namespace {
 
 constexpr uint64_t kHostJobRows = 50;
 
+std::string drain_author(const Host& host) {
+  return host.drained_by.empty() ? "automatically" : "by " + printable(host.drained_by);
+}
+
+std::string reboot_words(const Host& host) {
+  const HostReboot& reboot = host.reboot;
+  switch (reboot.phase) {
+    case RebootPhase::kNone: return "";
+    case RebootPhase::kWaiting:
+      if (host.state >= HostState::kUnreachable) return "reboots when it responds again";
+      if (host.running_jobs != 0) return "reboots when its jobs have ended";
+      return absl::StrCat("reboots after other hosts, ", reboot.at_once, " at a time");
+    case RebootPhase::kFailed:
+      return (host.drained ? reboot.failure.text() + "; " : "") +
+             "holds up other reboots until it is undrained or its reboot is cancelled";
+    default:
+      return "due back by " + local_time(reboot.issued_ms + int64_t{reboot.timeout_s} * 1000);
+  }
+}
+
 std::string host_sheet(const Host& host, int64_t now_ms) {
   const HostAttrs& attrs = host.attrs;
   const auto at = [now_ms](int64_t ms) {
@@ -23,9 +43,11 @@ std::string host_sheet(const Host& host, int64_t now_ms) {
                    : absl::StrCat(local_time(ms), " (", relative_time(now_ms, ms), ")");
   };
   Sheet sheet(paint("Host " + printable(attrs.name), Colour::kBold, use_colour()));
-  sheet.line("State", paint(name_of(host.state), colour_of(host.state), use_colour()));
+  sheet.line("State", paint(host_state_word(host), colour_of(host.state), use_colour()));
   sheet.line("Since", at(host.unreachable_ms));
   sheet.line("Reason", printable(host.drain_reason.text()));
+  if (host.drained_ms != 0) sheet.line("Drained", at(host.drained_ms) + " " + drain_author(host));
+  sheet.line("Reboot", printable(reboot_words(host)));
   if (host.drain_reason != attrs.fault) sheet.line("Fault", printable(attrs.fault));
   sheet.line("CPUs", absl::StrCat(host.used_cpus, " of ", attrs.cpus, " allocated"));
   sheet.line("Memory", absl::StrCat(memory_words(host.used_memory_mb), " of ",
@@ -41,6 +63,19 @@ std::string host_sheet(const Host& host, int64_t now_ms) {
 }
 
 }  // namespace
+
+const char* host_state_word(const Host& host) {
+  return host.reboot->issued() ? "REBOOTING" : name_of(host.state);
+}
+
+std::string host_reason_words(const Host& host) {
+  std::string text = host.drain_reason.text();
+  if (host.drained_ms != 0)
+    absl::StrAppend(&text, text.empty() ? "(" : " (", drain_author(host), ", ",
+                    local_time(host.drained_ms, "%Y-%m-%d %H:%M"), ")");
+  if (!host.reboot.empty()) absl::StrAppend(&text, text.empty() ? "" : "; ", reboot_words(host));
+  return text;
+}
 
 absl::StatusOr<int> show_host(const Context& context, const std::string& name) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));

@@ -83,8 +83,10 @@ void check_hosts(const ClusterFacts& cluster, Check check) {
   if (!lost.empty())
     check.problem("hosts that are not connected: " + lost,
                   "run 'xce doctor' on each of these hosts");
-  const std::string drained =
-      hosts_where(cluster, [](const Host& host) { return host.state == HostState::kDrained; });
+  const std::string drained = hosts_where(cluster, [](const Host& host) {
+    const bool only_reboots = !host.drained && !host.reboot.empty() && !host.reboot->failed();
+    return host.state == HostState::kDrained && !only_reboots;
+  });
   if (!drained.empty()) {
     check.warning(
         "drained hosts: " + drained,

@@ -31,6 +31,7 @@ constexpr Global kByHandGlobals[] = {
     {"MpiDefault", "mpi = \"%\" in xce.toml (none, pmi or pmix)"},
     {"PriorityDecayHalfLife", "xce_scheduler --fair-share-half-life-s, in seconds"},
     {"Prolog", "xcecd --prolog %"},
+    {"RebootProgram", "xcecd --reboot-program '%'"},
     {"SrunPortRange", "step_ports = \"%\" in xce.toml"},
     {"UsePAM", "xcecd --pam"},
 };
