@@ -87,6 +87,25 @@ def nothing_left_behind(host: Host) -> None:
         host.finish(job, attempt=2)
 
 
+def planned_reboot(host: Host) -> None:
+    """xce host reboot waits for the host's job, reboots the machine, and returns it to service."""
+    read_boot_id = "cat /proc/sys/kernel/random/boot_id"
+    host.configure()
+    running = host.start()
+    losses = host.record()["losses"]
+    host.sh("xce host reboot --all --reason kernel --timeout 1h")
+    queued = host.submit(read_boot_id)
+    expect(host.record()["reboot"]["phase"], "waiting")
+    host.expect_alive(running)
+    host.machine.reboot(trigger=f"touch {running.files}.finish")
+    host.until("systemctl -q is-active xce-controller && xce hosts > /dev/null 2>&1")
+    host.wait_for_state("UP")
+    host.finish(running)
+    expect(host.output(queued), host.sh(read_boot_id))
+    record = host.record()
+    expect((record["reboot"], record["losses"]), (None, losses))
+
+
 def reboot(host: Host) -> None:
     """A reboot stops jobs before file systems, loses them, and starts none before file systems."""
     host.configure()

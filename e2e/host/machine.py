@@ -99,10 +99,10 @@ class Machine:
                 os.kill(pid, signal.SIGKILL)
                 wait_for("QEMU to exit", lambda: select.select([process], [], [], 1)[0])
 
-    def reboot(self) -> None:
+    def reboot(self, trigger: str = "systemctl reboot") -> None:
         """Reboots in order, and returns as soon as the machine accepts commands again."""
         before = self.sh("cat /proc/sys/kernel/random/boot_id")
-        self._request("systemctl reboot", 10)
+        self._request(trigger, 10)
         wait_for("the reboot", lambda: self._boot_id() not in {"", before}, BOOT_TIMEOUT_S)
 
     def sh(self, script: str, seconds: int = COMMAND_TIMEOUT_S) -> str:

@@ -59,6 +59,7 @@ ALL: list[Check] = [
     lifecycle_checks.jobs_unit,
     lifecycle_checks.package_upgrade,
     lifecycle_checks.package_removal,
+    lifecycle_checks.planned_reboot,
     lifecycle_checks.reboot,
     lifecycle_checks.cgroup_v1,
     lifecycle_checks.upgrade_from_0_3,
