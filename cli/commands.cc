@@ -70,6 +70,8 @@ absl::StatusOr<int> change_each(const Context& context, Session& session, const 
                            [&](xcecli_ctx_t ctx) { return client::write(ctx, one.op, &result); });
     if (rc.ok() && result.message.is(code::kHostStaysOutOfService))
       rc = coded_status(absl::StatusCode::kFailedPrecondition, result.message);
+    else if (rc.ok() && !result.message.empty())
+      complain(printable(result.message.text()));
     if (rc.ok()) {
       changed.push_back(name);
       if (!context.json && !quiet) print(one.done + "\n");

@@ -39,6 +39,7 @@
   S(HostLoss, XCE_HOST_LOSS_FIELDS)                     \
   S(CompletingJob, XCE_COMPLETING_JOB_FIELDS)           \
   S(UnfencedRun, XCE_UNFENCED_RUN_FIELDS)               \
+  S(HostReboot, XCE_HOST_REBOOT_FIELDS)                 \
   S(Host, XCE_HOST_FIELDS)                              \
   S(Queue, XCE_QUEUE_FIELDS)                            \
   S(Reservation, XCE_RESERVATION_FIELDS)                \

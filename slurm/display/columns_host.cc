@@ -100,9 +100,25 @@ std::string reason_of(const Host& host) {
   if (takes_jobs(host)) return "none";
   if (host.drain_reason.is(code::kPrologFailed)) return "Prolog error";
   if (host.drain_reason.is(code::kEpilogFailed)) return "Epilog error";
+  const HostReboot& reboot = host.reboot;
+  if (!host.drained && reboot.stops_jobs() && (reboot.waiting() || reboot.issued())) {
+    const std::string why =
+        reboot.reason.empty() && !reboot.keep_scheduling ? "Reboot ASAP" : reboot.reason;
+    return reboot.waiting() ? why : absl::StrCat(why, why.empty() ? "" : " : ", "reboot issued");
+  }
   if (!host.drain_reason.empty()) return host.drain_reason;
   if (!host.attrs.fault.empty()) return host.attrs.fault;
   return is_down(host) ? "Not responding" : "none";
+}
+
+std::string reason_user_long(const Host& host) {
+  if (reason_time_ms(host) == 0) return "Unknown";
+  return absl::StrCat(reason_user(host), "(", host.drained_by_uid, ")");
+}
+
+Host without_reboot(Host host) {
+  host.reboot.clear();
+  return host;
 }
 
 std::string queue_state(const Queue& queue) {
@@ -131,7 +147,6 @@ bool is_active(const ReservationRow& row) {
 }
 
 constexpr Apart kQueue = Apart::kQueue, kApart = Apart::kAlways, kExact = Apart::kExact;
-constexpr auto kUnknown = TEXT("Unknown");
 
 constexpr Field<HostRow> kFields[] = {
     // of the queue
@@ -169,9 +184,10 @@ constexpr Field<HostRow> kFields[] = {
     {"StateComplete", 0, "STATECOMPLETE", 0,
      HOST_TEXT("n/a", full_host_state(host) + reserved_flags(host, facts)), kApart},
     {"Reason", 'E', "REASON", 0, HOST_TEXT("none", reason_of(host)), kApart},
-    {"User", 'u', "USER", 0, kUnknown},
-    {"UserLong", 'U', "USER", 0, kUnknown},
-    {"TimeStamp", 'H', "TIMESTAMP", 0, kUnknown},
+    {"User", 'u', "USER", 0, HOST_TEXT("Unknown", reason_user(host)), kApart},
+    {"UserLong", 'U', "USER", 0, HOST_TEXT("Unknown", reason_user_long(host)), kApart},
+    {"TimeStamp", 'H', "TIMESTAMP", 0,
+     HOST_TEXT("Unknown", time_text(facts, reason_time_ms(host), "Unknown")), kApart},
     {"NodeHost", 'n', "HOSTNAMES", 0, HOST_TEXT("", host.attrs.name), kApart},
     {"NodeAddr", 'o', "NODE_ADDR", 0, HOST_TEXT("", host.attrs.address), kApart},
     {"Features", 'f', "AVAIL_FEATURES", 0,
@@ -272,6 +288,11 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
 }
 
 std::string host_state(const Host& host, bool in_short) {
+  if (host.reboot->issued()) return in_short ? "boot^" : "reboot^";
+  if (host.reboot->waiting() && !is_down(host)) {
+    if (is_used(host)) return host_state(without_reboot(host), in_short) + "@";
+    return in_short ? "boot" : "reboot";
+  }
   if (is_down(host)) return host.state == HostState::kGone ? "down" : "down*";
   if (!takes_jobs(host) && is_used(host)) return in_short ? "drng" : "draining";
   if (!takes_jobs(host)) return in_short ? "drain" : "drained";
@@ -284,6 +305,11 @@ std::string host_state(const Host& host, bool in_short) {
 }
 
 std::string full_host_state(const Host& host) {
+  if (host.reboot->waiting()) return full_host_state(without_reboot(host)) + "+reboot_requested";
+  if (host.reboot->issued()) {
+    const bool drains = host.drained || !host.reboot->keep_scheduling;
+    return drains ? "down+drain+reboot_issued" : "down+reboot_issued";
+  }
   if (is_down(host)) return host.state == HostState::kGone ? "down" : "down+not_responding";
   Host willing = host;
   willing.drained = false;
@@ -292,6 +318,15 @@ std::string full_host_state(const Host& host) {
   for (CompletingJob& job : willing.completing) job.awaited = false;
   return host_state(willing, false) + (runs_epilog(host) ? "+completing" : "") +
          (takes_jobs(host) ? "" : "+drain");
+}
+
+int64_t reason_time_ms(const Host& host) {
+  return host.drained || host.drained_ms != 0 ? host.drained_ms : host.unreachable_ms;
+}
+
+std::string reason_user(const Host& host) {
+  if (reason_time_ms(host) == 0) return "Unknown";
+  return host.drained_by.empty() ? "root" : host.drained_by;
 }
 
 std::string used_gres_text(const Host& host, const Facts& facts) {

@@ -333,6 +333,9 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"slurmd_version", attrs.version},
       };
       out.update(defaults);
+      if (reason_time_ms(*host) == 0) continue;
+      out["reason_changed_at"] = reason_time_ms(*host) / 1000;
+      out["reason_set_by_user"] = reason_user(*host);
     }
   }
   Json list = Json::array();

@@ -96,6 +96,10 @@ inline constexpr Rule kReservationUpdates{kVersion05}, kReservedSubAccounts{kVer
 inline constexpr Rule kReservationEnds{kVersion05};
 // epilogs.h. Also, a failed prolog holds its job, and resuming a host reports a remaining fault.
 inline constexpr Rule kSitePrograms{kVersion05};
+// A drain records its user and time (drains.h).
+inline constexpr Rule kDrainAuthors{kVersion05};
+// reboots.h.
+inline constexpr Rule kReboots{kVersion05};
 // origin.h.
 inline constexpr Rule kCheckOrigin{kVersion05};
 // failed_tasks.h.

@@ -2,7 +2,7 @@
 //
 //   UP           its worker is heard of
 //   DRAINED      the same, but no job starts there: an operator wants it so, or its worker says
-//                that it cannot (HostAttrs::fault)
+//                that it cannot (HostAttrs::fault). Also during a planned reboot (reboots.h)
 //   UNREACHABLE  silent for the grace time: its jobs may well go on
 //   GONE         silent for so long that the leases of its jobs with requeue have run out: they are
 //                started elsewhere. The others count as running until the site timeout: see
@@ -31,9 +31,6 @@ void hear_from(ApplyContext& context, Host& host);
 Result control_host(ApplyContext& context, const Command& command, const HostControl& control);
 Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update);
 Result lose_host(ApplyContext& context, const Command& command, const HostLost& lost);
-
-// Drains a host whose prolog or epilog has failed. One that is drained already keeps its reason.
-void drain_for_failure(ApplyContext& context, Host& host, const CodedText& reason);
 
 }  // namespace xce::state
 

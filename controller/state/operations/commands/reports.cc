@@ -7,6 +7,7 @@
 #include "controller/state/operations/commands/hosts.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/moves.h"
@@ -202,7 +203,7 @@ void apply_site_event(ApplyContext& context, Host& host, const Report& report) {
   if (report.site_event == SiteEvent::kEpilogEnded)
     end_epilog(context, host, report.site_job, report.attempt);
   else
-    drain_for_failure(context, host, report.message);
+    drain_automatically(context, host, report.message);
 }
 
 }  // namespace
