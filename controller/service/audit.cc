@@ -130,9 +130,9 @@ struct Deed {
   }
   bool operator()(const HostControl& control) {
     static constexpr const char* kWords[] = {
-        "drain host", "resume host",         "remove host",      "remove lost host", "give up host",
-        "fence host", "expire short leases", "end overdue jobs", "time out host",    "reboot hosts",
-        "cancel reboots", "time out reboot"};
+        "drain host",    "resume host",  "remove host",         "remove lost host",
+        "give up host",  "fence host",   "expire short leases", "end overdue jobs",
+        "time out host", "reboot hosts", "cancel reboots",      "time out reboot"};
     line.add("what", word_of(control.action, kWords));
     line.add("name", control.all ? "*" : control.name);
     if (!control.hosts.empty()) {

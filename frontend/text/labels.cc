@@ -1,5 +1,7 @@
 #include "frontend/text/labels.h"
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -8,8 +10,6 @@
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/model/pauses.h"
-
-#include <algorithm>
 
 namespace xce::cli {
 

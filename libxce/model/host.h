@@ -34,7 +34,7 @@ struct HostAttrs {
   uint32_t tmp_mb = 0;                           // size of /tmp; 0: unknown
   uint64_t data_dir_id = 0;  // changes when the worker's data directory is lost; 0: unknown
   bool has_prolog = false, has_epilog = false;
-  bool can_reboot = false;   // its worker has a reboot program
+  bool can_reboot = false;  // its worker has a reboot program
 };
 #define XCE_HOST_ATTRS_FIELDS(F) \
   F(name, Name)                  \

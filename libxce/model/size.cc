@@ -20,19 +20,19 @@ size_t whole_words(size_t bytes) { return (bytes + kWord - 1) / kWord * kWord; }
 // jobs, and controllers of two releases must agree on it. Newer fields therefore count only once one
 // of them is set, which an older controller never sees.
 template <typename T>
-constexpr size_t kFields03 = std::is_same_v<T, Dependency>   ? 3
-                             : std::is_same_v<T, Alloc>      ? 5
-                             : std::is_same_v<T, Step>       ? 9
-                             : std::is_same_v<T, Host>       ? 13
-                             : std::is_same_v<T, HostAttrs>  ? 15  // as in 0.4
-                             : std::is_same_v<T, Recovery>   ? 8   // as in 0.4
-                             : std::is_same_v<T, Attempt>    ? 20  // the last two are optional
-                             : std::is_same_v<T, AttemptLog> ? 21  // as in 0.4
+constexpr size_t kFields03 = std::is_same_v<T, Dependency>    ? 3
+                             : std::is_same_v<T, Alloc>       ? 5
+                             : std::is_same_v<T, Step>        ? 9
+                             : std::is_same_v<T, Host>        ? 13
+                             : std::is_same_v<T, HostAttrs>   ? 15  // as in 0.4
+                             : std::is_same_v<T, Recovery>    ? 8   // as in 0.4
+                             : std::is_same_v<T, Attempt>     ? 20  // the last two are optional
+                             : std::is_same_v<T, AttemptLog>  ? 21  // as in 0.4
                              : std::is_same_v<T, Reservation> ? 10  // as in 0.4
-                             : std::is_same_v<T, JobOptions> ? 27
-                             : std::is_same_v<T, Job>        ? 28
-                             : std::is_same_v<T, JobSpec>    ? 29
-                                                             : SIZE_MAX;
+                             : std::is_same_v<T, JobOptions>  ? 27
+                             : std::is_same_v<T, Job>         ? 28
+                             : std::is_same_v<T, JobSpec>     ? 29
+                                                              : SIZE_MAX;
 
 // The same for release 0.4, where a struct has gained plain fields since.
 template <typename T>

@@ -27,8 +27,9 @@ bool HostSlot::admits(const HostReservation& reservation, const Owner& job) cons
 }
 
 bool HostSlot::excludes_repeatedly(const Owner& job) const {
-  return std::any_of(kept.begin(), kept.end(),
-                     [&](const auto& each) { return each->times.repeats() && !admits(*each, job); });
+  return std::any_of(kept.begin(), kept.end(), [&](const auto& each) {
+    return each->times.repeats() && !admits(*each, job);
+  });
 }
 
 const HostReservation* HostSlot::excludes(const Need& need, int64_t from_ms,

@@ -204,8 +204,8 @@ class Printer {
         jobs_.push_back(as_accounted(std::move(earlier)));
     if (status_.ok() && takes(question_, job)) jobs_.push_back(std::move(job));
     if (omitted != 0 && jobs_.size() != listed)
-      cli::complain(absl::StrCat("warning: the oldest runs of job ", id,
-                                 " are no longer stored (", omitted, " omitted)"));
+      cli::complain(absl::StrCat("warning: the oldest runs of job ", id, " are no longer stored (",
+                                 omitted, " omitted)"));
     if (jobs_.size() >= kJobsAtOnce) print();
   }
   absl::Status finish() {

@@ -554,7 +554,8 @@ int delete_reservation(const std::string& name, const Settings&) {
     filter.steps = Steps::kNone;
     bool used = false;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
-      used = !name.empty() && job.spec.options->reservation == name && job.desired != Desired::kKill;
+      used =
+          !name.empty() && job.spec.options->reservation == name && job.desired != Desired::kKill;
       return !used;
     }));
     if (used) return complain("Requested reservation is in use");

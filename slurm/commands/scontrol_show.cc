@@ -151,9 +151,8 @@ int show_hosts(const Request& request) {
     const auto host = std::find_if(cluster->hosts.begin(), cluster->hosts.end(),
                                    [&](const Host& one) { return one.attrs.name == name; });
     if (host == cluster->hosts.end()) code = 1;
-    cli::print(host == cluster->hosts.end()
-                   ? "Node " + name + " not found\n"
-                   : host_record(*host, queues, facts, request.one_line));
+    cli::print(host == cluster->hosts.end() ? "Node " + name + " not found\n"
+                                            : host_record(*host, queues, facts, request.one_line));
   }
   return code;
 }

@@ -1,5 +1,4 @@
 // The shepherd's and the guard's decisions, with a job and a clock that exist only in the test.
-#include "worker/lifecycle/orders.h"
 #include "worker/lifecycle/shepherding.h"
 
 #include <gtest/gtest.h>
@@ -12,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "worker/lifecycle/guarding.h"
+#include "worker/lifecycle/orders.h"
 
 namespace xce::worker {
 namespace {

@@ -291,7 +291,8 @@ std::string send_admin_request(Caller& caller, EventKind kind) {
     caller.scene.findings.broken(Rule::kPermission, caller.client.who().user, " could ",
                                  request.text);
   if (const auto use = kind == EventKind::kReservation ? use_reservation(caller) : std::nullopt)
-    return with_outcome(request.text, status) + "; " + with_outcome(use->text, caller.write(use->op));
+    return with_outcome(request.text, status) + "; " +
+           with_outcome(use->text, caller.write(use->op));
   return with_outcome(request.text, status);
 }
 

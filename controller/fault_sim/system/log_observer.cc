@@ -40,7 +40,8 @@ void check_reservation_ends(Scene& scene, const Entry& entry, const state::Appli
     if (named == all.end() || !Timetable(named->second).is_active(scene.state.now_ms()))
       attempt->reservation_ended = true;
     const Job* const record = scene.state.job(id);
-    if (expired && record != nullptr && has_hosts(record->state) && record->desired != Desired::kKill)
+    if (expired && record != nullptr && has_hosts(record->state) &&
+        record->desired != Desired::kKill)
       scene.findings.broken(Rule::kTimeLimit, attempt->name(), " outlives its reservation");
   }
 }

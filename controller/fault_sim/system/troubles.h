@@ -22,8 +22,8 @@ struct Trouble {
     kSilent,  // the host's worker cannot reach the controllers
     kSlowDisk,
     kHungDisk,
-    kPowerOff,  // also silent
-    kDamage,    // the host lost a shepherd or its data directory
+    kPowerOff,   // also silent
+    kDamage,     // the host lost a shepherd or its data directory
     kRebooting,  // the controllers expect its silence, so it is not part of a mass silence
   };
   Kind kind = kSilent;

@@ -231,7 +231,8 @@ class ChangeCheck {
       for (const Reservation* other : others) {
         const auto host = contested_host(*other, one, tables_.now_ms);
         if (!host) continue;
-        const bool first = std::tie(one.start_ms, one.name) < std::tie(other->start_ms, other->name);
+        const bool first =
+            std::tie(one.start_ms, one.name) < std::tie(other->start_ms, other->name);
         return first ? fail_overlap(*host, one, *other) : fail_overlap(*host, *other, one);
       }
       others.push_back(&one);
