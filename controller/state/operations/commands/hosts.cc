@@ -193,6 +193,8 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       Result result;
       result.message = drop_reboot(context, *host);
       undrain(context, *host);
+      if (!host->attrs.fault.empty() && context.tables.follows(rule::kSitePrograms))
+        result.message = code::kHostStaysOutOfService(control.name, host->attrs.fault);
       return result;
     }
     case HostAction::kRebootOverdue: fail_overdue_reboot(context, *host); return {};
@@ -238,11 +240,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
     default: return refuse(code::kUnknownHostAction());
   }
   context.touch(*host);
-  Result result;
-  if (control.action == HostAction::kResume && !host->attrs.fault.empty() &&
-      context.tables.follows(rule::kSitePrograms))
-    result.message = code::kHostStaysOutOfService(control.name, host->attrs.fault);
-  return result;
+  return {};
 }
 
 Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update) {
