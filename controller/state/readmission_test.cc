@@ -267,5 +267,37 @@ TEST(AdminTimeLimit, LastsUntilTheOwnerSetsAnother) {
   }
 }
 
+void limit_queue_to_a_minute(AttemptCluster& c) {
+  Queue queue;
+  queue.max_time_s = 60;
+  c.change_queue(bit_of(QueueChange::max_time_s), queue);
+}
+
+TEST(AdminTimeLimit, IsAssumedForJobsThatExceedTheMaximumAtTheUpgrade) {
+  for (const uint32_t limit_s : {0U, 60U, 61U}) {
+    AttemptCluster c(1, kVersion04);
+    JobSpec spec = a_job();
+    spec.time_limit_s = limit_s;
+    const JobId id = c.run(alice(), spec).job;
+    limit_queue_to_a_minute(c);
+    c.upgrade_to(kVersion05);
+    EXPECT_EQ(c.job(id).attempts->admin_time_limit, limit_s != 60);
+    c.start_again(id, {"n1"});
+    EXPECT_EQ(c.job(id).spec.time_limit_s, limit_s);
+  }
+}
+
+TEST(QueueTime, AJobWithoutALimitStartsWithTheNewMaximum) {
+  for (const ClusterVersion version : {kVersion04, kVersion05}) {
+    AttemptCluster c(1, version);
+    JobSpec spec = a_job();
+    spec.time_limit_s = 0;
+    const JobId id = c.run(alice(), spec).job;
+    limit_queue_to_a_minute(c);
+    c.start_again(id, {"n1"});
+    EXPECT_EQ(c.job(id).spec.time_limit_s, version == kVersion05 ? 60U : 0U);
+  }
+}
+
 }  // namespace
 }  // namespace xce::state

@@ -17,6 +17,7 @@
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/deadlines.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/queue_time.h"
 #include "controller/state/operations/jobs/reservation_ends.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
@@ -260,6 +261,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   };
   if (begins(rule::kHoldFlags)) convert_holds_of_04(context);
   if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
+  if (begins(rule::kAdminTimeLimit)) keep_time_limits_of_04(context);
   if (begins(rule::kLedger)) begin_ledger(context);
   tables.ledger.compact(ledger_time(tables.now_ms));
   applied.departed = depart(context);

@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/queue_time.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
@@ -90,6 +91,7 @@ int place_one(ApplyContext& context, const Dispatch& item) {
     await_predecessor(context, placed, namesake);
     return E_XCE_STALE;
   }
+  default_time_limit(context, placed);
   place(context, placed, item.allocs);
   limit_to_deadline(context, placed);
   return 0;

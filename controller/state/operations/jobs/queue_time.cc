@@ -1,0 +1,47 @@
+#include "controller/state/operations/jobs/queue_time.h"
+
+#include <utility>
+
+#include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/tables/tables.h"
+
+namespace xce::state {
+namespace {
+
+// The job's queue if the job could run for longer than that allows, or else null.
+const Queue* outlasted_queue(const Tables& tables, const JobSpec& spec) {
+  const auto found = tables.queues.find(spec.queue);
+  if (spec.step || found == tables.queues.end() || found->second.max_time_s == 0) return nullptr;
+  const Queue& queue = found->second;
+  return spec.time_limit_s == 0 || spec.time_limit_s > queue.max_time_s ? &queue : nullptr;
+}
+
+}  // namespace
+
+void default_time_limit(ApplyContext& context, Job& job) {
+  if (!context.tables.follows(rule::kAdminTimeLimit) || job.spec.time_limit_s != 0 ||
+      job.attempts->admin_time_limit) {
+    return;
+  }
+  const Queue* const queue = outlasted_queue(context.tables, job.spec);
+  if (queue == nullptr) return;
+  JobSpec spec = job.spec;
+  spec.time_limit_s = queue->default_time_s != 0 ? queue->default_time_s : queue->max_time_s;
+  context.tables.jobs.set_spec(job, std::move(spec));
+}
+
+void keep_time_limits_of_04(ApplyContext& context) {
+  JobTable& jobs = context.tables.jobs;
+  for (const JobState state : {JobState::kPending, JobState::kHeld}) {
+    for (const JobId id : jobs.of_state(state)) {
+      context.count_progress();
+      if (jobs.step_with(id) != nullptr) continue;
+      if (outlasted_queue(context.tables, jobs.find(id)->spec) == nullptr) continue;
+      Job& job = jobs.at(id);
+      edit_attempts(job, [](AttemptLog& log) { log.admin_time_limit = true; });
+      context.touch(job);
+    }
+  }
+}
+
+}  // namespace xce::state
