@@ -210,5 +210,19 @@ TEST(FairShareLedger, EarlierUsageCountsUntilItIsReset) {
   EXPECT_NEAR(s.view.usage_of("ann", s.now_ms), 100, 0.1);
 }
 
+TEST(FairShareLedger, AnEpilogDoesNotCount) {
+  Story s;
+  s.view.set_fair_share(1000 * kHour);
+  s.host("h1", 2);
+  s.job(1, 2);
+  s.tell();
+  s.round();
+  AttemptLog log;
+  log.completing_ms = s.now_ms + 10'000;
+  s.jobs[1].attempts = log;
+  s.tell(1);
+  EXPECT_NEAR(s.view.usage_of("ann", s.now_ms + 50'000), 20, 0.1);
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -48,7 +48,8 @@ class Room {
   Room(const View& view, const HostSlot& host) : view_(view), host_(&host) {
     for (const auto& [id, hold] : host.holds) {
       const JobRecord* job = view.find(id);
-      if (job == nullptr || !is_evicted(*job)) holds_.push_back({id, job, &hold});
+      const bool leaves = job != nullptr && (is_evicted(*job) || job->in_epilog);
+      if (!leaves) holds_.push_back({id, job, &hold});
     }
   }
 

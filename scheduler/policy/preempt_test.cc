@@ -188,5 +188,21 @@ TEST_F(Preempt, AnEvictionThatWasRefusedIsTriedAnew) {
   EXPECT_THAT(evicted(), ElementsAre(1));
 }
 
+TEST_F(Preempt, NobodyGoesForTheRoomThatAnEpilogIsAboutToFree) {
+  s.host("h1", 2);
+  add(1, "default");
+  add(2, "low");
+  s.tell();
+  ASSERT_THAT(s.round(), ElementsAre(1, 2));
+  AttemptLog log;
+  log.completing_ms = s.now_ms;
+  s.jobs[1].attempts = log;
+  add(3, "high");
+  s.tell();
+  EXPECT_THAT(evicted(), IsEmpty());
+  s.end(1);
+  EXPECT_THAT(s.round(), ElementsAre(3));
+}
+
 }  // namespace
 }  // namespace xce::sched

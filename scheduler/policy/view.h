@@ -81,6 +81,7 @@ struct JobRecord {
   Member charged_to;
   bool step = false;       // runs inside another job: holds and counts nothing by itself
   bool paused = false;     // its end is unknown
+  bool in_epilog = false;  // it has ended, and is about to release its hosts
   bool singleton = false;  // waits for others of its name and user
   Index modify_index = 0;
   std::vector<Alloc> allocs;

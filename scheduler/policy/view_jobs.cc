@@ -89,6 +89,7 @@ void View::fill(JobRecord* record, const Job& job) {
   record->held_s = held_seconds(job, now_ms_);
   record->suspended_s = finished_pauses_s(job);
   record->paused = is_paused(job);
+  record->in_epilog = is_completing(job);
   record->lent_cpus = job.attempts->lent_cpus;
   record->step = spec.step != nullptr;
   record->name_key =

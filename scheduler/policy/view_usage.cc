@@ -72,6 +72,8 @@ void View::update_charge(JobRecord* record, const Job& job) {
   if (record->place != Place::kHolding) {
     uncharge(record, now_ms_);
     record->charged_from_ms = 0;
+  } else if (is_completing(job)) {
+    uncharge(record, job.attempts->completing_ms);
   } else if (job.attempts->paused_at_ms != 0) {
     uncharge(record, job.attempts->paused_at_ms);
     record->charged_from_ms = job.attempts->paused_at_ms;
