@@ -35,7 +35,7 @@ int rank_of(const HostRow& row) {
   if (is_down(host)) return 8;
   if (!takes_jobs(host)) return is_used(host) ? 0 : 1;
   if (!is_used(host)) return 4;
-  return host.used_cpus < host.attrs.cpus ? 2 : 3;
+  return busy_cpus(host) < host.attrs.cpus ? 2 : 3;
 }
 
 #define TEXT(...)                                     \
@@ -290,8 +290,9 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
 std::string host_state(const Host& host, bool in_short) {
   if (host.reboot->issued()) return in_short ? "boot^" : "reboot^";
   if (host.reboot->waiting() && !is_down(host)) {
-    if (is_used(host)) return host_state(without_reboot(host), in_short) + "@";
-    return in_short ? "boot" : "reboot";
+    if (!is_used(host)) return in_short ? "boot" : "reboot";
+    const std::string state = host_state(without_reboot(host), in_short);
+    return state.substr(0, state.find('+')) + "@";  // a state has at most one suffix
   }
   if (is_down(host)) return host.state == HostState::kGone ? "down" : "down*";
   if (!takes_jobs(host) && is_used(host)) return in_short ? "drng" : "draining";

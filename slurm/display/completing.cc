@@ -1,6 +1,7 @@
 #include "slurm/display/completing.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "libxce/codes/scheduler.h"
@@ -46,6 +47,15 @@ std::vector<Job*> tasks_behind_epilogs(std::vector<Job>* jobs) {
   std::vector<Job*> tasks;
   for (Job& job : *jobs)
     if (job.why == Why::kArrayLimit && arrays.count(job.array_id) != 0) tasks.push_back(&job);
+  std::map<JobId, JobId> front;  // by array: the least AttemptLog::behind_job
+  for (const Job* const task : tasks) {
+    JobId& least = front.emplace(task->array_id, task->attempts->behind_job).first->second;
+    least = std::min(least, task->attempts->behind_job);
+  }
+  const auto is_further_back = [&front](const Job* task) {
+    return task->attempts->behind_job != front.at(task->array_id);
+  };
+  tasks.erase(std::remove_if(tasks.begin(), tasks.end(), is_further_back), tasks.end());
   return tasks;
 }
 
@@ -62,6 +72,27 @@ void explain_by_hosts(const std::vector<HostRow>& rows, Job* task) {
   task->why = up >= task->spec.nodes ? Why::kResources : Why::kNoHost;
   if (task->why == Why::kNoHost)
     task->reason = code::kNoHostAcceptingJobs(drained, unreachable, "");
+}
+
+bool awaits_other_epilogs(const Host& host) {
+  return host.state == HostState::kUp && !host.completing.empty() && !runs_epilog(host);
+}
+
+void plan_hosts_after_epilogs(const std::vector<HostRow>& rows, std::vector<Job> jobs,
+                              Facts* facts) {
+  for (Job* const task : tasks_behind_epilogs(&jobs)) explain_by_hosts(rows, task);
+  std::set<std::string> queues;
+  for (const Job& job : jobs) {
+    if (job.state == JobState::kPending && job.why == Why::kResources && job.spec.nodes > 1) {
+      queues.insert(job.spec.queue);
+    }
+  }
+  for (const HostRow& row : rows) {
+    if (queues.count(row.queue->name) == 0) continue;
+    for (const Host* const host : row.hosts) {
+      if (awaits_other_epilogs(*host)) facts->reserved[host->attrs.name].planned = true;
+    }
+  }
 }
 
 bool runs_epilog(const Host& host) {

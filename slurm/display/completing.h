@@ -15,10 +15,17 @@ namespace xce::slurm {
 // The job or earlier attempt as sacct shows it. It starts at its placement, as its charge does.
 Job as_accounted(Job job);
 
-// The waiting tasks whose array is at its limit only because of an epilog.
+// The waiting tasks whose array is at its limit only because of an epilog. It omits those that
+// were requeued behind other waiting tasks.
 std::vector<Job*> tasks_behind_epilogs(std::vector<Job>* jobs);
 // Gives such a task Slurm's reason: it waits for resources, or for a host of its queue.
 void explain_by_hosts(const std::vector<HostRow>& rows, Job* task);
+
+// Whether a job keeps a share of the host only because of an epilog on another host.
+bool awaits_other_epilogs(const Host& host);
+// Marks such hosts as planned if a job for several hosts is next in one of their queues.
+void plan_hosts_after_epilogs(const std::vector<HostRow>& rows, std::vector<Job> jobs,
+                              Facts* facts);
 
 // Whether a job waits for an epilog on the host.
 bool runs_epilog(const Host& host);

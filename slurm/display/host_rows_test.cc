@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "slurm/display/completing.h"
+#include "slurm/display/json.h"
 #include "slurm/display/records.h"
 
 namespace xce::slurm {
@@ -126,6 +128,61 @@ TEST_F(HostRows, RecordsHaveTheKeysThatClientsRead) {
        {"PartitionName=night\n", " Default=NO ", " MaxTime=00:10:00 ", "Nodes=n[1-2]\n",
         " TotalCPUs=32 ", " TotalNodes=2 ", "AllowAccounts=ALL"})
     EXPECT_NE(queue.find(part), queue.npos) << part << " is not in " << queue;
+}
+
+TEST_F(HostRows, SeveralFlagsGiveOneSuffix) {
+  hosts_.resize(1);
+  Host& one = hosts_[0];
+  one.used_cpus = 16;
+  one.running_jobs = 2;
+  one.completing = {{7, 0, true}};
+  EXPECT_EQ(text("%T"), "allocated+\n");
+  facts_.reserved["n1"] = {"repair", true};
+  EXPECT_EQ(text("%T"), "allocated$\n");
+  EXPECT_NE(host_json(rows_of(queues_, hosts_, facts_)).find("MAINTENANCE"), std::string::npos);
+  HostReboot reboot;
+  reboot.phase = RebootPhase::kWaiting;
+  reboot.keep_scheduling = true;
+  one.reboot = reboot;
+  EXPECT_EQ(host_state(one, false), "allocated@");
+}
+
+TEST_F(HostRows, AHostIsPlannedDuringTheEpilogOfAnother) {
+  hosts_.resize(2);
+  for (Host& one : hosts_) {
+    one.used_cpus = 16;
+    one.running_jobs = 2;
+    one.completing = {{7, 10, one.attrs.name == "n1"}};
+  }
+  Job next;
+  next.spec.queue = "day";
+  next.spec.nodes = 2;
+  const auto states_with = [&](Why why) {
+    next.why = why;
+    plan_hosts_after_epilogs(rows_of(queues_, hosts_, facts_), {next}, &facts_);
+    return text("%T");
+  };
+  EXPECT_EQ(states_with(Why::kDependency), "completing\nmixed\n");
+  EXPECT_EQ(states_with(Why::kResources), "completing\nmixed-\n");
+  const std::string record = host_record(hosts_[1], {"day"}, facts_, true);
+  for (const char* const part : {" CPUAlloc=6 ", " State=MIXED+PLANNED "}) {
+    EXPECT_NE(record.find(part), record.npos) << record;
+  }
+}
+
+TEST(Completing, ARequeuedTaskIsNotNextInItsArray) {
+  std::vector<Job> tasks(3);
+  for (Job& task : tasks) task.array_id = 1;
+  tasks[0].why = tasks[2].why = Why::kArrayLimit;
+  AttemptLog requeued;
+  requeued.behind_job = 9;
+  tasks[0].attempts = requeued;
+  AttemptLog completing;
+  completing.completing_ms = 1;
+  tasks[1].attempts = completing;
+  EXPECT_EQ(tasks_behind_epilogs(&tasks), std::vector<Job*>{&tasks[2]});
+  tasks.pop_back();
+  EXPECT_EQ(tasks_behind_epilogs(&tasks), std::vector<Job*>{tasks.data()});
 }
 
 }  // namespace

@@ -8,6 +8,8 @@
 #include "absl/strings/str_split.h"
 #include "libxce/json/json.h"
 #include "libxce/model/pauses.h"
+#include "slurm/display/completing.h"
+#include "slurm/display/reservation_words.h"
 #include "slurm/display/words.h"
 
 namespace xce::slurm {
@@ -296,7 +298,7 @@ std::string host_json(const std::vector<HostRow>& rows) {
         out["partitions"].push_back(row.queue->name);
         continue;
       }
-      const std::string full = full_host_state(*host);
+      const std::string full = full_host_state(*host) + reserved_flags(*host, *row.facts);
       const size_t plus = full.find('+');
       std::vector<std::string> flags;
       if (plus != full.npos)
@@ -312,8 +314,8 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"partitions", Json::array({row.queue->name})},
           {"cpus", attrs.cpus},
           {"temporary_disk", attrs.tmp_mb},
-          {"alloc_cpus", host->used_cpus},
-          {"idle_cpus", up ? attrs.cpus - host->used_cpus : 0},
+          {"alloc_cpus", busy_cpus(*host)},
+          {"idle_cpus", up ? attrs.cpus - busy_cpus(*host) : 0},
           {"real_memory", attrs.memory_mb},
           {"alloc_memory", host->used_memory_mb},
           {"sockets", std::max(attrs.sockets, 1u)},
@@ -324,9 +326,9 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"gres", gres_text(attrs.gres)},
           {"gres_used", used_gres_text(*host, *row.facts)},
           {"tres", tres_text(*row.facts, attrs.cpus, attrs.memory_mb, 0, attrs.gres)},
-          {"tres_used", host->used_cpus == 0
+          {"tres_used", busy_cpus(*host) == 0
                             ? ""
-                            : tres_text(*row.facts, host->used_cpus, host->used_memory_mb, 0,
+                            : tres_text(*row.facts, busy_cpus(*host), host->used_memory_mb, 0,
                                         host->used_gres, false)},
           {"slurmd_start_time", host->joined_ms / 1000},
           {"boot_time", host->joined_ms / 1000},

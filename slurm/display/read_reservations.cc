@@ -1,12 +1,15 @@
 #include "slurm/display/read_reservations.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
 
+#include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/model/reservation.h"
+#include "slurm/display/completing.h"
 
 namespace xce::slurm {
 namespace {
@@ -36,6 +39,24 @@ absl::Status mark_planned_hosts(cli::Session& session, const std::vector<Host>& 
   });
 }
 
+absl::Status mark_hosts_after_epilogs(cli::Session& session, const std::vector<Host>& hosts,
+                                      Facts* facts) {
+  if (std::none_of(hosts.begin(), hosts.end(), awaits_other_epilogs)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto queues,
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
+  JobFilter filter;
+  filter.states = cli::kAliveStates;
+  filter.steps = Steps::kNone;
+  constexpr size_t kMaxJobsRead = 10'000;
+  std::vector<Job> jobs;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&jobs](const Job& job) {
+    jobs.push_back(job);
+    return jobs.size() < kMaxJobsRead;
+  }));
+  plan_hosts_after_epilogs(rows_of(queues, hosts, *facts), std::move(jobs), facts);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<Reservation>> read_reservations(cli::Session& session, int64_t now_ms) {
@@ -63,7 +84,8 @@ absl::Status read_reserved_hosts(cli::Session& session, const std::vector<Host>&
       if (!host.maintenance) host = {one.name, one.maintenance};
     }
   }
-  return mark_planned_hosts(session, hosts, facts);
+  RETURN_IF_ERROR(mark_planned_hosts(session, hosts, facts));
+  return mark_hosts_after_epilogs(session, hosts, facts);
 }
 
 }  // namespace xce::slurm

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "slurm/display/completing.h"
 #include "slurm/display/reservation_words.h"
 
 namespace xce::slurm {
@@ -274,7 +275,7 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
   const HostRow row{&none, {&host}, &facts};
   const HostAttrs& attrs = host.attrs;
   const auto value = [&](std::string_view name) -> std::string {
-    if (name == "UsedCpus") return absl::StrCat(host.used_cpus);
+    if (name == "UsedCpus") return absl::StrCat(busy_cpus(host));
     if (name == "State")
       return absl::AsciiStrToUpper(full_host_state(host) + reserved_flags(host, facts));
     if (name == "Reservation")
@@ -282,9 +283,9 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
     if (name == "Queues") return absl::StrJoin(queues, ",");
     if (name == "Joined") return time_text(facts, host.joined_ms, "None");
     if (name == "AllTres") return tres_text(facts, attrs.cpus, attrs.memory_mb, 0, attrs.gres);
-    if (name == "UsedTres" && host.used_cpus == 0) return "";
+    if (name == "UsedTres" && busy_cpus(host) == 0) return "";
     if (name == "UsedTres")
-      return tres_text(facts, host.used_cpus, host.used_memory_mb, 0, host.used_gres, false);
+      return tres_text(facts, busy_cpus(host), host.used_memory_mb, 0, host.used_gres, false);
     if (name == "NextState" && host.reboot->after == AfterReboot::kKeep) return "";
     if (name == "NextState") return host.reboot->after == AfterReboot::kDrain ? "DOWN" : "RESUME";
     if (name != "Why") return column(host_fields(), name, row);

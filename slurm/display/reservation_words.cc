@@ -12,9 +12,10 @@ std::string reserved_state(const std::string& state, const Host& host, const Fac
   const auto found = facts.reserved.find(host.attrs.name);
   if (found == facts.reserved.end()) return state;
   if (found->second.maintenance) {
-    const std::string plain = state.substr(0, state.find_first_of("*@^"));
+    const std::string plain = state.substr(0, state.find_first_of("*@^+"));
     return plain == "idle" ? "maint" : plain + "$";
   }
+  if (state == "idle" && found->second.reservation.empty()) return in_short ? "plnd" : "planned";
   if (state == "idle") return in_short ? "resv" : "reserved";
   return found->second.planned && (state == "mix" || state == "mixed") ? state + "-" : state;
 }
@@ -22,7 +23,8 @@ std::string reserved_state(const std::string& state, const Host& host, const Fac
 std::string reserved_flags(const Host& host, const Facts& facts) {
   const auto found = facts.reserved.find(host.attrs.name);
   if (found == facts.reserved.end()) return "";
-  return absl::StrCat(found->second.maintenance ? "+maintenance" : "", "+reserved",
+  return absl::StrCat(found->second.maintenance ? "+maintenance" : "",
+                      found->second.reservation.empty() ? "" : "+reserved",
                       found->second.planned ? "+planned" : "");
 }
 

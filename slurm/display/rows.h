@@ -26,9 +26,9 @@ struct Facts {
   std::set<std::string> gres = {};  // kinds that any host has: "gpu"
   std::map<std::string, std::string> billing_weights = {};  // by queue; see read_billing_weights()
   struct Reserved {
-    std::string reservation;
+    std::string reservation;  // "": the host is only planned
     bool maintenance = false;
-    bool planned = false;  // the host is partly used, and a job waits for the reservation's end
+    bool planned = false;  // a pending job waits for the host's free CPUs
   };
   std::map<std::string, Reserved> reserved = {};  // by host; see read_reserved_hosts()
 };
