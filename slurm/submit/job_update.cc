@@ -116,6 +116,11 @@ absl::StatusOr<JobUpdate> JobUpdate::of(const std::vector<cli::Setting>& setting
   Why why = Why::kNone;
   ASSIGN_OR_RETURN(Submission asked, submission_of(given, around, {}, &why));
   JobSpec& spec = asked.spec;
+  if (spec.options->all_memory) {
+    return absl::InvalidArgumentError(
+        "an update cannot request all of a node's memory; specify an amount, or resubmit the job "
+        "with --mem=0");
+  }
   if (!asked.queues.empty()) spec.queue = asked.queues[0];
   spec.body = nullptr;
   for (const cli::Setting& setting : settings)

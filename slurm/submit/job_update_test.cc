@@ -65,5 +65,9 @@ TEST(JobUpdate, WhatIsUnknownIsNamed) {
   EXPECT_FALSE(JobUpdate::of({{"NumCPUs", "many"}}, {}).ok());
 }
 
+TEST(JobUpdate, AllMemoryIsRefused) {
+  EXPECT_TRUE(absl::IsInvalidArgument(JobUpdate::of({{"MinMemoryNode", "0"}}, {}).status()));
+}
+
 }  // namespace
 }  // namespace xce::slurm
