@@ -208,7 +208,7 @@ func TestTheUsagePage(t *testing.T) {
 			"budgets": []any{object{"resource": "gres/gpu", "minutes": 60000}}, "used": []any{object{"resource": "gres/gpu", "seconds": 900000}}},
 			object{"account": "vision", "user": "bob", "shares": 0}}},
 		"licenses": object{"licenses": []any{object{"name": "matlab", "total": 10, "used": 3, "elsewhere": 1}}},
-		"reservations": object{"reservations": []any{object{"name": "exam", "hosts": []string{"node01"}, "start_time": cluster.now, "end_time": cluster.now.Add(time.Hour),
+		"reservations": object{"reservations": []any{object{"name": "exam", "hosts": []string{"node01"}, "start_time": "2020-06-01T09:00:00Z", "end_time": "2020-06-01T10:00:00Z",
 			"users": []string{"eve"}, "accounts": []string{}, "queues": []string{},
 			"denied_users": []string{}, "denied_accounts": []string{}, "repeat": "daily"}}},
 	}
@@ -222,6 +222,7 @@ func TestTheUsagePage(t *testing.T) {
 	p.shows("#licenses-table", "3 of 10")
 	p.shows("#reservations-table", "exam")
 	p.shows("#reservations-table", "repeats: daily")
+	require.NotContains(t, p.text("#reservations-table"), "2020", "the next occurrence, not the first")
 	p.inEveryLook("usage")
 }
 

@@ -2,6 +2,7 @@
 import { get } from "./api.js";
 import { firstHourOf, rangeLinks, samplesOver } from "./chart.js";
 import { make } from "./dom.js";
+import { occurrenceOf } from "./occurrence.js";
 import { dateTime, hostLinks, level, showIn, table } from "./parts.js";
 import { figure, round } from "./plot.js";
 import { inHours, notesOf, reportOf } from "./report.js";
@@ -154,8 +155,7 @@ export async function refreshUsage(range) {
       rows(reservations, (one) => [
         one.name,
         one.all_hosts ? "all" : hostLinks(one.hosts),
-        dateTime(one.start_time),
-        dateTime(one.end_time),
+        ...occurrenceOf(one, Date.now()).map(dateTime),
         [...one.users, ...one.accounts, ...one.queues].join(", "),
         [...one.denied_users, ...one.denied_accounts].join(", "),
         [
