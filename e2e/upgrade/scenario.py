@@ -4,6 +4,7 @@ import time
 from pathlib import Path
 
 import ledger
+import usage
 from cluster import SNAPSHOT_TRAILING, Cluster
 from features import FEATURES, Probe, submit_probes
 from load import Job, Load
@@ -66,6 +67,7 @@ class Upgrade:
         cluster.start(self._old)
         self._wait_for_version(self._old)
         long_job = load.start()
+        usage.begin(cluster)
         self._stage("before the upgrade")
         for part in parts:
             cluster.replace(part, self._new)
@@ -81,12 +83,14 @@ class Upgrade:
                 self._wait_for_version(self._new)
                 self._check(f"Version reaches {self._new.version}", [])
             self._stage(f"after {part}")
+        usage.add_new(cluster)
         load.advance(_FINAL_ROUNDS)
         final = self._stage("at the end")
         ended_early = [] if long_job.id in load.unfinished() else ["it ended too early"]
         load.stop()
         wait_until("all jobs end", lambda: not load.unfinished())
         self._check_jobs(long_job, ended_early)
+        self._check("xce report counts old and new usage exactly once", usage.faults(cluster))
         self._check_features(final)
         self._check_daemons()
 
