@@ -119,6 +119,19 @@ TEST_F(Pauses, AResumedJobSharesItsCpuWithTheBorrower) {
   EXPECT_TRUE(c.job(jobs[0]).attempts->lent_cpus.empty());
 }
 
+TEST_F(Pauses, OverlappingLoansEndWithTheLastBorrower) {
+  const std::vector<JobId> jobs = {start(), start(), start(), start()};
+  lend(jobs[0]);
+  const JobId first_borrower = start();
+  lend(jobs[1]);
+  const JobId second_borrower = start();
+  resume(jobs[0]);
+  resume(jobs[1]);
+  c.end(second_borrower, JobState::kCompleted);
+  c.end(first_borrower, JobState::kCompleted);
+  EXPECT_EQ(used_cpus(), 4U);
+}
+
 TEST_F(Pauses, OutlastTheLossOfAnotherHost) {
   Recovery no_kill;
   no_kill.no_kill = true;

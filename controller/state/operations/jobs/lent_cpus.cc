@@ -27,11 +27,25 @@ void reclaim_cpus(ApplyContext& context, Job& job, const std::string& only_host)
   context.touch(job);
 }
 
+bool was_placed_during_loan(const Job& job, const Job& lender) {
+  const AttemptLog& loan = lender.attempts;
+  return job.placed_ms >= loan.lent_at_ms && job.placed_ms <= loan.resumed_at_ms;
+}
+
+// A lender can outlast its borrowers: their CPUs went to another lender, or the time went back.
+bool has_borrower(const JobTable& jobs, const Job& lender, const std::string& host) {
+  const IdSet& ids = jobs.of_host(host);
+  return std::any_of(ids.rbegin(), ids.rend(), [&](JobId id) {
+    if (id == lender.id || jobs.step_with(id) != nullptr) return false;
+    const Job& job = *jobs.find(id);
+    return has_hosts(job.state) && was_placed_during_loan(job, lender);
+  });
+}
+
 // A job that has lent CPUs itself may have taken any others when it resumed.
 bool may_have_borrowed(const Job& job, const Job& lender) {
-  const AttemptLog& loan = lender.attempts;
   return (job.attempts->lent_at_ms != 0 && job.attempts->resumed_at_ms != 0) ||
-         (job.placed_ms >= loan.lent_at_ms && job.placed_ms <= loan.resumed_at_ms);
+         was_placed_during_loan(job, lender);
 }
 
 void return_borrowed_cpus(ApplyContext& context, const Job& job, const std::string& host) {
@@ -39,7 +53,7 @@ void return_borrowed_cpus(ApplyContext& context, const Job& job, const std::stri
     if (id == job.id) continue;
     Job& lender = context.tables.jobs.at(id);
     if (!lender.admin_suspend && !is_paused(lender) && !is_completing(lender) &&
-        may_have_borrowed(job, lender))
+        (may_have_borrowed(job, lender) || !has_borrower(context.tables.jobs, lender, host)))
       reclaim_cpus(context, lender, host);
   }
 }
