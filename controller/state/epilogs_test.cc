@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/state/attempts_testutil.h"
+#include "libxce/accounting/inheritance.h"
 
 namespace xce::state {
 namespace {
@@ -67,6 +68,37 @@ TEST_F(EpilogTest, TheEpilogIsNotCharged) {
   for (const TimeUsed& used : state.policies().at(association_key("lab")).association.used)
     if (used.resource == "cpu") cpu_s = used.seconds;
   EXPECT_EQ(cpu_s, 10U);
+}
+
+TEST_F(EpilogTest, APausedJobCompletesWithItsChargeStopped) {
+  const JobId id = start(a_job(), {"n1"});
+  order(root(), JobAction::kSuspend, id);
+  order(root(), JobAction::kKill, id);
+  end(id, JobState::kKilled);
+  ASSERT_TRUE(is_completing(job(id)));
+  EXPECT_TRUE(state.ledger().meters().at(id).paused());
+  EXPECT_EQ(state.check_invariants(), std::vector<std::string>{});
+}
+
+TEST_F(EpilogTest, TheEndOfAReservationIsATimeoutBeforeTheEpilogEnds) {
+  ReservationControl create;
+  create.reservation.name = "course";
+  create.reservation.hosts = {"n1"};
+  create.reservation.users = {alice().user};
+  create.reservation.end_ms = time_ms + 30'000;
+  ASSERT_EQ(run(root(), create).status, 0);
+  JobOptions options;
+  options.reservation = "course";
+  JobSpec spec = a_job();
+  spec.options = options;
+  const JobId id = start(spec, {"n1"});
+  pass(30'000);
+  run(controller(), Tick{});
+  end(id, JobState::kKilled);
+  EXPECT_EQ(job(id).attempts->outcome, JobState::kTimeout);
+  order(alice(), JobAction::kKill, id);
+  epilog_ends("n1", id);
+  EXPECT_EQ(job(id).state, JobState::kTimeout);
 }
 
 TEST_F(EpilogTest, TheNextAttemptWaits) {

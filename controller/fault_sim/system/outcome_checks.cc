@@ -115,7 +115,8 @@ std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
       (attempt.shortest_limit_s == 0 ||
        now - attempt.placed < at_least(attempt.shortest_limit_s * kSecond)))
     return "its time limit has not passed";
-  if (recorded.state == JobState::kTimeout && has_exact_pauses(scene, attempt) &&
+  if (recorded.state == JobState::kTimeout && !attempt.reservation_ended &&
+      has_exact_pauses(scene, attempt) &&
       now - attempt.placed + attempt.clock_stops * (kSecond + kDelay) <
           at_least(attempt.shortest_limit_s * kSecond + attempt.clock_stopped_for))
     return "its pauses do not count towards its time limit";

@@ -267,7 +267,7 @@ void check_ledger(const Tables& tables, Faults& faults) {
     const Job* const job = tables.jobs.find(id);
     const bool runs = job != nullptr && has_hosts(job->state);
     faults.unless(runs, "job ", id, " is being charged but has no hosts");
-    faults.unless(!runs || meter.paused() == (job->attempts->paused_at_ms != 0), "job ", id,
+    faults.unless(!runs || meter.paused() == (is_paused(*job) || is_completing(*job)), "job ", id,
                   " and its charge are not paused together");
   }
 }

@@ -123,11 +123,6 @@ ScriptEnd verdict_on(const Job& job) {
     end.outcome = JobState::kTimeout;
     end.why = Why::kHung;
     end.reason = code::kNoProgress(job.spec.recovery->progress_timeout_s);
-  } else if (log.stop == StopCause::kTimeLimit && !job.spec.options->reservation.empty() &&
-             end.outcome != JobState::kCompleted && end.outcome != JobState::kTimeout) {
-    end.outcome = JobState::kTimeout;
-    end.why = Why::kTimeLimit;
-    end.reason = code::kStoppedAtReservationEnd(job.spec.options->reservation);
   } else if (log.stop == StopCause::kCancelled && end.outcome == JobState::kLost) {
     end.outcome = JobState::kKilled;
     end.why = Why::kNone;
@@ -138,6 +133,16 @@ ScriptEnd verdict_on(const Job& job) {
   }
   if (end.outcome == JobState::kLost) end.why = Why::kHostLost;
   return end;
+}
+
+// Listings show the stored result during the epilogs, so this cannot wait for verdict_on().
+void note_reservation_end(const Job& job, ScriptEnd* end) {
+  if (job.attempts->stop != StopCause::kTimeLimit || job.spec.options->reservation.empty() ||
+      end->outcome == JobState::kCompleted || end->outcome == JobState::kTimeout)
+    return;
+  end->outcome = JobState::kTimeout;
+  end->why = Why::kTimeLimit;
+  end->reason = code::kStoppedAtReservationEnd(job.spec.options->reservation);
 }
 
 std::string healthy_hosts(const Job& job) {
@@ -261,6 +266,7 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   const StopCause stop = stop_cause(context.tables, job);
   const bool unconfirmed = stop == StopCause::kNone && may_hide_lost_host(job, end);
   const bool timed_out = stop == StopCause::kNone && end.outcome == JobState::kTimeout;
+  note_reservation_end(job, &end);
   edit_attempts(job, [&](AttemptLog& log) {
     log.stop = timed_out ? StopCause::kTimeLimit : stop;
     log.unconfirmed = unconfirmed;
