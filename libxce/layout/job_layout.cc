@@ -135,6 +135,17 @@ class JobSettler {
     r_.tasks_per_node = 0;
   }
 
+  // --ntasks-per-node counts for each host that --gpus needs. As in Slurm 22.05, sbatch and salloc
+  // instead spread the tasks of one host if there are enough of them.
+  void add_hosts_for_total_gpus() {
+    if (r_.tasks != 0 || r_.max_nodes != 0 || per_task() != 0) return;
+    if (r_.tasks_per_node == 0 || most_gpus_ == 0) return;
+    const uint32_t hosts = std::max(divide_up(total(), most_gpus_), nodes());
+    if (hosts > (r_.of_srun ? nodes() : product(nodes(), r_.tasks_per_node))) {
+      r_.min_nodes = r_.max_nodes = hosts;
+    }
+  }
+
   absl::Status settle_hosts_by_gpus() {
     if (per_task() > per_node() && per_node() != 0) {
       return InvalidArgumentError(
@@ -142,7 +153,10 @@ class JobSettler {
     }
     if (total() == 0) return absl::OkStatus();
     if (total() < r_.min_nodes) return InvalidArgumentError("--gpus is less than --nodes");
-    if (per_node() == 0) return absl::OkStatus();
+    if (per_node() == 0) {
+      add_hosts_for_total_gpus();
+      return absl::OkStatus();
+    }
     const uint32_t hosts = total() / per_node();
     if (total() % per_node() != 0 || hosts < r_.min_nodes ||
         (r_.max_nodes != 0 && hosts > r_.max_nodes) || (r_.tasks != 0 && hosts > r_.tasks)) {

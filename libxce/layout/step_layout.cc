@@ -72,6 +72,7 @@ class StepSettler {
 
   // GPU options on the command line replace those that the job has left in the environment.
   absl::Status settle_gpu_options() {
+    inherited_per_task_ = count_of(r_.gpus_per_task);
     if (typed_.asks_for_gpus()) {
       if (!total_agrees_with_gpus_per_task()) r_.gpus_per_task = typed_.gpus_per_task;
       r_.gpus = typed_.gpus;
@@ -158,7 +159,7 @@ class StepSettler {
     }
     const uint32_t most = product(nodes_, r_.tasks_per_node);
     if (r_.tasks == 0) r_.tasks = most;
-    out_.keeps_tasks_per_node = r_.tasks / nodes_ == r_.tasks_per_node;
+    out_.keeps_tasks_per_node = r_.tasks / nodes_ <= r_.tasks_per_node;
     if (r_.tasks > most && typed_.tasks_per_node != 0) {
       out_.warnings.push_back(absl::StrCat("can't honor --ntasks-per-node set to ",
                                            r_.tasks_per_node, " with ", r_.tasks, " tasks on ",
@@ -175,15 +176,19 @@ class StepSettler {
   // Packing takes as many hosts as the tasks fill. --nodes is only a minimum then.
   void settle_packing() {
     if (r_.tasks == 0) r_.tasks = default_tasks(choose_hosts(false));
-    if (r_.overcommit) {  // no host is ever full, so the tasks are spread
+    if (r_.overcommit) {  // no host is ever full, so the step uses all of them
       nodes_ = std::min(nodes_, r_.tasks);
-      r_.distribution.pack = false;
+      r_.distribution.pack = overcommits_freely();
       return;
     }
     std::vector<const Alloc*> order = hosts_;
     std::stable_partition(order.begin(), order.end(),
                           [this](const Alloc* host) { return named_.count(host->host) != 0; });
-    const uint32_t least = std::min(least_nodes(), r_.tasks);
+    // Slurm leaves hosts out only if the job has the same number of CPUs on each.
+    const bool even = std::all_of(job_.allocs.begin(), job_.allocs.end(), [this](const Alloc& a) {
+      return a.cpus == job_.allocs.front().cpus;
+    });
+    const uint32_t least = std::min(even ? least_nodes() : nodes_, r_.tasks);
     uint64_t room = 0;
     for (nodes_ = 0; nodes_ < order.size() && (nodes_ < least || room < r_.tasks); ++nodes_) {
       room += room_on(*order[nodes_]);
@@ -265,6 +270,15 @@ class StepSettler {
         "the host list of --distribution=arbitrary is too long, even in compressed form");
   }
 
+  // The job's --gpus-per-task still binds the tasks if the step has exactly that many GPUs.
+  void keep_inherited_binding(const std::vector<uint32_t>& gpus) {
+    if (inherited_per_task_ == 0 || !out_.gpu_binding.empty()) return;
+    for (size_t i = 0; i < gpus.size(); ++i) {
+      if (gpus[i] != product(out_.step.tasks[i], inherited_per_task_)) return;
+    }
+    out_.gpu_binding = absl::StrCat("per_task:", inherited_per_task_);
+  }
+
   absl::Status give_gpus() {
     const uint32_t per_task = count_of(r_.gpus_per_task);
     if (per_task != 0) out_.gpu_binding = absl::StrCat("per_task:", per_task);
@@ -288,6 +302,7 @@ class StepSettler {
         return absl::InvalidArgumentError(kTooFewGpus);
       gets[i] = std::min(gets[i], has[i]);
     }
+    keep_inherited_binding(gets);
     // Steps that merely inherit all the job's GPUs share them instead of waiting for each other.
     if (gets == has && !typed_.asks_for_gpus() && per_task == 0) return absl::OkStatus();
     out_.step.gpus = std::move(gets);
@@ -357,6 +372,7 @@ class StepSettler {
   std::set<std::string> named_;
   std::vector<const Alloc*> hosts_;  // the candidates, and after placement the step's
   uint32_t nodes_ = 0;
+  uint32_t inherited_per_task_ = 0;  // --gpus-per-task, before other GPU options replace it
   StepLayout out_;
 };
 
@@ -364,7 +380,14 @@ class StepSettler {
 
 absl::StatusOr<StepLayout> lay_out_step(const Request& all, const Request& typed, const Job& job) {
   if (job.allocs.empty()) return absl::InvalidArgumentError("the job is not running");
-  return StepSettler(all, typed, job).run();
+  absl::StatusOr<StepLayout> placed = StepSettler(all, typed, job).run();
+  if (placed.ok() || typed.tasks != 0 || typed.min_nodes == 0 || all.tasks_per_node == 0) {
+    return placed;
+  }
+  // The job's tasks do not fit on the step's --nodes, so --ntasks-per-node decides.
+  Request recounted = all;
+  recounted.tasks = 0;
+  return StepSettler(std::move(recounted), typed, job).run();
 }
 
 absl::StatusOr<StepLayout> lay_out_only_step(Request request, const Job& job) {

@@ -1,9 +1,11 @@
 #include "scheduler/policy/deal_variants.h"
 
 #include <algorithm>
+#include <queue>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 
 #include "libxce/model/host_names.h"
 
@@ -65,13 +67,21 @@ std::vector<Share> deal_contiguous(std::vector<Offer> offers, const Shape& shape
   return {};
 }
 
-std::vector<Share> fill_in_order(std::vector<Offer> hosts, uint64_t tasks) {
+std::vector<Share> fill_in_order(std::vector<Offer> hosts, uint64_t tasks, size_t least) {
   sort_by_name(&hosts);
   std::vector<Share> shares;
+  std::priority_queue<std::pair<uint32_t, size_t>> fullest;  // tasks, and the index in `shares`
   for (const Offer& host : hosts) {
-    const uint64_t later_hosts = hosts.size() - shares.size() - 1;
-    const uint64_t here = std::min<uint64_t>(host.tasks, tasks - later_hosts);
-    shares.push_back({host.host, static_cast<uint32_t>(here)});
+    if (tasks == 0) {
+      const size_t giver = fullest.top().second;
+      fullest.pop();
+      fullest.emplace(--shares[giver].tasks, giver);
+      tasks = 1;
+    }
+    const uint64_t later_hosts = least - std::min(least, shares.size() + 1);
+    const auto here = static_cast<uint32_t>(std::min<uint64_t>(host.tasks, tasks - later_hosts));
+    fullest.emplace(here, shares.size());
+    shares.push_back({host.host, here});
     tasks -= here;
   }
   return shares;

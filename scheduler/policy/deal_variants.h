@@ -12,8 +12,9 @@ namespace xce::sched {
 // hosts that can take the job is used.
 std::vector<Share> deal_contiguous(std::vector<Offer> offers, const Shape& shape);
 
-// Gives one task to each of the hosts, and then fills them in the order of their names.
-std::vector<Share> fill_in_order(std::vector<Offer> hosts, uint64_t tasks);
+// Gives one task to each of the hosts, and then fills them in the order of their names. As in
+// Slurm, a host beyond the first `least` that would stay empty takes its task from the fullest one.
+std::vector<Share> fill_in_order(std::vector<Offer> hosts, uint64_t tasks, size_t least);
 
 }  // namespace xce::sched
 

@@ -47,7 +47,7 @@ std::vector<Share> deal(std::vector<Offer> offers, const Shape& shape) {
 
   uint64_t left = shape.tasks == 0 ? hosts : shape.tasks;
   const auto end = offers.begin() + static_cast<std::ptrdiff_t>(hosts);
-  if (shape.fill_hosts && hosts > 1) return fill_in_order({offers.begin(), end}, left);
+  if (shape.fill_hosts && hosts > 1) return fill_in_order({offers.begin(), end}, left, least);
   // Who names the number of hosts has the same on each, as far as they have room.
   const bool even = spread || shape.nodes == shape.max_nodes;
   if (even) {  // those with the least room first: the others take what these cannot

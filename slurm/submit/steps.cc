@@ -93,6 +93,20 @@ void add_job_variables(const Job& job, const Surroundings& around, bool own_job,
     put_variable("SLURM_JOB_RESERVATION=" + job.spec.options->reservation, env);
 }
 
+// The variables that repeat srun's options for GPUs and memory, as in Slurm 24.11.
+void add_option_variables(const Given& given, const layout::Request& request, bool own_job,
+                          std::vector<std::string>* env) {
+  constexpr std::pair<const char*, const char*> kAsGiven[] = {
+      {"gpus", "SLURM_GPUS="},
+      {"gpus-per-node", "SLURM_GPUS_PER_NODE="},
+      {"cpus-per-gpu", "SLURM_CPUS_PER_GPU="}};
+  for (const auto& [option, name] : kAsGiven)
+    if (given.has(option)) put_variable(name + given.text(option), env);
+  if (!own_job || request.memory_mb == 0) return;
+  constexpr const char* kUnits[] = {"", "NODE", "CPU", "GPU"};
+  put_variable(absl::StrCat("SLURM_MEM_PER_", kUnits[request.memory], "=", request.memory_mb), env);
+}
+
 // How many GPUs each task has for itself; 0 if tasks share them or are bound in another way. Every
 // release of xce_step can do this kind of binding.
 uint32_t own_gpus_per_task(const layout::StepLayout& placed) {
@@ -180,6 +194,7 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   for (const std::string& entry : around.login) put_variable(entry, &env, false);
   add_job_variables(job, around, own_job, &env);
   add_job_times(job, &env);
+  add_option_variables(given, all, own_job, &env);
   const auto set = [&env](const char* name, uint32_t value) {
     if (value != 0) put_variable(absl::StrCat(name, "=", value), &env);
   };

@@ -1,16 +1,19 @@
 """Computes the one answer that XCE must give: Slurm's, with the documented differences. No I/O."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import accepted
 import equivalent
 import model
+import newer
 import options
 from case import Case
 from observe import Answer
 
 # A rule's name, a key, and its new value.
 Change = tuple[str, str, str]
+RELEASES = ("22.05", "24.11")
+Answers = tuple[Answer, Answer]  # of these releases
 SUBMITTED_LIMITS = {"stack": ("8192000", "4194304"), "files": ("900", "700")}
 
 
@@ -44,17 +47,31 @@ def _of_sizes(case: Case, slurm: Answer) -> Iterator[Change]:
                 break
 
 
-def expected(
-    case: Case, ask_slurm: Callable[[Case], Answer], host_limits: Answer
-) -> tuple[Answer, set[str]]:
-    """Returns the answer, and the rules by which it differs from Slurm's."""
-    slurm = ask_slurm(case)
-    if found := equivalent.rewrite(case, slurm):
-        answer, rules = expected(found[1], ask_slurm, host_limits)
-        return answer, rules | {found[0]} if answer != slurm else set()
-    answer, rules = dict(slurm), set()
-    for rule, key, value in (*_of_environment(case, slurm, host_limits), *_of_sizes(case, slurm)):
-        if answer.get(key, "") != value:
-            answer[key] = value
+def _apply(changes: Iterable[Change], answer: Answer, rules: set[str]) -> Answer:
+    """Returns the changed answer, and adds the rules that changed it to `rules`."""
+    changed = dict(answer)
+    for rule, key, value in changes:
+        if changed.get(key, "") != value:
+            changed[key] = value
             rules.add(rule)
-    return answer, rules
+    return {key: value for key, value in changed.items() if value}
+
+
+def expected(
+    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer
+) -> tuple[Answer, set[str]]:
+    """Returns the answer, and the rules by which it differs from Slurm 22.05's."""
+    old, new = ask_slurm(case)
+    if found := equivalent.rewrite(case, old):
+        answer, rules = expected(found[1], ask_slurm, host_limits)
+        return answer, rules | {found[0]} if differences(answer, old) else set()
+    rules = set()
+    old = _apply((*_of_environment(case, old, host_limits), *_of_sizes(case, old)), old, rules)
+    # The accepted differences apply to 24.11 only where 22.05 has no answer to apply them to.
+    of_sizes = (
+        (rule, key, value)
+        for rule, key, value in _of_sizes(case, new)
+        if newer.only_newer_runs(old, new, key.rpartition(".")[0])
+    )
+    new = _apply((*_of_environment(case, new, host_limits), *of_sizes), new, set())
+    return _apply(newer.changes(case, old, new), old, rules), rules

@@ -6,6 +6,7 @@ import unittest
 import accepted
 import compare
 import model
+import newer
 import recorded
 from case import Case
 from generate import generate
@@ -32,6 +33,9 @@ EXAMPLES = {
     "limits that are not propagated are the host's": (6, "job.files", "222", "64"),
     "TMPDIR is set": (13, "step0.TMPDIR", "/tmp", "/var/tmp"),
     "SLURM_DISTRIBUTION is set": (3, "step1.SLURM_DISTRIBUTION", "cyclic", "block"),
+    newer.ADDS: (200076, "job.SLURM_MEM_PER_CPU", "50", "100"),
+    newer.RUNS: (200256, "step1.tasks", "2", "8"),
+    newer.AGREES: (200138, "step2.SLURM_CPUS_ON_NODE", "4", "6"),
 }
 
 
@@ -50,11 +54,11 @@ class RulesTest(unittest.TestCase):
                 answer, rules = expected(generate(seed))
                 self.assertIn(rule, rules)
                 self.assertEqual(answer[key], right)
-                for value in (wrong, "", SLURM[generate(seed)].get(key, "")):
+                for value in (wrong, "", SLURM[generate(seed)][0].get(key, "")):
                     self.assertIn(key, compare.differences(answer, answer | {key: value}))
 
     def test_no_rule_accepts_that_no_task_ran(self) -> None:
-        for case, slurm in SLURM.items():
+        for case, (slurm, _) in SLURM.items():
             answer, rules = expected(case)
             if rules or "job.tasks" in slurm:
                 nothing = {key: value for key, value in answer.items() if "." not in key}
@@ -63,7 +67,20 @@ class RulesTest(unittest.TestCase):
     def test_slurm_wins_over_the_model_where_no_rule_applies(self) -> None:
         case = Case("srun", (("-n2",),))
         slurm = model.predict(case) | {"job.tasks": "7"}
-        self.assertEqual(compare.expected(case, lambda _: slurm, LIMITS), (slurm, set()))
+        self.assertEqual(compare.expected(case, lambda _: (slurm, slurm), LIMITS), (slurm, set()))
+
+    def test_the_model_chooses_only_between_the_releases(self) -> None:
+        case = Case("srun", (("-n2",),))
+        for old, new, right in (("2", "7", "2"), ("7", "2", "2"), ("7", "8", "7")):
+            base = model.predict(case)
+            slurm = {case: (base | {"job.tasks": old}, base | {"job.tasks": new})}
+            answer, _ = compare.expected(case, slurm.__getitem__, LIMITS)
+            self.assertEqual(answer["job.tasks"], right)
+
+    def test_what_only_the_newer_release_runs_is_required_despite_the_model(self) -> None:
+        ran = model.predict(Case("srun", (("-N4",),)))
+        case, slurm = Case("srun", (("-N5",),)), ({"result": "refused"}, ran)
+        self.assertEqual(compare.expected(case, lambda _: slurm, LIMITS), (ran, {newer.RUNS}))
 
     def test_the_model_agrees_with_slurm_where_no_rule_applies(self) -> None:
         for case in filter(model.covers, SLURM):

@@ -3,6 +3,7 @@
 The model does not decide what is right. Its values count only where a rule in accepted.py applies.
 """
 
+import dataclasses
 from collections.abc import Iterable
 
 import generate
@@ -59,6 +60,12 @@ def _memory(given: Named) -> Answer:
     }
 
 
+def added_variables(typed: Named, own_job: bool) -> Answer:
+    """The variables that srun's options set in Slurm 24.11, but not always in 22.05."""
+    found = _echo(typed, ("gpus", "gpus-per-node", "cpus-per-gpu", "ntasks-per-node"))
+    return found | _memory(typed) if own_job else found
+
+
 def _sizes(tasks: int, per_host: list[int]) -> Answer:
     return {
         "SLURM_NTASKS": str(tasks or ""),
@@ -79,7 +86,8 @@ def _of_job(tool: str, job: Named, allocation: Allocation) -> Answer:
     }
     if tool != "srun":
         found |= _echo(job, OF_STEPS + OF_JOBS) | _memory(job)
-        if "gpus-per-task" in job and (per_host := options.gpus_per_host(job)):
+        per_host = options.gpus_per_host(job)
+        if tool == "salloc" and "gpus-per-task" in job and per_host:
             found["SLURM_NTASKS_PER_NODE"] = str(per_host // number(job, "gpus-per-task"))
     if tool == "sbatch":
         gpus = ",".join(map(str, range(allocation.gpus[0])))
@@ -98,7 +106,7 @@ def _of_job(tool: str, job: Named, allocation: Allocation) -> Answer:
     return found
 
 
-def _of_tasks(step: Named, placed: model_step.Step, outer: Answer) -> Answer:
+def _of_tasks(step: Named, placed: model_step.Step, outer: Answer, added: Answer) -> Answer:
     ranks = model_step.ranks(step, placed.tasks)
     gpus = _per_task(
         ",".join(map(str, model_step.visible_gpus(step, local, placed.gpus[host])))
@@ -122,10 +130,9 @@ def _of_tasks(step: Named, placed: model_step.Step, outer: Answer) -> Answer:
     }
     if "HOSTNAME" in outer:
         found["HOSTNAME"] = _per_task("other" if placed.hosts[host] else "own" for host, _ in ranks)
-    if not number(step, "ntasks") or len(ranks) // len(placed.hosts) == number(
-        step, "ntasks-per-node"
-    ):
-        found |= _echo(step, ("ntasks-per-node",))
+    per_node, nodes = number(step, "ntasks-per-node"), len(placed.hosts)
+    holds = len(ranks) // nodes <= per_node
+    found |= {name: added[name] for name in added if holds or name != "SLURM_NTASKS_PER_NODE"}
     return found if "preserve-env" in step else found | _sizes(len(ranks), placed.tasks)
 
 
@@ -141,8 +148,13 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
             memory_mb = options.megabytes(job["mem"]) or HOST_MEMORY_MB
         require(options.megabytes(typed.get("mem", "0")) <= memory_mb)
     except Refused:
+        if allocation.tasks and "nodes" in typed and "ntasks-per-node" in step:
+            return _of_step(job, typed, dataclasses.replace(allocation, tasks=0), outer)
         return {"result": "refused"}
-    return _of_tasks(step, placed, outer) | {"result": "ok"}
+    each = number(job, "gpus-per-task")
+    if each and placed.gpus == [tasks * each for tasks in placed.tasks]:
+        step = {"gpus-per-task": str(each)} | step
+    return _of_tasks(step, placed, outer, added_variables(typed, False)) | {"result": "ok"}
 
 
 def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
@@ -155,7 +167,7 @@ def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
     placed = model_step.lay_out(step, {"exact": ""} if exact else {}, allocation)
     if "exclusive" not in job:
         placed.gpus = allocation.gpus
-    found = _of_tasks(step, placed, outer)
+    found = _of_tasks(step, placed, outer, added_variables(job, True))
     if not job.keys() & {"distribution", "mem", "mem-per-cpu"}:
         del found["SLURM_DISTRIBUTION"]
     if not job.keys() & {"nodes", "nodelist"}:

@@ -71,7 +71,7 @@ def _sizes(job: Named, named: list[int], of_srun: bool) -> Sizes:
     return Sizes(max(low, 1), high, tasks, per_node, *gpus)
 
 
-def _apply_gpus(job: Named, s: Sizes) -> None:
+def _apply_gpus(job: Named, s: Sizes, of_srun: bool) -> None:
     total, per_gpu = number(job, "gpus"), number(job, "ntasks-per-gpu")
     require(not job.keys() >= {"cpus-per-gpu", "cpus-per-task"})
     require(not per_gpu or not job.keys() & {"gpus-per-task", "ntasks-per-node"})
@@ -80,13 +80,16 @@ def _apply_gpus(job: Named, s: Sizes) -> None:
         nodes, rest = divmod(total, s.gpus_per_node)
         require(not rest and s.min_nodes <= nodes <= min(s.max_nodes or MANY, s.tasks or MANY))
         s.min_nodes = s.max_nodes = nodes
+    elif total and s.tasks_per_node and not (s.tasks or s.max_nodes or s.gpus_per_task):
+        if of_srun or 2 * s.tasks_per_node < total:
+            s.min_nodes = ceil(total / 2)
     s.tasks = s.tasks or s.min_nodes * s.tasks_per_node
     s.tasks = s.tasks or per_gpu * (total or s.min_nodes * s.gpus_per_node)
     if s.gpus_per_task:
         require(total or s.tasks or ("nodes" in job and "cpus-per-task" not in job))
         fit = s.gpus_per_node // s.gpus_per_task
         s.tasks = s.tasks or total // s.gpus_per_task or s.min_nodes * (fit or 1)
-        require(total in (0, s.tasks * s.gpus_per_task))
+        require(total in (0, s.tasks * s.gpus_per_task) and s.tasks >= s.min_nodes)
         if fit:
             require(s.tasks_per_node in (0, fit) and s.tasks >= fit)
             s.tasks_per_node, s.gpus_per_task = fit, 0
@@ -125,7 +128,7 @@ def allocate(job: Named, of_srun: bool) -> Allocation:
     named = options.hosts(job.get("nodelist", ""))
     s = _sizes(job, named, of_srun)
     if job.keys() & options.GPU_OPTIONS:
-        _apply_gpus(job, s)
+        _apply_gpus(job, s, of_srun)
     hosts = _candidates(job, named[: s.min_nodes])
     nodes = max(s.min_nodes, min(s.max_nodes, len(hosts), s.tasks or MANY))
     if not s.tasks and s.tasks_per_node:
@@ -149,6 +152,9 @@ def allocate(job: Named, of_srun: bool) -> Allocation:
         room = min(room, usable // each, number(job, "ntasks-per-socket") or MANY)
         room = min(room, 2 // s.gpus_per_task) if s.gpus_per_task else room
         slots = _spread(s.tasks or nodes, nodes, room, fills)
+        if fills and nodes > s.min_nodes and s.tasks:  # the further hosts of a range get one task
+            needed = _spread(s.tasks, s.min_nodes, room, fills)
+            slots = deal(needed + [1] * (nodes - len(needed)), s.tasks)
         nodes = len(slots)
     require(nodes <= min(len(hosts), s.max_nodes or MANY) and least <= usable)
 

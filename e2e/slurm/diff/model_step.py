@@ -24,6 +24,8 @@ def inherit(job: Named, typed: Named, allocation: Allocation) -> Named:
     if not typed.keys() & GPU_OPTIONS:
         names |= GPU_OPTIONS | {"ntasks-per-gpu"}
     found = {name: job[name] for name in names & job.keys()}
+    if "gpus-per-node" in found:  # which is in a variable, unlike --gres
+        found.pop("gres", None)
     found |= {"ntasks": str(allocation.tasks)} | typed
     if 0 < number(typed, "gpus") == number(found, "ntasks") * number(job, "gpus-per-task"):
         found["gpus-per-task"] = job["gpus-per-task"]
@@ -59,7 +61,8 @@ def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
         room = [min(fit, gpus // gpus_each) for fit, gpus in zip(room, job.gpus, strict=True)]
     size = 2 if distribution == "plane=2" else 1
     if packs and "overcommit" not in step:
-        size, nodes = MANY, least
+        size = MANY
+        nodes = least if len(set(job.cpus)) == 1 else nodes
         while (
             nodes < len(hosts)
             and sum(min(room[h], per_node or MANY) for h in hosts[:nodes]) < tasks
@@ -71,7 +74,7 @@ def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
     if sum(min(fit, per_node) for fit in room) >= tasks:
         room = [min(fit, per_node) for fit in room]
     elif "overcommit" in step and size == 1:
-        room = [job.cpus[host] for host in hosts]
+        room, size = [job.cpus[host] for host in hosts], MANY if packs else 1
     return hosts, deal(room, tasks, size)
 
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The recorded answers of Slurm. As a program, it replays them with the Slurm commands on PATH.
 
-Each line of the file is a case and its answer. "./dev slurm-diff --record --seeds N" writes it.
+Each line of the file is a case, 22.05's answer, and the values that differ in 24.11's.
+"./dev slurm-diff --record --seeds N" writes it.
 """
 
 import json
@@ -10,27 +11,33 @@ import sys
 
 import compare
 from case import Case
-from observe import Answer, host_limits, observe
+from observe import host_limits, observe
 
 PATH = pathlib.Path(__file__).resolve().parent / "answers.jsonl"
 # Later seeds that are recorded too, because each once showed a kind of difference.
 REGRESSION_SEEDS = (
     232, 279, 381, 453, 488, 494, 544, 639, 691, 824, 845, 895, 950, 1030, 1102, 1260, 1264, 1321,
-    1374, 1390, 1460, 1564, 1800, 1815, 1904,
+    1374, 1390, 1460, 1564, 1800, 1815, 1904, 200055, 200076, 200102, 200115, 200138, 200156,
+    200193, 200256, 200448, 200468, 200517, 200774, 201253, 201824,
 )  # fmt: skip
 
 
-def write(answers: list[tuple[Case, Answer]]) -> None:
-    lines = (
-        f"{case.to_json()}\t{json.dumps(answer, separators=(',', ':'))}\n"
-        for case, answer in answers
-    )
-    PATH.write_text("".join(lines))
+def write(answers: list[tuple[Case, compare.Answers]]) -> None:
+    with PATH.open("w") as file:
+        for case, (old, new) in answers:
+            changed = {key: pair[1] for key, pair in compare.differences(old, new).items()}
+            texts = (json.dumps(values, separators=(",", ":")) for values in (old, changed))
+            print(case.to_json(), *texts, sep="\t", file=file)
 
 
-def read() -> list[tuple[Case, Answer]]:
-    pairs = (line.split("\t") for line in PATH.read_text().splitlines())
-    return [(Case.from_json(case), json.loads(answer)) for case, answer in pairs]
+def read() -> list[tuple[Case, compare.Answers]]:
+    found = []
+    for line in PATH.read_text().splitlines():
+        case, *texts = line.split("\t")
+        old, changed = map(json.loads, texts)
+        new = {key: value for key, value in (old | changed).items() if value}
+        found.append((Case.from_json(case), (old, new)))
+    return found
 
 
 def main() -> int:

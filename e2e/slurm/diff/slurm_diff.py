@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Runs generated cases on Debian's Slurm and on XCE, and shrinks those that differ."""
+"""Runs generated cases on two releases of Slurm and on XCE, and shrinks those that differ."""
 
 import argparse
 import collections
 import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
@@ -21,14 +22,19 @@ from observe import Answer, host_limits
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
+KILLS_SLURM = "not compared because Slurm died"
 MAX_SEEDS = 1_000_000
+
+
+class SlurmDied(Exception):
+    """Slurm's controller died during a case. The next case gets a new cluster."""
 
 
 class Clusters:
     """Identical clusters that each run one case at a time, and start on first use."""
 
-    def __init__(self, wrapper: list[str], count: int) -> None:
-        self._command = [*wrapper, "python3", "-B", str(HERE / "observe.py")]
+    def __init__(self, wrapper: list[str], count: int, program: str = "observe.py") -> None:
+        self._command = [*wrapper, "python3", "-B", str(HERE / program)]
         self._idle: queue.LifoQueue[subprocess.Popen[str] | None] = queue.LifoQueue()
         for _ in range(count):
             self._idle.put(None)
@@ -48,7 +54,11 @@ class Clusters:
             line = process.stdout.readline()
             if not line:
                 raise OSError(f"{self._command[0]} exited while running: {case}")
-            answer, messages = json.loads(line)
+            if (observed := json.loads(line)) is None:
+                process.communicate()
+                process = None
+                raise SlurmDied(str(case))
+            answer, messages = observed
             return answer, messages
         finally:
             self._idle.put(process)
@@ -78,37 +88,64 @@ class CachedSlurm:
     def ask(self, case: Case) -> tuple[Answer, str]:
         key = case.to_json()
         if key not in self._known:
-            self._known[key] = self._clusters.ask(case)
+            try:
+                self._known[key] = self._clusters.ask(case)
+            except SlurmDied:  # an earlier case may be the cause
+                self._known[key] = self._clusters.ask(case)
             with self._path.open("a") as file:
                 file.write(json.dumps([key, *self._known[key]]) + "\n")
         return self._known[key]
 
+
+class References:
+    """Both releases of Slurm."""
+
+    def __init__(self, count: int) -> None:
+        self._clusters = {
+            name: Clusters([str(HERE / "real_slurm.sh"), "--release", name], count, "reference.py")
+            for name in compare.RELEASES
+        }
+        self.releases = {name: CachedSlurm(real, name) for name, real in self._clusters.items()}
+
+    def ask(self, case: Case) -> compare.Answers:
+        old, new = (slurm.ask(case)[0] for slurm in self.releases.values())
+        return old, new
+
     def expected(self, case: Case) -> tuple[Answer, set[str]]:
-        return compare.expected(case, lambda one: self.ask(one)[0], host_limits())
+        return compare.expected(case, self.ask, host_limits())
+
+    def close(self) -> None:
+        for clusters in self._clusters.values():
+            clusters.close()
 
 
-def shrink(case: Case, slurm: CachedSlurm, xce: Clusters) -> Case:
+def shrink(case: Case, slurm: References, xce: Clusters) -> Case:
     """Removes parts of a case for as long as the answers still differ."""
     for smaller in case.smaller():
-        if compare.differences(slurm.expected(smaller)[0], xce.ask(smaller)[0]):
-            return shrink(smaller, slurm, xce)
+        with contextlib.suppress(SlurmDied):
+            if compare.differences(slurm.expected(smaller)[0], xce.ask(smaller)[0]):
+                return shrink(smaller, slurm, xce)
     return case
 
 
-def check(seed: int, slurm: CachedSlurm, xce: Clusters, shrinks: bool) -> tuple[str, set[str]]:
+def check(seed: int, slurm: References, xce: Clusters, shrinks: bool) -> tuple[str, set[str]]:
     """Returns a report of the unexpected differences, or else the documented ones."""
     case = generate(seed)
-    (expected, documented), got = slurm.expected(case), xce.ask(case)
+    try:
+        (expected, documented), got = slurm.expected(case), xce.ask(case)
+    except SlurmDied:
+        print(f"Slurm's controller died twice on seed {seed}: {case}", flush=True)
+        return "", {KILLS_SLURM}
     if not compare.differences(expected, got[0]):
         return "", documented
     if shrinks and (smaller := shrink(case, slurm, xce)) != case:
         case, expected, got = smaller, slurm.expected(smaller)[0], xce.ask(smaller)
     lines = [f"seed {seed}: {case}"]
     for key, (theirs, ours) in compare.differences(expected, got[0]).items():
-        real = slurm.ask(case)[0].get(key, "")
-        by_rule = f", a rule expects {theirs!r}" if theirs != real else ""
-        lines.append(f"  {key}: Slurm {real!r}, XCE {ours!r}{by_rule}")
-    for name, (_, messages) in (("Slurm", slurm.ask(case)), ("XCE", got)):
+        old, new = (answer.get(key, "") for answer in slurm.ask(case))
+        lines.append(f"  {key}: expected {theirs!r}, XCE {ours!r} (22.05 {old!r}, 24.11 {new!r})")
+    printed = {f"Slurm {name}": real.ask(case)[1] for name, real in slurm.releases.items()}
+    for name, messages in (printed | {"XCE": got[1]}).items():
         lines += [
             f"  {name} printed: {line}"
             for line in messages.splitlines()
@@ -123,9 +160,7 @@ def parse_arguments() -> argparse.Namespace:
         description=__doc__,
         epilog="To compare what happens to jobs later, see ./dev slurm-diff --timelines 1 --help.",
     )
-    parser.add_argument(
-        "--slurm", choices=("22.05", "24.11"), default="22.05", help="reference (default: 22.05)"
-    )
+    parser.add_argument("--slurm", help=argparse.SUPPRESS)
     parser.add_argument(
         "--seeds", type=int, default=100, metavar="N", help="number of cases (default: 100)"
     )
@@ -133,9 +168,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument(
         "--clusters",
         type=int,
-        default=2,
+        default=6,
         metavar="N",
-        help="clusters of each kind, 1 to 16 (default: 2)",
+        help="clusters of each kind, 1 to 16 (default: 6)",
     )
     parser.add_argument(
         "--no-shrink", action="store_true", help="report the cases as they were generated"
@@ -146,27 +181,29 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if not 1 <= arguments.seeds <= MAX_SEEDS or not 1 <= arguments.clusters <= 16:
         parser.error(f"--seeds must be 1 to {MAX_SEEDS}, and --clusters 1 to 16")
+    if arguments.slurm:
+        parser.error("--slurm needs --timelines; layouts are always compared with both releases")
     return arguments
 
 
 def main() -> int:
     arguments = parse_arguments()
     seeds = range(arguments.seed, arguments.seed + arguments.seeds)
-    if subprocess.run([HERE / "fetch_slurm.sh", arguments.slurm], check=False).returncode:
-        return 2
-    real = Clusters([str(HERE / "real_slurm.sh"), "--release", arguments.slurm], arguments.clusters)
+    for release in compare.RELEASES:
+        if subprocess.run([HERE / "fetch_slurm.sh", release], check=False).returncode:
+            return 2
     xce = Clusters([str(ROOT / "bazel-bin/e2e/slurm/site"), "--gpu-hosts", "2"], arguments.clusters)
-    slurm = CachedSlurm(real, arguments.slurm)
+    slurm = References(arguments.clusters)
     pool = concurrent.futures.ThreadPoolExecutor(arguments.clusters)
     different = identical = 0
     documented: collections.Counter[str] = collections.Counter()
     try:
         if arguments.record:
             cases = map(generate, sorted({*seeds, *recorded.REGRESSION_SEEDS}))
-            answers = list(pool.map(lambda case: (case, slurm.ask(case)[0]), cases))
-            for case, answer in answers:  # which grows, because a rewritten case may be rewritten
-                if found := equivalent.rewrite(case, answer):
-                    answers.append((found[1], slurm.ask(found[1])[0]))
+            answers = list(pool.map(lambda case: (case, slurm.ask(case)), cases))
+            for case, (old, _) in answers:  # which grows: a rewritten case may be rewritten
+                if found := equivalent.rewrite(case, old):
+                    answers.append((found[1], slurm.ask(found[1])))
             recorded.write(answers)
             return 0
         for report, rules in pool.map(
@@ -182,12 +219,14 @@ def main() -> int:
         return 2
     finally:
         pool.shutdown(cancel_futures=True)
-        real.close()
+        slurm.close()
         xce.close()
-    print(f"{identical} cases are identical. Cases with documented differences:")
+    if skipped := documented.pop(KILLS_SLURM, 0):
+        print(f"{skipped} cases were {KILLS_SLURM}.")
+    print(f"{identical} cases are identical to 22.05. Cases with documented differences:")
     for rule, count in documented.most_common():
         print(f"{count:6} {rule}")
-    print(f"{len(seeds) - different} passed, {different} failed")
+    print(f"{len(seeds) - different - skipped} passed, {different} failed")
     return 1 if different else 0
 
 
