@@ -280,20 +280,27 @@ class StepSettler {
   }
 
   absl::Status give_gpus() {
-    const uint32_t per_task = count_of(r_.gpus_per_task);
+    uint32_t per_task = count_of(r_.gpus_per_task);
     if (per_task != 0) out_.gpu_binding = absl::StrCat("per_task:", per_task);
     if (r_.tasks_per_gpu != 0) out_.gpu_binding = absl::StrCat("single:", r_.tasks_per_gpu);
     std::vector<uint32_t> has, gets;
     has.reserve(hosts_.size());
     for (const Alloc* host : hosts_) has.push_back(gpus_on(*host));
     const uint32_t total = count_of(r_.gpus);
-    if (total != 0 && total < nodes_ && typed_.gpus) return absl::InvalidArgumentError(kTooFewGpus);
+    const bool too_few = total != 0 && total < nodes_ && typed_.gpus;
+    if (too_few) {
+      if (r_.gpus_per_node || per_task != 0) return absl::InvalidArgumentError(kTooFewGpus);
+      per_task = inherited_per_task_;
+      out_.warnings.push_back(absl::StrCat(
+          "--gpus is less than the number of nodes; ",
+          per_task != 0 ? "using the job's --gpus-per-task" : "some nodes get no GPU"));
+    }
     if (r_.gpus_per_node) {
       gets.assign(nodes_, count_of(r_.gpus_per_node));
     } else if (per_task != 0) {
       for (const uint32_t tasks : out_.step.tasks) gets.push_back(product(tasks, per_task));
     } else if (r_.gpus || r_.gpus_per_task) {
-      gets = count_tasks(has, total == 0 ? 0 : std::max(total, nodes_), {});
+      gets = count_tasks(has, total == 0 || too_few ? total : std::max(total, nodes_), {});
     } else {
       return absl::OkStatus();
     }

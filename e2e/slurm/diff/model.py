@@ -140,8 +140,9 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
     if per_node := outer.get("SLURM_NTASKS_PER_NODE"):
         job = job | {"ntasks-per-node": per_node}
     step = model_step.inherit(job, typed, allocation)
+    each = number(job, "gpus-per-task")
     try:
-        placed = model_step.lay_out(step, typed, allocation)
+        placed = model_step.lay_out(step, typed, allocation, each)
         cpus = min(allocation.cpus[host] for host in placed.hosts)
         memory_mb = options.megabytes(job.get("mem-per-cpu", "100")) * cpus
         if "mem" in job:
@@ -151,7 +152,6 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
         if allocation.tasks and "nodes" in typed and "ntasks-per-node" in step:
             return _of_step(job, typed, dataclasses.replace(allocation, tasks=0), outer)
         return {"result": "refused"}
-    each = number(job, "gpus-per-task")
     if each and placed.gpus == [tasks * each for tasks in placed.tasks]:
         step = {"gpus-per-task": str(each)} | step
     return _of_tasks(step, placed, outer, added_variables(typed, False)) | {"result": "ok"}

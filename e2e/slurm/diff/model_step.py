@@ -78,7 +78,7 @@ def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
     return hosts, deal(room, tasks, size)
 
 
-def lay_out(step: Named, typed: Named, job: Allocation) -> Step:
+def lay_out(step: Named, typed: Named, job: Allocation, job_gpus_per_task: int = 0) -> Step:
     """`step` includes the inherited options. Raises Refused."""
     require(not typed.keys() >= {"exclusive", "overlap"})
     hosts, tasks = _place(step, job)
@@ -88,8 +88,9 @@ def lay_out(step: Named, typed: Named, job: Allocation) -> Step:
     elif "gpus-per-task" in step:
         gpus = [count * number(step, "gpus-per-task") for count in tasks]
     elif "gpus" in step:
-        require(number(step, "gpus") >= len(hosts))
         gpus = deal(has, number(step, "gpus"))
+        if job_gpus_per_task and not all(gpus):
+            gpus = [count * job_gpus_per_task for count in tasks]
     gets = [min(pair) for pair in zip(gpus, has, strict=True)]
     require(gets == gpus or not typed.keys() & GPU_OPTIONS)
     cpus = [job.cpus[host] for host in hosts]

@@ -36,13 +36,14 @@ def _counts_again(case: Case, old: Answer, part: str) -> bool:
     return per_node and "nodes" in step and "ntasks" not in step
 
 
-def _added_variables(case: Case) -> set[str]:
+def _added_variables(case: Case) -> Answer:
     if case.tool == "srun":
-        return {f"job.{name}" for name in model.added_variables(options.of_job(case), True)}
+        added = model.added_variables(options.of_job(case), True)
+        return {f"job.{name}": value for name, value in added.items()}
     return {
-        f"step{i}.{name}"
+        f"step{i}.{name}": value
         for i, step in enumerate(case.steps)
-        for name in model.added_variables(options.by_name(step), False)
+        for name, value in model.added_variables(options.by_name(step), False).items()
     }
 
 
@@ -59,7 +60,7 @@ def changes(case: Case, old: Answer, new: Answer) -> Iterator[tuple[str, str, st
             yield RUNS, key, predicted.get(key, "")  # 24.11's step was in a job of another size
         elif key in added and _ran(old, part) and old[sizes] != new.get(sizes):
             yield ADDS, key, predicted.get(key, "")  # 24.11 ran other tasks, or none
-        elif key in added and _ran(old, part) and value:
+        elif key in added and _ran(old, part) and value == added[key]:
             yield ADDS, key, value
         elif value == predicted.get(key, "") and _ran(new, part) == _ran(predicted, part):
             yield AGREES, key, value
