@@ -94,6 +94,16 @@ bool names_accounts_or_qos(const std::string& key) {
          same_word(key, "AllowQos") || same_word(key, "DenyQos") || same_word(key, "QOS");
 }
 
+bool is_gpu_entry(const std::string& gres) {
+  return gres == "gpu" || absl::StartsWith(gres, "gpu:");
+}
+
+// "gpu:a100:8", "gpu:3090:2" or "gpu:a100", but not "gpu:8".
+bool is_typed_gpu_entry(const std::string& gres) {
+  return is_gpu_entry(gres) && !absl::StartsWith(gres, "gpu:no_consume") &&
+         gres.find_first_not_of("0123456789", sizeof "gpu") != std::string::npos;
+}
+
 }  // namespace
 
 absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
@@ -259,14 +269,16 @@ void SlurmImport::take_nodes(Settings settings) {
   if (features.empty()) features = value_of(settings, "Features");
   for (const std::string& feature : split_commas(features))
     nodes_by_feature_.emplace(feature, name);
-  std::vector<std::string> others;  // GPUs are found
-  for (const std::string& gres : split_commas(value_of(settings, "Gres")))
-    if (!absl::StartsWith(gres, "gpu")) others.push_back(gres);
+  // Detection would not give the GPUs the types that the site's scripts ask for.
+  std::vector<std::string> gres = split_commas(value_of(settings, "Gres"));
+  const bool typed = std::any_of(gres.begin(), gres.end(), is_typed_gpu_entry);
+  if (!typed) gres.erase(std::remove_if(gres.begin(), gres.end(), is_gpu_entry), gres.end());
   report_.add(
       kByHand, line,
       absl::StrCat("on each host, run: xcecd", features.empty() ? "" : " --features " + features,
-                   others.empty() ? "" : " --gres " + absl::StrJoin(others, ","),
-                   "; CPUs, memory and GPUs are detected automatically"));
+                   gres.empty() ? "" : " --gres " + absl::StrJoin(gres, ","),
+                   typed ? "; CPUs and memory" : "; CPUs, memory and GPUs",
+                   " are detected automatically"));
 }
 
 void SlurmImport::take_global(const Setting& setting) {
@@ -313,11 +325,13 @@ void SlurmImport::take_licenses(const std::string& text) {
 
 void SlurmImport::take_gres_line(const Settings& settings) {
   const std::string kind = value_of(settings, "Name");
-  const bool found = kind.empty() || same_word(kind, "gpu");  // "AutoDetect=nvml"
+  const std::string type = value_of(settings, "Type");
+  const bool found = kind.empty() || (same_word(kind, "gpu") && type.empty());  // "AutoDetect=nvml"
   const std::string count = value_of(settings, "Count");
   report_.add(kByHand, text_of(settings),
               found ? "not needed: xcecd detects GPUs and their types"
-                    : absl::StrCat("xcecd --gres ", kind, ":", count.empty() ? "N" : count));
+                    : absl::StrCat("xcecd --gres ", kind, type.empty() ? "" : ":", type, ":",
+                                   count.empty() ? "N" : count));
 }
 
 std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string>& queues,

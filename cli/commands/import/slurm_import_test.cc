@@ -74,6 +74,18 @@ TEST(SlurmImport, PartitionsBecomeQueues) {
   EXPECT_EQ(changes.size(), 6u);
 }
 
+TEST(SlurmImport, KeepsTheSitesGpuTypes) {
+  SlurmImport import;
+  ASSERT_TRUE(
+      read(&import,
+           {{"slurm.conf", "NodeName=n1 Gres=gpu:a100_80gb:8,fpga:1\nPartitionName=p Nodes=n1\n"},
+            {"gres.conf", "Name=gpu Type=3090 Count=2\n"}})
+          .ok());
+  const std::string advice = text_of(import, ImportReport::kByHand);
+  EXPECT_NE(advice.find("xcecd --gres gpu:a100_80gb:8,fpga:1; CPUs and memory"), std::string::npos);
+  EXPECT_NE(advice.find("xcecd --gres gpu:3090:2\n"), std::string::npos);
+}
+
 TEST(SlurmImport, WhatHasNoCounterpartIsTold) {
   SlurmImport import;
   ASSERT_TRUE(read(&import, {{"slurm.conf", kConf},
