@@ -11,6 +11,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <map>
+#include <mutex>
+#include <tuple>
 #include <utility>
 
 #include "libxce/base/argv.h"
@@ -80,6 +83,40 @@ std::string words_for(int status) {
   return "ended with " + std::to_string(WEXITSTATUS(status));
 }
 
+// Children that SIGKILL did not end. The same command would get stuck in the same place, so it is
+// not started again until its process is gone.
+class StuckPrograms {
+ public:
+  using Words = std::vector<std::string>;
+
+  // Never destroyed, because detached threads use it.
+  static StuckPrograms& of_process() {
+    static auto* const programs = new StuckPrograms;
+    return *programs;
+  }
+
+  void add(pid_t pid, const Words& args, const Words& env, const std::string& input) {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    commands_[pid] = {args, env, input};
+  }
+
+  // Reaps those that have ended. Returns the process of this command, or 0.
+  pid_t find(const Words& args, const Words& env, const std::string& input) {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    pid_t found = 0;
+    for (auto it = commands_.begin(); it != commands_.end();) {
+      const bool ended = waitpid(it->first, nullptr, WNOHANG) != 0;
+      if (!ended && it->second == std::tie(args, env, input)) found = it->first;
+      it = ended ? commands_.erase(it) : std::next(it);
+    }
+    return found;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::map<pid_t, std::tuple<Words, Words, std::string>> commands_;
+};
+
 ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::string& input,
                       std::vector<std::string> env, std::chrono::milliseconds limit,
                       const std::atomic<bool>* stop) {
@@ -87,6 +124,11 @@ ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::
   const std::string path = args[0];
   // vfork waits for the exec, so that must be of a local file: `path` may be on a server that hangs.
   if (is_filter) args = {"/bin/sh", "-c", "exec \"$0\"", path};
+  if (const pid_t earlier = StuckPrograms::of_process().find(args, env, input); earlier != 0) {
+    end.failure =
+        path + " timed out, and its process " + std::to_string(earlier) + " cannot be killed";
+    return end;
+  }
   const std::vector<char*> argv = argv_of(&args), envp = argv_of(&env);
   const int in = memfd_create("input", MFD_CLOEXEC);
   int output[2];
@@ -119,6 +161,7 @@ ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::
   }
   take_output(output[0], is_filter, &end.output);
   close(output[0]);
+  if (stuck) StuckPrograms::of_process().add(pid, args, env, input);
   if (!is_filter && end.output.size() > kMaxOutput)
     end.output.erase(0, end.output.size() - kMaxOutput);
   if (pid > 0 && !killed && WIFEXITED(status)) end.exit_code = WEXITSTATUS(status);

@@ -25,6 +25,14 @@ def remapped(pending: str, failure: str) -> str:
     return changed(A100, "remapped_rows", rows)
 
 
+def added(*lines: str) -> str:
+    return A100.replace("</gpu>", "\n".join([*lines, "</gpu>"]))
+
+
+def fabric(state: str, status: str) -> str:
+    return added("<fabric>", f"<state>{state}</state>", f"<status>{status}</status>", "</fabric>")
+
+
 class GpuHealthTest(unittest.TestCase):
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -44,6 +52,7 @@ class GpuHealthTest(unittest.TestCase):
         device = self.add_device("0x1002", "0x120000", "amdgpu")
         for name, text in {
             "ras/umc_err_count": "ue: 0\nce: 12\n",
+            "ras/aca_gfx": "ue: 0\nce: 4\nde: 0\n",
             "ras/gpu_vram_bad_pages": "0x027f5d43 : 0x00001000 : R\n",
             "hwmon/hwmon3/temp2_input": "45000\n",
             "hwmon/hwmon3/temp2_crit": "100000\n",
@@ -75,6 +84,9 @@ class GpuHealthTest(unittest.TestCase):
             A100,
             T4,
             remapped("No", "No"),
+            fabric("Completed", "Success"),
+            fabric("N/A", "N/A"),
+            added("<fabric>N/A</fabric>", "<status>Other</status>"),
             changed(A100, "dram_correctable", "7"),
             changed(A100, "dram_uncorrectable", "2", after="<aggregate>"),
             changed(A100, "clocks_event_reason_sw_power_cap", "Active"),
@@ -95,6 +107,12 @@ class GpuHealthTest(unittest.TestCase):
             (A100.replace("</gpu>", recovery), "needs recovery (Reset)"),
             (changed(T4, "clocks_throttle_reason_hw_thermal_slowdown", "Active"), "slowdown"),
             (changed(A100, "clocks_event_reason_hw_power_brake_slowdown", "Active"), "brake"),
+            (fabric("In Progress", "N/A"), "fabric is not ready (In Progress)"),
+            (fabric("Not Started", "N/A"), "fabric is not ready (Not Started)"),
+            (fabric("Completed", "Timeout"), "fabric is not ready (Timeout)"),
+            (added("<sram_threshold_exceeded>Yes</sram_threshold_exceeded>"), "SRAM errors"),
+            (added("<channel_repair_pending>Yes</channel_repair_pending>"), "repair is pending"),
+            (added("<tpc_repair_pending>Yes</tpc_repair_pending>"), "TPC repair is pending"),
             ("not XML", "nvidia-smi reports 0 of 1 GPUs"),
         ]:
             with self.subTest(reason):
@@ -109,11 +127,21 @@ class GpuHealthTest(unittest.TestCase):
         lost = "Unable to determine the device handle for GPU 0000:02:00.0: GPU is lost."
         self.assertEqual(self.check(lost, 15), (1, f"nvidia-smi exited with 15: {lost}"))
 
+    def test_starts_no_nvidia_smi_while_one_is_stuck(self) -> None:
+        self.add_device("0x10de", "0x030200", "nvidia")
+        status = self.root / "proc/77/status"
+        status.parent.mkdir(parents=True)
+        status.write_text("Name:\tnvidia-smi\nShdPnd:\t0000000000004000\n")
+        self.assertEqual(self.check(T4)[0], 0)
+        status.write_text("Name:\tnvidia-smi\nShdPnd:\t0000000000004100\n")
+        self.assertEqual(self.check(T4), (1, "an earlier nvidia-smi cannot be killed"))
+
     def test_names_each_amd_fault(self) -> None:
         device = self.add_amd()
         unretired = "bad memory pages are not retired"
         for name, text, reason in [
             ("ras/umc_err_count", "ue: 3\nce: 0\n", "uncorrectable errors (umc 3)"),
+            ("ras/aca_gfx", "ue: 2\nce: 0\nde: 0\n", "uncorrectable errors (gfx 2)"),
             ("ras/gpu_vram_bad_pages", "0x00000002 : 0x00001000 : P\n", unretired),
             ("ras/gpu_vram_bad_pages", "0x00000002 : 0x00001000 : F\n", unretired),
             ("hwmon/hwmon3/temp2_input", "101000\n", "critical temperature (101 C)"),
