@@ -198,6 +198,7 @@ JobSettings job_settings(const Options& options) {
   settings.limit_cpus = options.limit_cpus;
   settings.limit_memory = options.limit_memory;
   settings.max_processes = options.max_processes;
+  settings.processes_per_extra_cpu = options.processes_per_extra_cpu;
   settings.memory_per_cpu_mb = static_cast<uint64_t>(options.memory_per_cpu_mb);
   settings.no_new_privs = options.no_new_privs;
   settings.container_runtime = options.container_runtime;
@@ -276,11 +277,6 @@ sigset_t block_signals() {
   return signals;
 }
 
-bool gpus_in_use(const Supervisor& supervisor) {
-  const std::vector<Supervisor::Use> uses = supervisor.uses();
-  return std::any_of(uses.begin(), uses.end(), [](const auto& use) { return !use.gpus.empty(); });
-}
-
 int run(Options options) {
   if (!options.check_report.empty()) spdlog::set_level(spdlog::level::warn);
   JobSettings settings;
@@ -317,7 +313,8 @@ int run(Options options) {
     spdlog::error("{}", std::string(limits.status().message()));
     return 2;
   }
-  settings.gpus = std::make_shared<GpuInventory>();
+  settings.gpus = std::make_shared<GpuInventory>(
+      GpuInventory::Options{options.data_dir + "/gpus", boot_id(), options.gres});
   Supervisor::Options for_supervisor;
   for_supervisor.data_dir = options.data_dir;
   for_supervisor.host = options.name;
@@ -343,7 +340,7 @@ int run(Options options) {
   for_connector.host = host_attrs(options, *worker, processors.get());
   for_connector.host.data_dir_id = *directory;
   for_connector.host.enforces = *limits;
-  for_connector.gres = [&] { return offered_gres(options.gres, settings.gpus->gpus()); };
+  for_connector.gres = [&] { return settings.gpus->announce(); };
   for_connector.instance = instance;
   for_connector.hello_interval_ms = options.hello_interval_ms;
   for_connector.exit_if_unreachable = options.exit_if_unreachable;
@@ -365,8 +362,8 @@ int run(Options options) {
   SignalThread signal_thread(signals, &supervisor);
   logs.start();
   reporter.start();
+  settings.gpus->start([&] { return supervisor.specs(); }, [&] { connector.rejoin(); });
   connector.start();
-  settings.gpus->start([&] { return gpus_in_use(supervisor); }, [&] { connector.rejoin(); });
   SshLogins ssh_logins(options.data_dir, options.name, &link);
   if (const absl::Status listening = geteuid() == 0 ? ssh_logins.start() : absl::OkStatus();
       !listening.ok())

@@ -17,14 +17,12 @@
 #include "absl/strings/str_split.h"
 #include "libxce/base/settings_file.h"
 #include "libxce/base/version.h"
-#include "libxce/model/host_choice.h"
 
 namespace xce::worker {
 namespace {
 
 constexpr int64_t kLeastMemoryMb = 512;
 constexpr size_t kMaxFeatureBytes = 64;
-constexpr uint32_t kMostNumbered = 1024;  // more are only counted
 constexpr char kAbout[] =
     "The XCE worker: runs jobs on this host.\n"
     "A root worker with TLS runs each job as the user who submitted it. Without TLS, users cannot "
@@ -52,31 +50,6 @@ absl::StatusOr<std::vector<Gres>> parse_gres(const std::string& text) {
     gres.name = absl::StrJoin(words, ":");
     out.push_back(gres);
   }
-  return out;
-}
-
-std::vector<Gres> offered_gres(const std::vector<Gres>& given, const std::vector<Gpu>& found) {
-  std::vector<Gres> out, gpus;
-  uint32_t next = 0;  // number of a device
-  const auto add = [&](const std::string& name, uint32_t count) {
-    auto type = std::find_if(gpus.begin(), gpus.end(),
-                             [&name](const Gres& gres) { return gres.name == name; });
-    if (type == gpus.end()) type = gpus.insert(gpus.end(), {name, 0});
-    type->count += count;
-    for (; count > 0 && next < kMostNumbered; --count) type->indices.push_back(next++);
-  };
-  bool told = false;
-  for (const Gres& gres : given) {
-    const bool is_gpu = is_kind_of(gres.name, "gpu");
-    if (is_gpu) add(gres.name, gres.count);
-    told = told || is_gpu;
-    if (!is_gpu) out.push_back(gres);
-  }
-  for (const Gpu& gpu : found)
-    if (!told) add(gpu.type.empty() ? "gpu" : "gpu:" + gpu.type, 1);
-  if (gpus.size() == 1) gpus.front().indices.clear();  // from 0 on
-  std::copy_if(gpus.begin(), gpus.end(), std::back_inserter(out),
-               [](const Gres& gres) { return gres.count != 0; });
   return out;
 }
 
@@ -221,8 +194,8 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_flag("--limit-memory,!--no-limit-memory", o.limit_memory,
                "kill a job that uses more memory than it requested (on by default)");
   app.add_option("--max-processes", o.max_processes,
-                 "maximum number of processes and threads per job; 0 means no limit")
-      ->capture_default_str();
+                 "maximum number of processes and threads per job; 0 means no limit; default: "
+                 "4096, plus 512 for each of the job's CPUs after the first");
   app.add_option("--memory-per-cpu-mb", o.memory_per_cpu_mb,
                  "memory limit per CPU, in MiB, for jobs that do not request memory; 0 means no "
                  "limit; default: the host's memory per CPU, but at least 512")
@@ -274,6 +247,7 @@ ParsedOptions parse_options(int argc, char** argv) {
     return parsed;
   }
   o.gres = *resources;
+  if (app.count("--max-processes") != 0) o.processes_per_extra_cpu = 0;
   // There is no built-in default, so that a test or a private worker cannot reboot the machine.
   const char* const of_unit = std::getenv("XCE_UNIT_REBOOT_PROGRAM");
   if (app.count("--reboot-program") == 0 && of_unit != nullptr && access(of_unit, X_OK) == 0)

@@ -8,7 +8,6 @@
 
 #include "absl/status/statusor.h"
 #include "libxce/model/host.h"
-#include "worker/shepherd/gpus.h"
 
 namespace xce::worker {
 
@@ -24,6 +23,7 @@ struct Options {
   std::string worker_id;    // stands for the data directory's own number
   bool limit_cpus = true, limit_memory = true;
   uint32_t max_processes = 4096;
+  uint32_t processes_per_extra_cpu = 512;
   int64_t memory_per_cpu_mb = -1;  // of jobs that asked for none; 0: any; -1: the host's share
   std::string jobs_as;             // the user that all jobs run as
   bool jobs_as_root = false;
@@ -62,9 +62,6 @@ ParsedOptions parse_options(int argc, char** argv);
 // "gpu:2,disk:10" as resources; "gpu:h100:2" are two of a type. InvalidArgument names the entry
 // that is wrong.
 absl::StatusOr<std::vector<Gres>> parse_gres(const std::string& text);
-// What a host has, when its operator gave `given` and its drivers tell of `found`: these count if
-// no gpu was given. Of several types each has the numbers of its devices.
-std::vector<Gres> offered_gres(const std::vector<Gres>& given, const std::vector<Gpu>& found);
 
 // Host name, processors and memory as this machine has them.
 std::string own_host_name();

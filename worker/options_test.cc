@@ -53,29 +53,9 @@ TEST(Options, Resources) {
   EXPECT_EQ(parsed.options.memory_mb, 1000u);
 }
 
-// "gpu:h100 2 (0,3)" with the numbers of its devices.
-std::string told(const std::vector<Gres>& all) {
-  std::string text;
-  for (const Gres& gres : all) {
-    text += (text.empty() ? "" : ", ") + gres.name + " " + std::to_string(gres.count);
-    for (size_t i = 0; i < gres.indices.size(); ++i)
-      text += (i == 0 ? " (" : ",") + std::to_string(gres.indices[i]);
-    if (!gres.indices.empty()) text += ")";
-  }
-  return text;
-}
-
-TEST(Options, GpusAreFoundUnlessSomeAreGiven) {
-  const std::vector<Gpu> two = {{"a100"}, {"h100"}}, alike = {{"h100"}, {"h100"}};
-  const auto offered = [](const std::string& given, const std::vector<Gpu>& found) {
-    return told(offered_gres(*parse_gres(given), found));
-  };
-  EXPECT_EQ(offered("", alike), "gpu:h100 2");
-  EXPECT_EQ(offered("disk:3", two), "disk 3, gpu:a100 1 (0), gpu:h100 1 (1)");
-  EXPECT_EQ(offered("gpu:2", two), "gpu 2");
-  EXPECT_EQ(offered("gpu:0", two), "");
-  EXPECT_EQ(offered("gpu:a100:2,gpu:h100", {}), "gpu:a100 2 (0,1), gpu:h100 1 (2)");
-  EXPECT_EQ(offered("", {Gpu()}), "gpu 1");
+TEST(Options, AGivenProcessLimitDoesNotGrowWithTheCpus) {
+  EXPECT_EQ(parse({"--cpus", "8"}).options.processes_per_extra_cpu, 512U);
+  EXPECT_EQ(parse({"--max-processes", "4096"}).options.processes_per_extra_cpu, 0U);
 }
 
 TEST(Options, FeaturesAreWords) {

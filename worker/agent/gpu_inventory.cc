@@ -5,60 +5,130 @@
 #include <algorithm>
 #include <utility>
 
-namespace xce::worker {
+#include "absl/strings/str_cat.h"
+#include "libxce/base/new_file.h"
+#include "libxce/model/host_choice.h"
+#include "worker/agent/gpu_numbers.h"
+#include "worker/shepherd/process_tree.h"
 
-GpuInventory::GpuInventory(std::string root, NvidiaSmi nvidia_smi)
-    : root_(std::move(root)), nvidia_smi_(std::move(nvidia_smi)) {
-  refresh([] { return false; });
+namespace xce::worker {
+namespace {
+
+std::string gpu_label(size_t number, const Gpu& gpu) {
+  return absl::StrCat("GPU ", number, " (", gpu.uuid.empty() ? gpu.devices.front() : gpu.uuid,
+                      gpu.bus.empty() ? "" : " at ", gpu.bus, ")");
 }
+
+void log_gpu_changes(const std::vector<Gpu>& before, const std::vector<Gpu>& now) {
+  for (size_t i = 0; i < now.size(); ++i) {
+    const bool was_present = i < before.size() && before[i].present();
+    if (now[i].present() && !was_present) spdlog::info("found {}", gpu_label(i, now[i]));
+    if (!now[i].present() && was_present)
+      spdlog::warn("{} is missing and is no longer offered", gpu_label(i, now[i]));
+  }
+}
+
+uint64_t gpu_count(const std::vector<Gres>& all) {
+  uint64_t count = 0;
+  for (const Gres& gres : all)
+    if (is_kind_of(gres.name, "gpu")) count += gres.count;
+  return count;
+}
+
+}  // namespace
+
+GpuInventory::GpuInventory(Options options)
+    : options_(std::move(options)),
+      scanner_(options_.root, options_.nvidia_smi),
+      saved_(read_small_file(options_.file)),
+      has_hardware_(has_gpu_hardware(options_.root)),
+      gpus_(decode_gpus(saved_, options_.boot_id)),
+      offered_(offered_gres(options_.configured, {}, {})) {}
 
 std::vector<Gpu> GpuInventory::gpus() const {
   const absl::MutexLock lock(&mutex_);
   return gpus_;
 }
 
-void GpuInventory::scan() {
-  std::vector<Gpu> cards = find_gpus(root_);
-  std::vector<std::string> instances;
-  for (const Gpu& card : cards) {
-    const std::vector<std::string> of_card = list_mig_instances(card, root_);
-    instances.insert(instances.end(), of_card.begin(), of_card.end());
-  }
-  if (cards == cards_ && instances == instances_ && error_.empty()) return;
-  cards_ = std::move(cards);
-  instances_ = std::move(instances);
-  const absl::StatusOr<std::vector<Gpu>> split =
-      instances_.empty() ? cards_ : split_mig_cards(cards_, nvidia_smi_, root_);
-  const std::string error(split.status().message());
-  if (!split.ok() && error != error_)
-    spdlog::warn("cannot list the MIG instances, so this host offers no GPUs for now: {}", error);
-  error_ = error;
-  found_ = split.value_or(std::vector<Gpu>());  // beside MIG instances, cards need UUIDs too
-}
-
-bool GpuInventory::refresh(const std::function<bool()>& in_use) {
-  scan();
-  const std::vector<Gpu> old = gpus();
-  if (found_ == old) return false;
-  const bool only_appends =
-      old.size() < found_.size() && std::equal(old.begin(), old.end(), found_.begin());
-  if (!only_appends && in_use()) return false;
-  spdlog::info("found {} GPUs or MIG instances", found_.size());
+std::vector<Gres> GpuInventory::announce() {
   const absl::MutexLock lock(&mutex_);
-  gpus_ = found_;
-  return true;
+  announced_ = true;
+  return offered_;
 }
 
-void GpuInventory::start(std::function<bool()> in_use, std::function<void()> on_change) {
-  thread_ = std::thread([this, in_use = std::move(in_use), on_change = std::move(on_change)] {
-    while (!stop_.WaitForNotificationWithTimeout(absl::Seconds(10)))
-      if (refresh(in_use)) on_change();
+std::optional<std::string> GpuInventory::obstacle_to(const std::vector<uint32_t>& numbers) {
+  if (numbers.empty()) return "";
+  const absl::MutexLock lock(&mutex_);
+  if (!scanned_) return std::nullopt;
+  if (gpus_.empty() && !has_hardware_) return "";  // see unverified_gres()
+  for (const uint32_t number : numbers) {
+    const bool known = number < gpus_.size();
+    if (!known || !gpus_[number].present()) {
+      if (!announced_) return std::nullopt;
+      return (known ? gpu_label(number, gpus_[number]) : absl::StrCat("GPU ", number)) +
+             " is missing";
+    }
+    if (has_left_driver(gpus_[number], options_.root)) {
+      wake_ = true;
+      return std::nullopt;
+    }
+  }
+  return "";
+}
+
+bool GpuInventory::refresh(const Running& running) {
+  const std::vector<Gpu> found = scanner_.scan(), before = gpus();
+  const bool none = found.empty() && before.empty();
+  const std::vector<ShepherdSpec> jobs = none ? std::vector<ShepherdSpec>() : running();
+  std::vector<Gpu> now = number_gpus(before.empty() ? gpus_known_to(jobs) : before, found);
+  log_gpu_changes(before, now);
+  save(now);
+  std::vector<Gres> offered = none && !has_hardware_ ? unverified_gres(options_.configured)
+                                                     : offered_gres(options_.configured, now, jobs);
+  const absl::MutexLock lock(&mutex_);
+  const bool changed =
+      !std::equal(offered.begin(), offered.end(), offered_.begin(), offered_.end(),
+                  [](const Gres& a, const Gres& b) { return a == b && a.indices == b.indices; });
+  if ((!scanned_ || changed) && gpu_count(offered) < gpu_count(options_.configured))
+    spdlog::warn("the gres setting lists {} GPUs, but only {} are available",
+                 gpu_count(options_.configured), gpu_count(offered));
+  gpus_ = std::move(now);
+  offered_ = std::move(offered);
+  scanned_ = true;
+  return changed && std::exchange(announced_, false);
+}
+
+void GpuInventory::save(const std::vector<Gpu>& gpus) {
+  std::string bytes = encode_gpus(gpus, options_.boot_id);
+  if (bytes == saved_) return;
+  if (const absl::Status written = write_new_file(options_.file, bytes, 0600); written.ok())
+    saved_ = std::move(bytes);
+  else
+    spdlog::warn("cannot save the GPU numbers: {}", std::string(written.message()));
+}
+
+void GpuInventory::start(Running running, std::function<void()> on_change) {
+  thread_ = std::thread([this, running = std::move(running), on_change = std::move(on_change)] {
+    for (bool scan = true; scan; scan = wait_for_next_scan())
+      if (refresh(running)) on_change();
   });
+  const absl::MutexLock lock(&mutex_);
+  mutex_.AwaitWithTimeout(absl::Condition(&scanned_), absl::Seconds(5));
+}
+
+bool GpuInventory::wait_for_next_scan() {
+  const absl::MutexLock lock(&mutex_);
+  mutex_.AwaitWithTimeout(absl::Condition(&wake_), absl::Seconds(10));
+  wake_ = false;
+  return !stopping_;
 }
 
 void GpuInventory::stop() {
   if (!thread_.joinable()) return;
-  stop_.Notify();
+  {
+    const absl::MutexLock lock(&mutex_);
+    stopping_ = wake_ = true;
+  }
   thread_.join();
 }
 

@@ -105,7 +105,26 @@ void remove_directory(const std::string& path) {
   rmdir(path.c_str());
 }
 
+uint32_t process_limit(const JobSettings& settings, uint32_t cpus) {
+  constexpr uint64_t kKernelMaximum = uint64_t{1} << 22;  // of pids.max
+  const uint64_t extra = uint64_t{settings.processes_per_extra_cpu} * (cpus - 1);
+  return static_cast<uint32_t>(std::min(settings.max_processes + extra, kKernelMaximum));
+}
+
 }  // namespace
+
+std::vector<uint32_t> gpu_numbers_of(const Job& job, const std::string& host) {
+  std::vector<uint32_t> numbers;
+  for (const Alloc& alloc : job.allocs) {
+    if (alloc.host != host) continue;
+    for (const Gres& item : alloc.gres) {
+      if (is_kind_of(item.name, "gpu"))
+        numbers.insert(numbers.end(), item.indices.begin(), item.indices.end());
+    }
+  }
+  std::sort(numbers.begin(), numbers.end());
+  return numbers;
+}
 
 CodedText refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
                   const UserOnHost& user) {
@@ -139,12 +158,8 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
     if (alloc.cpus != 0) to.cpus = alloc.cpus;  // a step may have no share of its own
     tasks = std::max(alloc.tasks, 1u);
     tell_resources(alloc.gres, &spec.env);
-    for (const Gres& item : alloc.gres) {
-      if (is_kind_of(item.name, "gpu"))
-        spec.gpus.insert(spec.gpus.end(), item.indices.begin(), item.indices.end());
-    }
   }
-  std::sort(spec.gpus.begin(), spec.gpus.end());
+  spec.gpus = gpu_numbers_of(job, host_);
   assign_gpus(settings_.gpus ? settings_.gpus->gpus() : std::vector<Gpu>(), &spec);
   spec.container_runtime = settings_.container_runtime;
   spec.container_dir = settings_.container_dir;
@@ -174,7 +189,7 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
   if (to.work_dir.empty()) to.work_dir = "/tmp";
   spec.cgroups = settings_.cgroups;
   spec.limit_cpus = settings_.limit_cpus;
-  spec.max_processes = settings_.max_processes;
+  spec.max_processes = process_limit(settings_, std::max({held.cpus, to.cpus, 1U}));
   spec.no_new_privs = settings_.no_new_privs;
   return spec;
 }

@@ -34,6 +34,7 @@ struct JobSettings {
   std::string private_tmp;                    // parent of the jobs' private directories; "": none
   std::shared_ptr<GpuInventory> gpus;         // null: none
   std::string container_runtime, container_dir;
+  uint32_t processes_per_extra_cpu = 0;  // added to max_processes for each CPU after the first
 
   // As whom jobs run: each as its submitter, whom this finds; or all as one user; or, with neither,
   // as this process.
@@ -47,6 +48,9 @@ struct JobSettings {
 // the host knows the number that came with the job.
 CodedText refusal(const JobSettings& settings, const std::string& host, const JobSpec& spec,
                   const UserOnHost& user);
+
+// The numbers of the GPUs that a job or step has on `host`, in ascending order.
+std::vector<uint32_t> gpu_numbers_of(const Job& job, const std::string& host);
 
 class JobStore {
  public:

@@ -26,6 +26,7 @@
 #include "worker/shepherd/lease.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/shepherd.h"
+#include "worker/shepherd/survivors.h"
 
 namespace xce::worker {
 namespace {
@@ -89,6 +90,8 @@ class LocalHost final : public JobHost {
   }
   void kill_session(const StatusStarted& started) override;
   bool kill_cgroups(Key key) override;
+  void note_survivors(Key key) override;
+  CodedText survivors_fault() override;
   std::vector<JobProcess> job_processes() override;
   void kill(const JobProcess& process) override {
     signal_process(process.pid, SIGKILL,
@@ -264,6 +267,13 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   if (Preparation found = find_user(launch.job.spec, &user);
       found.result != Preparation::Result::kReady)
     return found;
+  if (options_.jobs.gpus != nullptr) {
+    const auto obstacle =
+        options_.jobs.gpus->obstacle_to(gpu_numbers_of(launch.job, options_.host));
+    if (!obstacle) return {Preparation::Result::kWait};
+    if (!obstacle->empty())
+      return {Preparation::Result::kDeviceFault, code::kGpuIsolationFailed().with_text(*obstacle)};
+  }
   ShepherdSpec spec = store_.spec_of(launch.job, user, held);
   if (!site_.prepare(job, spec)) return {Preparation::Result::kWait};
   if (held.cpus != 0) bind(launch.key, job, held.lenders, &spec);
@@ -355,6 +365,25 @@ bool LocalHost::kill_cgroups(Key key) {
     if (kill_cgroup(absl::StrCat(parent, "/", name.job, name.step.empty() ? "" : "/", name.step)))
       any = true;
   return any;
+}
+
+void LocalHost::note_survivors(Key key) {
+  const ShepherdSpec spec = store_.read_spec(key).value_or(ShepherdSpec());
+  const std::string attempt = dir_name(key.job, key.attempt);
+  const CgroupName name = cgroup_name(options_.data_dir, attempt, spec);
+  std::vector<pid_t> pids;
+  for (const JobProcess& process : job_processes())
+    if (process.key == key) pids.push_back(process.pid);
+  const JobId job = spec.job.spec.step != nullptr ? spec.job.spec.step->job : key.job;
+  const auto& parents = spec.job.id == 0 ? options_.jobs.cgroups : spec.cgroups;
+  record_survivors(options_.data_dir, attempt, {job, pids, parents, name.job, name.step});
+}
+
+CodedText LocalHost::survivors_fault() {
+  const std::optional<Survivor> survivor = find_survivor(options_.data_dir);
+  if (!survivor) return {};
+  return code::kProcessesNotKilled().with_text(
+      absl::StrCat("process ", survivor->pid, " of job ", survivor->job, " cannot be killed"));
 }
 
 std::vector<JobProcess> LocalHost::job_processes() {

@@ -2,7 +2,6 @@
 
 #include <glob.h>
 
-#include <chrono>
 #include <sstream>
 #include <utility>
 
@@ -10,7 +9,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/site_program.h"
 #include "libxce/base/status_macros.h"
 #include "worker/shepherd/process_tree.h"
 
@@ -84,16 +82,7 @@ absl::Status add_instances(const Gpu& card, const std::string& xml, const std::s
 
 }  // namespace
 
-std::string run_nvidia_smi(const std::string& arguments) {
-  // Only the start is needed, and run_site_command keeps only the end of a long output.
-  const ProgramEnd end =
-      run_site_command({"/bin/sh", "-fc", "nvidia-smi $1 2>&1 | head -c 60000", "sh", arguments},
-                       "", {"PATH=/usr/local/bin:/usr/bin:/bin"}, std::chrono::seconds(20));
-  return end.failure.empty() ? end.output : end.failure;
-}
-
 std::vector<std::string> list_mig_instances(const Gpu& card, const std::string& root) {
-  if (card.bus.empty()) return {};
   glob_t found{};
   std::vector<std::string> dirs;
   if (glob((mig_directory(card, root) + "/gi*/ci*").c_str(), 0, nullptr, &found) == 0)
@@ -102,26 +91,20 @@ std::vector<std::string> list_mig_instances(const Gpu& card, const std::string& 
   return dirs;
 }
 
-absl::StatusOr<std::vector<Gpu>> split_mig_cards(const std::vector<Gpu>& cards,
-                                                 const NvidiaSmi& nvidia_smi,
-                                                 const std::string& root) {
-  const std::string listing = nvidia_smi("-L");
-  std::vector<Gpu> gpus;
-  for (Gpu card : cards) {
-    const std::string arguments = "-q -x -i " + card.bus;
-    const std::string xml = nvidia_smi(arguments);
-    card.uuid = xml_element(xml, "uuid");
-    if (card.uuid.empty()) {
-      return absl::UnavailableError(absl::StrCat("nvidia-smi ", arguments, ": ",
-                                                 absl::StripAsciiWhitespace(xml).substr(0, 200)));
-    }
-    if (xml_element(xml, "current_mig") == "Enabled") {
-      RETURN_IF_ERROR(add_instances(card, xml, listing, root, &gpus));
-    } else {
-      gpus.push_back(std::move(card));
-    }
+absl::StatusOr<std::vector<Gpu>> usable_devices(Gpu card, const std::string& listing,
+                                                const NvidiaSmi& nvidia_smi,
+                                                const std::string& root) {
+  const std::string arguments = "-q -x -i " + card.bus;
+  const std::string xml = nvidia_smi(arguments);
+  card.uuid = xml_element(xml, "uuid");
+  if (!absl::StartsWith(card.uuid, "GPU-")) {
+    return absl::UnavailableError(absl::StrCat("nvidia-smi ", arguments, ": ",
+                                               absl::StripAsciiWhitespace(xml).substr(0, 200)));
   }
-  return gpus;
+  if (xml_element(xml, "current_mig") != "Enabled") return std::vector<Gpu>{card};
+  std::vector<Gpu> instances;
+  RETURN_IF_ERROR(add_instances(card, xml, listing, root, &instances));
+  return instances;
 }
 
 }  // namespace xce::worker

@@ -85,7 +85,7 @@ OutputReader::~OutputReader() {
 }
 
 void OutputReader::start() {
-  sampler_.start(supervisor_);
+  sampler_.start(supervisor_, jobs_.gpus.get());
   absl::MutexLock lock(&mutex_);
   add_thread();
 }

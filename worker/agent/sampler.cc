@@ -1,29 +1,13 @@
 #include "worker/agent/sampler.h"
 
 #include <algorithm>
-#include <sstream>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "libxce/base/site_program.h"
+#include "worker/agent/nvidia_smi.h"
 
 namespace xce::worker {
 namespace {
-
-// Of NVIDIA's GPUs, in the order of the PCI bus.
-std::vector<int> read_gpu_percent() {
-  const ProgramEnd end = run_site_command(
-      {"/usr/bin/nvidia-smi", "--query-gpu=utilization.gpu", "--format=csv,noheader,nounits"}, "",
-      {}, std::chrono::seconds(3));
-  std::vector<int> percent;
-  std::istringstream lines(end.failure.empty() ? end.output : "");
-  // A card in MIG mode reports "[N/A]", and its instances shift the indices of the cards after it.
-  int value = 0;
-  for (std::string line; std::getline(lines, line) && absl::SimpleAtoi(line, &value);)
-    percent.push_back(value);
-  return percent;
-}
 
 int mean_of(const std::vector<uint32_t>& gpus, const std::vector<int>& percent) {
   int sum = 0;
@@ -41,8 +25,8 @@ Sampler::~Sampler() {
   if (thread_.joinable()) thread_.join();
 }
 
-void Sampler::start(const Supervisor* supervisor) {
-  thread_ = std::thread([this, supervisor] {
+void Sampler::start(const Supervisor* supervisor, const GpuInventory* inventory) {
+  thread_ = std::thread([this, supervisor, inventory] {
     constexpr int kRestFactor = 200;  // looking takes at most this part of one processor
     absl::Duration took;
     while (!stop_.WaitForNotificationWithTimeout(
@@ -51,8 +35,11 @@ void Sampler::start(const Supervisor* supervisor) {
       const std::vector<Supervisor::Use> uses = supervisor->uses();
       took = std::min(absl::Now() - now, absl::Seconds(1));
       const bool gpus =
+          inventory != nullptr &&
           std::any_of(uses.begin(), uses.end(), [](const auto& use) { return !use.gpus.empty(); });
-      add(absl::ToUnixMillis(now), uses, gpus ? read_gpu_percent() : std::vector<int>());
+      add(absl::ToUnixMillis(now), uses,
+          gpus ? read_gpu_percent(inventory->gpus(), real_nvidia_smi(/*limit_s=*/3))
+               : std::vector<int>());
     }
   });
 }

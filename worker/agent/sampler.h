@@ -24,8 +24,9 @@ class Sampler {
 
   ~Sampler();
 
-  // Samples the jobs of `supervisor`, which must outlive this, on a thread of its own.
-  void start(const Supervisor* supervisor);
+  // Samples the jobs of `supervisor`, which must outlive this, on a thread of its own. So must
+  // `inventory`, unless it is null.
+  void start(const Supervisor* supervisor, const GpuInventory* inventory);
   // One look at all that runs. gpu_percent: by the host's numbers; empty: not known.
   void add(int64_t now_ms, const std::vector<Supervisor::Use>& uses,
            const std::vector<int>& gpu_percent);

@@ -64,4 +64,11 @@ std::vector<Supervisor::Use> Supervisor::uses() const {
   return uses;
 }
 
+std::vector<ShepherdSpec> Supervisor::specs() const {
+  std::vector<ShepherdSpec> specs;
+  for (const Key key : alive())
+    if (auto spec = store_.read_spec(key); spec.ok()) specs.push_back(*std::move(spec));
+  return specs;
+}
+
 }  // namespace xce::worker

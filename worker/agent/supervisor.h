@@ -43,6 +43,8 @@ class Supervisor : public SupervisorLoop {
   };
   // The same of all that runs here.
   std::vector<Use> uses() const;
+  // The specs of the jobs and steps that run here.
+  std::vector<ShepherdSpec> specs() const;
 
  private:
   const JobStore store_;

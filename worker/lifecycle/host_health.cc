@@ -10,7 +10,7 @@ namespace xce::worker {
 HostHealth::HostHealth(std::string data_dir, Options options)
     : data_dir_(std::move(data_dir)), options_(std::move(options)) {}
 
-void HostHealth::look(int64_t now_ms, const std::string& of_site) {
+void HostHealth::look(int64_t now_ms, const std::string& of_site, const CodedText& of_survivors) {
   const uint64_t free_mb = options_.free_mb(data_dir_);
   const uint64_t needed = options_.min_free_mb + (full_ ? options_.min_free_mb / 4 : 0);
   full_ = free_mb < needed;
@@ -20,7 +20,11 @@ void HostHealth::look(int64_t now_ms, const std::string& of_site) {
   else if (failure_.empty() && !of_site.empty())
     fault_ = code::kSiteProgramFailed(of_site);
   else
-    fault_ = failure_;
+    fault_ = failure_.empty() ? of_survivors : failure_;
+}
+
+bool HostHealth::prevents_launch(bool is_step) const {
+  return !fault_.empty() && !(is_step && fault_.is(code::kProcessesNotKilled));
 }
 
 void HostHealth::failed(CodedText why, int64_t now_ms) {

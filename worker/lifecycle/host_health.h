@@ -29,8 +29,11 @@ class HostHealth {
   // "": it can. Otherwise why not, in words.
   const CodedText& fault() const { return fault_; }
   // Looks again. To be called now and then, and before something is started. `of_site`: why the
-  // site's own programs say that it cannot, or "".
-  void look(int64_t now_ms, const std::string& of_site = "");
+  // site's own programs say that it cannot, or "". `of_survivors`: JobHost::survivors_fault().
+  void look(int64_t now_ms, const std::string& of_site = "", const CodedText& of_survivors = {});
+  // Whether the fault prevents a launch. Steps use only what their job already has, so they start
+  // despite a process that cannot be killed.
+  bool prevents_launch(bool is_step) const;
   // Something that every job needs has failed: `why`.
   void failed(CodedText why, int64_t now_ms);
   // A job of `user` could not start, for a reason that may be the job's or the host's. A series of

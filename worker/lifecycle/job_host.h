@@ -49,8 +49,9 @@ struct HeldResources {
 struct Preparation {
   enum class Result : uint8_t {
     kReady,
-    kWait,         // for a user lookup or a prolog
+    kWait,         // for a user lookup, a prolog or a scan of the GPUs
     kHostFault,    // the host cannot start any job
+    kDeviceFault,  // a device that was assigned to this job is missing
     kRefused,      // the host does not run jobs of this user
     kUnknownUser,  // likewise, but the host's user lookup may be at fault
   };
@@ -142,6 +143,10 @@ class JobHost {
   virtual void kill_session(const StatusStarted& started) = 0;
   // Sends SIGKILL to the attempt's cgroups. Returns whether they had any process.
   virtual bool kill_cgroups(Key key) = 0;
+  // Records the attempt's processes that SIGKILL has not ended, as a shepherd does when it gives up.
+  virtual void note_survivors(Key /*key*/) {}
+  // Names such a process for as long as one exists, with the code processes_not_killed.
+  virtual CodedText survivors_fault() { return {}; }
   virtual std::vector<JobProcess> job_processes() = 0;
   virtual void kill(const JobProcess& process) = 0;
   // 0: it has no shepherd any more.

@@ -35,6 +35,8 @@ struct ShepherdSpec {
   // Set by assign_gpus(): the device files of these GPUs and of all, and their UUIDs if they are
   // selected that way.
   std::vector<std::string> gpu_devices, host_gpu_devices, gpu_uuids;
+  // Their positions among the cards that exist now, if these differ from their numbers.
+  std::vector<uint32_t> gpu_positions;
   bool amd_gpus = false;
   std::string container_runtime, container_dir;  // the worker's settings
   bool no_new_privs = false;
@@ -77,6 +79,7 @@ struct ShepherdSpec {
   F(gpu_devices)                    \
   F(host_gpu_devices)               \
   F(gpu_uuids)                      \
+  F(gpu_positions)                  \
   F(amd_gpus)                       \
   F(container_runtime)              \
   F(container_dir)                  \

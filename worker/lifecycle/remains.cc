@@ -20,10 +20,10 @@ void Remains::kill_orphans(const std::function<bool(Key)>& is_known,
   const int64_t begin_ms = clocks_->monotonic_ms();
   for (;; host_->sleep_ms(kRoundMs)) {
     const int64_t passed_ms = clocks_->monotonic_ms() - begin_ms;
-    bool any = false;
+    std::set<Key> left;
     for (const JobProcess& process : host_->job_processes()) {
       if (is_known(process.key)) continue;
-      any = true;
+      left.insert(process.key);
       if (logged.insert(process.mark).second)
         warn(absl::StrCat("killing orphaned job ", process.mark, " (process ", process.pid,
                           "): this worker's data directory has no record of it"));
@@ -33,9 +33,10 @@ void Remains::kill_orphans(const std::function<bool(Key)>& is_known,
       else if (terminated.insert(shepherd).second)
         host_->terminate_shepherd(process, shepherd);  // it stops the whole job
     }
-    if (!any) return;
+    if (left.empty()) return;
     if (passed_ms > kOrderlyMs + kDyingMs) {
       warn("some orphaned job processes could not be killed; find them with ps");
+      for (const Key key : left) host_->note_survivors(key);
       return;
     }
   }
@@ -62,6 +63,7 @@ std::vector<Vanished> Remains::sweep() {
       ++it;
       continue;
     }
+    if (any_left) host_->note_survivors(key);
     over.push_back({key, clocks_->wall_ms(), JobState::kLost, dying.why});
     it = dying_.erase(it);
   }

@@ -72,7 +72,10 @@ void Supervision::handle(const Input& input) {
 
 void Supervision::finish_turn() {
   for (const Order& order : std::exchange(unsent_, {})) act(order);
-  for (const Vanished& event : remains_.sweep()) step(event);
+  for (const Vanished& event : remains_.sweep()) {
+    if (!host_->survivors_fault().empty()) look_at_health();
+    step(event);
+  }
   if (clocks_->monotonic_ms() >= next_look_ms_) look_at_all();
   if (waits_for_remains_ && !may_have_remains()) {
     waits_for_remains_ = false;
@@ -254,7 +257,8 @@ void Supervision::launch(const Launch& launch) {
   if (give_back_after_site_failure(launch)) return;
   const JobSpec& spec = launch.job.spec;
   const Lease lease = this->lease();
-  if (!health_.fault().empty() || (spec.requeue && clocks_->boot_ms() >= lease.until_ms))
+  if (health_.prevents_launch(spec.step != nullptr) ||
+      (spec.requeue && clocks_->boot_ms() >= lease.until_ms))
     return defer_or_give_back(launch);
   // The resources of an abandoned attempt may have been given to this job.
   if (spec.step == nullptr && may_have_remains()) {
@@ -276,6 +280,8 @@ void Supervision::launch(const Launch& launch) {
     case Preparation::Result::kHostFault:
       host_failed(prepared.message);
       return defer_or_give_back(launch);
+    case Preparation::Result::kDeviceFault:
+      return give_back(launch.key, clocks_->wall_ms(), prepared.message);
     case Preparation::Result::kUnknownUser: launch_failed(launch.job); break;
     case Preparation::Result::kRefused: break;
   }
@@ -316,7 +322,7 @@ bool Supervision::give_back_after_site_failure(const Launch& launch) {
 
 // A job is given back only once the controllers know the fault. Before that, it would come back.
 void Supervision::defer_or_give_back(const Launch& launch) {
-  if (!health_.fault().empty() && !joined_fault_.empty())
+  if (health_.prevents_launch(launch.job.spec.step != nullptr) && !joined_fault_.empty())
     give_back(launch.key, clocks_->wall_ms(), health_.fault());
   else
     deferred_.push_back(launch);
@@ -381,7 +387,8 @@ void Supervision::report_site_events() {
 void Supervision::look_at_health() {
   const int64_t now_ms = clocks_->monotonic_ms();
   const std::string illness = host_->site_fault();
-  health_.look(now_ms, illness.empty() ? site_reports_.fault(now_ms) : illness);
+  health_.look(now_ms, illness.empty() ? site_reports_.fault(now_ms) : illness,
+               host_->survivors_fault());
   if (health_.fault() == fault_) return;
   fault_ = health_.fault().text();
   if (fault_.empty())
@@ -478,6 +485,7 @@ void Supervision::exited(Key key, const StatusExit& exit, bool started) {
   if (!started && event.why == Why::kLaunch) {
     if (const auto spec = host_->read_spec(key); spec.ok()) launch_failed(spec->job);
   }
+  if (!host_->survivors_fault().empty()) look_at_health();  // before its resources become free
   step(event);
 }
 

@@ -3,12 +3,15 @@
 #include <dirent.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
+#include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <functional>
+#include <map>
 #include <set>
 #include <sstream>
 #include <tuple>
@@ -17,6 +20,8 @@
 
 namespace xce::worker {
 namespace {
+
+constexpr char kNvidiaCards[] = "/proc/driver/nvidia/gpus/";
 
 std::string joined(const std::vector<std::string>& items) {
   std::string text;
@@ -63,19 +68,87 @@ int64_t nvidia_number(const std::string& name) {
   return *end == '\0' ? number : -1;
 }
 
+std::string first_line_of(const std::string& path) { return value_of(read_small_file(path), ""); }
+
+// The function of the address is the number of the partition.
+std::string amd_pci_address(const std::string& properties) {
+  const uint32_t location = number_of(properties, "location_id ");
+  char text[32];
+  std::snprintf(text, sizeof text, "%04x:%02x:%02x.%x", number_of(properties, "domain "),
+                (location >> 8) & 0xff, (location >> 3) & 0x1f, location & 7);
+  return location == 0 ? "" : text;
+}
+
+// In the form that ROCR_VISIBLE_DEVICES takes.
+std::string amd_uuid(const std::string& properties) {
+  const auto id = std::strtoull(value_of(properties, "unique_id ").c_str(), nullptr, 10);
+  char text[32];
+  std::snprintf(text, sizeof text, "GPU-%016llx", id);
+  return id == 0 ? "" : text;
+}
+
+// "mi300x_cpx", or "" if the card in the directory `device` is not partitioned.
+std::string amd_partition_type(const std::string& device, const std::string& card_type) {
+  std::string mode = first_line_of(device + "current_compute_partition");
+  for (char& c : mode) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  if (mode.empty() || mode == "spx" || mode == "unknown") return "";
+  return card_type.empty() ? mode : card_type + "_" + mode;
+}
+
 std::vector<Gpu> find_amd(const std::string& root) {
   std::vector<Gpu> gpus;
+  const auto card_of = [](const Gpu& gpu) { return gpu.bus.substr(0, gpu.bus.find('.')); };
+  std::map<std::string, std::string> partition_types;  // by card; only one node describes it
+  std::map<std::string, int> uuids;
   const std::string nodes = root + "/sys/class/kfd/kfd/topology/nodes";
   for (const std::string& node : entries(nodes)) {
     const std::string properties = read_small_file(nodes + "/" + node + "/properties");
     const uint32_t render = number_of(properties, "drm_render_minor ");
     if (render == 0) continue;  // processors are nodes, too
     const std::string name = "renderD" + std::to_string(render);
-    const std::string model =
-        read_small_file(root + "/sys/class/drm/" + name + "/device/product_name");
-    gpus.push_back({gpu_type(model), {"dri/" + name, "kfd"}, true});
+    const std::string device = root + "/sys/class/drm/" + name + "/device/";
+    const std::string type = gpu_type(read_small_file(device + "product_name"));
+    gpus.push_back(
+        {type, {"dri/" + name, "kfd"}, true, amd_pci_address(properties), amd_uuid(properties)});
+    ++uuids[gpus.back().uuid];
+    if (const std::string of_parts = amd_partition_type(device, type); !of_parts.empty())
+      partition_types.emplace(card_of(gpus.back()), of_parts);
+  }
+  for (Gpu& gpu : gpus) {
+    if (const auto it = partition_types.find(card_of(gpu)); it != partition_types.end())
+      gpu.type = it->second;
+    if (uuids[gpu.uuid] > 1) gpu.uuid.clear();  // partitions may all have that of their card
   }
   return gpus;
+}
+
+// "MAJOR:MINOR" of the file `name` in `dev`, or "".
+std::string device_numbers(const std::string& dev, const std::string& name) {
+  struct stat st = {};
+  if (stat((dev + "/" + name).c_str(), &st) == 0) {
+    if (!S_ISCHR(st.st_mode)) return "";
+    return std::to_string(major(st.st_rdev)) + ":" + std::to_string(minor(st.st_rdev));
+  }
+  if (const int64_t card = nvidia_number(name); card >= 0) return "195:" + std::to_string(card);
+  const std::string capability = "nvidia-caps/nvidia-cap";
+  if (name.rfind(capability, 0) != 0) return "";
+  std::istringstream drivers(read_small_file("/proc/devices"));
+  for (std::string number, word; drivers >> word; number = word)
+    if (word == "nvidia-caps") return number.append(":").append(name, capability.size());
+  return "";
+}
+
+// The number that the vendor's library gives a GPU if it can open all of them.
+uint32_t position_among(const std::vector<Gpu>& host, uint32_t number) {
+  if (number >= host.size()) return number;
+  const auto order = [&host](size_t i) {
+    const std::string& device = host[i].devices.front();
+    return std::make_tuple(host[i].amd ? "" : host[i].bus, device.size(), device, i);
+  };
+  uint32_t position = 0;
+  for (size_t i = 0; i < host.size(); ++i)
+    if (host[i].present() && order(i) < order(number)) ++position;
+  return position;
 }
 
 // Lists the directory again only if it has changed. A recent change does not count as known,
@@ -113,22 +186,40 @@ std::string gpu_type(const std::string& model) {
 
 std::vector<Gpu> find_gpus(const std::string& root) {
   std::vector<Gpu> gpus;
-  const std::string driver = root + "/proc/driver/nvidia/gpus";
+  const std::string driver = root + kNvidiaCards;
   for (const std::string& bus : entries(driver)) {
-    const std::string about = read_small_file(driver + "/" + bus + "/information");
-    if (value_of(about, "GPU Excluded:") == "Yes") continue;
+    const std::string about = read_small_file(driver + bus + "/information");
+    if (about.empty() || value_of(about, "GPU Excluded:") == "Yes") continue;
     const std::string device = "nvidia" + std::to_string(number_of(about, "Device Minor:"));
-    gpus.push_back({gpu_type(value_of(about, "Model:")), {device}, false, bus});
+    std::string uuid = value_of(about, "GPU UUID:");
+    if (uuid.find('?') != std::string::npos) uuid.clear();  // the card is not initialized
+    gpus.push_back({gpu_type(value_of(about, "Model:")), {device}, false, bus, uuid});
   }
   if (gpus.empty()) gpus = find_amd(root);
-  if (!gpus.empty()) return gpus;
+  if (!gpus.empty() || access(driver.c_str(), F_OK) == 0) return gpus;
   for (const std::string& name : entries(root + "/dev"))
     if (nvidia_number(name) >= 0) gpus.push_back({"", {name}});
   return gpus;
 }
 
+bool has_gpu_hardware(const std::string& root) {
+  if (access((root + kNvidiaCards).c_str(), F_OK) == 0) return true;
+  const std::string devices = root + "/sys/bus/pci/devices/";
+  const auto is_gpu = [&devices](const std::string& bus) {
+    // NVIDIA's 3D controllers, and AMD's accelerators and other display controllers.
+    const std::string kind = first_line_of(devices + bus + "/class").substr(0, 6);
+    if (kind != "0x0302" && kind != "0x1200" && kind != "0x0380") return false;
+    return first_line_of(devices + bus + "/vendor") == (kind == "0x0302" ? "0x10de" : "0x1002");
+  };
+  return !entries(devices, is_gpu).empty();
+}
+
+bool has_left_driver(const Gpu& gpu, const std::string& root) {
+  return !gpu.amd && !gpu.bus.empty() && access((root + kNvidiaCards + gpu.bus).c_str(), F_OK) != 0;
+}
+
 void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec) {
-  spec->amd_gpus = !host.empty() && host.front().amd;
+  spec->amd_gpus = !host.empty() && host.back().amd;
   std::vector<std::string>& all = spec->host_gpu_devices;
   for (const Gpu& gpu : host) all.insert(all.end(), gpu.devices.begin(), gpu.devices.end());
   std::vector<std::string>& own = spec->gpu_devices;
@@ -136,7 +227,10 @@ void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec) {
     const Gpu gpu = index < host.size() ? host[index] : Gpu{"", {"nvidia" + std::to_string(index)}};
     own.insert(own.end(), gpu.devices.begin(), gpu.devices.end());
     if (!gpu.uuid.empty()) spec->gpu_uuids.push_back(gpu.uuid);
+    spec->gpu_positions.push_back(position_among(host, index));
   }
+  if (spec->gpu_uuids.size() != spec->gpus.size()) spec->gpu_uuids.clear();
+  if (spec->gpu_positions == spec->gpus) spec->gpu_positions.clear();
 }
 
 std::vector<std::string> rules_against_gpus(const ShepherdSpec& spec, const std::string& dev) {
@@ -146,10 +240,8 @@ std::vector<std::string> rules_against_gpus(const ShepherdSpec& spec, const std:
   for (const std::string& name : spec.gpu_devices) closed.erase(name);
   std::vector<std::string> rules;
   for (const std::string& name : closed) {
-    struct stat st;
-    if (stat((dev + "/" + name).c_str(), &st) != 0 || !S_ISCHR(st.st_mode)) continue;
-    rules.push_back("c " + std::to_string(major(st.st_rdev)) + ":" +
-                    std::to_string(minor(st.st_rdev)) + " rwm");
+    const std::string numbers = device_numbers(dev, name);
+    if (!numbers.empty()) rules.push_back("c " + numbers + " rwm");
   }
   return rules;
 }
@@ -157,8 +249,9 @@ std::vector<std::string> rules_against_gpus(const ShepherdSpec& spec, const std:
 void tell_gpus(const ShepherdSpec& spec, bool ruled, std::vector<std::string>* env) {
   // Both vendors' libraries number only the GPUs that they can open.
   std::vector<std::string> numbers;
-  for (size_t i = 0; i < spec.gpus.size(); ++i)
-    numbers.push_back(std::to_string(ruled ? i : spec.gpus[i]));
+  const auto& positions = spec.gpu_positions.empty() ? spec.gpus : spec.gpu_positions;
+  for (size_t i = 0; i < positions.size(); ++i)
+    numbers.push_back(std::to_string(ruled ? i : positions[i]));
   const std::string list = joined(spec.gpu_uuids.empty() ? numbers : spec.gpu_uuids);
   if (spec.amd_gpus) {
     // HIP_VISIBLE_DEVICES would select again among these, so it stays unset.

@@ -12,22 +12,34 @@
 
 namespace xce::worker {
 
-// A GPU or a MIG instance. Jobs refer to it by its index in the host's list.
+// A card, or a MIG instance or partition of one. Its identity is its UUID and PCI address. Jobs
+// refer to it by a number that is tied to these (worker/agent/gpu_numbers.h).
 struct Gpu {
+  // kReplaced: its card now has other devices, as after a new MIG layout.
+  enum class State : uint8_t { kPresent, kMissing, kReplaced };
+
   std::string type;                  // "h100", "1g.10gb"; "" if unknown
   std::vector<std::string> devices;  // the files below /dev that it needs, the card's first
   bool amd = false;
-  std::string bus = {};   // PCI address, if NVIDIA's driver reports it
-  std::string uuid = {};  // only on a host with MIG instances
+  std::string bus = {};   // PCI address, if the driver reports it
+  std::string uuid = {};  // likewise
+  State state = State::kPresent;
+
+  bool present() const { return state == State::kPresent; }
+  bool is_mig_instance() const { return !amd && devices.size() > 1; }
 
   friend bool operator==(const Gpu& a, const Gpu& b) {
-    return std::tie(a.type, a.devices, a.amd, a.bus, a.uuid) ==
-           std::tie(b.type, b.devices, b.amd, b.bus, b.uuid);
+    return std::tie(a.type, a.devices, a.amd, a.bus, a.uuid, a.state) ==
+           std::tie(b.type, b.devices, b.amd, b.bus, b.uuid, b.state);
   }
 };
 // The cards that the drivers report, in the order in which the vendor's library numbers them.
 // `root` is prepended to /proc, /sys and /dev.
 std::vector<Gpu> find_gpus(const std::string& root = "");
+// Whether the host has NVIDIA's driver, or a data center GPU that may still lack its driver.
+bool has_gpu_hardware(const std::string& root);
+// Whether the driver no longer lists this NVIDIA card. It does not wait for a hung driver.
+bool has_left_driver(const Gpu& gpu, const std::string& root);
 // The type by which users ask for a model: "NVIDIA H100 80GB HBM3" is an "h100".
 std::string gpu_type(const std::string& model);
 
@@ -35,7 +47,8 @@ std::string gpu_type(const std::string& model);
 // which only a configured GPU can have, is taken to be /dev/nvidiaINDEX.
 void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec);
 
-// Rules for devices.deny, such as "c 195:1 rwm", for the GPUs in `dev` that the job does not have.
+// Rules for devices.deny, such as "c 195:1 rwm", for the GPUs that the job does not have. NVIDIA's
+// files in `dev` are created on first use, so they need not exist.
 std::vector<std::string> rules_against_gpus(const ShepherdSpec& spec,
                                             const std::string& dev = "/dev");
 

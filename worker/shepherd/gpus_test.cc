@@ -56,6 +56,36 @@ TEST_F(Machine, AmdsAreNodesBesideTheProcessors) {
   EXPECT_EQ(found(), "mi300x at dri/renderD128");
 }
 
+TEST_F(Machine, AllPartitionsOfAnAmdCardHaveOneType) {
+  const std::string nodes = "/sys/class/kfd/kfd/topology/nodes/";
+  file(nodes + "1/properties", "location_id 1280\ndrm_render_minor 128\nunique_id 7\n");
+  file(nodes + "2/properties", "location_id 1281\ndrm_render_minor 129\nunique_id 7\n");
+  file(nodes + "3/properties", "location_id 1536\ndrm_render_minor 136\nunique_id 255\n");
+  file("/sys/class/drm/renderD128/device/product_name", "AMD Instinct MI300X OAM\n");
+  file("/sys/class/drm/renderD128/device/current_compute_partition", "DPX\n");
+  file("/sys/class/drm/renderD136/device/product_name", "AMD Instinct MI300X OAM\n");
+  file("/sys/class/drm/renderD136/device/current_compute_partition", "SPX\n");
+  ASSERT_EQ(found(),
+            "mi300x_dpx at dri/renderD128, mi300x_dpx at dri/renderD129, mi300x at dri/renderD136");
+  const std::vector<Gpu> gpus = find_gpus(root_);
+  EXPECT_EQ(gpus[1].bus, "0000:05:00.1");
+  EXPECT_EQ(gpus[1].uuid, "");
+  EXPECT_EQ(gpus[2].uuid, "GPU-00000000000000ff");
+}
+
+TEST_F(Machine, ACardWithoutUuidOrDeviceFileIsStillToldApart) {
+  std::vector<Gpu> host = {Gpu{"", {"nvidia0"}}, Gpu{"", {"nvidia1"}}, Gpu{"", {"nvidia2"}}};
+  host[0].state = Gpu::State::kMissing;
+  ShepherdSpec spec;
+  spec.gpus = {2};
+  assign_gpus(host, &spec);
+  EXPECT_EQ(rules_against_gpus(spec, root_),
+            (std::vector<std::string>{"c 195:0 rwm", "c 195:1 rwm"}));
+  std::vector<std::string> env;
+  tell_gpus(spec, /*ruled=*/false, &env);
+  EXPECT_EQ(env.front(), "CUDA_VISIBLE_DEVICES=1");
+}
+
 TEST_F(Machine, WithoutWordsOfADriverDevicesAreCounted) {
   for (const char* name : {"nvidia0", "nvidia1", "nvidiactl", "nvidia-uvm"})
     file(std::string("/dev/") + name, "");

@@ -36,6 +36,7 @@
 #include "worker/shepherd/start_job.h"
 #include "worker/shepherd/status_file.h"
 #include "worker/shepherd/stop_notice.h"
+#include "worker/shepherd/survivors.h"
 #include "worker/shepherd/system_clocks.h"
 
 namespace xce::worker {
@@ -343,6 +344,12 @@ void Shepherd::describe_exit(const ShepherdSpec& spec, const Course& course, Sta
   tell_outcome(spec, course, *cgroup_, start_->stdout_file(), start_->stderr_file(), exit);
   if (exit->why == static_cast<uint32_t>(Why::kMemory) && spec.job.spec.step == nullptr)
     append_notice(spec, start_->stderr_file(), memory_notice(spec));
+  if (course.stuck) {
+    const CgroupName name = cgroup_name(data_dir_, dir_name_, spec);
+    const JobId job = spec.job.spec.step != nullptr ? spec.job.spec.step->job : spec.job.id;
+    record_survivors(data_dir_, dir_name_,
+                     {job, descendants(getpid()), spec.cgroups, name.job, name.step});
+  }
   completed_ = exit->outcome == "COMPLETED";
   cgroup_peak_kb_ = cgroup_->peak_memory_kb();
   exit->cpu_ms = static_cast<uint64_t>(children_cpu_us_ / 1000);
