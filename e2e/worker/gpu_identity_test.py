@@ -17,7 +17,7 @@ for card in {CARDS}/*/information; do
   device=/dev/nvidia$(sed -n 's/^Device Minor:\\s*//p' $card)
   cat $device 2>&1 | grep -q 'not permitted' || opened="$opened $(grep -o 'GPU-.*' $card)"
 done
-echo $XCE_GRES_GPU $CUDA_VISIBLE_DEVICES $opened
+echo $XCE_GRES_GPU $XCE_GPU_UUIDS $opened
 """
 # Runs each command that the test sends.
 SERVE = """

@@ -252,7 +252,13 @@ void tell_gpus(const ShepherdSpec& spec, bool ruled, std::vector<std::string>* e
   const auto& positions = spec.gpu_positions.empty() ? spec.gpus : spec.gpu_positions;
   for (size_t i = 0; i < positions.size(); ++i)
     numbers.push_back(std::to_string(ruled ? i : positions[i]));
-  const std::string list = joined(spec.gpu_uuids.empty() ? numbers : spec.gpu_uuids);
+  if (!spec.gpu_uuids.empty()) env->push_back("XCE_GPU_UUIDS=" + joined(spec.gpu_uuids));
+  // Many programs expect numbers, but a number cannot name a MIG instance.
+  const bool has_instances =
+      std::any_of(spec.host_gpu_devices.begin(), spec.host_gpu_devices.end(),
+                  [](const std::string& name) { return name.rfind("nvidia-caps/", 0) == 0; });
+  const std::string list =
+      joined(has_instances && !spec.gpu_uuids.empty() ? spec.gpu_uuids : numbers);
   if (spec.amd_gpus) {
     // HIP_VISIBLE_DEVICES would select again among these, so it stays unset.
     env->push_back("ROCR_VISIBLE_DEVICES=" + list);
