@@ -42,8 +42,11 @@ EventPtr with_alloc(const Event& digest, const Alloc& alloc) {
 // What an event takes in the ring.
 int64_t memory_of(const Event& event) {
   int64_t n = static_cast<int64_t>(sizeof(Event)) + 96;
+  if (const Host* host = std::get_if<Host>(&event))
+    n += static_cast<int64_t>(host->completing.size() * sizeof(CompletingJob));
   const Job* job = std::get_if<Job>(&event);
   if (job == nullptr) return n;
+  n += static_cast<int64_t>(job->attempts->earlier.size() * sizeof(Attempt));
   const auto add_text = [&n](const char*, const auto& field) {
     if constexpr (std::is_same_v<std::decay_t<decltype(plain(field))>, std::string>)
       if (plain(field).capacity() > 15) n += static_cast<int64_t>(plain(field).capacity()) + 16;
