@@ -102,6 +102,19 @@ TEST_F(ChargedTime, LoweringTheTimeLimitRefundsNothing) {
   EXPECT_EQ(used_s(), 500u);
 }
 
+TEST_F(ChargedTime, LoweringTheTimeLimitRefundsNothingOfALostAttempt) {
+  const JobId id = place(1000);
+  report_start(id);
+  c.pass(500'000);
+  JobControl shorter{{id}, JobAction::kModify};
+  shorter.modify_mask = bit_of(JobChange::time_limit_s);
+  shorter.modify.time_limit_s = 1;
+  EXPECT_EQ(c.run(alice(), shorter).status, 0);
+  c.end(id, JobState::kLost);
+  EXPECT_EQ(used_s(), 500u);
+  EXPECT_EQ(used_seconds(row().used, "cpu"), 500u);
+}
+
 TEST_F(ChargedTime, TheLedgerHasEveryAttemptAndTheWorkThatWasLost) {
   const JobId id = c.start(AttemptCluster::job_with(true), {"n1"});
   c.pass(30'000);

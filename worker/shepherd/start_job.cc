@@ -102,12 +102,27 @@ CodedText exec_error(const ShepherdSpec& spec, const std::string& program, int e
 // Whether an environment entry is one that the shepherd sets.
 bool is_ours(const std::string& entry) {
   const std::string name = entry.substr(0, entry.find('='));
-  for (const char* own :
-       {"XCE_JOB_ID", "XCE_ARRAY_ID", "XCE_ARRAY_INDEX", "XCE_JOB_NAME", "XCE_HOST", "XCE_CPUS",
-        "XCE_CLUSTER_ID",
-        "XCE_NODELIST", "XCE_ATTEMPT", "XCE_STEP_ID", "XCE_HOST_INDEX", "CUDA_VISIBLE_DEVICES",
-        "CUDA_DEVICE_ORDER", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES", "XCE_GPU_UUIDS", "XCE_STEP_TASKS",
-        "XCE_STEP_CYCLIC", "XCE_CORES", "XCE_CHECKPOINT", kMarkVariable}) {
+  for (const char* own : {"XCE_JOB_ID",
+                          "XCE_ARRAY_ID",
+                          "XCE_ARRAY_INDEX",
+                          "XCE_JOB_NAME",
+                          "XCE_HOST",
+                          "XCE_CPUS",
+                          "XCE_CLUSTER_ID",
+                          "XCE_NODELIST",
+                          "XCE_ATTEMPT",
+                          "XCE_STEP_ID",
+                          "XCE_HOST_INDEX",
+                          "CUDA_VISIBLE_DEVICES",
+                          "CUDA_DEVICE_ORDER",
+                          "ROCR_VISIBLE_DEVICES",
+                          "HIP_VISIBLE_DEVICES",
+                          "XCE_GPU_UUIDS",
+                          "XCE_STEP_TASKS",
+                          "XCE_STEP_CYCLIC",
+                          "XCE_CORES",
+                          "XCE_CHECKPOINT",
+                          kMarkVariable}) {
     if (name == own) return true;
   }
   return false;

@@ -169,7 +169,8 @@ Settings settings_of(const Plan& plan, const Variables& variable, size_t task) {
                   {"XCE_LOCAL_RANK", local},
                   {"XCE_TASKS", tasks},
                   {"XCE_HOST_INDEX", place}};
-  for (const char* name : {"CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "SLURM_STEP_GPUS", "XCE_GPU_UUIDS"}) {
+  for (const char* name :
+       {"CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "SLURM_STEP_GPUS", "XCE_GPU_UUIDS"}) {
     if ((plan.gpus != 0 || plan.gpu_binding.binds()) && variable(name) != nullptr)
       out.emplace_back(name, gpus_of_task(plan, variable(name), task));
   }

@@ -242,6 +242,7 @@ Verdict modify(const Request& request, const Tasks& of) {
     if (Result r = check_size_with(of.job, spec); r.status) return refused(r);
   }
   Job& job = own(request, of);
+  if (mask & kTimeLimit) keep_charge_so_far(request.context, job);
   request.context.tables.jobs.set_spec(job, std::move(spec));
   if (request.follows(rule::kCheckDecisions)) ++job.version;
   if (mask & bit_of(JobChange::dependencies))

@@ -38,8 +38,9 @@ int64_t charged_seconds(const ApplyContext& context, const Job& job, bool lost, 
   const int64_t held_s = meter.seconds_until(ledger_time(context.now_ms));
   if (job.spec.time_limit_s == 0) return held_s;
   const int64_t grace_s = job.spec.recovery->grace_s;
-  const int64_t allowed_s = std::max<int64_t>(
-      job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS), meter.earlier_s);
+  const int64_t allowed_s =
+      std::max<int64_t>(job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS),
+                        meter.seconds_until(meter.spans.back().from));
   if (lost || held_s <= allowed_s) return std::min(held_s, allowed_s);
   const int64_t ran_s =
       meter.seconds_until(ledger_time(last_known_end_ms(context.tables.jobs, job, end_ms)));
@@ -190,6 +191,17 @@ void pause_charge(ApplyContext& context, const Job& job) {
 void resume_charge(ApplyContext& context, const Job& job) {
   if (is_metered(context.tables, job))
     context.tables.ledger.resume(job.id, ledger_time(context.now_ms));
+}
+
+void keep_charge_so_far(ApplyContext& context, const Job& job) {
+  if (!is_metered(context.tables, job)) return;
+  const LedgerMeter& meter = context.tables.ledger.meters().at(job.id);
+  const bool paused = meter.paused();
+  const int64_t limit_s = job.spec.time_limit_s;
+  if (limit_s != 0 && meter.seconds_until(ledger_time(context.now_ms)) > limit_s) return;
+  pause_charge(context, job);  // charged_seconds() shortens only the last span
+  resume_charge(context, job);
+  if (paused) pause_charge(context, job);
 }
 
 void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec) {

@@ -35,6 +35,9 @@ void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int
 void pause_charge(ApplyContext& context, const Job& job);
 void resume_charge(ApplyContext& context, const Job& job);
 
+// Call before a running job's time limit changes, so that a lower limit cannot reduce its bill.
+void keep_charge_so_far(ApplyContext& context, const Job& job);
+
 // Call when a running job may cost more than the scheduler has reserved for it. Any start that the
 // scheduler has decided under the job's budgets, and that is not applied yet, becomes stale.
 void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec);
