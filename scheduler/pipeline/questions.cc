@@ -61,13 +61,23 @@ void Questions::run() {
   while (!waiting_.closed()) {
     const std::optional<SchedAdmin> question = waiting_.get(std::chrono::seconds(1));
     if (!question) continue;
-    const auto began = std::chrono::steady_clock::now();
-    OutputChunk reply;
-    reply.query_id = question->query_id;
-    answer(question->command, &reply);
-    link_->answer_output(reply);
-    const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
-    std::this_thread::sleep_for(std::min<std::chrono::nanoseconds>(kRest * took, kLongestRest));
+    // Equal questions share an answer, or many sshare commands at once would all time out.
+    std::map<std::string, std::vector<uint64_t>> asked{{question->command, {question->query_id}}};
+    for (size_t left = waiting_.size(); left > 0; --left)
+      if (const auto next = waiting_.get(std::chrono::seconds(0)))
+        asked[next->command].push_back(next->query_id);
+    for (const auto& [command, ids] : asked) {
+      if (waiting_.closed()) return;
+      const auto began = std::chrono::steady_clock::now();
+      OutputChunk reply;
+      answer(command, &reply);
+      const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
+      for (const uint64_t id : ids) {
+        reply.query_id = id;
+        link_->answer_output(reply);
+      }
+      std::this_thread::sleep_for(std::min<std::chrono::nanoseconds>(kRest * took, kLongestRest));
+    }
   }
 }
 
