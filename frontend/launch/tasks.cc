@@ -155,6 +155,7 @@ class TaskRunner {
   std::string step_name_;                // "StepId=17.2"
   bool awaits_others_ = false;           // kill_at_ms_ comes from TaskRun::wait_s
   int code_ = 0, interrupts_ = 0;
+  int abort_code_ = 0;  // of the first MPI_Abort; it overrides the codes of the tasks that it kills
   bool ending_ = false, output_failed_ = false, failure_noted_ = false;
   bool job_interrupted_ = false;  // the controllers stop the step in order to restart its job
   bool got_sigterm_ = false, has_grace_ = false;
@@ -198,6 +199,8 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
   body.args = std::move(args);
   std::vector<std::string> env = body.env;
   env.push_back(StrCat(stream::kStepLink, "=", to_text(hub_->meeting())));
+  // Not an option, which an older xce_step would refuse.
+  if (run_.mpi == "pmi") env.emplace_back("XCE_PMI_REQUESTED=1");
   if (run_.job && run_.job->spec.options->slurm) add_launch_variables(hub_->meeting(), &env);
   if (const char* term = std::getenv("TERM"); run_.pty && term != nullptr)
     env.push_back(StrCat("TERM=", term));  // which colours and keys it has
@@ -383,7 +386,7 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
       return ended(message.rank, WEXITSTATUS(status), 0, "");
     case Message::kAbort:
       note_failure(message.rank, status & 0xff, 0);
-      code_ = std::max(code_, status & 0xff);
+      if (abort_code_ == 0) abort_code_ = status & 0xff;
       return end_all();
     case Message::kGather: return gather(host, message);
     default: return;  // of a newer version
@@ -635,7 +638,7 @@ absl::StatusOr<int> TaskRunner::run() {
   for (const TaskEnd& end : untold_) tell_(end);
   await_stop_of_script(job, &signals);
   if (!status_.ok()) return status_;
-  return code_;
+  return abort_code_ != 0 ? abort_code_ : code_;
 }
 
 }  // namespace

@@ -59,6 +59,8 @@ absl::Status read_option(const std::string& option, Plan* plan) {
     (name == "--gpu-bind" ? plan->gpu_binding : plan->cpu_binding) = *binding;
   } else if (option == "--keep-sizes") {
     plan->keep_sizes = true;
+  } else if (option == "--remap-root") {
+    plan->remap_root = true;
   } else if (option == "--hold") {
     plan->hold = true;
   } else if (option == "--label") {
@@ -148,8 +150,10 @@ absl::StatusOr<Plan> read_plan(const std::vector<std::string>& arguments,
   plan.name = StrCat(text_of(variable, "XCE_JOB_ID"), ".", id);
   plan.cores = read_cores(text_of(variable, "XCE_CORES"));
   // Without the command that started them, the hosts have no way to one another. One task needs
-  // nobody, and a program that it starts without the socket of PMI would miss that.
-  const bool alone = plan.mpi == Plan::kPmi && plan.layout.tasks() == 1;
+  // nobody, and a program that it starts without the socket of PMI would miss that. But libpmi2
+  // needs the socket even then, so a user can ask for it.
+  const bool alone = plan.mpi == Plan::kPmi && plan.layout.tasks() == 1 &&
+                     variable("XCE_PMI_REQUESTED") == nullptr;
   if (alone || (!plan.meeting && plan.hosts.size() > 1)) plan.mpi = Plan::kNone;
   return plan;
 }

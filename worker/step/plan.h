@@ -33,6 +33,7 @@ struct Plan {
   std::string limits;          // of each task: see resource_limits.h
   std::string prolog, epilog;  // of each task: see task_scripts.h
   bool keep_sizes = false;     // SLURM_NTASKS and SLURM_NNODES stay those of the job
+  bool remap_root = false;     // the tasks have user and group ID 0 in their containers
   std::vector<std::string> command;
 
   stream::Layout layout{{1}, false};
@@ -58,7 +59,8 @@ Settings settings_of(const Plan& plan, const Variables& variable, size_t task);
 // What it must not find there.
 inline constexpr const char* kOwnVariables[] = {
     stream::kStepLink, stream::kHoldLink, "XCE_STEP_TASKS", "XCE_STEP_CYCLIC",
-    "XCE_CORES",       "PMI_FD",          "PMI_RANK",       "PMI_SIZE"};
+    "XCE_CORES",       "PMI_FD",          "PMI_RANK",       "PMI_SIZE",
+    "XCE_PMI_REQUESTED"};
 
 }  // namespace xce::worker
 

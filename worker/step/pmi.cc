@@ -36,6 +36,8 @@ Pmi::Pmi(std::string name, uint32_t size, std::string_view mapping)
 
 std::string Pmi::answer(std::string_view line) {
   const std::string_view command = field(line, "cmd");
+  if (command == "init" && field(line, "pmi_version") == "2")  // continues in pmi2.h
+    return "cmd=response_to_init pmi_version=2 pmi_subversion=0 rc=0\n";
   if (command == "init") return "cmd=response_to_init pmi_version=1 pmi_subversion=1 rc=0\n";
   if (command == "get_maxes")
     return StrCat("cmd=maxes rc=0 kvsname_max=256 keylen_max=", kMaxKey, " vallen_max=", kMaxValue,

@@ -1,4 +1,5 @@
-// The loadable part: a server of OpenPMIx for the tasks of one host.
+// The loadable part: a server of OpenPMIx for the tasks of one host. It runs with the host's
+// library, which may be older than the headers. Avoid their macros, which call newer functions.
 #include "worker/step/pmix.h"
 
 #include <pmix.h>
@@ -7,8 +8,13 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cstdio>
 #include <cstring>
+#include <deque>
 #include <filesystem>
+#include <future>
+#include <map>
 #include <mutex>
 #include <utility>
 
@@ -21,18 +27,52 @@ namespace {
 class Server;
 Server* server = nullptr;  // the library has one a process, and so have its calls
 
+constexpr std::pair<int, int> kOldestLibrary = {3, 2};
+
+// Attributes for the library, and the memory that they point to.
 struct Infos {
-  template <typename T>
-  void add(const char* key, const T* value, pmix_data_type_t type) {
-    PMIX_INFO_LOAD(&all.emplace_back(), key, value, type);
+  pmix_value_t& add_value(const char* key, pmix_data_type_t type) {
+    pmix_info_t& info = all.emplace_back();
+    std::string_view(key).copy(info.key, PMIX_MAX_KEYLEN);
+    info.value.type = type;
+    return info.value;
   }
-  void add(const char* key, uint32_t number) { add(key, &number, PMIX_UINT32); }
-  void add(const char* key, const std::string& text) { add(key, text.c_str(), PMIX_STRING); }
-  ~Infos() {
-    for (pmix_info_t& info : all) PMIX_INFO_DESTRUCT(&info);
+  void add(const char* key, uint32_t number) { add_value(key, PMIX_UINT32).data.uint32 = number; }
+  void add(const char* key, const std::string& text) {
+    add_value(key, PMIX_STRING).data.string = texts.emplace_back(text).data();
   }
   std::vector<pmix_info_t> all;
+  std::deque<std::string> texts;
 };
+
+// Calls a function that ends with a callback and its argument, and waits for the result.
+template <typename Function, typename... Arguments>
+pmix_status_t call_and_wait(Function function, Arguments... arguments) {
+  using Result = std::promise<pmix_status_t>;
+  const pmix_op_cbfunc_t done = [](pmix_status_t status, void* result) {
+    Result(std::move(*static_cast<Result*>(result))).set_value(status);
+  };
+  Result result;
+  std::future<pmix_status_t> future = result.get_future();
+  const pmix_status_t status = function(arguments..., done, &result);
+  if (status == PMIX_SUCCESS) return future.get();
+  return status == PMIX_OPERATION_SUCCEEDED ? PMIX_SUCCESS : status;
+}
+
+// `version` is such as "3.2.3" or "OpenPMIx 4.2.2 (...)".
+bool is_too_old(const char* version) {
+  std::pair<int, int> number;
+  const char* const digits = version + std::strcspn(version, "0123456789");
+  return std::sscanf(digits, "%d.%d", &number.first, &number.second) == 2 &&
+         number < kOldestLibrary;
+}
+
+// FNV-1a, which gives the same result on every host.
+uint64_t stable_hash(const std::string& text) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const unsigned char byte : text) hash = (hash ^ byte) * 0x100000001b3;
+  return hash;
+}
 
 class Server final : public PmixServer {
  public:
@@ -52,20 +92,22 @@ class Server final : public PmixServer {
   int fd() const override { return fd_; }
   std::optional<std::string> take_part() override;
   void all_met(std::string_view parts) override;
-  bool take_abort() override {
+  std::optional<Abort> take_abort() override {
     const std::lock_guard<std::mutex> lock(mutex_);
-    return std::exchange(aborted_, false);
+    return std::exchange(aborted_, std::nullopt);
   }
 
   // On the library's thread.
   pmix_status_t fence(const char* data, size_t size, pmix_modex_cbfunc_t go_on, void* cookie);
-  void abort();
+  void abort(Abort request);
+  size_t next_context_id(const char* group, const std::vector<pmix_proc_t>& members);
 
  private:
   pmix_status_t register_step();
   pmix_proc_t name_of(uint32_t rank) const {
-    pmix_proc_t proc;
-    PMIX_LOAD_PROCID(&proc, name_.c_str(), rank);
+    pmix_proc_t proc{};
+    name_.copy(proc.nspace, PMIX_MAX_NSLEN);
+    proc.rank = rank;
     return proc;
   }
 
@@ -74,11 +116,12 @@ class Server final : public PmixServer {
   const std::string name_ = absl::StrCat("xce.", plan_.name);
   std::string dir_;
   bool open_ = false;
-  std::mutex mutex_;  // guards the four below
+  std::map<uint64_t, uint64_t> groups_;  // times constructed, by hash; for the library's thread
+  std::mutex mutex_;                     // guards the four below
   std::optional<std::string> part_;
   pmix_modex_cbfunc_t go_on_ = nullptr;  // of the fence that waits
   void* cookie_ = nullptr;
-  bool aborted_ = false;
+  std::optional<Abort> aborted_;
 };
 
 pmix_status_t on_fence(const pmix_proc_t procs[], size_t count, const pmix_info_t*, size_t,
@@ -90,10 +133,43 @@ pmix_status_t on_fence(const pmix_proc_t procs[], size_t count, const pmix_info_
   return status;
 }
 
-pmix_status_t on_abort(const pmix_proc_t*, void*, int, const char*, pmix_proc_t*, size_t,
-                       pmix_op_cbfunc_t, void*) {
-  server->abort();
-  return PMIX_OPERATION_SUCCEEDED;
+pmix_status_t on_abort(const pmix_proc_t* task, void*, int code, const char*, pmix_proc_t*, size_t,
+                       pmix_op_cbfunc_t done, void* cookie) {
+  server->abort({task->rank, code});
+  if (done != nullptr) done(PMIX_SUCCESS, cookie);
+  return PMIX_SUCCESS;
+}
+
+// Open MPI's Sessions construct a group to get the ID of a new communicator. Every host computes
+// the same ID, so a group waits only for its members on this host, and exchanges no data.
+pmix_status_t on_group(pmix_group_operation_t operation, char group[], const pmix_proc_t procs[],
+                       size_t count, const pmix_info_t*, size_t, pmix_info_cbfunc_t done,
+                       void* cookie) {
+  struct Answer {
+    Infos infos;
+    std::vector<pmix_proc_t> members;
+    pmix_data_array_t array;
+  };
+  auto* const answer = new Answer{{}, {procs, procs + count}, {}};
+  Infos& infos = answer->infos;
+  if (operation == PMIX_GROUP_CONSTRUCT) {
+    answer->array = {PMIX_PROC, count, answer->members.data()};
+    infos.add_value(PMIX_GROUP_MEMBERSHIP, PMIX_DATA_ARRAY).data.darray = &answer->array;
+    infos.add_value(PMIX_GROUP_CONTEXT_ID, PMIX_SIZE).data.size =
+        server->next_context_id(group, answer->members);
+  }
+  const pmix_release_cbfunc_t release = [](void* kept) { delete static_cast<Answer*>(kept); };
+  done(PMIX_SUCCESS, infos.all.data(), infos.all.size(), cookie, release, answer);
+  return PMIX_SUCCESS;
+}
+
+size_t Server::next_context_id(const char* group, const std::vector<pmix_proc_t>& members) {
+  std::vector<pmix_rank_t> ranks;
+  ranks.reserve(members.size());
+  for (const pmix_proc_t& member : members) ranks.push_back(member.rank);
+  std::sort(ranks.begin(), ranks.end());
+  const std::string identity = absl::StrCat(absl::StrJoin(ranks, ","), " ", group);
+  return stable_hash(absl::StrCat(++groups_[stable_hash(identity)], " ", identity)) >> 1;
 }
 
 pmix_status_t Server::fence(const char* data, size_t size, pmix_modex_cbfunc_t go_on,
@@ -107,9 +183,9 @@ pmix_status_t Server::fence(const char* data, size_t size, pmix_modex_cbfunc_t g
   return PMIX_SUCCESS;
 }
 
-void Server::abort() {
+void Server::abort(Abort request) {
   const std::lock_guard<std::mutex> lock(mutex_);
-  aborted_ = true;
+  if (!aborted_) aborted_ = request;
   (void)eventfd_write(fd_, 1);
 }
 
@@ -136,6 +212,10 @@ void Server::all_met(std::string_view parts) {
 }
 
 std::string Server::open() {
+  if (const char* const version = PMIx_Get_version(); is_too_old(version)) {
+    return absl::StrCat("--mpi=pmix needs PMIx ", kOldestLibrary.first, ".", kOldestLibrary.second,
+                        " or later, but this host has ", version, "; use mpirun instead");
+  }
   const char* const base = getenv("TMPDIR");
   dir_ = absl::StrCat(base == nullptr ? "/tmp" : base, "/xce-pmix-XXXXXX");
   if (mkdtemp(dir_.data()) == nullptr) {
@@ -145,8 +225,10 @@ std::string Server::open() {
   pmix_server_module_t calls{};
   calls.fence_nb = on_fence;
   calls.abort = on_abort;
+  calls.group = on_group;
   Infos infos;
   infos.add(PMIX_SERVER_TMPDIR, dir_);
+  infos.add(PMIX_HOSTNAME, plan_.hosts[plan_.place]);  // may differ from the machine's name
   pmix_status_t status = PMIx_server_init(&calls, infos.all.data(), infos.all.size());
   open_ = status == PMIX_SUCCESS;
   if (open_) status = register_step();
@@ -157,15 +239,10 @@ pmix_status_t Server::register_step() {
   std::vector<std::string> ranks;  // of each host
   for (uint32_t host = 0; host < plan_.layout.hosts(); ++host)
     ranks.push_back(absl::StrJoin(plan_.layout.ranks(host), ","));
-  char *hosts = nullptr, *tasks = nullptr;
-  pmix_status_t status = PMIx_generate_regex(absl::StrJoin(plan_.hosts, ",").c_str(), &hosts);
-  if (status == PMIX_SUCCESS) status = PMIx_generate_ppn(absl::StrJoin(ranks, ";").c_str(), &tasks);
-  if (status != PMIX_SUCCESS) return status;
   Infos infos;
-  infos.add(PMIX_NODE_MAP, hosts, PMIX_REGEX);
-  infos.add(PMIX_PROC_MAP, tasks, PMIX_REGEX);
-  free(hosts);
-  free(tasks);
+  // Every version reads this notation. PMIx_generate_regex() can return binary data without a size.
+  infos.add(PMIX_NODE_MAP, absl::StrCat("pmix[", absl::StrJoin(plan_.hosts, ","), "]"));
+  infos.add(PMIX_PROC_MAP, absl::StrCat("pmix[", absl::StrJoin(ranks, ";"), "]"));
   infos.add(PMIX_JOBID, name_);
   infos.add(PMIX_UNIV_SIZE, plan_.layout.tasks());
   infos.add(PMIX_JOB_SIZE, plan_.layout.tasks());
@@ -175,14 +252,18 @@ pmix_status_t Server::register_step() {
   infos.add(PMIX_LOCAL_PEERS, ranks[plan_.place]);
   infos.add(PMIX_NODEID, plan_.place);
   const int here = static_cast<int>(plan_.ranks().size());
-  status = PMIx_server_register_nspace(name_.c_str(), here, infos.all.data(), infos.all.size(),
-                                       nullptr, nullptr);
+  const pmix_proc_t step = name_of(PMIX_RANK_WILDCARD);
+  pmix_status_t status = call_and_wait(PMIx_server_register_nspace, step.nspace, here,
+                                       infos.all.data(), infos.all.size());
+  // A client presents the IDs that it has in its own user namespace.
+  const uid_t user = plan_.remap_root ? 0 : getuid();
+  const gid_t group = plan_.remap_root ? 0 : getgid();
   for (const uint32_t rank : plan_.ranks()) {
-    if (status != PMIX_SUCCESS && status != PMIX_OPERATION_SUCCEEDED) return status;
+    if (status != PMIX_SUCCESS) break;
     const pmix_proc_t proc = name_of(rank);
-    status = PMIx_server_register_client(&proc, getuid(), getgid(), nullptr, nullptr, nullptr);
+    status = call_and_wait(PMIx_server_register_client, &proc, user, group, nullptr);
   }
-  return status == PMIX_OPERATION_SUCCEEDED ? PMIX_SUCCESS : status;
+  return status;
 }
 
 std::vector<std::string> Server::variables(size_t task) {

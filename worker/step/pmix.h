@@ -3,6 +3,7 @@
 #ifndef XCE_WORKER_STEP_PMIX_H_
 #define XCE_WORKER_STEP_PMIX_H_
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,15 +16,20 @@ namespace xce::worker {
 
 class PmixServer {
  public:
+  struct Abort {
+    uint32_t rank = 0;
+    int code = 0;
+  };
+
   virtual ~PmixServer() = default;
   // What the n-th task here finds in its environment, "KEY=VALUE".
   virtual std::vector<std::string> variables(size_t task) = 0;
-  // Readable when one of the next two has something.
+  // Readable when one of the next two has something. take_part() resets it, so call that first.
   virtual int fd() const = 0;
   // All tasks here wait for those of the other hosts, and tell them this. Once.
   virtual std::optional<std::string> take_part() = 0;
   // A task asks that all end. Told once.
-  virtual bool take_abort() = 0;
+  virtual std::optional<Abort> take_abort() = 0;
   // What all hosts have told. The tasks go on.
   virtual void all_met(std::string_view parts) = 0;
 };

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "libxce/stream/messages.h"
 #include "libxce/stream/turn.h"
 #include "worker/step/pmi.h"
+#include "worker/step/pmi2.h"
 #include "worker/step/pmix.h"
 #include "worker/step/task.h"
 #include "worker/step/uplink.h"
@@ -64,6 +66,8 @@ class Step {
   void obey(const Message& message);
   void signal_all(int number);
   void listen_to_pmi(Task* task, uint32_t rank);
+  void send_replies(const Pmi2::Replies& replies);
+  void finish_pmi2_abort();
   void listen_to_pmix();
   void abort(uint32_t rank, int code);
   // All tasks here wait for those of the other hosts.
@@ -86,6 +90,10 @@ class Step {
   bool sent_sigkill_ = false;
   stream::Labels labels_;
   Pmi pmi_;
+  Pmi2 pmi2_;
+  size_t aborting_task_ = 0;  // see finish_pmi2_abort()
+  int64_t abort_at_ms_ = kNever;
+  std::optional<int> abort_code_;  // of the first abort on this host
   std::unique_ptr<PmixServer> pmix_;
   bool meeting_ = false;  // this host's part was sent
   std::string parts_;     // of all hosts, as far as they have come
@@ -96,7 +104,8 @@ Step::Step(const Plan& plan)
       ranks_(plan.ranks()),
       tasks_(ranks_.size()),
       labels_(plan.layout.tasks()),
-      pmi_(plan.name, plan.layout.tasks(), plan.layout.process_mapping()) {
+      pmi_(plan.name, plan.layout.tasks(), plan.layout.process_mapping()),
+      pmi2_(plan.name, plan.layout.tasks(), plan.layout.process_mapping()) {
   if (plan.meeting)
     uplink_ = std::make_unique<Uplink>(*plan.meeting, plan.place, plan.layout.hosts());
 }
@@ -167,6 +176,8 @@ void Step::tell_ends() {
       for (int n = 0; n < kLastPieces && task.read_output(stream, take_it);) ++n;
       if (!uplink_) write_all(static_cast<int>(stream), labels_.rest(ranks_[i], stream));
     }
+    if (task.pmi_fd() >= 0) listen_to_pmi(&task, ranks_[i]);  // it may have aborted
+    finish_pmi2_abort();
     task.told = true;
     ++told_;
     const int severity = severity_of(task.status(), plan_.slurm, sent_sigkill_);
@@ -204,20 +215,45 @@ void Step::obey(const Message& message) {
 }
 
 void Step::listen_to_pmi(Task* task, uint32_t rank) {
-  for (const std::string& line : task->read_pmi()) {
-    const std::string answer = pmi_.answer(line);
-    if (!answer.empty()) task->write_pmi(answer);
+  for (const std::string& message : task->read_pmi()) {
+    if (is_pmi2(message)) {
+      send_replies(pmi2_.answer(rank, message));
+    } else if (const std::string answer = pmi_.answer(message); !answer.empty()) {
+      task->write_pmi(answer);
+    }
   }
   if (const auto code = pmi_.take_abort()) abort(rank, *code);
+  if (pmi2_.take_abort() && abort_at_ms_ == kNever) {
+    aborting_task_ = static_cast<size_t>(task - tasks_.data());
+    abort_at_ms_ = steady_ms() + kKillWaitMs;
+  }
   if (!meeting_ && pmi_.at_barrier() == tasks_.size()) meet(pmi_.take_part());
+  if (!meeting_ && pmi2_.at_barrier() == tasks_.size()) meet(pmi2_.take_part());
+}
+
+void Step::send_replies(const Pmi2::Replies& replies) {
+  for (const Pmi2::Reply& reply : replies) {
+    const auto task = std::find(ranks_.begin(), ranks_.end(), reply.rank) - ranks_.begin();
+    tasks_[static_cast<size_t>(task)].write_pmi(reply.bytes);
+  }
+}
+
+// A PMI-2 client does not send the code of its abort, but exits with it. So the abort takes effect
+// when that task has exited, or after a timeout.
+void Step::finish_pmi2_abort() {
+  const Task& task = tasks_[aborting_task_];
+  if (abort_at_ms_ == kNever || (!task.has_ended() && steady_ms() < abort_at_ms_)) return;
+  abort_at_ms_ = kNever;
+  abort(ranks_[aborting_task_], std::max(code_of(task.status()), 1));
 }
 
 void Step::listen_to_pmix() {
-  if (pmix_->take_abort()) abort(ranks_[0], 1);
   if (const auto part = pmix_->take_part()) meet(*part);
+  if (const auto request = pmix_->take_abort()) abort(request->rank, request->code);
 }
 
 void Step::abort(uint32_t rank, int code) {
+  if (!abort_code_) abort_code_ = code & 0xff;
   if (!uplink_) return signal_all(SIGTERM);
   uplink_->link().send(stream::encode({Message::kAbort, rank, static_cast<uint32_t>(code), ""}));
 }
@@ -233,6 +269,7 @@ void Step::meet(std::string_view part) {
 void Step::all_met(std::string_view parts) {
   meeting_ = false;
   if (pmix_) return pmix_->all_met(parts);
+  if (pmi2_.at_barrier() != 0) return send_replies(pmi2_.open_barrier(parts));
   pmi_.open_barrier(parts);
   for (const Task& task : tasks_) task.write_pmi(Pmi::kBarrierOpen);
 }
@@ -251,8 +288,9 @@ int Step::run() {
     turn.add(signal_fd_, POLLIN, [this] { reap(); });
     if (pmix_) turn.add(pmix_->fd(), POLLIN, [this] { listen_to_pmix(); });
     for (size_t i = 0; i < tasks_.size(); ++i) wait_for(&tasks_[i], ranks_[i], &turn);
-    turn.until(kill_at_ms_);
+    turn.until(std::min(kill_at_ms_, abort_at_ms_));
     turn.run();
+    finish_pmi2_abort();
     for (const std::string& bytes : std::exchange(messages, {}))
       if (const auto message = stream::decode(bytes)) obey(*message);
     if (uplink_)
@@ -271,7 +309,9 @@ int Step::run() {
   // The command exits when its connections close, and its job may then end and kill this step. By
   // that time, the exit status of this process must be final.
   if (uplink_) uplink_->close_at_exit();
-  return worst_;
+  // A SIGKILL is kept: see severity_of().
+  const bool aborted = abort_code_.value_or(0) != 0 && code_of(worst_) != 128 + SIGKILL;
+  return aborted ? *abort_code_ << 8 : worst_;
 }
 
 // What an allocation has, and not only its first host.

@@ -19,12 +19,12 @@
 #include "libxce/base/resource_limits.h"
 #include "libxce/stream/messages.h"
 #include "worker/shepherd/container_signals.h"
+#include "worker/step/pmi2.h"
 #include "worker/step/task_scripts.h"
 
 namespace xce::worker {
 namespace {
 
-constexpr size_t kMaxPmiLine = 4096;
 constexpr char kEndOfInput = 4;  // Ctrl-D
 
 void drop(int* fd) {
@@ -206,17 +206,16 @@ bool Task::read_output(uint32_t stream, const Take& take) {
 }
 
 std::vector<std::string> Task::read_pmi() {
-  std::vector<std::string> lines;
-  char buffer[kMaxPmiLine];
+  std::vector<std::string> messages;
+  char buffer[kMaxPmiMessageBytes];
   const ssize_t n = read(pmi_, buffer, sizeof buffer);
-  if (n < 0 && (errno == EAGAIN || errno == EINTR)) return lines;
-  if (n > 0) pmi_line_.append(buffer, static_cast<size_t>(n));
-  for (size_t end; (end = pmi_line_.find('\n')) != std::string::npos;) {
-    lines.push_back(pmi_line_.substr(0, end));
-    pmi_line_.erase(0, end + 1);
-  }
-  if (n <= 0 || pmi_line_.size() > kMaxPmiLine) drop(&pmi_);
-  return lines;
+  if (n < 0 && (errno == EAGAIN || errno == EINTR)) return messages;
+  if (n > 0) pmi_input_.append(buffer, static_cast<size_t>(n));
+  std::string_view rest = pmi_input_;
+  while (const auto message = take_pmi_message(&rest)) messages.emplace_back(*message);
+  pmi_input_.erase(0, pmi_input_.size() - rest.size());
+  if (n <= 0 || pmi_input_.size() > kMaxPmiMessageBytes) drop(&pmi_);
+  return messages;
 }
 
 // It has asked for this answer, so that there is room for it.

@@ -48,7 +48,7 @@ class Task {
 
   // The task's end of PMI, with Plan::kPmi.
   int pmi_fd() const { return pmi_; }
-  // Its next lines, without their ends. What it sends that is no line ends the talk.
+  // Its next messages: see take_pmi_message(). One that is too long closes the socket.
   std::vector<std::string> read_pmi();
   void write_pmi(const std::string& answer) const;
 
@@ -70,7 +70,7 @@ class Task {
   bool terminal_ = false;
   std::deque<Bytes> input_;
   size_t written_ = 0;  // of input_'s first
-  std::string pmi_line_;
+  std::string pmi_input_;
   int status_ = 0;
 };
 
