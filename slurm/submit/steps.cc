@@ -158,7 +158,7 @@ absl::StatusOr<cli::TaskRun> tasks_of(const Given& given, const Surroundings& ar
     run.step.name = given.words[0].substr(given.words[0].rfind('/') + 1);
   run.step.body = std::make_shared<const JobBody>(JobBody{"", given.words, {}});
   JobOptions container = run.step.options;
-  RETURN_IF_ERROR(read_container(given, around.dir, &container));
+  RETURN_IF_ERROR(read_container(given, around.environment, around.dir, &container));
   run.step.options = std::move(container);
   return run;
 }

@@ -468,7 +468,7 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
       return invalid_option(option, text);
     }
   }
-  RETURN_IF_ERROR(read_container(given, around.dir, &draft.options));
+  RETURN_IF_ERROR(read_container(given, around.environment, around.dir, &draft.options));
   settle(draft);
   RETURN_IF_ERROR(check_deadline(draft, refused));
   ASSIGN_OR_RETURN(layout::Request request, request_of(given, around.hosts));

@@ -9,12 +9,13 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -60,7 +61,7 @@ absl::StatusOr<std::string> find_runtime(const std::string& runtime, const Strin
       " was not found; an administrator can install Apptainer or set container_runtime"));
 }
 
-// Runs a program to its end. If it fails, the error is the last line that it printed.
+// Runs a program to its end. If it fails, the error is taken from its output.
 absl::Status run_to_end(Strings words, Strings env) {
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return container_error("cannot create a pipe", errno);
@@ -86,10 +87,7 @@ absl::Status run_to_end(Strings words, Strings env) {
   int status = 0;
   if (waitpid(pid, &status, 0) == pid && status == 0) return absl::OkStatus();
   write_all(2, output);  // the job's error file gets the details
-  absl::StripTrailingAsciiWhitespace(&output);
-  output.erase(0, output.rfind('\n') + 1);
-  if (absl::StartsWith(output, "FATAL:")) output.erase(0, std::strlen("FATAL:"));
-  absl::StripLeadingAsciiWhitespace(&output);
+  output = failure_reason(output);
   return absl::FailedPreconditionError(output.empty() ? words.front() + " failed" : output);
 }
 
@@ -105,6 +103,53 @@ absl::Status make_own_directory(const std::string& dir) {
     return container_error("cannot create " + dir, errno);
   if (S_ISDIR(info.st_mode) && info.st_uid == geteuid()) return absl::OkStatus();
   return absl::PermissionDeniedError(dir + " is not a directory owned by the job's user");
+}
+
+std::string store_of(const ShepherdSpec& spec) {
+  return absl::StrCat(spec.container_dir, "/xce-containers-", geteuid());
+}
+
+// A pulled image is needed only until its tasks have opened it.
+void remove_old_images(const std::string& dir) {
+  namespace fs = std::filesystem;
+  const auto oldest = fs::file_time_type::clock::now() - std::chrono::hours(24);
+  std::error_code error;
+  for (fs::directory_iterator file(dir, error); file != fs::directory_iterator();
+       file.increment(error)) {
+    if (file->path().extension() != ".lock" && file->last_write_time(error) < oldest && !error)
+      fs::remove(file->path(), error);
+  }
+}
+
+// Returns a file with the current version of a remote image. Given the URI instead, Apptainer would
+// ask the registry for each task. Steps that start together share a pull.
+absl::StatusOr<std::string> pull_image(const ShepherdSpec& spec, const std::string& uri,
+                                       const std::string& runtime, const Strings& env) {
+  const std::string dir = store_of(spec) + "/.images";
+  RETURN_IF_ERROR(make_own_directory(store_of(spec)));
+  RETURN_IF_ERROR(make_own_directory(dir));
+  remove_old_images(dir);
+  const std::string stem = absl::StrCat(dir, "/", absl::Hex(std::hash<std::string>()(uri)));
+  const std::string record = stem + ".latest";  // has the path of the last pull
+  std::error_code missing;
+  const auto last_pull = std::filesystem::last_write_time(record, missing);
+  const UniqueFd lock(open((stem + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock || flock(lock.get(), LOCK_EX) != 0) return container_error("cannot lock " + dir, errno);
+  std::string path = read_small_file(record);
+  const bool exists = utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0;  // and is kept longer
+  if (exists && std::filesystem::last_write_time(record, missing) != last_pull) return path;
+  const std::string partial = stem + ".partial";
+  RETURN_IF_ERROR(run_to_end({runtime, "--silent", "pull", "--force", partial, uri}, env));
+  if (exists && run_to_end({"cmp", "-s", partial, path}, env).ok()) {
+    unlink(partial.c_str());
+  } else {  // another step may still be starting tasks from the previous file
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    path = absl::StrCat(stem, "-", now.count(), ".sif");
+    if (rename(partial.c_str(), path.c_str()) != 0)
+      return container_error("cannot rename " + partial, errno);
+  }
+  RETURN_IF_ERROR(write_new_file(record, path, 0600));
+  return path;
 }
 
 // Unpacks `image` to `dir`/rootfs. An interrupted attempt never leaves a partial rootfs.
@@ -125,7 +170,7 @@ absl::StatusOr<std::string> named_root(const ShepherdSpec& spec, const JobOption
                                        const std::string& runtime, const Strings& env) {
   const std::string& name = options.container_name;
   const std::string& image = options.container_image;
-  const std::string store = absl::StrCat(spec.container_dir, "/xce-containers-", geteuid());
+  const std::string store = store_of(spec);
   const std::string dir = absl::StrCat(store, "/", name);
   RETURN_IF_ERROR(make_own_directory(store));
   absl::Status missing = absl::NotFoundError(
@@ -235,6 +280,9 @@ absl::StatusOr<Container> resolve_container(const ShepherdSpec& spec, Strings* e
   if (options.container_name.empty()) {
     RETURN_IF_ERROR(check_image_file(options.container_image));
     container.root = image_source(options.container_image);
+    if (!is_image_path(container.root)) {
+      ASSIGN_OR_RETURN(container.root, pull_image(spec, container.root, container.runtime, *env));
+    }
     container.writes = Container::Writes::kDiscarded;
   } else {
     ASSIGN_OR_RETURN(container.root, named_root(spec, options, container.runtime, *env));
@@ -265,12 +313,13 @@ absl::Status wrap_in_container(const ShepherdSpec& spec, Strings* words, Strings
   if (container.writes == Container::Writes::kKept)
     RETURN_IF_ERROR(create_mount_points(container, *env));
   const Strings prefix = container_prefix(container);
-  // A trial run fetches a remote image once for all tasks. It also tells a container that cannot
-  // start from a command that fails.
+  // A trial run distinguishes a container that cannot start from a command that fails.
   Strings trial = prefix;
   trial.insert(trial.end(), {"/bin/sh", "-c", ":"});
   RETURN_IF_ERROR(run_to_end(std::move(trial), *env));
   words->insert(command, prefix.begin(), prefix.end());
+  if (container.remap_root && spec.job.spec.options->launch == Launch::kTasks)
+    words->insert(std::find(words->begin(), words->end(), "--"), "--remap-root");
   return absl::OkStatus();
 }
 

@@ -2,7 +2,8 @@
 // it runs as the job's user and in its cgroup. For a single-threaded process.
 //
 // An unnamed container uses its image directly. A named one is unpacked once per host, to
-// CONTAINER_DIR/xce-containers-UID/NAME/rootfs, and stays until its user deletes it.
+// CONTAINER_DIR/xce-containers-UID/NAME/rootfs, and stays until its user deletes it. An image from a
+// registry is pulled to CONTAINER_DIR/xce-containers-UID/.images.
 #ifndef XCE_WORKER_SHEPHERD_CONTAINER_H_
 #define XCE_WORKER_SHEPHERD_CONTAINER_H_
 

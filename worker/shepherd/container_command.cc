@@ -1,16 +1,19 @@
 #include "worker/shepherd/container_command.h"
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 
 namespace xce::worker {
 namespace {
 
 // Runs inside the container, with the arguments WORKDIR JOB_DIR HOME OWN_NAMES COMMAND... An image
 // made by `enroot import` has its variables in /etc/environment and its working directory in
-// /etc/rc, neither of which Apptainer reads.
+// /etc/rc, neither of which Apptainer reads. It also lacks the script that puts the GPU driver on
+// the library path. Tasks in PyTorch images get the two variables that pyxis gives them.
 constexpr char kEnterScript[] = R"sh(xce_dir=$1
 [ -z "$3" ] || export HOME="$3"
 if [ -f /etc/rc ] && [ -f /etc/environment ]; then
@@ -24,10 +27,18 @@ if [ -f /etc/rc ] && [ -f /etc/environment ]; then
     fi
   done </etc/rc
 fi
+xce_libs=/.singularity.d/libs
+case :$LD_LIBRARY_PATH: in
+  *:$xce_libs:*) ;;
+  *) export LD_LIBRARY_PATH="${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$xce_libs" ;;
+esac
+if [ -n "$PYTORCH_VERSION" ]; then
+  export RANK="${XCE_RANK:-0}" LOCAL_RANK="${XCE_LOCAL_RANK:-0}"
+fi
 if [ -z "$xce_dir" ]; then
   cd "$2" 2>/dev/null
 elif ! cd "$xce_dir" 2>/dev/null; then
-  echo "cannot change to the directory $xce_dir in the container" >&2
+  echo "FATAL: cannot change to the directory $xce_dir in the container" >&2
   exit 1
 fi
 shift 4
@@ -38,7 +49,29 @@ std::string csv_field(const char* key, const std::string& value) {
   return absl::StrCat("\"", key, "=", absl::StrReplaceAll(value, {{"\"", "\"\""}}), "\"");
 }
 
+std::string without_colors(const std::string& text) {
+  std::string plain;
+  bool in_escape = false;
+  for (const char c : text) {
+    if (c == '\033') in_escape = true;
+    if (!in_escape) plain += c;
+    if (absl::ascii_isalpha(c)) in_escape = false;
+  }
+  return plain;
+}
+
 }  // namespace
+
+std::string failure_reason(const std::string& output) {
+  const std::vector<std::string> lines =
+      absl::StrSplit(without_colors(output), '\n', absl::SkipWhitespace());
+  std::string reason = lines.empty() ? "" : lines.back();
+  for (const std::string& line : lines)
+    if (absl::StartsWith(line, "FATAL") || absl::StartsWith(line, "ERROR"))
+      reason = line.substr(line.find(':') + 1);
+  absl::StripAsciiWhitespace(&reason);
+  return reason;
+}
 
 std::vector<std::string> container_prefix(const Container& container) {
   std::vector<std::string> words = {container.runtime,     "--silent", "exec", "--no-eval",

@@ -28,6 +28,9 @@ std::vector<std::string> container_prefix(const Container& container);
 // Adds the variables that make the job's values of `own_names` override the image's.
 void add_container_overrides(const Container& container, std::vector<std::string>* env);
 
+// The line of a failed runtime's output to show to the user: its last error, or else its last line.
+std::string failure_reason(const std::string& output);
+
 // The value of a variable in a list of KEY=VALUE entries, or null.
 const char* find_variable(const std::vector<std::string>& env, const std::string& name);
 
