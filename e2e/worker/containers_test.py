@@ -9,6 +9,7 @@ from pathlib import Path
 
 import image
 import machine
+import mpi_programs
 from machine import BIN, HOME, TOP, UID, ClusterTest, as_root, wait_until
 
 SIF = TOP / "images/test.sif"
@@ -122,14 +123,20 @@ class ContainersTest(ClusterTest):
         self.fails(f"{reuse} --container-image={SQSH} id", "was created from a different image")
 
     def test_each_task_gets_its_gpu_and_the_driver(self) -> None:
-        script = "echo $CUDA_VISIBLE_DEVICES $(nvidia-smi) /.singularity.d/libs/libcuda*"
+        script = "echo $CUDA_VISIBLE_DEVICES $(nvidia-smi) $(load-cuda)"
         for options in [f"{SIF}", f"{SQSH}", f"{SQSH} --container-name=gpu"]:
             srun = f"srun --quiet -N 1 -n 2 --gpus-per-task 1 --container-image={options}"
             self.assertCountEqual(
                 self.sh(f"{srun} sh -c '{script}'").splitlines(),
-                [f"{gpu} fake driver /.singularity.d/libs/libcuda.so.1" for gpu in (0, 1)],
+                [f"{gpu} fake driver loaded" for gpu in (0, 1)],
             )
         self.assertEqual(self.sh(f"{SRUN} sh -c 'echo \"<$CUDA_VISIBLE_DEVICES>\"'"), "<>")
+
+    def test_tasks_in_pytorch_images_get_their_ranks(self) -> None:
+        for path in (SIF, SQSH):
+            srun = f"srun --quiet -N 2 --ntasks-per-node 2 --container-image={path}"
+            ranks = self.sh(f"{srun} sh -c 'echo $RANK/$LOCAL_RANK'").split()
+            self.assertCountEqual(ranks, ["0/0", "1/1", "2/0", "3/1"])
 
     def test_exit_codes_and_input_pass_through(self) -> None:
         self.assertEqual(self.attempt(f"{SRUN} sh -c 'exit 42'").returncode, 42)
@@ -162,12 +169,18 @@ class ContainersTest(ClusterTest):
                 self.assertEqual(signals.read_text(), "USR1\nin the image\n")
 
     def test_mpi_ranks_on_two_hosts_communicate(self) -> None:
-        # Both libraries load plugins, which the image does not have.
+        # The libraries load plugins, which the image does not have.
         plugins = "/usr/lib,/usr/share,/etc/openmpi,/etc/alternatives"
-        srun = f"{SRUN} -N 2 -n 4 --container-mounts={plugins}"
-        self.assertEqual(self.sh(f"{srun} --mpi=pmi2 sum.mpich"), "sum 6")
-        loopback = "OMPI_MCA_btl=self,vader,tcp OMPI_MCA_btl_tcp_if_include=lo OMPI_MCA_pml=ob1"
-        self.assertEqual(self.sh(f"{loopback} {srun} --mpi=pmix sum.openmpi"), "sum 6")
+        if mpi_programs.OPENMPI5:
+            plugins += f",{mpi_programs.OPENMPI5}"
+        options = f"-N 2 --ntasks-per-node 2 --container-mounts={plugins}"
+        for program, mpi in mpi_programs.SUMS.items():
+            with self.subTest(program):
+                srun = f"{mpi_programs.LOOPBACK} {SRUN} {options} --mpi={mpi}"
+                task = f"{mpi_programs.OWN_MEMORY} {program}"
+                for user in ("", "--container-remap-root"):
+                    self.assertEqual(self.sh(f"{srun} {user} {task}"), "sum 6, 2 here")
+                self.assertEqual(self.attempt(f"{srun} {task} abort").returncode, 7)
 
     def test_errors_name_their_cause(self) -> None:
         (HOME / "junk.sif").write_text("not an image")

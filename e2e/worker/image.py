@@ -6,28 +6,26 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import mpi_programs
+
 TOOLS = "sh cat cut env grep id mkdir sleep touch"
-MPI_PROGRAM = """#include <mpi.h>
+CUDA_PROGRAM = """#include <dlfcn.h>
 #include <stdio.h>
-enum { kCount = 1 << 18 }; /* large enough for single-copy transfers */
-static int ranks[kCount], sums[kCount];
-int main(int argc, char **argv) {
-  int rank;
-  MPI_Init(&argc, &argv);
-  MPI_Comm_rank(MPI_COMM_WORLD, &rank);
-  ranks[0] = rank;
-  MPI_Allreduce(ranks, sums, kCount, MPI_INT, MPI_SUM, MPI_COMM_WORLD);
-  if (rank == 0) printf("sum %d\\n", sums[0]);
-  return MPI_Finalize();
-}
+int main(void) { puts(dlopen("libcuda.so.1", RTLD_NOW) ? "loaded" : dlerror()); }
 """
 # What Apptainer makes of a Dockerfile's ENV lines.
 DOCKER_ENV = """export PATH="/bin:/opt/bin"
+export PYTORCH_VERSION="2.5.0"
 export COLOR="${COLOR:-"image"}"
 export CUDA_VISIBLE_DEVICES="${CUDA_VISIBLE_DEVICES:-"7"}"
 """
 # What `enroot import` makes of ENV and WORKDIR.
-ENROOT_ENVIRONMENT = "PATH=/bin:/opt/bin\nCOLOR=image $x\nCUDA_VISIBLE_DEVICES=7\n"
+ENROOT_ENVIRONMENT = """PATH=/bin:/opt/bin
+COLOR=image $x
+CUDA_VISIBLE_DEVICES=7
+LD_LIBRARY_PATH=/usr/local/nvidia/lib
+PYTORCH_VERSION=2.5.0
+"""
 ENROOT_RC = 'mkdir -p "/opt" 2> /dev/null\ncd "/opt" && unset OLDPWD || exit 1\n'
 
 
@@ -57,10 +55,10 @@ def build(apptainer: Path, out: Path) -> None:
     _write(root / "opt/bin/in-image", "#!/bin/sh\necho in the image\n")
     _write(root / "etc/passwd", "root:x:0:0::/root:/bin/sh\n")
     _write(root / "etc/group", "root:x:0:\n")
-    (out / "sum.c").write_text(MPI_PROGRAM)
-    for mpi in ("mpich", "openmpi"):
-        subprocess.run([f"mpicc.{mpi}", "-o", out / mpi, out / "sum.c"], check=True)
-        _copy_with_libraries(out / mpi, root, f"/opt/bin/sum.{mpi}")
+    compile_cuda = ["gcc", "-xc", "-", "-o", str(root / "opt/bin/load-cuda"), "-ldl"]
+    subprocess.run(compile_cuda, input=CUDA_PROGRAM, text=True, check=True)
+    for program in mpi_programs.build(out):
+        _copy_with_libraries(program, root, f"/opt/bin/{program.name}")
 
     docker_env = root / ".singularity.d/env/10-docker2singularity.sh"
     _write(docker_env, DOCKER_ENV)

@@ -79,6 +79,8 @@ def _common_flags() -> list[str]:
     flags = ["-w", "-iquote", ".", "-iquote", str(_generate_schema_headers())]
     flags += ["-iquote", str(_generate_code_headers())]
     flags += ["-Ilibxce/include", "-isystem", pmix]
+    mpi = toolbox.output_of(["pkg-config", "--variable=includedir", "mpich"]).strip()
+    flags += ["-isystem", mpi]
     for build_file in sorted(Path("third_party").glob("*/BUILD.bazel")):
         for defines in re.findall(r"\bdefines = \[(.*?)\]", build_file.read_text("utf-8"), re.S):
             flags += [f"-D{define}" for define in re.findall(r'"(.*?)"', defines)]

@@ -1,0 +1,62 @@
+#!/usr/bin/env python3
+"""How workers call the container runtime, which is a stand-in here. See also containers_test."""
+
+import machine
+from machine import BIN, HOME, TOP, ClusterTest
+
+# The file "registry" is the remote image. A container prints its image and the runtime's options.
+RUNTIME = r"""#!/bin/sh
+if [ -n "$FAILURE" ]; then printf "$FAILURE" >&2; exit 255; fi
+case $* in *docker://*) echo "$2" >> asked ;; esac
+if [ "$2" = pull ]; then exec cp registry "$4"; fi
+while [ "$2" != /bin/sh ]; do options="$options $1"; shift; done
+echo "$(cat "$1")$options"
+"""
+
+
+class ContainerRuntimeTest(ClusterTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        (BIN / "apptainer").write_text(RUNTIME)
+        (BIN / "apptainer").chmod(0o755)
+        cls.sh("echo first > a.sif; echo second > b.sif")
+        cls.start_worker("n1", f"--container-dir={TOP}/containers")
+
+    def test_a_step_pulls_its_image_once(self) -> None:
+        images = f"{TOP}/containers/*/.images/*.sif"
+        srun = "srun --quiet -n 4 --container-image=registry.invalid#image id | cut -d ' ' -f 1"
+        for version, files in [("old", 1), ("old", 1), ("new", 2)]:
+            output = self.sh(f"rm -f asked; echo {version} > registry; {srun}")
+            self.assertEqual(output.split(), [version] * 4)
+            self.assertEqual(self.sh("cat asked"), "pull")
+            self.assertEqual(len(self.sh(f"ls {images}").split()), files)
+        self.sh(f"touch -d '2 days ago' {images}; {srun}")
+        self.assertEqual(self.sh(f"cat {images}"), "new")
+
+    def test_the_reason_is_the_runtimes_last_error(self) -> None:
+        for output in [
+            r"\033[91mERROR  : the cause\n\033[0m",
+            r"ERROR: other\nFATAL:   the cause\n: exit status 255\n",
+            r"other\nthe cause\n\n",
+        ]:
+            result = self.attempt(f"FAILURE='{output}' srun --container-image=a.sif id")
+            self.assertIn("on host n1: the cause", result.stdout)
+
+    def test_pyxis_variables_supply_missing_options(self) -> None:
+        defaults = f"PYXIS_CONTAINER_REMAP_ROOT=1 PYXIS_CONTAINER_MOUNTS={HOME}:/in"
+        self.assertEqual(self.sh(f"{defaults} srun --quiet echo host"), "host")
+        defaults += " PYXIS_CONTAINER_IMAGE=a.sif"
+        for command in ["srun --quiet id", "sbatch --quiet --wait -o out --wrap id; cat out"]:
+            self.assertRegex(self.sh(f"{defaults} {command}"), "^first .*--fakeroot.*=/in")
+        options = "--container-image=b.sif --no-container-remap-root --container-mounts=/tmp"
+        output = self.sh(f"{defaults} srun --quiet {options} id")
+        self.assertRegex(output, "^second ")
+        self.assertNotRegex(output, "--fakeroot|=/in")
+        for name, message in [("SAVE", "not supported"), ("READONLY", "expected 1 or 0")]:
+            result = self.attempt(f"{defaults} PYXIS_CONTAINER_{name}=x srun id")
+            self.assertIn(f"PYXIS_CONTAINER_{name}: {message}", result.stdout)
+
+
+if __name__ == "__main__":
+    machine.main()
