@@ -30,8 +30,7 @@ def build(out: Path) -> list[Path]:
     }
     if OPENMPI5:
         flags = [f"-I{OPENMPI5}/include", f"-L{OPENMPI5}/lib", f"-Wl,-rpath,{OPENMPI5}/lib"]
-        for name in ("sum", "sessions"):
-            commands[f"{name}.openmpi5"] = ["gcc", f"{name}.c", *flags, "-lmpi"]
+        commands["sum.openmpi5"] = ["gcc", "sum.c", *flags, "-lmpi"]
     for name, command in commands.items():
         subprocess.run([*command, "-o", out / name], cwd=SOURCES, check=True)
     return [out / name for name in commands]

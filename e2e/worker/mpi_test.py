@@ -2,7 +2,6 @@
 """Real MPI clients on two hosts. PMIX_LIBRARY_PATH may name a directory with another libpmix."""
 
 import os
-import unittest
 
 import machine
 import mpi_programs
@@ -11,9 +10,9 @@ from machine import BIN, ClusterTest
 LIBRARY_PATH = os.environ.get("PMIX_LIBRARY_PATH", "")
 
 
-def srun(options: str, command: str, library_path: str = LIBRARY_PATH) -> str:
+def srun(options: str, command: str) -> str:
     """Returns a command line in which only xce_step gets the other libpmix."""
-    variables = f"{mpi_programs.LOOPBACK} LD_LIBRARY_PATH={library_path}"
+    variables = f"{mpi_programs.LOOPBACK} LD_LIBRARY_PATH={LIBRARY_PATH}"
     task = f"env -u LD_LIBRARY_PATH {mpi_programs.OWN_MEMORY} {command}"
     return f"{variables} srun --quiet {options} {task}"
 
@@ -50,13 +49,6 @@ class MpiTest(ClusterTest):
     def test_pmix_needs_only_functions_of_version_3(self) -> None:
         symbols = self.sh(f"nm -D --undefined-only {BIN}/xce_pmix.so")
         self.assertNotRegex(symbols, r"PMIx_(?!server_|Error_string|Get_version)| pmix_")
-
-    @unittest.skipUnless(mpi_programs.OPENMPI5, "OPENMPI5 is not set")
-    def test_sessions_create_communicators(self) -> None:
-        pmix5 = f"{mpi_programs.OPENMPI5}/lib"  # its clients cannot form groups with PMIx 4.2
-        for hosts in (1, 2):
-            output = self.sh(srun(f"-N {hosts} -n 4 --mpi=pmix", "sessions.openmpi5", pmix5))
-            self.assertEqual(output, "sums 6 2 5")
 
 
 if __name__ == "__main__":

@@ -8,13 +8,11 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <cstring>
 #include <deque>
 #include <filesystem>
 #include <future>
-#include <map>
 #include <mutex>
 #include <utility>
 
@@ -67,13 +65,6 @@ bool is_too_old(const char* version) {
          number < kOldestLibrary;
 }
 
-// FNV-1a, which gives the same result on every host.
-uint64_t stable_hash(const std::string& text) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const unsigned char byte : text) hash = (hash ^ byte) * 0x100000001b3;
-  return hash;
-}
-
 class Server final : public PmixServer {
  public:
   explicit Server(const Plan& plan) : plan_(plan), fd_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
@@ -100,7 +91,6 @@ class Server final : public PmixServer {
   // On the library's thread.
   pmix_status_t fence(const char* data, size_t size, pmix_modex_cbfunc_t go_on, void* cookie);
   void abort(Abort request);
-  size_t next_context_id(const char* group, const std::vector<pmix_proc_t>& members);
 
  private:
   pmix_status_t register_step();
@@ -116,8 +106,7 @@ class Server final : public PmixServer {
   const std::string name_ = absl::StrCat("xce.", plan_.name);
   std::string dir_;
   bool open_ = false;
-  std::map<uint64_t, uint64_t> groups_;  // times constructed, by hash; for the library's thread
-  std::mutex mutex_;                     // guards the four below
+  std::mutex mutex_;  // guards the four below
   std::optional<std::string> part_;
   pmix_modex_cbfunc_t go_on_ = nullptr;  // of the fence that waits
   void* cookie_ = nullptr;
@@ -138,38 +127,6 @@ pmix_status_t on_abort(const pmix_proc_t* task, void*, int code, const char*, pm
   server->abort({task->rank, code});
   if (done != nullptr) done(PMIX_SUCCESS, cookie);
   return PMIX_SUCCESS;
-}
-
-// Open MPI's Sessions construct a group to get the ID of a new communicator. Every host computes
-// the same ID, so a group waits only for its members on this host, and exchanges no data.
-pmix_status_t on_group(pmix_group_operation_t operation, char group[], const pmix_proc_t procs[],
-                       size_t count, const pmix_info_t*, size_t, pmix_info_cbfunc_t done,
-                       void* cookie) {
-  struct Answer {
-    Infos infos;
-    std::vector<pmix_proc_t> members;
-    pmix_data_array_t array;
-  };
-  auto* const answer = new Answer{{}, {procs, procs + count}, {}};
-  Infos& infos = answer->infos;
-  if (operation == PMIX_GROUP_CONSTRUCT) {
-    answer->array = {PMIX_PROC, count, answer->members.data()};
-    infos.add_value(PMIX_GROUP_MEMBERSHIP, PMIX_DATA_ARRAY).data.darray = &answer->array;
-    infos.add_value(PMIX_GROUP_CONTEXT_ID, PMIX_SIZE).data.size =
-        server->next_context_id(group, answer->members);
-  }
-  const pmix_release_cbfunc_t release = [](void* kept) { delete static_cast<Answer*>(kept); };
-  done(PMIX_SUCCESS, infos.all.data(), infos.all.size(), cookie, release, answer);
-  return PMIX_SUCCESS;
-}
-
-size_t Server::next_context_id(const char* group, const std::vector<pmix_proc_t>& members) {
-  std::vector<pmix_rank_t> ranks;
-  ranks.reserve(members.size());
-  for (const pmix_proc_t& member : members) ranks.push_back(member.rank);
-  std::sort(ranks.begin(), ranks.end());
-  const std::string identity = absl::StrCat(absl::StrJoin(ranks, ","), " ", group);
-  return stable_hash(absl::StrCat(++groups_[stable_hash(identity)], " ", identity)) >> 1;
 }
 
 pmix_status_t Server::fence(const char* data, size_t size, pmix_modex_cbfunc_t go_on,
@@ -225,7 +182,6 @@ std::string Server::open() {
   pmix_server_module_t calls{};
   calls.fence_nb = on_fence;
   calls.abort = on_abort;
-  calls.group = on_group;
   Infos infos;
   infos.add(PMIX_SERVER_TMPDIR, dir_);
   infos.add(PMIX_HOSTNAME, plan_.hosts[plan_.place]);  // may differ from the machine's name
