@@ -65,6 +65,23 @@ class QuestionsTest : public testing::Test {
   std::thread thread_{[this] { questions_.run(); }};
 };
 
+TEST_F(QuestionsTest, EqualQuestionsThatWaitShareOneAnswer) {
+  int computed = 0;
+  Questions questions{&port_,
+                      &shared_,
+                      {},
+                      [] { return int64_t{0}; },
+                      [&] {
+                        questions.stop();
+                        return std::to_string(++computed);
+                      }};
+  for (uint64_t id = 1; id <= 50; ++id) questions.ask(SchedAdmin{id, "status"});
+  questions.run();
+  EXPECT_EQ(computed, 1);
+  ASSERT_EQ(port_.answers().size(), 50u);
+  EXPECT_EQ(port_.answers().back().query_id, 50u);
+}
+
 TEST_F(QuestionsTest, TheLineAndTheShares) {
   EXPECT_EQ(ask("status").data, "well");
   const Json line = answer("priorities");

@@ -58,9 +58,8 @@ using Settings = std::vector<std::pair<std::string, std::string>>;
 Settings settings_of(const Plan& plan, const Variables& variable, size_t task);
 // What it must not find there.
 inline constexpr const char* kOwnVariables[] = {
-    stream::kStepLink, stream::kHoldLink, "XCE_STEP_TASKS", "XCE_STEP_CYCLIC",
-    "XCE_CORES",       "PMI_FD",          "PMI_RANK",       "PMI_SIZE",
-    "XCE_PMI_REQUESTED"};
+    stream::kStepLink, stream::kHoldLink, "XCE_STEP_TASKS", "XCE_STEP_CYCLIC",  "XCE_CORES",
+    "PMI_FD",          "PMI_RANK",        "PMI_SIZE",       "XCE_PMI_REQUESTED"};
 
 }  // namespace xce::worker
 
