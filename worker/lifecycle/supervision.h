@@ -45,7 +45,7 @@ struct ClusterFound {
 };
 struct JoinAnswered {  // the jobs of this host are observed again after it
   uint64_t applied = 0, revision = 0;
-  std::string fault;  // as reported in the join
+  std::string fault;               // as reported in the join
   bool controllers_drain = false;  // after a failed prolog or epilog
 };
 struct Reconciled {};  // since the join, every job of this host has been observed or disowned

@@ -52,7 +52,7 @@ struct AttemptFacts {
   uint64_t clock_stops = 0, clock_stopped_for = 0, clock_stopped_at = 0;
   bool requeued = false, signalled = false, suspended = false;
   bool reservation_ended = false;  // or was removed
-  bool overlap_accepted = false;  // a user requeued the job after this attempt was given up
+  bool overlap_accepted = false;   // a user requeued the job after this attempt was given up
 
   const Execution* script() const {
     const auto found = std::find_if(executions.begin(), executions.end(),
