@@ -1,4 +1,6 @@
 // The times of a repeating reservation, as in libxce/model/reservation.h.
+/** @typedef {import("./parts.js").Resource} Resource */
+
 const PERIOD_HOURS = { hourly: 1, daily: 24, weekly: 168, weekday: 24, weekend: 24 };
 
 /** Its current or next start and end. @param {Resource} reservation @param {number} now */
