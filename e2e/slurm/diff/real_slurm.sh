@@ -57,6 +57,8 @@ fi
 cp -a /etc "$dir/etc"
 mkdir -p "$dir/etc/slurm"
 mount --bind "$dir/etc" /etc
+# Login shells must not run root's own profile, which expects the real /usr.
+sed -i "/^root:/s,:/root:,:$dir:," /etc/passwd
 trap 'echo "real_slurm.sh: line $LINENO failed" >&2; tail -n 20 "$dir"/*.log >&2' ERR
 ulimit -Sc 0
 umask 022
