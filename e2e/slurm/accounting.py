@@ -61,6 +61,8 @@ def budgets(folder: pathlib.Path) -> None:
     expect_match(folder, f"scontrol show job {first}", "billing=10")
     cases.sh("sacctmgr -iQ modify account grant set GrpTRESMins=billing=6000; touch go", folder)
     held = [seconds_with_hosts(folder, job) for job in (first, second, third)]
+    waited = cases.sh(f"sacct -nXP -j {third} -o reserved,resvcpu,resvcpuraw", folder).strip()
+    expect(folder, f"sacct -nXP -j {third} -o planned,plannedcpu,plannedcpuraw", waited)
     cases.sh(f"scontrol requeue {first}", folder)
     eventually(folder, f"squeue -h -t all -j {first} -O state:0,restartcnt:0", "COMPLETED1")
     held.append(seconds_with_hosts(folder, first))

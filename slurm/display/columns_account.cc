@@ -224,6 +224,10 @@ constexpr Field<JobRow> kFields[] = {
     field("WCKey", 10, kNothing),
     field("WCKeyID", 10, kNothing),
     field("WorkDir", 20, JOB_TEXT(job.spec.work_dir)),
+    // Newer names of Reserved and ResvCPU. They are last, so that the others keep their positions.
+    field("Planned", 10, JOB_TEXT(long_duration(facts, waited_s(row)))),
+    field("PlannedCPU", 10, JOB_TEXT(long_duration(facts, waited_s(row) * cpus_of(job)))),
+    field("PlannedCPURAW", 13, JOB_TEXT(absl::StrCat(waited_s(row) * cpus_of(job)))),
 };
 #undef STEP_TEXT
 #undef JOB_TEXT
