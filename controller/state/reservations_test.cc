@@ -43,6 +43,7 @@ class Reservations : public testing::Test {
   static JobSpec job_in(const std::string& name) {
     return Cluster::with([&name](JobOptions& options) { options.reservation = name; });
   }
+  void upgrade_to_0_5() { c.state.apply(++c.index, Entry{kVersion05, c.time_ms, {}}); }
   int set_end(int64_t end_ms) {
     ReservationControl control = make("r", {}, 0, end_ms, {});
     control.action = ReservationAction::kUpdate;
@@ -142,6 +143,7 @@ TEST_F(Reservations, AreForQueuesToo) {
 }
 
 TEST_F(Reservations, TimeOutTheirJobsAtTheUpdatedEndAndHoldThoseThatWait) {
+  upgrade_to_0_5();
   c.run(root(), make("r", {"n1"}, 0, 1'100'000, {"alice"}));
   JobSpec spec = job_in("r");
   spec.requeue = true;
@@ -162,6 +164,7 @@ TEST_F(Reservations, TimeOutTheirJobsAtTheUpdatedEndAndHoldThoseThatWait) {
 }
 
 TEST_F(Reservations, RepeatAndKeepLongJobsOutOfTheNextOccurrence) {
+  upgrade_to_0_5();
   ReservationControl hourly = make("r", {"n1"}, 0, 1'100'000, {"alice"});
   hourly.reservation.repeat = Repetition::kHourly;
   ASSERT_EQ(c.run(root(), hourly).status, 0);
@@ -180,6 +183,7 @@ TEST_F(Reservations, RepeatAndKeepLongJobsOutOfTheNextOccurrence) {
 }
 
 TEST_F(Reservations, MaintenanceOverridesOthersAndCoversNewHosts) {
+  upgrade_to_0_5();
   c.run(root(), make("r", {"n1"}, 0, 2'000'000, {"alice"}));
   ReservationControl outage = make("m", {}, 0, 2'000'000, {"bob"});
   outage.reservation.all_hosts = true;
