@@ -100,7 +100,6 @@ class JobSettler {
     if (r_.max_nodes != 0 && count > r_.max_nodes) {
       const std::string excess =
           absl::StrCat("--nodelist has ", count, " hosts, but --nodes allows only ", r_.max_nodes);
-      if (!r_.of_srun) return InvalidArgumentError(excess);
       out_.warnings.push_back(excess + "; ignoring the extra hosts at the end of the list");
       named_.resize(count = r_.max_nodes);
     }

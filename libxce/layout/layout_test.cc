@@ -75,6 +75,16 @@ TEST(JobLayout, ContiguousHostsIncludeThoseBetweenTheNamedOnes) {
   EXPECT_FALSE(lay_out_job(request, 0, &spec, &options).ok());
 }
 
+TEST(JobLayout, UsesTheFirstNamedHostsIfNodesAllowsFewer) {
+  Request request;
+  request.min_nodes = request.max_nodes = 1;
+  request.nodelist = {"n2", "n1"};
+  JobSpec spec;
+  JobOptions options;
+  EXPECT_EQ(lay_out_job(request, 0, &spec, &options).value().warnings.size(), 1U);
+  EXPECT_EQ(options.wanted_hosts, "n2");
+}
+
 TEST(StepLayout, UsesTheFirstNamedHostsIfNodesAllowsFewer) {
   Request request;
   request.min_nodes = request.max_nodes = 1;

@@ -58,7 +58,6 @@ def _sizes(job: Named, named: list[int], of_srun: bool) -> Sizes:
     nodes = job.get("nodes", "0").split("-")
     low, high = int(nodes[0]), int(nodes[-1])
     tasks, per_node = number(job, "ntasks"), number(job, "ntasks-per-node")
-    require(of_srun or len(named) <= (high or MANY))
     low = max(low, len(named[: high or MANY]))
     if 0 < tasks < low:
         low = high = tasks
