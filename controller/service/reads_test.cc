@@ -10,6 +10,7 @@
 
 #include "controller/client_port/wire.h"
 #include "controller/service/ledger_read.h"
+#include "controller/state/compat/rules.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state.h"
 #include "libxce/net/frame.h"
@@ -186,7 +187,7 @@ TEST_F(Reads, AllPagesOfTheLedgerEndAtTheTimeOfTheFirst) {
   for (JobId id = 1; id <= 1200; ++id)
     ledger.start(id, {"a,b", std::to_string(id), "q"}, "", {{"n1", 1, 0, {}}}, 10);
   state::SavedTotals totals;
-  totals.version = own_version();
+  totals.version = state::kVersion05;
   state::StateBuilder builder;
   builder.totals(totals);
   for (const auto& [key, line] : ledger.lines()) builder.ledger_line(key, line);
