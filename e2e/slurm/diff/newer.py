@@ -54,7 +54,9 @@ def changes(case: Case, old: Answer, new: Answer) -> Iterator[tuple[str, str, st
     for key in old | new | predicted:
         part, value = key.rpartition(".")[0], new.get(key, "")
         sizes = f"{part}.SLURM_STEP_TASKS_PER_NODE"
-        if only_newer_runs(old, new, part):
+        if key.endswith(".SLURM_GPUS_PER_TASK") and only_newer_runs(old, new, part):
+            yield RUNS, key, predicted.get(key, "")  # 24.11 has dropped this variable
+        elif only_newer_runs(old, new, part):
             yield RUNS, key, value
         elif old.get(CPUS) != new.get(CPUS) and _counts_again(case, old, part):
             yield RUNS, key, predicted.get(key, "")  # 24.11's step was in a job of another size
