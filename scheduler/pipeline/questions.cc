@@ -63,16 +63,20 @@ void Questions::run() {
     if (!question) continue;
     // Equal questions share an answer, or many sshare commands at once would all time out.
     std::map<std::string, std::vector<uint64_t>> asked{{question->command, {question->query_id}}};
-    for (size_t left = waiting_.size(); left > 0; --left)
-      if (const auto next = waiting_.get(std::chrono::seconds(0)))
-        asked[next->command].push_back(next->query_id);
-    for (const auto& [command, ids] : asked) {
+    std::vector<std::string> order{question->command};
+    for (size_t left = waiting_.size(); left > 0; --left) {
+      const auto next = waiting_.get(std::chrono::seconds(0));
+      if (!next) break;
+      if (asked.count(next->command) == 0) order.push_back(next->command);
+      asked[next->command].push_back(next->query_id);
+    }
+    for (const std::string& command : order) {
       if (waiting_.closed()) return;
       const auto began = std::chrono::steady_clock::now();
       OutputChunk reply;
       answer(command, &reply);
       const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
-      for (const uint64_t id : ids) {
+      for (const uint64_t id : asked[command]) {
         reply.query_id = id;
         link_->answer_output(reply);
       }
