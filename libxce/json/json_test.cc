@@ -55,12 +55,14 @@ TEST(Json, HasEveryFieldOfTheSchema) {
   expect_every_field<wire::Job>({"indices", "version"}, job_with);  // of one job
   expect_every_field<wire::JobSpec>({"bodyHash"},
                                     [](auto from) { return json_of(wire::read_spec(from)); });
-  expect_every_field<wire::Host>({"instance", "outboxApplied", "unfenced"}, as_json<Host>);
-  expect_every_field<wire::HostAttrs>({"bootId", "workerId", "dataDirId"}, [](auto from) {
-    Host host;
-    wire::read_fields(from, &host.attrs);
-    return json_of(host);
-  });
+  expect_every_field<wire::Host>({"instance", "outboxApplied", "unfenced", "completing"},
+                                 as_json<Host>);
+  expect_every_field<wire::HostAttrs>({"bootId", "workerId", "dataDirId", "hasProlog", "hasEpilog"},
+                                      [](auto from) {
+                                        Host host;
+                                        wire::read_fields(from, &host.attrs);
+                                        return json_of(host);
+                                      });
   expect_every_field<wire::Queue>({}, as_json<Queue>);
   expect_every_field<wire::Reservation>({}, as_json<Reservation>);
   expect_every_field<wire::User>({}, as_json<User>);

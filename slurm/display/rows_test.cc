@@ -190,7 +190,7 @@ TEST(JobRows, AllColumnsOfSacctAreThere) {
   const std::vector<JobRow> rows = rows_of({job(17, "a", JobState::kRunning)}, {}, kFacts);
   const std::string all = account_text("all", rows);
   EXPECT_EQ(std::count(all.begin(), all.end(), '\n'), 2);
-  EXPECT_EQ(account_fields().size(), 112u);
+  EXPECT_EQ(account_fields().size(), 113u);
 }
 
 TEST(JobRows, EveryColumnOfSqueuesManualIsKnown) {
