@@ -44,13 +44,11 @@ absl::Status restart_with_ledger(Cluster* cluster, const state::Ledger& ledger) 
   ASSIGN_OR_RETURN(const auto filled, state_with_ledger(ledger));
   cluster->controller(0).terminate();
   cluster->lose_disk(0);
-  const std::string address = cluster->address(0);
-  const size_t colon = address.rfind(':');
   consensus::Founding founding;
   founding.data_dir = cluster->data_dir(0);
   founding.self = founding.term = 1;
-  founding.host = address.substr(0, colon);
-  founding.port = static_cast<uint16_t>(std::stoi(address.substr(colon + 1)));
+  founding.host = XCE_DEFAULT_HOST;  // the identity of every controller with --single
+  founding.port = XCE_DEFAULT_PORT;
   founding.index = filled->applied();
   const auto save = [&](const auto& write) {
     const auto store = history::Store::open(founding.data_dir + "/history", /*max_jobs=*/0);
