@@ -53,14 +53,13 @@ class ContainersTest(ClusterTest):
         self.assertIn(message, result.stdout)
 
     def test_every_command_runs_its_job_in_the_image(self) -> None:
-        (HOME / "job.sh").write_text(
-            f'#!/bin/sh\n#SBATCH --container-image={SIF}\n#XCE --container-image {SIF}\n"$1"\n'
-        )
+        (HOME / "job.sh").write_text(f'#!/bin/sh\n#SBATCH --container-image={SIF}\n"$1"\n')
+        (HOME / "xce.sh").write_text(f'#!/bin/sh\n#XCE --container-image {SIF}\n"$1"\n')
         for script in [
             f"{SRUN} in-image",
             "sbatch --quiet --wait -o out job.sh in-image; cat out",
             f"salloc --quiet --container-image={SIF} srun in-image",
-            "xce submit --quiet --wait -o out job.sh in-image > /dev/null; cat out",
+            "xce submit --quiet --wait -o out xce.sh in-image > /dev/null; cat out",
             "xce run --quiet --container-image ../images/test.sqsh -- in-image",
             f"sbatch --quiet --wait -o out --wrap '{SRUN} in-image'; cat out",
             f"xce alloc --quiet -- sh -c 'xce run -J $XCE_JOB_ID --tasks 1 --container-image {SIF} "
@@ -174,9 +173,11 @@ class ContainersTest(ClusterTest):
         if mpi_programs.OPENMPI5:
             plugins += f",{mpi_programs.OPENMPI5}"
         options = f"-N 2 --ntasks-per-node 2 --container-mounts={plugins}"
+        # Containers get a setting for UCX's TCP transport, which LOOPBACK leaves out.
+        variables = f"{mpi_programs.LOOPBACK} UCX_WARN_UNUSED_ENV_VARS=n"
         for program, mpi in mpi_programs.SUMS.items():
             with self.subTest(program):
-                srun = f"{mpi_programs.LOOPBACK} {SRUN} {options} --mpi={mpi}"
+                srun = f"{variables} {SRUN} {options} --mpi={mpi}"
                 task = f"{mpi_programs.OWN_MEMORY} {program}"
                 for user in ("", "--container-remap-root"):
                     self.assertEqual(self.sh(f"{srun} {user} {task}"), "sum 6, 2 here")
