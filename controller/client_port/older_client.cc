@@ -46,7 +46,7 @@ std::optional<Job> job_for_older(const Job& job, const Recipient& recipient, Ste
 }
 
 bool is_hidden_from(const Recipient& recipient, const Policy& policy) {
-  return recipient.is_older() && policy.kind == PolicyKind::kTopology;
+  return recipient.is_older() && is_about_hosts(policy.kind);
 }
 
 bool is_hidden_from(const Recipient& recipient, const Event& event) {

@@ -27,7 +27,7 @@ struct Recipient {
 // The job as the recipient must get it, or nothing if it needs no change.
 std::optional<Job> job_for_older(const Job& job, const Recipient& recipient,
                                  StepUnpacker* steps = nullptr);
-// Older programs would take the topology for a license, so they get neither it nor its events.
+// Older programs would take the topology or a pool for a license, so they get neither.
 bool is_hidden_from(const Recipient& recipient, const Policy& policy);
 bool is_hidden_from(const Recipient& recipient, const Event& event);
 // How many jobs of a page fit into one reply, if the recipient needs their steps unpacked.

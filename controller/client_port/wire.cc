@@ -27,7 +27,7 @@ struct SmallMessage : private FirstSegment, capnp::MallocMessageBuilder {
 
 using OpReader = wire::Op::Reader;
 
-static_assert(static_cast<int>(wire::Op::LEDGER) == static_cast<int>(OpCode::kLedger),
+static_assert(static_cast<int>(wire::Op::POOL_CTRL) == static_cast<int>(OpCode::kPoolCtrl),
               "OpCode has Op's numbers");
 
 using wire::read;
@@ -55,7 +55,7 @@ absl::Status invalid_request(const CodedText& refusal) {
 
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::LEDGER) return invalid_request(code::kOperationUnsupported());
+  if (op.which() > wire::Op::POOL_CTRL) return invalid_request(code::kOperationUnsupported());
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
     case OpCode::kTick:

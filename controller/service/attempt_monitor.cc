@@ -85,7 +85,9 @@ void AttemptMonitor::scan(uint64_t now_ms, int64_t time_ms, std::vector<Op>* ops
     it = over ? outages_.erase(it) : std::next(it);
   }
   for (const auto& [name, host] : state_->hosts())
-    if (host.state >= HostState::kUnreachable || short_leases_.count(name) != 0) scan_host(host);
+    if ((host.state >= HostState::kUnreachable && !host.is_changing_power()) ||
+        short_leases_.count(name) != 0)
+      scan_host(host);
   take_fenced();
 }
 
@@ -224,7 +226,7 @@ void AttemptMonitor::take_fenced() {
 AttemptMonitor::Silence AttemptMonitor::survey() const {
   Silence silence;
   for (const auto& [name, host] : state_->hosts()) {
-    if (host.reboot->issued()) continue;
+    if (host.reboot->issued() || host.is_changing_power()) continue;
     if (host.state >= HostState::kUnreachable) {
       silence.unreachable_ms.push_back(host.unreachable_ms);
       silence.unreachable.push_back(&host);

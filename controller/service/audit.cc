@@ -165,6 +165,17 @@ struct Deed {
     add_records("removed", "more_removed", change.remove, &line);
     return !change.check_only || result.status != 0;
   }
+  bool operator()(const PoolControl& control) {
+    std::vector<std::string> changes;
+    changes.reserve(control.items.size());
+    for (const InstanceChange& change : control.items)
+      changes.push_back(absl::StrCat(name_of(change.action), " ",
+                                     change.host.empty() ? change.pool : change.host));
+    line.add("what", "change pool hosts");
+    line.add("changes", absl::StrJoin(changes, ","));
+    line.add("change_count", changes.size());
+    return true;
+  }
   bool operator()(const Join& join) {
     line.add("what", "join");
     return join.role != Role::kUser;

@@ -36,10 +36,11 @@ struct Words {
   std::string operator()(const HostLost&) const { return "a silent host"; }
   std::string operator()(const ReservationControl&) const { return "a change of a reservation"; }
   std::string operator()(const PolicyControl&) const {
-    return "a change to an account, a QOS, a license or the topology";
+    return "a change to an account, a QOS, a license, a pool or the topology";
   }
   std::string operator()(const LimitControl&) const { return "a change of limits"; }
   std::string operator()(const ConfigChange&) const { return "a change of the configuration"; }
+  std::string operator()(const PoolControl&) const { return "a change of the hosts of pools"; }
 };
 
 std::string sender_of(const Identity& who) {

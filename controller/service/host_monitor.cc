@@ -50,8 +50,9 @@ void HostMonitor::on_events(const std::vector<Event>& events, uint64_t now_ms) {
     if (!gone) continue;
     const std::string& name = removed != nullptr ? removed->name : host->attrs.name;
     const ConnId conn = hub_->worker_of(name);
-    spdlog::warn("host {} is considered lost{}", name,
-                 conn != 0 ? "; disconnecting its worker, which must register again" : "");
+    if (host != nullptr && !host->is_changing_power())
+      spdlog::warn("host {} is considered lost{}", name,
+                   conn != 0 ? "; disconnecting its worker, which must register again" : "");
     if (conn != 0) hub_->end(conn);
   }
 }
@@ -66,6 +67,7 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
   counts_ = {};
   gpu_counts_ = {};
   for (const auto& [name, host] : state_->hosts()) {
+    if (host.is_changing_power()) continue;
     ++counts_[static_cast<size_t>(host.state)];
     for (const GpuDevice& gpu : host.attrs.hardware->gpus) ++gpu_counts_[gpu.fault.empty() ? 0 : 1];
   }

@@ -72,12 +72,13 @@ enum class OpCode : uint16_t {
   kConfigRead,
   kWorkload,
   kLedger,
+  kPoolCtrl,
 };
 const char* name_of(OpCode ask);       // "jobSubmit", ...
 constexpr bool is_write(OpCode ask) {  // becomes a command of the replicated log
   return (ask >= OpCode::kJoin && ask <= OpCode::kSetPendReason) || ask == OpCode::kNotify ||
          ask == OpCode::kReservationCtrl || ask == OpCode::kLimitCtrl ||
-         ask == OpCode::kPolicyCtrl || ask == OpCode::kConfigChange;
+         ask == OpCode::kPolicyCtrl || ask == OpCode::kConfigChange || ask == OpCode::kPoolCtrl;
 }
 constexpr bool is_read(OpCode ask) {  // answered from the state, after a barrier
   return (ask >= OpCode::kJobList && ask <= OpCode::kResVal) || ask == OpCode::kReservationList ||

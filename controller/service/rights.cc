@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/state/state.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/service.h"
 
 namespace xce::service {
@@ -65,6 +66,8 @@ bool may_change(const Identity& who, const Op& op, CodedText* why) {
     *why = code::kPolicyChangeNeedsAdmin();
   else if (std::holds_alternative<ConfigChange>(op))
     *why = code::kConfigChangeNeedsAdmin();
+  else if (std::holds_alternative<PoolControl>(op) && who.role != Role::kWorker)
+    *why = code::kPoolChangeDenied();
   else
     return true;
   return false;

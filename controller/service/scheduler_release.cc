@@ -62,6 +62,7 @@ SchedulerRelease release_for_topology(const Topology& topology) {
 
 SchedulerRelease release_for_policy(const Policy& policy) {
   if (policy.kind == PolicyKind::kTopology) return release_for_topology(policy.topology);
+  if (policy.kind == PolicyKind::kPool) return since_05("pools");
   if (policy.kind == PolicyKind::kLicense) return {};
   return policy.kind == PolicyKind::kQos ? release_for_qos(policy.qos)
                                          : release_for_association(policy.association);
@@ -158,6 +159,7 @@ struct ReleaseForOp {
     for (const Association& one : change.put.associations) include(release_for_association(one));
     for (const Qos& qos : change.put.qos) include(release_for_qos(qos));
     for (const Reservation& one : change.put.reservations) include(release_for_reservation(one));
+    if (!change.put.pools.empty()) include(since_05("pools"));
     include(release_for_topology(change.put.topology));
     return newest;
   }

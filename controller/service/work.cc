@@ -42,6 +42,7 @@ struct Records {
   }
   uint64_t operator()(const Dispatches& op) const { return op.items.size() + op.evictions.size(); }
   uint64_t operator()(const PendReasons& op) const { return op.items.size(); }
+  uint64_t operator()(const PoolControl& op) const { return op.items.size(); }
   uint64_t operator()(const Notify& op) const { return op.items.size(); }
   template <typename Other>
   uint64_t operator()(const Other&) const {

@@ -94,6 +94,7 @@ void fill_result(OpCode ask, const Result& result, Answer* answer) {
       if (!ok) answer->body = AffectedBody{result.count};
       break;
     case OpCode::kJobDispatch:
+    case OpCode::kPoolCtrl:
       if (ok) answer->body = result.item_status;
       break;
     default: break;
@@ -263,6 +264,8 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
                    code::kJoinRoleMismatch(name_of(join->role), name_of(request.who->role)));
     return false;
   }
+  join->instance_key = request.who->instance_key;
+  join->host_key = request.who->host_key;
   if (join->role != Role::kWorker) return true;
   const std::string& name = request.who->name;
   join->host.name = name;

@@ -59,7 +59,9 @@ class Survey final : public StateSink {
   void key(const SavedKey& key) override { keys.insert({key.user, key.key}); }
   void orphan(const SubmitKeys::Orphan&) override {}
   void reservation(const Reservation&) override {}
-  void policy(const Policy&) override {}
+  void policy(const Policy& policy) override {
+    if (policy.kind == PolicyKind::kPool) pools.insert(policy.pool->name);
+  }
   void ledger_line(const LedgerKey&, const LedgerLine&) override {}
   void meter(JobId, const LedgerMeter&) override {}
   void limit(const LimitControl&) override {}
@@ -75,6 +77,7 @@ class Survey final : public StateSink {
   std::string default_queue;
   std::map<std::string, HeldDevices> devices;
   std::map<std::string, Host> hosts;
+  std::set<std::string> pools;
   std::set<JobId> holding;
   std::set<std::pair<std::string, Hash128>> keys;
 };
@@ -94,10 +97,29 @@ class Mender final : public StateBuilder {
   }
   void host(const Host& host, bool shrunk, JobId holder) override {
     Host counted = there_.hosts.at(host.attrs.name);
+    if (!host.instance_of_pool.empty() && there_.pools.count(host.instance_of_pool->pool) == 0) {
+      lost_->push_back(absl::StrCat("pool ", host.instance_of_pool->pool, " of host ",
+                                    host.attrs.name, "; stop its instance by hand"));
+      counted.instance_of_pool.clear();
+    }
     counted.completing.clear();
     for (const CompletingJob& each : host.completing)
       if (there_.holding.count(each.job) != 0) counted.completing.push_back(each);
     StateBuilder::host(counted, shrunk, there_.holding.count(holder) != 0 ? holder : 0);
+  }
+  // The instance of a lost host is found again as a stray.
+  void policy(const Policy& from) override {
+    if (from.kind != PolicyKind::kPool) return StateBuilder::policy(from);
+    Pool pool = from.pool;
+    pool.status.hosts = pool.status.billed_hosts = 0;
+    for (const auto& [name, host] : there_.hosts) {
+      if (host.instance_of_pool->pool != pool.name) continue;
+      ++pool.status.hosts;
+      if (host.instance_of_pool->started_ms != 0) ++pool.status.billed_hosts;
+    }
+    Policy counted = from;
+    counted.pool = std::move(pool);
+    StateBuilder::policy(counted);
   }
   void job(const Job& from, bool requeue_wanted) override {
     if (has_hosts(from.state) && there_.holding.count(from.id) == 0) {

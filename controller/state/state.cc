@@ -8,6 +8,7 @@
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/commands/hosts.h"
+#include "controller/state/operations/commands/instances.h"
 #include "controller/state/operations/commands/origin.h"
 #include "controller/state/operations/commands/reboots.h"
 #include "controller/state/operations/commands/reports.h"
@@ -90,6 +91,7 @@ struct Operate {
   Result operator()(const PolicyControl& op) { return control_policy(context, command, op); }
   Result operator()(const LimitControl& op) { return control_limits(context, command, op); }
   Result operator()(const ConfigChange& op) { return change_config(context, command, op); }
+  Result operator()(const PoolControl& op) { return control_pools(context, command, op); }
 };
 
 Result operate(ApplyContext& context, const Command& command) {
@@ -258,6 +260,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   start_waiting_steps(context);
   follow_ends(context);
   issue_reboots(context);
+  follow_instances(context);
   if (!tables.follows(rule::kWhyCodes))
     for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
   const auto begins = [&](Rule rule) {

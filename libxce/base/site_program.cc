@@ -123,7 +123,7 @@ ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::
   ProgramEnd end;
   const std::string path = args[0];
   // vfork waits for the exec, so that must be of a local file: `path` may be on a server that hangs.
-  if (is_filter) args = {"/bin/sh", "-c", "exec \"$0\"", path};
+  if (is_filter) args.insert(args.begin(), {"/bin/sh", "-c", R"(exec "$0" "$@")"});
   if (const pid_t earlier = StuckPrograms::of_process().find(args, env, input); earlier != 0) {
     end.failure =
         path + " timed out, and its process " + std::to_string(earlier) + " cannot be killed";
@@ -192,8 +192,10 @@ ProgramEnd run_site_command(std::vector<std::string> args, const std::string& in
 
 ProgramEnd run_site_filter(const std::string& path, const std::string& input,
                            std::vector<std::string> env, std::chrono::milliseconds limit,
-                           const std::atomic<bool>* stop) {
-  return run_to_end({path}, /*is_filter=*/true, input, std::move(env), limit, stop);
+                           const std::atomic<bool>* stop, const std::vector<std::string>& args) {
+  std::vector<std::string> command = args;
+  command.insert(command.begin(), path);
+  return run_to_end(std::move(command), /*is_filter=*/true, input, std::move(env), limit, stop);
 }
 
 }  // namespace xce

@@ -33,7 +33,8 @@ ProgramEnd run_site_command(std::vector<std::string> args, const std::string& in
 inline constexpr size_t kMaxFilterOutputBytes = size_t{4} << 20;
 ProgramEnd run_site_filter(const std::string& path, const std::string& input,
                            std::vector<std::string> env, std::chrono::milliseconds limit,
-                           const std::atomic<bool>* stop);
+                           const std::atomic<bool>* stop,
+                           const std::vector<std::string>& args = {});
 
 }  // namespace xce
 

@@ -38,12 +38,12 @@ bool usable(const xce_client_config_t& c) {
   return r.max_retries >= 0 && r.initial_delay_ms >= 0 && r.max_delay_ms >= 0 && r.multiplier >= 0;
 }
 
-// xce_policy_t cannot hold the topology.
-bool is_about_topology(const xce::Push& push) {
+// xce_policy_t cannot hold the topology or a pool.
+bool is_hidden_from_c(const xce::Push& push) {
   const auto* const event = std::get_if<xce::Event>(&push);
   const auto* const removed = std::get_if<xce::PolicyRemoved>(event);
   const auto* const policy = removed != nullptr ? &removed->policy : std::get_if<xce::Policy>(event);
-  return policy != nullptr && policy->kind == xce::PolicyKind::kTopology;
+  return policy != nullptr && is_about_hosts(policy->kind);
 }
 
 int refused(const xce::CodedText& why) {
@@ -178,7 +178,7 @@ int xcecli_set_push_handler(xcecli_ctx_t ctx, xcecli_push_cb cb, void* arg) {
     return 0;
   }
   set_push_handler(ctx, [ctx, cb, arg](xce::Index revision, const xce::Push& push) {
-    if (is_about_topology(push)) return;
+    if (is_hidden_from_c(push)) return;
     Arena arena;
     const xce_event_t event = push_to_c(revision, push, &arena);
     cb(ctx, &event, arg);

@@ -127,8 +127,10 @@ int xcecli_reservationlist(xcecli_ctx_t ctx, xce_reservation_t** out, size_t* n)
 int xcecli_policylist(xcecli_ctx_t ctx, xce_policy_t** out, size_t* n) {
   return give_list<xce::Policy>(ctx, out, n, [](xcecli_ctx_t of, std::vector<xce::Policy>* all) {
     const int rc = policies(of, all);
-    // xce_policy_t cannot hold the topology, which is listed last.
-    if (!all->empty() && all->back().kind == xce::PolicyKind::kTopology) all->pop_back();
+    // xce_policy_t cannot hold the topology or a pool.
+    all->erase(std::remove_if(all->begin(), all->end(),
+                              [](const xce::Policy& one) { return is_about_hosts(one.kind); }),
+               all->end());
     return rc;
   });
 }

@@ -22,6 +22,7 @@ std::string record_key(const LimitControl& limits) {
 }
 std::string record_key(const Reservation& reservation) { return "reservation " + reservation.name; }
 std::string record_key(const Topology& /*topology*/) { return "topology"; }
+std::string record_key(const Pool& pool) { return "pool " + pool.name; }
 
 std::vector<Reference> references_of(const Queue& queue) {
   if (queue.limits_qos.empty()) return {};

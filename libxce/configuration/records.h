@@ -15,7 +15,7 @@
 namespace xce {
 
 // Identifies a record among all records, and names it in messages: "queue night", "qos high". For
-// accounts, QOS, licenses and the topology it equals key_of(Policy).
+// accounts, QOS, licenses, pools and the topology it equals key_of(Policy).
 std::string record_key(const Queue& queue);
 std::string record_key(const Association& association);
 std::string record_key(const Qos& qos);
@@ -23,6 +23,7 @@ std::string record_key(const License& license);
 std::string record_key(const LimitControl& limits);
 std::string record_key(const Reservation& reservation);
 std::string record_key(const Topology& topology);
+std::string record_key(const Pool& pool);
 
 // A record that another record needs.
 struct Reference {
@@ -65,9 +66,10 @@ void add_record(const Record& record, Configuration* to) {
 }
 inline void add_record(const Topology& topology, Configuration* to) { to->topology = topology; }
 
-// False for the fields that the controllers maintain: counters, usage and the modify index.
+// False for the fields that the controllers maintain: counters, usage, status and modify index.
 constexpr bool is_setting(std::string_view field) {
-  return field != "pending" && field != "running" && field != "used" && field != "modify_index";
+  return field != "pending" && field != "running" && field != "used" && field != "status" &&
+         field != "modify_index";
 }
 
 // Hashes the settings of a value. The result is 0 if all have their zero values, so that a field

@@ -237,7 +237,13 @@ struct JsonForm<std::string> {
 
 // The text alone: write_code() and describe_code() add the two keys beside it.
 template <>
-struct JsonForm<CodedText> : JsonForm<std::string> {};
+struct JsonForm<CodedText> : JsonForm<std::string> {
+  static void read(const JsonField& field, const JsonRequest& from, CodedText* to) {
+    std::string text;
+    JsonForm<std::string>::read(field, from, &text);
+    *to = std::move(text);
+  }
+};
 void describe_code(const std::string& name, Json* properties);
 
 template <typename T>

@@ -287,6 +287,12 @@ PolicyControl read_policy_control(const JsonRequest& from) {
       policy.topology = std::move(topology);
       break;
     }
+    case PolicyKind::kPool: {
+      Pool pool;
+      in.read_fields(&pool);
+      policy.pool = std::move(pool);
+      break;
+    }
   }
   in.finish();
   return control;

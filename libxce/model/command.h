@@ -22,8 +22,9 @@ struct Identity {  // established by the connection, never by the request
   std::vector<std::string> groups;  // of the user, where a queue's access depends on them
   std::string address;              // where the request came from
   Role voucher = Role::kNone;       // of the daemon `name`, if the user is known only by its word
+  std::string instance_key = {}, host_key = {};  // of a pool's host, or a user it vouches for
 };
-// As the log has them. But `gid` and `voucher`, which the service needs alone.
+// As the log has them. But `gid`, `voucher` and the keys, which the service needs alone.
 #define XCE_IDENTITY_FIELDS(F) \
   F(role, Role) F(user, User) F(uid, Uid) F(name, Name) F(groups, Groups) F(address, From)
 
@@ -76,6 +77,7 @@ struct Join {
   uint32_t short_lease_ms = 0, drain_after = 0;  // set by the primary: see Host
   Index failed_reboot = 0;  // the HostReboot::order for which the reboot program failed
   std::string reboot_error = {};
+  std::string instance_key = {}, host_key = {};  // set by the primary, from the Identity
 };
 #define XCE_JOIN_FIELDS(F)        \
   F(role, Role)                   \
@@ -86,7 +88,9 @@ struct Join {
   F(short_lease_ms, ShortLeaseMs) \
   F(drain_after, DrainAfter)      \
   F(failed_reboot, FailedReboot)  \
-  F(reboot_error, RebootError)
+  F(reboot_error, RebootError)    \
+  F(instance_key, InstanceKey)    \
+  F(host_key, HostKey)
 
 // What can be changed of a job and of a queue. A mask has a bit for each field, in this order. F:
 // fields of JobSpec, O: of its options.
@@ -264,6 +268,7 @@ struct Configuration {
   std::vector<LimitControl> limits;
   std::vector<Reservation> reservations;
   Rare<Topology> topology;
+  std::vector<Pool> pools;
 };
 #define XCE_CONFIGURATION_FIELDS(F) \
   F(queues, Queues)                 \
@@ -272,7 +277,8 @@ struct Configuration {
   F(licenses, Licenses)             \
   F(limits, Limits)                 \
   F(reservations, Reservations)     \
-  F(topology, Topology)
+  F(topology, Topology)             \
+  F(pools, Pools)
 
 struct ConfigPage {
   Configuration configuration;
@@ -399,7 +405,7 @@ struct HostLost {
 
 using Op = std::variant<std::monostate, Join, JobSpec, JobControl, QueueControl, HostControl,
                         Dispatches, PendReasons, Notify, UpdateResvals, Tick, HostLost,
-                        ReservationControl, LimitControl, PolicyControl, ConfigChange>;
+                        ReservationControl, LimitControl, PolicyControl, ConfigChange, PoolControl>;
 
 struct Command {
   ClientId client;

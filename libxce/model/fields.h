@@ -25,6 +25,11 @@
   S(Hardware, XCE_HARDWARE_FIELDS)                      \
   S(Rack, XCE_RACK_FIELDS)                              \
   S(Topology, XCE_TOPOLOGY_FIELDS)                      \
+  S(Instance, XCE_INSTANCE_FIELDS)                      \
+  S(InstanceChange, XCE_INSTANCE_CHANGE_FIELDS)         \
+  S(PoolStatus, XCE_POOL_STATUS_FIELDS)                 \
+  S(Pool, XCE_POOL_FIELDS)                              \
+  S(PoolControl, XCE_POOL_CONTROL_FIELDS)               \
   S(Gres, XCE_GRES_FIELDS)                              \
   S(Dependency, XCE_DEPENDENCY_FIELDS)                  \
   S(Step, XCE_STEP_FIELDS)                              \

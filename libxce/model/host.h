@@ -8,6 +8,7 @@
 
 #include "libxce/model/hardware.h"
 #include "libxce/model/job.h"
+#include "libxce/model/pool.h"
 #include "libxce/model/types.h"
 
 namespace xce {
@@ -150,6 +151,12 @@ struct Host {
   int64_t drained_ms = 0;  // 0: in service, or drained before 0.5
   Rare<HostReboot> reboot;
   std::string location;  // "spine1/rack7"; "": unknown
+  Rare<Instance> instance_of_pool;
+
+  // A pool is starting or stopping it. Its state is then kGone, but it is not an outage.
+  bool is_changing_power() const {
+    return instance_of_pool->starting() || instance_of_pool->stopping();
+  }
 };
 #define XCE_HOST_FIELDS(F)         \
   F(attrs, Attrs)                  \
@@ -175,7 +182,8 @@ struct Host {
   F(drained_by_uid, DrainedByUid)  \
   F(drained_ms, DrainedMs)         \
   F(reboot, Reboot)                \
-  F(location, Location)
+  F(location, Location)            \
+  F(instance_of_pool, InstanceOfPool)
 
 struct Queue {
   std::string name;

@@ -11,6 +11,7 @@ std::string key_of(const Policy& policy) {
     case PolicyKind::kQos: return "qos " + policy.qos.name;
     case PolicyKind::kLicense: return "license " + policy.license.name;
     case PolicyKind::kTopology: return "topology";
+    case PolicyKind::kPool: return "pool " + policy.pool->name;
   }
   return "";
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "libxce/model/pool.h"
 #include "libxce/model/rare.h"
 #include "libxce/model/topology.h"
 #include "libxce/model/types.h"
@@ -112,13 +113,14 @@ struct License {
 };
 #define XCE_LICENSE_FIELDS(F) F(name, Name) F(total, Total) F(elsewhere, Elsewhere) F(used, Used)
 
-struct Policy {  // one of the four
+struct Policy {  // one of the five
   PolicyKind kind = PolicyKind::kAssociation;
   Association association;
   Qos qos;
   License license;
   Index modify_index = 0;
   Rare<Topology> topology = {};
+  Rare<Pool> pool = {};
 };
 #define XCE_POLICY_FIELDS(F)   \
   F(kind, Kind)                \
@@ -126,11 +128,15 @@ struct Policy {  // one of the four
   F(qos, Qos)                  \
   F(license, License)          \
   F(modify_index, ModifyIndex) \
-  F(topology, Topology)
+  F(topology, Topology)        \
+  F(pool, Pool)
 
 // Tells it from every other one, and orders them: "account lab", "account lab user ann", "license
-// matlab", "qos high", "topology".
+// matlab", "pool gpu", "qos high", "topology".
 std::string key_of(const Policy& policy);
+
+// Whether the record is about hosts. Releases before 0.5 and the C API cannot represent these.
+constexpr bool is_about_hosts(PolicyKind kind) { return kind >= PolicyKind::kTopology; }
 
 }  // namespace xce
 

@@ -29,6 +29,11 @@ constexpr std::array<const char*, 38> kWhyNames = {
 static_assert(static_cast<size_t>(Why::kHung) + 1 == kWhyNames.size());
 constexpr std::array<const char*, 7> kStopNames = {
     "none", "cancelled", "preempted", "requeued", "host_lost", "hung", "time_limit"};
+constexpr std::array<const char*, 5> kPhaseNames = {"none", "starting", "running", "draining",
+                                                    "stopping"};
+constexpr std::array<const char*, 13> kInstanceActionNames = {
+    "drain",  "notice", "adopt",       "forget", "start", "started", "failed",
+    "cancel", "stop",   "stop_failed", "gone",   "stray", "error"};
 
 template <size_t N, typename E>
 const char* pick(const std::array<const char*, N>& names, E value) {
@@ -40,6 +45,8 @@ const char* pick(const std::array<const char*, N>& names, E value) {
 
 const char* name_of(JobState state) { return pick(kStateNames, state); }
 const char* name_of(HostState state) { return pick(kHostNames, state); }
+const char* name_of(InstancePhase phase) { return pick(kPhaseNames, phase); }
+const char* name_of(InstanceAction action) { return pick(kInstanceActionNames, action); }
 const char* name_of(Role role) { return pick(kRoleNames, role); }
 const char* name_of(DependencyKind kind) { return pick(kDependencyNames, kind); }
 const char* name_of(StopCause cause) { return pick(kStopNames, cause); }

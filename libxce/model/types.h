@@ -108,7 +108,23 @@ enum class Launch : uint8_t { kProgram, kTasks, kHold };
 enum class SignalTo : uint8_t { kAll, kScript, kSteps };
 enum class StepShare : uint8_t { kNone, kExact, kWhole };
 enum class Steps : uint8_t { kAll, kNone, kOnly };  // which rows of a list
-enum class PolicyKind : uint8_t { kAssociation, kQos, kLicense, kTopology };
+enum class PolicyKind : uint8_t { kAssociation, kQos, kLicense, kTopology, kPool };
+enum class InstancePhase : uint8_t { kNone, kStarting, kRunning, kDraining, kStopping };
+enum class InstanceAction : uint8_t {
+  kDrain,
+  kNotice,
+  kAdopt,
+  kForget,
+  kStart,
+  kStarted,
+  kFailed,
+  kCancel,
+  kStop,
+  kStopFailed,
+  kGone,
+  kStray,
+  kError,
+};
 
 // Why a job waits, why it ended, or why a request was refused.
 enum class Why : uint8_t {
@@ -158,6 +174,8 @@ enum class Why : uint8_t {
 // "PENDING", "RUNNING", ...: the words that people see and type.
 const char* name_of(JobState state);
 const char* name_of(HostState state);
+const char* name_of(InstancePhase phase);    // "starting"
+const char* name_of(InstanceAction action);  // "stop_failed"
 const char* name_of(Role role);
 const char* name_of(DependencyKind kind);
 const char* name_of(StopCause cause);

@@ -47,6 +47,8 @@ struct CertIdentity {
   uint32_t uid = 0, gid = 0;
   Role voucher = Role::kNone;  // of a user with a proxy certificate: who has signed it
   std::string voucher_name = {};
+  // Of a pool's host, or a user for whom it vouches: Instance::key, and a digest of the host's key.
+  std::string instance_key = {}, host_key = {};
 };
 // "worker host1": for messages.
 std::string to_string(const CertIdentity& identity);

@@ -94,6 +94,7 @@ struct Op {
     configRead @42 :Void $since("0.5");             # a read, in pages
     workload @43 :Void $since("0.5");               # a read, in pages
     ledger @44 :LedgerQuery $since("0.5");          # a read, in pages
+    poolCtrl @45 :PoolCtrl $since("0.5");           # a write
   }
 }
 
@@ -169,6 +170,8 @@ struct Join {
   drainAfter @7 :UInt32 $since("0.4");          # set by the primary: see Host
   failedReboot @8 :UInt64 $since("0.5");        # the HostReboot.order for which the reboot program failed; 0: none
   rebootError @9 :Text $since("0.5");           # how it failed
+  instanceKey @10 :Text $since("0.5");          # set by the primary: the Instance.key in the worker's certificate; empty: none
+  hostKey @11 :Text $since("0.5");              # set by the primary: see Instance
 }
 
 struct HostAttrs {
@@ -635,7 +638,96 @@ struct Host {
   reboot @22 :HostReboot $since("0.5");
   completing @23 :List(CompletingJob) $since("0.5");  # those of runningJobs that only wait for epilogs
   location @24 :Text $since("0.5");  # "spine1/rack7", whose last part is the rack: from attrs.ownLocation, Topology or the NVLink domain
+  instanceOfPool @25 :Instance $since("0.5");  # absent: no pool has started it
 }
+
+# Hosts that a provider starts and stops: docs/internals/pools.md.
+struct Pool {
+  name @0 :Text;
+  provider @1 :Text;            # the name of an installed provider, or an absolute path
+  settings @2 :List(Text);      # KEY=VALUE, for the provider
+  hosts @3 :Text;               # the names of its hosts; empty: NAME-[1-maxHosts]
+  cpus @4 :UInt32;              # of each host, as are the next three
+  memoryMb @5 :UInt64;
+  gres @6 :List(Gres);
+  features @7 :List(Text);
+  minHosts @8 :UInt32;
+  maxHosts @9 :UInt32;          # includes those that are starting or stopping
+  spares @10 :UInt32;           # idle hosts that are kept ready
+  idleS @11 :UInt32;            # a host is stopped after it has been idle this long; 0: default, as for the next three
+  joinTimeoutS @12 :UInt32;     # a host that has not joined, or is unreachable, for this long is stopped
+  providerTimeoutS @13 :UInt32; # for one call of the provider
+  listDelayS @14 :UInt32;       # the longest time after a start for which the provider's list may omit an instance
+  priceMicros @15 :UInt64;      # per host and hour, in millionths of the site's currency
+  status @16 :PoolStatus;       # maintained by the controllers; ignored in a change
+}
+struct PoolStatus {
+  id @0 :UInt64;                # distinguishes the pool from all others, also in other clusters
+  hosts @1 :UInt32;             # in any phase
+  billedHosts @2 :UInt32;       # those with an Instance.startedMs
+  countedMs @3 :Int64;          # the next two are the totals up to this time
+  hostMs @4 :UInt64;
+  costMicros @5 :UInt64;
+  started @6 :UInt64;           # instances that the provider has confirmed
+  failures @7 :UInt32;          # rounds of failed starts since a host last joined
+  retryMs @8 :Int64;            # no host is started before this time
+  error @9 :Text;               # the latest failure; empty: none since the last success
+  errorCode @10 :Code;
+  failedHosts @11 :List(Text);  # names whose last start failed, oldest first; they are tried last
+}
+# A starting or stopping host has the state `gone`, so that earlier releases give it no work.
+enum InstancePhase {
+  none @0;
+  starting @1;                  # the provider may have been asked for it, and its worker has not joined
+  running @2;
+  draining @3;                  # it is stopped as soon as its jobs have ended
+  stopping @4;                  # until the provider confirms that it is gone
+}
+struct Instance {
+  phase @0 :InstancePhase;
+  pool @1 :Text;
+  key @2 :Text;                 # never used twice; the provider labels the instance with it
+  providerId @3 :Text;          # the provider's own name for it
+  requestedMs @4 :Int64;
+  startedMs @5 :Int64;          # when the provider or the worker confirmed the start; 0: neither has
+  idleMs @6 :Int64;             # since when it has had no job; 0: it has one, or has not joined
+  forJob @7 :UInt64;            # the multi-host job for which it was started; 0: none, or it has run a job since
+  hostKey @8 :Text;             # digest of the key with which it first joined; "-": with its own certificate; empty: it has not
+  noticed @9 :Bool;             # it is draining because of a spot or maintenance notice
+  reason @10 :Text;             # why it is draining or stopping
+  reasonCode @11 :Code;
+}
+enum InstanceAction {
+  # Of administrators and the active scheduler. A worker may send a notice about its own host.
+  drain @0;                     # stop the host as soon as its jobs have ended
+  notice @1;                    # the host is about to go away: drain it, and warn its jobs. It need not be in a pool
+  # Of administrators:
+  adopt @2;                     # hand a running host over to the pool that has its name
+  forget @3;                    # remove a stopping host without the provider's confirmation
+  # Of the active scheduler:
+  start @4;                     # the intent, before the provider is called
+  started @5;                   # the provider has the instance
+  failed @6;                    # the provider has started nothing, and never will under this key
+  cancel @7;                    # the provider was not called, and never will be under this key
+  stop @8;                      # refused while the host has jobs
+  stopFailed @9;                # the same for a host that did not work; the pool backs off
+  gone @10;                     # the instance no longer exists
+  stray @11;                    # the provider lists an instance of this pool that the log lacks
+  error @12;                    # a call of the pool's provider has failed; without a reason: it works again
+}
+struct InstanceChange {
+  action @0 :InstanceAction;
+  host @1 :Text;
+  pool @2 :Text;                # of start, adopt, stray and error
+  key @3 :Text;                 # of the scheduler's changes
+  providerId @4 :Text;          # of started and stray
+  forJob @5 :UInt64;            # of start
+  providerHash @6 :UInt64;      # of start and stray: of the provider's settings that the scheduler knows
+  reason @7 :Text;
+  reasonCode @8 :Code;
+}
+# The scheduler gets the body `dispatched`, with one status per item. Others send one item and the epoch 0.
+struct PoolCtrl { epoch @0 :UInt64; items @1 :List(InstanceChange); }
 
 struct Queue {
   name @0 :Text;
@@ -841,7 +933,7 @@ struct Topology {            # a cluster has at most one; it may name hosts that
   racks @0 :List(Rack);
   blockSizes @1 :List(UInt32);   # as Slurm's BlockSizes: racks are blocks, and jobs wait for the fewest. Empty: best effort
 }
-enum PolicyKind { association @0; qos @1; license @2; topology @3 $since("0.5"); }
+enum PolicyKind { association @0; qos @1; license @2; topology @3 $since("0.5"); pool @4 $since("0.5"); }
 struct Policy {              # one of these
   kind @0 :PolicyKind;
   association @1 :Association;
@@ -849,6 +941,7 @@ struct Policy {              # one of these
   license @3 :License;
   modifyIndex @4 :UInt64;    # of a change: refused when the record has changed since this one; 0: changed in any case
   topology @5 :Topology $since("0.5");
+  pool @6 :Pool $since("0.5");
 }
 struct PolicyCtrl {
   remove @0 :Bool;                    # else the record is made, or takes the place of the one there
@@ -867,6 +960,7 @@ struct Configuration {
   limits @4 :List(LimitCtrl);         # the mask names what differs from the built-in or inherited limits
   reservations @5 :List(Reservation);
   topology @6 :Topology $since("0.5");
+  pools @7 :List(Pool) $since("0.5");
 }
 struct ConfigPage {
   configuration @0 :Configuration;

@@ -48,6 +48,7 @@ struct OpWriter {
   void operator()(const xce::LimitControl& control) { write_fields(control, to.initLimitCtrl()); }
   void operator()(const xce::PolicyControl& control) { write_fields(control, to.initPolicyCtrl()); }
   void operator()(const xce::ConfigChange& change) { write_fields(change, to.initConfigChange()); }
+  void operator()(const xce::PoolControl& control) { write_fields(control, to.initPoolCtrl()); }
 };
 
 xce::Dispatches read_dispatches(Dispatches::Reader from) {
@@ -231,6 +232,7 @@ xce::Op read_op(Op::Reader from) {
     case Op::LIMIT_CTRL: return read<xce::LimitControl>(from.getLimitCtrl());
     case Op::POLICY_CTRL: return read<xce::PolicyControl>(from.getPolicyCtrl());
     case Op::CONFIG_CHANGE: return read<xce::ConfigChange>(from.getConfigChange());
+    case Op::POOL_CTRL: return read<xce::PoolControl>(from.getPoolCtrl());
     default: return std::monostate{};
   }
 }

@@ -216,7 +216,7 @@ absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const Accou
 
 AccountTable::AccountTable(const std::vector<Policy>& all) {
   for (const Policy& policy : all) {
-    if (policy.kind == PolicyKind::kTopology) continue;
+    if (is_about_hosts(policy.kind)) continue;
     all_.emplace(key_of(policy), policy);
     if (policy.association.is_default)
       default_accounts_[policy.association.user] = policy.association.account;

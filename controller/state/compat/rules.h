@@ -158,6 +158,8 @@ inline constexpr Rule kRacks{kVersion05};
 inline constexpr Rule kSeveralQueues{kVersion05};
 // A job can be preempted for a QOS or a guarantee, and not before its minimum run time.
 inline constexpr Rule kPreemptionRights{kVersion05};
+// Pools start and stop hosts, and a host can get a spot or maintenance notice.
+inline constexpr Rule kPools{kVersion05};
 
 }  // namespace rule
 

@@ -100,6 +100,23 @@ void check_unfenced(const Tables& tables, Faults& faults) {
                 tables.unfenced.size());
 }
 
+void check_pools(const Tables& tables, Faults& faults) {
+  std::map<std::string, std::pair<uint32_t, uint32_t>> counts;  // hosts and billed hosts, by pool
+  for (const auto& [name, host] : tables.hosts.all()) {
+    const Instance& instance = host.instance_of_pool;
+    if (instance.empty()) continue;
+    ++counts[instance.pool].first;
+    if (instance.started_ms != 0) ++counts[instance.pool].second;
+    faults.unless(tables.policies.pool(instance.pool) != nullptr, "host ", name, " has no pool");
+    faults.unless(!host.is_changing_power() ||
+                      (host.state == HostState::kGone && host.running_jobs == 0),
+                  "host ", name, " is in use while it is ", name_of(instance.phase));
+  }
+  for (const Pool* const pool : tables.policies.pools())
+    faults.unless(counts[pool->name] == std::pair(pool->status.hosts, pool->status.billed_hosts),
+                  "pool ", pool->name, " has miscounted its hosts");
+}
+
 void check_job(const Tables& tables, const Job& job, Faults& faults) {
   const bool holds = has_hosts(job.state);
   faults.unless(job.id != 0 && job.tasks != 0 && job.id + job.tasks <= tables.jobs.next_id(),
@@ -310,6 +327,7 @@ std::vector<std::string> find_faults(const Tables& tables) {
   for (const auto& [name, host] : tables.hosts.all())
     check_host(tables, host, sum.hosts[name], faults);
   check_unfenced(tables, faults);
+  check_pools(tables, faults);
   check_ledger(tables, faults);
   check_sessions(tables.sessions, faults);
   for (const JobId id : tables.requeue_wanted) {

@@ -29,6 +29,7 @@ void each_stored_record(const Tables& tables, const Visit& visit) {
     if (policy.kind == PolicyKind::kAssociation) visit(policy.association);
     if (policy.kind == PolicyKind::kQos) visit(policy.qos);
     if (policy.kind == PolicyKind::kLicense) visit(policy.license);
+    if (policy.kind == PolicyKind::kPool) visit(policy.pool.get());
   }
   visit(shared_limits("", tables.limits.each(), kFirstLimits));
   visit(shared_limits(kAllUsers, tables.limits.all(), kFirstLimitsOfAll));

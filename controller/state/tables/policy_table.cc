@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/topology_check.h"
 #include "libxce/model/host_names.h"
 
@@ -13,6 +14,11 @@ std::string key_named(PolicyKind kind, const std::string& name, const std::strin
   policy.kind = kind;
   policy.association.account = policy.qos.name = policy.license.name = name;
   policy.association.user = user;
+  if (kind == PolicyKind::kPool) {
+    Pool pool;
+    pool.name = name;
+    policy.pool = std::move(pool);
+  }
   return key_of(policy);
 }
 
@@ -37,6 +43,16 @@ const Qos* PolicyTable::qos(const std::string& name) const {
 const License* PolicyTable::license(const std::string& name) const {
   const Policy* const found = find(key_named(PolicyKind::kLicense, name));
   return found == nullptr ? nullptr : &found->license;
+}
+const Pool* PolicyTable::pool(const std::string& name) const {
+  const Policy* const found = find(key_named(PolicyKind::kPool, name));
+  return found == nullptr ? nullptr : &found->pool.get();
+}
+std::vector<const Pool*> PolicyTable::pools() const {
+  std::vector<const Pool*> all;
+  all.reserve(pool_hosts_.size());
+  for (const auto& [name, hosts] : pool_hosts_) all.push_back(pool(name));
+  return all;
 }
 std::string PolicyTable::default_account(const std::string& user) const {
   const auto it = defaults_.find(user);
@@ -65,6 +81,10 @@ Policy& PolicyTable::put(Policy policy) {
   const Association& of = policy.association;
   ++counts_[static_cast<size_t>(policy.kind)];
   if (policy.kind == PolicyKind::kTopology) index_topology(policy.topology);
+  if (policy.kind == PolicyKind::kPool) {
+    const std::vector<std::string> names = host_names_of(policy.pool);
+    pool_hosts_[policy.pool->name] = std::set<std::string>(names.begin(), names.end());
+  }
   if (of.is_default && !of.user.empty()) defaults_[of.user] = of.account;
   const auto used = used_.find(policy.license.name);
   policy.license.used = used == used_.end() ? 0 : static_cast<uint32_t>(used->second);
@@ -77,6 +97,7 @@ void PolicyTable::remove(const std::string& key) {
   const Association& of = it->second.association;
   --counts_[static_cast<size_t>(it->second.kind)];
   if (it->second.kind == PolicyKind::kTopology) index_topology({});
+  if (it->second.kind == PolicyKind::kPool) pool_hosts_.erase(it->second.pool->name);
   if (of.is_default && default_account(of.user) == of.account) defaults_.erase(of.user);
   all_.erase(it);
 }

@@ -1,4 +1,4 @@
-// The table of accounts, their users, qualities of service, licenses and the topology. PURE.
+// The table of accounts, their users, qualities of service, licenses, pools and the topology. PURE.
 #ifndef XCE_CONTROLLER_STATE_TABLES_POLICY_TABLE_H_
 #define XCE_CONTROLLER_STATE_TABLES_POLICY_TABLE_H_
 
@@ -6,8 +6,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "libxce/model/command.h"
 
@@ -26,6 +28,12 @@ class PolicyTable {
   const Association* member(const std::string& account, const std::string& user) const;
   const Qos* qos(const std::string& name) const;
   const License* license(const std::string& name) const;
+  const Pool* pool(const std::string& name) const;
+  std::vector<const Pool*> pools() const;  // by name
+  // The names that the pool's hosts may have. The pool must exist.
+  const std::set<std::string>& hosts_of_pool(const std::string& name) const {
+    return pool_hosts_.at(name);
+  }
   const Topology& topology() const { return topology_; }  // empty if there is none
   // The location that the topology gives to the host, or "".
   std::string_view rack_of(const std::string& host) const;
@@ -46,9 +54,10 @@ class PolicyTable {
   std::map<std::string, Policy> all_;
   std::map<std::string, std::string> defaults_;  // of users
   std::map<std::string, uint64_t> used_;         // licences, also of those that are not told of
-  std::array<size_t, 4> counts_{};               // of each kind
+  std::array<size_t, 5> counts_{};               // of each kind
   Rare<Topology> topology_;
   std::map<std::string, size_t> racks_;  // by host: the position in topology_->racks
+  std::map<std::string, std::set<std::string>> pool_hosts_;
 };
 
 }  // namespace xce::state

@@ -83,6 +83,7 @@ void SiteRules::put_policy(const Policy& policy) {
       break;
     case PolicyKind::kLicense: licenses_changed(); break;
     case PolicyKind::kTopology: hosts_.set_block_sizes(policy.topology->block_sizes); break;
+    case PolicyKind::kPool: break;
   }
 }
 
@@ -104,6 +105,7 @@ void SiteRules::remove_policy(const Policy& policy, Index revision) {
       break;
     case PolicyKind::kLicense: licenses_changed(); break;
     case PolicyKind::kTopology: hosts_.set_block_sizes({}); break;
+    case PolicyKind::kPool: break;
   }
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/state/compat/old_texts.h"
+#include "controller/state/operations/commands/instances.h"
 #include "controller/state/operations/commands/reboots.h"
 #include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/epilogs.h"
@@ -16,6 +17,7 @@
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/configuration/topology_check.h"
 #include "libxce/model/size.h"
@@ -42,14 +44,6 @@ void give_up_jobs(ApplyContext& context, const std::string& host, bool all) {
     if (!all && (!job.spec.requeue || job.allocs.front().host != host)) continue;
     lose_job(context, job, context.now_ms, code::kHostLost(host));
   }
-}
-
-// Jobs and steps that have not ended there.
-size_t jobs_there(const ApplyContext& context, const std::string& host) {
-  size_t n = 0;
-  for (const JobId id : context.tables.jobs.of_host(host))
-    n += has_hosts(context.tables.jobs.at(id).state);
-  return n;
 }
 
 // Tells the host's jobs that it is lost, or takes that back.
@@ -120,7 +114,20 @@ Result check_host_size(const HostAttrs& attrs) {
   return refuse(code::kHostDescriptionTooLarge(kMaxHostBytes, bytes));
 }
 
+// A pool's host stays on record until its provider has stopped it.
+Result stop_for_user(ApplyContext& context, Host& host, const Identity& who) {
+  begin_stop(context, host, code::kPoolHostStoppedByUser(words_for(who, false)));
+  return {};
+}
+
 }  // namespace
+
+size_t jobs_there(const ApplyContext& context, const std::string& host) {
+  size_t n = 0;
+  for (const JobId id : context.tables.jobs.of_host(host))
+    n += has_hosts(context.tables.jobs.at(id).state);
+  return n;
+}
 
 Result join_host(ApplyContext& context, const Join& join) {
   const std::string& name = join.host.name;
@@ -138,6 +145,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   Host* host = hosts.find(name);
   if (!host && hosts.all().size() >= kMaxHosts && context.tables.follows(rule::kBoundedSizes))
     return refuse(code::kClusterHostLimit(kMaxHosts));
+  if (Result r = check_instance_join(host, join); r.status) return r;
   if (host && host->attrs.worker_id != 0 && host->attrs.worker_id != join.host.worker_id) {
     return refuse(lost_sight_of(*host) && host->running_jobs ? code::kLostHostNameTaken(name)
                                                              : code::kHostNameTaken(name));
@@ -155,6 +163,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   host->drain_after = std::min(join.drain_after, kMaxDrainAfter);
   host->attrs = join.host;
   host->attrs.fault.resize(std::min<size_t>(host->attrs.fault.size(), kMaxReasonBytes));
+  join_instance(context, *host, join);
   // A lease that was given may not be counted shorter than it is; one without end neither.
   if (host->running_jobs == 0)
     host->lease_ms = join.lease_ms;
@@ -213,6 +222,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       if (const size_t running = jobs_there(context, control.name))
         return refuse(lost_sight_of(*host) ? code::kLostHostHasJobs(control.name, running)
                                            : code::kHostHasJobs(control.name, running));
+      if (!host->instance_of_pool.empty()) return stop_for_user(context, *host, command.who);
       fence_host(context, *host);
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
@@ -224,6 +234,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
         give_up_host(context, *host, control.action);
       else
         give_up_jobs(context, control.name, /*all=*/true);
+      if (!host->instance_of_pool.empty()) return stop_for_user(context, *host, command.who);
       context.hosts.erase(control.name);
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
@@ -255,7 +266,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
 Result update_resvals(ApplyContext& context, const Command& command, const UpdateResvals& update) {
   if (command.who.role != Role::kWorker) return refuse(code::kResourceUpdateNeedsWorker());
   Host* host = context.tables.hosts.find(command.who.name);
-  if (!host) return refuse(code::kHostNotJoined(command.who.name));
+  if (!host || host->is_changing_power()) return refuse(code::kHostNotJoined(command.who.name));
   if (Result r = check_host_gres(update.gres); r.status) return r;
   if (host->attrs.gres == update.gres) return {};
   HostAttrs attrs = host->attrs;

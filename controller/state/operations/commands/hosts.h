@@ -6,7 +6,7 @@
 //   UNREACHABLE  silent for the grace time: its jobs may well go on
 //   GONE         silent for so long that the leases of its jobs with requeue have run out: they are
 //                started elsewhere. The others count as running until the site timeout: see
-//                lost_hosts.h.
+//                lost_hosts.h. Also while a pool starts or stops the host (instances.h)
 //
 // A host's name belongs to the worker that joined with it first (HostAttrs::worker_id), until the
 // host is removed.
@@ -24,6 +24,9 @@ struct ApplyContext;
 
 inline constexpr size_t kMaxHosts = 100'000;
 inline constexpr size_t kMaxHostBytes = size_t{64} << 10;  // of what a host says of itself
+
+// Jobs and steps that have not ended there.
+size_t jobs_there(const ApplyContext& context, const std::string& host);
 
 Result join_host(ApplyContext& context, const Join& join);
 // A lost host that is heard of again is up again.

@@ -11,6 +11,7 @@
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/worker_release.h"
@@ -143,6 +144,9 @@ Result control_reboots(ApplyContext& context, const Identity& who, const HostCon
   for (const std::string& name : names) {
     Host* const host = context.tables.hosts.find(name);
     if (host == nullptr) return refuse(code::kNoSuchHost(name));
+    if (host->is_changing_power() && control.all) continue;
+    if (host->is_changing_power())
+      return refuse(code::kHostNotRunning(name, name_of(host->instance_of_pool->phase)));
     if (host->reboot->issued())
       issued.push_back(name);
     else

@@ -222,7 +222,7 @@ Result notify(ApplyContext& context, const Command& command, const Notify& notif
   if (command.who.role != Role::kWorker || command.who.name != notify.host)
     return refuse(code::kReportNeedsHostWorker(notify.host));
   Host* host = context.tables.hosts.find(notify.host);
-  if (!host) return refuse(code::kReportBeforeJoin(notify.host));
+  if (!host || host->is_changing_power()) return refuse(code::kReportBeforeJoin(notify.host));
   if (notify.instance != 0 && notify.instance != host->instance)
     return refuse(code::kWorkerSuperseded(notify.host));
   hear_from(context, *host);

@@ -32,14 +32,6 @@ namespace {
 
 constexpr int64_t kSlackMs = 10'000;  // so much may the scheduler's clock be ahead
 
-Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch) {
-  if (command.who.role != Role::kScheduler && command.who.role != Role::kController)
-    return refuse(code::kDispatchNeedsScheduler(name_of(command.who.role)));
-  if (epoch != tables.scheduler.epoch || epoch == 0)
-    return refuse(code::kSchedulerEpochStale(epoch, tables.scheduler.name, tables.scheduler.epoch));
-  return {};
-}
-
 // In release 0.1 "gpu:h100" was not a kind of "gpu".
 bool has_exact_resources(const Alloc& alloc, const JobSpec& spec) {
   return std::all_of(spec.gres.begin(), spec.gres.end(), [&alloc](const Gres& gres) {
@@ -129,17 +121,18 @@ void evict(ApplyContext& context, const Eviction& eviction) {
     return;
   if (runs->desired == Desired::kKill) return;
   if (!may_preempt(context.tables, *runs, eviction.for_job, context.now_ms + kSlackMs)) return;
-  Job& job = context.tables.jobs.at(eviction.job);
-  if (!job.spec.options->never_again) context.tables.requeue_wanted.insert(job.id);
-  if (!is_hold(job.why)) job.why = Why::kPreempted;
-  job.desired = Desired::kKill;
-  job.kill_signal = 0;
-  job.reason = bounded_reason(eviction.reason);
-  context.touch(job);
-  stop_attempt(context, job, StopCause::kPreempted);
+  preempt_attempt(context, context.tables.jobs.at(eviction.job), bounded_reason(eviction.reason));
 }
 
 }  // namespace
+
+Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch) {
+  if (command.who.role != Role::kScheduler && command.who.role != Role::kController)
+    return refuse(code::kDispatchNeedsScheduler(name_of(command.who.role)));
+  if (epoch != tables.scheduler.epoch || epoch == 0)
+    return refuse(code::kSchedulerEpochStale(epoch, tables.scheduler.name, tables.scheduler.epoch));
+  return {};
+}
 
 Result join_scheduler(ApplyContext& context, const Command& command) {
   ActiveScheduler& active = context.tables.scheduler;

@@ -8,6 +8,9 @@
 
 namespace xce::state {
 
+// Refuses a decision that does not come from the active scheduler.
+Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch);
+
 // The newest to join is the active one; the same client joining again keeps its epoch.
 Result join_scheduler(ApplyContext& context, const Command& command);
 

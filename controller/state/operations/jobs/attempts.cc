@@ -15,6 +15,7 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/notices.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "libxce/codes/devices.h"
@@ -264,6 +265,16 @@ void stop_attempt(ApplyContext& context, Job& job, StopCause cause) {
   context.unsettled.insert(job.id);
 }
 
+void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason) {
+  if (!job.spec.options->never_again) context.tables.requeue_wanted.insert(job.id);
+  if (!is_hold(job.why)) job.why = Why::kPreempted;
+  job.desired = Desired::kKill;
+  job.kill_signal = 0;
+  job.reason = reason;
+  context.touch(job);
+  stop_attempt(context, job, StopCause::kPreempted);
+}
+
 void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
   if (script_has_ended(job) && !job.attempts->unconfirmed) return;
   const StopCause before = stop_cause(context.tables, job);
@@ -291,6 +302,9 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (context.tables.follows(rule::kOwnEndWins) &&
       ended_before_stop(context.tables, job, end.outcome))
     withdraw_stop(context.tables, job);
+  const bool by_its_own_exit = end.why == Why::kExitCode || end.why == Why::kSignal;
+  if (end.outcome == JobState::kFailed && by_its_own_exit && preempt_if_warned(context, job))
+    end = {JobState::kKilled, Why::kPreempted, end.time_ms, job.reason};
   const StopCause stop = stop_cause(context.tables, job);
   if (has_failed_gpu(job))
     end = {JobState::kLost, Why::kHostLost, end.time_ms, job.attempts->outcome_reason};

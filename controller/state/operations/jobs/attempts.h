@@ -26,6 +26,8 @@ void record_attempt(const Tables& tables, Job& job);
 // Records why a job or step with `desired` kKill is stopped. A cancel replaces any other cause.
 // Steps of a job with a grace period are told to stop too.
 void stop_attempt(ApplyContext& context, Job& job, StopCause cause);
+// Stops a running job, with its grace period, so that it waits again.
+void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason);
 // The attempt has lost a host: everything that still runs is killed at once.
 void fail_attempt(ApplyContext& context, Job& job, const std::string& host);
 

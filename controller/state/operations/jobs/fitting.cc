@@ -1,13 +1,17 @@
 #include "controller/state/operations/jobs/fitting.h"
 
 #include <algorithm>
+#include <deque>
 #include <functional>
 #include <queue>
+#include <set>
 #include <string>
 
 #include "controller/state/operations/jobs/racks.h"
+#include "controller/state/operations/site/possible_hosts.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/configuration/pool_rules.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/job_queues.h"
 
@@ -33,9 +37,9 @@ Result check_wanted(const Tables& tables, const HostChoice& choice, const JobSpe
   if (wanted.size() > most_hosts(spec))
     return refuse(code::kTooManyRequiredHosts(wanted.size(), most_hosts(spec)));
   for (const std::string& name : wanted) {
-    const Host* const host = tables.hosts.find(name);
-    if (host == nullptr) return refuse(code::kRequiredHostUnknown(name));
-    if (!choice.allows(host->attrs)) return refuse(code::kRequiredHostIneligible(name));
+    const std::optional<HostAttrs> host = find_possible_host(tables, name);
+    if (!host) return refuse(code::kRequiredHostUnknown(name));
+    if (!choice.allows(*host)) return refuse(code::kRequiredHostIneligible(name));
   }
   return {};
 }
@@ -55,20 +59,24 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
     uint64_t sum = 0;
     // The room on the best hosts so far, the least on top.
     std::priority_queue<uint64_t, std::vector<uint64_t>, std::greater<>> rooms;
-    for (const auto& [name, host] : tables.hosts.all()) {
-      if (looks++ == most_looks) return {};
-      if (!choice.allows(host.attrs, way)) continue;
+    bool fits = false;
+    each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
+      fits = looks++ == most_looks;
+      if (fits) return Look::kDone;
+      if (!choice.allows(host, way)) return Look::kUnsuitable;
       allowed = std::max(allowed, ++hosts);
-      const uint64_t room = room_for_tasks(host.attrs, spec);
-      if (room == 0) continue;
+      const uint64_t room = room_for_tasks(host, spec);
+      if (room == 0) return Look::kSuitable;
       rooms.push(room);
       sum += room;
       if (rooms.size() > most) {
         sum -= rooms.top();
         rooms.pop();
       }
-      if (rooms.size() >= nodes && sum >= tasks) return {};
-    }
+      fits = rooms.size() >= nodes && sum >= tasks;
+      return fits ? Look::kDone : Look::kSuitable;
+    });
+    if (fits) return {};
   }
   if (allowed == 0 && !options.features.empty())
     return refuse(code::kFeaturesUnavailable(options.features));
@@ -84,11 +92,21 @@ CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const
   std::vector<const HostAttrs*> eligible;
   for (const auto& [name, host] : tables.hosts.all())
     if (choice.allows(host.attrs)) eligible.push_back(&host.attrs);
+  std::deque<HostAttrs> shapes;  // one per pool
+  for (const Pool* const pool : tables.policies.pools()) {
+    HostAttrs& shape = shapes.emplace_back(shape_of(*pool, ""));
+    const std::set<std::string>& names = tables.policies.hosts_of_pool(pool->name);
+    const bool allowed = std::any_of(names.begin(), names.end(), [&](const std::string& name) {
+      shape.name = name;
+      return choice.allows(shape);
+    });
+    if (allowed) eligible.push_back(&shape);
+  }
   if (eligible.empty()) return code::kUnfitNoEligibleHost();
   const auto none = [&](const auto& has) {
     return std::none_of(eligible.begin(), eligible.end(), has);
   };
-  const bool all = eligible.size() == tables.hosts.all().size();
+  const bool all = eligible.size() == tables.hosts.all().size() + shapes.size();
   const uint64_t cpus = std::max({1U, spec.cpus, options.min_cpus});
   if (none([&](const HostAttrs* host) { return host->cpus >= cpus; }))
     return all ? code::kUnfitCpus(cpus) : code::kUnfitEligibleCpus(cpus);
@@ -189,7 +207,8 @@ bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<All
 }
 
 CodedText fit_warning(const Tables& tables, const JobSpec& spec) {
-  if (spec.options->must_fit || !may_not_fit(spec) || tables.hosts.all().empty()) return {};
+  if (spec.options->must_fit || !may_not_fit(spec)) return {};
+  if (tables.hosts.all().empty() && !tables.policies.has(PolicyKind::kPool)) return {};
   if (!spec.options->queues.empty()) {  // one queue in which it fits is enough
     for (const std::string& queue : spec.options->queues)
       if (fit_warning(tables, only_in_queue(spec, queue)).empty()) return {};

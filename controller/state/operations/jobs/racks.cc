@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "controller/state/operations/jobs/fitting.h"
+#include "controller/state/operations/site/possible_hosts.h"
 #include "libxce/codes/racks.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/rack_rules.h"
@@ -47,9 +48,12 @@ bool may_hold(const HostCounts& racks, const RackRules& rules, uint32_t hosts) {
 }
 
 bool has_locations(const Tables& tables) {
-  const auto& hosts = tables.hosts.all();
-  return std::any_of(hosts.begin(), hosts.end(),
-                     [](const auto& entry) { return !entry.second.location.empty(); });
+  bool found = false;
+  each_possible_host(tables, [&found](const HostAttrs& /*host*/, std::string_view location) {
+    found = !location.empty();
+    return found ? Look::kDone : Look::kUnsuitable;
+  });
+  return found;
 }
 
 // A job holds a rack only while one of the hosts that it got there is still in that rack.
@@ -115,8 +119,11 @@ CodedText rack_shortage(const Tables& tables, const JobSpec& spec, const Queue& 
   const absl::StatusOr<HostChoice> choice = HostChoice::of(spec, queue);
   if (!choice.ok()) return {};
   HostCounts racks;
-  for (const auto& [name, host] : tables.hosts.all())
-    if (choice->allows(host.attrs) && room_for_tasks(host.attrs, spec) != 0) ++racks[host.location];
+  each_possible_host(tables, [&](const HostAttrs& host, std::string_view location) {
+    if (!choice->allows(host) || room_for_tasks(host, spec) == 0) return Look::kUnsuitable;
+    ++racks[location];
+    return Look::kSuitable;
+  });
   const uint32_t max_racks = options.max_racks_wait_s == 0 ? options.max_racks : 0;
   const auto may_fit = [&](uint32_t hosts) {
     return may_hold(racks, rack_rules_for(options, hosts, max_racks, sizes), hosts);

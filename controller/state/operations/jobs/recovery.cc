@@ -53,6 +53,8 @@ uint64_t largest_memory_mb(const Tables& tables) {
   uint64_t most_mb = 0;
   for (const auto& [name, host] : tables.hosts.all())
     most_mb = std::max(most_mb, host.attrs.memory_mb);
+  for (const Pool* const pool : tables.policies.pools())
+    if (pool->max_hosts != 0) most_mb = std::max(most_mb, pool->memory_mb);
   return most_mb;
 }
 

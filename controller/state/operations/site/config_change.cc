@@ -7,6 +7,7 @@
 
 #include "controller/state/operations/site/config_check.h"
 #include "controller/state/operations/site/locations.h"
+#include "controller/state/operations/site/pools.h"
 #include "controller/state/queries/config_read.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/codes/site.h"
@@ -47,6 +48,7 @@ void store_record(ApplyContext& context, const PolicyRecord& given) {
   Policy policy = policy_with(given);
   const Policy* const old = policies.find(record_key(given));
   used_of(policy) = old == nullptr ? std::vector<TimeUsed>() : used_of(*old);
+  take_over_status(context, &policy);
   context.touch(policies.put(std::move(policy)));
 }
 

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "controller/state/operations/site/policies.h"
+#include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
 #include "libxce/accounting/inheritance.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/racks.h"
 #include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
@@ -27,6 +29,7 @@ CodedText not_stored(const LimitControl& limits) { return code::kNoLimitsToRemov
 CodedText not_stored(const Qos& qos) { return code::kNoQosToRemove(qos.name); }
 CodedText not_stored(const License& license) { return code::kNoLicenseToRemove(license.name); }
 CodedText not_stored(const Topology& /*topology*/) { return code::kTopologyNotDefined(); }
+CodedText not_stored(const Pool& pool) { return code::kPoolNotDefined(pool.name); }
 CodedText not_stored(const Association& of) {
   return of.user.empty() ? code::kNoAccountToRemove(of.account)
                          : code::kNoAssociationToRemove(of.account, of.user);
@@ -51,6 +54,7 @@ class ChangeCheck {
     check_default_queue();
     check_default_accounts();
     check_overlaps();
+    check_pools();
     return refusal_;
   }
 
@@ -122,14 +126,14 @@ class ChangeCheck {
           code::kConfigTooManyLimitedUsers);
     limit(tables_.policies.all().size(),
           growth(&Configuration::associations) + growth(&Configuration::qos) +
-              growth(&Configuration::licenses),
+              growth(&Configuration::licenses) + growth(&Configuration::pools),
           kMaxPolicies, code::kConfigTooManyPolicies);
   }
 
   // Nothing refers to a user, and users are most of the records, so they are not copied.
   void collect_accounts_and_qos() {
     for (const auto& [key, policy] : tables_.policies.all())
-      if (policy.kind != PolicyKind::kTopology && policy.association.user.empty() && keeps(key))
+      if (!is_about_hosts(policy.kind) && policy.association.user.empty() && keeps(key))
         accounts_and_qos_.put(policy);
     for (const Association& association : change_.put.associations)
       if (association.user.empty()) accounts_and_qos_.put(policy_with(association));
@@ -175,6 +179,12 @@ class ChangeCheck {
   void check_account_tree() {
     const Result result = check_guarantees(accounts_and_qos_, nullptr);
     if (result.status != 0) fail(association_key(result.message.arguments()[0]), result);
+  }
+
+  void check_pools() {
+    std::string culprit;
+    Result result = check_pool_changes(tables_, change_.put.pools, change_.remove.pools, &culprit);
+    fail(key_named(PolicyKind::kPool, culprit), std::move(result));
   }
 
   void check_removals() {
@@ -292,6 +302,13 @@ Policy policy_with(const Topology& topology) {
   Policy policy;
   policy.kind = PolicyKind::kTopology;
   policy.topology = topology;
+  return policy;
+}
+
+Policy policy_with(const Pool& pool) {
+  Policy policy;
+  policy.kind = PolicyKind::kPool;
+  policy.pool = pool;
   return policy;
 }
 

@@ -12,6 +12,7 @@ Policy policy_with(const Association& association);
 Policy policy_with(const Qos& qos);
 Policy policy_with(const License& license);
 Policy policy_with(const Topology& topology);
+Policy policy_with(const Pool& pool);
 
 // In a refusal, `count` is the position of the record at fault in change.put, from 1, or 0.
 Result check_config_change(const Tables& tables, const ConfigChange& change);

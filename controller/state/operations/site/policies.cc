@@ -7,15 +7,18 @@
 
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/locations.h"
+#include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/racks.h"
 #include "libxce/codes/rights.h"
 #include "libxce/codes/site.h"
+#include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/topology_check.h"
 
 namespace xce::state {
@@ -75,6 +78,7 @@ Policy trimmed(const Policy& from) {
   if (from.kind == PolicyKind::kQos) to.qos = from.qos;
   if (from.kind == PolicyKind::kLicense) to.license = from.license;
   if (from.kind == PolicyKind::kTopology) to.topology = from.topology;
+  if (from.kind == PolicyKind::kPool) to.pool = from.pool;
   to.license.used = 0;
   used_of(to).clear();
   return to;
@@ -96,6 +100,7 @@ CodedText not_defined(const Policy& policy) {
   if (policy.kind == PolicyKind::kQos) return code::kQosNotDefined(policy.qos.name);
   if (policy.kind == PolicyKind::kLicense) return code::kLicenseNotDefined(policy.license.name);
   if (policy.kind == PolicyKind::kTopology) return code::kTopologyNotDefined();
+  if (policy.kind == PolicyKind::kPool) return code::kPoolNotDefined(policy.pool->name);
   return of.user.empty() ? code::kAccountNotDefined(of.account)
                          : code::kAssociationNotDefined(of.account, of.user);
 }
@@ -178,11 +183,19 @@ void keep_newer_fields(const Policy& old, Policy* policy) {
 void keep_preemption_fields(const Policy& old, Policy* policy) {
   policy->association.guaranteed_cpus = old.association.guaranteed_cpus;
   policy->association.guaranteed_gpus = old.association.guaranteed_gpus;
-  // Whoever sets a number of shares wants it to count.
+  // A new number of shares replaces Fairshare=parent.
   policy->association.parent_shares =
       old.association.parent_shares && old.association.shares == policy->association.shares;
   policy->qos.preempts = old.qos.preempts;
   policy->qos.min_run_s = old.qos.min_run_s;
+}
+
+Result check_pool_change(const Tables& tables, const Policy& policy, bool removes) {
+  const std::vector<Pool> one = {policy.pool}, none;
+  if (!removes)
+    if (Result r = check_policy(tables.policies, policy); r.status) return r;
+  std::string culprit;
+  return check_pool_changes(tables, removes ? none : one, removes ? one : none, &culprit);
 }
 
 }  // namespace
@@ -199,8 +212,10 @@ Result check_policy(const PolicyTable& policies, const Policy& policy) {
       return check_qos_preemption(policies, policy.qos);
     case PolicyKind::kLicense:
       return is_license_name(policy.license.name) ? Result() : refuse(code::kInvalidLicenseName());
-    case PolicyKind::kTopology: {
-      const CodedText why = check_topology(policy.topology);
+    case PolicyKind::kTopology:
+    case PolicyKind::kPool: {
+      const CodedText why = policy.kind == PolicyKind::kPool ? check_pool(policy.pool)
+                                                             : check_topology(policy.topology);
       return why.empty() ? Result() : refuse(why);
     }
   }
@@ -210,8 +225,12 @@ Result check_policy(const PolicyTable& policies, const Policy& policy) {
 Result control_policy(ApplyContext& context, const Command& command, const PolicyControl& control) {
   if (!is_privileged(command.who)) return refuse(code::kPolicyChangeDenied());
   const bool is_topology = control.policy.kind == PolicyKind::kTopology;
-  if (is_topology && !context.tables.follows(rule::kRacks))
+  const bool is_pool = control.policy.kind == PolicyKind::kPool;
+  if ((is_topology && !context.tables.follows(rule::kRacks)) ||
+      (is_pool && !context.tables.follows(rule::kPools)))
     return refuse(code::kUnknownPolicyKind());
+  // A scheduler signs the credentials of a pool's hosts, so it must not define pools too.
+  if (is_pool && command.who.role == Role::kScheduler) return refuse(code::kPoolChangeDenied());
   PolicyTable& policies = context.tables.policies;
   Policy wanted = trimmed(control.policy);
   const std::string key = key_of(wanted);
@@ -220,6 +239,8 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   const Index seen = control.policy.modify_index;
   if (seen != 0 && (there == nullptr || there->modify_index != seen))
     return refuse(code::kPolicyChanged(key));
+  if (is_pool)
+    if (Result r = check_pool_change(context.tables, wanted, control.remove); r.status) return r;
   if (control.remove) return remove(context, wanted);
   if (there != nullptr) used_of(wanted) = used_of(*there);
   if (there != nullptr && !control.complete) keep_newer_fields(*there, &wanted);
@@ -240,6 +261,7 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
       context.touch(policies.put(std::move(other)));
     }
   }
+  take_over_status(context, &wanted);
   context.touch(policies.put(std::move(wanted)));
   if (is_topology) locate_all_hosts(context);
   if (control.reset_used) reset_used(context, key);

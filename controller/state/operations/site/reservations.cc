@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "controller/state/operations/site/possible_hosts.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/inheritance.h"
@@ -166,10 +167,10 @@ Result check_reserved_host_count(const Reservation& wanted) {
 Result check_reserved_hosts(const Tables& tables, const Reservation& wanted) {
   if (Result r = check_reserved_host_count(wanted); r.status) return r;
   for (const std::string& name : wanted.hosts) {
-    const Host* host = tables.hosts.find(name);
+    const std::optional<HostAttrs> host = find_possible_host(tables, name);
     if (!host) return refuse(code::kReservationHostNotFound(name));
-    if (wanted.cpus > host->attrs.cpus)
-      return refuse(code::kTooManyReservedCpus(name, host->attrs.cpus, wanted.cpus));
+    if (wanted.cpus > host->cpus)
+      return refuse(code::kTooManyReservedCpus(name, host->cpus, wanted.cpus));
   }
   return {};
 }

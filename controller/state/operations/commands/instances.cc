@@ -1,0 +1,288 @@
+#include "controller/state/operations/commands/instances.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "controller/state/operations/commands/hosts.h"
+#include "controller/state/operations/commands/scheduler.h"
+#include "controller/state/operations/jobs/drains.h"
+#include "controller/state/operations/jobs/lost_hosts.h"
+#include "controller/state/operations/jobs/notices.h"
+#include "controller/state/operations/jobs/reasons.h"
+#include "controller/state/operations/site/locations.h"
+#include "controller/state/operations/site/pools.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/pools.h"
+#include "libxce/configuration/pool_rules.h"
+
+namespace xce::state {
+namespace {
+
+constexpr char kOwnCertificate[] = "-";  // as Instance::host_key
+
+template <typename Edit>
+void edit_instance(ApplyContext& context, Host& host, const Edit& edit) {
+  Instance instance = host.instance_of_pool;
+  edit(instance);
+  host.instance_of_pool = std::move(instance);
+  context.touch(host);
+}
+
+void confirm_start(ApplyContext& context, Host& host, const std::string& provider_id) {
+  if (host.instance_of_pool->started_ms == 0)
+    count_pool_hosts(context, host.instance_of_pool->pool, 0, 1);
+  edit_instance(context, host, [&](Instance& instance) {
+    if (instance.started_ms == 0) instance.started_ms = std::max<int64_t>(context.now_ms, 1);
+    if (!provider_id.empty()) instance.provider_id = provider_id;
+  });
+}
+
+void attach_instance(ApplyContext& context, Host& host, const InstanceChange& change,
+                     InstancePhase phase) {
+  edit_instance(context, host, [&](Instance& instance) {
+    instance.phase = phase;
+    instance.pool = change.pool;
+    instance.key = change.key;
+    instance.requested_ms = context.now_ms;
+    instance.for_job = change.for_job;
+  });
+  count_pool_hosts(context, change.pool, 1, 0);
+}
+
+// The instance is known not to exist, which is also proof that its jobs have stopped.
+void remove_instance(ApplyContext& context, Host& host) {
+  const std::string name = host.attrs.name;
+  const Instance instance = host.instance_of_pool;
+  give_up_host(context, host, HostAction::kRemoveLost);
+  count_pool_hosts(context, instance.pool, -1, instance.started_ms != 0 ? -1 : 0);
+  context.hosts.erase(name);
+  context.hosts_removed.insert(name);
+  context.tables.hosts.remove(name);
+}
+
+void begin_drain(ApplyContext& context, Host& host, const CodedText& reason) {
+  if (host.instance_of_pool->starting()) return begin_stop(context, host, reason);
+  if (!host.instance_of_pool->running()) return;
+  drain_automatically(context, host, reason);
+  edit_instance(context, host, [&](Instance& instance) {
+    instance.phase = InstancePhase::kDraining;
+    instance.reason = bounded_reason(reason);
+  });
+}
+
+void take_notice(ApplyContext& context, Host& host, const std::string& notice) {
+  if (host.instance_of_pool->stopping() || host.instance_of_pool->noticed) return;
+  give_notice(context, host, notice);
+  if (host.instance_of_pool.empty()) return;
+  const CodedText reason = host.drain_reason;
+  begin_drain(context, host, reason);
+  edit_instance(context, host, [&](Instance& instance) {
+    instance.noticed = true;
+    instance.reason = reason;
+  });
+}
+
+// InstanceAction::kStart and kStray. A stray exists already, so no limit can refuse it.
+Result add_instance(ApplyContext& context, const InstanceChange& change) {
+  Tables& tables = context.tables;
+  const Pool* const pool = tables.policies.pool(change.pool);
+  if (pool == nullptr) return refuse(code::kPoolNotDefined(change.pool));
+  if (!is_key_of(*pool, change.key)) return refuse(code::kInstanceKeyInvalid(change.host));
+  const bool is_stray = change.action == InstanceAction::kStray;
+  const std::string& name = is_stray ? change.key : change.host;
+  if (change.provider_hash != provider_hash(*pool) || tables.hosts.find(name) != nullptr)
+    return refuse(code::kInstanceChangeOutdated(name));
+  if (tables.hosts.all().size() >= kMaxHosts) return refuse(code::kClusterHostLimit(kMaxHosts));
+  if (is_stray) {
+    const Host* const known = tables.hosts.find(change.host);
+    if (known != nullptr && known->instance_of_pool->key == change.key)
+      return refuse(code::kInstanceChangeOutdated(change.host));
+  } else if (tables.policies.hosts_of_pool(change.pool).count(name) == 0) {
+    return refuse(code::kHostNotNamedByPool(name, change.pool));
+  } else if (pool->status.hosts >= pool->max_hosts) {
+    return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
+  }
+  Host& host = tables.hosts.add(shape_of(is_stray ? Pool() : *pool, name));
+  host.state = HostState::kGone;
+  locate_host(context, host);
+  attach_instance(context, host, change, InstancePhase::kStarting);
+  if (!is_stray) return {};
+  confirm_start(context, host, change.provider_id);
+  begin_stop(context, host, code::kPoolHostIsStray());
+  return {};
+}
+
+Result adopt_host(ApplyContext& context, Host& host, InstanceChange change) {
+  const Pool* const pool = context.tables.policies.pool(change.pool);
+  if (pool == nullptr) return refuse(code::kPoolNotDefined(change.pool));
+  if (!host.instance_of_pool.empty())
+    return refuse(code::kHostAlreadyInPool(change.host, host.instance_of_pool->pool));
+  if (context.tables.policies.hosts_of_pool(change.pool).count(change.host) == 0)
+    return refuse(code::kHostNotNamedByPool(change.host, change.pool));
+  if (pool->status.hosts >= pool->max_hosts)
+    return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
+  change.key =
+      absl::StrCat(key_prefix_of(*pool), "adopted-", context.index, "-", pool->status.started);
+  change.for_job = 0;
+  attach_instance(context, host, change, InstancePhase::kRunning);
+  confirm_start(context, host, "");
+  edit_instance(context, host, [](Instance& instance) { instance.host_key = kOwnCertificate; });
+  return {};
+}
+
+// The scheduler's changes to an instance whose key has been checked.
+Result advance_instance(ApplyContext& context, Host& host, const InstanceChange& change) {
+  const Instance instance = host.instance_of_pool;
+  const auto outdated = [&] { return refuse(code::kInstanceChangeOutdated(change.host)); };
+  const auto fail = [&] {
+    back_off(context, instance.pool, change.host, bounded_reason(change.reason));
+  };
+  switch (change.action) {
+    case InstanceAction::kStarted: confirm_start(context, host, change.provider_id); return {};
+    case InstanceAction::kFailed:
+    case InstanceAction::kCancel:
+      if (instance.started_ms != 0) return outdated();
+      if (change.action == InstanceAction::kFailed) fail();
+      remove_instance(context, host);
+      return {};
+    case InstanceAction::kStop:
+    case InstanceAction::kStopFailed:
+      if (instance.stopping()) return {};
+      if (jobs_there(context, change.host) != 0) return outdated();
+      if (change.action == InstanceAction::kStopFailed) fail();
+      begin_stop(context, host, change.reason);
+      return {};
+    case InstanceAction::kGone:
+      // A worker that still answers is better evidence than a provider's list.
+      if (host.state < HostState::kUnreachable) return outdated();
+      if (instance.starting()) fail();
+      remove_instance(context, host);
+      return {};
+    default: return refuse(code::kPoolChangeDenied());
+  }
+}
+
+Result change_instance(ApplyContext& context, const Identity& who, const InstanceChange& change) {
+  const bool by_scheduler = who.role == Role::kScheduler;
+  if (change.provider_id.size() > kMaxProviderIdBytes)
+    return refuse(code::kInstanceKeyInvalid(change.host));
+  if (change.action == InstanceAction::kStart || change.action == InstanceAction::kStray)
+    return add_instance(context, change);
+  if (change.action == InstanceAction::kError) {
+    note_pool_error(context, change.pool, bounded_reason(change.reason));
+    return {};
+  }
+  Host* const host = context.tables.hosts.find(change.host);
+  if (host == nullptr) return refuse(code::kNoSuchHost(change.host));
+  if (by_scheduler && (change.key.empty() || change.key != host->instance_of_pool->key))
+    return refuse(code::kInstanceChangeOutdated(change.host));
+  if (change.action == InstanceAction::kNotice) {
+    take_notice(context, *host, change.reason.text());
+    return {};
+  }
+  if (change.action == InstanceAction::kAdopt) return adopt_host(context, *host, change);
+  if (host->instance_of_pool.empty()) return refuse(code::kHostNotInPool(change.host));
+  if (change.action == InstanceAction::kDrain) {
+    begin_drain(context, *host,
+                change.reason.empty() ? code::kPoolHostStoppedByUser(words_for(who, false))
+                                      : change.reason);
+    return {};
+  }
+  if (change.action != InstanceAction::kForget) return advance_instance(context, *host, change);
+  if (!host->instance_of_pool->stopping()) return refuse(code::kHostNotStopping(change.host));
+  remove_instance(context, *host);
+  return {};
+}
+
+bool may_change_instance(const Identity& who, const InstanceChange& change) {
+  const bool of_admins =
+      change.action == InstanceAction::kAdopt || change.action == InstanceAction::kForget;
+  if (who.role == Role::kScheduler) return !of_admins;
+  if (who.role == Role::kWorker)
+    return change.action == InstanceAction::kNotice && change.host == who.name;
+  return is_privileged(who) && change.action < InstanceAction::kStart;
+}
+
+}  // namespace
+
+Result control_pools(ApplyContext& context, const Command& command, const PoolControl& control) {
+  const Identity& who = command.who;
+  if (!context.tables.follows(rule::kPools)) return refuse(code::kUnknownHostAction());
+  for (const InstanceChange& change : control.items)
+    if (!may_change_instance(who, change)) return refuse(code::kPoolChangeDenied());
+  if (who.role != Role::kScheduler) {
+    if (control.items.size() != 1) return refuse(code::kPoolRequestNeedsOneItem());
+    return change_instance(context, who, control.items[0]);
+  }
+  if (control.items.size() > kMaxInstanceChanges)
+    return refuse(code::kPoolRequestTooLarge(kMaxInstanceChanges));
+  Result result = check_epoch(context.tables, command, control.epoch);
+  if (result.status != 0) return result;
+  for (const InstanceChange& change : control.items)
+    result.item_status.push_back(change_instance(context, who, change).status);
+  return result;
+}
+
+Result check_instance_join(const Host* host, const Join& join) {
+  const std::string& name = join.host.name;
+  const Instance none;
+  const Instance& instance = host != nullptr ? host->instance_of_pool.get() : none;
+  if (!join.instance_key.empty()) {
+    if (join.instance_key != instance.key) return refuse(code::kHostCredentialObsolete(name));
+    if (!instance.host_key.empty() && instance.host_key != join.host_key)
+      return refuse(code::kHostCredentialUsed(name));
+  }
+  return instance.stopping() ? refuse(code::kPoolHostIsStopping(name, instance.pool)) : Result();
+}
+
+void join_instance(ApplyContext& context, Host& host, const Join& join) {
+  const Pool* const stored = context.tables.policies.pool(host.instance_of_pool->pool);
+  if (host.instance_of_pool.empty() || stored == nullptr) return;
+  const Pool pool = *stored;  // a copy: its status changes here
+  std::vector<std::string>& features = host.attrs.features;
+  for (const std::string& feature : pool.features)
+    if (std::find(features.begin(), features.end(), feature) == features.end())
+      features.push_back(feature);
+  if (!host.instance_of_pool->starting()) return;
+  confirm_start(context, host, "");
+  edit_instance(context, host, [&](Instance& instance) {
+    instance.phase = InstancePhase::kRunning;
+    instance.host_key = join.instance_key.empty() ? kOwnCertificate : join.host_key;
+  });
+  // Without a back-off, a job that fits only the shape would start host after host.
+  if (const CodedText shortfall = shortfall_of(pool, host.attrs); !shortfall.empty())
+    back_off(context, pool.name, host.attrs.name, shortfall);
+  else
+    note_pool_success(context, pool.name, host.attrs.name);
+}
+
+void begin_stop(ApplyContext& context, Host& host, const CodedText& reason) {
+  host.state = HostState::kGone;
+  host.reboot.clear();
+  edit_instance(context, host, [&](Instance& instance) {
+    instance.phase = InstancePhase::kStopping;
+    if (!reason.empty()) instance.reason = bounded_reason(reason);
+  });
+}
+
+void follow_instances(ApplyContext& context) {
+  if (!context.tables.policies.has(PolicyKind::kPool)) return;
+  for (const std::string& name : context.hosts) {
+    Host* const host = context.tables.hosts.find(name);
+    if (host == nullptr || host->instance_of_pool.empty() || host->is_changing_power()) continue;
+    const bool is_idle = host->running_jobs == 0;
+    const bool was_resumed = host->instance_of_pool->draining() && !host->drained;
+    if (is_idle == (host->instance_of_pool->idle_ms != 0) && !was_resumed) continue;
+    edit_instance(context, *host, [&](Instance& instance) {
+      instance.idle_ms = is_idle ? std::max<int64_t>(context.now_ms, 1) : 0;
+      if (!is_idle) instance.for_job = 0;
+      if (!was_resumed) return;
+      instance.phase = InstancePhase::kRunning;
+      instance.noticed = false;
+      instance.reason.clear();
+    });
+  }
+}
+
+}  // namespace xce::state

@@ -1,0 +1,131 @@
+#include "controller/state/operations/site/pools.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "libxce/base/hash.h"
+#include "libxce/codes/pools.h"
+#include "libxce/configuration/pool_rules.h"
+
+namespace xce::state {
+namespace {
+
+constexpr int64_t kFirstBackoffMs = 10'000;
+constexpr size_t kMaxFailedHosts = 64;
+
+// Edits the status in place, because PolicyTable::put() would index the host names again.
+template <typename Edit>
+void edit_pool_status(ApplyContext& context, const std::string& name, const Edit& edit) {
+  Policy* const policy = context.tables.policies.find(key_named(PolicyKind::kPool, name));
+  if (policy == nullptr) return;
+  Pool pool = policy->pool;
+  pool.status = status_at(pool, context.now_ms);
+  edit(pool.status);
+  policy->pool = std::move(pool);
+  context.touch(*policy);
+}
+
+void forget_failure_of(const std::string& host, PoolStatus* status) {
+  std::vector<std::string>& failed = status->failed_hosts;
+  failed.erase(std::remove(failed.begin(), failed.end(), host), failed.end());
+}
+
+Result check_host_names_of_pools(const std::map<std::string, const Pool*>& pools,
+                                 std::string* culprit) {
+  std::map<std::string, const Pool*> owners;
+  for (const auto& [name, pool] : pools) {
+    *culprit = name;
+    for (const std::string& host : host_names_of(*pool))
+      if (const auto [owner, is_new] = owners.emplace(host, pool); !is_new)
+        return refuse(code::kPoolsShareHost(owner->second->name, name, host));
+    if (pools.size() > kMaxPools || owners.size() > kMaxAllPoolHosts)
+      return refuse(code::kTooManyPools(kMaxPools, kMaxAllPoolHosts));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result check_pool_changes(const Tables& tables, const std::vector<Pool>& put,
+                          const std::vector<Pool>& removed, std::string* culprit) {
+  if (put.empty() && removed.empty()) return {};
+  std::map<std::string, const Pool*> pools;
+  for (const Pool* const pool : tables.policies.pools()) pools.emplace(pool->name, pool);
+  for (const Pool& pool : removed) {
+    *culprit = pool.name;
+    const Pool* const old = tables.policies.pool(pool.name);
+    if (old != nullptr && old->status.hosts != 0)
+      return refuse(code::kPoolHasHosts(pool.name, old->status.hosts));
+    pools.erase(pool.name);
+  }
+  for (const Pool& pool : put) {
+    *culprit = pool.name;
+    const Pool* const old = tables.policies.pool(pool.name);
+    if (old != nullptr && old->status.hosts != 0 && provider_hash(*old) != provider_hash(pool))
+      return refuse(code::kPoolProviderInUse(pool.name, old->status.hosts));
+    pools[pool.name] = &pool;
+  }
+  return check_host_names_of_pools(pools, culprit);
+}
+
+void take_over_status(const ApplyContext& context, Policy* policy) {
+  if (policy->kind != PolicyKind::kPool) return;
+  Pool pool = policy->pool;
+  if (const Pool* const old = context.tables.policies.pool(pool.name)) {
+    pool.status = status_at(*old, context.now_ms);
+    // The change may have corrected the cause.
+    pool.status.failures = 0;
+    pool.status.retry_ms = 0;
+    pool.status.error.clear();
+  } else {
+    Hash128 hash;
+    hash.add(pool.name);
+    hash.add(context.index);
+    hash.add(static_cast<uint64_t>(context.now_ms));
+    pool.status = {};
+    pool.status.id = hash.a;
+    pool.status.counted_ms = context.now_ms;
+  }
+  policy->pool = std::move(pool);
+}
+
+void count_pool_hosts(ApplyContext& context, const std::string& pool, int hosts, int billed_hosts) {
+  edit_pool_status(context, pool, [&](PoolStatus& status) {
+    status.hosts += hosts;
+    status.billed_hosts += billed_hosts;
+    if (billed_hosts > 0) ++status.started;
+  });
+}
+
+void back_off(ApplyContext& context, const std::string& pool, const std::string& host,
+              const CodedText& error) {
+  edit_pool_status(context, pool, [&](PoolStatus& status) {
+    status.error = error;
+    forget_failure_of(host, &status);
+    if (status.failed_hosts.size() == kMaxFailedHosts)
+      status.failed_hosts.erase(status.failed_hosts.begin());
+    status.failed_hosts.push_back(host);
+    if (is_backing_off(status, context.now_ms)) return;
+    const int64_t delay_ms = kFirstBackoffMs << std::min(status.failures++, 16U);
+    status.retry_ms = context.now_ms + std::min(delay_ms, kLongestBackoffMs);
+  });
+}
+
+// A join during a back-off says nothing about further capacity, so the back-off continues.
+void note_pool_success(ApplyContext& context, const std::string& pool, const std::string& host) {
+  edit_pool_status(context, pool, [&](PoolStatus& status) {
+    forget_failure_of(host, &status);
+    if (is_backing_off(status, context.now_ms)) return;
+    status.failures = 0;
+    status.error.clear();
+  });
+}
+
+void note_pool_error(ApplyContext& context, const std::string& pool, const CodedText& error) {
+  edit_pool_status(context, pool, [&](PoolStatus& status) {
+    if (!error.empty() || status.failures == 0) status.error = error;
+  });
+}
+
+}  // namespace xce::state

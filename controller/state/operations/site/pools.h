@@ -1,0 +1,31 @@
+// The definitions of pools, and the status that the controllers keep for each. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_POOLS_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_SITE_POOLS_H_
+
+#include <string>
+#include <vector>
+
+#include "controller/state/tables/tables.h"
+
+namespace xce::state {
+
+// Whether the pools can be stored and removed together. Each of `put` must be valid in itself.
+// `*culprit` receives the name of the pool at fault.
+Result check_pool_changes(const Tables& tables, const std::vector<Pool>& put,
+                          const std::vector<Pool>& removed, std::string* culprit);
+// Gives a pool that is about to be stored its status: a new one, or that of the pool it replaces.
+void take_over_status(const ApplyContext& context, Policy* policy);
+
+// Changes the counts of a stored pool, whose cost is first brought up to date.
+void count_pool_hosts(ApplyContext& context, const std::string& pool, int hosts, int billed_hosts);
+// A start has failed. The pool starts nothing for a time that doubles with each round of failures.
+void back_off(ApplyContext& context, const std::string& pool, const std::string& host,
+              const CodedText& error);
+// A host has joined as it should.
+void note_pool_success(ApplyContext& context, const std::string& pool, const std::string& host);
+// Shows an error that does not delay starts. An empty one clears it.
+void note_pool_error(ApplyContext& context, const std::string& pool, const CodedText& error);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_SITE_POOLS_H_
