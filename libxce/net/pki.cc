@@ -5,7 +5,6 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/pem.h>
-#include <openssl/rand.h>
 #include <openssl/x509v3.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,11 +21,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "libxce/base/files.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/net/digest.h"
 #include "libxce/net/key_pair.h"
 #include "libxce/net/ledger.h"
 #include "libxce/net/pem.h"
+#include "libxce/net/proxy.h"
 
 namespace xce::net {
 namespace {
@@ -35,6 +36,7 @@ using absl::StrCat;
 
 constexpr long kSkewS = 300;  // clocks may differ: valid from a little earlier
 constexpr long kDayS = 86400;
+constexpr size_t kMaxChainBytes = size_t{1} << 20;
 
 absl::Status write_pair(const std::string& stem, X509* certificate, EVP_PKEY* key) {
   const PemPair pair{pem_of(certificate), pem_of(key)};
@@ -60,19 +62,13 @@ bool add_extension(X509* certificate, X509* issuer, int nid, const std::string& 
 // A certificate with everything but its extensions and its signature.
 Certificate draft(EVP_PKEY* key, const std::string& common_name, int days) {
   Certificate out(X509_new(), X509_free);
-  unsigned char serial[16];
-  if (out == nullptr || RAND_bytes(serial, sizeof serial) != 1) return {nullptr, X509_free};
-  serial[0] &= 0x7f;  // positive
-  BIGNUM* number = BN_bin2bn(serial, sizeof serial, nullptr);
-  const bool numbered =
-      number != nullptr && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(out.get())) != nullptr;
-  BN_free(number);
+  if (out == nullptr || !set_random_serial(out.get())) return {nullptr, X509_free};
   const long end_s = days * kDayS;
   const long begin_s = std::min(-kSkewS, end_s - kDayS);
   X509_NAME* name = X509_get_subject_name(out.get());
   // A common name has at most 64 bytes; who it is stands in the alternative names.
   const std::string shown = common_name.substr(0, 64);
-  const bool ok = numbered && X509_set_version(out.get(), X509_VERSION_3) == 1 &&
+  const bool ok = X509_set_version(out.get(), X509_VERSION_3) == 1 &&
                   X509_gmtime_adj(X509_getm_notBefore(out.get()), begin_s) != nullptr &&
                   X509_gmtime_adj(X509_getm_notAfter(out.get()), end_s) != nullptr &&
                   X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8,
@@ -217,25 +213,11 @@ absl::StatusOr<std::string> pki_vouch(const TlsFiles& daemon, const CertIdentity
   ASSIGN_OR_RETURN(const Key key, read_open_key(open_key));
   const absl::StatusOr<PemPair> pair = read_key_pair({daemon.cert, daemon.key});
   if (!pair.ok()) return absl::NotFoundError(pair.status().message());
-  const Certificate signer = parse_certificate(pair->certificate);
-  const Key signer_key = parse_private_key(pair->key);
-  const Certificate made = draft(key.get(), user.name, 1);
-  X509* cert = made.get();
-  X509_NAME* issuer = X509_get_subject_name(signer.get());
-  const std::string who = StrCat(user.name, "/", user.uid, "/", user.gid);
-  const std::unique_ptr<PROXY_CERT_INFO_EXTENSION, decltype(&PROXY_CERT_INFO_EXTENSION_free)> proxy(
-      PROXY_CERT_INFO_EXTENSION_new(), PROXY_CERT_INFO_EXTENSION_free);
-  proxy->proxyPolicy->policyLanguage = OBJ_nid2obj(NID_Independent);  // none of the signer's rights
-  const bool ok = cert != nullptr && X509_gmtime_adj(X509_getm_notAfter(cert), life_s) != nullptr &&
-                  X509_set_issuer_name(cert, issuer) == 1 &&
-                  X509_set_subject_name(cert, issuer) == 1 &&
-                  X509_NAME_add_entry_by_txt(X509_get_subject_name(cert), "CN", V_ASN1_UTF8STRING,
-                                             reinterpret_cast<const unsigned char*>(who.c_str()),
-                                             -1, -1, 0) == 1 &&
-                  X509_add1_ext_i2d(cert, NID_proxyCertInfo, proxy.get(), 1, 0) == 1 &&
-                  X509_sign(cert, signer_key.get(), EVP_sha256()) > 0;
-  if (!ok) return openssl_error("making the certificate");
-  return pem_of(cert) + pem_of(signer.get());
+  const Chain signers = parse_chain(pair->certificate);
+  ASSIGN_OR_RETURN(const std::string proxy,
+                   sign_proxy(signers[0].get(), parse_private_key(pair->key).get(), key.get(),
+                              StrCat(user.name, "/", user.uid, "/", user.gid), life_s));
+  return proxy + pem_of(signers);
 }
 
 absl::StatusOr<std::string> pki_certify(const std::string& dir, const CertIdentity& identity,
@@ -247,11 +229,10 @@ absl::StatusOr<std::string> pki_certify(const std::string& dir, const CertIdenti
 }
 
 absl::StatusOr<CertIdentity> pki_identity_of(const std::string& certificate) {
-  const Certificate cert(read_pem<X509>(certificate, PEM_read_X509), X509_free);
-  ERR_clear_error();
-  if (cert == nullptr)
+  const Chain chain = parse_chain(read_whole_file(certificate, kMaxChainBytes).value_or(""));
+  if (chain.empty())
     return absl::InvalidArgumentError(StrCat("cannot read a certificate from ", certificate));
-  auto identity = parse_cert_uris(uris_of(cert.get()));
+  auto identity = identity_of(chain);
   if (identity.ok()) return identity;
   return absl::InvalidArgumentError(StrCat(certificate, ": ", identity.status().message()));
 }

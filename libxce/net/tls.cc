@@ -23,6 +23,7 @@
 #include "libxce/base/detached.h"
 #include "libxce/net/key_pair.h"
 #include "libxce/net/pem.h"
+#include "libxce/net/proxy.h"
 #include "libxce/net/voucher.h"
 
 namespace xce::net {
@@ -74,32 +75,10 @@ std::string certificates_reason(const std::string& path) {
   return has_none ? "no certificate in PEM format found" : reason;
 }
 
-bool is_proxy(X509* certificate) {
-  return (X509_get_extension_flags(certificate) & EXFLAG_PROXY) != 0;
-}
-
-// A proxy certificate is a user's, and only a controller or a worker may have signed it.
-absl::StatusOr<CertIdentity> identity_of(X509* certificate, X509* signer) {
-  if (!is_proxy(certificate)) return parse_cert_uris(uris_of(certificate));
-  if (signer == nullptr || is_proxy(signer))
-    return InvalidArgumentError("the user certificate was not signed by a controller or worker");
-  const auto voucher = parse_cert_uris(uris_of(signer));
-  if (!voucher.ok() || (voucher->role != Role::kController && voucher->role != Role::kWorker))
-    return InvalidArgumentError("only controllers and workers may authenticate users");
-  const X509_NAME* subject = X509_get_subject_name(certificate);
-  const ASN1_STRING* last =
-      X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, X509_NAME_entry_count(subject) - 1));
-  if (last == nullptr) return InvalidArgumentError("the certificate contains no user name");
-  const std::pair<std::string, std::string> parts =
-      absl::StrSplit(absl::string_view(reinterpret_cast<const char*>(ASN1_STRING_get0_data(last)),
-                                       ASN1_STRING_length(last)),
-                     absl::MaxSplits('/', 1));
-  auto user =
-      parse_cert_uris({StrCat(kRolePrefix, "user/", parts.first), kIdsPrefix + parts.second});
-  if (!user.ok()) return user;
-  user->voucher = voucher->role;
-  user->voucher_name = voucher->name;
-  return user;
+// Appends the certificates of a stack, which keeps owning them.
+std::vector<X509*> with_stack(std::vector<X509*> chain, const STACK_OF(X509) * stack) {
+  for (int i = 0; i < sk_X509_num(stack); ++i) chain.push_back(sk_X509_value(stack, i));
+  return chain;
 }
 
 bool is_vouched(const TlsFiles& files) { return starts_with(files.cert, kVouchers); }
@@ -318,7 +297,9 @@ absl::Status TlsContext::load_own(const TlsFiles& files) {
         StrCat("certificate file ", files.cert, ": ", certificates_reason(files.cert)));
   if (absl::Status status = check_key_file(files.key); !status.ok()) return status;
   if (absl::Status status = use_key(ctx, files); !status.ok()) return status;
-  auto own = parse_cert_uris(uris_of(SSL_CTX_get0_certificate(ctx)));
+  STACK_OF(X509)* signers = nullptr;
+  SSL_CTX_get0_chain_certs(ctx, &signers);
+  auto own = identity_of(with_stack({SSL_CTX_get0_certificate(ctx)}, signers));
   if (!own.ok())
     return InvalidArgumentError(
         StrCat("certificate file ", files.cert, ": ", own.status().message()));
@@ -335,16 +316,15 @@ absl::Status TlsContext::load_vouched(const std::string& vouchers) {
   BIO_read(pem.get(), open_key.data(), static_cast<int>(open_key.size()));
   const absl::StatusOr<Vouched> vouched = ask_vouchers(vouchers, open_key);
   if (!vouched.ok()) return vouched.status();
-  BIO_puts(pem.get(), vouched->chain.c_str());
-  const Certificate proxy(PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr), X509_free);
-  const Certificate signer(PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr), X509_free);
+  const Chain chain = parse_chain(vouched->chain);
   SSL_CTX* ctx = ctx_of(ctx_);
-  if (proxy == nullptr || signer == nullptr || SSL_CTX_use_certificate(ctx, proxy.get()) != 1 ||
-      SSL_CTX_add1_chain_cert(ctx, signer.get()) != 1 ||
-      SSL_CTX_use_PrivateKey(ctx, key.get()) != 1)
+  bool is_usable = chain.size() > 1 && SSL_CTX_use_certificate(ctx, chain[0].get()) == 1;
+  for (size_t i = 1; is_usable && i < chain.size(); ++i)
+    is_usable = SSL_CTX_add1_chain_cert(ctx, chain[i].get()) == 1;
+  if (!is_usable || SSL_CTX_use_PrivateKey(ctx, key.get()) != 1)
     return InvalidArgumentError("the certificate from the authentication service cannot be used: " +
                                 openssl_reason());
-  auto own = identity_of(proxy.get(), signer.get());
+  auto own = identity_of(chain);
   // Or somebody on the network could have us submit our secrets under his name.
   if (!own.ok() || (!vouched->local && own->uid != geteuid()))
     return InvalidArgumentError(
@@ -531,8 +511,7 @@ int TlsSession::on_verify(int ok, void* opaque) {
   const int64_t ends_s = seconds_of(X509_get0_notAfter(shown));
   self->ends_s_ = self->ends_s_ == 0 ? ends_s : std::min(self->ends_s_, ends_s);
   if (X509_STORE_CTX_get_error_depth(store) != 0) return ok;
-  auto identity = identity_of(X509_STORE_CTX_get_current_cert(store),
-                              sk_X509_value(X509_STORE_CTX_get0_chain(store), 1));
+  auto identity = identity_of(with_stack({}, X509_STORE_CTX_get0_chain(store)));
   if (!identity.ok())
     self->why_ = std::string(identity.status().message());
   else if (self->side_ == Side::kClient && identity->role != Role::kController)
