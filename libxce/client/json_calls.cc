@@ -1,5 +1,6 @@
 // xcecli_json: the operations by name, with JSON in and out. A language binds this one function
 // instead of every struct.
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <cstring>
@@ -21,6 +22,7 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/json/array_description.h"
 #include "libxce/json/json.h"
+#include "libxce/json/pools.h"
 
 namespace xce::client {
 namespace {
@@ -42,6 +44,28 @@ int list(JsonCall* call, const char* name, int (*ask)(xcecli_ctx_t, std::vector<
   Json& rows = call->answer[name] = Json::array();
   for (const T& item : items) rows.push_back(json_of(item));
   return 0;
+}
+
+// Programs of earlier releases search these records for limits, so pools have their own list.
+int policies_but_pools(xcecli_ctx_t ctx, std::vector<Policy>* out) {
+  const int rc = policies(ctx, out);
+  const auto is_pool = [](const Policy& policy) { return policy.kind == PolicyKind::kPool; };
+  out->erase(std::remove_if(out->begin(), out->end(), is_pool), out->end());
+  return rc;
+}
+
+int pool_list(JsonCall* call) {
+  read_nothing(call->request);
+  if (call->ctx == nullptr) return 0;
+  std::vector<Policy> all_policies;
+  std::vector<Host> all_hosts;
+  int rc = policies(call->ctx, &all_policies);
+  const auto has_hosts = [](const Policy& policy) { return policy.pool->status.hosts != 0; };
+  if (rc >= 0 && std::any_of(all_policies.begin(), all_policies.end(), has_hosts))
+    rc = hosts(call->ctx, &all_hosts);
+  if (rc >= 0)
+    call->answer["pools"] = pools_json(all_policies, all_hosts, absl::ToUnixMillis(absl::Now()));
+  return rc;
 }
 
 int limit_list(JsonCall* call) {
@@ -155,10 +179,15 @@ int workload_sums(JsonCall* call) {
   WorkloadPage sums;
   std::vector<Host> all_hosts;
   std::vector<Queue> all_queues;
+  std::vector<Policy> all_policies;
   int rc = workload(call->ctx, &sums);
   if (rc >= 0) rc = hosts(call->ctx, &all_hosts);
   if (rc >= 0) rc = queues(call->ctx, &all_queues);
-  if (rc >= 0) call->answer = workload_json(sums, all_hosts, all_queues);
+  if (rc >= 0) rc = policies(call->ctx, &all_policies);
+  if (rc < 0) return rc;
+  call->answer = workload_json(sums, all_hosts, all_queues);
+  call->answer["pools"] =
+      pools_json(all_policies, all_hosts, absl::ToUnixMillis(absl::Now()), PoolHosts::kCounted);
   return rc;
 }
 
@@ -240,7 +269,8 @@ const struct {
     {"workerlist", [](JsonCall* c) { return list(c, "hosts", hosts); }},
     {"queuelist", [](JsonCall* c) { return list(c, "queues", queues); }},
     {"reservationlist", [](JsonCall* c) { return list(c, "reservations", reservations); }},
-    {"policylist", [](JsonCall* c) { return list(c, "policies", policies); }},
+    {"policylist", [](JsonCall* c) { return list(c, "policies", policies_but_pools); }},
+    {"poollist", pool_list},
     {"userlist", [](JsonCall* c) { return list(c, "users", users); }},
     {"reslist", [](JsonCall* c) { return list(c, "resources", resources); }},
     {"limitlist", limit_list},
@@ -260,6 +290,7 @@ const struct {
     {"reservationctrl",
      [](JsonCall* c) { return change(c, read_reservation_control(c->request)); }},
     {"policyctrl", [](JsonCall* c) { return change(c, read_policy_control(c->request)); }},
+    {"poolctrl", [](JsonCall* c) { return change(c, read_pool_control(c->request)); }},
     {"limitctrl", [](JsonCall* c) { return change(c, read_limit_control(c->request)); }},
     {"memberctrl", member_control},
     {"schemas",

@@ -48,8 +48,13 @@ Json workload_json(const WorkloadPage& workload, const std::vector<Host>& hosts,
   Json by_state = Json::object(), running = Json::array(), pending = Json::array();
   for (const HostState state :
        {HostState::kUp, HostState::kDrained, HostState::kUnreachable, HostState::kGone})
-    by_state[name_of(state)] =
-        capacity_json(hosts, [state](const Host& host) { return host.state == state; });
+    by_state[name_of(state)] = capacity_json(hosts, [state](const Host& host) {
+      return host.state == state && !host.is_changing_power();
+    });
+  by_state["STARTING"] =
+      capacity_json(hosts, [](const Host& host) { return host.instance_of_pool->starting(); });
+  by_state["STOPPING"] =
+      capacity_json(hosts, [](const Host& host) { return host.instance_of_pool->stopping(); });
   for (const WorkloadRow& row : workload.rows) {
     Json sums = {{"queue", row.queue}, {"account", row.account}, {"jobs", row.jobs}};
     if (row.waiting) {

@@ -1,4 +1,5 @@
 // What JSON has otherwise than the lists of fields say.
+#include <cmath>
 #include <cstdlib>
 #include <string_view>
 #include <unordered_map>
@@ -7,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "libxce/configuration/pool_rules.h"
 #include "libxce/json/forms.h"
 #include "xce/config.h"
 
@@ -354,6 +356,60 @@ constexpr Rule kRules[] = {
     {"HostAttrs.worker_id", "", kHidden},  // proves whose name it is
     {"HostAttrs.data_dir_id", "", kHidden},
 
+    {"Host.instance_of_pool",
+     "null unless a pool has started or adopted this host. While the phase is starting or "
+     "stopping, the host's state is GONE, which is then not an outage",
+     kNone},
+    {"Instance.phase", "starting, running, draining (stops when its jobs have ended) or stopping"},
+    {"Instance.pool", "name of the pool"},
+    {"Instance.key", "identifies this start of the host; it is never used again"},
+    {"Instance.provider_id", "the provider's name for the instance; empty if it is unknown"},
+    {"Instance.requested_ms", "when the pool decided to start the host"},
+    {"Instance.started_ms", "when the start was confirmed and the cost began; null until then"},
+    {"Instance.idle_ms", "since when the host has had no job; null if it has one or has not joined"},
+    {"Instance.for_job", "multi-host job for which the host was started; null if none", kNone},
+    {"Instance.host_key", "", kHidden},
+    {"Instance.noticed", "whether the host has a spot or maintenance notice"},
+    {"Instance.reason", "why the host is draining or stopping"},
+    {"InstanceChange.key", "", kHidden},  // only the scheduler sends these
+    {"InstanceChange.provider_id", "", kHidden},
+    {"InstanceChange.for_job", "", kHidden},
+    {"InstanceChange.provider_hash", "", kHidden},
+    {"InstanceChange.reason", "", 0, "", 1024},
+
+    {"Pool.provider", "name of an installed provider, or the absolute path of a program"},
+    {"Pool.settings", "settings for the provider, such as {\"region\": \"eu-west-1\"}",
+     kPairs | kObject},
+    {"Pool.hosts", "names of its hosts, such as \"gpu[1-8]\"; empty: NAME-1 to NAME-max_hosts"},
+    {"Pool.cpus", "CPUs per host"},
+    {"Pool.memory_mb", "memory per host, in MiB"},
+    {"Pool.gres", "generic resources per host, such as {\"gpu\": 8}"},
+    {"Pool.features", "features of each host"},
+    {"Pool.min_hosts", "number of hosts that run even without work"},
+    {"Pool.max_hosts", "maximum number of hosts, including those that are starting or stopping"},
+    {"Pool.spares", "number of idle hosts that are kept ready"},
+    {"Pool.idle_s", "stop a host that has been idle for this many seconds; null or 0: 600", kNone},
+    {"Pool.join_timeout_s",
+     "stop a host that has not joined, or is unreachable, for this many seconds; null or 0: 600",
+     kNone},
+    {"Pool.provider_timeout_s", "seconds for one call of the provider; null or 0: 60", kNone},
+    {"Pool.list_delay_s",
+     "seconds for which the provider's list may omit a new instance; null or 0: 60", kNone},
+    {"Pool.price_micros", "price per host and hour, with at most six decimal places", kMicros,
+     "price"},
+    {"Pool.status", "maintained by the controllers; ignored in a request", kReadOnly},
+    {"PoolStatus.id", "ID of the pool: a 64-bit number, written as a decimal string", kDigits},
+    {"PoolStatus.hosts", "number of hosts in any phase"},
+    {"PoolStatus.billed_hosts", "number of hosts whose start is confirmed; these cost money"},
+    {"PoolStatus.counted_ms", "time up to which host_ms and cost are counted"},
+    {"PoolStatus.host_ms", "total time of all hosts since the pool was added, in milliseconds"},
+    {"PoolStatus.cost_micros", "total cost since the pool was added", kMicros, "cost"},
+    {"PoolStatus.started", "number of hosts started or adopted since the pool was added"},
+    {"PoolStatus.failures", "rounds of failed starts since a host last joined"},
+    {"PoolStatus.retry_ms", "end of the latest back-off; no host is started before this time"},
+    {"PoolStatus.error", "latest failure; empty if there was none since the last success"},
+    {"PoolStatus.failed_hosts", "hosts whose last start failed, oldest first; they are tried last"},
+
     {"Queue.open", "whether the queue accepts submissions"},
     {"Queue.active", "whether the queue starts jobs"},
     {"Queue.is_default", "whether this is the default queue", 0, "default"},
@@ -525,7 +581,25 @@ uint64_t read_umask(const JsonField& field, const JsonRequest& from) {
   return kUmaskGiven | std::strtoul(text.c_str(), nullptr, 8);
 }
 
+uint64_t read_micros(const JsonField& field, const JsonRequest& from) {
+  constexpr double kMost = 1e9;  // up to here, a double holds every millionth
+  const double value = from.is_number() ? from.get<double>() : -1;
+  const double micros = std::round(value * kMicrosPerUnit);
+  if (value < 0 || value > kMost || micros / kMicrosPerUnit != value)
+    refuse(field, "must be a number from 0 to 1000000000 with at most six decimal places");
+  return static_cast<uint64_t>(micros);
+}
+
 }  // namespace
+
+Json write_pairs(const std::vector<std::string>& pairs) {
+  Json out = Json::object();
+  for (const std::string& pair : pairs) {
+    const size_t equals = pair.find('=');
+    out[pair.substr(0, equals)] = equals == std::string::npos ? "" : pair.substr(equals + 1);
+  }
+  return out;
+}
 
 JsonField json_field(const char* type, const char* member, bool is_int64) {
   static const auto* const rules = [] {
@@ -555,6 +629,7 @@ Json write_number(const JsonField& field, uint64_t value, bool negative) {
   if (field.is(kMoment))
     return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ",
                             absl::FromUnixMillis(static_cast<int64_t>(value)), absl::UTCTimeZone());
+  if (field.is(kMicros)) return static_cast<double>(value) / kMicrosPerUnit;
   if (field.is(kDigits)) return std::to_string(value);
   if (field.is(kUmask)) return absl::StrFormat("%03o", value & 0777);
   return negative ? Json(static_cast<int64_t>(value)) : Json(value);
@@ -565,6 +640,7 @@ uint64_t read_number(const JsonField& field, const JsonRequest& from, int64_t le
   if (field.is(kMoment)) return static_cast<uint64_t>(read_time(field, from));
   if (field.is(kStates)) return read_states(field, from);
   if (field.is(kUmask)) return read_umask(field, from);
+  if (field.is(kMicros)) return read_micros(field, from);
   if (field.is(kFromOne)) least = 1;
   if (field.most != 0) most = field.most;
   const bool fits = from.is_number_unsigned()
@@ -578,6 +654,7 @@ uint64_t read_number(const JsonField& field, const JsonRequest& from, int64_t le
 Json describe_number(const JsonField& field, int64_t least, uint64_t most) {
   if (field.is(kMoment)) return {{"type", "string"}, {"format", "date-time"}, {"nullable", true}};
   if (field.is(kDigits | kUmask)) return {{"type", "string"}, {"nullable", field.is(kUmask)}};
+  if (field.is(kMicros)) return {{"type", "number"}, {"minimum", 0}};
   Json out = {{"type", "integer"}};
   if (least == 0 || field.is(kFromOne)) out["minimum"] = field.is(kFromOne) ? 1 : 0;
   if (field.most != 0 || most <= UINT32_MAX) out["maximum"] = field.most != 0 ? field.most : most;

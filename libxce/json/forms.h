@@ -40,6 +40,9 @@ enum Special : unsigned {
   kPairs = 512,    // KEY=VALUE texts; an object is taken, too
   kBytes = 1024,   // any bytes, as Base64
   kText = 2048,    // a text that may hold zero bytes
+  kObject = 4096,  // with kPairs: written as an object
+  kMicros = 8192,  // millionths, as a decimal number
+  kReadOnly = 16384,  // a request may have it, so that an answer can be sent back; it is ignored
 };
 
 struct JsonField {
@@ -100,7 +103,7 @@ inline const char* name_of(DeadDependency value) {
 inline const char* name_of(StepShare value) { return pick_name({"none", "exact", "whole"}, value); }
 inline const char* name_of(Steps value) { return pick_name({"all", "none", "only"}, value); }
 inline const char* name_of(PolicyKind value) {
-  return pick_name({"association", "qos", "license", "topology"}, value);
+  return pick_name({"association", "qos", "license", "topology", "pool"}, value);
 }
 
 // ---- the fields of a struct ---------------------------------------------------------------------
@@ -136,7 +139,7 @@ template <typename T>
 constexpr bool may_be_absent = std::is_same_v<T, TaskFailure> || std::is_same_v<T, OutputStart> ||
                                std::is_same_v<T, AvoidedHosts> || std::is_same_v<T, HostReboot> ||
                                std::is_same_v<T, GpuUsage> || std::is_same_v<T, Hardware> ||
-                               std::is_same_v<T, Topology>;
+                               std::is_same_v<T, Topology> || std::is_same_v<T, Instance>;
 
 inline void append(Json* to, const std::string& name, Json value) {
   to->get_ref<Json::object_t&>().push_back({name, std::move(value)});  // looks for no twin
@@ -284,9 +287,14 @@ inline void check_items(const JsonField& field, const JsonRequest& from) {
                                kMostJsonItems, ")"));
 }
 
+Json write_pairs(const std::vector<std::string>& pairs);
+
 template <typename T>
 struct JsonForm<std::vector<T>> {
   static Json write(const JsonField& field, const std::vector<T>& value) {
+    if constexpr (std::is_same_v<T, std::string>) {
+      if (field.is(kObject)) return write_pairs(value);
+    }
     Json out = Json::array();
     for (const T& item : value) out.push_back(JsonForm<T>::write(field, item));
     return out;
@@ -297,6 +305,8 @@ struct JsonForm<std::vector<T>> {
     if constexpr (std::is_same_v<T, std::string>) {
       if (field.is(kPairs) && from.is_object()) {
         for (const auto& [key, value] : from.items()) {
+          if (field.is(kObject) && key.find('=') != std::string::npos)
+            refuse(field, "must not have '=' in a key");
           JsonForm<T>::read(field, value, &to->emplace_back());
           to->back() = absl::StrCat(key, "=", to->back());
         }
@@ -312,7 +322,7 @@ struct JsonForm<std::vector<T>> {
     const Json list = {{"type", "array"}, {"items", JsonForm<T>::schema(item)}};
     if (!field.is(kPairs)) return list;
     const Json pairs = {{"type", "object"}, {"additionalProperties", {{"type", "string"}}}};
-    return {{"oneOf", {pairs, list}}};
+    return field.is(kObject) ? pairs : Json{{"oneOf", {pairs, list}}};
   }
 };
 
@@ -419,7 +429,7 @@ bool JsonReader::read_member(const JsonField& field, T* member) {
     return true;
   } else {
     const JsonRequest* const from = find(field.name);
-    if (from == nullptr) return false;
+    if (from == nullptr || field.is(kReadOnly)) return false;
     Value value = Value();
     JsonForm<Value>::read(field, *from, &value);
     *member = std::move(value);

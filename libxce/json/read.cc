@@ -4,6 +4,7 @@
 #include "absl/strings/match.h"
 #include "libxce/codes/fractions.h"
 #include "libxce/json/forms.h"
+#include "libxce/json/pools.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/model/job_queues.h"
 
@@ -291,11 +292,31 @@ PolicyControl read_policy_control(const JsonRequest& from) {
       Pool pool;
       in.read_fields(&pool);
       policy.pool = std::move(pool);
+      // The controllers compare only modify_index, which is the stricter condition.
+      if (in.find("definition_digest") != nullptr && policy.modify_index == 0)
+        refuse({"definition_digest"}, "can be used only with modify_index");
       break;
     }
   }
   in.finish();
   return control;
+}
+
+PoolControl read_pool_control(const JsonRequest& from) {
+  JsonReader in(from);
+  const JsonRequest* const action = in.find("action");
+  const auto is = [action](const char* word) { return action != nullptr && *action == word; };
+  if (!is("drain") && !is("notice") && !is("adopt") && !is("forget"))
+    refuse({"action"}, "must be one of drain, notice, adopt, forget");
+  InstanceChange change;
+  in.read_fields(&change);
+  in.finish();
+  if (change.host.empty()) refuse({"host"}, "must not be empty");
+  if (is("adopt") == change.pool.empty())
+    refuse({"pool"}, "must be given for adopt, and for no other action");
+  if (!change.reason.empty() && !is("drain") && !is("notice"))
+    refuse({"reason"}, "can be used only with drain and notice");
+  return {0, {std::move(change)}};
 }
 
 JobId read_id(const JsonRequest& from) { return read_one<JobId>(from, {"id", kFromOne}); }

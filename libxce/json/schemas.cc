@@ -1,5 +1,6 @@
 // The schemas of what JSON shows and takes, from the same lists.
 #include "libxce/json/forms.h"
+#include "libxce/json/pools.h"
 
 namespace xce {
 namespace {
@@ -108,6 +109,30 @@ Json policy_schema(const char* kind) {
   return all_required(object_schema(std::move(properties)));
 }
 
+// As pools_json() writes it.
+Json pool_schema() {
+  Json phases = Json::object();
+  for (const InstancePhase phase : kPoolPhases) phases[name_of(phase)] = type("integer");
+  Json instance = {{"host", type("string")},
+                   {"state", JsonForm<HostState>::schema({})},
+                   {"running_jobs", type("integer")}};
+  describe_fields<Instance>(&instance);
+
+  Json out = policy_schema<Pool>("pool");
+  Json& status = out["properties"]["status"];
+  Json& more = status["properties"];
+  more["backing_off"] = type("boolean", "whether the pool starts no host until retry_time");
+  more["phases"] = all_required(object_schema(std::move(phases)));
+  more["phases"]["description"] = "number of hosts in each phase";
+  more["instances"] = list_of(all_required(object_schema(std::move(instance))));
+  status = all_required(std::move(status));
+  out["properties"]["modify_index"] =
+      type("integer", "increases when the definition or the status changes");
+  out["properties"]["definition_digest"] =
+      type("string", "changes when the definition changes, but not with the status");
+  return all_required(std::move(out));
+}
+
 Json array_schema() {
   const Json counts = {{"type", "object"}, {"additionalProperties", {{"type", "integer"}}}};
   Json states = counts, exit_codes = counts, failed = list_of(type("integer"));
@@ -197,6 +222,7 @@ Json json_schemas() {
           {"Qos", policy_schema<Qos>("qos")},
           {"License", policy_schema<License>("license")},
           {"Topology", policy_schema<Topology>("topology")},
+          {"Pool", pool_schema()},
           {"User", written<User>()},
           {"LimitUse", limit_use_schema()},
           {"Report", report_schema()},

@@ -101,6 +101,7 @@ Json json_of(const T& value) {
   return JsonForm<T>::write({}, value);
 }
 template Json json_of(const Host&);
+template Json json_of(const Instance&);
 template Json json_of(const Queue&);
 template Json json_of(const Reservation&);
 template Json json_of(const User&);
