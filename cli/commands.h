@@ -85,6 +85,7 @@ void register_policies(Registry* registry);      // account, qos, license
 void register_config(Registry* registry);        // config export diff apply
 void register_import(Registry* registry);        // import
 void register_topology(Registry* registry);      // topology show import clear
+void register_pools(Registry* registry);         // pools, pool add modify ...
 void register_cluster(Registry* registry);       // hosts drain undrain host cluster
 void register_members(Registry* registry, CLI::App* cluster);  // add remove replace backup
 void register_pki(Registry* registry);                         // pki init, pki issue

@@ -151,6 +151,7 @@ constexpr CommandGroup kGroups[] = {  // in the order of --help
     {register_config, "config"},
     {register_import, "import"},
     {register_cluster, "hosts drain undrain host cluster"},
+    {register_pools, "pools pool"},
     {register_topology, "topology"},
     {register_pki, "pki join login"},
     {register_up, "up"},

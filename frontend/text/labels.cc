@@ -53,10 +53,11 @@ Colour colour_of(JobState state) {
   }
 }
 
-Colour colour_of(HostState state) {
-  return state == HostState::kUp        ? Colour::kGreen
-         : state == HostState::kDrained ? Colour::kYellow
-                                        : Colour::kRed;
+Colour colour_of(const Host& host) {
+  if (host.is_changing_power()) return Colour::kCyan;
+  return host.state == HostState::kUp        ? Colour::kGreen
+         : host.state == HostState::kDrained ? Colour::kYellow
+                                             : Colour::kRed;
 }
 
 std::string indices_of(const Job& job) {

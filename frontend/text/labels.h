@@ -21,7 +21,7 @@ inline constexpr uint32_t kEndedStates = ((1u << kJobStates) - 1) & ~kAliveState
 absl::StatusOr<uint32_t> parse_states(std::string_view text);
 
 Colour colour_of(JobState state);
-Colour colour_of(HostState state);
+Colour colour_of(const Host& host);
 
 // "17" or "17[3]"; "17[2-499]" of waiting tasks that are one row.
 std::string id_of(const Job& job);

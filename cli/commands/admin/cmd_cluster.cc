@@ -57,7 +57,7 @@ absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& opt
        {"REASON"}},
       [](const Host& host) -> std::vector<Cell> {
         return {host.attrs.name,
-                Cell(host_state_word(host), colour_of(host.state)),
+                Cell(host_state_word(host), colour_of(host)),
                 absl::StrCat(host.used_cpus, "/", host.attrs.cpus),
                 absl::StrCat(memory_words(host.used_memory_mb), "/",
                              memory_words(host.attrs.memory_mb)),

@@ -44,7 +44,7 @@ std::string host_sheet(const Host& host, int64_t now_ms) {
                    : absl::StrCat(local_time(ms), " (", relative_time(now_ms, ms), ")");
   };
   Sheet sheet(paint("Host " + printable(attrs.name), Colour::kBold, use_colour()));
-  sheet.line("State", paint(host_state_word(host), colour_of(host.state), use_colour()));
+  sheet.line("State", paint(host_state_word(host), colour_of(host), use_colour()));
   sheet.line("Since", at(host.unreachable_ms));
   sheet.line("Reason", printable(host.drain_reason.text()));
   if (host.drained_ms != 0) sheet.line("Drained", at(host.drained_ms) + " " + drain_author(host));

@@ -1,5 +1,5 @@
-// xce config export|diff|apply: the cluster's queues, accounts, QOS, licenses, limits and
-// reservations as one file.
+// xce config export|diff|apply: the cluster's queues, accounts, QOS, licenses, limits,
+// reservations and pools as one file.
 #include <algorithm>
 #include <sstream>
 #include <string>
@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/config/config_file.h"
+#include "cli/commands/config/config_session.h"
 #include "cli/commands/config/plan.h"
 #include "frontend/text/words.h"
 #include "libxce/base/files.h"
-#include "libxce/base/version.h"
 #include "libxce/codes/coded_status.h"
 
 namespace xce::cli {
@@ -31,18 +31,6 @@ absl::StatusOr<ConfigFile> load_config_file(const std::string& path) {
   const auto text = read_whole_file(is_stdin ? "/dev/stdin" : path, kMaxConfigFileBytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
   return read_config_file(is_stdin ? "(standard input)" : path, *text);
-}
-
-// A program that does not know all settings would drop some from an export, or reset them.
-absl::StatusOr<std::unique_ptr<Session>> open_for_config(const Context& context) {
-  ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(
-      const auto status,
-      session->read<ClusterStatus>("cannot read the cluster version", client::cluster_status));
-  if (version_of(status.version + ".0") <= own_version()) return session;
-  return absl::FailedPreconditionError(absl::StrCat("the cluster has version ", status.version,
-                                                    ", and may have settings that xce ", kRelease,
-                                                    " does not know; upgrade xce"));
 }
 
 absl::StatusOr<ConfigPage> read_configuration(Session& session) {

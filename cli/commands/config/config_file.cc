@@ -44,6 +44,8 @@ class ConfigReader {
         read_named<License>(*node, name);
       else if (name == "reservations")
         read_named<Reservation>(*node, name);
+      else if (name == "pools")
+        read_named<Pool>(*node, name);
       else if (name == "accounts")
         read_accounts(*node);
       else if (name == "limits")
@@ -56,7 +58,7 @@ class ConfigReader {
         throw TomlError(*node,
                         absl::StrCat("unknown table '", name,
                                      "'; the tables are queues, accounts, qos, licenses, limits, "
-                                     "reservations, topology and undefined"));
+                                     "reservations, pools, topology and undefined"));
     }
   }
 

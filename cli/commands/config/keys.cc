@@ -162,6 +162,37 @@ WrittenKeys written_keys(const Topology& topology) {
   return written;
 }
 
+std::vector<ConfigKey> keys_of(Pool* pool) {
+  return {{"provider", text_value(&pool->provider)},
+          {"hosts", host_names_value(&pool->hosts)},
+          {"cpus", count_value(&pool->cpus)},
+          {"memory", host_memory_value(&pool->memory_mb)},
+          {"gres", gres_value(&pool->gres)},
+          {"features", names_value(&pool->features)},
+          {"min", count_value(&pool->min_hosts)},
+          {"max",
+           {[pool] { return absl::StrCat(pool->max_hosts); },  // required, so also if 0
+            count_value(&pool->max_hosts).read}},
+          {"spares", count_value(&pool->spares)},
+          {"idle", timeout_value(&pool->idle_s)},
+          {"join_timeout", timeout_value(&pool->join_timeout_s)},
+          {"provider_timeout", timeout_value(&pool->provider_timeout_s)},
+          {"list_delay", timeout_value(&pool->list_delay_s)},
+          {"price", price_value(&pool->price_micros)},
+          {"settings", provider_settings_value(&pool->settings)}};
+}
+
+WrittenKeys written_keys(Pool pool) {
+  WrittenKeys written = written_keys<Pool>(pool);
+  std::sort(pool.settings.begin(), pool.settings.end());
+  for (const std::string& setting : pool.settings) {
+    const size_t equals = setting.find('=');
+    written.emplace_back("settings." + toml_key(setting.substr(0, equals)),
+                         toml_string(setting.substr(equals + 1)));
+  }
+  return written;
+}
+
 std::vector<ConfigKey> keys_of(UndefinedNames* names) {
   return {{"accounts", names_value(&names->accounts)},
           {"qos", names_value(&names->qos)},
@@ -184,5 +215,6 @@ std::string header_of(const Reservation& reservation) {
   return table_header("reservations", reservation.name);
 }
 std::string header_of(const Topology& /*topology*/) { return "[topology]"; }
+std::string header_of(const Pool& pool) { return table_header("pools", pool.name); }
 
 }  // namespace xce::cli

@@ -24,6 +24,7 @@ std::vector<ConfigKey> keys_of(License* license);
 std::vector<ConfigKey> keys_of(LimitControl* limits);
 std::vector<ConfigKey> keys_of(Reservation* reservation);
 std::vector<ConfigKey> keys_of(Topology* topology);
+std::vector<ConfigKey> keys_of(Pool* pool);
 std::vector<ConfigKey> keys_of(UndefinedNames* names);
 
 // The header of the record's table: "[queues.night]".
@@ -34,6 +35,7 @@ std::string header_of(const License& license);
 std::string header_of(const LimitControl& limits);
 std::string header_of(const Reservation& reservation);
 std::string header_of(const Topology& topology);
+std::string header_of(const Pool& pool);
 
 // Keys with their values as TOML.
 using WrittenKeys = std::vector<std::pair<std::string, std::string>>;
@@ -49,6 +51,8 @@ WrittenKeys written_keys(Record record) {
 }
 // One key per rack, in network order: racks."spine1/rack7".
 WrittenKeys written_keys(const Topology& topology);
+// One key per setting of the provider, in alphabetical order: settings.region.
+WrittenKeys written_keys(Pool pool);
 
 }  // namespace xce::cli
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/records.h"
 #include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
@@ -57,6 +58,7 @@ class ConfigPlanner {
 
   absl::StatusOr<ConfigPlan> run() {
     RETURN_IF_ERROR(complete_reservations());
+    RETURN_IF_ERROR(check_pools());
     complete_licenses();
     drop_built_in_limits();
     wanted_ = exported_part(std::move(wanted_), now_ms_);
@@ -94,6 +96,17 @@ class ConfigPlanner {
       if (old != current.end() && !prune_)
         return error(key, "end", "this end is in the past; to remove ", key, ", use --prune");
       plan_.notes.push_back(absl::StrCat(file_.where(key), ": skipped ", key, ", which has ended"));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status check_pools() const {
+    for (const Pool& pool : wanted_.pools) {
+      const std::string key = record_key(pool);
+      for (const char* required : {"provider", "cpus", "max"})
+        if (!file_.has_key(key, required)) return error(key, "", key, " needs the key ", required);
+      if (const CodedText why = check_pool(pool); !why.empty())
+        return error(key, "", key, ": ", why.text());
     }
     return absl::OkStatus();
   }

@@ -17,6 +17,7 @@
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
 #include "cli/commands/config/sizes.h"
+#include "cli/commands/pool/price.h"
 #include "frontend/text/parse.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/model/host_names.h"
@@ -333,6 +334,72 @@ ConfigValue host_list_value(std::vector<std::string>* hosts) {
             if (hosts->size() > kMaxReservedHosts)
               throw TomlError(node, absl::StrCat("the limit is ", kMaxReservedHosts, " hosts"));
             std::sort(hosts->begin(), hosts->end());
+          }};
+}
+
+ConfigValue host_names_value(std::string* pattern) {
+  return {text_value(pattern).write,
+          [pattern](const toml::node& node) { *pattern = read_host_pattern(node); }};
+}
+
+ConfigValue host_memory_value(uint64_t* mb) {
+  return {[mb] {
+            if (*mb > kMaxUint32) return absl::StrCat(*mb);
+            auto small = static_cast<uint32_t>(*mb);
+            return memory_value(&small).write();
+          },
+          [mb](const toml::node& node) {
+            uint32_t small = 0;
+            if (node.is_string()) memory_value(&small).read(node);
+            *mb = node.is_string() ? small : read_number(node, 0, kMaxInt64, R"(, or a size)");
+          }};
+}
+
+ConfigValue gres_value(std::vector<Gres>* gres) {
+  const auto format = [](std::string* out, const Gres& one) {
+    absl::StrAppend(out, toml_key(one.name), " = ", one.count);
+  };
+  return {[=] { return gres->empty() ? "" : "{ " + absl::StrJoin(*gres, ", ", format) + " }"; },
+          [gres](const toml::node& node) {
+            if (!node.is_table())
+              throw TomlError(node, R"(expected a count per resource, such as { "gpu:h100" = 8 })");
+            for (const auto& [name, count] : entries_of(*node.as_table())) {
+              gres->emplace_back().name = name;
+              gres->back().count = static_cast<uint32_t>(read_number(*count, 1, kMaxUint32));
+            }
+          }};
+}
+
+ConfigValue timeout_value(uint32_t* seconds) {
+  return {duration_value(seconds).write, [seconds](const toml::node& node) {
+            *seconds = node.is_string()
+                           ? value_or_throw(node, parse_duration_s(read_text(node)))
+                           : read_number(node, 1, kMaxUint32, R"( (seconds), or a duration)");
+          }};
+}
+
+ConfigValue price_value(uint64_t* micros) {
+  return {[micros] { return *micros == 0 ? "" : price_text(*micros); },
+          [micros](const toml::node& node) {
+            if (!node.is_number()) throw TomlError(node, "expected a number, such as 0.35");
+            // A double holds 15 digits exactly, and a valid price has at most 13.
+            const double price = node.value<double>().value_or(-1);
+            const std::string text = absl::StrFormat("%.6f", price);
+            if (double back = 0; !absl::SimpleAtod(text, &back) || back != price)
+              throw TomlError(node, "a price has at most six decimal places");
+            *micros = value_or_throw(node, parse_price_micros(text));
+          }};
+}
+
+ConfigValue provider_settings_value(std::vector<std::string>* settings) {
+  return {[] { return ""; },
+          [settings](const toml::node& node) {
+            if (!node.is_table()) throw TomlError(node, R"(expected settings.KEY = "VALUE")");
+            for (const auto& [key, value] : entries_of(*node.as_table())) {
+              if (key.find('=') != std::string::npos)
+                throw TomlError(*value, "a key must not contain '='");
+              settings->push_back(key + "=" + read_text(*value));
+            }
           }};
 }
 

@@ -45,6 +45,14 @@ ConfigValue repetition_value(Repetition* field);
 ConfigValue host_pattern_value(std::string* pattern);
 ConfigValue host_list_value(std::vector<std::string>* hosts);
 
+// Of pools.
+ConfigValue host_names_value(std::string* pattern);  // "all" is an ordinary name here
+ConfigValue host_memory_value(uint64_t* mb);
+ConfigValue gres_value(std::vector<Gres>* gres);
+ConfigValue timeout_value(uint32_t* seconds);  // a field of 0 means the default
+ConfigValue price_value(uint64_t* micros);
+ConfigValue provider_settings_value(std::vector<std::string>* settings);  // only reads
+
 }  // namespace xce::cli
 
 #endif  // XCE_CLI_COMMANDS_CONFIG_VALUES_H_
