@@ -14,6 +14,8 @@ CodedText apply_certificate(const net::CertIdentity& certificate, Identity* hell
                                           user ? hello->user : hello->name);
   if (user) hello->user = certificate.name;
   hello->voucher = certificate.voucher;
+  hello->instance_key = certificate.instance_key;
+  hello->host_key = certificate.host_key;
   if (certificate.voucher != Role::kNone) {
     hello->name = certificate.voucher_name;
     if (certificate.uid == 0 || certificate.name == "root") {  // nobody's word makes root

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/host_credentials.h"
 #include "controller/state/compat/rules.h"
 #include "libxce/codes/service.h"
 #include "libxce/net/digest.h"
@@ -34,6 +35,7 @@ void Connections::open(const Request& hello) {
   connection.flow = hello.flow;
   connection.client = hello.client;
   connection.session = session;
+  if (!hello.who->instance_key.empty()) with_credential_.emplace(hello.who->name, hello.conn);
   connection.is_older = hello.release != 0 && hello.release < state::kVersion05;
   if (hello.who->role == Role::kScheduler && hello.release != 0 && hello.release < own_version())
     older_schedulers_[hello.conn] = {hello.who->name, hello.release, session};
@@ -47,6 +49,7 @@ void Connections::close(ConnId id) {
   const auto it = connections_.find(id);
   if (it == connections_.end()) return;
   count_watches(&it->second, "", 0);
+  with_credential_.erase({it->second.who->name, id});
   connections_.erase(it);
 }
 
@@ -71,6 +74,8 @@ const ConnectionInfo* Connections::join(ConnId id) {
   const auto it = connections_.find(id);
   if (it == connections_.end()) return nullptr;
   ConnectionInfo& connection = it->second;
+  // The entry of the join may also have removed the instance.
+  if (!doubt_host_credential(*connection.who, *state_).empty()) return nullptr;
   connection.joined = true;
   hub_->join(id, connection.who->role, connection.who->name, connection.flow);
   if (connection.is_older) hub_->count_steps_unpacked(id);
@@ -89,6 +94,12 @@ const ConnectionInfo* Connections::join(ConnId id) {
 
 void Connections::reset_joins() {
   for (auto& [id, connection] : connections_) connection.joined = false;
+}
+
+void Connections::end_pushes_of_instance(const std::string& host) {
+  for (auto it = with_credential_.lower_bound({host, 0});
+       it != with_credential_.end() && it->first == host; ++it)
+    hub_->end(it->second);
 }
 
 bool Connections::is_active_scheduler(const ConnectionInfo& connection) const {
@@ -208,7 +219,7 @@ HelloReply Connections::hello_body(const Request& request) const {
   const ConnectionInfo* const connection = find(request.conn);
   body.joined = connection != nullptr && connection->joined && hub_->subscribed(request.conn) &&
                 (connection->left_out == 0 || connection->left_out > state_->version());
-  if (request.who->role == Role::kWorker) {
+  if (request.who->role == Role::kWorker && doubt_host_credential(*request.who, *state_).empty()) {
     body.outbox_applied = state_->outbox_applied(request.who->name);
     const auto host = state_->hosts().find(request.who->name);
     body.host_known = host != state_->hosts().end();

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -71,6 +72,8 @@ class Connections {
   const ConnectionInfo* join(ConnId id);
   // Requires every daemon to join again.
   void reset_joins();
+  // A host was removed: ends the subscriptions of everyone who relies on a credential for it.
+  void end_pushes_of_instance(const std::string& host);
   bool is_active_scheduler(ConnId id) const;
   // The connection of the active scheduler; 0 if it is not connected.
   ConnId active_scheduler() const;
@@ -108,6 +111,7 @@ class Connections {
   Replies* const replies_;
   std::unordered_map<ConnId, ConnectionInfo> connections_;
   std::unordered_map<std::string, uint64_t> watches_;  // watched jobs per user
+  std::set<std::pair<std::string, ConnId>> with_credential_;  // of pools' hosts, by host
   std::map<ConnId, OlderScheduler> older_schedulers_;
   std::optional<OlderScheduler> closed_scheduler_;  // it was active when its connection closed
   std::vector<HostPort> announced_members_;

@@ -54,6 +54,7 @@ void HostMonitor::on_events(const std::vector<Event>& events, uint64_t now_ms) {
       spdlog::warn("host {} is considered lost{}", name,
                    conn != 0 ? "; disconnecting its worker, which must register again" : "");
     if (conn != 0) hub_->end(conn);
+    if (removed != nullptr) connections_->end_pushes_of_instance(name);
   }
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/host_credentials.h"
 #include "controller/service/owner.h"
 #include "controller/service/rights.h"
 #include "libxce/base/crash_point.h"
@@ -28,6 +29,12 @@ bool will_serve_soon(const LocalNode& node, const Timekeeper& time) {
   if (node.role().role != NodeRole::kLeader || node.role().ready || !node.disk_ok()) return false;
   const int64_t elected_ms_ago = time.time_ms() - node.elections().last_ms;
   return elected_ms_ago >= 0 && elected_ms_ago < kMaxCatchUpWaitMs;
+}
+
+// Other requests wait for a read barrier only to confirm the refusal of a host's credential.
+bool is_for_reader(OpCode ask) {
+  return is_read(ask) || ask == OpCode::kHello || ask == OpCode::kJobLog ||
+         ask == OpCode::kSchedAdmin;
 }
 
 }  // namespace
@@ -77,7 +84,8 @@ void Service::take(std::vector<Inbound> batch) {
 void Service::enqueue(Request&& request) {
   if (request.ask == OpCode::kHello) {
     connections_.open(request);
-    if (request.who->role == Role::kWorker) reach_.on_hello(request.who->name, time_.now_ms());
+    if (request.who->role == Role::kWorker && doubt_host_credential(*request.who, *state_).empty())
+      reach_.on_hello(request.who->name, time_.now_ms());
   }
   const Sender sender = sender_of(*request.who);
   if (sender.person && queue_.bytes(sender) > kMaxWaitingBytes) {
@@ -121,7 +129,7 @@ void Service::serve_queue(uint64_t begin_us) {
     auto [sender, next] = queue_.take(0);
     if (connections_.find(next.request.conn) == nullptr) continue;  // it is gone meanwhile
     if (next.answerable)
-      reader_.answer(next.request);
+      take_after_barrier(std::move(next.request));
     else
       take_request(std::move(next.request));
     const uint64_t end_us = time_.now_us();
@@ -130,8 +138,19 @@ void Service::serve_queue(uint64_t begin_us) {
   }
 }
 
+void Service::take_after_barrier(Request request) {
+  if (CodedText why = host_credential_refusal(request, *state_); !why.empty())
+    replies_.fail(request, std::move(why));
+  else if (is_for_reader(request.ask))
+    reader_.answer(request);
+  else
+    take_request(std::move(request));
+}
+
 void Service::take_request(Request request) {
-  if (request.ask == OpCode::kClusterStatus || request.ask == OpCode::kClusterConf) {
+  const bool is_doubted = !host_credential_refusal(request, *state_).empty();
+  if (!is_doubted &&
+      (request.ask == OpCode::kClusterStatus || request.ask == OpCode::kClusterConf)) {
     Answer reply = replies_.answer_to(request);
     reply.body = status_.body_for(request.ask);
     replies_.send(std::move(reply));
@@ -157,7 +176,7 @@ void Service::take_request(Request request) {
   if (auto* filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && request.who->role == Role::kWorker)
     filter->host = request.who->name;
-  if (request.stale_ok && is_read(request.ask) && node_.disk_ok() && !loading_ &&
+  if (request.stale_ok && is_read(request.ask) && !is_doubted && node_.disk_ok() && !loading_ &&
       !replica_->log().state_diverged) {
     reader_.answer(request);
     return;
@@ -169,7 +188,10 @@ void Service::take_request(Request request) {
     replies_.send(std::move(refusal));
     return;
   }
-  serve(std::move(request));
+  if (is_doubted)
+    reads_.add(std::move(request));
+  else
+    serve(std::move(request));
 }
 
 void Service::serve(Request request) {

@@ -122,6 +122,8 @@ class Service {
   void serve_queue(uint64_t begin_us);
   // Checks permissions, and serves the requests that need no primary.
   void take_request(Request request);
+  // Answers a request whose read barrier has passed.
+  void take_after_barrier(Request request);
   // Routes a request on the primary.
   void serve(Request request);
   void hello(Request request);

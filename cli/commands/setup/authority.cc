@@ -202,6 +202,9 @@ class Authority {
  private:
   Json token_for(const Json& request, const net::CertIdentity& who) const {
     const bool root = who.uid == 0 || who.name == "root";
+    // Only the controllers know whether a pool's credential is still good.
+    if (!who.instance_key.empty())
+      return error_of("the host of a pool cannot get tokens; run this on a login host");
     if (who.role != Role::kUser || !who.has_ids)
       return error_of(
           "cannot issue a token: your certificate is not a user certificate with a UID");
@@ -225,6 +228,8 @@ class Authority {
 
   Json answer(const Json& request, const net::CertIdentity& known) {
     if (known.voucher != Role::kNone) return error_of("temporary certificates cannot be renewed");
+    if (!known.instance_key.empty())
+      return error_of("the certificate of a pool's host cannot be renewed");
     net::CertIdentity identity = known;
     const bool joins = known.role == Role::kNone;
     if (joins) {

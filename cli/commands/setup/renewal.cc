@@ -58,6 +58,8 @@ absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::strin
                             fs::path(certificate).replace_extension(".key")};
   struct stat key_file {};
   if (files.cert == files.ca || stat(files.key.c_str(), &key_file) != 0) return false;
+  if (!net::pki_identity_of(files.cert).value_or(net::CertIdentity()).instance_key.empty())
+    return false;  // of a pool's host, which the authority does not serve
   const absl::Status repaired = net::repair_key_pair({files.cert, files.key});
   RETURN_IF_ERROR(absl::IsDataLoss(repaired) ? check_replaceable(settings, files, repaired)
                                              : repaired);
