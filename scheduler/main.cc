@@ -17,6 +17,7 @@
 #include <cstring>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "libxce/base/files.h"
 #include "libxce/base/log.h"
@@ -24,9 +25,11 @@
 #include "libxce/base/systemd.h"
 #include "libxce/base/version.h"
 #include "libxce/client/context_link.h"
+#include "libxce/net/host_credential.h"
 #include "scheduler/notify/webhooks.h"
 #include "scheduler/order_flags.h"
 #include "scheduler/pipeline/pipeline.h"
+#include "scheduler/pipeline/provider_program.h"
 #include "scheduler/trace_sim/command.h"
 
 namespace {
@@ -44,6 +47,7 @@ struct Flags {
   xce::sched::OrderFlags policy;
   std::string dead_dependencies = "end";
   std::string license_program;
+  std::vector<std::string> provider_dirs;
   std::string webhook_secret_file;
   xce::sched::NotifierOptions notifier;
 };
@@ -149,6 +153,13 @@ int run(const Flags& flags, const std::string& check_report) {
   options.reasons.end_hopeless = flags.dead_dependencies == "end";
   options.licenses.program = flags.license_program;
   options.notifier = flags.notifier;
+  xce::sched::ProviderProgram provider(
+      flags.provider_dirs.empty() ? xce::sched::default_provider_dirs() : flags.provider_dirs,
+      [&flags](const xce::sched::ProviderInstance& instance) {
+        return xce::net::make_host_credential({flags.tls_ca, flags.tls_cert, flags.tls_key},
+                                              flags.peers, instance.host, instance.key);
+      });
+  options.pools.provider = &provider;
   xce::sched::Pipeline pipeline(
       &link, options, [&link] { return link.time_ms(); }, &xce::log::write);
   bool gave_up;
@@ -202,6 +213,10 @@ int main(int argc, char** argv) {
                  "program that the active scheduler runs every minute; it must print one line per "
                  "license, in the format NAME TOTAL USED_ELSEWHERE")
       ->check(CLI::ExistingFile);
+  app.add_option("--provider-dir", flags.provider_dirs,
+                 "directories in which the providers of pools are looked up; default: "
+                 "/etc/xce/providers, then the providers that come with XCE")
+      ->delimiter(',');
   app.add_option("--sendmail", flags.notifier.sendmail,
                  "program for sending email about finished jobs")
       ->capture_default_str();

@@ -19,7 +19,7 @@ struct Apply {
     view->remove_jobs(gone.id, gone.tasks, revision);
   }
   void operator()(const Host& host) const { view->put_host(host); }
-  void operator()(const HostRemoved& gone) const { view->remove_host(gone.name); }
+  void operator()(const HostRemoved& gone) const { view->remove_host(gone.name, revision); }
   void operator()(const Queue& queue) const { view->put_queue(queue); }
   void operator()(const QueueRemoved& gone) const { view->remove_queue(gone.name); }
   void operator()(const Reservation& r) const { view->put_reservation(r); }
@@ -48,7 +48,10 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
                   if (question.command == "shares") ledger_.wake();
                   questions_.ask(std::move(question));
                 },
-                [this] { ledger_.synced(); }},
+                [this] {
+                  ledger_.synced();
+                  pools_.wake();
+                }},
                log),
       round_requests_(options.round_requests),
       decisions_(options.decisions_capacity),
@@ -60,7 +63,8 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
       licenses_(link, &session_, &shared_, options.licenses, log),
       notifier_(
           link, [this] { return session_.active() ? session_.epoch() : 0; }, options.notifier,
-          log) {
+          log),
+      pools_(link, &session_, &shared_, options.pools, options.round, now_ms, log) {
   questions_.set_statistics(&statistics_);
   shared_.view.set_fair_share(options_.fair_share_half_life_ms);
   shared_.view.set_order(options_.order);
@@ -77,6 +81,8 @@ void Pipeline::run() {
   std::thread licenses([this] { licenses_.run(); });
   std::thread notifier([this] { notifier_.run(); });
   std::thread ledger([this] { ledger_.run(); });
+  std::thread pools;
+  if (options_.pools.provider != nullptr) pools = std::thread([this] { pools_.run(); });
   publisher_.run();
   stop();
   session.join();
@@ -87,6 +93,7 @@ void Pipeline::run() {
   licenses.join();
   notifier.join();
   ledger.join();
+  if (pools.joinable()) pools.join();
 }
 
 void Pipeline::stop() {
@@ -97,6 +104,7 @@ void Pipeline::stop() {
   questions_.stop();
   licenses_.stop();
   ledger_.stop();
+  pools_.stop();
   {
     std::lock_guard<std::mutex> lock(mutex_);
     stop_ = true;
@@ -147,7 +155,7 @@ std::string Pipeline::status() {
 // ---- stages
 
 void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>& events) {
-  bool unasked = false;
+  bool unasked = false, has_pools = false;
   const int64_t now = now_ms_();
   shared_.update(retake, [&] {
     shared_.view.set_now(now);
@@ -162,7 +170,9 @@ void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>
         ledger_.wake();
     }
     unasked = shared_.view.tracker().has_unasked();
+    has_pools = shared_.view.rules().has_pools();
   });
+  if (has_pools) pools_.wake();
   if (unasked) decisions_.poke();
 }
 

@@ -8,7 +8,7 @@
 // Beside them the session (scheduler_session.h) keeps the view in step with the controllers, the
 // estimator (estimator.h) tells when waiting jobs may start, questions.h answers people,
 // license_program.h asks the site's licence server, ledger_reader.h reads the usage for fair share,
-// and notifier.h tells of jobs that have ended.
+// pool_driver.h starts and stops hosts, and notifier.h tells of jobs that have ended.
 //
 // During an outage the publisher retries one decision while at most five more wait and the
 // allocator and the picker hold one each; then all stall, and go on when the cluster is back:
@@ -33,6 +33,7 @@
 #include "scheduler/pipeline/ledger_reader.h"
 #include "scheduler/pipeline/license_program.h"
 #include "scheduler/pipeline/notifier.h"
+#include "scheduler/pipeline/pool_driver.h"
 #include "scheduler/pipeline/publisher.h"
 #include "scheduler/pipeline/questions.h"
 #include "scheduler/pipeline/scheduler_session.h"
@@ -61,6 +62,7 @@ struct PipelineOptions {
   EstimatorOptions estimator;
   LicenseOptions licenses;
   NotifierOptions notifier;
+  PoolOptions pools;
 };
 
 class Pipeline {
@@ -106,6 +108,7 @@ class Pipeline {
   Questions questions_;
   LicenseProgram licenses_;
   Notifier notifier_;
+  PoolDriver pools_;
 
   JobId overdue_job_ = 0;  // picker's: what the active scheduler should have started
   int64_t overdue_since_ms_ = 0;

@@ -13,6 +13,7 @@
 #include "libxce/codes/scheduler.h"
 #include "libxce/model/gpu_fractions.h"
 #include "scheduler/policy/explain/limit_reason.h"
+#include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/explain/rack_reason.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/kept_quotas.h"
@@ -322,7 +323,8 @@ class Pass {
         first_in_line = walk.id();
         Reason first = reason;
         first.words = with_remark(first.words, latest_start_words(view_, *cls->key, now_ms_));
-        if (!offer(first_in_line, first)) return;
+        first = with_starting_hosts(view_, first_in_line, first);
+        if (!offer(first_in_line, first, is_about_pools(first))) return;
       }
       // One kind of job must not use up the room of all others.
       const size_t most =
@@ -331,8 +333,9 @@ class Pass {
       size_t told = 0;
       for (const auto& [id, tasks] : cls->waiting) {
         if (told++ == most) break;
-        const Reason own = fronts[cls->key->queue].reason_of(*view_.find(id), reason);
-        if (id != first_in_line && !offer(id, own, changes_rarely)) return;
+        const Reason own = with_starting_hosts(
+            view_, id, fronts[cls->key->queue].reason_of(*view_.find(id), reason));
+        if (id != first_in_line && !offer(id, own, changes_rarely || is_about_pools(own))) return;
       }
       jobs += std::max<size_t>(told, 1);
     }
@@ -447,7 +450,7 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
   if (key.terms && key.terms->worker.version != 0 &&
       (reason.why == Why::kNoHost || reason.why == Why::kResources))
     mention_old_workers(view.hosts(), key.terms->worker, &reason);
-  return reason;
+  return view.rules().has_pools() ? with_pools(view, key, reason) : reason;
 }
 
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms) {

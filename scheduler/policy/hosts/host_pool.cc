@@ -238,6 +238,7 @@ void HostPool::erase_if_unused(HostSlot* slot) {
   if (slot->joined || runs_jobs(*slot)) return;
   leave_rack(slot);
   unlist(*slot);
+  free_numbers_.push_back(slot->number);
   hosts_.erase(hosts_.find(slot->name));
 }
 
@@ -245,7 +246,8 @@ HostSlot& HostPool::slot_of(const std::string& name) {
   HostSlot& slot = hosts_[name];
   if (slot.name.empty()) {
     slot.name = name;
-    slot.number = numbers_++;
+    slot.number = free_numbers_.empty() ? numbers_++ : free_numbers_.back();
+    if (!free_numbers_.empty()) free_numbers_.pop_back();
     ++changes_;
     const auto kept = kept_.find(name);
     if (kept != kept_.end()) slot.kept = kept->second;

@@ -225,6 +225,7 @@ class HostPool {
   std::map<std::string, int64_t> licenses_used_;
   uint64_t changes_ = 1;
   uint32_t numbers_ = 0;
+  std::vector<uint32_t> free_numbers_;  // of slots that were erased
 };
 
 }  // namespace xce::sched

@@ -32,7 +32,7 @@ class Round {
     const size_t few_looks = limits_.max_looks / 8;
     while (view_.hosts().most_free_cpus() > 0 && !closed_) {
       const bool exhausted = failures >= limits_.max_tries || looks_ >= limits_.max_looks;
-      if (result_.dispatches.size() == limits_.max_dispatches || looks_of_starts > few_looks) {
+      if (result_.dispatches.size() >= limits_.max_dispatches || looks_of_starts > few_looks) {
         result_.more = true;
         break;
       }
@@ -278,7 +278,7 @@ RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
     result = Round(view, now_ms, rest).run();
     result.dispatches.insert(result.dispatches.begin(), first.begin(), first.end());
   }
-  if (!result.more) result.evictions = choose_evictions(view, now_ms, limits);
+  if (!result.more && limits.preempt) result.evictions = choose_evictions(view, now_ms, limits);
   return result;
 }
 

@@ -28,6 +28,7 @@ struct RoundLimits {
   Backfill backfill = Backfill::kShortest;
   size_t max_candidates = 1000;  // classes of which the shortest backfills first
   size_t max_reservations = 100;  // of conservative backfill; jobs further behind have none
+  bool preempt = true;
   int64_t eviction_ms = 40'000;   // until a job that is to make room is gone, at the latest
   size_t max_evictors = 64;       // waiting jobs for which room is made at once,
   size_t max_offers = 8'000;      // in as many looks at a host as cost some 30 ms

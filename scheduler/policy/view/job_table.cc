@@ -191,6 +191,7 @@ void JobTable::end_retake() {
 
 uint32_t JobTable::start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms,
                                  NameId queue) {
+  if (in_trial_) before_trial_starts_.push_back(jobs_.at(id));
   split_at(id + 1);
   JobRecord& record = jobs_.at(id);
   unplace(&record);
@@ -221,6 +222,25 @@ void JobTable::roll_back(JobId id, uint32_t attempt, int64_t retry_ms) {
   if (retry_ms != 0) ++record.refusals;
   place(&record);
   reconsider_singletons(record.name_key);
+}
+
+// Also reverses split_at(). The later starts have been undone, so the rest is one record again.
+void JobTable::undo_trial_start() {
+  JobRecord& before = before_trial_starts_.back();
+  JobRecord& record = jobs_.at(before.id);
+  unplace(&record);
+  usage_.uncharge(&record, record.charged_from_ms);
+  if (before.tasks > 1) {
+    JobRecord& rest = jobs_.at(before.id + 1);
+    unplace(&rest);
+    singletons_.remove(rest);
+    if (rest.waits) rest.waits->records.erase(rest.id);
+    jobs_.erase(before.id + 1);
+  }
+  record = std::move(before);
+  record.counted_limit_s = 0;
+  before_trial_starts_.pop_back();
+  place(&record);
 }
 
 void JobTable::evict_locally(JobId id, int64_t ends_ms) {
@@ -262,7 +282,7 @@ void JobTable::expire_evictions(int64_t now_ms) {
 void JobTable::set_now(int64_t now_ms) {
   now_ms_ = now_ms;
   waiting_.sweep();
-  usage_.reprice(&jobs_, now_ms);
+  if (!in_trial_) usage_.reprice(&jobs_, now_ms);
 }
 
 void JobTable::release_parked(int64_t now_ms) {

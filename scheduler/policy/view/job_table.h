@@ -44,6 +44,8 @@ class JobTable : private DependencyTracker::Listener {
   void end_retake();
   uint32_t start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms, NameId queue);
   void roll_back(JobId id, uint32_t attempt, int64_t retry_ms);
+  void set_trial(bool on) { in_trial_ = on; }
+  void undo_trial_start();
   void evict_locally(JobId id, int64_t ends_ms);
   void undo_eviction(JobId id, uint32_t attempt);
   void set_now(int64_t now_ms);
@@ -98,6 +100,8 @@ class JobTable : private DependencyTracker::Listener {
   std::map<JobId, Expedited> expedited_;
   std::set<std::pair<int64_t, JobId>> evictions_;  // with the time by which each must be confirmed
   std::map<uint32_t, size_t> limits_s_;            // with the number of records that have each
+  std::vector<JobRecord> before_trial_starts_;
+  bool in_trial_ = false;
   int64_t now_ms_ = 0;
   uint64_t steps_ = 0;
   uint32_t seen_ = 1;  // the number of the retake

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "libxce/accounting/inheritance.h"
+#include "libxce/configuration/pool_rules.h"
 #include "libxce/model/gpu_fractions.h"
 #include "scheduler/policy/hosts/host_profile.h"
 
@@ -63,6 +64,9 @@ void SiteRules::put_policy(const Policy& policy) {
   const bool same_rank = !known.policy.qos.name.empty() &&
                          known.policy.qos.priority == policy.qos.priority &&
                          known.policy.qos.preempts == policy.qos.preempts;
+  const Pool& old_pool = known.policy.pool;
+  const bool same_hosts = !old_pool.empty() && old_pool.hosts == policy.pool->hosts &&
+                          old_pool.max_hosts == policy.pool->max_hosts;
   known.policy = policy;
   switch (policy.kind) {
     case PolicyKind::kAssociation: {
@@ -83,7 +87,9 @@ void SiteRules::put_policy(const Policy& policy) {
       break;
     case PolicyKind::kLicense: licenses_changed(); break;
     case PolicyKind::kTopology: hosts_.set_block_sizes(policy.topology->block_sizes); break;
-    case PolicyKind::kPool: break;
+    case PolicyKind::kPool:
+      if (!same_hosts) pool_hosts_[policy.pool->name] = host_names_of(policy.pool);
+      break;
   }
 }
 
@@ -105,8 +111,15 @@ void SiteRules::remove_policy(const Policy& policy, Index revision) {
       break;
     case PolicyKind::kLicense: licenses_changed(); break;
     case PolicyKind::kTopology: hosts_.set_block_sizes({}); break;
-    case PolicyKind::kPool: break;
+    case PolicyKind::kPool: pool_hosts_.erase(policy.pool->name); break;
   }
+}
+
+std::vector<const Pool*> SiteRules::pools() const {
+  std::vector<const Pool*> all;
+  for (auto it = policies_.lower_bound("pool "); all.size() < pool_hosts_.size(); ++it)
+    all.push_back(&it->second.policy.pool.get());
+  return all;
 }
 
 void SiteRules::qos_changed() {

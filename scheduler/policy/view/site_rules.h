@@ -74,6 +74,12 @@ class SiteRules {
   // The queue's record, or null for one that is not known (then it has no limits).
   const Queue* queue(NameId id) const;
   const std::map<NameId, QueueRecord>& queues() const { return queues_; }
+  std::vector<const Pool*> pools() const;  // by name
+  bool has_pools() const { return !pool_hosts_.empty(); }
+  // The names that the hosts of an existing pool may have, in the order in which they are used.
+  const std::vector<std::string>& hosts_of_pool(const std::string& name) const {
+    return pool_hosts_.at(name);
+  }
   const Qos* qos(NameId id) const;  // null: none, or not known
   const BillingWeights& billing_weights(NameId queue) const;
   // The least that a job of this class gets.
@@ -114,6 +120,7 @@ class SiteRules {
   std::map<std::string, std::shared_ptr<HostReservation>> reservations_;
   std::map<std::string, PolicyRecord> policies_;  // by key_of
   std::map<NameId, const Qos*> qos_;              // in policies_
+  std::map<std::string, std::vector<std::string>> pool_hosts_;
   struct Preempting {
     std::set<NameId> victims;
     Precedence precedence;

@@ -13,6 +13,7 @@ void View::set_fair_share(int64_t half_life_ms) {
 
 void View::begin_retake() {
   ++seen_;
+  pool_hosts_.begin_retake();
   rules_.begin_retake();
   jobs_.begin_retake();
 }
@@ -20,7 +21,25 @@ void View::begin_retake() {
 void View::end_retake() {
   jobs_.end_retake();
   hosts_.remove_unseen(seen_);
+  for (const std::string& name : pool_hosts_.end_retake(seen_)) hosts_.remove(name);
   rules_.end_retake();
+}
+
+void View::imagine_host(Host host) {
+  host.state = HostState::kUp;
+  hosts_.put(host, seen_);
+}
+
+void View::forget_imagined_host(const std::string& name) {
+  if (const Host* const starting = pool_hosts_.find(name))
+    hosts_.put(*starting, seen_);
+  else
+    hosts_.remove(name);
+}
+
+uint32_t View::starting_hosts(JobId id) const {
+  const auto it = starting_hosts_.find(id);
+  return it == starting_hosts_.end() ? 0 : it->second;
 }
 
 void View::put_past(const Job& job) {

@@ -2,7 +2,8 @@
 // scheduler has decided and the controller has not confirmed yet. PURE: events in, no clock, no I/O.
 // Not thread safe; pipeline/ locks it.
 //
-// The view only routes. Its parts own the state: Names, HostPool, SiteRules, Usage and JobTable.
+// The view only routes. Its parts own the state: Names, HostPool, PoolHosts, SiteRules, Usage and
+// JobTable.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_VIEW_H_
 #define XCE_SCHEDULER_POLICY_VIEW_VIEW_H_
 
@@ -23,6 +24,7 @@
 #include "scheduler/policy/view/job_table.h"
 #include "scheduler/policy/view/names.h"
 #include "scheduler/policy/view/order_settings.h"
+#include "scheduler/policy/view/pool_hosts.h"
 #include "scheduler/policy/view/site_rules.h"
 #include "scheduler/policy/view/usage.h"
 
@@ -44,8 +46,13 @@ class View {
   void remove_jobs(JobId first, uint32_t tasks, Index revision) {
     jobs_.remove_jobs(first, tasks, revision);
   }
-  void put_host(const Host& host) { hosts_.put(host, seen_); }
-  void remove_host(const std::string& name) { hosts_.remove(name); }
+  void put_host(const Host& host) {
+    if (pool_hosts_.put(host, seen_)) hosts_.put(host, seen_);
+  }
+  void remove_host(const std::string& name, Index revision = 0) {
+    pool_hosts_.remove(name, revision);
+    hosts_.remove(name);
+  }
   void put_queue(const Queue& queue) { rules_.put_queue(queue); }
   void remove_queue(const std::string& name) { rules_.remove_queue(name); }
   void put_reservation(const Reservation& reservation) { rules_.put_reservation(reservation); }
@@ -101,7 +108,19 @@ class View {
   // The reason did not reach the controllers, and is to be published again.
   void forget_reason(JobId id) { jobs_.forget_reason(id); }
 
+  // ---- Trials (scheduler/pools/trial.h). No event may arrive during one.
+  // While it is on, undo_trial_start() takes back the latest start_locally() exactly.
+  void set_trial(bool on) { jobs_.set_trial(on); }
+  void undo_trial_start() { jobs_.undo_trial_start(); }
+  // Treats a host that has not joined as up, until it is forgotten again.
+  void imagine_host(Host host);
+  void forget_imagined_host(const std::string& name);
+  // By record: how many hosts are starting for it.
+  void set_starting_hosts(std::map<JobId, uint32_t> counts) { starting_hosts_ = std::move(counts); }
+  uint32_t starting_hosts(JobId id) const;
+
   // ---- The parts
+  const PoolHosts& pool_hosts() const { return pool_hosts_; }
   const HostPool& hosts() const { return hosts_; }
   const SiteRules& rules() const { return rules_; }
   const JobTable& jobs() const { return jobs_; }
@@ -164,9 +183,11 @@ class View {
   OrderSettings order_;
   Names names_;
   HostPool hosts_;
+  PoolHosts pool_hosts_;
   SiteRules rules_{&names_, &hosts_};
   Usage usage_{&names_, &rules_, &hosts_};
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
+  std::map<JobId, uint32_t> starting_hosts_;
   std::set<JobId> keeping_;  // see hold_kept()
   uint32_t seen_ = 1;        // the number of the retake
 };

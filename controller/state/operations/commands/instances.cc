@@ -95,9 +95,9 @@ Result add_instance(ApplyContext& context, const InstanceChange& change) {
     return refuse(code::kInstanceChangeOutdated(name));
   if (tables.hosts.all().size() >= kMaxHosts) return refuse(code::kClusterHostLimit(kMaxHosts));
   if (is_stray) {
-    const Host* const known = tables.hosts.find(change.host);
-    if (known != nullptr && known->instance_of_pool->key == change.key)
-      return refuse(code::kInstanceChangeOutdated(change.host));
+    for (const auto& [known, host] : tables.hosts.all())
+      if (host.instance_of_pool->key == change.key)
+        return refuse(code::kInstanceChangeOutdated(known));
   } else if (tables.policies.hosts_of_pool(change.pool).count(name) == 0) {
     return refuse(code::kHostNotNamedByPool(name, change.pool));
   } else if (pool->status.hosts >= pool->max_hosts) {

@@ -1,0 +1,260 @@
+#include "scheduler/pools/demand.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "libxce/configuration/pool_rules.h"
+#include "scheduler/policy/placement/selector.h"
+#include "scheduler/pools/trial.h"
+
+namespace xce::sched {
+namespace {
+
+constexpr size_t kMaxClassesForOverdue = 100, kMaxHopefulJobs = 100;
+
+bool is_name_taken(const View& view, const std::string& name) {
+  const auto slot = view.hosts().hosts().find(name);
+  return view.pool_hosts().find(name) != nullptr ||
+         (slot != view.hosts().hosts().end() && (slot->second.joined || !slot->second.idle()));
+}
+
+bool needs_several_hosts(const ClassKey& key) { return key.nodes > 1 || key.shape() != nullptr; }
+
+class DemandFinder {
+ public:
+  DemandFinder(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
+               const RoundLimits& limits, size_t max_jobs)
+      : view_(*view), rooms_(rooms), now_ms_(now_ms), trial_(view, now_ms, limits, max_jobs) {
+    for (const PoolRoom& room : rooms) left_.push_back(room.hosts);
+  }
+
+  // `awaited` receives, for each task, its hosts that have not joined.
+  HostDemand run(std::map<JobId, std::vector<std::string>>* awaited) {
+    std::set<JobId> started_for;
+    for (const auto& [name, entry] : view_.pool_hosts().all()) {
+      const Instance& instance = entry.host.instance_of_pool;
+      if (instance.starting() && !entry.host.drained) trial_.imagine(entry.host);
+      if (instance.for_job != 0 && !instance.stopping()) started_for.insert(instance.for_job);
+    }
+    trial_.run();
+    for (size_t pool = 0; pool < rooms_.size(); ++pool) try_pool(pool);
+    if (rooms_.size() > 1 && has_wide_jobs()) {
+      for (size_t pool = 0; pool < rooms_.size(); ++pool) offer(pool, left_[pool]);
+      place();
+    }
+    for (const Dispatch& dispatch : trial_.placed())
+      for (const Alloc& alloc : dispatch.allocs) claim(dispatch.job, alloc.host, awaited);
+    demand_.complete = !trial_.is_full();
+    if (has_wide_jobs()) serve_wide_jobs(started_for, awaited);
+    return std::move(demand_);
+  }
+
+ private:
+  bool has_work() const { return view_.ready().size() != 0 && !trial_.is_full(); }
+
+  bool has_wide_jobs() const {
+    size_t looks = 0;
+    for (const auto& [line, heads] : view_.ready().lines())
+      for (const auto& [position, cls] : heads)
+        if (needs_several_hosts(*cls->key) || ++looks == RoundLimits().max_tries) return has_work();
+    return false;
+  }
+
+  // A job may need particular names, so all are offered although the pool has room only for some.
+  void try_pool(size_t pool) {
+    const PoolRoom& room = rooms_[pool];
+    const auto attempt = [&](size_t names) {
+      if (left_[pool] == 0 || !has_work()) return;
+      offer(pool, names);
+      place();
+    };
+    const size_t fitting = std::min(left_[pool], room.sound_names);
+    attempt(fitting);
+    if (fitting < room.sound_names) attempt(room.sound_names);
+    if (room.sound_names < room.names.size()) attempt(room.names.size());
+  }
+
+  // Imagines the first names of the pool that have not been chosen.
+  void offer(size_t pool, size_t count) {
+    for (const std::string& name : rooms_[pool].names) {
+      if (count == 0) return;
+      if (trial_.is_imagined(name)) continue;
+      trial_.imagine(rooms_[pool].pool, name);
+      offered_.emplace(name, pool);
+      --count;
+    }
+  }
+
+  // The offered hosts that the placements from `first` on use, in order. Undoes the placements from
+  // the first one for which a pool has no room.
+  std::vector<std::string> used_hosts(size_t first) {
+    std::vector<size_t> left = left_;
+    std::vector<std::string> used;
+    std::set<std::string> seen;
+    for (size_t i = first; i < trial_.placed().size(); ++i) {
+      const size_t before = used.size();
+      bool fits = true;
+      for (const Alloc& alloc : trial_.placed()[i].allocs) {
+        const auto offered = offered_.find(alloc.host);
+        if (offered == offered_.end() || !seen.insert(alloc.host).second) continue;
+        used.push_back(alloc.host);
+        fits = fits && left[offered->second]-- != 0;
+      }
+      if (fits) continue;
+      used.resize(before);
+      trial_.undo_to(i);
+    }
+    return used;
+  }
+
+  // Places the jobs again, from `first` on, with only that many of the offered hosts.
+  void place_on(size_t first, const std::vector<std::string>& hosts, size_t count) {
+    trial_.undo_to(first);
+    for (const auto& [name, pool] : offered_) trial_.forget(name);
+    for (size_t i = 0; i < count; ++i) trial_.imagine(rooms_[offered_.at(hosts[i])].pool, hosts[i]);
+    trial_.run();
+  }
+
+  // The selector does not prefer hosts that exist. A multi-host job may therefore have passed over
+  // idle ones, and the same jobs may fit on fewer new hosts.
+  void shrink(size_t first, const std::vector<std::string>& used) {
+    const std::vector<Dispatch>& placed = trial_.placed();
+    if (std::none_of(placed.begin() + static_cast<std::ptrdiff_t>(first), placed.end(),
+                     [](const Dispatch& dispatch) { return dispatch.allocs.size() > 1; }))
+      return;
+    size_t idle = 0;
+    for (const auto& [name, host] : view_.hosts().hosts())
+      if (host.usable() && host.idle() && offered_.count(name) == 0) ++idle;
+    if (idle == 0) return;
+    const size_t jobs = placed.size();
+    const uint32_t saved = largest(std::min(idle, used.size()), [&](uint32_t fewer) {
+      place_on(first, used, used.size() - fewer);
+      return placed.size() >= jobs;
+    });
+    place_on(first, used, used.size() - saved);
+  }
+
+  // Runs rounds with the offered hosts, chooses those that got a job, and withdraws the others.
+  void place() {
+    const size_t first = trial_.placed().size();
+    trial_.run();
+    shrink(first, used_hosts(first));
+    const std::vector<Dispatch>& placed = trial_.placed();
+    for (size_t i = first; i < placed.size(); ++i)
+      for (const Alloc& alloc : placed[i].allocs)
+        choose(alloc.host, placed[i].allocs.size() > 1 ? placed[i].job : 0);
+    for (const auto& [name, pool] : offered_) trial_.forget(name);
+    offered_.clear();
+  }
+
+  void choose(const std::string& name, JobId for_job) {
+    const auto offered = offered_.find(name);
+    if (offered == offered_.end()) return;
+    --left_[offered->second];
+    demand_.new_hosts.push_back({rooms_[offered->second].pool.name, name, for_job});
+    offered_.erase(offered);
+  }
+
+  void claim(JobId job, const std::string& host, std::map<JobId, std::vector<std::string>>* awaited) {
+    demand_.claimed.insert(host);
+    if (trial_.is_imagined(host)) (*awaited)[job].push_back(host);
+  }
+
+  // The hosts that the job would get if no other job ran, with as few new ones as possible.
+  std::vector<Share> hosts_if_idle(const ClassKey& key) const {
+    const Need* const licenses = key.licenses();
+    if (limit_of(view_, key) || (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)))
+      return {};
+    const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
+    Supply supply = each_host(view_.hosts(), kNever, [&](const HostSlot& host, const Demand& part) {
+      if (host.excludes(part.need, now_ms_, until_ms) != nullptr) return Offer{};
+      const auto offered = offered_.find(host.name);
+      const size_t cost = offered != offered_.end() ? 2 + offered->second : host.idle() ? 0 : 1;
+      return Offer{&host, part.tasks_in(host.total, host.total, true), host.total.cpus,
+                   static_cast<int64_t>(cost)};
+    });
+    supply.all_idle = true;
+    std::vector<Share> hosts = select_hosts(key, view_.where(key), supply).hosts;
+    if (!hosts.empty() && limit_on(view_, key, &hosts)) hosts.clear();
+    return hosts;
+  }
+
+  // Multi-host jobs that must wait for busy hosts as well as for new ones.
+  void serve_wide_jobs(const std::set<JobId>& started_for,
+                       std::map<JobId, std::vector<std::string>>* awaited) {
+    for (size_t pool = 0; pool < rooms_.size(); ++pool) offer(pool, left_[pool]);
+    for (const JobId id : started_for) {
+      const JobRecord* const job = view_.find(id);
+      if (job == nullptr || job->place != Place::kReady) continue;
+      if (demand_.hopeful.size() >= kMaxHopefulJobs || !hosts_if_idle(job->key).empty())
+        demand_.hopeful.insert(id);
+    }
+    ClassWalk walk(view_, now_ms_);
+    for (size_t classes = 0; classes < kMaxClassesForOverdue; ++classes) {
+      const JobClass* const cls = walk.next();
+      if (cls == nullptr) return;
+      if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
+      const std::vector<Share> hosts = hosts_if_idle(*cls->key);
+      if (hosts.empty()) continue;
+      for (const Share& share : hosts) {
+        choose(share.host->name, walk.id());
+        claim(walk.id(), share.host->name, awaited);
+      }
+      return;
+    }
+  }
+
+  View& view_;
+  const std::vector<PoolRoom>& rooms_;
+  const int64_t now_ms_;
+  Trial trial_;
+  std::vector<size_t> left_;               // of each pool's room
+  std::map<std::string, size_t> offered_;  // imagined but not chosen, with the pool's position
+  HostDemand demand_;
+};
+
+}  // namespace
+
+std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
+  std::map<std::string, size_t> counts;
+  for (const auto& [name, entry] : view.pool_hosts().all()) ++counts[entry.host.instance_of_pool->pool];
+  std::vector<PoolRoom> rooms;
+  for (const Pool* const pool : view.rules().pools()) {
+    PoolRoom& room = rooms.emplace_back();
+    room.pool = with_defaults(*pool);
+    const size_t count = counts[pool->name];
+    if (count >= pool->max_hosts || is_backing_off(pool->status, now_ms)) continue;
+    const std::vector<std::string>& failed = pool->status.failed_hosts;
+    std::set<std::string> is_failed(failed.begin(), failed.end());
+    std::set<std::string> last;
+    for (const std::string& name : view.rules().hosts_of_pool(pool->name)) {
+      if (is_name_taken(view, name)) continue;
+      if (is_failed.count(name) != 0)
+        last.insert(name);
+      else
+        room.names.push_back(name);
+    }
+    room.sound_names = room.names.size();
+    for (const std::string& name : failed)
+      if (last.count(name) != 0) room.names.push_back(name);
+    room.hosts = std::min(pool->max_hosts - count, room.names.size());
+  }
+  std::stable_sort(rooms.begin(), rooms.end(), [](const PoolRoom& a, const PoolRoom& b) {
+    return a.pool.price_micros < b.pool.price_micros;
+  });
+  return rooms;
+}
+
+HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
+                       const RoundLimits& limits, size_t max_jobs) {
+  if (view->ready().size() == 0) return {};
+  std::map<JobId, std::vector<std::string>> awaited;
+  HostDemand demand = DemandFinder(view, rooms, now_ms, limits, max_jobs).run(&awaited);
+  std::map<JobId, std::set<std::string>> by_record;
+  for (const auto& [task, hosts] : awaited)
+    by_record[view->find(task)->id].insert(hosts.begin(), hosts.end());
+  for (const auto& [id, hosts] : by_record) demand.starting[id] = hosts.size();
+  return demand;
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,46 @@
+// Which hosts the waiting jobs need, found by placing them on hosts that do not exist yet. PURE.
+// docs/internals/pools.md describes the stages.
+#ifndef XCE_SCHEDULER_POOLS_DEMAND_H_
+#define XCE_SCHEDULER_POOLS_DEMAND_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "scheduler/policy/round/round.h"
+
+namespace xce::sched {
+
+// What a pool could start now.
+struct PoolRoom {
+  Pool pool;                       // with its defaults
+  size_t hosts = 0;                // how many; 0 while it is backing off
+  std::vector<std::string> names;  // the unused ones, in order
+  size_t sound_names = 0;          // the others come last, because their last start failed
+};
+// The cheapest pool comes first.
+std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms);
+
+struct NewHost {
+  std::string pool, name;
+  JobId for_job = 0;  // a multi-host job
+};
+
+struct HostDemand {
+  std::vector<NewHost> new_hosts;
+  std::set<std::string> claimed;        // hosts that waiting jobs are to use, new ones included
+  std::map<JobId, uint32_t> starting;   // by record: the hosts that must join before it starts
+  std::set<JobId> hopeful;              // unplaced jobs that can still get all their hosts
+  bool complete = true;                 // false: not all jobs were considered
+};
+
+// Leaves the view as it was, apart from its time.
+HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
+                       const RoundLimits& limits, size_t max_jobs);
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POOLS_DEMAND_H_

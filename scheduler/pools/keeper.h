@@ -1,0 +1,92 @@
+// Decides when to call the providers, and what their answers prove. It keeps the promise of
+// docs/internals/pools.md. PURE: its times are those of one monotonic clock, and are passed in.
+#ifndef XCE_SCHEDULER_POOLS_KEEPER_H_
+#define XCE_SCHEDULER_POOLS_KEEPER_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libxce/model/pool.h"
+#include "scheduler/pools/provider_call.h"
+
+namespace xce::sched {
+
+// A pool as the log has it.
+struct PoolRecord {
+  struct Member {
+    std::string host;
+    Rare<Instance> instance;
+    bool answers = false;  // its worker sends heartbeats
+  };
+  Pool pool;  // with its defaults
+  std::vector<Member> members;
+};
+
+class Keeper {
+ public:
+  // Gives a kStart its key, which must be written to the log next. `unique` must differ from that
+  // of all other schedulers. False: the provider is too busy, so the start has to wait.
+  bool intend(const Pool& pool, const std::string& unique, int64_t now_ms, InstanceChange* start);
+  // The log has refused the start with this key.
+  void withdraw(const std::string& key) { intents_.erase(key); }
+  // Whether a recent intent has not appeared in the log yet. A new plan would repeat it.
+  bool awaits_log(int64_t now_ms) const;
+
+  // Compares with the providers' lists as soon as possible, as is needed after a failover.
+  void list_soon();
+  // The calls to make now. Each must be followed by answered().
+  std::vector<ProviderCall> step(const std::vector<PoolRecord>& pools, int64_t now_ms);
+  void answered(const ProviderCall& call, const ProviderAnswer& answer, int64_t now_ms);
+
+  // What the log must be told, at most `most` changes. They stay true, so put_back() may have them
+  // sent again at any later time.
+  std::vector<InstanceChange> take_changes(size_t most);
+  void put_back(const std::vector<InstanceChange>& changes);
+
+ private:
+  struct Intent {
+    int64_t made_ms = 0, deadline_ms = 0;
+  };
+  struct Track {  // of an instance in the log
+    std::string host;
+    int64_t visible_ms = 0;  // from then on, a list that lacks it proves that it is gone
+    int64_t stop_ms = 0;     // of the next call of stop
+    bool confirmed = false, answers = false, noticed = false;
+    bool in_call = false;  // of start or stop
+    uint64_t step = 0;     // in which it was last in the log
+  };
+  struct Caller {  // of a pool's provider
+    std::array<size_t, 3> running{};  // by ProviderAction
+    size_t intents = 0;               // since the last step
+    std::optional<int64_t> listed_ms;  // the end of the last list; none: one is due
+    bool list_failed = false;
+    std::optional<ProviderAction> failing;  // the action whose error the pool shows
+    std::string shown_error;
+    bool shows_only_error = false;  // that error has not caused a back-off
+  };
+
+  Track& track(const PoolRecord& pool, const PoolRecord::Member& member, int64_t now_ms);
+  void step_pool(const PoolRecord& pool, int64_t now_ms, std::vector<ProviderCall>* calls);
+  void add_to_call(const Pool& pool, ProviderAction action, const PoolRecord::Member& member,
+                   int64_t now_ms, int64_t deadline_ms, std::vector<ProviderCall>* calls);
+  void judge(const ProviderCall& call, const std::string& key, const InstanceReport* report,
+             int64_t now_ms);
+  void judge_listed(const ProviderCall& call, const std::string& key, const InstanceReport* report);
+  void note_error(const ProviderCall& call, const std::string& error);
+  InstanceChange& report(InstanceAction action, const std::string& key, const Track& track);
+
+  std::map<std::string, Intent> intents_;  // by key: made here, and not yet given to the provider
+  std::map<std::string, Track> tracks_;    // by key
+  std::map<std::string, Caller> callers_;  // by pool
+  std::vector<InstanceChange> changes_;
+  uint64_t keys_ = 0, steps_ = 0;
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POOLS_KEEPER_H_

@@ -1,0 +1,181 @@
+#include "scheduler/pools/planner.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "libxce/codes/pools.h"
+#include "libxce/configuration/pool_rules.h"
+#include "scheduler/pools/demand.h"
+
+namespace xce::sched {
+namespace {
+
+// The plan for one pool.
+class PoolPlan {
+ public:
+  PoolPlan(const View& view, const PoolRoom& room, const HostDemand& demand, int64_t now_ms,
+           int64_t connected_ms, std::vector<InstanceChange>* changes)
+      : view_(view),
+        room_(room),
+        pool_(room.pool),
+        demand_(demand),
+        now_ms_(now_ms),
+        connected_ms_(connected_ms),
+        changes_(*changes) {}
+
+  void run(const std::vector<const Host*>& hosts) {
+    for (const Host* const host : hosts) examine(*host);
+    drain_excess();
+    stop_unneeded();
+    start_needed();
+  }
+
+ private:
+  // A time far in the future comes from a clock that was wrong, and must not keep a host for ever.
+  bool has_passed(uint32_t seconds, int64_t since_ms) const {
+    return std::abs(now_ms_ - since_ms) >= int64_t{seconds} * 1000;
+  }
+  bool has_timed_out(int64_t since_ms) const {
+    return has_passed(pool_.join_timeout_s, since_ms) &&
+           has_passed(pool_.join_timeout_s, connected_ms_);
+  }
+
+  // The view also has the starts that the controllers have not confirmed yet.
+  bool is_idle(const Host& host) const {
+    const auto slot = view_.hosts().hosts().find(host.attrs.name);
+    if (host.running_jobs != 0) return false;
+    if (slot == view_.hosts().hosts().end()) return true;
+    return std::all_of(slot->second.holds.begin(), slot->second.holds.end(),
+                       [](const auto& hold) { return hold.second.fence; });
+  }
+  bool is_claimed(const Host& host) const { return demand_.claimed.count(host.attrs.name) != 0; }
+
+  void change(InstanceAction action, const Host& host, CodedText reason) {
+    InstanceChange& item = changes_.emplace_back();
+    item.action = action;
+    item.host = host.attrs.name;
+    item.key = host.instance_of_pool->key;
+    item.reason = std::move(reason);
+  }
+
+  // Stops the host if it is of no use, or else counts it.
+  void examine(const Host& host) {
+    const Instance& instance = host.instance_of_pool;
+    const bool idle = is_idle(host);
+    if (instance.stopping()) return;
+    if (instance.draining()) {
+      if (idle) change(InstanceAction::kStop, host, {});
+      if (!idle && instance.noticed) ++wanted_spares_;
+    } else if (instance.starting() && has_timed_out(instance.requested_ms)) {
+      change(InstanceAction::kStopFailed, host,
+             code::kPoolHostDidNotJoin(host.attrs.name, pool_.join_timeout_s));
+    } else if (instance.running() && !host.reboot.empty() && !host.reboot->failed()) {
+      live_.push_back(&host);
+    } else if (instance.running() && host.state >= HostState::kUnreachable) {
+      if (idle && has_timed_out(host.unreachable_ms))
+        change(InstanceAction::kStop, host, code::kPoolHostUnreachable(pool_.join_timeout_s));
+    } else if (host.state == HostState::kDrained && host.drained_by.empty() && idle &&
+               has_passed(pool_.idle_s, instance.idle_ms)) {
+      change(InstanceAction::kStopFailed, host,
+             code::kPoolHostFaulty(host.attrs.name, host.drain_reason));
+    } else {
+      live_.push_back(&host);
+      const bool takes_jobs = !host.drained && host.state != HostState::kDrained;
+      if (idle && takes_jobs && !is_claimed(host)) spares_.push_back(&host);
+    }
+  }
+
+  void drain_excess() {
+    if (live_.size() <= pool_.max_hosts) return;
+    const auto value = [this](const Host* host) {
+      return std::tuple(host->running_jobs, is_claimed(*host), host->instance_of_pool->running());
+    };
+    std::stable_sort(live_.begin(), live_.end(),
+                     [&value](const Host* a, const Host* b) { return value(a) > value(b); });
+    for (; live_.size() > pool_.max_hosts; live_.pop_back()) {
+      change(InstanceAction::kDrain, *live_.back(), code::kPoolHostAboveMaximum(pool_.max_hosts));
+      spares_.erase(std::remove(spares_.begin(), spares_.end(), live_.back()), spares_.end());
+    }
+  }
+
+  CodedText reason_to_stop(const Instance& spare) const {
+    if (spare.for_job != 0 && demand_.complete && demand_.hopeful.count(spare.for_job) == 0)
+      return code::kPoolHostGivenBack(spare.for_job);
+    if (spare.running() && spare.idle_ms != 0 && has_passed(pool_.idle_s, spare.idle_ms))
+      return code::kPoolHostIdle(pool_.idle_s);
+    return {};
+  }
+
+  void stop_unneeded() {
+    std::stable_sort(spares_.begin(), spares_.end(), [](const Host* a, const Host* b) {
+      return a->instance_of_pool->idle_ms < b->instance_of_pool->idle_ms;
+    });
+    live_count_ = live_.size();
+    spare_count_ = spares_.size();
+    for (const Host* const host : spares_) {
+      if (live_count_ <= pool_.min_hosts || spare_count_ <= wanted_spares_) return;
+      CodedText reason = reason_to_stop(host->instance_of_pool);
+      if (reason.empty()) continue;
+      change(InstanceAction::kStop, *host, std::move(reason));
+      --live_count_;
+      --spare_count_;
+    }
+  }
+
+  void start(const std::string& name, JobId for_job) {
+    InstanceChange& item = changes_.emplace_back();
+    item.action = InstanceAction::kStart;
+    item.host = name;
+    item.pool = pool_.name;
+    item.for_job = for_job;
+    item.provider_hash = provider_hash_;
+    ++started_;
+    ++live_count_;
+  }
+
+  void start_needed() {
+    for (const NewHost& host : demand_.new_hosts)
+      if (host.pool == pool_.name) start(host.name, host.for_job);
+    for (const std::string& name : room_.names) {
+      if (started_ >= room_.hosts) return;
+      if (live_count_ >= pool_.min_hosts && spare_count_ >= wanted_spares_) return;
+      if (demand_.claimed.count(name) != 0) continue;
+      start(name, 0);
+      ++spare_count_;
+    }
+  }
+
+  const View& view_;
+  const PoolRoom& room_;
+  const Pool& pool_;
+  const HostDemand& demand_;
+  const int64_t now_ms_, connected_ms_;
+  std::vector<InstanceChange>& changes_;
+  const uint64_t provider_hash_ = provider_hash(pool_);
+  std::vector<const Host*> live_;    // starting or running, and expected to work
+  std::vector<const Host*> spares_;  // those of them that no job uses or is about to use
+  size_t wanted_spares_ = pool_.spares;
+  size_t live_count_ = 0, spare_count_ = 0, started_ = 0;  // after the changes so far
+};
+
+}  // namespace
+
+std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOptions& options) {
+  const std::vector<PoolRoom> rooms = rooms_of_pools(*view, now_ms);
+  HostDemand demand;
+  if (!rooms.empty()) demand = find_demand(view, rooms, now_ms, options.round, options.max_jobs);
+  std::map<std::string, std::vector<const Host*>> hosts;  // by pool
+  for (const auto& [name, entry] : view->pool_hosts().all())
+    hosts[entry.host.instance_of_pool->pool].push_back(&entry.host);
+  std::vector<InstanceChange> changes;
+  for (const PoolRoom& room : rooms)
+    PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes).run(hosts[room.pool.name]);
+  view->set_starting_hosts(std::move(demand.starting));
+  return changes;
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,67 @@
+#include "scheduler/pools/trial.h"
+
+#include <iterator>
+#include <utility>
+
+#include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/topology_check.h"
+#include "libxce/model/host_names.h"
+
+namespace xce::sched {
+
+Trial::Trial(View* view, int64_t now_ms, const RoundLimits& limits, size_t max_jobs)
+    : view_(*view), now_ms_(now_ms), limits_(limits), max_jobs_(max_jobs) {
+  limits_.preempt = false;
+  view_.set_now(now_ms);
+  view_.release_parked(now_ms);
+  view_.set_trial(true);
+}
+
+Trial::~Trial() {
+  undo_to(0);
+  while (!imagined_.empty()) forget(std::string(*imagined_.begin()));
+  view_.set_trial(false);
+}
+
+void Trial::imagine(const Host& starting) {
+  imagined_.insert(starting.attrs.name);
+  view_.imagine_host(starting);
+}
+
+void Trial::imagine(const Pool& pool, const std::string& name) {
+  Host host;
+  host.attrs = shape_of(pool, name);
+  host.location = location_of(name);
+  imagine(host);
+}
+
+void Trial::forget(const std::string& name) {
+  if (imagined_.erase(name) != 0) view_.forget_imagined_host(name);
+}
+
+void Trial::run() {
+  for (bool more = true; more && !is_full();) {
+    limits_.max_dispatches = max_jobs_ - placed_.size();
+    RoundResult round = run_round(&view_, now_ms_, limits_);
+    more = round.more && !round.dispatches.empty();
+    std::move(round.dispatches.begin(), round.dispatches.end(), std::back_inserter(placed_));
+  }
+}
+
+void Trial::undo_to(size_t count) {
+  for (; placed_.size() > count; placed_.pop_back()) view_.undo_trial_start();
+}
+
+const std::string& Trial::location_of(const std::string& host) {
+  const Policy* const policy = locations_.empty() ? view_.rules().policy("topology") : nullptr;
+  for (size_t i = 0; policy != nullptr && i < policy->topology->racks.size(); ++i) {
+    const Rack& rack = policy->topology->racks[i];
+    const absl::StatusOr<HostNames> names = HostNames::parse(rack.hosts);
+    if (!names.ok()) continue;
+    for (std::string& name : names->expand(kMaxTopologyHosts))
+      locations_.emplace(std::move(name), rack.location);
+  }
+  return locations_[host];
+}
+
+}  // namespace xce::sched

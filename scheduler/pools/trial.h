@@ -1,0 +1,53 @@
+// Scheduling rounds on hosts that do not exist. A trial changes the view, and its destructor undoes
+// all changes. PURE.
+#ifndef XCE_SCHEDULER_POOLS_TRIAL_H_
+#define XCE_SCHEDULER_POOLS_TRIAL_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "scheduler/policy/round/round.h"
+
+namespace xce::sched {
+
+class Trial {
+ public:
+  Trial(View* view, int64_t now_ms, const RoundLimits& limits, size_t max_jobs);
+  ~Trial();
+  Trial(const Trial&) = delete;
+  Trial& operator=(const Trial&) = delete;
+
+  // Makes a host usable: one that is starting, or an unused name of a pool.
+  void imagine(const Host& starting);
+  void imagine(const Pool& pool, const std::string& name);
+  // Takes that back. No job of the trial may be on the host.
+  void forget(const std::string& name);
+  bool is_imagined(const std::string& name) const { return imagined_.count(name) != 0; }
+
+  // Places all jobs that can start.
+  void run();
+  // Takes back all but the first `count` placements.
+  void undo_to(size_t count);
+  const std::vector<Dispatch>& placed() const { return placed_; }
+  // Whether it has placed as many jobs as it may.
+  bool is_full() const { return placed_.size() >= max_jobs_; }
+
+ private:
+  const std::string& location_of(const std::string& host);
+
+  View& view_;
+  const int64_t now_ms_;
+  RoundLimits limits_;
+  const size_t max_jobs_;
+  std::vector<Dispatch> placed_;
+  std::set<std::string> imagined_;
+  std::map<std::string, std::string> locations_;  // from the topology, once one is needed
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POOLS_TRIAL_H_
