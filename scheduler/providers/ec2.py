@@ -1,0 +1,211 @@
+"""The provider of Amazon EC2 instances, on demand and spot."""
+
+from __future__ import annotations
+
+import shlex
+import sys
+import zlib
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import ec2_api
+import ec2_watch
+from protocol import (
+    Instance,
+    NoAnswer,
+    Refusal,
+    Report,
+    SequentialProvider,
+    State,
+    read_text,
+    serve,
+)
+
+KEY_TAG, POOL_TAG, HOST_TAG = "xce-key", "xce-pool", "xce-host"
+MAX_USER_DATA_BYTES = 16384
+PAGE_SIZE = 1000
+URL = r"https?://[\w.:/\[\]-]+"
+# An instance that EC2 calls stopped still exists, so it counts as running until it is terminated.
+STATES: dict[str, State] = {"shutting-down": "stopping", "terminated": "stopped"}
+
+# The watcher is a unit of its own, so that it also runs after a reboot.
+USER_DATA = """\
+#!/bin/bash
+set -e
+{setup}
+printf %s {credential} | {prefix}/bin/xce join -
+cat >/etc/systemd/system/xce-ec2-watch.service <<'UNIT'
+[Unit]
+Description=XCE watcher of EC2's spot and maintenance notices
+[Service]
+ExecStart={prefix}/libexec/xce/providers/ec2 watch --xce {prefix}/bin/xce {watch_flags}
+Restart=on-failure
+RestartSec=5
+[Install]
+WantedBy=multi-user.target
+UNIT
+systemctl enable --now xce-ec2-watch.service
+"""
+
+
+class Ec2(SequentialProvider):
+    """One RunInstances request per instance, because each has its own token and credential."""
+
+    SETTINGS = (
+        *("region", "endpoint_url", "profile", "credentials_file", "metadata_url"),
+        *("launch_template", "launch_template_version", "image", "instance_type", "subnets"),
+        *("security_groups", "instance_profile", "key_name", "market", "max_price"),
+        *("setup_script", "prefix", "notice_before"),
+    )
+
+    def __init__(self, request: Mapping[str, Any]) -> None:
+        super().__init__(request)
+        settings = self.settings
+        self._launch = self._machine() | self._market()
+        self._subnets = self._ids("subnets", "subnet")
+        self._setup_script = settings.path("setup_script", "")
+        self._prefix = settings.matching("prefix", r"/[\w./+-]*", "a plain absolute path", "/usr")
+        metadata_url = settings.matching("metadata_url", URL, "a URL", "http://169.254.169.254")
+        notice_before_s = settings.number("notice_before", 3600, 0, 30 * 86400)
+        self._watch_flags = f"--metadata-url {metadata_url} --notice-before {notice_before_s}"
+        self._user_data: dict[str, str] = {}
+        self._api = ec2_api.Api(
+            self.deadline,
+            settings.matching("region", r"[a-z0-9-]+", "the name of a region"),
+            settings.matching("endpoint_url", URL, "a URL", ""),
+            {
+                "profile": settings.text("profile", ""),
+                "credentials_file": settings.path("credentials_file", ""),
+                "ec2_metadata_service_endpoint": metadata_url.rstrip("/") + "/",
+            },
+        )
+
+    def start(self, instances: Sequence[Instance]) -> Sequence[Report]:
+        setup = read_text("setup_script", self._setup_script) if self._setup_script else ""
+        self._user_data = {i.key: self._user_data_of(i, setup) for i in instances}
+        if self._subnets and instances:
+            # A token cannot be reused with another subnet. The next call has other keys.
+            choice = zlib.crc32(instances[0].key.encode()) % len(self._subnets)
+            self._launch["SubnetId"] = self._subnets[choice]
+        return super().start(instances)
+
+    def start_one(self, instance: Instance) -> str:
+        tags = {KEY_TAG: instance.key, POOL_TAG: self.pool, HOST_TAG: instance.host}
+        reply = self._api.call(
+            "run_instances",
+            **self._launch,
+            MinCount=1,
+            MaxCount=1,
+            ClientToken=instance.key,
+            UserData=self._user_data[instance.key],
+            InstanceInitiatedShutdownBehavior="terminate",
+            TagSpecifications=[
+                {
+                    "ResourceType": "instance",
+                    "Tags": [{"Key": name, "Value": value} for name, value in tags.items()],
+                }
+            ],
+        )
+        return str(reply["Instances"][0]["InstanceId"])
+
+    def stop(self, instances: Sequence[Instance]) -> Sequence[Report]:
+        # An instance that EC2 does not show may yet appear, so it is left out.
+        keys = [instance.key for instance in instances]
+        return [self._terminate(found) for found in self._describe(keys) if found.key in keys]
+
+    def list_all(self, instances: Sequence[Instance]) -> Sequence[Report]:
+        return self._describe([self.key_prefix + "*"])
+
+    def _terminate(self, found: Report) -> Report:
+        if found.state != "running":
+            return found
+        try:
+            self._api.call("terminate_instances", InstanceIds=[found.id])
+        except (Refusal, NoAnswer) as error:
+            return Report(found.key, "unknown", found.id, error=str(error))
+        return Report(found.key, "stopping", found.id)
+
+    def _describe(self, key_patterns: Sequence[str]) -> Sequence[Report]:
+        """Returns the pool's instances with these keys, from all pages."""
+        filters = [{"Name": f"tag:{KEY_TAG}", "Values": key_patterns}]
+        found: dict[str, Report] = {}
+        page: dict[str, str] = {}
+        while True:
+            reply = self._api.call(
+                "describe_instances", Filters=filters, MaxResults=PAGE_SIZE, **page
+            )
+            for machine in (m for group in reply["Reservations"] for m in group["Instances"]):
+                tags = {tag["Key"]: tag["Value"] for tag in machine.get("Tags", ())}
+                key = tags.get(KEY_TAG, "")
+                # A copy of an instance has its tags, but another token.
+                if key.startswith(self.key_prefix) and (machine.get("ClientToken") or key) == key:
+                    state = STATES.get(machine["State"]["Name"], "running")
+                    if key not in found or state == "running":
+                        host = tags.get(HOST_TAG, "")
+                        found[key] = Report(key, state, machine["InstanceId"], host)
+            if not reply.get("NextToken"):
+                return tuple(found.values())
+            page = {"NextToken": reply["NextToken"]}
+
+    def _user_data_of(self, instance: Instance, setup: str) -> str:
+        if not instance.credential:
+            raise Refusal("the scheduler supplied no credential, so the host could not join")
+        text = USER_DATA.format(
+            setup=f"bash <(printf %s {shlex.quote(setup)})" if setup else "",
+            credential=shlex.quote(instance.credential),
+            prefix=self._prefix.rstrip("/"),
+            watch_flags=self._watch_flags,
+        )
+        if (size := len(text.encode())) > MAX_USER_DATA_BYTES:
+            raise Refusal(
+                f"the user data has {size} bytes, and EC2 allows {MAX_USER_DATA_BYTES}; "
+                "shorten setup_script"
+            )
+        return text
+
+    def _machine(self) -> dict[str, Any]:
+        """Returns the parameters of RunInstances that describe the machine."""
+        settings = self.settings
+        template = settings.text("launch_template", "")
+        version = settings.text("launch_template_version", "")
+        if version and not template:
+            raise Refusal("the setting 'launch_template_version' needs 'launch_template'")
+        default = "" if template else None
+        launch: dict[str, Any] = {
+            "ImageId": settings.text("image", default),
+            "InstanceType": settings.text("instance_type", default),
+            "SecurityGroupIds": self._ids("security_groups", "sg"),
+            "KeyName": settings.text("key_name", ""),
+        }
+        if template:
+            field = "LaunchTemplateId" if template.startswith("lt-") else "LaunchTemplateName"
+            launch["LaunchTemplate"] = {field: template, "Version": version or "$Default"}
+        if role := settings.text("instance_profile", ""):
+            launch["IamInstanceProfile"] = {"Arn" if role.startswith("arn:") else "Name": role}
+        return {name: value for name, value in launch.items() if value}
+
+    def _market(self) -> dict[str, Any]:
+        """Returns the parameters of RunInstances that ask for a spot instance."""
+        max_price = self.settings.matching("max_price", r"\d+(\.\d+)?", "a decimal number", "")
+        if self.settings.choice("market", "on-demand", "spot") != "spot":
+            if max_price:
+                raise Refusal("the setting 'max_price' needs market=spot")
+            return {}
+        # A persistent request would start instances that XCE has not asked for.
+        options = {"SpotInstanceType": "one-time", "InstanceInterruptionBehavior": "terminate"}
+        if max_price:
+            options["MaxPrice"] = max_price
+        return {"InstanceMarketOptions": {"MarketType": "spot", "SpotOptions": options}}
+
+    def _ids(self, setting: str, kind: str) -> list[str]:
+        one = rf"{kind}-[0-9a-f]+"
+        expected = f"IDs such as {kind}-0abc, separated by commas"
+        value = self.settings.matching(setting, f"{one}(,{one})*", expected, "")
+        return value.split(",") if value else []
+
+
+if __name__ == "__main__":
+    if sys.argv[1:2] == ["watch"]:
+        ec2_watch.main(sys.argv[2:])
+    else:
+        serve(Ec2)

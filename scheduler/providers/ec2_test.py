@@ -1,0 +1,192 @@
+"""The provider `ec2` against moto, and its watcher against a mock metadata service."""
+
+import base64
+import subprocess
+import sys
+import time
+import unittest
+
+import mock_ec2
+from calls import ProviderTest, copy_of, free_port, lines_of, wait_for, write_script
+from mock_ec2 import HANG, INTERNAL_ERROR, LOSE_REPLY, NO_CAPACITY, NO_QUOTA, OK, THROTTLE
+from mock_metadata import INTERRUPTION, MAINTENANCE, SPOT, Metadata
+
+
+class Ec2Test(ProviderTest):
+    def setUp(self):
+        super().setUp()
+        self.program = copy_of("ec2")
+        self.ec2, self.metadata = mock_ec2.Ec2(), Metadata()
+        self.settings = self.ec2.settings(self.metadata.url)
+        self.hosts = [self.instance(f"n{i}") for i in range(3)]
+        self.launches = self.ec2.requests["RunInstances"]
+
+    def machines(self):
+        return self.ec2.machines(self.prefix + "*")
+
+    def tokens(self):
+        return [launch["ClientToken"] for launch in self.launches]
+
+    def test_starts_lists_all_pages_and_terminates(self):
+        self.expect("start", self.hosts, *["running"] * 3)
+        ids = [report["id"] for report in self.reports]
+        self.assertEqual(self.tokens(), [host["key"] for host in self.hosts])
+        self.assertEqual(self.launches[0]["InstanceInitiatedShutdownBehavior"], "terminate")
+        self.assertEqual(
+            {tag["Key"]: tag["Value"] for tag in self.machines()[0]["Tags"]},
+            {"xce-key": self.hosts[0]["key"], "xce-pool": "batch", "xce-host": "n0"},
+        )
+        self.ec2.faults["DescribeInstances"] = [OK, THROTTLE]
+        self.states("list")
+        listed = [(report["id"], report["host"]) for report in self.reports]
+        self.assertCountEqual(listed, zip(ids, ("n0", "n1", "n2"), strict=True))
+        self.expect("stop", self.hosts[:1], "stopping")
+        self.expect("list", self.hosts, "stopped", "running", "running")
+
+    def test_spot_instance_from_a_template(self):
+        client = self.ec2.client
+        data = {"ImageId": mock_ec2.IMAGE, "InstanceType": "c5.large"}
+        client.create_launch_template(LaunchTemplateName="gpu", LaunchTemplateData=data)
+        subnets = [subnet["SubnetId"] for subnet in client.describe_subnets()["Subnets"]]
+        group = client.describe_security_groups()["SecurityGroups"][0]["GroupId"]
+        settings = {"launch_template": "gpu", "image": None, "instance_type": None}
+        settings |= {"market": "spot", "max_price": "0.5", "security_groups": group}
+        self.expect("start", self.hosts, *["running"] * 3, subnets=",".join(subnets), **settings)
+        machines = self.machines()
+        self.assertEqual(machines[0]["InstanceLifecycle"], "spot")
+        self.assertEqual(machines[0]["ImageId"], mock_ec2.IMAGE)
+        self.assertEqual(machines[0]["SecurityGroups"][0]["GroupId"], group)
+        self.assertEqual(len({machine["SubnetId"] for machine in machines}), 1)
+        self.assertEqual(self.launches[0]["InstanceMarketOptions.SpotOptions.MaxPrice"], "0.5")
+
+    def test_capacity_and_quota_errors_end_the_call(self):
+        for fault in (NO_CAPACITY, NO_QUOTA):
+            hosts = [self.instance(f"n{i}") for i in range(3)]
+            self.ec2.faults["RunInstances"] = [OK, fault]
+            self.expect("start", hosts, "running", "failed", "failed", error=fault[1])
+        self.assertEqual((len(self.launches), len(self.machines())), (4, 2))
+
+    def test_retries_with_the_same_token(self):
+        self.ec2.faults["RunInstances"] = [THROTTLE, LOSE_REPLY, INTERNAL_ERROR, THROTTLE]
+        self.expect("start", self.hosts[:1], "running")
+        self.assertEqual(self.tokens(), [self.hosts[0]["key"]] * 5)
+        self.assertEqual([m["InstanceId"] for m in self.machines()], [self.reports[0]["id"]])
+
+    def test_refusal_after_a_lost_reply_proves_nothing(self):
+        self.ec2.faults["RunInstances"] = [LOSE_REPLY, NO_CAPACITY]
+        self.expect("start", self.hosts[:2], "unknown", "failed")
+        self.expect("list", self.hosts[:2], "running", None)
+
+    def test_answers_by_the_deadline(self):
+        self.ec2.faults["RunInstances"] = [HANG]
+        self.expect("start", self.hosts[:2], "unknown", "failed", error="deadline", limit_s=8)
+        self.ec2.faults["RunInstances"] = [THROTTLE] * 100
+        self.expect("start", self.hosts[1:], "failed", "failed", error=THROTTLE[1], limit_s=8)
+        self.assertEqual(len(self.machines()), 1)
+
+    def test_late_instance_is_not_reported_as_stopped(self):
+        self.states("start", self.hosts)
+        self.ec2.hidden = {report["id"] for report in self.reports[:2]}
+        self.expect("stop", self.hosts[:1], None)
+        self.expect("list", self.hosts, None, None, "running")
+        self.ec2.hidden = set()
+        self.expect("stop", self.hosts[:1], "stopping")
+
+    def test_partial_list_is_an_error(self):
+        self.states("start", self.hosts)
+        self.ec2.faults["DescribeInstances"] = [OK, (403, "UnauthorizedOperation")]
+        self.assertEqual(self.call("list"), {"error": "UnauthorizedOperation: said the mock"})
+
+    def test_never_touches_an_instance_that_it_did_not_start(self):
+        def launch(**tags):
+            tags = [{"Key": "xce-key", "Value": value} for value in tags.values()]
+            return self.ec2.client.run_instances(
+                ImageId=mock_ec2.IMAGE,
+                MinCount=1,
+                MaxCount=1,
+                TagSpecifications=[{"ResourceType": "instance", "Tags": tags}] if tags else [],
+            )["Instances"][0]["InstanceId"]
+
+        mine = self.hosts[0]
+        self.states("start", [mine])
+        own_id = self.reports[0]["id"]
+        others = [launch(), launch(other_pool="xce-ffff-1"), launch(copy=mine["key"])]
+        self.states("list")
+        self.assertEqual([report["id"] for report in self.reports], [own_id])
+        wrong_ids = [self.instance("n9") | {"id": other} for other in others]
+        self.expect("stop", [mine, *wrong_ids], "stopping", None, None, None)
+        [request] = self.ec2.requests["TerminateInstances"]
+        self.assertEqual([v for n, v in request.items() if n.startswith("InstanceId")], [own_id])
+
+    def test_user_data_sets_up_joins_and_watches(self):
+        folder = self.folder
+        log = folder / "log"
+        write_script(folder / "bin/xce", f'[ $1 != join ] || cat >{folder}/join; echo "$*" >>{log}')
+        write_script(folder / "libexec/xce/providers/ec2", f'exec {self.program} "$@"')
+        setup = write_script(folder / "setup", f"echo 'set up' >>{log}")
+        self.expect("start", self.hosts[:1], "running", prefix=folder, setup_script=setup)
+        user_data = base64.b64decode(self.launches[0]["UserData"]).decode()
+        self.assertEqual(mock_ec2.boot(user_data, folder).wait(), 0)
+        self.assertEqual((folder / "join").read_text(), self.hosts[0]["credential"])
+        self.metadata.documents[SPOT] = INTERRUPTION
+        wait_for("the notice", lambda: len(lines_of(log)) == 3)
+        notice = "host notice --reason EC2 spot interruption: terminate at 2030-01-02T03:04:05Z"
+        self.assertEqual(lines_of(log), ["set up", "join -", notice])
+
+    def test_refuses_bad_settings_before_any_request(self):
+        long_script = write_script(self.folder / "long", "#" * 16000)
+        self.expect_refusal("EC2 allows 16384", setup_script=long_script)
+        self.expect_refusal("did you mean 'subnets'?", subnet="subnet-1")
+        self.expect_refusal("'image' is required", image=None)
+        self.expect_refusal("must be on-demand or spot", market="cheap")
+        self.expect_refusal("needs market=spot", max_price="1")
+        self.expect_refusal("(other) could not be found", profile="other")
+        self.expect_refusal("Could not connect", endpoint_url=f"http://127.0.0.1:{free_port()}")
+        self.expect_refusal("deadline", limit_s=-1)
+        self.assertEqual(self.launches, [])
+
+
+class WatchTest(ProviderTest):
+    def setUp(self):
+        super().setUp()
+        self.metadata, self.notices = Metadata(), self.folder / "notices"
+        # The first two notices fail.
+        body = f'echo "$*" >>{self.notices}; [ $(wc -l <{self.notices}) = 3 ]'
+        xce = write_script(self.folder / "xce", body)
+        flags = ["--metadata-url", self.metadata.url, "--xce", xce, "--dir", "/d"]
+        # -S hides every package outside the standard library.
+        self.watcher = subprocess.Popen(
+            [sys.executable, "-S", copy_of("ec2"), "watch", *flags, "--interval=0.05"]
+        )
+        self.addCleanup(self.watcher.wait)
+        self.addCleanup(self.watcher.kill)
+
+    def expect_no_notice(self):
+        polls = self.metadata.sessions + 3
+        wait_for("further polls", lambda: self.metadata.sessions >= polls)
+        self.assertEqual(lines_of(self.notices), [])
+
+    def expect_notice(self, reason):
+        self.assertEqual(self.watcher.wait(60), 0)
+        self.assertEqual(lines_of(self.notices), [f"host notice --dir /d --reason {reason}"] * 3)
+
+    def test_survives_bad_replies_and_repeats_a_spot_notice_until_it_succeeds(self):
+        for self.metadata.broken in ("<html>", "[1]", '{"a": 1}', ""):
+            self.expect_no_notice()
+        self.metadata.documents[SPOT] = INTERRUPTION
+        self.expect_notice("EC2 spot interruption: terminate at 2030-01-02T03:04:05Z")
+
+    def test_reports_only_maintenance_that_begins_soon(self):
+        def event(in_s, state):
+            begins = time.strftime("%d %b %Y %H:%M:%S GMT", time.gmtime(time.time() + in_s))
+            return {"Code": "system-reboot", "State": state, "NotBefore": begins}
+
+        events = [event(4000, "active"), event(60, "canceled"), event(-60, "completed")]
+        self.metadata.documents[MAINTENANCE] = events
+        self.expect_no_notice()
+        events.append(event(3000, "active"))
+        self.expect_notice(f"EC2 maintenance: system-reboot at {events[-1]['NotBefore']}")
+
+
+if __name__ == "__main__":
+    unittest.main()

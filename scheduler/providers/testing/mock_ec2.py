@@ -1,0 +1,134 @@
+"""EC2's API: moto, behind a proxy that adds what moto lacks."""
+
+import base64
+import collections
+import os
+import subprocess
+import threading
+import urllib.parse
+from xml.etree import ElementTree
+
+os.environ["MOTO_EC2_LOAD_DEFAULT_AMIS"] = "false"
+
+import boto3  # noqa: E402
+import mock_http  # noqa: E402
+from calls import new_folder, write_script  # noqa: E402
+from moto.server import create_backend_app  # noqa: E402
+
+REGION, IMAGE = "eu-west-1", "ami-12345678"
+PAGE_SIZE = 2
+# Faults. An error is a status and a code, and takes the place of the request.
+OK, LOSE_REPLY, HANG = "ok", "lose the reply", "carry it out, and never reply"
+THROTTLE = (503, "RequestLimitExceeded")
+NO_CAPACITY = (500, "InsufficientInstanceCapacity")
+NO_QUOTA = (400, "VcpuLimitExceeded")
+INTERNAL_ERROR = (500, "InternalError")
+
+_moto = create_backend_app("ec2")
+_moto_lock = threading.Lock()
+
+
+def _error(status, code):
+    detail = f"<Code>{code}</Code><Message>said the mock</Message>"
+    return status, f"<Response><Errors><Error>{detail}</Error></Errors></Response>"
+
+
+class Ec2:
+    """Tokens are idempotent, and lists come in small pages that lack the instances in `hidden`.
+
+    Each request takes the first of `faults[action]`, and is added to `requests[action]`.
+    on_launch(id, user_data) and on_terminate(id) stand for the machines.
+    """
+
+    def __init__(self, on_launch=lambda *_: None, on_terminate=lambda _: None):
+        self.faults = collections.defaultdict(list)
+        self.requests = collections.defaultdict(list)
+        self.hidden = set()
+        self._tokens = {}
+        self._on_launch, self._on_terminate = on_launch, on_terminate
+        self.url = mock_http.serve(self._respond)
+        # The test's own client bypasses the proxy.
+        direct = mock_http.serve(self._forward)
+        self.client = boto3.client(
+            "ec2", REGION, endpoint_url=direct, aws_access_key_id="a", aws_secret_access_key="b"
+        )
+
+    def settings(self, metadata_url):
+        """Returns the settings of a pool that uses this mock."""
+        credentials = new_folder() / "credentials"
+        credentials.write_text("[pool]\naws_access_key_id=POOLKEY\naws_secret_access_key=b\n")
+        return {
+            "region": REGION,
+            "endpoint_url": self.url,
+            "metadata_url": metadata_url,
+            "credentials_file": credentials,
+            "profile": "pool",
+            "image": IMAGE,
+            "instance_type": "m5.large",
+        }
+
+    def machines(self, key="*"):
+        """Returns the instances whose key tag matches."""
+        reply = self.client.describe_instances(Filters=[{"Name": "tag:xce-key", "Values": [key]}])
+        return [machine for group in reply["Reservations"] for machine in group["Instances"]]
+
+    def _respond(self, request, body):
+        if "Credential=POOLKEY/" not in request.headers["Authorization"]:
+            return _error(401, "AuthFailure")
+        form = dict(urllib.parse.parse_qsl(body))
+        action = form["Action"]
+        self.requests[action].append(form)
+        fault = self.faults[action].pop(0) if self.faults[action] else OK
+        if isinstance(fault, tuple):
+            return _error(*fault)
+        reply = getattr(self, "_" + action)(request, form)
+        if fault == HANG:
+            request.rfile.read(1)
+        return reply if fault == OK else None
+
+    def _forward(self, request, body):
+        body = body if isinstance(body, str) else urllib.parse.urlencode(body)
+        headers = {name: request.headers[name] for name in ("Authorization", "Content-Type")}
+        with _moto_lock:
+            reply = _moto.test_client().post("/", data=body, headers=headers)
+        return reply.status_code, reply.text
+
+    def _RunInstances(self, request, form):
+        if known := self._tokens.get(form["ClientToken"]):
+            return known[1] if known[0] == form else _error(400, "IdempotentParameterMismatch")
+        status, text = reply = self._forward(request, form)
+        if status == 200:
+            self._tokens[form["ClientToken"]] = form, reply
+            machine = ElementTree.fromstring(text).findtext(".//{*}instanceId")
+            self._on_launch(machine, base64.b64decode(form["UserData"]).decode())
+        return reply
+
+    def _TerminateInstances(self, request, form):
+        for name in form:
+            if name.startswith("InstanceId."):
+                self._on_terminate(form[name])
+        return self._forward(request, form)
+
+    def _DescribeInstances(self, request, form):
+        status, text = self._forward(request, form | {"MaxResults": PAGE_SIZE})
+        root = ElementTree.fromstring(text)
+        for groups in root.findall("{*}reservationSet"):
+            groups[:] = [g for g in groups if g.findtext(".//{*}instanceId") not in self.hidden]
+        return status, ElementTree.tostring(root, encoding="unicode")
+
+
+def boot(user_data, folder):
+    """Runs user data as cloud-init would, with a systemctl that starts a unit's command."""
+    write_script(
+        folder / "path/systemctl",
+        '[ "$1 $2" = "enable --now" ] || exit\n'
+        '$(sed -n "s/^ExecStart=//p" "/etc/systemd/system/$3") &',
+    )
+    (folder / "user-data").write_text(user_data)
+    (folder / "user-data").chmod(0o700)
+    script = 'mount -t tmpfs tmpfs /etc/systemd/system && exec "$0"'
+    return subprocess.Popen(
+        ["unshare", "--mount", "sh", "-c", script, folder / "user-data"],
+        env=os.environ | {"PATH": f"{folder}/path:{os.environ['PATH']}", "MACHINE": str(folder)},
+        start_new_session=True,
+    )
