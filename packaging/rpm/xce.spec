@@ -4,9 +4,9 @@
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global _binary_payload w6.gzdio
-# The bundled libraries are private. PMIx is optional.
+# The bundled libraries are private. PMIx and the providers' Python are optional.
 %global __provides_exclude_from ^/usr/(lib/xce|libexec/xce)/
-%global __requires_exclude_from ^/usr/share/|/xce_pmix[.]so$
+%global __requires_exclude_from ^/usr/share/|^/usr/libexec/xce/providers/|/xce_pmix[.]so$
 %global __requires_exclude ^(%{bundled_libraries})
 
 # Installing starts nothing. An upgrade restarts a running daemon, and removal stops it.
@@ -22,9 +22,10 @@ Summary: Highly available batch scheduler: command line
 License: NOASSERTION
 Requires: xce-libs = %{version}-%{release}
 Recommends: libxce0
+Suggests: python3
 
 %description
-The xce command, the certificate service, the manual and examples.
+The xce command, the certificate service, the providers of pools, the manual and examples.
 
 %package libs
 Summary: Highly available batch scheduler: private libraries
@@ -45,6 +46,9 @@ Summary: Highly available batch scheduler: scheduler
 Requires: xce = %{version}-%{release}
 Requires(post): /usr/bin/systemd-sysusers
 Recommends: curl
+Recommends: python3
+Suggests: ipmitool
+Suggests: python3-boto3
 
 %description scheduler
 The scheduler decides where and when each job starts.
@@ -139,6 +143,7 @@ fi
 %postun -n libxce0 -p /sbin/ldconfig
 
 %files -f %{_sourcedir}/xce.files
+%dir /usr/libexec/xce
 
 %files libs
 %dir /usr/lib/xce
