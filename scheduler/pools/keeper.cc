@@ -145,7 +145,8 @@ void Keeper::add_to_call(const Pool& pool, ProviderAction action, const PoolReco
   ProviderCall& call = calls->back();
   const Instance& instance = member.instance;
   call.deadline_ms = std::min(call.deadline_ms, deadline_ms);
-  call.instances.push_back({instance.key, member.host, instance.provider_id, instance.for_job});
+  call.instances.push_back({instance.key, member.host, instance.provider_id, instance.for_job,
+                            !instance.host_key.empty()});
   tracks_.at(instance.key).in_call = true;
 }
 

@@ -84,6 +84,7 @@ std::string write_provider_request(const ProviderCall& call, int64_t deadline_ms
       item["job"] = instance.job;
       item["credential"] = credentials.at(instances.size());
     }
+    if (call.action == ProviderAction::kStop) item["joined"] = instance.joined;
     instances.push_back(std::move(item));
   }
   const Document shape = {{"cpus", pool.cpus},

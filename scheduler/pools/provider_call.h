@@ -23,6 +23,7 @@ inline const char* name_of(ProviderAction action) {
 struct ProviderInstance {
   std::string key, host, id;
   JobId job = 0;
+  bool joined = false;
 };
 
 struct ProviderCall {
