@@ -30,7 +30,6 @@
 #include "libxce/base/log.h"
 #include "libxce/base/systemd.h"
 #include "libxce/base/version.h"
-#include "libxce/client/context_link.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/gpu_inventory.h"
 #include "worker/agent/identity.h"
@@ -43,6 +42,7 @@
 #include "worker/agent/users.h"
 #include "worker/isolation.h"
 #include "worker/options.h"
+#include "worker/pool_link.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/ssh/ssh_logins.h"
 
@@ -301,7 +301,7 @@ int run(Options options) {
     return 2;
   }
   if (!options.check_report.empty()) return fputs(options.check_report.c_str(), stdout) < 0 ? 1 : 0;
-  client::ContextLink link(context.get());
+  PoolLink link(context.get());
   auto outbox = Outbox::open(options.data_dir + "/outbox");
   if (!outbox.ok()) {
     spdlog::error("{}", std::string(outbox.status().message()));
@@ -370,6 +370,12 @@ int run(Options options) {
                            exit_status = 1;
                            supervisor.stop();
                          });
+  if (options.exit_if_dismissed) {
+    link.set_dismissal_handler([&](int status) {
+      exit_status = status;
+      supervisor.stop();
+    });
+  }
   SignalThread signal_thread(signals, &supervisor);
   logs.start();
   reporter.start();

@@ -85,7 +85,7 @@ std::string foreign_entry(const std::vector<std::string>& entries) {
   std::string foreign;
   for (const std::string& entry : entries) {
     if (is_one_of(entry, {"cluster_id", "jobs", "outbox", "worker_id", "data_dir_id"})) return "";
-    if (!is_one_of(entry, {"lock", "lost+found", "events", "spare", "lease"})) foreign = entry;
+    if (!is_one_of(entry, {"lock", "lost+found", "events", "spare", "lease", "xce.toml"})) foreign = entry;
   }
   return foreign;
 }
@@ -185,6 +185,9 @@ ParsedOptions parse_options(int argc, char** argv) {
       ->capture_default_str();
   app.add_flag("--exit-if-unreachable", o.exit_if_unreachable,
                "exit with status 1 when no controller can be reached at startup");
+  app.add_flag("--exit-if-dismissed", o.exit_if_dismissed,
+               "exit with status 3 when this host's pool stops it, or with 4 if its credential has "
+               "already been used");
   app.add_option("--shepherd", o.shepherd,
                  "path of xce_shepherd; default: in the same directory as xcecd");
   app.add_option("--cgroup", o.cgroup,

@@ -51,6 +51,7 @@ struct Options {
   int hello_interval_ms = 1000;
   int call_deadline_ms = 10000;
   bool exit_if_unreachable = false;
+  bool exit_if_dismissed = false;
 };
 
 // Reads the command line and the environment. Gives an exit status instead when the program is to

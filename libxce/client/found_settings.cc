@@ -11,6 +11,7 @@
 #include <cstring>
 #include <fstream>
 #include <sstream>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -77,6 +78,20 @@ bool is_locked(const std::string& path) {
   return locked;
 }
 
+// In a job under `xce join --run`, the settings in its worker's data directory; otherwise "".
+std::string file_of_own_worker() {
+  const char* const job_dir = std::getenv("XCE_JOB_MARK");
+  const std::string_view mark = job_dir == nullptr ? "" : job_dir;
+  const size_t jobs = mark.rfind("/jobs/");
+  if (jobs == std::string_view::npos) return "";
+  const std::string path = std::string(mark.substr(0, jobs)) + "/xce.toml";
+  return access(path.c_str(), R_OK) == 0 ? path : "";
+}
+
+bool name_same_cluster(const std::string& first, const std::string& second) {
+  return text_of(first, "masters", "").value_or("") == text_of(second, "masters", "").value_or("");
+}
+
 }  // namespace
 
 absl::StatusOr<Masters> find_masters(const std::string& flag,
@@ -126,7 +141,10 @@ std::vector<std::string> config_files(const std::string& flag) {
   std::vector<std::string> files;
   const char* env = std::getenv("XCE_MASTERS");
   const bool named = !flag.empty() || (env != nullptr && env[0] != '\0');
-  if (const std::string up = up_file(); !named && is_locked(up)) files.push_back(up);
+  const std::string up = up_file(), of_worker = file_of_own_worker();
+  if (!named && is_locked(up) && (of_worker.empty() || name_same_cluster(up, of_worker)))
+    files.push_back(up);
+  if (!of_worker.empty()) files.push_back(of_worker);
   if (const std::string folder = config_folder(); !folder.empty())
     files.push_back(folder + "/config.toml");
   files.push_back("/etc/xce/xce.toml");

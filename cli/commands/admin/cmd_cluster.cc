@@ -6,6 +6,7 @@
 #include "cli/commands.h"
 #include "cli/commands/admin/host_details.h"
 #include "cli/commands/admin/host_maintenance.h"
+#include "cli/commands/setup/host_notice.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/host_port.h"
@@ -333,6 +334,7 @@ void register_cluster(Registry* registry) {
       "remove the host even if it has jobs; make sure first that it is powered off");
 
   register_host_reboot(registry, host.app);
+  register_host_notice(registry, host.app);
 
   auto [fenced, off] = registry->add_with<HostOptions>(
       "fenced",

@@ -1,11 +1,14 @@
-// xce join: puts a file of `xce setup` in place on its machine, and starts the daemons. xce pki
-// renew, xce pki serve: keep the machine's certificates good from then on.
+// xce join: puts a file of `xce setup` or a pool's credential in place on its machine, and starts
+// the daemons. xce pki renew, xce pki serve: keep the machine's certificates good from then on.
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -13,6 +16,8 @@
 #include "cli/commands/setup/authority.h"
 #include "cli/commands/setup/enrollment.h"
 #include "cli/commands/setup/machine_file.h"
+#include "cli/commands/setup/pool_host.h"
+#include "cli/commands/setup/private_worker.h"
 #include "cli/commands/setup/renewal.h"
 
 namespace xce::cli {
@@ -21,7 +26,8 @@ namespace {
 constexpr int kLookEveryMs = 3600 * 1000;
 
 struct JoinOptions {
-  std::string file;
+  std::string file, run_dir;
+  std::vector<std::string> worker_flags;
   bool again = false, login = false;
 };
 
@@ -31,21 +37,34 @@ std::string host_name() {
   return name;
 }
 
-absl::Status join(const JoinOptions& options) {
-  umask(022);  // daemons go through these folders
-  ASSIGN_OR_RETURN(const std::string text, read_setup_file(options.file));
-  MachineFile machine(text);
-  if (!options.again) RETURN_IF_ERROR(check_replaces_nothing(machine));
-  if (options.login) machine.start({"xce-certificates"});
-  RETURN_IF_ERROR(enroll(machine, host_name()));
-  const std::vector<std::string> units = machine.json().at("start");
+absl::StatusOr<std::string> read_join_file(const std::string& path) {
+  if (path != "-") return read_setup_file(path);
+  // Not /dev/stdin, which cannot be opened if it is a socket or another user's pipe.
+  constexpr size_t kMaxBytes = size_t{1} << 20;
+  std::string text;
+  while (text.size() <= kMaxBytes) {
+    char buffer[4096];
+    const ssize_t size = read(STDIN_FILENO, buffer, sizeof buffer);
+    if (size == 0) return text;
+    if (size > 0)
+      text.append(buffer, static_cast<size_t>(size));
+    else if (errno != EINTR)
+      return absl::FailedPreconditionError(
+          absl::StrCat("cannot read standard input: ", std::strerror(errno)));
+  }
+  return absl::InvalidArgumentError("the join file on standard input is larger than 1 MiB");
+}
+
+absl::Status start_units(const std::vector<std::string>& units) {
   const std::string names = absl::StrJoin(units, " ");
   const std::string start =
       absl::StrCat("systemctl enable ", names, " && systemctl restart ", names);
   print(start + "\n");
   if (std::system(start.c_str()) == 0) {
     // The next command may be a person's.
-    for (int i = 0; i < 100 && access(kVoucherSocket.c_str(), F_OK) != 0; ++i) sleep_ms(50);
+    const bool has_voucher = absl::c_linear_search(units, "xce-certificates");
+    for (int i = 0; has_voucher && i < 100 && access(kVoucherSocket.c_str(), F_OK) != 0; ++i)
+      sleep_ms(50);
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
@@ -53,17 +72,57 @@ absl::Status join(const JoinOptions& options) {
       "has no systemd, start the services listed above manually");
 }
 
+// Both return the host's name.
+absl::StatusOr<std::string> join_machine(const std::string& text, const JoinOptions& options) {
+  try {
+    MachineFile machine(text);
+    if (!options.again) RETURN_IF_ERROR(check_replaces_nothing(machine));
+    if (options.login) machine.start({"xce-certificates"});
+    RETURN_IF_ERROR(enroll(machine, host_name()));
+    RETURN_IF_ERROR(start_units(machine.json().at("start")));
+  } catch (const Json::exception&) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        options.file, " is not a join file from 'xce setup' or 'xce pki token', or of a pool"));
+  }
+  return host_name();
+}
+
+absl::StatusOr<std::string> join_pool(const std::string& text, const JoinOptions& options) {
+  if (options.login)
+    return absl::InvalidArgumentError("--login cannot be used with the credential of a pool");
+  ASSIGN_OR_RETURN(const net::HostCredential credential, net::parse_host_credential(text));
+  RETURN_IF_ERROR(enroll_pool_host(credential, options.again));
+  std::vector<std::string> units = {"xce-worker"};
+  if (!credential.ca.empty()) units.emplace_back("xce-certificates");
+  RETURN_IF_ERROR(start_units(units));
+  return credential.host;
+}
+
+absl::StatusOr<int> run_in_foreground(const JoinOptions& options) {
+  ASSIGN_OR_RETURN(const std::string text, read_join_file(options.file));
+  if (!net::is_host_credential(text))
+    return absl::InvalidArgumentError(
+        absl::StrCat(options.file, " is not the credential of a pool's host, which --run needs"));
+  ASSIGN_OR_RETURN(const net::HostCredential credential, net::parse_host_credential(text));
+  RETURN_IF_ERROR(run_private_worker(credential, options.run_dir, options.worker_flags));
+  return kOk;
+}
+
 absl::StatusOr<int> run_join(const Context& context, const JoinOptions& options) {
+  if (!options.run_dir.empty()) return run_in_foreground(options);
+  if (!options.worker_flags.empty())
+    return absl::InvalidArgumentError(
+        absl::StrCat("'xce join' accepts '", options.worker_flags[0],
+                     "' only with --run; an installed worker reads its flags from ", kSettings));
   if (geteuid() != 0)
     return absl::PermissionDeniedError(
         "only root can add a machine to a cluster; run: sudo xce join " + options.file);
-  try {
-    RETURN_IF_ERROR(join(options));
-  } catch (const Json::exception&) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(options.file, " is not a join file from 'xce setup' or 'xce pki token'"));
-  }
-  if (context.json) print_json(Json{{"host", host_name()}});
+  umask(022);  // daemons go through these folders
+  ASSIGN_OR_RETURN(const std::string text, read_join_file(options.file));
+  ASSIGN_OR_RETURN(const std::string host, net::is_host_credential(text)
+                                               ? join_pool(text, options)
+                                               : join_machine(text, options));
+  if (context.json) print_json(Json{{"host", host}});
   return kOk;
 }
 
@@ -159,14 +218,26 @@ void register_join(Registry* registry, CLI::App* pki) {
   auto [join, options] = registry->add_with<JoinOptions>(
       "join", "add this machine to a cluster, using a file from 'xce setup'",
       "  xce join ctl1.xce      set up the controller ctl1\n"
-      "  xce join worker.xce    set up a worker (can share a machine with a controller)",
+      "  xce join worker.xce    set up a worker (can share a machine with a controller)\n"
+      "  xce join credential --run DIR -- --cpus 4    run a pool's host as this user",
       run_join);
-  join.app->add_option("FILE", options.file, "a join file from 'xce setup' or 'xce pki token'")
+  join.app
+      ->add_option("FILE", options.file,
+                   "a join file from 'xce setup' or 'xce pki token', or the credential of a pool's "
+                   "host; - for standard input")
       ->required();
-  join.app->add_flag("--again", options.again,
-                     "replace existing settings and certificates; the old settings are saved as "
-                     "xce.toml.old");
-  join.app->add_flag("--login", options.login, "set up a login machine, without a worker");
+  join.app->add_option("WORKER_FLAG", options.worker_flags, "with --run, after --: flags of xcecd");
+  CLI::Option* const again =
+      join.app->add_flag("--again", options.again,
+                         "replace existing settings and certificates; the old settings are saved "
+                         "as xce.toml.old");
+  CLI::Option* const without_worker =
+      join.app->add_flag("--login", options.login, "set up a login machine, without a worker");
+  add_parsed(join.app, "--run", &options.run_dir, parse_text,
+             "install nothing, and run a pool's host in the foreground with its files in DIR",
+             "DIR")
+      ->excludes(again)
+      ->excludes(without_worker);
 
   auto [login, hours] = registry->add_with<uint32_t>(
       "login", "print a token for the REST API and the dashboard",

@@ -12,13 +12,15 @@
 #include <filesystem>
 #include <fstream>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "cli/commands.h"
 #include "cli/commands/setup/daemons.h"
 #include "cli/commands/setup/machine_file.h"
+#include "cli/commands/setup/settings_tables.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/data_dir.h"
+#include "libxce/base/host_port.h"
 #include "libxce/base/new_file.h"
 #include "libxce/net/pki.h"
 #include "xce/config.h"
@@ -26,6 +28,7 @@
 namespace xce::cli {
 namespace {
 
+constexpr char kLoopback[] = "127.0.0.1";
 constexpr uint16_t kWebPort = 9980;
 constexpr int kTokenHours = 365 * 24;
 constexpr int kSecondCtrlCMs = 3000;
@@ -34,6 +37,8 @@ constexpr int kEndJobsMs = 15000;
 
 struct UpOptions {
   std::string data_dir;
+  HostPort listen{kLoopback, 0};  // port 0: the default one, or else a free one
+  bool no_worker = false;
 };
 
 std::string default_data_dir() {
@@ -41,13 +46,28 @@ std::string default_data_dir() {
   return absl::StrCat(home == nullptr || *home == '\0' ? "." : home, "/.xce");
 }
 
-// "127.0.0.1:PORT": that port, or a free one when somebody has it.
-std::string free_address(uint16_t port) {
+// "HOST" or "HOST:PORT".
+absl::StatusOr<HostPort> parse_listen(const std::string& text) {
+  HostPort address{text, 0};
+  const bool has_port = absl::StrContains(text, ':');
+  const bool is_plain = text.find_first_of(" ,=\"\\") == std::string::npos;
+  if (!is_plain || text.empty() ||
+      (has_port && (!parse_host_port(text, &address.host, &address.port) ||
+                    (absl::StrContains(address.host, ':') && text[0] != '['))))
+    return absl::InvalidArgumentError("must be HOST, HOST:PORT or [IPV6]:PORT");
+  if (address.host == "0.0.0.0" || address.host == "::")
+    return absl::InvalidArgumentError(
+        "must be a name or address at which other machines reach this one");
+  return address;
+}
+
+// "HOST:PORT": that port, or a free one when somebody has it.
+std::string free_address(const std::string& host, uint16_t port) {
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), yes = 1;
   setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_addr.s_addr = htonl(host == kLoopback ? INADDR_LOOPBACK : INADDR_ANY);
   address.sin_port = htons(port);
   socklen_t size = sizeof address;
   if (bind(fd, reinterpret_cast<sockaddr*>(&address), size) != 0) {
@@ -56,7 +76,7 @@ std::string free_address(uint16_t port) {
       getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size);
   }
   close(fd);
-  return absl::StrCat("127.0.0.1:", ntohs(address.sin_port));
+  return address_text(host, ntohs(address.sin_port));
 }
 
 // Takes the file that tells this user's `xce` about the cluster; it counts while it is locked.
@@ -102,8 +122,12 @@ std::string path_command() {
 
 class Cluster {
  public:
-  Cluster(std::string dir, int note, bool verbose)
-      : dir_(std::move(dir)), pki_(dir_ + "/pki"), note_(note), verbose_(verbose) {}
+  Cluster(const UpOptions& options, int note, bool verbose)
+      : options_(options),
+        dir_(std::filesystem::absolute(options.data_dir)),
+        pki_(dir_ + "/pki"),
+        note_(note),
+        verbose_(verbose) {}
 
   absl::StatusOr<int> run() {
     absl::Status status = start();
@@ -124,7 +148,10 @@ class Cluster {
     const std::string user = user_name();
     ASSIGN_OR_RETURN(const Tls mine, issue(pki_, Role::kUser, user));
     connection_.tls = mine;
-    connection_.masters = {free_address(XCE_DEFAULT_PORT), "xce up"};
+    const HostPort& listen = options_.listen;
+    connection_.masters = {listen.port != 0 ? address_text(listen.host, listen.port)
+                                            : free_address(listen.host, XCE_DEFAULT_PORT),
+                           "xce up"};
     connection_.deadline_ms = 2000;
     connection_.notice = false;
     RETURN_IF_ERROR(start_one("controller", "controller", "xce_controller", Role::kController, "1",
@@ -134,13 +161,17 @@ class Cluster {
     RETURN_IF_ERROR(tell_xce());
     RETURN_IF_ERROR(start_one("scheduler", "scheduler", "xce_scheduler", Role::kScheduler, "up",
                               {"--peers", connection_.masters.text, "--name", "up"}));
+    if (!options_.no_worker) RETURN_IF_ERROR(start_worker());
+    return start_web(user);
+  }
+
+  absl::Status start_worker() {
     char host[256] = "localhost";
     gethostname(host, sizeof host - 1);
     std::vector<std::string> worker = {"--peers",    connection_.masters.text, "--name", host,
                                        "--data-dir", dir_ + "/worker"};
     if (geteuid() == 0) worker.push_back("--jobs-as-root");  // root alone can submit any
-    RETURN_IF_ERROR(start_one("worker", "worker", "xcecd", Role::kWorker, host, worker));
-    return start_web(user);
+    return start_one("worker", "worker", "xcecd", Role::kWorker, host, worker);
   }
 
   // certified: the name in its certificate.
@@ -167,7 +198,7 @@ class Cluster {
     const std::string key = dir_ + "/token.key", token = dir_ + "/token";
     const std::string secret = new_web_secret();
     RETURN_IF_ERROR(write_new_file(key, secret, 0600));
-    web_ = free_address(kWebPort);
+    web_ = free_address(kLoopback, kWebPort);
     RETURN_IF_ERROR(start_one("web page", "apiserver", "xce_apiserver", Role::kApiserver, "up",
                               {"--peers", connection_.masters.text, "--name", "up", "--listen",
                                web_, "--auth-key", key, "--data-dir", dir_}));
@@ -178,15 +209,11 @@ class Cluster {
 
   // What `xce` reads while this runs (config_files()).
   absl::Status tell_xce() {
-    const auto line = [](const char* key, const std::string& value) {
-      const std::string escaped = absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}});
-      return absl::StrCat(key, " = \"", escaped, "\"\n");
-    };
     const std::string text =
         absl::StrCat("# process ", getpid(), ", with its data in ", dir_, "\n",
-                     line("masters", connection_.masters.text), line("tls_ca", connection_.tls.ca),
-                     line("tls_cert", connection_.tls.cert), line("tls_key", connection_.tls.key),
-                     line("token_file", dir_ + "/token"));
+                     setting_line("masters", connection_.masters.text), setting_line("tls_ca", connection_.tls.ca),
+                     setting_line("tls_cert", connection_.tls.cert), setting_line("tls_key", connection_.tls.key),
+                     setting_line("token_file", dir_ + "/token"));
     if (ftruncate(note_, 0) == 0 &&
         pwrite(note_, text.data(), text.size(), 0) == static_cast<ssize_t>(text.size()))
       return absl::OkStatus();
@@ -198,7 +225,9 @@ class Cluster {
     print(absl::StrCat(
         "Your cluster is up, with its data in ", dir_,
         ". Nobody else can use it.\n\nIn another terminal:\n", path_command(),
-        "  xce run -- echo hello\n  xce submit --array 0-9 -- sleep 5\n  xce jobs\n"
+        options_.no_worker
+            ? "  xce pool add --help    it has no host yet\n"
+            : "  xce run -- echo hello\n  xce submit --array 0-9 -- sleep 5\n  xce jobs\n",
         "In a browser:\n  http://",
         web_, "/#token=", token_,
         "\n"
@@ -235,6 +264,7 @@ class Cluster {
     }
   }
 
+  const UpOptions options_;
   const std::string dir_, pki_;
   const int note_;
   const bool verbose_;
@@ -250,7 +280,7 @@ absl::StatusOr<int> run_up(const Context& context, const UpOptions& options) {
   ASSIGN_OR_RETURN(const int fd, take_note(note));
   if (const std::string wrong = make_data_dir(options.data_dir, 0700); !wrong.empty())
     return absl::FailedPreconditionError(wrong);
-  return Cluster(std::filesystem::absolute(options.data_dir), fd, context.connection.verbose).run();
+  return Cluster(options, fd, context.connection.verbose).run();
 }
 
 }  // namespace
@@ -265,6 +295,12 @@ void register_up(Registry* registry) {
   up.app->add_option("--data-dir", options.data_dir, "directory for the cluster's data")
       ->type_name("DIR")
       ->capture_default_str();
+  up.app->add_flag("--no-worker", options.no_worker,
+                   "run no jobs on this machine, only on the hosts of pools");
+  add_parsed(up.app, "--listen", &options.listen, parse_listen,
+             "name or address at which the hosts of pools reach the controller (default: "
+             "127.0.0.1)",
+             "HOST[:PORT]");
 }
 
 }  // namespace xce::cli

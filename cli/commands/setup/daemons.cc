@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -87,6 +88,7 @@ std::string Daemons::how_it_ended(Daemon* daemon) {
   int status = 0;
   if (waitpid(daemon->pid, &status, WNOHANG) != daemon->pid) return "";
   daemon->pid = -1;
+  last_exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   return WIFSIGNALED(status) ? absl::StrCat("on signal ", WTERMSIG(status))
                              : absl::StrCat("with exit code ", WEXITSTATUS(status));
 }
@@ -121,13 +123,26 @@ int Daemons::wait_signal(int ms) {
   }
 }
 
-absl::StatusOr<int> Daemons::run() {
+// A subreaper inherits children that it has not started.
+void Daemons::reap_orphans() const {
+  while (true) {
+    siginfo_t ended{};
+    if (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) != 0 || ended.si_pid == 0) return;
+    const auto has_ended = [&](const Daemon& daemon) { return daemon.pid == ended.si_pid; };
+    if (std::any_of(daemons_.begin(), daemons_.end(), has_ended)) return;
+    waitpid(ended.si_pid, nullptr, 0);
+  }
+}
+
+absl::StatusOr<int> Daemons::run(const std::set<int>& final_codes) {
   while (true) {
     if (const int number = wait_signal(kPauseMs); number != 0) return number;
+    reap_orphans();
     for (Daemon& daemon : daemons_) {
       if (daemon.pid > 0) {
         const std::string how = how_it_ended(&daemon);
         if (how.empty()) continue;
+        if (final_codes.count(last_exit_code_) != 0) return 0;
         const bool short_life = steady_ms() - daemon.started_ms < kShortLifeMs;
         daemon.short_lives = short_life ? daemon.short_lives + 1 : 0;
         if (daemon.short_lives > kMostShortLives)

@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include <csignal>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,8 +35,10 @@ class Daemons {
   // FailedPrecondition: it ended before, or is not ready after 30 s; Cancelled: a signal came.
   absl::Status start(std::string name, std::vector<std::string> argv, const std::string& ready);
   // Starts again those that end, until a signal comes, which it returns. FailedPrecondition: one
-  // ends again and again.
-  absl::StatusOr<int> run();
+  // ends again and again. Returns 0 if one exits with one of `final_codes`.
+  absl::StatusOr<int> run(const std::set<int>& final_codes = {});
+  // Of the daemon that ended last; -1 if a signal ended it.
+  int last_exit_code() const { return last_exit_code_; }
   // The next signal that ends a command. 0: there was none within `ms`, or a daemon has ended.
   int wait_signal(int ms);
   // SIGTERM to each, the last one first, and after 20 s SIGKILL.
@@ -50,10 +53,12 @@ class Daemons {
     int short_lives = 0;  // one after the other
   };
   static absl::Status launch(Daemon* daemon);
-  static std::string how_it_ended(Daemon* daemon);  // "": it runs
+  std::string how_it_ended(Daemon* daemon);  // "": it runs
+  void reap_orphans() const;
 
   sigset_t signals_;
   std::vector<Daemon> daemons_;
+  int last_exit_code_ = -1;
 };
 
 }  // namespace xce::cli

@@ -1,0 +1,114 @@
+#include "cli/commands/setup/pool_host.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <system_error>
+
+#include "cli/commands/setup/machine_file.h"
+#include "cli/commands/setup/settings_tables.h"
+#include "libxce/base/new_file.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/net/key_pair.h"
+#include "libxce/net/voucher.h"
+
+namespace xce::cli {
+namespace {
+
+void make_directory(const std::string& path) {
+  std::error_code ignored;  // the write that follows reports it
+  std::filesystem::create_directories(path, ignored);
+}
+
+// The key of an earlier attempt with this credential, or else a new one.
+absl::StatusOr<std::string> own_key(const net::HostCredential& credential,
+                                    const net::TlsFiles& files) {
+  const absl::StatusOr<net::CertIdentity> installed = net::pki_identity_of(files.cert);
+  if (installed.ok() && installed->instance_key == credential.instance_key) {
+    ASSIGN_OR_RETURN(const net::PemPair pair, net::read_key_pair({files.cert, files.key}));
+    return pair.key;
+  }
+  ASSIGN_OR_RETURN(const net::KeyPair key, net::pki_new_key());
+  return key.secret;
+}
+
+// Without TLS, the paths are empty, which removes those of an earlier cluster.
+net::TlsFiles files_of(const net::HostCredential& credential, const std::string& pki_dir) {
+  return credential.ca.empty() ? net::TlsFiles() : worker_files_in(pki_dir);
+}
+
+std::string with_worker_table(const std::string& settings, const net::HostCredential& credential,
+                              const net::TlsFiles& files) {
+  return with_settings(settings, "worker",
+                       {{"name", credential.host},
+                        {"peers", ""},
+                        {"tls_ca", files.ca},
+                        {"tls_cert", files.cert},
+                        {"tls_key", files.key}});
+}
+
+absl::Status check_is_free(bool has_other_ca, const net::TlsFiles& files) {
+  if (has_other_ca)
+    return absl::AlreadyExistsError(
+        "this machine already belongs to another cluster; use --again to replace its settings and "
+        "certificates");
+  const absl::StatusOr<net::CertIdentity> installed = net::pki_identity_of(files.cert);
+  if (!installed.ok() || !installed->instance_key.empty()) return absl::OkStatus();
+  return absl::AlreadyExistsError("this machine already has a permanent certificate as " +
+                                  net::to_string(*installed) + "; use --again to replace it");
+}
+
+}  // namespace
+
+net::TlsFiles worker_files_in(const std::string& pki_dir) {
+  return {pki_dir + "/ca.crt", pki_dir + "/worker.crt", pki_dir + "/worker.key"};
+}
+
+absl::Status install_host_certificate(const net::HostCredential& credential,
+                                      const std::string& pki_dir) {
+  if (credential.ca.empty()) return absl::OkStatus();
+  const net::TlsFiles files = worker_files_in(pki_dir);
+  ASSIGN_OR_RETURN(const std::string key, own_key(credential, files));
+  ASSIGN_OR_RETURN(const std::string chain, net::certify_host_key(credential, key));
+  make_directory(pki_dir);
+  RETURN_IF_ERROR(net::replace_key_pair({files.cert, files.key}, {chain, key}));
+  return write_new_file(files.ca, credential.ca, 0644);
+}
+
+absl::Status enroll_pool_host(const net::HostCredential& credential, bool replace,
+                              const std::string& root) {
+  const net::TlsFiles installed = worker_files_in(root + kPki);
+  ASSIGN_OR_RETURN(const std::string old_ca, read_setup_file_if_any(installed.ca));
+  ASSIGN_OR_RETURN(const std::string old, read_setup_file_if_any(root + kSettings));
+  const bool has_other_ca = !old_ca.empty() && old_ca != credential.ca;
+  if (!replace) RETURN_IF_ERROR(check_is_free(has_other_ca, installed));
+  // The revocation list of another cluster would keep the worker from starting.
+  if (has_other_ca) unlink((root + kPki + "/ca.crl").c_str());
+  RETURN_IF_ERROR(install_host_certificate(credential, root + kPki));
+  const net::TlsFiles files = files_of(credential, kPki);
+  const std::string settings =
+      with_worker_table(with_settings(old, "",
+                                      {{"masters", credential.masters},
+                                       {"tls_ca", files.ca},
+                                       {"vouchers", files.any() ? kVoucherSocket : ""}}),
+                        credential, files);
+  if (settings == old) return absl::OkStatus();
+  make_directory(std::filesystem::path(root + kSettings).parent_path());
+  if (!old.empty()) RETURN_IF_ERROR(write_new_file(root + kSettings + ".old", old, 0644));
+  return write_new_file(root + kSettings, settings, 0644);
+}
+
+std::string private_worker_settings(const net::HostCredential& credential,
+                                    const std::string& pki_dir, const std::string& voucher) {
+  const net::TlsFiles files = files_of(credential, pki_dir);
+  // Not `vouchers`, which would yield to the user's certificate for another cluster.
+  const std::string vouched = files.any() ? net::kVouchers + voucher : "";
+  return with_worker_table(with_settings("", "",
+                                         {{"masters", credential.masters},
+                                          {"tls_ca", files.ca},
+                                          {"tls_cert", vouched},
+                                          {"tls_key", vouched}}),
+                           credential, files);
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,212 @@
+#include "cli/commands/setup/private_worker.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <set>
+#include <system_error>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "cli/commands/setup/daemons.h"
+#include "cli/commands/setup/machine_file.h"
+#include "cli/commands/setup/pool_host.h"
+#include "frontend/session/terminal.h"
+#include "libxce/base/data_dir.h"
+#include "libxce/base/new_file.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/base/unique_fd.h"
+#include "worker/exit_status.h"
+#include "worker/shepherd/process_tree.h"
+
+namespace xce::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using absl::StrCat;
+
+constexpr int kOrderlyMs = 7000;  // more than a shepherd takes from SIGTERM to SIGKILL
+constexpr int kKillMs = 10000;
+constexpr int kPollMs = 10;
+
+// ---- the jobs' processes ----
+
+// Includes the jobs of an earlier run in the same directory, which are not descendants.
+bool is_of_jobs(pid_t pid, const std::string& data_dir) {
+  return worker::descends_from(pid, getpid()) || !worker::mark_of(pid, data_dir).empty();
+}
+
+std::set<pid_t> processes_of_jobs(const std::string& data_dir) {
+  while (waitpid(-1, nullptr, WNOHANG) > 0) continue;
+  const std::vector<pid_t> descendants = worker::descendants(getpid());
+  std::set<pid_t> pids(descendants.begin(), descendants.end());
+  for (const worker::MarkedProcess& process : worker::marked_processes(data_dir))
+    pids.insert(process.pid);
+  return pids;
+}
+
+// The shepherds stop their jobs and remove their cgroups. Whatever remains is killed. The worker
+// must have exited.
+absl::Status stop_jobs(const std::string& data_dir) {
+  std::set<pid_t> asked;
+  for (const pid_t pid : processes_of_jobs(data_dir)) {
+    const bool is_marked = !worker::mark_of(pid, data_dir).empty();
+    const pid_t shepherd = is_marked ? worker::shepherd_above(pid, data_dir) : 0;
+    const pid_t target = shepherd != 0 ? shepherd : pid;
+    if (!asked.insert(target).second) continue;
+    worker::signal_process(target, SIGTERM, [&] { return is_of_jobs(pid, data_dir); });
+  }
+  for (const long long begin_ms = steady_ms();; sleep_ms(kPollMs)) {
+    const std::set<pid_t> left = processes_of_jobs(data_dir);
+    const long long passed_ms = steady_ms() - begin_ms;
+    if (left.empty()) return absl::OkStatus();
+    if (passed_ms > kOrderlyMs + kKillMs)
+      return absl::FailedPreconditionError(
+          StrCat("process ", *left.begin(), " of a job cannot be killed"));
+    if (passed_ms < kOrderlyMs) continue;
+    for (const pid_t pid : left)
+      worker::signal_process(pid, SIGKILL, [&] { return is_of_jobs(pid, data_dir); });
+  }
+}
+
+// ---- the directory ----
+
+bool has_flag(const std::vector<std::string>& flags, const std::string& name) {
+  return std::any_of(flags.begin(), flags.end(), [&](const std::string& flag) {
+    return flag == name || absl::StartsWith(flag, name + "=");
+  });
+}
+
+// Returns its absolute path. Jobs that run as other users must reach their scripts below it.
+absl::StatusOr<std::string> make_directory(const std::string& dir, bool has_other_users) {
+  const mode_t mode = has_other_users ? 0711 : 0700;
+  if (const std::string unsafe = make_data_dir(dir, mode); !unsafe.empty())
+    return absl::FailedPreconditionError(unsafe.substr(0, unsafe.find(';')) +
+                                         "; give --run another directory");
+  std::error_code error;
+  const std::string path = fs::canonical(dir, error);
+  if (!error) fs::permissions(path, static_cast<fs::perms>(mode), error);
+  if (!error) return path;
+  return absl::FailedPreconditionError(StrCat("cannot use ", dir, ": ", error.message()));
+}
+
+absl::StatusOr<UniqueFd> lock_directory(const std::string& dir) {
+  UniqueFd lock(open((dir + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (lock && flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  return absl::FailedPreconditionError(
+      errno == EWOULDBLOCK ? StrCat("another 'xce join --run' is using ", dir)
+                           : StrCat("cannot lock ", dir, ": ", std::strerror(errno)));
+}
+
+// Discards what an earlier instance has left there.
+absl::Status claim_directory(const std::string& dir, const std::string& instance_key) {
+  ASSIGN_OR_RETURN(const std::string earlier, read_setup_file_if_any(dir + "/instance"));
+  if (earlier == instance_key) return absl::OkStatus();
+  if (!earlier.empty()) RETURN_IF_ERROR(stop_jobs(dir + "/worker"));
+  for (const char* part : {"/worker", "/pki"}) {
+    std::error_code error;
+    if (!earlier.empty()) fs::remove_all(dir + part, error);
+    if (access((dir + part).c_str(), F_OK) == 0)
+      return absl::FailedPreconditionError(
+          StrCat(dir, part, " already exists; give --run a directory of its own"));
+  }
+  return write_new_file(dir + "/instance", instance_key, 0600);
+}
+
+// The address of a socket is short, and has no commas in a list of vouchers. `directory` must stay
+// open.
+std::string voucher_path(const std::string& dir, const UniqueFd& directory) {
+  const std::string path = dir + "/voucher";
+  if (path.size() < sizeof sockaddr_un::sun_path && !absl::StrContains(path, ',')) return path;
+  return StrCat("/proc/", getpid(), "/fd/", directory.get(), "/voucher");
+}
+
+// ---- the worker ----
+
+absl::StatusOr<std::vector<std::string>> worker_command(const net::HostCredential& credential,
+                                                        const std::string& dir,
+                                                        const std::vector<std::string>& flags) {
+  for (const char* own : {"--peers", "--name", "--data-dir", "--tls-ca", "--tls-cert", "--tls-key"})
+    if (has_flag(flags, own))
+      return absl::InvalidArgumentError(StrCat("'xce join' sets the worker's ", own, " itself"));
+  ASSIGN_OR_RETURN(const std::string program, find_program("worker", "xcecd"));
+  std::vector<std::string> argv = {
+      program,         "--peers",    credential.masters, "--name",
+      credential.host, "--data-dir", dir + "/worker",    "--exit-if-dismissed"};
+  if (!credential.ca.empty()) {
+    const net::TlsFiles files = worker_files_in(dir + "/pki");
+    argv.insert(argv.end(),
+                {"--tls-ca", files.ca, "--tls-cert", files.cert, "--tls-key", files.key});
+  }
+  // The machine's own worker has nothing to do with this one.
+  if (!has_flag(flags, "--config")) argv.insert(argv.end(), {"--config", "/dev/null"});
+  argv.insert(argv.end(), flags.begin(), flags.end());
+  return argv;
+}
+
+// A provider may pass on the environment of the scheduler, or of another worker.
+void drop_inherited_settings() {
+  for (const char* name : {"XCE_TLS_CA", "XCE_TLS_CERT", "XCE_TLS_KEY", "XCE_JOBS_UNIT",
+                           "XCE_WORKER_ID", "XCE_UNIT_REBOOT_PROGRAM", "NOTIFY_SOCKET"})
+    unsetenv(name);
+}
+
+absl::Status supervise(Daemons* daemons, const std::vector<std::string>& argv,
+                       const std::string& host) {
+  RETURN_IF_ERROR(daemons->start("worker", argv, ""));
+  const absl::StatusOr<int> signal = daemons->run(
+      {worker::kExitBadSettings, worker::kExitInstanceEnded, worker::kExitCredentialUsed});
+  if (!signal.ok() || *signal != 0) return signal.status();
+  switch (daemons->last_exit_code()) {
+    case worker::kExitInstanceEnded:
+      complain(StrCat("the pool has stopped this instance of host ", host));
+      return absl::OkStatus();
+    case worker::kExitCredentialUsed:
+      return absl::UnauthenticatedError(
+          StrCat("the credential of host ", host, " has already been used"));
+    default:
+      return absl::InvalidArgumentError("the worker refused its settings; see the messages above");
+  }
+}
+
+}  // namespace
+
+std::string private_settings_path(const std::string& dir) { return dir + "/worker/xce.toml"; }
+
+absl::Status run_private_worker(const net::HostCredential& credential, const std::string& given_dir,
+                                const std::vector<std::string>& worker_flags) {
+  umask(022);
+  const bool has_other_users = geteuid() == 0 && !has_flag(worker_flags, "--jobs-as-root");
+  ASSIGN_OR_RETURN(const std::string dir, make_directory(given_dir, has_other_users));
+  ASSIGN_OR_RETURN(const auto argv, worker_command(credential, dir, worker_flags));
+  ASSIGN_OR_RETURN(const UniqueFd lock, lock_directory(dir));
+  Daemons daemons;  // blocks signals, before the voucher's threads exist
+  RETURN_IF_ERROR(claim_directory(dir, credential.instance_key));
+  RETURN_IF_ERROR(install_host_certificate(credential, dir + "/pki"));
+  const UniqueFd directory(open(dir.c_str(), O_PATH | O_CLOEXEC));
+  const std::string voucher = voucher_path(dir, directory);
+  mkdir((dir + "/worker").c_str(), 0755);
+  RETURN_IF_ERROR(write_new_file(private_settings_path(dir),
+                                 private_worker_settings(credential, dir + "/pki", voucher), 0644));
+  drop_inherited_settings();
+  if (!credential.ca.empty())
+    RETURN_IF_ERROR(serve_voucher(voucher, worker_files_in(dir + "/pki")));
+  prctl(PR_SET_CHILD_SUBREAPER, 1);  // jobs outlive the worker, but not this process
+  absl::Status status = supervise(&daemons, argv, credential.host);
+  daemons.stop();
+  status.Update(stop_jobs(dir + "/worker"));
+  return status;
+}
+
+}  // namespace xce::cli

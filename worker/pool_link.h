@@ -1,0 +1,53 @@
+// The worker's link to the controllers, which recognizes that they have dismissed the host of a
+// pool. Threads: as ContextLink.
+#ifndef XCE_WORKER_POOL_LINK_H_
+#define XCE_WORKER_POOL_LINK_H_
+
+#include <xce/errnox.h>
+
+#include <functional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "libxce/client/context_link.h"
+#include "libxce/codes/pools.h"
+#include "worker/exit_status.h"
+
+namespace xce::worker {
+
+class PoolLink : public client::ContextLink {
+ public:
+  using ContextLink::ContextLink;
+
+  // `handler` gets kExitInstanceEnded or kExitCredentialUsed after each such refusal, on the
+  // thread of the call. Set it before the first call.
+  void set_dismissal_handler(std::function<void(int)> handler) {
+    on_dismissal_ = std::move(handler);
+  }
+
+  int write(const Op& op, Result* out) override {
+    const int status = ContextLink::write(op, out);
+    return std::holds_alternative<Join>(op) ? check_dismissal(status) : status;
+  }
+  // A worker asks this before it joins a restored cluster.
+  int hosts(std::vector<Host>* out) override { return check_dismissal(ContextLink::hosts(out)); }
+
+ private:
+  // A dismissal becomes -E_XCE_PERM, after which the reflector retries slowly and logs sparingly.
+  int check_dismissal(int status) {
+    if (status >= 0) return status;
+    const CodedText why = client::last_failure(status);
+    const bool is_used = why.is(code::kHostCredentialUsed);
+    if (!is_used && !why.is(code::kHostCredentialObsolete) && !why.is(code::kPoolHostIsStopping))
+      return status;
+    if (on_dismissal_) on_dismissal_(is_used ? kExitCredentialUsed : kExitInstanceEnded);
+    return -E_XCE_PERM;
+  }
+
+  std::function<void(int)> on_dismissal_;
+};
+
+}  // namespace xce::worker
+
+#endif  // XCE_WORKER_POOL_LINK_H_
