@@ -10,10 +10,10 @@ from xml.etree import ElementTree
 
 os.environ["MOTO_EC2_LOAD_DEFAULT_AMIS"] = "false"
 
-import boto3  # noqa: E402
-import mock_http  # noqa: E402
-from calls import new_folder, write_script  # noqa: E402
-from moto.server import create_backend_app  # noqa: E402
+import boto3
+import mock_http
+from calls import new_folder, write_script
+from moto.server import create_backend_app
 
 REGION, IMAGE = "eu-west-1", "ami-12345678"
 PAGE_SIZE = 2

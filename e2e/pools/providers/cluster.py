@@ -1,0 +1,105 @@
+"""A cluster with TLS and no hosts, laid out like an installation. It ends with isolated.sh."""
+
+import json
+import os
+import subprocess
+import unittest
+from pathlib import Path
+
+from calls import command_lines, free_port, lines_of, new_folder, wait_for
+
+PREFIX = Path("/run/installed")
+XCE, XCECD = PREFIX / "bin/xce", PREFIX / "sbin/xcecd"
+INSTALLED = {
+    "cli/xce": "bin",
+    "controller/xce_controller": "sbin",
+    "scheduler/xce_scheduler": "sbin",
+    "worker/xcecd": "sbin",
+    "worker/shepherd/xce_shepherd": "libexec/xce",
+    **{
+        f"scheduler/providers/{name}": "libexec/xce/providers"
+        for name in ("ec2", "ipmi", "scripts", "slurm")
+    },
+}
+# Cgroups would outlive the test.
+WORKER_FLAGS = "--cpus 2 --memory-mb 300 --jobs-as-root --cgroup none"
+
+
+def install():
+    for built, folder in INSTALLED.items():
+        place = PREFIX / folder / Path(built).name
+        if not place.exists():
+            place.parent.mkdir(parents=True, exist_ok=True)
+            place.touch()
+            subprocess.run(["mount", "--bind", "-o", "ro", built, place], check=True)
+
+
+class ClusterTest(unittest.TestCase):
+    """`user` runs the scheduler, and so the provider. Root administers and submits."""
+
+    user = 0
+
+    def setUp(self):
+        install()
+        self.folder = new_folder()
+        self.folder.chmod(0o755)
+        self.shared = new_folder()
+        self.pki = self.folder / "pki"
+        self.masters = f"127.0.0.1:{free_port()}"
+        subprocess.run([XCE, "pki", "init", self.pki], check=True, stdout=subprocess.DEVNULL)
+        self.pki.chmod(0o755)
+        self.connection = ["--masters", self.masters, *self.certify("user", "root")]
+        own = ["--single", "--listen", self.masters, "--data-dir", self.folder / "controller"]
+        self.daemon("xce_controller", *own, *self.certify("controller", "1"))
+        own = ["--peers", self.masters, "--name", "s", *self.certify("scheduler", "s", self.user)]
+        self.daemon("xce_scheduler", *own, user=self.user)
+
+    def certify(self, role, name, owner=0):
+        """Returns the TLS flags of a new certificate."""
+        issue = [XCE, "pki", "issue", self.pki, "--role", role, "--name", name]
+        subprocess.run(issue, check=True, stdout=subprocess.DEVNULL)
+        stem = f"{self.pki}/{role}-{name}"
+        os.chown(f"{stem}.key", owner, owner)
+        return [f"--tls-ca={self.pki}/ca.crt", f"--tls-cert={stem}.crt", f"--tls-key={stem}.key"]
+
+    def daemon(self, name, *flags, user=0):
+        command = [PREFIX / "sbin" / name, "--config", "/dev/null", *flags]
+        process = subprocess.Popen(command, cwd="/", user=user, group=user)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+
+    def xce(self, *arguments):
+        command = [XCE, *self.connection, "--deadline=60", "--json", *arguments]
+        return json.loads(subprocess.check_output(command, cwd=self.shared, timeout=90))
+
+    def add_pool(self, provider, settings, *flags):
+        shape = ["--cpus=2", "--mem=300M", "--max=2", "--idle=1s", "--list-delay=1s"]
+        sets = [f"--set={name}={value}" for name, value in settings.items()]
+        self.xce("pool", "add", "p", "--provider", provider, *shape, *sets, *flags)
+
+    def pool(self):
+        return self.xce("pool", "show", "p")
+
+    def submit(self, *flags):
+        """Submits a job that adds a line to `attempts`, and runs until finish() is called."""
+        script = "echo $XCE_HOST >>attempts; until [ -e finish ]; do sleep 0.1; done"
+        self.job = self.xce("submit", "--mem=100M", *flags, "--", "sh", "-c", script)["job_id"]
+
+    def await_attempts(self, count):
+        """Returns the first host of each attempt."""
+        attempts = self.shared / "attempts"
+        wait_for(f"attempt {count} starts", lambda: len(lines_of(attempts)) == count)
+        return lines_of(attempts)
+
+    def finish(self, started):
+        """Lets the job complete, and checks that nothing is left of the pool's hosts."""
+        (self.shared / "finish").touch()
+        self.xce("wait", str(self.job))
+        wait_for("the pool is empty", lambda: not self.pool()["hosts"])
+        self.assertEqual(self.xce("hosts")["hosts"], [])
+        status = self.pool()["pool"]["status"]
+        self.assertEqual((status["started"], status["failures"]), (started, 0))
+        wait_for(
+            "the hosts' processes end",
+            lambda: not any(str(XCECD) in line or " join " in line for line in command_lines()),
+        )
