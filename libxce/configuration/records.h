@@ -91,6 +91,8 @@ uint64_t settings_hash(const Value& value) {
     for (const auto& item : value) hash.add(~settings_hash(item));
   } else if constexpr (std::is_same_v<Value, std::string>) {
     if (!value.empty()) hash.add(value);
+  } else if constexpr (std::is_same_v<Value, CodedText>) {
+    return settings_hash(value.text());
   } else {
     return static_cast<uint64_t>(value);
   }
