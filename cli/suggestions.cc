@@ -8,11 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/codes/site.h"
 
@@ -39,7 +41,11 @@ KnownNames known_queues(Session& session) {
   return list_names(session, client::queues, [](const Queue& queue) { return queue.name; });
 }
 KnownNames known_hosts(Session& session) {
-  return list_names(session, client::hosts, [](const Host& host) { return host.attrs.name; });
+  ASSIGN_OR_RETURN(const auto hosts, read_possible_hosts(session));
+  std::vector<std::string> names(hosts.size());
+  std::transform(hosts.begin(), hosts.end(), names.begin(),
+                 [](const Host& host) { return host.attrs.name; });
+  return names;
 }
 KnownNames known_reservations(Session& session) {
   return list_names(session, client::reservations, [](const Reservation& one) { return one.name; });
@@ -55,6 +61,10 @@ KnownNames known_qos(Session& session) {
 KnownNames known_licenses(Session& session) {
   return list_names(session, client::policies,
                     [](const Policy& policy) { return policy.license.name; });
+}
+KnownNames known_pools(Session& session) {
+  return list_names(session, client::policies,
+                    [](const Policy& policy) { return policy.pool->name; });
 }
 
 struct NameKind {
@@ -85,6 +95,7 @@ std::optional<NameKind> unknown_name_kind(const CodedText& error) {
   if (error.is(code::kShownLicenseNotFound, code::kNotEnoughLicenses, code::kLicenseNotDefined,
                code::kNoLicenseToRemove))
     return NameKind{"license", known_licenses};
+  if (error.is(code::kPoolNotDefined)) return NameKind{"pool", known_pools};
   return std::nullopt;
 }
 

@@ -60,6 +60,12 @@ Colour colour_of(const Host& host) {
                                              : Colour::kRed;
 }
 
+const char* host_state_word(const Host& host) {
+  if (host.instance_of_pool->starting()) return "STARTING";
+  if (host.instance_of_pool->stopping()) return "STOPPING";
+  return host.reboot->issued() ? "REBOOTING" : name_of(host.state);
+}
+
 std::string indices_of(const Job& job) {
   return text_of(job.indices.get().part(job.indices_at, job.tasks, kShownRanges), job.tasks);
 }

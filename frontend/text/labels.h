@@ -23,6 +23,13 @@ absl::StatusOr<uint32_t> parse_states(std::string_view text);
 Colour colour_of(JobState state);
 Colour colour_of(const Host& host);
 
+// Whether with_unstarted_hosts() has made this record. Every real instance has a key.
+inline bool is_unstarted(const Host& host) {
+  return host.instance_of_pool->stopping() && host.instance_of_pool->key.empty();
+}
+// "UP", "REBOOTING" or "STARTING".
+const char* host_state_word(const Host& host);
+
 // "17" or "17[3]"; "17[2-499]" of waiting tasks that are one row.
 std::string id_of(const Job& job);
 // "2-499", of the tasks that a row stands for.

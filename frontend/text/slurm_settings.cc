@@ -253,12 +253,12 @@ constexpr Key<QueueSettings> kPartition[] = {
     {"LLN", nullptr, "submit jobs with --spread-job to spread them over hosts"},
     {"OverSubscribe", nullptr, "jobs never share a CPU; use --exclusive to request whole hosts"},
     {"OverTimeLimit", nullptr, "increase the queue's MaxTime instead"},
-    {"PowerDownOnIdle", nullptr, "XCE does not power hosts on or off"},
-    {"ResumeTimeout", nullptr, "XCE does not power hosts on or off"},
+    {"PowerDownOnIdle", nullptr, "use 'xce pool modify POOL --idle 1s'"},
+    {"ResumeTimeout", nullptr, "use 'xce pool modify POOL --join-timeout'"},
     {"SelectTypeParameters", nullptr, "XCE always allocates both CPUs and memory"},
     {"Shared", nullptr, "jobs never share a CPU; use --exclusive to request whole hosts"},
-    {"SuspendTime", nullptr, "XCE does not power hosts on or off"},
-    {"SuspendTimeout", nullptr, "XCE does not power hosts on or off"},
+    {"SuspendTime", nullptr, "use 'xce pool modify POOL --idle'"},
+    {"SuspendTimeout", nullptr, "use 'xce pool modify POOL --set suspend_timeout=N'"},
 };
 
 // ---- accounts and qualities of service

@@ -38,6 +38,7 @@ class ConfigGenerator {
     for (const std::string& user : names("user \xc3\xa9")) made.limits.push_back(limits(user));
     for (const std::string& name : names("reservation"))
       made.reservations.push_back(reservation(name, made.queues[0].name));
+    for (const std::string& name : names("pool")) made.pools.push_back(pool(name));
     return made;
   }
 
@@ -70,8 +71,11 @@ class ConfigGenerator {
     if constexpr (is_listed<Value>::value) {
       each_field(*value, [this](const char* name, const auto& field) {
         // each_field() gives only const access to fields that are not const.
-        if (is_setting(name) && below(4) != 0)
-          fill(const_cast<std::decay_t<decltype(field)>*>(&field));
+        using Field = std::decay_t<decltype(field)>;
+        // A pool's status is no setting, and pool() makes its resources.
+        if constexpr (!std::is_same_v<Field, PoolStatus> &&
+                      !std::is_same_v<Field, std::vector<Gres>>)
+          if (is_setting(name) && below(4) != 0) fill(const_cast<Field*>(&field));
       });
     } else if constexpr (is_vector<Value>::value) {
       value->resize(1 + below(3));
@@ -196,6 +200,30 @@ class ConfigGenerator {
     made.repeat = static_cast<Repetition>(below(6));
     if (made.repeat != Repetition::kNone) made.end_ms = made.start_ms + 60'000;
     made.utc_offset_s %= 14 * 3600;
+    return made;
+  }
+
+  Pool pool(const std::string& name) {
+    auto made = filled<Pool>();
+    made.name = name;
+    made.provider = made.provider.empty() ? "scripts" : "/" + made.provider;
+    for (size_t i = 0; i < made.settings.size(); ++i)  // in the order of export
+      made.settings[i] = "key." + std::to_string(i) + "=" + made.settings[i];
+    if (!made.hosts.empty()) made.hosts = name + "-[01-20]";
+    made.cpus = std::max(made.cpus, 1U);
+    made.memory_mb >>= 1;  // TOML's integers are signed
+    for (uint64_t n = below(3); n > 0; --n) {
+      made.gres.emplace_back().name = "gpu:" + std::to_string(n) + text();
+      made.gres.back().count = 1 + below(8);
+    }
+    if (!made.features.empty()) made.features = {"nvme", "efa"};
+    made.max_hosts %= 21;
+    made.min_hosts %= made.max_hosts + 1;
+    made.spares %= 21;
+    for (uint32_t* seconds :
+         {&made.idle_s, &made.join_timeout_s, &made.provider_timeout_s, &made.list_delay_s})
+      *seconds %= 3601;
+    made.price_micros %= 1'000'000'000'001;
     return made;
   }
 

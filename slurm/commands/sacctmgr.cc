@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/commands/accounts.h"
@@ -109,8 +110,7 @@ absl::StatusOr<int> answer(const Given& given) {
   if (is("dump")) return dump_accounts(words, all);
   std::string text;
   if (resources) {
-    ASSIGN_OR_RETURN(const auto hosts,
-                     session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+    ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(*session));
     ASSIGN_OR_RETURN(text, shown_resources({words.begin() + 1, words.end()}, given, hosts, all));
   } else {
     ASSIGN_OR_RETURN(text, shown(request, given, all));

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/slurm_settings.h"
 #include "frontend/text/words.h"
@@ -385,9 +386,23 @@ int clear_host(Session& session, const std::string& call, const std::string& hos
   return code;
 }
 
+// State=POWER_DOWN and its variants. `force`: the host's jobs do not finish. Returns the exit code.
+int power_down(Session& session, const std::string& call, const Host& host,
+               const std::string& reason, bool force) {
+  const std::string& name = host.attrs.name;
+  if (host.instance_of_pool.empty())
+    return complain("cannot power down " + name +
+                    ", because it is in no pool; see 'xce pool adopt'");
+  if (host.instance_of_pool->stopping()) return 0;
+  InstanceChange drain{InstanceAction::kDrain, name};
+  drain.reason = reason;
+  const int code = change(session, call, PoolControl{0, {drain}});
+  return code == 0 && force ? clear_host(session, call, name) : code;
+}
+
 int update_hosts(const std::string& list, const Settings& settings) {
   HostControl control;
-  bool given = false, down = false, undrain = false;
+  bool given = false, down = false, undrain = false, powers_down = false;
   for (const Setting& setting : settings) {
     const auto state = [&](std::initializer_list<const char*> words) {
       return cli::same_word(setting.key, "State") &&
@@ -406,6 +421,13 @@ int update_hosts(const std::string& list, const Settings& settings) {
       return scontrol_cancel_reboot({list});
     } else if (state({"DOWN"})) {
       given = down = true;
+    } else if (state({"POWER_DOWN", "POWER_DOWN_ASAP", "POWER_DOWN_FORCE"})) {
+      given = powers_down = true;
+      down = state({"POWER_DOWN_FORCE"});
+    } else if (state({"POWER_UP"})) {
+      return unsupported(setting,
+                         "a pool starts hosts for jobs; to keep some running, use 'xce pool modify "
+                         "POOL --min N'");
     } else {
       return unsupported(
           setting, "to change a host's resources or features, restart its xcecd with new options");
@@ -416,29 +438,40 @@ int update_hosts(const std::string& list, const Settings& settings) {
   if (!given && control.reason.empty())
     return complain("specify State=DRAIN, State=DOWN, State=RESUME or Reason");
   const bool resumes = control.action == HostAction::kResume;
-  if (!resumes && control.reason.empty()) {
+  if (!resumes && !powers_down && control.reason.empty()) {
     cli::write_all(2,
                    "You must specify a reason when DOWNING or DRAINING a node. Request denied\n");
     return 1;
   }
   constexpr char kCall[] = "slurm_update";
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(const auto all, session.read<std::vector<Host>>("", client::hosts));
+    ASSIGN_OR_RETURN(const auto all, cli::read_possible_hosts(session));
     std::map<std::string, const Host*> by_name;
     for (const Host& host : all) by_name[host.attrs.name] = &host;
     const bool every = cli::same_word(list, "ALL") && by_name.count(list) == 0;
     std::vector<std::string> names;
-    if (every)
-      for (const Host& host : all) names.push_back(host.attrs.name);
-    else
-      names = hosts->expand(kMaxHostsPerRequest + 1);
+    if (!every) names = hosts->expand(kMaxHostsPerRequest + 1);
+    for (const Host& host : all)
+      if (every && !host.instance_of_pool->stopping() &&
+          !(powers_down && host.instance_of_pool.empty()))
+        names.push_back(host.attrs.name);
     if (names.size() > kMaxHostsPerRequest)
       return complain(absl::StrCat("too many nodes; the limit is ", kMaxHostsPerRequest));
     int code = 0;
     for (const std::string& host : names) {
       const Host* const known = by_name[host];  // the controller refuses unknown names
       control.name = host;
-      if (known != nullptr && resumes && known->state == HostState::kUp &&
+      if (powers_down) {
+        code = std::max(code, known == nullptr
+                                  ? complain("Invalid node name specified: " + host)
+                                  : power_down(session, kCall, *known, control.reason, down));
+        continue;
+      }
+      if (known != nullptr && cli::is_unstarted(*known)) {
+        code = complain(absl::StrCat(host, " is powered off and has no state to change; to keep it "
+                                     "off, remove it from the host names of pool ",
+                                     known->instance_of_pool->pool));
+      } else if (known != nullptr && resumes && known->state == HostState::kUp &&
           (undrain || known->reboot.empty())) {
         if (!undrain && !every)
           code = complain(kCall, absl::InvalidArgumentError("Invalid node state specified"));

@@ -14,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/saved_queue.h"
 #include "frontend/text/words.h"
@@ -126,8 +127,7 @@ absl::StatusOr<Cluster> read_cluster(cli::Session& session) {
   Cluster cluster;
   ASSIGN_OR_RETURN(cluster.queues,
                    session.read<std::vector<Queue>>("cannot list queues", client::queues));
-  ASSIGN_OR_RETURN(cluster.hosts,
-                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(cluster.hosts, cli::read_possible_hosts(session));
   return cluster;
 }
 
@@ -143,17 +143,17 @@ int show_hosts(const Request& request) {
   } else if (const auto asked = HostNames::parse(request.id); asked.ok()) {
     names = asked->expand(kMostHosts);
   }
-  const std::vector<HostRow> rows = rows_of(cluster->queues, cluster->hosts, request.facts);
+  std::map<std::string, const Host*> by_name;
+  for (const Host& host : cluster->hosts) by_name[host.attrs.name] = &host;
+  std::map<const Host*, std::vector<std::string>> queues;
+  for (const HostRow& row : rows_of(cluster->queues, cluster->hosts, request.facts))
+    if (!row.hosts.empty()) queues[row.hosts[0]].push_back(row.queue->name);
   int code = 0;
   for (const std::string& name : names) {
-    std::vector<std::string> queues;
-    for (const HostRow& row : rows)
-      if (!row.hosts.empty() && row.hosts[0]->attrs.name == name) queues.push_back(row.queue->name);
-    const auto host = std::find_if(cluster->hosts.begin(), cluster->hosts.end(),
-                                   [&](const Host& one) { return one.attrs.name == name; });
-    if (host == cluster->hosts.end()) code = 1;
-    cli::print(host == cluster->hosts.end() ? "Node " + name + " not found\n"
-                                            : host_record(*host, queues, facts, request.one_line));
+    const Host* const host = by_name[name];
+    if (host == nullptr) code = 1;
+    cli::print(host == nullptr ? "Node " + name + " not found\n"
+                               : host_record(*host, queues[host], facts, request.one_line));
   }
   return code;
 }
@@ -189,7 +189,7 @@ int show_queues(const Request& request) {
 int show_reservations(const Request& request) {
   const auto all = read_reservations(request.session, request.facts.now_ms);
   if (!all.ok()) return complain("slurm_load_reservations", all.status());
-  const auto hosts = request.session.read<std::vector<Host>>("cannot list hosts", client::hosts);
+  const auto hosts = cli::read_possible_hosts(request.session);
   if (!hosts.ok()) return complain("slurm_load_reservations", hosts.status());
   bool found = false;
   for (const Reservation& one : *all) {
@@ -220,7 +220,8 @@ int show_topology(const Request& request) {
   const auto policies =
       request.session.read<std::vector<Policy>>("cannot read the topology", client::policies);
   if (!policies.ok()) return complain("slurm_load_topo", policies.status());
-  const std::string text = topology_records(*std::move(hosts), *policies, request.id);
+  const std::string text = topology_records(cli::with_unstarted_hosts(*std::move(hosts), *policies),
+                                            *policies, request.id);
   cli::print(text);
   return text.empty() ? none_found(request, "No topology information available", "Switch or node")
                       : 0;

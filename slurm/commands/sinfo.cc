@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/completing.h"
@@ -47,7 +48,7 @@ constexpr State kStates[] = {
     {"no_respond", "down*"},
     {"unk", "?"},
     {"unknown", "?"},
-    {"cloud", "?"},
+    {"cloud", "cloud"},
     {"comp", "completing"},
     {"completing", "completing"},
     {"fail", "?"},
@@ -57,10 +58,10 @@ constexpr State kStates[] = {
     {"npc", "?"},
     {"perfctrs", "?"},
     {"planned", "+planned"},
-    {"power_down", "?"},
-    {"powering_down", "?"},
-    {"powered_down", "?"},
-    {"powering_up", "?"},
+    {"power_down", "power_down"},
+    {"powering_down", "powering_down"},
+    {"powered_down", "powered_down"},
+    {"powering_up", "powering_up"},
     {"reboot_issued", "reboot_issued"},
     {"reboot_requested", "reboot_requested"},
     {"reboot", "reboot"},
@@ -69,6 +70,9 @@ constexpr State kStates[] = {
 };
 
 bool is_in(const Host& host, const std::string& state) {
+  if (state == "cloud" || state.rfind("power", 0) == 0)
+    return (full_host_state(host) + "+").find("+" + state + "+") != std::string::npos;
+  if (state == "down*" && host.instance_of_pool->starting()) return true;
   if (state == "completing") return runs_epilog(host);
   if (state == "reboot_issued") return host.reboot->issued();
   if (state == "reboot_requested" || state == "reboot") return host.reboot->waiting();
@@ -81,9 +85,11 @@ bool is_in(const Host& host, const std::string& state) {
 
 bool is_wanted(const Host& host, const Question& question, const Facts& facts) {
   const std::string state = host_state(host, false);
-  const bool down = state.rfind("down", 0) == 0;
+  const bool down = state.rfind("down", 0) == 0 || host.instance_of_pool->starting();
   if ((question.up && down) || (question.down && !down)) return false;
-  if (question.reasons && host.state == HostState::kUp) return false;
+  const bool has_reason =
+      host.is_changing_power() ? is_drained_while_off(host) : host.state != HostState::kUp;
+  if (question.reasons && !has_reason) return false;
   if (question.hosts.has_value() && !question.hosts->contains(host.attrs.name)) return false;
   const auto in_all = [&](const std::vector<std::string>& states) {
     return std::all_of(states.begin(), states.end(), [&](const std::string& one) {
@@ -164,7 +170,7 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   if (given.has("reservation")) return show_reservations(session, question, *facts);
   auto queues = session.read<std::vector<Queue>>("cannot list queues", client::queues);
   if (!queues.ok()) return complain(kCall, queues.status());
-  auto hosts = session.read<std::vector<Host>>("cannot list hosts", client::hosts);
+  auto hosts = cli::read_possible_hosts(session);
   if (!hosts.ok()) return complain("slurm_load_node", hosts.status());
   if (const absl::Status read = read_reserved_hosts(session, *hosts, &*facts); !read.ok())
     return complain("slurm_load_node", read);

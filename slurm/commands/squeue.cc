@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
@@ -127,8 +128,7 @@ absl::Status explain_tasks_behind_epilogs(cli::Session& session, const Facts& fa
   if (tasks.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto queues,
                    session.read<std::vector<Queue>>("cannot list queues", client::queues));
-  ASSIGN_OR_RETURN(const auto hosts,
-                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(session));
   const std::vector<HostRow> rows = rows_of(queues, hosts, facts);
   for (Job* const task : tasks) explain_by_hosts(rows, task);
   return absl::OkStatus();
@@ -210,7 +210,7 @@ int run(const Given& given) {
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
   if (question.choice.hosts) {
-    const auto hosts = (*session)->read<std::vector<Host>>("cannot list hosts", client::hosts);
+    const auto hosts = cli::read_possible_hosts(**session);
     if (!hosts.ok()) return complain(kCall, hosts.status());
     std::set<std::string> known;
     for (const Host& host : *hosts) known.insert(host.attrs.name);

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "frontend/text/labels.h"
 #include "libxce/codes/worker.h"
 #include "libxce/model/host_names.h"
 #include "slurm/display/completing.h"
@@ -18,11 +19,13 @@
 namespace xce::slurm {
 namespace {
 
+// As in Slurm, a host that is off, starting or stopping counts as idle.
 bool takes_jobs(const Host& host) {
+  if (host.is_changing_power()) return !is_drained_while_off(host);
   return host.state == HostState::kUp && !host.drained && host.attrs.fault.empty();
 }
 bool is_down(const Host& host) {
-  return host.state == HostState::kUnreachable || host.state == HostState::kGone;
+  return host.state >= HostState::kUnreachable && !host.is_changing_power();
 }
 bool is_used(const Host& host) {
   return busy_cpus(host) > 0 || host.running_jobs > host.completing.size() || runs_epilog(host);
@@ -34,6 +37,7 @@ int rank_of(const HostRow& row) {
   const Host& host = *row.hosts[0];
   if (is_down(host)) return 8;
   if (!takes_jobs(host)) return is_used(host) ? 0 : 1;
+  if (host.is_changing_power()) return cli::is_unstarted(host) ? 6 : 5;
   if (!is_used(host)) return 4;
   return busy_cpus(host) < host.attrs.cpus ? 2 : 3;
 }
@@ -119,6 +123,28 @@ std::string reason_user_long(const Host& host) {
 Host without_reboot(Host host) {
   host.reboot.clear();
   return host;
+}
+
+// The host as Slurm would show it without power saving.
+Host without_pool(Host host) {
+  if (host.is_changing_power()) {
+    host.drained = is_drained_while_off(host);
+    host.state = host.drained ? HostState::kDrained : HostState::kUp;
+    host.attrs.fault.clear();
+  }
+  host.instance_of_pool.clear();
+  return host;
+}
+
+struct PowerWords {
+  const char *suffix, *flags;
+};
+PowerWords power_words(const Host& host) {
+  const Instance& instance = host.instance_of_pool;
+  if (cli::is_unstarted(host)) return {"~", "+powered_down"};
+  if (instance.starting()) return {"#", "+not_responding+powering_up"};
+  if (instance.stopping()) return {"%", "+powering_down"};
+  return instance.draining() ? PowerWords{"!", "+power_down"} : PowerWords{"", ""};
 }
 
 std::string queue_state(const Queue& queue) {
@@ -288,7 +314,15 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
   return out;
 }
 
+bool is_drained_while_off(const Host& host) {
+  return host.drained && (host.instance_of_pool->starting() || cli::is_unstarted(host));
+}
+
 std::string host_state(const Host& host, bool in_short) {
+  if (const std::string suffix = power_words(host).suffix; !suffix.empty()) {
+    const std::string state = host_state(without_pool(host), in_short);
+    return state.substr(0, state.find_first_of("*@^+")) + suffix;
+  }
   if (host.reboot->issued()) return in_short ? "boot^" : "reboot^";
   if (host.reboot->waiting() && !is_down(host)) {
     if (!is_used(host)) return in_short ? "boot" : "reboot";
@@ -307,6 +341,11 @@ std::string host_state(const Host& host, bool in_short) {
 }
 
 std::string full_host_state(const Host& host) {
+  if (!host.instance_of_pool.empty()) {
+    std::string state = full_host_state(without_pool(host));
+    state.insert(std::min(state.find('+'), state.size()), "+cloud");
+    return state + power_words(host).flags;
+  }
   if (host.reboot->waiting()) return full_host_state(without_reboot(host)) + "+reboot_requested";
   if (host.reboot->issued()) {
     const bool drains = host.drained || !host.reboot->keep_scheduling;
@@ -323,6 +362,7 @@ std::string full_host_state(const Host& host) {
 }
 
 int64_t reason_time_ms(const Host& host) {
+  if (host.is_changing_power() && !is_drained_while_off(host)) return 0;
   return host.drained || host.drained_ms != 0 ? host.drained_ms : host.unreachable_ms;
 }
 

@@ -64,9 +64,9 @@ void explain_by_hosts(const std::vector<HostRow>& rows, Job* task) {
   for (const HostRow& row : rows) {
     if (row.queue->name != task->spec.queue) continue;
     for (const Host* const host : row.hosts) {
-      if (host->state == HostState::kUp) ++up;
-      if (host->state == HostState::kDrained) ++drained;
-      if (host->state >= HostState::kUnreachable) ++unreachable;
+      const bool is_drained = host->state == HostState::kDrained || is_drained_while_off(*host);
+      const bool is_up = host->state == HostState::kUp || host->is_changing_power();
+      ++(is_drained ? drained : is_up ? up : unreachable);
     }
   }
   task->why = up >= task->spec.nodes ? Why::kResources : Why::kNoHost;

@@ -28,10 +28,13 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
                             const std::vector<Column<HostRow>>& columns, bool exact);
 
 // "idle", "mixed", "allocated", "draining", "drained", "down*"; in short "mix", "alloc", "drng",
-// "drain".
+// "drain". A pool's host ends with "~" while it is off, "#" while it starts, "!" while it waits to
+// be stopped, and "%" while it stops.
 std::string host_state(const Host& host, bool in_short);
 // "idle+drain": what it does, and what is wished of it.
 std::string full_host_state(const Host& host);
+// Whether a pool's host that is off or starting would take no job. Stopping ends a drain.
+bool is_drained_while_off(const Host& host);
 // When the host went out of service; 0: it is in service, or the time is unknown.
 int64_t reason_time_ms(const Host& host);
 // Who caused that. Like Slurm, it names root for what the daemons did.

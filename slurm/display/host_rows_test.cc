@@ -7,9 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "frontend/session/unstarted_hosts.h"
+#include "libxce/codes/pools.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/json.h"
 #include "slurm/display/records.h"
+#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -100,6 +103,56 @@ TEST_F(HostRows, StatesTellWhatAHostDoesAndWhatIsWished) {
   EXPECT_EQ(full_host_state(one), "allocated+drain");
   one.state = HostState::kUnreachable;
   EXPECT_EQ(host_state(one, true), "down*");
+}
+
+Policy cloud_pool(uint32_t max_hosts) {
+  Pool pool{"c", "scripts", {}, "c[1-3],n1", 2, 4000};
+  pool.max_hosts = max_hosts;
+  Policy policy;
+  policy.kind = PolicyKind::kPool;
+  policy.pool = pool;
+  return policy;
+}
+
+TEST_F(HostRows, UnusedNamesOfAPoolArePoweredOffAndCountAsIdle) {
+  const std::vector<Host> joined_hosts = hosts_;
+  hosts_ = cli::with_unstarted_hosts(joined_hosts, {cloud_pool(4)});
+  EXPECT_EQ(text("%P %t %c %m %E %N"),
+            "day* idle 16 64000 none n[1-4]\nday* idle~ 2 4000 none c[1-3]\n"
+            "night idle 16 64000 none n[1-2]\n");
+  EXPECT_EQ(text("%F %C"), "0/7/0/7 0/70/0/70\n");
+  EXPECT_EQ(full_host_state(hosts_[0]), "idle+cloud+powered_down");
+  hosts_ = cli::with_unstarted_hosts(joined_hosts, {cloud_pool(0)});
+  EXPECT_EQ(host_state(hosts_[0], true), "drain~");
+  EXPECT_EQ(full_host_state(hosts_[0]), "idle+cloud+drain+powered_down");
+}
+
+TEST_F(HostRows, HostsOfAPoolHaveSlurmsPowerStates) {
+  Host one = hosts_[0];
+  const auto words = [&one](InstancePhase phase, HostState state) {
+    one.instance_of_pool = Instance{phase, "c", "key"};
+    one.state = state;
+    return host_state(one, true) + " " + full_host_state(one);
+  };
+  EXPECT_EQ(words(InstancePhase::kStarting, HostState::kGone),
+            "idle# idle+cloud+not_responding+powering_up");
+  EXPECT_EQ(words(InstancePhase::kRunning, HostState::kUp), "idle idle+cloud");
+  EXPECT_EQ(words(InstancePhase::kRunning, HostState::kUnreachable),
+            "down* down+cloud+not_responding");
+  one.drained = true;
+  EXPECT_EQ(words(InstancePhase::kStopping, HostState::kGone), "idle% idle+cloud+powering_down");
+  one.used_cpus = one.running_jobs = 1;
+  EXPECT_EQ(words(InstancePhase::kDraining, HostState::kDrained),
+            "drng! mixed+cloud+drain+power_down");
+}
+
+TEST(PoolReasons, OnlyAFailingPoolMakesNodesUnavailable) {
+  Job job;
+  job.why = Why::kResources;
+  job.reason = code::kStartingHosts(2, "s");
+  EXPECT_EQ(reason_word(job), "Resources");
+  job.reason = code::kWaitingForPoolRetry("c", "12:00", "no capacity");
+  EXPECT_EQ(reason_word(job), "ReqNodeNotAvail");
 }
 
 TEST_F(HostRows, EveryColumnOfSinfosManualIsKnown) {

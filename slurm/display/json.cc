@@ -304,7 +304,8 @@ std::string host_json(const std::vector<HostRow>& rows) {
       std::vector<std::string> flags;
       if (plus != full.npos)
         flags = absl::StrSplit(absl::AsciiStrToUpper(full.substr(plus + 1)), '+');
-      const bool up = host->state == HostState::kUp && !host->drained;
+      const bool up = host->is_changing_power() ? !is_drained_while_off(*host)
+                                                : host->state == HostState::kUp && !host->drained;
       out = {
           {"name", attrs.name},
           {"hostname", attrs.name},

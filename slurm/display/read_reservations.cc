@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/scheduler.h"
@@ -67,7 +68,7 @@ absl::StatusOr<std::vector<Reservation>> read_reservations(cli::Session& session
     one = at_occurrence(std::move(one), now_ms);
     if (!one.all_hosts) continue;
     if (hosts.empty()) {
-      ASSIGN_OR_RETURN(hosts, session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+      ASSIGN_OR_RETURN(hosts, cli::read_possible_hosts(session));
     }
     for (const Host& host : hosts) one.hosts.push_back(host.attrs.name);
   }

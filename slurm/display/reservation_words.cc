@@ -12,7 +12,7 @@ std::string reserved_state(const std::string& state, const Host& host, const Fac
   const auto found = facts.reserved.find(host.attrs.name);
   if (found == facts.reserved.end()) return state;
   if (found->second.maintenance) {
-    const std::string plain = state.substr(0, state.find_first_of("*@^+"));
+    const std::string plain = state.substr(0, state.find_first_of("*@^+~#!%"));
     return plain == "idle" ? "maint" : plain + "$";
   }
   if (state == "idle" && found->second.reservation.empty()) return in_short ? "plnd" : "planned";

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/packed_step.h"
@@ -156,8 +157,7 @@ absl::Status estimate_nodes(cli::Session& session, std::vector<Job>* jobs) {
   if (std::none_of(jobs->begin(), jobs->end(), may_need_more)) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto queues,
                    session.read<std::vector<Queue>>("cannot list queues", client::queues));
-  ASSIGN_OR_RETURN(const auto hosts,
-                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(session));
   const Facts facts;
   std::map<std::string, uint32_t> most_cpus;  // of one host, by queue
   for (const HostRow& row : rows_of(queues, hosts, facts))

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "libxce/codes/coded_status.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/codes/worker.h"
@@ -120,7 +121,8 @@ std::string reason_word(const Job& job) {
     case Why::kBegin: return "BeginTime";
     case Why::kDependency: return "Dependency";
     case Why::kNeverDependency: return "DependencyNeverSatisfied";
-    case Why::kResources: return "Resources";
+    case Why::kResources:  // which includes hosts that a pool is starting
+      return job.reason.is(code::kWaitingForPoolRetry) ? "ReqNodeNotAvail" : "Resources";
     case Why::kPriority: return "Priority";
     case Why::kArrayLimit: return "JobArrayTaskLimit";
     case Why::kQueueStopped:

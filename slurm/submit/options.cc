@@ -194,7 +194,7 @@ constexpr Row kBindingRows[] = {
       "remove the option; XCE does not change CPU frequencies",
       "high,performance,ondemand,schedutil"}},
     {kAll,
-     {"power", 0, kNeeded, kRefused, "POWER", "remove the option; XCE does not manage power"}},
+     {"power", 0, kNeeded, kRefused, "POWER", "remove the option; XCE does not cap power"}},
     {kAll, {"network", 0, kNeeded, kWarned, "NETWORK", "XCE does not configure the network"}},
     {kAll,
      {"profile", 0, kNeeded, kWarned, "PROFILE",

@@ -23,6 +23,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/resource_limits.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
@@ -154,7 +155,7 @@ bool needs_newer_cluster(const absl::Status& status) {
 // Slurm's message for a job that its queue can never run, which names what the queue lacks.
 std::string shortage_words(cli::Session& session, const JobSpec& job, const std::string& usual) {
   const auto queues = session.read<std::vector<Queue>>("cannot list queues", client::queues);
-  const auto hosts = session.read<std::vector<Host>>("cannot list hosts", client::hosts);
+  const auto hosts = cli::read_possible_hosts(session);
   if (!queues.ok() || !hosts.ok()) return usual;
   const std::set<std::string> kinds = kinds_of_gres(*hosts);
   for (const std::vector<Gres>& list : {job.gres.get(), job.options->task_gres})
@@ -270,8 +271,7 @@ Surroundings surroundings() {
 absl::Status add_cluster(const Given& given, Surroundings* around) {
   if (!needs_hosts(given)) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto session, connect(kPatientMs));
-  ASSIGN_OR_RETURN(around->hosts,
-                   session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(around->hosts, cli::read_possible_hosts(*session));
   ASSIGN_OR_RETURN(around->queues,
                    session->read<std::vector<Queue>>("cannot list queues", client::queues));
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include "cli/commands/admin/host_details.h"
 #include "cli/commands/admin/host_maintenance.h"
 #include "cli/commands/setup/host_notice.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/base/host_port.h"
@@ -24,19 +25,48 @@ std::string role_word(const std::string& role) {
   return role == "leader" ? "primary" : role == "follower" ? "standby" : role;
 }
 
-absl::StatusOr<int> show_host_limits(const Context& context) {
-  return show_list<Host>(
-      context, "hosts", client::hosts,
-      {{"HOST", Align::kLeft, 40}, {"MEMORY"}, {"PROCESSES"}, {"CPUS"}, {"GPUS"}, {"TMP"}},
-      [](const Host& host) -> std::vector<Cell> {
-        const auto method = [](const std::string& name) -> std::string {
-          return name.empty() ? "unknown" : name;
-        };
-        const Enforcement& enforces = host.attrs.enforces;
-        return {host.attrs.name,       method(enforces.memory), method(enforces.processes),
-                method(enforces.cpus), method(enforces.gpus),   method(enforces.tmp)};
-      },
-      "no host has joined yet; start the worker (xcecd) on a machine");
+Table host_limits_table(const std::vector<Host>& hosts) {
+  Table table({{"HOST", Align::kLeft, 40}, {"MEMORY"}, {"PROCESSES"}, {"CPUS"}, {"GPUS"}, {"TMP"}});
+  const auto method = [](const std::string& name) { return name.empty() ? "unknown" : name; };
+  for (const Host& host : hosts) {
+    const Enforcement& enforces = host.attrs.enforces;
+    table.add_row({host.attrs.name, method(enforces.memory), method(enforces.processes),
+                   method(enforces.cpus), method(enforces.gpus), method(enforces.tmp)});
+  }
+  return table;
+}
+
+// The column POOL appears only if a host has one.
+Table hosts_table(const std::vector<Host>& hosts) {
+  constexpr int kPoolColumn = 2;
+  const bool with_pools = std::any_of(
+      hosts.begin(), hosts.end(), [](const Host& host) { return !host.instance_of_pool.empty(); });
+  std::vector<Column> columns = {{"HOST", Align::kLeft, 40},
+                                 {"STATE"},
+                                 {"CPUS", Align::kRight},
+                                 {"MEMORY", Align::kRight},
+                                 {"GRES"},
+                                 {"FEATURES", Align::kLeft, 30, 2},
+                                 {"LOCATION", Align::kLeft, 0, 3},
+                                 {"JOBS", Align::kRight, 0, 1},
+                                 {"REASON"}};
+  if (with_pools) columns.insert(columns.begin() + kPoolColumn, Column{"POOL"});
+  Table table(std::move(columns));
+  for (const Host& host : hosts) {
+    std::vector<Cell> row = {
+        host.attrs.name,
+        Cell(host_state_word(host), colour_of(host)),
+        absl::StrCat(host.used_cpus, "/", host.attrs.cpus),
+        absl::StrCat(memory_words(host.used_memory_mb), "/", memory_words(host.attrs.memory_mb)),
+        host.attrs.gres.empty() ? "-" : gres_use_words(host),
+        absl::StrJoin(host.attrs.features, ","),
+        host.location,
+        absl::StrCat(host.running_jobs),
+        host_reason_words(host)};
+    if (with_pools) row.insert(row.begin() + kPoolColumn, host.instance_of_pool->pool);
+    table.add_row(std::move(row));
+  }
+  return table;
 }
 
 struct HostListOptions {
@@ -44,31 +74,22 @@ struct HostListOptions {
 };
 
 absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& options) {
-  if (options.limits) return show_host_limits(context);
-  return show_list<Host>(
-      context, "hosts", client::hosts,
-      {{"HOST", Align::kLeft, 40},
-       {"STATE"},
-       {"CPUS", Align::kRight},
-       {"MEMORY", Align::kRight},
-       {"GRES"},
-       {"FEATURES", Align::kLeft, 30, 2},
-       {"LOCATION", Align::kLeft, 0, 3},
-       {"JOBS", Align::kRight, 0, 1},
-       {"REASON"}},
-      [](const Host& host) -> std::vector<Cell> {
-        return {host.attrs.name,
-                Cell(host_state_word(host), colour_of(host)),
-                absl::StrCat(host.used_cpus, "/", host.attrs.cpus),
-                absl::StrCat(memory_words(host.used_memory_mb), "/",
-                             memory_words(host.attrs.memory_mb)),
-                host.attrs.gres.empty() ? "-" : gres_use_words(host),
-                absl::StrJoin(host.attrs.features, ","),
-                host.location,
-                absl::StrCat(host.running_jobs),
-                host_reason_words(host)};
-      },
-      "no host has joined yet; start the worker (xcecd) on a machine");
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const auto hosts,
+                   session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+  if (context.json) {
+    Json list = Json::array();
+    for (const Host& host : hosts) list.push_back(json_of(host));
+    print_json(Json{{"hosts", list}});
+    return kOk;
+  }
+  const Table table = options.limits ? host_limits_table(hosts) : hosts_table(hosts);
+  print(table.render(terminal_width(), use_colour()));
+  if (!hosts.empty()) return kOk;
+  complain(read_possible_hosts(*session).value_or(hosts).empty()
+               ? "no host has joined yet; start the worker (xcecd) on a machine"
+               : "no host is running; the pools start hosts on demand: see 'xce pools'");
+  return kOk;
 }
 
 struct HostOptions {

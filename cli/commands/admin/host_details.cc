@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands/admin/device_words.h"
 #include "cli/commands/jobs/job_table.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/codes/cli.h"
@@ -45,8 +46,14 @@ std::string host_sheet(const Host& host, int64_t now_ms) {
   };
   Sheet sheet(paint("Host " + printable(attrs.name), Colour::kBold, use_colour()));
   sheet.line("State", paint(host_state_word(host), colour_of(host), use_colour()));
-  sheet.line("Since", at(host.unreachable_ms));
-  sheet.line("Reason", printable(host.drain_reason.text()));
+  const Instance& instance = host.instance_of_pool;
+  if (!host.is_changing_power()) sheet.line("Since", at(host.unreachable_ms));
+  sheet.line("Reason",
+             printable((instance.stopping() ? instance.reason : host.drain_reason).text()));
+  sheet.line("Pool", printable(instance.pool) +
+                         (instance.draining() ? ", which stops it once its jobs have ended" : ""));
+  sheet.line("Provider ID", printable(instance.provider_id));
+  sheet.line("Requested", at(instance.requested_ms));
   if (host.drained_ms != 0) sheet.line("Drained", at(host.drained_ms) + " " + drain_author(host));
   sheet.line("Reboot", printable(reboot_words(host)));
   if (host.drain_reason != attrs.fault) sheet.line("Fault", printable(attrs.fault));
@@ -67,11 +74,8 @@ std::string host_sheet(const Host& host, int64_t now_ms) {
 
 }  // namespace
 
-const char* host_state_word(const Host& host) {
-  return host.reboot->issued() ? "REBOOTING" : name_of(host.state);
-}
-
 std::string host_reason_words(const Host& host) {
+  if (host.instance_of_pool->stopping()) return host.instance_of_pool->reason.text();
   std::string text = host.drain_reason.text();
   if (host.drained_ms != 0)
     absl::StrAppend(&text, text.empty() ? "(" : " (", drain_author(host), ", ",
@@ -84,12 +88,14 @@ std::string host_reason_words(const Host& host) {
 
 absl::StatusOr<int> show_host(const Context& context, const std::string& name) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const auto hosts,
-                   session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(const auto hosts, read_possible_hosts(*session));
   const auto host = std::find_if(hosts.begin(), hosts.end(),
                                  [&name](const Host& one) { return one.attrs.name == name; });
   if (host == hosts.end())
     return coded_status(absl::StatusCode::kNotFound, code::kShownHostNotFound(printable(name)));
+  if (is_unstarted(*host))
+    return absl::NotFoundError(absl::StrCat("host ", name, " is off; pool ",
+                                            host->instance_of_pool->pool, " starts it on demand"));
   if (context.json) {
     print_json(json_of(*host));
     return kOk;

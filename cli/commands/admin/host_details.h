@@ -12,8 +12,6 @@ namespace xce::cli {
 // Prints the host and a table of its jobs, or the host's JSON object. NotFound: no such host.
 absl::StatusOr<int> show_host(const Context& context, const std::string& name);
 
-// The name of the host's state, or "REBOOTING".
-const char* host_state_word(const Host& host);
 // Why the host is out of service, on whose order and since when, and its planned reboot.
 std::string host_reason_words(const Host& host);
 

@@ -22,8 +22,9 @@ struct DrainProgress {
 // `host` is null if it no longer exists.
 DrainProgress drain_progress(const Host* host) {
   if (host == nullptr) return {DrainProgress::kEmpty, "was removed from the cluster"};
+  if (host->instance_of_pool->stopping()) return {DrainProgress::kEmpty, "is stopping"};
   if (!host->drained) return {DrainProgress::kAbandoned, "was returned to service"};
-  const bool lost = host->state >= HostState::kUnreachable;
+  const bool lost = host->state >= HostState::kUnreachable && !host->is_changing_power();
   if (const uint32_t jobs = host->running_jobs; jobs != 0)
     return {DrainProgress::kBusy, absl::StrCat(lost ? "is not responding and " : "", "has ", jobs,
                                                jobs == 1 ? " job" : " jobs", "; waiting")};

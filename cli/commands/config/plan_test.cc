@@ -51,6 +51,19 @@ TEST(ConfigPlan, RemovesRecordsOnlyWhenPruning) {
             "f: the cluster would have no default queue; give one queue default = true");
 }
 
+TEST(ConfigPlan, ComparesOnlyTheSettingsOfAPool) {
+  const std::string pool = "[pools.p]\nprovider = 'ec2'\ncpus = 2\nmax = 3\n";
+  Configuration cluster = cluster_with(pool + "settings = { b = '2', a = '1' }\nprice = 2\n");
+  cluster.pools[0].status.hosts = 2;
+  EXPECT_EQ(plan_for(cluster, pool + "price = 2.0\nsettings.a = '1'\nsettings.b = '3'\n"),
+            " [pools.p]\n-settings.b = \"2\"\n+settings.b = \"3\"\n");
+  EXPECT_EQ(plan_for(cluster, kDefaultQueue, /*prune=*/true).find("-[pools.p]\n"), 0);
+  EXPECT_EQ(plan_for(cluster, "[pools.p]\nprovider = 'ec2'\ncpus = 2\n"),
+            "f:1: pool p needs the key max");
+  EXPECT_EQ(plan_for(cluster, pool + "min = 4\n"),
+            "f:1: pool p: the pool's minimum must be at most 3");
+}
+
 TEST(ConfigPlan, MovesDefaults) {
   const Configuration cluster = cluster_with("[accounts.x]\n[accounts.x.users.u]\ndefault=true\n");
   EXPECT_EQ(plan_for(cluster, "[queues.b]\ndefault = true\n"),

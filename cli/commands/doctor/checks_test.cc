@@ -169,6 +169,24 @@ TEST(Doctor, FindsClusterFaults) {
   expect_finding("isolation", kWarn, "GPUs", enforcing({"cgroup", "", "cpuset", "environment"}));
 }
 
+TEST(Doctor, AcceptsThatPoolsStartAndStopHosts) {
+  Site site = healthy_site();
+  site.cluster.pools = {Pool{"gpu"}};
+  site.cluster.hosts.clear();
+  EXPECT_TRUE(complaints(site).empty());
+  for (const InstancePhase phase :
+       {InstancePhase::kStarting, InstancePhase::kDraining, InstancePhase::kStopping}) {
+    Host host = phase == InstancePhase::kDraining ? healthy_site().cluster.hosts[0] : Host();
+    host.instance_of_pool = Instance{phase, "gpu", "key"};
+    host.state = host.is_changing_power() ? HostState::kGone : HostState::kDrained;
+    site.cluster.hosts.push_back(host);
+  }
+  for (const Finding& finding : complaints(site)) ADD_FAILURE() << finding.message;
+  expect_finding("pools", kFail, "pool gpu: no capacity", [](auto&, auto& c) {
+    c.pools.emplace_back(Pool{"gpu"}).status.error = "no capacity";
+  });
+}
+
 TEST(Doctor, DoesNotJudgeALoginHostAsAWorker) {
   Site site = healthy_site();
   site.machine.units["xce-worker"] = {{"ActiveState", "inactive"}, {"UnitFileState", "disabled"}};

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
 
 #include "absl/strings/match.h"
@@ -15,13 +16,14 @@ using absl::StrCat;
 
 constexpr size_t kMaxNamedHosts = 5;
 
-// "a, b, c, d, e and 7 more", or "" if no host matches.
+// "a, b, c, d, e and 7 more", or "" if no host matches. Skips starting and stopping hosts.
 std::string hosts_where(const ClusterFacts& cluster,
                         const std::function<bool(const Host&)>& matches) {
   std::vector<std::string> names;
   size_t count = 0;
   for (const Host& host : cluster.hosts)
-    if (matches(host) && ++count <= kMaxNamedHosts) names.push_back(host.attrs.name);
+    if (!host.is_changing_power() && matches(host) && ++count <= kMaxNamedHosts)
+      names.push_back(host.attrs.name);
   return StrCat(absl::StrJoin(names, ", "),
                 count > names.size() ? StrCat(" and ", count - names.size(), " more") : "");
 }
@@ -75,7 +77,7 @@ void check_scheduler(const ClusterStatus& status, Check check) {
 }
 
 void check_hosts(const ClusterFacts& cluster, Check check) {
-  if (cluster.hosts.empty())
+  if (cluster.hosts.empty() && cluster.pools.empty())
     check.problem("the cluster has no hosts", "on a worker, run: xce join worker.xce");
   const std::string lost = hosts_where(cluster, [](const Host& host) {
     return host.state == HostState::kUnreachable || host.state == HostState::kGone;
@@ -85,18 +87,38 @@ void check_hosts(const ClusterFacts& cluster, Check check) {
                   "run 'xce doctor' on each of these hosts");
   const std::string drained = hosts_where(cluster, [](const Host& host) {
     const bool only_reboots = !host.drained && !host.reboot.empty() && !host.reboot->failed();
-    return host.state == HostState::kDrained && !only_reboots;
+    return host.state == HostState::kDrained && !only_reboots && !host.instance_of_pool->draining();
   });
   if (!drained.empty()) {
     check.warning(
         "drained hosts: " + drained,
         "see the reason with 'xce hosts'; return a host to service with 'xce undrain HOST'");
   }
-  check.otherwise_ok(StrCat(cluster.hosts.size(), " up"));
+  size_t up = 0;
+  std::map<std::string, size_t> changing;  // by "starting in pool gpu"
+  for (const Host& host : cluster.hosts) {
+    const Instance& instance = host.instance_of_pool;
+    ++(instance.empty() || instance.running()
+           ? up
+           : changing[StrCat(name_of(instance.phase), " in pool ", instance.pool)]);
+  }
+  std::string summary = StrCat(up, " up");
+  for (const auto& [what, count] : changing) absl::StrAppend(&summary, ", ", count, " ", what);
+  check.otherwise_ok(summary);
+}
+
+void check_pools(const ClusterFacts& cluster, Check check) {
+  if (cluster.pools.empty()) return;
+  for (const Pool& pool : cluster.pools) {
+    if (pool.status.error.empty()) continue;
+    check.problem(StrCat("pool ", pool.name, ": ", pool.status.error.text()),
+                  StrCat("see 'xce pool show ", pool.name, "' and the active scheduler's log"));
+  }
+  check.otherwise_ok("no pool has an error");
 }
 
 void check_isolation(const ClusterFacts& cluster, Check check) {
-  if (cluster.hosts.empty()) return;
+  if (hosts_where(cluster, [](const Host&) { return true; }).empty()) return;
   const std::string old =
       hosts_where(cluster, [](const Host& host) { return host.attrs.enforces.empty(); });
   if (!old.empty()) {
@@ -132,7 +154,7 @@ void check_own_gpus(const ClusterFacts& cluster, const MachineFacts& machine, Ch
   std::string name = value_of(machine.settings, "worker.name");
   if (name.empty()) name = machine.host_name;
   for (const Host& host : cluster.hosts) {
-    if (host.attrs.name != name) continue;
+    if (host.attrs.name != name || host.is_changing_power()) continue;
     if (!offers_gpus(host)) {
       check.warning("this machine has GPUs, but its worker does not offer them to jobs",
                     "systemctl restart xce-worker");
@@ -154,6 +176,7 @@ std::vector<Finding> check_cluster(const ClusterFacts& cluster, const MachineFac
   check_controllers(cluster.status, {"controllers", &findings});
   check_scheduler(cluster.status, {"scheduler", &findings});
   check_hosts(cluster, {"hosts", &findings});
+  check_pools(cluster, {"pools", &findings});
   check_isolation(cluster, {"isolation", &findings});
   check_own_gpus(cluster, machine, {"gpus", &findings});
   return findings;

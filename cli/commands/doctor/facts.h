@@ -55,6 +55,7 @@ struct ClusterFacts {
   std::string error;  // why the status and the hosts could not be read
   ClusterStatus status;
   std::vector<Host> hosts;
+  std::vector<Pool> pools;
 };
 
 }  // namespace xce::doctor

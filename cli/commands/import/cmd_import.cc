@@ -1,6 +1,7 @@
 // xce import: the queues, licences and accounts of a Slurm cluster.
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -77,6 +78,20 @@ void show(const Context& context, const SlurmImport& import) {
   }
 }
 
+// A repeated import keeps the settings that slurm.conf cannot have.
+void keep_own_pool_settings(const std::vector<Policy>& stored, Policy* imported) {
+  if (imported->kind != PolicyKind::kPool) return;
+  Pool pool = imported->pool;
+  for (const Policy& old : stored) {
+    if (old.pool->name != pool.name) continue;
+    pool.price_micros = old.pool->price_micros;
+    pool.min_hosts = std::min(old.pool->min_hosts, pool.max_hosts);
+    pool.list_delay_s = old.pool->list_delay_s;
+    if (pool.memory_mb == 0) pool.memory_mb = old.pool->memory_mb;
+  }
+  imported->pool = std::move(pool);
+}
+
 absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   std::set<std::string> queues, policies;
@@ -88,7 +103,9 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   for (const Policy& policy : all_policies) policies.insert(key_of(policy));
   absl::Status last;
   size_t done = 0;
-  for (const SlurmImport::Change& change : import.changes(queues, policies)) {
+  for (SlurmImport::Change& change : import.changes(queues, policies)) {
+    if (auto* const control = std::get_if<PolicyControl>(&change.op))
+      keep_own_pool_settings(all_policies, &control->policy);
     const absl::Status status = session->write("cannot import " + change.name, change.op).status();
     if (status.ok()) {
       ++done;
@@ -176,7 +193,8 @@ void register_import(Registry* registry) {
   app->add_flag("--accept-wider", options.accept_wider,
                 "drop restrictions that XCE cannot enforce (by default, the affected queue, "
                 "account or QOS refuses all jobs)");
-  app->add_flag("--apply", options.apply, "create the queues, licenses and accounts (root only)");
+  app->add_flag("--apply", options.apply,
+                "create the queues, licenses, accounts and pools (root only)");
 }
 
 }  // namespace xce::cli

@@ -40,10 +40,11 @@ constexpr Global kMissingGlobals[] = {
     {"EpilogSlurmctld", "watch the event stream at /api/v1/events instead"},
     {"MailProg", "XCE uses sendmail; set its path with xce_scheduler --sendmail"},
     {"PrologSlurmctld", "watch the event stream at /api/v1/events instead"},
-    {"ResumeProgram", "XCE does not power hosts on or off"},
+    {"ResumeRate", "a pool does not limit how many hosts it starts per minute"},
     {"SrunEpilog", "use srun --epilog"},
     {"SrunProlog", "use srun --prolog"},
-    {"SuspendProgram", "XCE does not power hosts on or off"},
+    {"SuspendExcStates", "a pool keeps a host running only if you drain it"},
+    {"SuspendRate", "a pool does not limit how many hosts it stops per minute"},
     {"TaskEpilog", "use srun --task-epilog"},
     {"TaskProlog", "use srun --task-prolog"},
 };
@@ -62,13 +63,6 @@ std::string text_of(const std::vector<Setting>& settings) {
   return absl::StrJoin(settings, " ", [](std::string* out, const Setting& one) {
     absl::StrAppend(out, one.key, one.value.empty() ? "" : "=", one.value);
   });
-}
-
-std::string value_of(const std::vector<Setting>& settings, std::string_view key) {
-  std::string value;
-  for (const Setting& setting : settings)
-    if (same_word(setting.key, key)) value = setting.value;
-  return value;
 }
 
 constexpr int kMaxIncludeDepth = 16;
@@ -129,6 +123,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
     report_.where = partition.where;
     take_partition(partition.own, partition.defaults);
   }
+  power_.finish([this](const std::string& list) { return without_node_sets(list); });
   report_.where = files.conf;
   if (!queues_.empty() && queues_.count(kFirstQueue) == 0)
     report_.add(replaces_default_queue() ? kMade : kByHand, "",
@@ -214,6 +209,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
                     [&](const Setting& later) { return same_word(later.key, setting.key); }) ||
         (same_word(setting.key, "RootOnly") && same_word(setting.value, "NO")))
       continue;
+    if (power_.take_of_partition(name, setting)) continue;
     if (same_word(setting.key, "Nodes")) setting.value = without_node_sets(setting.value);
     if (from_slurm && names_accounts_or_qos(setting.key)) absl::AsciiStrToLower(&setting.value);
     absl::Status taken = take_setting(setting, &queue);
@@ -226,6 +222,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     }
     if (!taken.ok()) closed = report_.refused(setting, taken, "queue " + name) || closed;
   }
+  power_.take_partition(name, queue.queue.hosts);
   // Slurm ignores a Deny list beside an Allow list.
   if (from_slurm && !queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
   if (from_slurm && !queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
@@ -271,6 +268,7 @@ void SlurmImport::take_nodes(Settings settings) {
     return;
   }
   settings.insert(settings.begin(), node_defaults_.begin(), node_defaults_.end());
+  power_.take_nodes(name, settings);
   std::string features = value_of(settings, "Feature");
   if (features.empty()) features = value_of(settings, "Features");
   for (const std::string& feature : split_commas(features))
@@ -294,7 +292,7 @@ void SlurmImport::take_nodes(Settings settings) {
 
 void SlurmImport::take_global(const Setting& setting) {
   const std::string text = text_of({setting});
-  if (priorities_.take(setting)) return;
+  if (priorities_.take(setting) || power_.take_global(setting)) return;
   if (same_word(setting.key, "Licenses")) return take_licenses(setting.value);
   if (same_word(setting.key, "TopologyPlugin")) {
     has_topology_plugin_ = !absl::EndsWith(setting.value, "/none") &&
@@ -394,6 +392,12 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
   }
   for (const Policy& policy : licenses_) put(policy);
   if (!topology_.topology.empty()) put(topology_);
+  for (const Pool& pool : power_.pools()) {
+    Policy policy;
+    policy.kind = PolicyKind::kPool;
+    policy.pool = pool;
+    put(policy);
+  }
   for (const Policy& policy : accounts_.associations()) put(policy);
   return out;
 }

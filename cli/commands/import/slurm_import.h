@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "cli/commands/import/account_import.h"
 #include "cli/commands/import/import_report.h"
+#include "cli/commands/import/power_import.h"
 #include "cli/commands/import/priority_import.h"
 #include "cli/commands/topology/imported_topology.h"
 #include "frontend/text/slurm_settings.h"
@@ -74,6 +75,7 @@ class SlurmImport {
   ImportReport report_;
   AccountImport accounts_{&report_};
   PriorityImport priorities_{&report_};
+  PowerImport power_{&report_};
   std::string directory_, cluster_name_;  // for the paths of Include lines
   size_t files_read_ = 0;
   Settings partition_defaults_, node_defaults_;  // of lines with the name DEFAULT

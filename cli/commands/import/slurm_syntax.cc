@@ -114,6 +114,13 @@ std::vector<Setting> dump_settings(const std::string& line) {
   return settings;
 }
 
+std::string value_of(const std::vector<Setting>& settings, std::string_view key) {
+  std::string value;
+  for (const Setting& setting : settings)
+    if (same_word(setting.key, key)) value = setting.value;
+  return value;
+}
+
 std::vector<std::string> split_host_list(const std::string& list) {
   std::vector<std::string> parts(1);
   bool bracket = false;

@@ -28,6 +28,9 @@ std::vector<Setting> conf_settings(const std::string& line);
 // the line has another form.
 std::vector<Setting> dump_settings(const std::string& line);
 
+// The last value of that key, or "".
+std::string value_of(const std::vector<Setting>& settings, std::string_view key);
+
 // Splits "a,n[1,3]" at the commas outside brackets.
 std::vector<std::string> split_host_list(const std::string& list);
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
+#include "frontend/text/labels.h"
 #include "frontend/text/words.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
@@ -83,8 +84,13 @@ uint64_t gpus_of(const std::vector<Gres>& all) {
 std::string host_lines(const std::vector<Host>& hosts) {
   Use cpus, memory, gpus;
   std::map<HostState, std::vector<std::string>> names;
+  std::map<std::string, std::vector<std::string>> changing;  // by "STARTING in pool gpu"
   for (const Host& host : hosts) {
-    names[host.state].push_back(host.attrs.name);
+    if (host.is_changing_power())
+      changing[absl::StrCat(host_state_word(host), " in pool ", host.instance_of_pool->pool)]
+          .push_back(host.attrs.name);
+    else
+      names[host.state].push_back(host.attrs.name);
     if (host.state >= HostState::kUnreachable) continue;
     cpus = {cpus.used + host.used_cpus, cpus.all + host.attrs.cpus};
     memory = {memory.used + host.used_memory_mb, memory.all + host.attrs.memory_mb};
@@ -94,6 +100,8 @@ std::string host_lines(const std::vector<Host>& hosts) {
   names.erase(HostState::kUp);
   for (const auto& [state, those] : names)
     absl::StrAppend(&states, "; ", name_of(state), ": ", fold(those));
+  for (const auto& [state, those] : changing)
+    absl::StrAppend(&states, "; ", state, ": ", fold(those));
   const auto plain = [](uint64_t n) { return absl::StrCat(n); };
   return line(states, names.empty() ? Colour::kNone : Colour::kYellow) + cpus.bar("CPUs", plain) +
          memory.bar("Memory", memory_words) + gpus.bar("GPUs", plain);

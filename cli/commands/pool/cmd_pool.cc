@@ -13,7 +13,7 @@
 #include "frontend/text/words.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/pools.h"
-#include "libxce/configuration/pool_rules.h"
+#include "libxce/json/pools.h"
 
 namespace xce::cli {
 namespace {
@@ -38,18 +38,16 @@ absl::StatusOr<int> show_pools(const Context& context, const std::string& name) 
   ASSIGN_OR_RETURN(const auto hosts,
                    session->read<std::vector<Host>>("cannot list hosts", client::hosts));
   ASSIGN_OR_RETURN(const int64_t now_ms, session->now_ms());
-  std::vector<Pool> pools;
-  Json list = Json::array();
-  for (Policy& policy : policies) {
-    if (policy.kind != PolicyKind::kPool || (!name.empty() && policy.pool->name != name)) continue;
-    Pool& pool = pools.emplace_back(policy.pool.get());
-    pool.status = status_at(pool, now_ms);
-    policy.pool = pool;
-    list.push_back(json_of(policy));
-  }
+  const auto is_other = [&name](const Policy& policy) {
+    return policy.kind != PolicyKind::kPool || (!name.empty() && policy.pool->name != name);
+  };
+  policies.erase(std::remove_if(policies.begin(), policies.end(), is_other), policies.end());
+  std::vector<Pool> pools(policies.size());
+  std::transform(policies.begin(), policies.end(), pools.begin(),
+                 [](const Policy& policy) { return policy.pool.get(); });
   if (name.empty()) {
     if (context.json) {
-      print_json(Json{{"pools", list}});
+      print_json(Json{{"pools", pools_json(policies, hosts, now_ms)}});
     } else {
       print(pools_table(pools, hosts, now_ms).render(terminal_width(), use_colour()));
       if (pools.empty()) complain("there are no pools; see 'xce pool add --help'");
@@ -57,8 +55,8 @@ absl::StatusOr<int> show_pools(const Context& context, const std::string& name) 
   } else if (pools.empty()) {
     return no_such_pool(name);
   } else if (context.json) {
-    const PoolHosts found = hosts_of_pool(pools[0], hosts);
-    print_json(Json{{"pool", list[0]},
+    const PoolHostLists found = hosts_of_pool(pools[0], hosts);
+    print_json(Json{{"pool", pools_json(policies, hosts, now_ms)[0]},
                     {"hosts", hosts_json(found.members)},
                     {"outsiders", hosts_json(found.outsiders)}});
   } else {

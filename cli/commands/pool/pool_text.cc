@@ -139,10 +139,10 @@ std::string outsiders_hint(const Pool& pool, const std::vector<const Host*>& out
 
 }  // namespace
 
-PoolHosts hosts_of_pool(const Pool& pool, const std::vector<Host>& hosts) {
+PoolHostLists hosts_of_pool(const Pool& pool, const std::vector<Host>& hosts) {
   const std::vector<std::string> list = host_names_of(pool);
   const std::set<std::string> names(list.begin(), list.end());
-  PoolHosts found;
+  PoolHostLists found;
   for (const Host& host : hosts) {
     if (host.instance_of_pool->pool == pool.name) found.members.push_back(&host);
     if (host.instance_of_pool.empty() && names.count(host.attrs.name) != 0)
@@ -183,7 +183,7 @@ Table pools_table(const std::vector<Pool>& pools, const std::vector<Host>& hosts
 
 std::string pool_details(const Pool& pool, const std::vector<Host>& hosts, int64_t now_ms,
                          size_t width, bool colour) {
-  const PoolHosts found = hosts_of_pool(pool, hosts);
+  const PoolHostLists found = hosts_of_pool(pool, hosts);
   std::string text = pool_sheet(pool, count_phases(found.members), now_ms, colour);
   if (!found.members.empty())
     text += "\n" + instances_table(pool, found.members, now_ms).render(width, colour);

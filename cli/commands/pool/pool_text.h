@@ -12,11 +12,11 @@
 namespace xce::cli {
 
 // Both lists are in natural order, and point into the cluster's hosts.
-struct PoolHosts {
+struct PoolHostLists {
   std::vector<const Host*> members;
   std::vector<const Host*> outsiders;  // have one of its names, but belong to no pool
 };
-PoolHosts hosts_of_pool(const Pool& pool, const std::vector<Host>& hosts);
+PoolHostLists hosts_of_pool(const Pool& pool, const std::vector<Host>& hosts);
 
 Table pools_table(const std::vector<Pool>& pools, const std::vector<Host>& hosts, int64_t now_ms);
 

@@ -34,7 +34,7 @@ Racks racks_of(std::vector<Host> hosts, const Topology& stored) {
   std::set<std::string> joined;
   for (const Host& host : hosts) {
     RackHosts& rack = racks[host.location];
-    rack.joined.push_back(host.attrs.name);
+    (host.instance_of_pool->starting() ? rack.not_joined : rack.joined).push_back(host.attrs.name);
     rack.up += host.state == HostState::kUp ? 1 : 0;
     rack.idle += host.state == HostState::kUp && host.running_jobs == 0 ? 1 : 0;
     joined.insert(host.attrs.name);
