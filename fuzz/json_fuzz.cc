@@ -1,6 +1,7 @@
 // Requests in JSON, as REST and xcecli_json take them: read, or refused with words.
 #include "fuzz/fuzz.h"
 #include "libxce/json/json.h"
+#include "libxce/json/pools.h"
 
 namespace {
 
@@ -32,6 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   expect_words(request, read_queue_control);
   expect_words(request, read_limit_control);
   expect_words(request, read_policy_control);
+  expect_words(request, read_pool_control);
   expect_words(request, read_id);
   expect_words(request, read_user);
   expect_words(request, read_nothing);

@@ -36,6 +36,7 @@ var sampleBodies = map[string]string{
 	"parse-submission": `{"script": "#!/bin/sh\n#XCE -c 2", "options": {"memory": "1G"}}`,
 	"put-accounts":     `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
 	"put-topology":       `{"racks": [{"location": "r1", "hosts": "n[1-2]"}]}`,
+	"put-pool": `{"provider": "ec2", "cpus": 8}`, "change-pool": `{"max_hosts": 0}`,
 	"create-reservation": `{"name": "r", "all_hosts": true}`, "change-reservation": `{"repeat": "daily"}`,
 }
 

@@ -167,6 +167,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerQueues(api)
 	s.registerReservations(api)
 	s.registerTopology(api)
+	s.registerPools(api)
 	s.registerLimits(api)
 	s.registerPolicies(api)
 	s.registerReport(api)

@@ -47,6 +47,7 @@ type fake struct {
 	chunk      object // of output
 	hosts      []model.Host
 	queues     []object
+	pool       object // of the one pool, "h"
 	persons    []*model.Person // who asked
 	keys       []string        // of writes
 }
@@ -79,7 +80,7 @@ func blank(schema *huma.Schema) any {
 		}
 		return out
 	}
-	return map[string]any{huma.TypeArray: []any{}, huma.TypeString: "", huma.TypeInteger: 1, huma.TypeBoolean: false}[schema.Type]
+	return map[string]any{huma.TypeArray: []any{}, huma.TypeString: "", huma.TypeInteger: 1, huma.TypeNumber: 0.5, huma.TypeBoolean: false}[schema.Type]
 }
 
 // whole gives a value as libxce would: with every member that its schema requires, and null where it has nothing.
@@ -167,6 +168,8 @@ func (f *fake) answer(operation string, request any) (any, error) {
 	case "policylist":
 		return object{"policies": []any{whole("Association", object{"kind": "association", "account": "lab"}),
 			whole("License", object{"kind": "license", "name": "matlab", "total": 2})}}, nil
+	case "poollist":
+		return object{"pools": []any{whole("Pool", object{"name": "h"}, f.pool)}}, nil
 	case "report":
 		return fakeReport(request.(*reportInput)), nil
 	case "userlist":

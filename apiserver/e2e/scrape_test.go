@@ -92,6 +92,7 @@ func TestTheManualsScrapeConfigurationFeedsTheDashboards(t *testing.T) {
 	c.metrics = []string{freeAddress(t), freeAddress(t), freeAddress(t)}
 	prometheus := startCentralPrometheus(c)
 	c.startAll()
+	c.definePool("lab", idlePool)
 	c.startScheduler("s1")
 	worker := c.start("worker", "worker/xcecd", "--peers", c.masters, "--name", "host1", "--data-dir",
 		filepath.Join(c.dir, "worker"), "--jobs-as-root", "--cpus", "4", "--memory-mb", "1024",

@@ -57,6 +57,7 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 			UsedCPUs float64 `json:"used_cpus"`
 			Gres     map[string]float64
 			UsedGres map[string]float64 `json:"used_gres"`
+			Instance struct{ Phase string } `json:"instance_of_pool"`
 		}
 	}
 	var failed struct{ Total int }
@@ -79,6 +80,9 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 	s.noteElection(cluster)
 	statuses := make([]hostStatus, 0, len(workers.Hosts))
 	for _, host := range workers.Hosts {
+		if host.Instance.Phase == "starting" || host.Instance.Phase == "stopping" {
+			continue // its state is GONE, but that is not an outage
+		}
 		statuses = append(statuses, host.hostStatus)
 		if host.State != "UP" && host.State != "DRAINED" {
 			continue

@@ -64,3 +64,17 @@ func TestHostChangesAreBoundedAndSurviveARestart(t *testing.T) {
 	s.hosts.observe([]hostStatus{healthy}, noon)
 	require.Empty(t, s.HostChanges("flaky"), "a removed host is forgotten")
 }
+
+func TestAStartingOrStoppingHostHasNoOutage(t *testing.T) {
+	s := &Store{}
+	_, err := s.look(context.Background(), func(context.Context, string, any) (json.RawMessage, error) {
+		return json.RawMessage(`{"hosts": [
+			{"name": "new", "state": "GONE", "instance_of_pool": {"phase": "starting"}},
+			{"name": "old", "state": "GONE", "instance_of_pool": {"phase": "stopping"}},
+			{"name": "lost", "state": "GONE", "instance_of_pool": {"phase": "running"}}]}`), nil
+	}, noon)
+	require.NoError(t, err)
+	require.Empty(t, s.HostChanges("new"))
+	require.Empty(t, s.HostChanges("old"))
+	require.Len(t, s.HostChanges("lost"), 1)
+}

@@ -4,7 +4,7 @@ import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
 import { hostAddress } from "./parts.js";
 import { byRack } from "./racks.js";
-import { ago, count, gpusOf, memory, since, span } from "./words.js";
+import { ago, count, gpusOf, memory, powerOf, since, span } from "./words.js";
 
 const NAMED = 40; // so many hosts have room for their names
 const WAITS_MS = 10000,
@@ -62,11 +62,12 @@ export function showFigures(cluster, hosts) {
           (host) => gpusOf(host.used_gres),
         ),
       ),
-    figure("hosts up", up.length, hosts.length),
+    figure("hosts up", up.length, hosts.length - hosts.filter(powerOf).length),
   );
 }
 
-export const outageOf = (host) => ({ UNREACHABLE: "not responding", GONE: "down" })[host.state];
+export const outageOf = (host) =>
+  powerOf(host) ?? { UNREACHABLE: "not responding", GONE: "down" }[host.state];
 
 // A recorded change has no `reboot`, but a drain reason that describes it.
 function rebootOf(host) {
@@ -78,6 +79,7 @@ function rebootOf(host) {
 
 // What is wrong with a host; "": nothing.
 export function wrongWith(host) {
+  if (powerOf(host)) return "";
   return [
     outageOf(host),
     host.drained && `drained${host.drain_reason ? `: ${host.drain_reason}` : ""}`,
@@ -114,7 +116,7 @@ export function showHosts(hosts, chosen) {
   const words = (host) =>
     [
       host.name,
-      wrongWith(host),
+      powerOf(host) ?? wrongWith(host),
       `${host.used_cpus} of ${count(host.cpus, "CPU")}`,
       `${memory(host.used_memory_mb)} of ${memory(host.memory_mb)}`,
       gpusOf(host.gres) > 0 && `${gpusOf(host.used_gres)} of ${count(gpusOf(host.gres), "GPU")}`,
@@ -122,14 +124,11 @@ export function showHosts(hosts, chosen) {
     ]
       .filter(Boolean)
       .join(", ");
-  const kind = (host) =>
-    ["UNREACHABLE", "GONE"].includes(host.state)
-      ? "down"
-      : host.drained || (host.reboot && host.state === "DRAINED")
-        ? "drained"
-        : host.fault
-          ? "faulty"
-          : "up";
+  const kind = (host) => {
+    if (outageOf(host)) return powerOf(host) ? "changing" : "down";
+    if (host.drained || (host.reboot && host.state === "DRAINED")) return "drained";
+    return host.fault ? "faulty" : "up";
+  };
   show(
     byId("hosts"),
     byRack(hosts, (host) =>
@@ -147,7 +146,7 @@ export function showHosts(hosts, chosen) {
             style: { "--use": scarcest(host).share },
           },
           named && host.name,
-          named && make("small", {}, scarcest(host).text),
+          named && make("small", {}, powerOf(host) ?? scarcest(host).text),
         ),
       ),
     ),

@@ -16,6 +16,7 @@ import { byId, make, show } from "./dom.js";
 import { refreshHost } from "./host.js";
 import { refreshJob } from "./job.js";
 import { CHOICES, filterOf, nextPage, readJobs, showJobs } from "./jobs.js";
+import { refreshPools } from "./pools.js";
 import { refreshReport } from "./report.js";
 import { setWho } from "./rights.js";
 import { submit } from "./submit.js";
@@ -41,10 +42,11 @@ async function read() {
     byId("output-part").hidden = true;
     state.page = page;
   }
-  byId("one").hidden = !job && !array && !["usage", "report", "host"].includes(view);
+  byId("one").hidden = !job && !array && !["usage", "report", "host", "pools"].includes(view);
   byId("cluster").hidden = !byId("one").hidden;
   if (view === "usage") return refreshUsage(at.get("over"));
   if (view === "report") return refreshReport();
+  if (view === "pools") return refreshPools();
   if (view === "host") return refreshHost(at.get("host") || "");
   if (job) return refreshJob(Number(job));
   if (array) return refreshArray(Number(array));

@@ -4,7 +4,7 @@ import { hostActions, outageOf, wrongWith } from "./cluster.js";
 import { make } from "./dom.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
 import { isAdmin } from "./rights.js";
-import { ago, asks, gpusOf, LIVE, memory, story, when } from "./words.js";
+import { ago, asks, gpusOf, LIVE, memory, powerOf, story, when } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -80,6 +80,7 @@ export async function refreshHost(name) {
   const jobs = running.jobs.filter((/** @type {Resource} */ job) => !job.step_of);
   const enforced = Object.entries(one.enforces || {}).filter(([, how]) => how);
   const outage = outageOf(one);
+  const instance = one.instance_of_pool;
   document.title = `${name} – XCE`;
   showIn(
     "job",
@@ -90,12 +91,12 @@ export async function refreshHost(name) {
       make("small", {}, "host"),
       make(
         "span",
-        { class: `state ${wrongWith(one) ? "failed" : "done"}` },
+        { class: `state ${wrongWith(one) ? "failed" : outage ? "waiting" : "done"}` },
         outage || one.state.toLowerCase(),
       ),
     ),
-    make("p", { class: "story" }, wrongWith({ ...one, state: "UP" })),
-    isAdmin() && hostActions(one),
+    make("p", { class: "story" }, wrongWith({ ...one, state: "UP" }) || instance?.reason),
+    isAdmin() && !powerOf(one) && hostActions(one),
     resources(one),
     table(
       "GPUs",
@@ -149,6 +150,7 @@ export async function refreshHost(name) {
       ]),
     ),
     facts([
+      ["Pool", instance && make("a", { href: "?view=pools" }, instance.pool)],
       ["Location", one.location],
       ["Architecture", one.hardware?.architecture],
       ["NVLink domain", one.hardware?.nvlink_domain],

@@ -1,5 +1,6 @@
 // The map of hosts, divided into racks.
 import { make } from "./dom.js";
+import { powerOf } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -27,10 +28,11 @@ export function byRack(hosts, tile) {
 function heading(location, hosts) {
   const up = hosts.filter((host) => host.state === "UP");
   const idle = up.filter((host) => host.running_jobs === 0);
+  const all = hosts.length - hosts.filter(powerOf).length;
   return make(
     "li",
     { key: `rack ${location}`, class: "rack" },
     make("b", {}, location || "No location"),
-    make("small", {}, ` ${up.length} of ${hosts.length} up, ${idle.length} idle`),
+    make("small", {}, ` ${up.length} of ${all} up, ${idle.length} idle`),
   );
 }

@@ -29,6 +29,7 @@ type answer struct {
 	} `json:"start_waits"`
 	WaitBoundsS []float64 `json:"wait_bounds_s"`
 	Epoch       uint64    `json:"epoch"`
+	Pools       []pool    `json:"pools"`
 }
 
 type resources struct {
@@ -92,6 +93,7 @@ type use struct {
 type figures struct {
 	labels labels
 	waits  waits
+	pools  poolFigures
 }
 
 func (f *figures) update(sums *answer, now time.Time) []prometheus.Metric {
@@ -99,7 +101,7 @@ func (f *figures) update(sums *answer, now time.Time) []prometheus.Metric {
 	f.labels.assign(activity(sums, added), now)
 	f.waits.add(added, &f.labels)
 
-	metrics := []prometheus.Metric{}
+	metrics := append([]prometheus.Metric{}, f.pools.update(sums.Pools)...)
 	for state, total := range sums.Hosts {
 		metrics = append(metrics, descCluster.metrics(total, strings.ToLower(state))...)
 	}

@@ -40,6 +40,9 @@ TEST(JsonCalls, EachOperationIsAnswered) {
                                         {"userlist", "users"}})
     EXPECT_EQ(ask(client, operation)[list][0]["name"], "mock") << operation;
   EXPECT_EQ(ask(client, "policylist")["policies"][0]["account"], "mock");
+  EXPECT_EQ(ask(client, "poollist").dump(), R"({"pools":[]})");
+  EXPECT_EQ(ask(client, "poolctrl", {{"action", "drain"}, {"host", "x"}})["changed"], 0);
+  EXPECT_EQ(master.count(Which::POOL_CTRL), 1U);
   EXPECT_EQ(ask(client, "reslist").dump(), R"({"resources":[{"count":4,"name":"gpu"}]})");
   EXPECT_EQ(ask(client, "limitlist", {{"user", "ann"}})["limits"][0]["user"], "mock");
   EXPECT_EQ(ask(client, "clusterstatus")["answered_by"], 1);

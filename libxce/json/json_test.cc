@@ -10,6 +10,7 @@
 #include <string>
 
 #include "libxce/json/array_description.h"
+#include "libxce/json/pools.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/wire/by_fields.h"
 #include "libxce/wire/testing/fill.h"
@@ -49,6 +50,32 @@ Json job_with(wire::Job::Reader from) {
   job.state = from.getState() == wire::JobState::PENDING ? JobState::kFailed : job.state;
   if (job.array_id == 0) job.array_id = 7;
   return json_of(job, true);
+}
+
+// With one host. The totals are shown as they are stored.
+Json pool_with(const Pool& pool) {
+  Policy policy;
+  policy.kind = PolicyKind::kPool;
+  Pool named = pool;
+  named.name += "p";
+  policy.pool = named;
+  Instance instance;
+  instance.phase = InstancePhase::kRunning;
+  instance.pool = named.name;
+  Host host;
+  host.instance_of_pool = instance;
+  return pools_json({policy}, {host}, pool.status.counted_ms).at(0);
+}
+constexpr auto as_pool = [](auto from) { return pool_with(wire::read<Pool>(from)); };
+
+TEST(Json, HasEveryFieldOfAPoolAndAnInstance) {
+  expect_every_field<wire::Pool>({}, as_pool);
+  expect_every_field<wire::PoolStatus>({}, [](auto from) {
+    Pool pool;
+    wire::read_fields(from, &pool.status);
+    return pool_with(pool);
+  });
+  expect_every_field<wire::Instance>({"hostKey"}, as_json<Instance>);
 }
 
 TEST(Json, HasEveryFieldOfTheSchema) {
@@ -115,6 +142,7 @@ TEST(Json, IsAsTheSchemasSay) {
   expect_described<wire::Host>("Host", as_json<Host>);
   expect_described<wire::Queue>("Queue", as_json<Queue>);
   expect_described<wire::Reservation>("Reservation", as_json<Reservation>);
+  expect_described<wire::Pool>("Pool", as_pool);
   expect_described<wire::User>("User", as_json<User>);
   expect_described<wire::ClusterStatus>("Cluster", as_json<ClusterStatus>);
   expect_described<wire::LimitUse>("LimitUse", as_json<LimitUse>);

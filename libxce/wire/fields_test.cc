@@ -56,6 +56,9 @@ TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::GpuDevice, GpuDevice>();
   expect_listed<xce::GpuUsage, GpuUsage>();
   expect_listed<xce::Topology, Topology>();
+  expect_listed<xce::Pool, Pool>();
+  expect_listed<xce::PoolStatus, PoolStatus>();
+  expect_listed<xce::Instance, Instance>();
   expect_listed<xce::Queue, Queue>();
   expect_listed<xce::Reservation, Reservation>();
   expect_listed<xce::User, User>();
@@ -91,6 +94,8 @@ TEST(Fields, OfEachWriteAreListed) {
   expect_listed<xce::PolicyControl, PolicyCtrl>({"policy"});  // too deep for Filler: see below
   expect_listed<xce::Dispatches, Dispatches>({"items"});  // too deep for Filler: the next one
   expect_listed<xce::Dispatch, Dispatch>();
+  expect_listed<xce::PoolControl, PoolCtrl>();
+  expect_listed<xce::InstanceChange, InstanceChange>();
   expect_listed<xce::PendReasons, PendReasons>();
   expect_listed<xce::Notify, Notify>();
   expect_listed<xce::EstimateList, Estimates>();

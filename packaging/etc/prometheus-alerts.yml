@@ -1,4 +1,4 @@
-# Alerts for the /metrics of XCE's controllers: name this file under rule_files. One Prometheus job is one cluster.
+# Alerts for the /metrics of XCE's controllers and API servers: name this file under rule_files. One Prometheus job is one cluster.
 groups:
   - name: xce
     rules:
@@ -58,6 +58,20 @@ groups:
         annotations:
           summary: "{{ $value }} GPUs are out of service."
           description: "xce hosts lists them with the evidence."
+      - alert: XcePoolFailing
+        expr: max by (job, pool) (xce_pool_error) == 1 and max by (job, pool) (max_over_time(xce_pool_backing_off[5m])) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pool {{ $labels.pool }} keeps failing to start hosts."
+          description: "xce pools shows the error."
+      - alert: XcePoolHostsNotStopping
+        expr: max by (job, pool) (xce_pool_hosts{phase="stopping"}) > 0 and max by (job, pool) (xce_pool_error) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pool {{ $labels.pool }} has an error, and {{ $value }} hosts that have not stopped and may still cost money."
+          description: "xce pools shows the error."
       - alert: XceFrequentFailovers
         expr: max by (job) (increase(xce_raft_elections_total[15m])) > 5
         for: 0s

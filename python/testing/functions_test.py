@@ -57,6 +57,16 @@ class MapTest(ClusterTest):
         }
         self.assertEqual(found, {"free": (64, 1000), "limited": (320, 200), "explicit": (64, 100)})
 
+    def test_automatic_chunks_count_the_hosts_that_pools_could_start(self):
+        executor = self.executor(hold=True)
+        call = executor._session.connection.call
+        pool = {"kind": "pool", "name": "cloud"}
+        call("policyctrl", **pool, provider="/bin/false", cpus=8, max_hosts=20)
+        self.addCleanup(call, "policyctrl", **pool, remove=True)
+        executor.options(name="wide").map(abs, range(640))
+        self.assertEqual(self.tasks("wide"), 640)
+        self.assertEqual(call("policylist")["policies"], [])
+
     def test_results_before_a_failed_call_are_returned(self):
         results = self.executor().map(invert, [1, 2, 0, 4], chunksize=4)
         self.assertEqual([next(results), next(results)], [1, 0.5])
