@@ -31,7 +31,7 @@ func TestAPoolIsManagedAndMeteredOverREST(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.startWorker()
-	c.definePool("lab", `{"provider": "ipmi", "hosts": "host[1-2]", "cpus": 1, "max_hosts": 2,
+	c.definePool("lab", `{"provider": "/bin/false", "hosts": "host[1-2]", "cpus": 1, "max_hosts": 2,
 		"price": 3600.25, "settings": {"bmc": "a=b"}}`)
 	before := c.expect(200, "GET", "pools/lab", "")
 	require.Equal(t, 3600.25, before["price"])

@@ -21,7 +21,13 @@ function section(pool) {
   return make(
     "div",
     { key: name, class: "pool" },
-    make("h2", {}, name, make("small", {}, "pool")),
+    make(
+      "h2",
+      {},
+      name,
+      make("small", {}, "pool"),
+      status.error && make("span", { class: "state failed" }, "error"),
+    ),
     facts([
       ["Error", status.error],
       ["No starts until", status.backing_off && dateTime(status.retry_time)],
