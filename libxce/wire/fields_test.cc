@@ -74,7 +74,7 @@ TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::OutputQuery, LogQuery>();
   expect_listed<xce::Report, Report>();
   expect_listed<xce::JobFilter, JobFilter>();
-  expect_listed<xce::Policy, Policy>();
+  expect_listed<xce::Policy, Policy>({"pool"});  // too deep for Filler: see below
   expect_listed<xce::Association, Association>();
   expect_listed<xce::Qos, Qos>();
   expect_listed<xce::JobOptions, JobOptions>();
@@ -127,10 +127,15 @@ TEST(Fields, OfThePolicyInAWriteSurviveAtEveryDepth) {
   account.setAccount("lab");
   account.initQuota().setMaxCpus(8);
   account.initBudgets(1)[0].setMinutes(60);
+  from.getPolicy().initPool().setName("gpu");
+  from.getPolicy().getPool().initGres(1)[0].setCount(4);
   auto to = copied.initRoot<PolicyCtrl>();
   write_fields(read<xce::PolicyControl>(from.asReader()), to);
   const auto policy = to.asReader().getPolicy();
   EXPECT_EQ(policy.getModifyIndex(), 7u);
+  EXPECT_STREQ(policy.getPool().getName().cStr(), "gpu");
+  ASSERT_EQ(policy.getPool().getGres().size(), 1U);
+  EXPECT_EQ(policy.getPool().getGres()[0].getCount(), 4U);
   EXPECT_STREQ(policy.getAssociation().getAccount().cStr(), "lab");
   EXPECT_EQ(policy.getAssociation().getQuota().getMaxCpus(), 8u);
   ASSERT_EQ(policy.getAssociation().getBudgets().size(), 1u);
