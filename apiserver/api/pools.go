@@ -153,7 +153,8 @@ func (s *Server) readPool(ctx context.Context, name string) (passed[storedPool],
 			return row, nil
 		}
 	}
-	missing := newProblem(http.StatusNotFound, "E_XCE_NOENT", "there is no pool "+name, requestID(ctx))
+	detail := "there is no pool " + name
+	missing := newProblem(http.StatusNotFound, "E_XCE_NOENT", detail, requestID(ctx))
 	return passed[storedPool]{}, missing.because(model.Reason{Code: "pool_not_defined",
 		Arguments: map[string]string{"pool": name}, RetryClass: model.RetryNever})
 }

@@ -84,7 +84,8 @@ func TestInvalidRequestsAboutPoolsAreRefused(t *testing.T) {
 	}
 	s.problem(s.do("POST", "/api/v1/hosts/h/adopt", ""), 400)
 	s.problem(s.do("POST", "/api/v1/hosts/h/forget?reason=x", ""), 400)
-	require.Equal(t, "pool_not_defined", *s.problem(s.do("GET", "/api/v1/pools/x", ""), 404).ReasonCode)
+	missing := s.problem(s.do("GET", "/api/v1/pools/x", ""), 404)
+	require.Equal(t, "pool_not_defined", *missing.ReasonCode)
 	s.problem(s.do("PATCH", "/api/v1/pools/x", `{"spares": 1}`), 404)
 	require.Empty(t, s.fake.controls)
 }

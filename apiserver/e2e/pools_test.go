@@ -48,7 +48,9 @@ func TestAPoolIsManagedAndMeteredOverREST(t *testing.T) {
 		return c.expect(200, "GET", "pools/lab", "")["status"].(map[string]any)
 	}
 	cost := status()["cost"].(float64)
-	c.eventually(time.Minute, "the cost grows", func() bool { return status()["cost"].(float64) > cost })
+	c.eventually(time.Minute, "the cost grows", func() bool {
+		return status()["cost"].(float64) > cost
+	})
 	c.eventually(time.Minute, "the metrics have the host and its cost", func() bool {
 		return c.metric(`xce_pool_hosts{phase="running",pool="lab"}`) == 1 &&
 			c.metric(`xce_pool_cost_total{pool="lab"}`) > 0
@@ -67,7 +69,8 @@ func TestAPoolIsManagedAndMeteredOverREST(t *testing.T) {
 	require.Equal(t, []any{"host1", "draining", true, "host_notice"},
 		[]any{instance["host"], instance["phase"], instance["noticed"], instance["reason_code"]})
 	require.NotContains(t, instance, "host_key")
-	require.Equal(t, "host_not_stopping", c.expect(400, "POST", "hosts/host1/forget", "")["reason_code"])
+	require.Equal(t, "host_not_stopping",
+		c.expect(400, "POST", "hosts/host1/forget", "")["reason_code"])
 
 	c.definePool("empty", idlePool)
 	require.Len(t, c.expect(200, "GET", "pools", "")["pools"], 2)

@@ -29,7 +29,7 @@ var (
 	descPoolSeconds = describe("pool_host_seconds_total", "Time of the pool's hosts.", "pool")
 	descPoolStarts  = describe("pool_starts_total", "Hosts started or adopted by the pool.", "pool")
 	descPoolBackoff = describe("pool_backing_off", "1 if the pool pauses after a failure.", "pool")
-	descPoolError   = describe("pool_error", "1 if the pool has failed since its last success.", "pool")
+	descPoolError   = describe("pool_error", "1 if the pool has an error.", "pool")
 )
 
 // poolFigures keeps the highest totals so far, by the pool's ID. The totals are extrapolated with
