@@ -63,6 +63,14 @@ TEST(ConfigFiles, TheClusterOfXceUpComesFirstWhileThatRuns) {
   ASSERT_EQ(fcntl(fd, F_OFD_SETLK, &lock), 0);
   EXPECT_EQ(config_files().front(), up_file());
   EXPECT_EQ(config_files("other:9990").size(), 2u) << "another cluster was named";
+
+  std::ofstream(up_file()) << "masters = 'up:1'";
+  std::ofstream(home + "/xce.toml") << "masters = 'up:1'";
+  setenv("XCE_JOB_MARK", (home + "/jobs/1.1").c_str(), 1);
+  EXPECT_EQ(config_files().front(), up_file()) << "in a job of the same cluster";
+  std::ofstream(home + "/xce.toml") << "masters = 'other:1'";
+  EXPECT_EQ(config_files().front(), home + "/xce.toml") << "in a job of another cluster";
+  unsetenv("XCE_JOB_MARK");
   close(fd);
 }
 

@@ -15,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "cli/commands/setup/pool_host.h"
 #include "libxce/base/new_file.h"
 #include "libxce/json/json.h"
 #include "libxce/net/exchange.h"
@@ -135,6 +136,17 @@ TEST_F(AuthorityTest, TheWordOfAControllerOrALoginHostGivesAToken) {
       log_in(address_, vouched(issue(Role::kWorker, "node1"), ann_)).status().message(),
       "login_hosts"));
   EXPECT_FALSE(log_in(address_, issue(Role::kWorker, "login1")).ok());
+}
+
+TEST_F(AuthorityTest, TheHostOfAPoolGetsNeitherACertificateNorAToken) {
+  ASSERT_TRUE(join("login1", token(60)).ok());  // a name that has both rights
+  const auto text = net::make_host_credential(issue(Role::kScheduler, "s"), "a:1", "login1", "k");
+  ASSERT_EQ(install_host_certificate(net::parse_host_credential(*text).value(), dir_ + "/host"),
+            absl::OkStatus());
+  const net::TlsFiles host = worker_files_in(dir_ + "/host");
+  EXPECT_TRUE(absl::StrContains(renew(address_, host, key_.open).status().message(), "pool"));
+  EXPECT_TRUE(absl::StrContains(log_in(address_, vouched(host, ann_)).status().message(), "pool"));
+  EXPECT_FALSE(renew(address_, vouched(host, ann_), key_.open).ok());
 }
 
 TEST_F(AuthorityTest, ATokenLastsAsRequestedUpToTheLimit) {
