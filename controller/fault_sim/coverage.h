@@ -31,7 +31,36 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kOtherQueue, "placements in a job's second queue")         \
   F(kQueuePreemption, "preemptions in a preemptible queue")    \
   F(kQosPreemption, "preemptions by a QOS")                    \
-  F(kGuaranteePreemption, "preemptions for a guarantee")
+  F(kGuaranteePreemption, "preemptions for a guarantee")       \
+  XCE_POOL_SITUATIONS(F)
+
+// Only pool runs reach these. Those up to kStopIgnored are faults, of which each seed has a subset.
+#define XCE_POOL_SITUATIONS(F)                                                \
+  F(kNoCapacity, "starts without capacity")                                   \
+  F(kProviderFails, "provider calls that fail at once")                       \
+  F(kProviderHangs, "provider calls that hang")                               \
+  F(kLateEffect, "provider calls that take effect late")                      \
+  F(kLostAnswer, "lost answers of the provider")                              \
+  F(kUnknownAnswer, "instances reported as unknown")                          \
+  F(kListedLate, "instances that are listed late")                            \
+  F(kNeverJoins, "instances that never join")                                 \
+  F(kSlowBoot, "instances that boot slowly")                                  \
+  F(kTooSmall, "instances that are too small")                                \
+  F(kSlowStop, "slow stops")                                                  \
+  F(kStopIgnored, "stops that have no effect")                                \
+  F(kOrphanedStart, "starts that take effect after their scheduler has died") \
+  F(kForeignListed, "lists with foreign instances")                           \
+  F(kReclaimed, "instances reclaimed without a notice")                       \
+  F(kNoticeByWorker, "notices from a worker")                                 \
+  F(kNoticeByList, "notices in a list")                                       \
+  F(kNoticeWarning, "jobs warned by a notice")                                \
+  F(kNoticePreemption, "attempts preempted by a notice")                      \
+  F(kCredentialUsed, "joins refused for a used credential")                   \
+  F(kCredentialObsolete, "joins refused for an obsolete credential")          \
+  F(kNameReused, "instances with the name of an earlier one")                 \
+  F(kWidePoolJob, "placements on several hosts of pools")                     \
+  F(kAboveMaximum, "maximums lowered below the number of hosts")              \
+  F(kPoolRemoved, "removed pools")
 
 #define XCE_SITUATION(situation, name) situation,
 enum class Situation { XCE_SITUATIONS(XCE_SITUATION) };
@@ -40,16 +69,21 @@ enum class Situation { XCE_SITUATIONS(XCE_SITUATION) };
 inline constexpr const char* kSituationNames[] = {XCE_SITUATIONS(XCE_SITUATION)};
 #undef XCE_SITUATION
 
+inline constexpr Situation kFirstPoolSituation = Situation::kNoCapacity;
+
 struct Coverage {
   // The numbers of the schema's Op, JobAction, QueueAction, HostAction and ReservationAction.
   std::set<int> operations, job_actions, queue_actions, host_actions, reservation_actions;
+  // The InstanceActions that were accepted, and the InstancePhases that were reached.
+  std::set<int> instance_actions, instance_phases;
   std::set<std::pair<std::string, Sender>> requests;  // by the names in system/plan.h
   std::array<uint64_t, std::size(kSituationNames)> situations = {};
 
   void count(Situation situation) { ++situations[static_cast<size_t>(situation)]; }
   void add(const Coverage& other) {
     for (const auto set : {&Coverage::operations, &Coverage::job_actions, &Coverage::queue_actions,
-                           &Coverage::host_actions, &Coverage::reservation_actions})
+                           &Coverage::host_actions, &Coverage::reservation_actions,
+                           &Coverage::instance_actions, &Coverage::instance_phases})
       (this->*set).insert((other.*set).begin(), (other.*set).end());
     requests.insert(other.requests.begin(), other.requests.end());
     for (size_t i = 0; i < situations.size(); ++i) situations[i] += other.situations[i];

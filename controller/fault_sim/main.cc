@@ -23,7 +23,7 @@ namespace {
 using xce::sim::RunOptions;
 using xce::sim::RunReport;
 
-constexpr uint64_t kSeedsPerControllerRun = 7;
+constexpr uint64_t kSeedsPerCycle = 7;  // with one controller run and one pool run
 constexpr size_t kMostShrinkRuns = 400;
 
 struct Flags {
@@ -45,10 +45,12 @@ void on_crash(int number) {
 }
 
 RunReport simulate(const Flags& flags, const RunOptions& options) {
-  const bool controllers =
-      flags.only.empty() ? running % kSeedsPerControllerRun == 0 : flags.only == "controllers";
-  return controllers ? xce::sim::simulate_controllers(running, options)
-                     : xce::sim::simulate_system(running, options);
+  const auto is_kind = [&](const char* kind, uint64_t place) {
+    return flags.only.empty() ? running % kSeedsPerCycle == place : flags.only == kind;
+  };
+  if (is_kind("controllers", 0)) return xce::sim::simulate_controllers(running, options);
+  if (is_kind("pools", kSeedsPerCycle - 1)) return xce::sim::simulate_pools(running, options);
+  return xce::sim::simulate_system(running, options);
 }
 
 std::string command(const Flags& flags, const std::string& rule) {
@@ -169,7 +171,7 @@ int main(int argc, char** argv) {
       ->delimiter(',')
       ->check(CLI::TypeValidator<size_t>() | CLI::IsMember({"none"}));
   app.add_option("--only", flags.only, "one kind of run for every seed; \"hosts\" means \"system\"")
-      ->check(CLI::IsMember({"controllers", "system", "hosts"}));
+      ->check(CLI::IsMember({"controllers", "system", "pools", "hosts"}));
   CLI11_PARSE(app, argc, argv);
   if (flags.minutes > 0 && seeds->empty()) flags.seeds = UINT64_MAX;
   if (flags.survey) flags.run.stop_at_rule = xce::sim::kConsensusRule;

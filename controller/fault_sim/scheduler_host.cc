@@ -43,6 +43,7 @@ void SchedulerHost::run_daemon() {
   sched::PipelineOptions options;
   options.round = options_.round;
   options.fair_share_half_life_ms = options_.fair_share_half_life_ms;
+  options.pools.provider = options_.provider;
   sched::Pipeline pipeline(
       &link, options, [&link] { return link.time_ms(); },
       [this](int /*level*/, const std::string& line) {

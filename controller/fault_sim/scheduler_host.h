@@ -11,6 +11,7 @@
 
 namespace xce::sched {
 class Pipeline;
+class Provider;
 }  // namespace xce::sched
 
 namespace xce::sim {
@@ -22,6 +23,7 @@ class SchedulerHost {
     HostId address = 0;
     sched::RoundLimits round = {};
     int64_t fair_share_half_life_ms = 0;
+    sched::Provider* provider = nullptr;  // of all pools
   };
 
   SchedulerHost(World* world, Clients* clients, Options options);

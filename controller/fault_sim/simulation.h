@@ -1,5 +1,5 @@
 // One run of a cluster from a seed: the real daemons, users, faults, then peace, and the question
-// whether everything is as promised. docs/internals/simulator.md describes the two kinds of run.
+// whether everything is as promised. docs/internals/simulator.md describes the kinds of run.
 #ifndef XCE_CONTROLLER_FAULT_SIM_SIMULATION_H_
 #define XCE_CONTROLLER_FAULT_SIM_SIMULATION_H_
 
@@ -58,6 +58,8 @@ struct RunReport {
 RunReport simulate_controllers(uint64_t seed, const RunOptions& options = {});
 // Every kind of request and fault, on every kind of machine (system/).
 RunReport simulate_system(uint64_t seed, const RunOptions& options = {});
+// The same, with pools whose faulty provider starts most hosts.
+RunReport simulate_pools(uint64_t seed, const RunOptions& options = {});
 
 }  // namespace xce::sim
 

@@ -14,6 +14,7 @@ namespace {
 
 constexpr uint64_t kSeeds = 200;
 constexpr uint64_t kSystemSeeds = 1400;
+constexpr uint64_t kPoolSeeds = 400;
 
 class SimulationTest : public testing::Test {
  protected:
@@ -24,7 +25,7 @@ template <typename Enum>
 void expect_each_value(const std::set<int>& sent) {
   for (const auto value : capnp::Schema::from<Enum>().getEnumerants())
     EXPECT_EQ(sent.count(value.getOrdinal()), 1u)
-        << "the simulator never sends the action " << value.getProto().getName().cStr();
+        << "the simulator never reaches " << value.getProto().getName().cStr();
 }
 
 void expect_whole_schema(const Coverage& sent) {
@@ -37,10 +38,18 @@ void expect_whole_schema(const Coverage& sent) {
   expect_each_value<wire::ReservationAction>(sent.reservation_actions);
 }
 
-void expect_each_sender(const Coverage& sent) {
+// These two check either what only pool runs do, or all the rest.
+void expect_each_situation(const Coverage& sent, bool of_pools) {
+  for (size_t i = 0; i < sent.situations.size(); ++i) {
+    if ((static_cast<Situation>(i) >= kFirstPoolSituation) != of_pools) continue;
+    EXPECT_GE(sent.situations[i], 10u) << "too few " << kSituationNames[i];
+  }
+}
+
+void expect_each_sender(const Coverage& sent, bool of_pools) {
   for (int number = 0; number < static_cast<int>(EventKind::kCount); ++number) {
     const auto kind = static_cast<EventKind>(number);
-    if (group_of(kind) > EventGroup::kAdminRequest) continue;
+    if (group_of(kind) > EventGroup::kAdminRequest || needs_pools(kind) != of_pools) continue;
     for (int sender = 0; sender < static_cast<int>(Sender::kCount); ++sender)
       EXPECT_EQ(sent.requests.count({name_of(kind), static_cast<Sender>(sender)}), 1u)
           << name_of(kind) << " never comes from sender " << sender;
@@ -75,14 +84,29 @@ TEST_F(SimulationTest, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
   EXPECT_GE(restarts, kSystemSeeds);
   EXPECT_GE(stale_writes, 40u);
   EXPECT_GE(scheduler_resumes, kSystemSeeds / 10) << "too few schedulers resume after a failover";
-  for (size_t i = 0; i < sent.situations.size(); ++i)
-    EXPECT_GE(sent.situations[i], 10u) << "too few " << kSituationNames[i];
+  expect_each_situation(sent, /*of_pools=*/false);
+  sent.operations.insert(wire::Op::POOL_CTRL);  // the next test requires it
   expect_whole_schema(sent);
-  expect_each_sender(sent);
+  expect_each_sender(sent, /*of_pools=*/false);
+}
+
+TEST_F(SimulationTest, PoolsNeitherLeakNorRepeatInstancesWithAFaultyProvider) {
+  Coverage sent;
+  for (uint64_t seed = 1; seed <= kPoolSeeds; ++seed) {
+    const RunReport report = simulate_pools(seed);
+    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only pools --seed " << seed;
+    sent.add(report.coverage);
+  }
+  expect_each_situation(sent, /*of_pools=*/true);
+  EXPECT_EQ(sent.operations.count(wire::Op::POOL_CTRL), 1u);
+  expect_each_value<wire::InstanceAction>(sent.instance_actions);
+  sent.instance_phases.insert(static_cast<int>(wire::InstancePhase::NONE));
+  expect_each_value<wire::InstancePhase>(sent.instance_phases);
+  expect_each_sender(sent, /*of_pools=*/true);
 }
 
 TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
-  for (const auto simulate : {simulate_controllers, simulate_system}) {
+  for (const auto simulate : {simulate_controllers, simulate_system, simulate_pools}) {
     for (uint64_t seed = 1; seed <= 3; ++seed) {
       const RunReport first = simulate(seed, {}), second = simulate(seed, {});
       EXPECT_EQ(first.hash, second.hash);

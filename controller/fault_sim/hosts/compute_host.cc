@@ -81,6 +81,12 @@ void ComputeHost::wipe_data_directory() {
   impl_->host.lease = nullptr;
 }
 
+void ComputeHost::reinstall(uint32_t cpus, HostCredential credential) {
+  wipe_data_directory();
+  impl_->host.options.attrs.cpus = cpus;
+  impl_->host.options.credential = std::move(credential);
+}
+
 void ComputeHost::kill_shepherd(uint64_t choice) {
   std::vector<JobRun*> running;
   for (const auto& [pid, run] : impl_->host.runs)

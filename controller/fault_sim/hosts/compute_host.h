@@ -58,7 +58,8 @@ class Workload {
 class ComputeHost {
  public:
   struct Options {
-    HostAttrs attrs;  // name, cpus, memory_mb and gres
+    HostAttrs attrs;  // name, cpus, memory_mb and gres; a worker_id overrides its own
+    HostCredential credential;
     HostId address = 0;
     int64_t clock_rate_percent = 100;
     bool fixed_worker_id = false;  // started with --worker-id, as a diskless host is
@@ -92,6 +93,8 @@ class ComputeHost {
   // Deletes the worker's data directory. Called only while the host is powered off, or between
   // kill_worker() and start_worker().
   void wipe_data_directory();
+  // Becomes a new instance, with an empty disk. Called only while the host is powered off.
+  void reinstall(uint32_t cpus, HostCredential credential);
   // SIGKILL for the shepherd of one running attempt, chosen by `choice`. Its guard survives.
   void kill_shepherd(uint64_t choice);
   // A frozen host runs no code, and its clocks keep running. The caller also cuts its links.

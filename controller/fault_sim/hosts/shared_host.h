@@ -20,7 +20,7 @@ struct SharedHost {
   World* const world;
   Workload* const workload;
   ComputeHost* const self;
-  const ComputeHost::Options options;
+  ComputeHost::Options options;
   Random random = world->random().fork();
   Clock clock{world, options.clock_rate_percent};
   HostDisk disk{random.fork()};

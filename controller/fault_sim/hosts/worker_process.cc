@@ -70,7 +70,9 @@ HostAttrs WorkerProcess::attributes() const {
   attrs.has_prolog = attrs.has_epilog = host_->options.prolog;
   attrs.version = kRelease;
   attrs.boot_id = host_->boot_id;
-  attrs.worker_id = host_->options.fixed_worker_id ? host_->options.address : host_->disk.data().id;
+  if (attrs.worker_id == 0)
+    attrs.worker_id =
+        host_->options.fixed_worker_id ? host_->options.address : host_->disk.data().id;
   attrs.data_dir_id = host_->disk.data().id;
   return attrs;
 }
@@ -111,7 +113,8 @@ void WorkerProcess::main() {
 
   const std::string& name = host_->options.attrs.name;
   client::ContextPtr context = clients_->connect(
-      &process_, host_->options.address, {"", Role::kWorker, name, "", "", "", kCallDeadlineMs});
+      &process_, host_->options.address, {"", Role::kWorker, name, "", "", "", kCallDeadlineMs},
+      host_->options.credential);
   client::ContextLink link(context.get());
   worker::Connector::Options options;
   options.host = attributes();

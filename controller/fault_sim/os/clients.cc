@@ -10,10 +10,13 @@
 
 namespace xce::sim {
 
-client::ContextPtr Clients::connect(Process* process, HostId address, client::Settings settings) {
+client::ContextPtr Clients::connect(Process* process, HostId address, client::Settings settings,
+                                    const HostCredential& credential) {
   Identity who;
   who.role = settings.role;
   who.name = settings.name;
+  who.instance_key = credential.instance_key;
+  who.host_key = credential.host_key;
   return open(process, address, std::move(settings), who, 0).context;
 }
 

@@ -18,6 +18,11 @@ namespace xce::sim {
 
 class ClientObserver;
 
+// What the certificate of a pool's host shows, apart from its name. Other daemons have neither.
+struct HostCredential {
+  std::string instance_key, host_key;
+};
+
 class Clients {
  public:
   // The controllers have the network addresses 1 to `controllers`. `observer` may be null.
@@ -31,7 +36,8 @@ class Clients {
   //
   // Call this, and free the context, inside `process`. When the process ends, its connections
   // close and every call returns -ECANCELED. For a power cut, call Network::power_lost() first.
-  client::ContextPtr connect(Process* process, HostId address, client::Settings settings);
+  client::ContextPtr connect(Process* process, HostId address, client::Settings settings,
+                             const HostCredential& credential = {});
 
   // For UserClient.
   struct Opened {

@@ -1,10 +1,12 @@
 // Requests that only an administrator may make. Other users send them too.
+#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "controller/fault_sim/system/gpu_usage_checks.h"
+#include "controller/fault_sim/system/pools.h"
 #include "controller/fault_sim/system/racks.h"
 #include "controller/fault_sim/system/reboot_checks.h"
 #include "controller/fault_sim/system/requests.h"
@@ -227,9 +229,10 @@ AdminRequest control_host(Caller& caller) {
   // An administrator declares a host dead only if it is off, and will stay off for a while.
   const uint64_t later = caller.scene.world.now() + uint64_t{3} * kCommandDeadlineMs * kMs;
   const std::vector<const Trouble*> off = caller.scene.troubles.find(Trouble::kPowerOff, "", later);
-  if (!off.empty()) {
-    const bool fenced = caller.random.one_in(2);
-    const std::string name = off.front()->host;
+  const auto stays_off = [](const Trouble* trouble) { return !trouble->ends_with_record; };
+  if (const auto dead = std::find_if(off.begin(), off.end(), stays_off); dead != off.end()) {
+    const std::string name = (*dead)->host;
+    const bool fenced = caller.random.one_in(2) || awaits_adoption(caller.scene, name);
     return {HostControl{fenced ? HostAction::kFenced : HostAction::kRemoveLost, name, ""},
             absl::StrCat(fenced ? "declare fenced: " : "remove as lost: ", name)};
   }
@@ -237,8 +240,10 @@ AdminRequest control_host(Caller& caller) {
   constexpr std::pair<HostAction, const char*> kChoices[] = {{HostAction::kDrain, "drain "},
                                                              {HostAction::kResume, "undrain "},
                                                              {HostAction::kRemove, "remove "}};
-  const auto [action, verb] = one_of(caller.random, kChoices);
+  const auto& choice = one_of(caller.random, kChoices);
   const std::string name = some_host(caller);
+  const bool must_stay = choice.first == HostAction::kRemove && awaits_adoption(caller.scene, name);
+  const auto [action, verb] = must_stay ? kChoices[0] : choice;
   return {HostControl{action, name, "maintenance"}, verb + name};
 }
 
@@ -319,6 +324,7 @@ void put_policies(Caller& caller) {
 std::string send_admin_request(Caller& caller, EventKind kind) {
   if (kind == EventKind::kMaintenance) return maintain(caller);
   if (caller.scene.state.queues().size() < std::size(kQueueNames)) return "";  // not set up yet
+  if (needs_pools(kind)) return send_pool_request(caller, kind);
   const AdminRequest request = choose(caller, kind);
   const int status = caller.write(request.op);
   if (status >= 0 && !caller.is_admin())
@@ -345,6 +351,7 @@ void set_up_site(Caller& caller) {
   usual.mask = bit_of(QueueChange::idle_gpu_end_s);
   caller.write(usual);
   put_policies(caller);
+  define_pools(caller);
 }
 
 void lift_restrictions(Caller& caller) {

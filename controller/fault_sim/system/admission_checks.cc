@@ -90,6 +90,18 @@ uint64_t cpus_of(const Job& job) {
   return cpus;
 }
 
+// The limit that the scope's running jobs exceed together with further ones, or "".
+std::string excess_in(const Scene& scene, const Scope& scope, uint64_t jobs, uint64_t cpus) {
+  for (const auto& [id, other] : scene.history.jobs) {
+    if (!has_hosts(other.record.state) || !scope.matches(other.record.spec)) continue;
+    ++jobs;
+    cpus += cpus_of(other.record);
+  }
+  if (exceeds(scope.quota, &Quota::max_running, jobs)) return scope.name + " runs too many jobs";
+  if (exceeds(scope.quota, &Quota::max_cpus, cpus)) return scope.name + " uses too many CPUs";
+  return "";
+}
+
 // The limit that the job's start exceeds, or "".
 std::string exceeded_limit(const Scene& scene, const Job& job) {
   const Queue& queue = scene.state.queues().at(job.spec.queue);
@@ -100,14 +112,7 @@ std::string exceeded_limit(const Scene& scene, const Job& job) {
   std::vector<Scope> scopes = account_scopes(scene, job.spec);
   for (Scope& scope : queue_scopes(queue, job.spec.user)) scopes.push_back(std::move(scope));
   for (const Scope& scope : scopes) {
-    uint64_t jobs = 0, cpus = 0;
-    for (const auto& [id, other] : scene.history.jobs) {
-      if (!has_hosts(other.record.state) || !scope.matches(other.record.spec)) continue;
-      ++jobs;
-      cpus += cpus_of(other.record);
-    }
-    if (exceeds(scope.quota, &Quota::max_running, jobs)) return scope.name + " runs too many jobs";
-    if (exceeds(scope.quota, &Quota::max_cpus, cpus)) return scope.name + " uses too many CPUs";
+    if (std::string excess = excess_in(scene, scope, 0, 0); !excess.empty()) return excess;
     if (too_long(job.spec, scope.quota.max_time_s))
       return "it exceeds the time limit of " + scope.name;
   }
@@ -243,6 +248,32 @@ void check_placement(Scene& scene, JobFacts& job) {
   check_budget(scene, record);
   check_racks(scene, record);
   check_precedence(scene, job);
+}
+
+bool is_held_by_limit(const Scene& scene, const Job& job) {
+  const JobSpec& spec = job.spec;
+  const uint64_t cpus = uint64_t{spec.nodes} * spec.cpus;
+  const auto any_is_full = [&](const std::vector<Scope>& scopes) {
+    return std::any_of(scopes.begin(), scopes.end(), [&](const Scope& scope) {
+      return !excess_in(scene, scope, 1, cpus).empty();
+    });
+  };
+  const auto admits = [&](const auto& named) {
+    const Queue& queue = named.second;
+    return is_in_queue(job, queue.name) && queue.active &&
+           !any_is_full(queue_scopes(queue, spec.user));
+  };
+  const auto& queues = scene.state.queues();
+  if (std::none_of(queues.begin(), queues.end(), admits) ||
+      any_is_full(account_scopes(scene, spec)))
+    return true;
+  const Policy* const license = find_policy(scene, absl::StrCat("license ", kLicenseName));
+  if (!spec.options->licenses.empty() && license->license.used >= license->license.total)
+    return true;
+  const Policy* const account = find_policy(scene, association_key(spec.account));
+  return account != nullptr && !account->association.budgets.empty() &&
+         charged_cpu_s(scene) + cpus * spec.time_limit_s >
+             account->association.budgets[0].minutes * 60;
 }
 
 uint64_t charged_cpu_s(const Scene& scene) {

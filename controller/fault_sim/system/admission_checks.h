@@ -25,6 +25,9 @@ void check_placement(Scene& scene, JobFacts& job);
 // If the eviction has stopped its job: whether the waiting job had a right to that.
 void check_eviction(Scene& scene, const Eviction& eviction);
 
+// Whether a limit, a license, a budget or a stopped queue certainly keeps the pending job waiting.
+bool is_held_by_limit(const Scene& scene, const Job& job);
+
 // The account's CPU seconds so far.
 uint64_t charged_cpu_s(const Scene& scene);
 // The log entry that released these attempts charged `cpu_s` to the account.

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "controller/fault_sim/system/job_maker.h"
+#include "controller/fault_sim/system/pools.h"
 #include "controller/fault_sim/system/racks.h"
 #include "controller/fault_sim/system/requests.h"
 
@@ -31,7 +32,7 @@ bool is_refused_and_empty(const Scene& scene, const Host& host) {
 }
 
 // What lets the job end, if it needs an administrator for that.
-std::optional<JobAction> help_for(const Setup& setup, const JobFacts& job,
+std::optional<JobAction> help_for(const Scene& scene, const JobFacts& job,
                                   const std::set<std::string>& dead) {
   const Job& record = job.record;
   const bool some_dead = !dead.empty();
@@ -39,7 +40,8 @@ std::optional<JobAction> help_for(const Setup& setup, const JobFacts& job,
   const bool awaits_own_steps =
       record.awaits_earlier_run && record.attempts->predecessor == record.id;
   if (!record.spec.options->calendar.empty() || (some_dead && awaits_own_steps) ||
-      (is_waiting(record.state) && !fits_in_racks(setup, record.spec, dead)))
+      (is_waiting(record.state) &&
+       !fits_in_racks(scene.setup, record.spec, unusable_for(scene, record.spec, dead))))
     return JobAction::kKill;
   const bool only_waits = record.awaits_earlier_run && !record.user_hold && !record.admin_hold;
   // A host that never returns cannot report that a singleton's predecessor has stopped.
@@ -58,7 +60,7 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
                     /*deadline_ms=*/60'000);
   Caller caller{scene, client, random};
   lift_restrictions(caller);
-  report_resources(scene);
+  if (scene.setup.pools.empty()) report_resources(scene);
   // A request of the plan may still be under way, and impose a restriction after this.
   uint64_t lift_again = scene.world.now() + kCommandDeadlineMs * kMs;
   for (; !process.ending(); Process::sleep(500 * kMs)) {
@@ -66,15 +68,18 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
       lift_again = UINT64_MAX;
       lift_restrictions(caller);
     }
+    define_pools(caller);
     std::vector<Op> requests;
     for (const auto& [name, host] : scene.state.hosts()) {
+      if (host.instance_of_pool->draining() || host.is_changing_power()) continue;
       if (host.drained || host.reboot->waiting() || host.reboot->failed())
         requests.emplace_back(HostControl{HostAction::kResume, name, ""});
-      if (dead.count(name) == 0 && is_refused_and_empty(scene, host))
+      if (dead.count(name) == 0 && !may_be_pooled(scene.setup, name) &&
+          is_refused_and_empty(scene, host))
         requests.emplace_back(HostControl{HostAction::kRemoveLost, name, ""});
     }
     for (const auto& [id, job] : scene.history.jobs)
-      if (const auto action = help_for(scene.setup, job, dead))
+      if (const auto action = help_for(scene, job, dead))
         requests.emplace_back(JobControl{{id}, *action});
     for (const Op& request : requests) caller.write(request);
   }
@@ -96,7 +101,7 @@ std::optional<std::pair<Rule, std::string>> unfinished_business(const Scene& sce
   for (const auto& [name, machine] : scene.hosts) {
     const auto host = scene.state.hosts().find(name);
     const bool known = host != scene.state.hosts().end();
-    if (dead.count(name) == 0 &&
+    if (dead.count(name) == 0 && scene.pooled.count(name) == 0 &&
         (!known || host->second.state != HostState::kUp || !host->second.attrs.fault.empty()))
       return {{Rule::kResourcesFree, absl::StrCat("host ", name, " is not back in service")}};
     if (known &&

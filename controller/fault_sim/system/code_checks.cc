@@ -26,18 +26,19 @@ const CodeRow* checked_row(Findings& findings, const char* what, const CodedText
 
 }  // namespace
 
-void check_refusal_code(Findings& findings, const Message& message) {
+CodedText check_refusal_code(Findings& findings, const Message& message) {
   capnp::FlatArrayMessageReader reader(kj::arrayPtr(
       reinterpret_cast<const capnp::word*>(message.words.data()), message.words.size()));
   const auto root = reader.getRoot<wire::ServerMessage>();
-  if (!root.isReply() || root.getReply().getStatus() == 0) return;
+  if (!root.isReply() || root.getReply().getStatus() == 0) return {};
   const auto reply = root.getReply();
-  const CodeRow* const row = checked_row(
-      findings, "the refusal", wire::read_coded_text(reply.getMessage(), reply.getMessageCode()));
+  CodedText why = wire::read_coded_text(reply.getMessage(), reply.getMessageCode());
+  const CodeRow* const row = checked_row(findings, "the refusal", why);
   if (row != nullptr && row->status != reply.getStatus()) {
     findings.broken(Rule::kCodes, "the refusal ", row->name, " has the status ", reply.getStatus(),
                     " instead of ", row->status);
   }
+  return why;
 }
 
 void check_reason_codes(Findings& findings, const state::Applied& applied) {
@@ -48,6 +49,11 @@ void check_reason_codes(Findings& findings, const state::Applied& applied) {
     if (host != nullptr && !host->drain_reason.empty()) {
       checked_row(findings, "the drain reason", host->drain_reason);
     }
+    if (host != nullptr && !host->instance_of_pool->reason.empty())
+      checked_row(findings, "the instance's reason", host->instance_of_pool->reason);
+    const auto* const policy = std::get_if<Policy>(&event);
+    if (policy != nullptr && !policy->pool->status.error.empty())
+      checked_row(findings, "the pool's error", policy->pool->status.error);
   }
 }
 

@@ -9,7 +9,8 @@
 namespace xce::sim {
 
 // Checks a message that a client has received from a controller, if it is a failed reply.
-void check_refusal_code(Findings& findings, const Message& message);
+// Returns the refusal, or nothing if the message is not one.
+CodedText check_refusal_code(Findings& findings, const Message& message);
 
 // Checks the reasons of the jobs and hosts that an entry has changed.
 void check_reason_codes(Findings& findings, const state::Applied& applied);

@@ -16,6 +16,8 @@ bool suits(EventKind kind, const Job& job) {
     case EventKind::kRequeueHold: return !is_waiting(job.state);
     case EventKind::kSignal:
     case EventKind::kSuspend:
+    case EventKind::kPoolHost:
+    case EventKind::kReclaim:
     case EventKind::kStep: return has_hosts(job.state);
     case EventKind::kGpuFault: return has_hosts(job.state) && !job.spec.gres.empty();
     default: return group_of(kind) == EventGroup::kHostFault ? has_hosts(job.state) : true;
@@ -97,6 +99,7 @@ void Director::perform(const PlannedEvent& event, JobId job) {
   switch (group_of(event.kind)) {
     case EventGroup::kHostFault: return narrate(line, host_faults_.cause(event.kind, random, job));
     case EventGroup::kClusterFault: return narrate(line, cluster_faults_.cause(event.kind, random));
+    case EventGroup::kCloudFault: return narrate(line, cloud_->cause(event.kind, random, job));
     default: login_.spawn([this, &event, job, line] { send(event, job, line); });
   }
 }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/fault_sim/system/cloud.h"
 #include "controller/fault_sim/system/cluster_faults.h"
 #include "controller/fault_sim/system/host_faults.h"
 #include "controller/fault_sim/system/scene.h"
@@ -15,12 +16,14 @@ namespace xce::sim {
 
 class Director {
  public:
-  // Users' commands run in `login`.
-  Director(Scene* scene, Process* login, HostFaults* host_faults, ClusterFaults* cluster_faults)
+  // Users' commands run in `login`. Only a run with pools has a `cloud`.
+  Director(Scene* scene, Process* login, HostFaults* host_faults, ClusterFaults* cluster_faults,
+           Cloud* cloud)
       : scene_(*scene),
         login_(*login),
         host_faults_(*host_faults),
-        cluster_faults_(*cluster_faults) {}
+        cluster_faults_(*cluster_faults),
+        cloud_(cloud) {}
 
   // The plan must outlive the director.
   void schedule(const Plan& plan, const RunOptions& options);
@@ -40,6 +43,7 @@ class Director {
   Process& login_;
   HostFaults& host_faults_;
   ClusterFaults& cluster_faults_;
+  Cloud* const cloud_;
   const RunOptions* options_ = nullptr;
   std::list<const Burst*> waiting_;
   uint64_t last_event_ = 0;

@@ -88,8 +88,22 @@ struct JobFacts {
   }
 };
 
+// What the simulated provider knows about one key.
+struct InstanceFacts {
+  std::string key_prefix, host;
+  std::vector<std::string> settings;  // of its pool; calls with other settings do not find it
+  uint64_t created = 0, listed_from = 0, ended = 0;
+  bool start_called = false, stopping = false;
+  bool has_machine = false;  // the ComputeHost of its name is this instance
+  std::string notice;        // for `list`
+  uint64_t stray_since = 0;  // when a restore or an administrator took its record away
+
+  bool exists() const { return created != 0 && ended == 0; }
+};
+
 struct History {
-  std::map<JobId, JobFacts> jobs;  // each task of an array; no steps
+  std::map<std::string, InstanceFacts> instances;  // by key
+  std::map<JobId, JobFacts> jobs;                  // each task of an array; no steps
   // The job and attempt inside which a client runs, by Clients::client_of_write().
   std::map<uint64_t, std::pair<JobId, uint32_t>> clients_in_jobs;
 };

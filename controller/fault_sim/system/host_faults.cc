@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "controller/fault_sim/system/pools.h"
 #include "controller/fault_sim/system/racks.h"
 
 namespace xce::sim {
@@ -51,11 +52,15 @@ std::string HostFaults::cause(EventKind kind, Random& random, JobId job) {
   if (kind == EventKind::kGpuFault) duration += kGpuNoticeTime;
   const bool can_be_final = kind == EventKind::kPowerCut || kind == EventKind::kHungHostDisk;
   if (random.one_in(4) && can_be_final && hosts.size() == 1 &&
-      2 * (dead_.size() + 1) <= scene_.hosts.size()) {
+      !may_be_pooled(scene_.setup, hosts[0]) && 2 * (dead_.size() + 1) <= scene_.hosts.size()) {
     dead_.insert(hosts[0]);
     duration = kForever;
   }
-  const bool most = hosts.size() > 1 && 2 * hosts.size() > scene_.hosts.size();
+  // The hosts of pools come and go, so they may not be part of a mass silence to its end.
+  const size_t lasting = std::count_if(hosts.begin(), hosts.end(), [this](const std::string& host) {
+    return !may_be_pooled(scene_.setup, host);
+  });
+  const bool most = lasting > 1 && 2 * lasting > scene_.hosts.size();
   for (const std::string& host : hosts) hit(kind, host, random, duration, most);
   const bool lasts = kind != EventKind::kKillShepherd && kind != EventKind::kHostClock;
   return absl::StrCat(name_of(kind), " ", absl::StrJoin(hosts, ","),
@@ -66,6 +71,16 @@ std::string HostFaults::cause(EventKind kind, Random& random, JobId job) {
 
 void HostFaults::power_cycle(const std::string& host, uint64_t duration) {
   hold(host, kOff, duration);
+}
+
+void HostFaults::set_present(const std::string& host, bool present) {
+  if (present) {
+    absent_.erase(host);
+    delay_start(host);
+  } else {
+    absent_.insert(host);
+  }
+  apply_conditions(host);
 }
 
 void HostFaults::hit(EventKind kind, const std::string& host, Random& random, uint64_t duration,
@@ -161,7 +176,7 @@ void HostFaults::apply_conditions(const std::string& name) {
         scene_.network.heal(from, to);
     }
   }
-  if (holds[kOff] != 0) return host.lose_power();
+  if (holds[kOff] != 0 || absent_.count(name) != 0) return host.lose_power();
   const bool slow = holds[kSlowDisk] != 0;
   host.set_disk_delay(slow ? 100 * kMs : 50 * kUs, slow ? 800 * kMs : 2 * kMs);
   host.set_disk_hung(holds[kHungDisk] != 0);

@@ -23,6 +23,8 @@ class HostFaults {
   std::string cause(EventKind kind, Random& random, JobId job);
   // What the site's fencing program does.
   void power_cycle(const std::string& host, uint64_t duration);
+  // Whether an instance has the name of this host of a pool. Faults hold for all its instances.
+  void set_present(const std::string& host, bool present);
 
   // When the last fault ends that is not permanent.
   uint64_t end_time() const { return end_time_; }
@@ -40,7 +42,7 @@ class HostFaults {
 
   Scene& scene_;
   std::map<std::string, std::array<int, kConditions>> conditions_;  // faults that cause each
-  std::set<std::string> dead_;
+  std::set<std::string> dead_, absent_;
   uint64_t end_time_ = 0;
 };
 

@@ -65,6 +65,7 @@ void add_rare_options(Dice& dice, JobSpec* spec, JobOptions* options) {
     spec->warn_signal = 10;
     spec->warn_before_s = 1;
   }
+  if (!dice.setup.pools.empty() && dice.random.one_in(4)) spec->warn_signal = 10;  // for notices
   if (dice.uses(Feature::kRareOptions, 6) && !spec->recovery->expedite &&
       spec->recovery->retries == 0)
     options->never_again = true;

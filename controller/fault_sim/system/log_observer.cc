@@ -49,7 +49,11 @@ void check_reservation_ends(Scene& scene, const Entry& entry, const state::Appli
   }
 }
 
-void count_placement(const Job& job, Coverage& coverage) {
+void count_placement(Scene& scene, const Job& job) {
+  Coverage& coverage = scene.report.coverage;
+  const auto is_pooled = [&](const Alloc& alloc) { return scene.pooled.count(alloc.host) != 0; };
+  if (std::count_if(job.allocs.begin(), job.allocs.end(), is_pooled) > 1)
+    coverage.count(Situation::kWidePoolJob);
   const JobOptions& options = job.spec.options;
   const size_t hosts = job.allocs.size();
   if (hosts == 0) return;  // the same entry has ended it
@@ -243,7 +247,7 @@ void LogObserver::placed(const Dispatch& dispatch) {
                            " starts although an administrator holds it");
   else if (job.user_hold)
     scene_.findings.broken(Rule::kUserHold, "job ", dispatch.job, " starts although it is held");
-  count_placement(*scene_.state.job(dispatch.job), scene_.report.coverage);
+  count_placement(scene_, *scene_.state.job(dispatch.job));
   changes_.placed.insert(dispatch.job);
   scene_.on_moment(Moment::kPlaced, dispatch.job);
 }

@@ -58,14 +58,20 @@ namespace xce::sim {
   F(kKillScheduler, "kill-scheduler", kClusterFault, 1)     \
   F(kPauseScheduler, "pause-scheduler", kClusterFault, 1)   \
   F(kDelayScheduler, "delay-scheduler", kClusterFault, 2)   \
-  F(kFilterBan, "filter-ban", kClusterFault, 1)
+  F(kFilterBan, "filter-ban", kClusterFault, 1)             \
+  F(kPool, "pool", kAdminRequest, 4)                        \
+  F(kPoolHost, "pool-host", kAdminRequest, 6)               \
+  F(kReclaim, "reclaim", kCloudFault, 6)                    \
+  F(kStray, "stray", kCloudFault, 2)                        \
+  F(kCopyCredential, "copy-credential", kCloudFault, 2)
 
 #define XCE_EVENT_KIND(kind, name, group, weight) kind,
 enum class EventKind { XCE_EVENT_KINDS(XCE_EVENT_KIND) kCount };
 #undef XCE_EVENT_KIND
-enum class EventGroup { kJobRequest, kAdminRequest, kHostFault, kClusterFault };
+enum class EventGroup { kJobRequest, kAdminRequest, kHostFault, kClusterFault, kCloudFault };
 const char* name_of(EventKind kind);
 EventGroup group_of(EventKind kind);
+inline bool needs_pools(EventKind kind) { return kind >= EventKind::kPool; }
 
 // What jobs may ask for, and what their programs may do.
 enum class Feature {
@@ -95,11 +101,33 @@ enum class Feature {
   kCount,
 };
 
-// A point in a job's life at which races are likely.
-enum class Moment { kNone, kPending, kPlaced, kStarted, kExited, kStopping, kEnded, kCount };
+// A point in the life of a job or an instance at which races are likely.
+enum class Moment {
+  kNone,
+  kPending,
+  kPlaced,
+  kStarted,
+  kExited,
+  kStopping,
+  kEnded,
+  kHostStarts,
+  kHostStops
+};
 
 // What most jobs of a run compete for. Without a focus, such jobs rarely meet.
 enum class Focus { kNone, kGpus, kQos };
+
+// A pool as the administrator first defines it.
+struct PoolPlan {
+  std::string name;
+  int first_host = 0, last_host = 0;  // its hosts are named like all others: n3, n4 and so on
+  uint32_t cpus = 0;
+  bool has_gpus = true;
+  uint32_t min_hosts = 0, max_hosts = 0, spares = 0;
+  uint32_t idle_s = 0, join_timeout_s = 0, provider_timeout_s = 0, list_delay_s = 0;
+  uint64_t price_micros = 0;
+  bool uses_credentials = true;  // else its hosts have certificates of their own
+};
 
 struct Setup {
   int controllers = 3, hosts = 4, schedulers = 1;
@@ -112,6 +140,9 @@ struct Setup {
   uint32_t features = 0;
   Focus focus = Focus::kNone;
   std::vector<EventKind> kinds;  // that this seed uses
+  std::vector<PoolPlan> pools;   // they share the last of the `hosts`
+  int adoptable_host = 0;        // an ordinary host that the first pool may adopt; 0: none
+  uint64_t provider_faults = 0;  // a bit for each Situation
 
   bool has(Feature feature) const { return (features >> static_cast<int>(feature) & 1) != 0; }
   // One of `kinds`, by their weights. With `requests_only`, it is no fault.
@@ -141,7 +172,7 @@ struct Plan {
   uint64_t end = 0;  // no burst starts later
 };
 
-Plan make_plan(Random random);
+Plan make_plan(Random random, bool with_pools);
 
 }  // namespace xce::sim
 

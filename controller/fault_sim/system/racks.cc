@@ -50,6 +50,11 @@ Topology make_topology(const Setup& setup, uint64_t choice) {
   Topology topology;
   const char* const location = choice % 2 == 0 ? "spine/rack2" : "spine/rack3";
   topology.racks = {{location, absl::StrCat("n[1-", setup.hosts, "]")}};
+  if (!setup.pools.empty()) {  // the planner knows only the topology's racks
+    const int large = large_rack_size(setup);
+    topology.racks = {{kLargeRack, absl::StrCat("n[1-", large, "]")},
+                      {location, absl::StrCat("n[", large + 1, "-", setup.hosts, "]")}};
+  }
   if (choice % 3 == 2) topology.block_sizes = {static_cast<uint32_t>(large_rack_size(setup))};
   return topology;
 }

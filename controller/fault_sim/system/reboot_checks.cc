@@ -17,10 +17,12 @@ void RebootChecks::applied(const Entry& entry, const state::Applied& applied) {
   }
   for (const Event& event : applied.events) {
     const auto* const host = std::get_if<Host>(&event);
-    if (host == nullptr) continue;
-    if (host->reboot->issued())
+    const auto* const removed = std::get_if<HostRemoved>(&event);
+    if (host == nullptr && removed == nullptr) continue;
+    if (host != nullptr && host->reboot->issued())
       check_issued(*host);
-    else if (const auto trouble = troubles_.extract(host->attrs.name))
+    else if (const auto trouble =
+                 troubles_.extract(host != nullptr ? host->attrs.name : removed->name))
       scene_.troubles.end(trouble.mapped());
   }
 }

@@ -27,6 +27,7 @@ std::string send_request(Caller& caller, EventKind kind, Sender sender);
 // The parts of send_request().
 std::string send_read(Caller& caller);
 std::string send_admin_request(Caller& caller, EventKind kind);
+std::string send_pool_request(Caller& caller, EventKind kind);
 std::string with_outcome(const std::string& request, int status);
 // Like Caller::write(), but sends the request with an operation key, and repeats it if it succeeds.
 int control_twice(Caller& caller, const JobControl& control);
@@ -35,6 +36,8 @@ int control_twice(Caller& caller, const JobControl& control);
 void set_up_site(Caller& caller);
 // As the administrator: removes every limit and order that keeps a job from ending.
 void lift_restrictions(Caller& caller);
+// As the administrator: gives each pool of the plan its hosts and its maximum, if it lacks them.
+void define_pools(Caller& caller);
 
 }  // namespace xce::sim
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,11 +53,14 @@ struct Scene {
   Troubles troubles{&world};
   History history = {};
   std::map<std::string, std::unique_ptr<ComputeHost>> hosts = {};
+  std::set<std::string> pooled = {};  // hosts that have power only as an instance of a pool
   std::map<std::string, uint64_t> banned_since = {};  // users whom the submit filter rejects
   std::function<void(Moment, JobId)> on_moment = {};
   uint64_t primary_since = 0;  // when the present primary was first seen to serve
   bool peace = false;          // all faults have ended
 };
+
+inline std::string host_named(int number) { return absl::StrCat("n", number); }
 
 template <typename T, size_t kSize>
 const T& one_of(Random& random, const T (&choices)[kSize]) {

@@ -8,11 +8,15 @@
 #include "controller/fault_sim/call_checker.h"
 #include "controller/fault_sim/simulation.h"
 #include "controller/fault_sim/system/aftermath.h"
+#include "controller/fault_sim/system/cloud.h"
 #include "controller/fault_sim/system/code_checks.h"
 #include "controller/fault_sim/system/director.h"
 #include "controller/fault_sim/system/gpu_usage_checks.h"
 #include "controller/fault_sim/system/log_observer.h"
+#include "controller/fault_sim/system/notice_checks.h"
 #include "controller/fault_sim/system/outcome_checks.h"
+#include "controller/fault_sim/system/pool_checks.h"
+#include "controller/fault_sim/system/pools.h"
 #include "controller/fault_sim/system/programs.h"
 #include "controller/fault_sim/system/racks.h"
 #include "controller/fault_sim/system/reboot_checks.h"
@@ -25,24 +29,32 @@ namespace {
 
 constexpr uint64_t kWatchEvery = 50 * kMs, kCheckEvery = 500 * kMs;
 constexpr uint64_t kJobsEndWithin = 240 * kSecond;
+// Until then, a late request or a host that has just gone silent may still change a pool.
+constexpr uint64_t kLateEffectsWithin = 12 * kSecond;
+constexpr uint64_t kPoolsStayFor = 8 * kSecond;  // longer than any idle time
 // A run that its worker never reports counts as stopped this long after the worker's return.
 constexpr uint64_t kProofOfStopWithin = 300 * kSecond;
 
 class SystemRun {
  public:
-  SystemRun(uint64_t seed, const RunOptions& options)
-      : options_(options), world_(seed, options.print), plan_(make_plan(world_.random().fork())) {
+  SystemRun(uint64_t seed, const RunOptions& options, bool with_pools)
+      : options_(options),
+        world_(seed, options.print),
+        plan_(make_plan(world_.random().fork(), with_pools)) {
     report_.planned_events = plan_.events;
     report_.story = {plan_.setup.describe()};
     world_.tell(report_.story[0]);
     oracle_.set_observer([this](const auto& entry, const auto& applied) {
       gpu_usage_.applied(applied);
+      if (cloud_) notices_.applied(entry, applied);
       log_observer_.applied(entry, applied);
       reboots_.applied(entry, applied);
+      if (cloud_) pool_checks_.applied(entry, applied);
+      if (cloud_) cloud_->applied(applied);
     });
     calls_.set_reader([this](const auto& who, const auto& message) {
       check_privacy(who, message);
-      check_refusal_code(findings_, message);
+      pool_checks_.refused(who, check_refusal_code(findings_, message));
     });
     scene_.on_moment = [this](Moment moment, JobId job) { director_.reached(moment, job); };
     Random random = world_.random().fork();
@@ -58,6 +70,7 @@ class SystemRun {
   ~SystemRun() {
     login_.end();
     watcher_.reset();
+    if (cloud_) cloud_->end_processes();
     for (const auto& [name, host] : scene_.hosts) host->lose_power();
     scene_.hosts.clear();
     schedulers_.clear();
@@ -66,7 +79,8 @@ class SystemRun {
   RunReport run() {
     for (const auto& machine : controllers_) machine->start();
     for (const auto& scheduler : schedulers_) scheduler->start();
-    for (const auto& [name, host] : scene_.hosts) host->boot();
+    for (const auto& [name, host] : scene_.hosts)
+      scene_.pooled.count(name) == 0 ? host->boot() : host_faults_.set_present(name, false);
     login_.spawn([this] { set_up(); });
     director_.schedule(plan_, options_);
     run_until(plan_.end);
@@ -115,6 +129,7 @@ class SystemRun {
       if (plan_.setup.conservative_backfill)
         options.round.backfill = sched::Backfill::kConservative;
       if (plan_.setup.fair_share) options.fair_share_half_life_ms = 60'000;
+      options.provider = cloud_.get();
       schedulers_.push_back(std::make_unique<SchedulerHost>(&world_, &clients_, options));
     }
   }
@@ -122,7 +137,9 @@ class SystemRun {
   void add_hosts(Random& random) {
     for (int i = 1; i <= plan_.setup.hosts; ++i) {
       ComputeHost::Options options;
-      options.attrs.name = absl::StrCat("n", i);
+      options.attrs.name = host_named(i);
+      if (may_be_pooled(plan_.setup, options.attrs.name) && i != plan_.setup.adoptable_host)
+        scene_.pooled.insert(options.attrs.name);
       options.attrs.own_location = own_location_of(plan_.setup, i);
       options.attrs.cpus = plan_.setup.cpus;
       options.attrs.memory_mb = kHostMemoryMb;
@@ -174,11 +191,14 @@ class SystemRun {
       if (world_.now() < next_check_) continue;
       next_check_ = world_.now() + kCheckEvery;
       check_deadlines(scene_);
+      pool_checks_.check_strays();
     }
   }
 
   std::optional<std::pair<Rule, std::string>> not_settled() const {
     if (auto open = unfinished_business(scene_, host_faults_.dead())) return open;
+    if (const std::string open = unsettled_pool(scene_); !open.empty())
+      return {{Rule::kPoolSettles, open}};
     if (const JobId job = watcher_ ? watcher_->outdated_job() : 0; job != 0)
       return {{Rule::kEvents, absl::StrCat("a subscriber has an old state of job ", job)}};
     for (const auto& machine : controllers_)
@@ -207,8 +227,14 @@ class SystemRun {
   void wait_for_jobs() {
     login_.spawn([this] { clean_up_as_administrator(scene_, host_faults_.dead()); });
     const uint64_t began = world_.now();
+    if (cloud_) run_until(began + kLateEffectsWithin);
     settle_within(kJobsEndWithin);
     if (!world_.is_wrong() && any_job_awaits_proof()) settle_within(kProofOfStopWithin);
+    if (cloud_ && !not_settled()) {  // a pool must also stay at its size
+      pool_checks_.expect_no_changes();
+      run_until(world_.now() + kPoolsStayFor);
+      settle_within(kSecond);
+    }
     if (world_.is_wrong()) return;
     if (const auto open = not_settled())
       return findings_.broken(open->first, open->second, " ", (world_.now() - began) / kSecond,
@@ -251,12 +277,18 @@ class SystemRun {
   Programs programs_{&scene_};
   HostFaults host_faults_{&scene_};
   RebootChecks reboots_{&scene_, &host_faults_};
+  NoticeChecks notices_{&scene_};
+  PoolChecks pool_checks_{&scene_};
+  const std::unique_ptr<Cloud> cloud_ =
+      plan_.setup.pools.empty()
+          ? nullptr
+          : std::make_unique<Cloud>(&scene_, &host_faults_, &programs_, &pool_checks_);
   std::vector<std::unique_ptr<Machine>> controllers_;
   std::vector<std::unique_ptr<SchedulerHost>> schedulers_;
   ClusterFaults cluster_faults_{&scene_, &controllers_, &schedulers_};
   const Clock login_clock_{&world_};
   Process login_{&world_, &login_clock_};
-  Director director_{&scene_, &login_, &host_faults_, &cluster_faults_};
+  Director director_{&scene_, &login_, &host_faults_, &cluster_faults_, cloud_.get()};
   std::optional<Watcher> watcher_;
   uint64_t next_check_ = 0;
 };
@@ -264,7 +296,11 @@ class SystemRun {
 }  // namespace
 
 RunReport simulate_system(uint64_t seed, const RunOptions& options) {
-  return SystemRun(seed, options).run();
+  return SystemRun(seed, options, /*with_pools=*/false).run();
+}
+
+RunReport simulate_pools(uint64_t seed, const RunOptions& options) {
+  return SystemRun(seed, options, /*with_pools=*/true).run();
 }
 
 }  // namespace xce::sim

@@ -18,6 +18,13 @@ size_t Troubles::begin(Trouble::Kind kind, const std::string& host, uint64_t dur
 
 void Troubles::end(size_t number) { all_[number].to = std::min(all_[number].to, world_->now()); }
 
+void Troubles::end_instance(const std::string& host) {
+  for (Trouble& each : all_)
+    if (each.host == host && each.to == kForever &&
+        (each.ends_with_record || each.kind == Trouble::kDamage))
+      each.to = world_->now();
+}
+
 std::vector<const Trouble*> Troubles::find(Trouble::Kind kind, const std::string& host,
                                            uint64_t since) const {
   std::vector<const Trouble*> found;

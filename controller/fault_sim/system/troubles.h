@@ -32,8 +32,9 @@ struct Trouble {
   Kind kind = kSilent;
   std::string host;  // of kSilent and the kinds after it
   uint64_t from = 0, to = kForever;
-  bool with_most_hosts = false;  // more than half of the hosts went silent at the same moment
-  std::string gpu = {};          // the UUID, for kFailedGpu
+  bool with_most_hosts = false;   // more than half of the hosts went silent at the same moment
+  std::string gpu = {};           // the UUID, for kFailedGpu
+  bool ends_with_record = false;  // of a reclaimed instance, whose name may then be used at once
 };
 
 // A time without contact between a host and the controllers, whichever side was the cause.
@@ -50,6 +51,8 @@ class Troubles {
   // Begins now. Returns a number for end().
   size_t begin(Trouble::Kind kind, const std::string& host = "", uint64_t duration = kForever);
   void end(size_t number);
+  // Ends the host's troubles that only last as long as one instance.
+  void end_instance(const std::string& host);
   Trouble& at(size_t number) { return all_[number]; }
 
   // The troubles of this kind at any time from `since` until now. `host` "": of any machine.
