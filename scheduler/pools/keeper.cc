@@ -27,7 +27,8 @@ bool exists(InstanceState state) {
 
 template <typename Map, typename Is>
 void erase_values_if(Map* map, const Is& is) {
-  for (auto it = map->begin(); it != map->end();) it = is(it->second) ? map->erase(it) : std::next(it);
+  for (auto it = map->begin(); it != map->end();)
+    it = is(it->second) ? map->erase(it) : std::next(it);
 }
 
 }  // namespace
@@ -61,8 +62,14 @@ std::vector<ProviderCall> Keeper::step(const std::vector<PoolRecord>& pools, int
     names.insert(pool.pool.name);
     step_pool(pool, now_ms, &calls);
   }
+  // A list may have seen an instance that another scheduler started in the meantime.
+  const auto is_false_stray = [this](const InstanceChange& change) {
+    return change.action == InstanceAction::kStray && tracks_.count(change.key) != 0;
+  };
+  changes_.erase(std::remove_if(changes_.begin(), changes_.end(), is_false_stray), changes_.end());
   erase_values_if(&tracks_, [this](const Track& one) { return one.step != steps_; });
-  erase_values_if(&intents_, [&](const Intent& one) { return now_ms - one.made_ms > kKeepIntentMs; });
+  erase_values_if(&intents_,
+                  [&](const Intent& one) { return now_ms - one.made_ms > kKeepIntentMs; });
   for (auto it = callers_.begin(); it != callers_.end();) {
     Caller& caller = it->second;
     caller.intents = 0;
@@ -118,7 +125,8 @@ void Keeper::step_pool(const PoolRecord& record, int64_t now_ms, std::vector<Pro
     const bool has_room = caller.running[index_of(ProviderAction::kStop)] < kMaxCallsAtOnce ||
                           (!stops.empty() && stops.back().instances.size() < kMaxInstancesPerCall);
     if (instance.stopping() && may_stop && now_ms >= one.stop_ms && has_room)
-      add_to_call(pool, ProviderAction::kStop, member, now_ms, now_ms + timeout_ms_of(pool), &stops);
+      add_to_call(pool, ProviderAction::kStop, member, now_ms, now_ms + timeout_ms_of(pool),
+                  &stops);
   }
   std::move(starts.begin(), starts.end(), std::back_inserter(*calls));
   std::move(stops.begin(), stops.end(), std::back_inserter(*calls));
