@@ -54,6 +54,13 @@ class PoolPlan {
   }
   bool is_claimed(const Host& host) const { return demand_.claimed.count(host.attrs.name) != 0; }
 
+  // The minimum or the spares would keep such a host for ever, in the place of one that fits.
+  bool is_too_small_for_waiting_jobs(const Host& host) const {
+    return view_.ready().size() != 0 && host.state == HostState::kUp && !is_claimed(host) &&
+           has_passed(pool_.idle_s, host.instance_of_pool->idle_ms) &&
+           !shortfall_of(pool_, host.attrs).empty();
+  }
+
   void change(InstanceAction action, const Host& host, CodedText reason) {
     InstanceChange& item = changes_.emplace_back();
     item.action = action;
@@ -82,6 +89,8 @@ class PoolPlan {
                has_passed(pool_.idle_s, instance.idle_ms)) {
       change(InstanceAction::kStopFailed, host,
              code::kPoolHostFaulty(host.attrs.name, host.drain_reason));
+    } else if (idle && is_too_small_for_waiting_jobs(host)) {
+      change(InstanceAction::kStopFailed, host, shortfall_of(pool_, host.attrs));
     } else {
       live_.push_back(&host);
       const bool takes_jobs = !host.drained && host.state != HostState::kDrained;
@@ -173,7 +182,8 @@ std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOpt
     hosts[entry.host.instance_of_pool->pool].push_back(&entry.host);
   std::vector<InstanceChange> changes;
   for (const PoolRoom& room : rooms)
-    PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes).run(hosts[room.pool.name]);
+    PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes)
+        .run(hosts[room.pool.name]);
   view->set_starting_hosts(std::move(demand.starting));
   return changes;
 }
