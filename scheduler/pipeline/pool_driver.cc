@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/base/crash_point.h"
 #include "libxce/configuration/pool_rules.h"
 
 namespace xce::sched {
@@ -104,6 +105,7 @@ std::vector<PoolRecord> PoolDriver::records() {
 }
 
 void PoolDriver::launch(ProviderCall call) {
+  if (call.action == ProviderAction::kStart) crash_point("pool.before_start");
   Running& one = running_.emplace_back();
   one.call = std::move(call);
   one.thread = std::thread([this, &one] {
