@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+"""How the hosts of a pool join and leave."""
+
+import shutil
+import unittest
+
+from pool_case import UNTIL_END, PoolCase
+from processes import wait_for
+
+
+class HostsTest(PoolCase):
+    def test_a_host_that_never_joins_is_stopped(self) -> None:
+        pool = self.add_pool("p", 1, boot_s=3600, join_timeout=2)
+        job = self.cluster.sbatch("true")
+        self.wait_for_reason(job, "host p-1 did not join within 2 s")
+        pool.wait_until_empty()
+        self.assertEqual(pool.hosts("stop"), ["p-1"])
+
+    def test_a_credential_works_only_once_and_only_while_its_instance_exists(self) -> None:
+        pool = self.add_pool("p", 1)
+        job = self.cluster.sbatch(UNTIL_END)
+        self.wait_until_running(job)
+        copy = shutil.copy(pool.instance_of("p-1") / "credential", self.cluster.folder / "copy")
+
+        def join(folder: str) -> str:
+            return self.cluster.attempt("xce", "join", copy, "--run", folder).stderr
+
+        self.assertIn("the credential of host p-1 has already been used", join("second"))
+        self.let_jobs_end()
+        self.assert_completes(job)
+        pool.wait_until_empty()
+        self.assertIn("the pool has stopped this instance of host p-1", join("late"))
+        self.assertEqual(self.cluster.host_states(), {})
+
+        # The name's next instance has not joined yet, and the old credential cannot take its place.
+        pool.set_fault("start", "hang")
+        job = self.cluster.sbatch("true")
+        wait_for("the next start", lambda: pool.calls("start") == 2)
+        self.assertIn("the pool has stopped this instance of host p-1", join("early"))
+        self.assertEqual(pool.phases(), {"p-1": "starting"})
+        pool.clear_faults()
+        self.assert_completes(job)
+
+    def test_a_name_is_reused_by_fresh_hosts(self) -> None:
+        pool = self.add_pool("p", 1)
+        for _ in range(3):
+            job = self.cluster.sbatch("srun printenv SLURMD_NODENAME")
+            self.assert_completes(job)
+            self.assertEqual(self.output(job), ["p-1"])
+            pool.wait_until_empty()
+        self.assertEqual(pool.hosts("start"), ["p-1"] * 3)
+
+    def test_a_stop_is_not_an_outage(self) -> None:
+        pool = self.add_pool("p", 1)
+        pool.set_fault("stop", "hang-after")
+        self.assert_completes(self.cluster.sbatch("true"))
+        self.cluster.start_worker("fixed")
+        wait_for("the instance has ended", lambda: pool.hosts("stop"))
+        self.assertEqual(self.cluster.run("sinfo", "-hR"), "")
+        self.assertNotIn("p-1", self.cluster.attempt("xce", "doctor").stdout)
+
+        # A real outage begins later, so p-1 has been silent for longer when it is reported.
+        self.cluster.kill("fixed")
+        wait_for("the outage", lambda: self.cluster.host_states()["fixed"] == "UNREACHABLE")
+        self.assertEqual(pool.phases(), {"p-1": "stopping"})
+        pool.clear_faults()
+        pool.wait_until_empty()
+        lines = (self.cluster.log("c1") + self.cluster.log("s1")).splitlines()
+        warnings = "\n".join(line for line in lines if "warn" in line.lower())
+        self.assertIn("host fixed", warnings)
+        self.assertNotIn("p-1", warnings)
+        self.assertEqual(pool.status()["error"], "")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
