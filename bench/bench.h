@@ -80,6 +80,7 @@ void yearly_report(Run* run);   // rows_usage.cc
 void whole_jobs(Run* run);      // rows_jobs.cc: submit -> running, end to end
 void many_hosts(Run* run);      // rows_hosts.cc
 void recoveries(Run* run);      // rows_recovery.cc
+void pools(Run* run);           // rows_pools.cc
 void etcd_beside(Run* run);     // rows_etcd.cc
 void slurm_beside(Run* run);    // rows_slurm.cc
 

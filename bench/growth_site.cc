@@ -96,7 +96,7 @@ Site::Site(std::unique_ptr<Cluster> cluster, bool tls)
 absl::StatusOr<std::unique_ptr<Site>> Site::start(Run* run, const Shape& shape) {
   ClusterOptions options;
   options.controllers = shape.controllers;
-  options.schedulers = shape.hosts == 0 ? 0 : 1;
+  options.schedulers = shape.hosts != 0 || shape.has_pools ? 1 : 0;
   std::unique_ptr<Cluster> cluster = run->cluster(options);
   if (cluster == nullptr) return absl::UnavailableError("the cluster did not start");
   std::unique_ptr<Site> site(new Site(std::move(cluster), run->settings.tls));

@@ -41,8 +41,9 @@ class Site {
  public:
   struct Shape {
     int controllers = 1;
-    int hosts = 0;  // simulated; 0: there is no scheduler either
+    int hosts = 0;  // simulated
     int cpus_per_host = 1;
+    bool has_pools = false;  // without hosts or pools, there is no scheduler
   };
   using Lines = std::vector<std::string>;
 
