@@ -103,7 +103,9 @@ class DemandTest(PoolCase):
         self.cluster.run("xce", "pool", "remove", "p")
         self.pools.clear()
         self.assertEqual(pool.broken_promises(), [])
-        self.assertEqual((self.cluster.query("pools")["pools"], self.cluster.host_states()), ([], {}))
+        self.assertEqual(
+            (self.cluster.query("pools")["pools"], self.cluster.host_states()), ([], {})
+        )
 
 
 if __name__ == "__main__":

@@ -106,7 +106,9 @@ class Demo:
     def problems(self) -> list[str]:
         finished = collections.Counter(self.cluster.lines("finished"))
         names = ["train", *(f"short-{number + 1}" for number in range(SHORT_JOBS))]
-        problems = [f"{name} finished {finished[name]} times" for name in names if finished[name] != 1]
+        problems = [
+            f"{name} finished {finished[name]} times" for name in names if finished[name] != 1
+        ]
         jobs = self.cluster.query("jobs")["jobs"]
         problems += [f"job {j['id']} is {j['state']}" for j in jobs if j["state"] != "COMPLETED"]
         if self.pool.status()["started"] != len(self.pool.hosts("start")):

@@ -35,7 +35,9 @@ class NoticesTest(PoolCase):
         job = self.start_job(":", *WARNED)
         self.pool.send_notice("p-1", "spot")
         wait_for("the warning", lambda: "warned" in self.output(job))
-        wait_for("a replacement", lambda: self.pool.phases() == {"p-1": "draining", "p-2": "running"})
+        wait_for(
+            "a replacement", lambda: self.pool.phases() == {"p-1": "draining", "p-2": "running"}
+        )
         self.assertEqual(self.cluster.job(job)["hosts"], ["p-1"])
         self.pool.reclaim("p-1")
         self.assert_resumes(job)
