@@ -1,0 +1,79 @@
+#include "scheduler/pipeline/provider_program.h"
+
+#include <gtest/gtest.h>
+#include <sys/stat.h>
+
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <string>
+
+namespace xce::sched {
+namespace {
+
+class ProviderProgramTest : public ::testing::Test {
+ protected:
+  ProviderProgramTest() {
+    call_.action = ProviderAction::kStart;
+    call_.pool.name = "p";
+    call_.pool.provider = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+    call_.pool.settings = {"tags=a=b \"c\""};
+    call_.instances = {{"k1", "p-1", "", 7}};
+  }
+  ProviderAnswer run(const std::string& script, int64_t limit_ms = 60'000) {
+    const std::string path = dir_ + "/" + call_.pool.provider;
+    std::ofstream(path) << "#!/bin/sh\ncd " << dir_ << "\n" << script << "\n";
+    chmod(path.c_str(), 0700);
+    return call(limit_ms);
+  }
+  ProviderAnswer call(int64_t limit_ms) {
+    call_.deadline_ms = monotonic_ms() + limit_ms;
+    ProviderProgram provider({"/nonexistent", dir_},
+                             [](const ProviderInstance& one) { return "secret of " + one.key; });
+    return provider.call(call_, stop_);
+  }
+
+  const std::string dir_ = ::testing::TempDir();
+  ProviderCall call_;
+  std::atomic<bool> stop_{false};
+};
+
+TEST_F(ProviderProgramTest, PassesTheRequestAndReadsTheAnswer) {
+  const ProviderAnswer answer = run(
+      R"(cat >request; echo log >&2; echo "{\"instances\":[{\"key\":\"k1\",\"state\":\"running\",\"id\":\"$1\"}]}")");
+  ASSERT_EQ(answer.instances.size(), 1U) << answer.error;
+  EXPECT_EQ(answer.instances[0].state, InstanceState::kRunning);
+  EXPECT_EQ(answer.instances[0].id, "start");
+  const nlohmann::json request = nlohmann::json::parse(std::ifstream(dir_ + "/request"));
+  EXPECT_EQ(request["settings"]["tags"], "a=b \"c\"");
+  EXPECT_EQ(request["instances"][0]["credential"], "secret of k1");
+  EXPECT_EQ(request["instances"][0]["job"], 7);
+}
+
+TEST_F(ProviderProgramTest, AProgramThatHasNotRunHasStartedNothing) {
+  EXPECT_EQ(call(1000).instances.at(0).state, InstanceState::kFailed);
+  EXPECT_EQ(run("touch ran", 0).instances.at(0).state, InstanceState::kFailed);
+  EXPECT_FALSE(std::ifstream(dir_ + "/ran"));
+}
+
+TEST_F(ProviderProgramTest, AnyOtherFailureProvesNothing) {
+  call_.action = ProviderAction::kList;
+  const std::string one = R"({"key":"k1","state":"running"})";
+  for (const std::string& output :
+       {std::string(), std::string("[]"), std::string("{}"), std::string(R"({"instances":[1]})"),
+        std::string(R"({"instances":[{"key":"k1","state":"failed"}]})"),
+        std::string(R"({"instances":[{"key":"k1","state":"running","id":5}]})"),
+        R"({"instances":[)" + one + "," + one + "]}", R"({"instances":[)" + one,
+        std::string(R"({"instances":[],"error":"half\nlisted"})"), std::string(50'000, '[')}) {
+    const ProviderAnswer answer = run("printf %s '" + output + "'");
+    EXPECT_NE(answer.error, "") << output.substr(0, 80);
+    EXPECT_EQ(answer.error.find('\n'), std::string::npos);
+    EXPECT_TRUE(answer.instances.empty());
+  }
+  EXPECT_NE(run(R"(echo '{"instances":[]}'; exit 3)").error, "");
+  EXPECT_NE(run(R"(echo '{"instances":[]}'; head -c 5000000 /dev/zero | tr '\0' ' ')").error, "");
+  EXPECT_NE(run(R"(echo '{"instances":[]}'; exec sleep 1000)", 100).error, "");
+  EXPECT_EQ(run(R"(echo '{"instances":[]}')").error, "");
+}
+
+}  // namespace
+}  // namespace xce::sched

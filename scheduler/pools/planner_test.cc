@@ -1,0 +1,330 @@
+#include "scheduler/pools/planner.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <random>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "scheduler/policy/policy_testutil.h"
+
+namespace xce::sched {
+namespace {
+
+// Also plays the controllers' part for pools.
+class PoolStory : public Story {
+ public:
+  PoolStory() { queue("default"); }
+
+  Pool& pool(const std::string& name, uint32_t max_hosts = 4, uint64_t price = 1) {
+    const auto [it, is_new] = pools.try_emplace(name);
+    if (is_new) {
+      it->second.name = name;
+      it->second.cpus = 4;
+      it->second.memory_mb = 1000;
+      it->second.max_hosts = max_hosts;
+      it->second.price_micros = price;
+    }
+    return it->second;
+  }
+  // Such as "start a-1, stop a-2". The changes are carried out.
+  std::string plan() {
+    tell();
+    for (const auto& [name, one] : pools) {
+      Policy policy;
+      policy.kind = PolicyKind::kPool;
+      policy.pool = one;
+      put(policy);
+    }
+    std::string text;
+    for (const InstanceChange& change : plan_pools(&view, now_ms, plan_options)) {
+      text += (text.empty() ? "" : ", ") + std::string(name_of(change.action)) + " " + change.host;
+      carry_out(change);
+    }
+    return text;
+  }
+  template <typename Edit>
+  void edit(const std::string& name, const Edit& edit) {
+    Host& host = hosts[name];
+    Instance instance = host.instance_of_pool;
+    edit(host, instance);
+    host.instance_of_pool = std::move(instance);
+    host.modify_index = ++revision;
+    view.put_host(host);
+  }
+  void join_all() {
+    for (const auto& [name, known] : hosts) {
+      if (!known.instance_of_pool->starting()) continue;
+      edit(name, [this](Host& host, Instance& instance) {
+        host.state = HostState::kUp;
+        instance.phase = InstancePhase::kRunning;
+        instance.idle_ms = now_ms;
+      });
+    }
+  }
+  void remove(const std::string& name) {
+    hosts.erase(name);
+    view.remove_host(name, ++revision);
+  }
+  void back_off(const std::string& name) {
+    pool(name).status.retry_ms = now_ms + 600'000;
+    pool(name).status.error = "no capacity";
+  }
+
+  std::map<std::string, Pool> pools;
+  std::map<std::string, Host> hosts;
+  PlanOptions plan_options;
+
+ private:
+  void carry_out(const InstanceChange& change) {
+    edit(change.host, [&](Host& host, Instance& instance) {
+      host.drained = change.action == InstanceAction::kDrain;
+      host.state = host.drained ? HostState::kDrained : HostState::kGone;
+      instance.phase = host.drained ? InstancePhase::kDraining : InstancePhase::kStopping;
+      if (change.action != InstanceAction::kStart) return;
+      host.attrs.name = change.host;
+      host.attrs.cpus = pool(change.pool).cpus;
+      host.attrs.memory_mb = pool(change.pool).memory_mb;
+      host.attrs.gres = pool(change.pool).gres;
+      instance.phase = InstancePhase::kStarting;
+      instance.pool = change.pool;
+      instance.key = change.host;
+      instance.for_job = change.for_job;
+      instance.requested_ms = now_ms;
+    });
+  }
+};
+
+class PlannerTest : public ::testing::Test, protected PoolStory {};
+
+TEST_F(PlannerTest, StartsAsManyHostsAsTheJobsFillAndOnlyOnce) {
+  pool("a");
+  array(1, 9);
+  EXPECT_EQ(plan(), "start a-1, start a-2, start a-3");
+  EXPECT_EQ(reason(1), "starting 3 hosts");
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(reason(1), "starting 3 hosts");
+  EXPECT_EQ(round(), std::vector<JobId>{});
+  join_all();
+  EXPECT_EQ(round().size(), 9U);
+}
+
+TEST_F(PlannerTest, StopsAtTheMaximumAndCountsStoppingHosts) {
+  pool("a", 2).hosts = "a-[1-5]";
+  array(1, 100, 4);
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "stop_failed a-1, stop_failed a-2");
+  pool("a").status.hosts = 2;
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(coded_reason(1).code(), "waiting_for_pool_room");
+  remove("a-1");
+  pool("a").status.failed_hosts = {"a-1"};
+  EXPECT_EQ(plan(), "start a-3");
+}
+
+TEST_F(PlannerTest, StartsNothingForAJobThatIsHeldBack) {
+  pool("a");
+  queue("default").max_running = 1;
+  job(1, 4);
+  job(2, 4);
+  job(3, 4).spec.dependencies = std::vector<Dependency>{{DependencyKind::kAfterOk, 1}};
+  job(4, 4).state = JobState::kHeld;
+  options(5, 4, [this](JobOptions& asked) { asked.begin_ms = now_ms + 1; });
+  options(6, 4, [](JobOptions& asked) { asked.licenses = {{"none", 1}}; });
+  job(7, 5);
+  EXPECT_EQ(plan(), "start a-1");
+  queue("default").max_running = 0;
+  EXPECT_EQ(plan(), "start a-2");
+}
+
+TEST_F(PlannerTest, StartsNothingBeyondABudget) {
+  pool("a");
+  Policy policy;
+  policy.association.account = "lab";
+  policy.association.budgets = {{"cpu", 8}};
+  put(policy);
+  array(1, 4, 4).spec.account = "lab";
+  jobs[1].spec.time_limit_s = 60;
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+}
+
+TEST_F(PlannerTest, PrefersExistingHostsThenTheCheapestPoolThatFits) {
+  host("own", 4);
+  pool("a", 4, 9).gres = {{"gpu", 1}};
+  pool("b", 1, 1);
+  pool("c", 4, 2);
+  job(1, 4).spec.gres = std::vector<Gres>{{"gpu", 1}};
+  array(2, 3, 4);
+  EXPECT_EQ(plan(), "start b-1, start c-1, start a-1");
+}
+
+TEST_F(PlannerTest, TriesTheNextPoolWhileOneBacksOff) {
+  pool("a");
+  back_off("a");
+  job(1);
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(coded_reason(1).code(), "waiting_for_pool_retry");
+  pool("b", 4, 5);
+  EXPECT_EQ(plan(), "start b-1");
+}
+
+TEST_F(PlannerTest, AMultiHostJobGetsAllItsHostsOrGivesThemBack) {
+  pool("a", 3);
+  job(1).spec.nodes = 4;
+  EXPECT_EQ(plan(), "");
+  pool("a").max_hosts = 4;
+  EXPECT_EQ(plan(), "start a-1, start a-2, start a-3, start a-4");
+  EXPECT_EQ(reason(1), "starting 4 hosts");
+  remove("a-3");
+  remove("a-4");
+  back_off("a");
+  EXPECT_EQ(plan(), "stop a-1, stop a-2");
+}
+
+TEST_F(PlannerTest, AMultiHostJobUsesIdleHostsFirstAndMaySpanPools) {
+  host("z1", 4);
+  host("z2", 4);
+  pool("a");
+  job(1, 4).spec.nodes = 4;
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+  pool("b", 1, 2);
+  job(2, 4).spec.nodes = 3;
+  EXPECT_EQ(plan(), "start a-3, start a-4, start b-1");
+}
+
+TEST_F(PlannerTest, StartsTheHostThatAJobNames) {
+  pool("a", 1).hosts = "n[1-50]";
+  options(1, 1, [](JobOptions& asked) { asked.wanted_hosts = "n37"; });
+  EXPECT_EQ(plan(), "start n37");
+}
+
+TEST_F(PlannerTest, SmallJobsCannotStarveALargeOne) {
+  pool("a", 3);
+  queue("default").default_time_s = 100;
+  job(1, 4);
+  ASSERT_EQ(plan(), "start a-1");
+  join_all();
+  round();
+  job(2, 4).spec.nodes = 3;
+  EXPECT_EQ(plan(), "");
+  now_ms += 100'000;
+  EXPECT_EQ(plan(), "start a-2, start a-3");
+  join_all();
+  now_ms += 700'000;
+  EXPECT_EQ(plan(), "");
+  job(3, 4);
+  tell(3);
+  end(1);
+  EXPECT_EQ(round(), std::vector<JobId>{2});
+}
+
+TEST_F(PlannerTest, KeepsItsMinimumAndItsSpares) {
+  pool("a").min_hosts = 1;
+  EXPECT_EQ(plan(), "start a-1");
+  pool("a").spares = 1;
+  EXPECT_EQ(plan(), "");
+  array(1, 2, 4);
+  EXPECT_EQ(plan(), "start a-2, start a-3");
+  join_all();
+  for (const JobId id : round()) end(id);
+  now_ms += 599'999;
+  EXPECT_EQ(plan(), "");
+  ++now_ms;
+  EXPECT_EQ(plan(), "stop a-1, stop a-2");
+}
+
+TEST_F(PlannerTest, ReplacesANoticedHostWhileItsJobStillRuns) {
+  pool("a");
+  job(1, 4);
+  plan();
+  join_all();
+  round();
+  edit("a-1", [](Host& host, Instance& instance) {
+    host.state = HostState::kDrained;
+    instance.phase = InstancePhase::kDraining;
+    instance.noticed = true;
+  });
+  EXPECT_EQ(plan(), "start a-2");
+  EXPECT_EQ(plan(), "");
+  end(1);
+  EXPECT_EQ(plan(), "stop a-1");
+}
+
+TEST_F(PlannerTest, DrainsWhatIsAboveALoweredMaximum) {
+  pool("a").min_hosts = 2;
+  plan();
+  join_all();
+  job(1);
+  tell(1);
+  round();
+  pool("a").min_hosts = pool("a").max_hosts = 0;
+  EXPECT_EQ(plan(), "drain a-2, drain a-1");
+  EXPECT_EQ(plan(), "stop a-2");
+}
+
+TEST_F(PlannerTest, StopsSilentAndFaultyHostsButKeepsOneThatAUserDrained) {
+  pool("a").min_hosts = 3;
+  plan();
+  join_all();
+  pool("a").min_hosts = 0;
+  edit("a-1", [this](Host& host, Instance&) {
+    host.state = HostState::kUnreachable;
+    host.unreachable_ms = now_ms;
+  });
+  for (const char* const name : {"a-2", "a-3"})
+    edit(name, [](Host& host, Instance&) { host.state = HostState::kDrained; });
+  edit("a-3", [](Host& host, Instance&) { host.drained_by = "root"; });
+  now_ms += 600'000;
+  plan_options.connected_ms = now_ms - 1;
+  EXPECT_EQ(plan(), "stop_failed a-2");
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "stop a-1");
+}
+
+// Two views get the same events, and only one of them is planned on.
+TEST(PlannerTrialTest, LeavesNoTraceInTheView) {
+  for (uint32_t seed = 0; seed < 200; ++seed) {
+    std::mt19937 random(seed);
+    PoolStory planned;
+    Story untouched;
+    planned.pool("a", 1 + random() % 6);
+    planned.pool("b", 1 + random() % 6).cpus = 8;
+    planned.plan();
+    JobId next = 1;
+    for (Story* const story : {static_cast<Story*>(&planned), &untouched}) {
+      story->queue("default").max_running = seed % 7;
+      story->tell_queues();
+      for (const char* const name : {"h1", "h2"}) story->host(name, 8);
+    }
+    for (int turn = 0; turn < 12; ++turn) {
+      const uint32_t tasks = 1 + random() % 5, cpus = 1 + random() % 8, nodes = 1 + random() % 2;
+      const bool singleton = random() % 4 == 0;
+      for (Story* const story : {static_cast<Story*>(&planned), &untouched}) {
+        Job& added = story->array(next, tasks, cpus);
+        added.spec.nodes = nodes;
+        if (singleton)
+          added.spec.dependencies = std::vector<Dependency>{{DependencyKind::kSingleton}};
+        story->tell(next);
+      }
+      next += tasks;
+      plan_pools(&planned.view, planned.now_ms, {});
+      ASSERT_EQ(planned.view.records(), untouched.view.records()) << seed;
+      ASSERT_EQ(planned.view.waiting(), untouched.view.waiting()) << seed;
+      ASSERT_EQ(planned.view.hosts().hosts().size(), 2U) << seed;
+      ASSERT_LE(planned.view.hosts().numbers(), 14U) << seed;
+      const std::vector<JobId> started = planned.round();
+      ASSERT_EQ(started, untouched.round()) << seed;
+      for (const JobId id : started)
+        if (random() % 3 != 0) {
+          planned.end(id);
+          untouched.end(id);
+        }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace xce::sched
