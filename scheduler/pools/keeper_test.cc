@@ -164,6 +164,14 @@ TEST_F(KeeperTest, ReportsStraysAndIgnoresOtherInstances) {
             "stray");
 }
 
+TEST_F(KeeperTest, AnInstanceThatAnotherSchedulerStartedDuringAListIsNotAStray) {
+  step();
+  const std::string key = inherit();
+  keeper.answered(calls.at("list"), {"", {{key, State::kRunning}}}, now_ms);
+  step();  // this scheduler is active again
+  EXPECT_EQ(told(), "");
+}
+
 TEST_F(KeeperTest, BoundsTheCallsOfAHangingProvider) {
   for (int i = 0; i < 16; ++i) {
     intend(&keeper);

@@ -236,6 +236,17 @@ TEST_F(PlannerTest, KeepsItsMinimumAndItsSpares) {
   EXPECT_EQ(plan(), "stop a-1, stop a-2");
 }
 
+TEST_F(PlannerTest, ReplacesATooSmallHostOfItsMinimumOnlyWhileAJobWaits) {
+  pool("a", 1).min_hosts = 1;
+  EXPECT_EQ(plan(), "start a-1");
+  edit("a-1", [](Host& host, Instance& /*instance*/) { host.attrs.cpus = 3; });
+  join_all();
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "");
+  job(1, 4);
+  EXPECT_EQ(plan(), "stop_failed a-1");
+}
+
 TEST_F(PlannerTest, ReplacesANoticedHostWhileItsJobStillRuns) {
   pool("a");
   job(1, 4);
