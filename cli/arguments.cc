@@ -52,6 +52,14 @@ void take_output_json(size_t from, SplitArguments* split) {
   }
 }
 
+// For a command that has arguments of its own before its tail.
+void take_tail_after_dashes(SplitArguments* split) {
+  const auto dashes = std::find(split->own.begin(), split->own.end(), "--");
+  if (dashes == split->own.end()) return;
+  split->tail = {true, {dashes + 1, split->own.end()}};
+  split->own.erase(dashes, split->own.end());
+}
+
 std::string full_name(const CLI::App* app, const CLI::App* root) {
   return app == root || app == nullptr ? "xce"
                                        : full_name(app->get_parent(), root) + " " + app->get_name();
@@ -165,6 +173,7 @@ SplitArguments split_arguments(const std::vector<std::string>& args, Registry* r
     if (split.command != nullptr) respell_verb(at, split.command->app, &split.own);
     if (split.command != nullptr && args[at] == "host")
       imply_show(at, split.command->app, &split.own);
+    if (split.command != nullptr && args[at] == "join") take_tail_after_dashes(&split);
     return split;
   }
   split.own.push_back(args[at++]);

@@ -27,7 +27,6 @@ constexpr int kLookEveryMs = 3600 * 1000;
 
 struct JoinOptions {
   std::string file, run_dir;
-  std::vector<std::string> worker_flags;
   bool again = false, login = false;
 };
 
@@ -98,21 +97,22 @@ absl::StatusOr<std::string> join_pool(const std::string& text, const JoinOptions
   return credential.host;
 }
 
-absl::StatusOr<int> run_in_foreground(const JoinOptions& options) {
+absl::StatusOr<int> run_in_foreground(const JoinOptions& options,
+                                      const std::vector<std::string>& worker_flags) {
   ASSIGN_OR_RETURN(const std::string text, read_join_file(options.file));
   if (!net::is_host_credential(text))
     return absl::InvalidArgumentError(
         absl::StrCat(options.file, " is not the credential of a pool's host, which --run needs"));
   ASSIGN_OR_RETURN(const net::HostCredential credential, net::parse_host_credential(text));
-  RETURN_IF_ERROR(run_private_worker(credential, options.run_dir, options.worker_flags));
+  RETURN_IF_ERROR(run_private_worker(credential, options.run_dir, worker_flags));
   return kOk;
 }
 
 absl::StatusOr<int> run_join(const Context& context, const JoinOptions& options) {
-  if (!options.run_dir.empty()) return run_in_foreground(options);
-  if (!options.worker_flags.empty())
+  if (!options.run_dir.empty()) return run_in_foreground(options, context.tail.words);
+  if (!context.tail.words.empty())
     return absl::InvalidArgumentError(
-        absl::StrCat("'xce join' accepts '", options.worker_flags[0],
+        absl::StrCat("'xce join' accepts '", context.tail.words[0],
                      "' only with --run; an installed worker reads its flags from ", kSettings));
   if (geteuid() != 0)
     return absl::PermissionDeniedError(
@@ -226,7 +226,6 @@ void register_join(Registry* registry, CLI::App* pki) {
                    "a join file from 'xce setup' or 'xce pki token', or the credential of a pool's "
                    "host; - for standard input")
       ->required();
-  join.app->add_option("WORKER_FLAG", options.worker_flags, "with --run, after --: flags of xcecd");
   CLI::Option* const again =
       join.app->add_flag("--again", options.again,
                          "replace existing settings and certificates; the old settings are saved "
@@ -234,7 +233,8 @@ void register_join(Registry* registry, CLI::App* pki) {
   CLI::Option* const without_worker =
       join.app->add_flag("--login", options.login, "set up a login machine, without a worker");
   add_parsed(join.app, "--run", &options.run_dir, parse_text,
-             "install nothing, and run a pool's host in the foreground with its files in DIR",
+             "install nothing, and run a pool's host in the foreground with its files in DIR; "
+             "flags after -- go to its worker",
              "DIR")
       ->excludes(again)
       ->excludes(without_worker);
