@@ -95,7 +95,7 @@ install_archives() (
   src=$(echo capnproto-*/src)
   export CPATH=$src
   static_library kj "$src"/kj/{arena,array,common,debug,encoding,exception,hash,io,list,memory,mutex,source-location,string,string-tree,table,time,units}.c++
-  static_library capnp "$src"/capnp/{any,arena,blob,c++.capnp,dynamic,layout,list,message,schema,schema.capnp,serialize,stream.capnp,stringify}.c++
+  static_library capnp "$src"/capnp/{any,arena,blob,c++.capnp,dynamic,layout,list,message,schema,schema.capnp,serialize,serialize-packed,stream.capnp,stringify}.c++
   printf '#define TOML_HEADER_ONLY 0\n#define TOML_IMPLEMENTATION\n#include <toml++/toml.h>\n' >toml.cc
   static_library tomlplusplus toml.cc
 )
