@@ -113,6 +113,7 @@ class Server final : public PmixServer {
     const std::lock_guard<std::mutex> lock(mutex_);
     return std::exchange(aborted_, std::nullopt);
   }
+  void release_aborting_tasks() override;
   std::vector<stream::GroupData> take_group_parts() override {
     const std::lock_guard<std::mutex> lock(mutex_);
     return std::exchange(group_parts_, {});
@@ -129,7 +130,8 @@ class Server final : public PmixServer {
   // Ends the step with an error message.
   void refuse(const std::string& reason);
   pmix_status_t fence(const std::string& part, pmix_modex_cbfunc_t go_on, void* cookie);
-  void abort(Abort request);
+  // `release` lets the task exit. It may be null.
+  void abort(Abort request, std::function<void()> release);
 
  private:
   pmix_status_t register_step();
@@ -155,6 +157,7 @@ class Server final : public PmixServer {
   pmix_modex_cbfunc_t go_on_ = nullptr;  // of the fence that waits
   void* cookie_ = nullptr;
   std::optional<Abort> aborted_;
+  std::vector<std::function<void()>> abort_releases_;
 };
 
 void end_fence(pmix_modex_cbfunc_t done, void* cookie, std::string_view parts) {
@@ -234,8 +237,9 @@ void on_log(const pmix_proc_t*, const pmix_info_t infos[], size_t count, const p
 
 pmix_status_t on_abort(const pmix_proc_t* task, void*, int code, const char*, pmix_proc_t*, size_t,
                        pmix_op_cbfunc_t done, void* cookie) {
-  server->abort({task->rank, code});
-  if (done != nullptr) done(PMIX_SUCCESS, cookie);
+  server->abort({task->rank, code}, [=] {
+    if (done != nullptr) done(PMIX_SUCCESS, cookie);
+  });
   return PMIX_SUCCESS;
 }
 
@@ -299,13 +303,24 @@ std::string Server::take_errors() {
 // An error code would not do: Open MPI ignores it, and fails later with an unrelated message.
 void Server::refuse(const std::string& reason) {
   print(absl::StrCat("xce_step: host ", plan_.hosts[plan_.place], ": ", reason, "\n"), nullptr);
-  abort({plan_.ranks()[0], 1});
+  abort({plan_.ranks()[0], 1}, nullptr);
 }
 
-void Server::abort(Abort request) {
-  const std::lock_guard<std::mutex> lock(mutex_);
-  if (!aborted_) aborted_ = request;
-  (void)eventfd_write(fd_, 1);
+void Server::abort(Abort request, std::function<void()> release) {
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    if (!aborted_) aborted_ = request;
+    if (release) abort_releases_.push_back(std::move(release));
+    (void)eventfd_write(fd_, 1);
+  }
+  if (plan_.layout.hosts() == 1) release_aborting_tasks();
+}
+
+void Server::release_aborting_tasks() {
+  std::unique_lock<std::mutex> lock(mutex_);
+  const auto releases = std::exchange(abort_releases_, {});
+  lock.unlock();
+  for (const auto& release : releases) release();
 }
 
 std::optional<std::string> Server::take_part() {

@@ -37,6 +37,9 @@ class PmixServer {
   virtual void group_done(const stream::GroupData& result) = 0;
   // Text for the step's standard error.
   virtual std::string take_errors() = 0;
+  // In a step on several hosts, a task waits in its abort until this call. If it exited at once,
+  // its peers would abort too, and their code could reach the command first.
+  virtual void release_aborting_tasks() = 0;
 };
 
 // Loads the part that lies beside this program. Null: *error says why not.

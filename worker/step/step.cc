@@ -195,6 +195,7 @@ void Step::tell_ends() {
 
 void Step::signal_all(int number) {
   sent_sigkill_ = sent_sigkill_ || number == SIGKILL;
+  if (pmix_) pmix_->release_aborting_tasks();  // the command answers an abort with SIGTERM
   for (const Task& task : tasks_) task.signal(number);
 }
 
