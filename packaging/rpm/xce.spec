@@ -137,6 +137,13 @@ systemd-sysusers xce-apiserver.conf
 if [ "$1" = 0 ] && [ -r /run/xce-jobs/keeper.pid ]; then
   keeper=$(cat /run/xce-jobs/keeper.pid)
   if grep -qsx xce-keeper "/proc/$keeper/comm"; then kill "$keeper" || :; fi
+  # Without the unit's file, systemd no longer removes its RuntimeDirectory. The directory must stay
+  # while jobs run, because a worker that is installed again needs it.
+  systemd-run --quiet --collect --description='Remove /run/xce-jobs after the last job' sh -c '
+    while systemctl show --property LoadState xce-jobs.service | grep -q not-found; do
+      systemctl --quiet is-active xce-jobs.service || exec rm -rf /run/xce-jobs
+      sleep 5
+    done' || :
 fi
 
 %post -n libxce0 -p /sbin/ldconfig
