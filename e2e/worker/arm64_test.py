@@ -164,7 +164,8 @@ class Arm64Test(ClusterTest):
 
         def answers() -> list[Any]:
             keys = ("id", "name", "state", "submit_time", "cpus")
-            lists = [xce(f"{command} --json") for command in ("jobs --all", "history --limit 0")]
+            commands = ("jobs --all --json 2> /dev/null", "history --limit 0 --json")
+            lists = [xce(command) for command in commands]
             return [
                 [[job[key] for key in keys] for job in json.loads(one)["jobs"]] for one in lists
             ]
