@@ -133,6 +133,14 @@ class HostCredentials : public ::testing::Test {
     join.instance = 7;
     return join;
   }
+  static Op submission() {
+    JobBody body;
+    body.script = "#!/bin/sh\n";
+    JobSpec spec;
+    spec.cpus = 1;
+    spec.body = std::make_shared<const JobBody>(std::move(body));
+    return spec;
+  }
   std::string join(ConnId conn) { return call(conn, OpCode::kJoin, join_request()).message.code(); }
   ConnId joined_worker() {
     const ConnId conn = worker("first", "real");
@@ -149,7 +157,7 @@ class HostCredentials : public ::testing::Test {
     if (clients_.at(conn)->role == Role::kWorker)
       requests.emplace_back(OpCode::kPoolCtrl, control(InstanceAction::kNotice, "first"));
     else
-      requests.emplace_back(OpCode::kJobSubmit, Op(JobSpec()));
+      requests.emplace_back(OpCode::kJobSubmit, submission());
     std::set<std::string> codes;
     for (const auto& [ask, what] : requests)
       for (const bool stale_ok : {false, true})
@@ -267,6 +275,8 @@ TEST_F(HostCredentials, AControllerThatMayBeBehindDoesNotRefuseForGood) {
   set_role({NodeRole::kLeader, 6, 1, true});
   replica_.automatic = false;
   const uint64_t at_deposed = send(early, OpCode::kJoin, join_request());
+  EXPECT_EQ(answers_.count(at_deposed), 0U);
+  set_role({NodeRole::kFollower, 7, 2, false});
   replica_.pass_barriers(false);
   settle();
   EXPECT_EQ(answers_.at(at_deposed).message.code(), "primary_role_lost");
