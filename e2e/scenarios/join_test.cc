@@ -23,21 +23,18 @@ using Words = std::vector<std::string>;
 
 constexpr milliseconds kSoon{20000};
 
-// An instance exists while the file KEY.exists does. HOST.json is its credential.
+// An instance exists until a test deletes HOST.json, its credential.
 constexpr char kProvider[] = R"(#!/usr/bin/env python3
 import json, os, pathlib, sys
 os.chdir(pathlib.Path(sys.argv[0]).parent)
 answer = []
 for instance in json.load(sys.stdin)["instances"]:
-    exists = pathlib.Path(instance["key"] + ".exists")
+    saved = pathlib.Path(instance["host"] + ".json")
     if sys.argv[1] == "start":
-        exists.touch()
         pathlib.Path(instance["key"]).write_text(instance["credential"])
-        os.rename(instance["key"], instance["host"] + ".json")
-    if sys.argv[1] == "stop" and not os.path.exists("slow"):
-        exists.unlink(missing_ok=True)
+        os.rename(instance["key"], saved)
     state = "stopping" if sys.argv[1] == "stop" else "running"
-    answer.append({"key": instance["key"], "state": state if exists.exists() else "stopped"})
+    answer.append({"key": instance["key"], "state": state if saved.exists() else "stopped"})
 print(json.dumps({"instances": answer}))
 )";
 
@@ -157,13 +154,11 @@ TEST_F(Join, EndsWithItsInstanceAndTheNextOneReusesTheName) {
   start(&first_, "n1", "one");
   EXPECT_EQ(xce({"run", "--workdir", home_, "--", "/bin/true"}).code, 0);
   const std::string old = credential("n1");
-  std::filesystem::remove(path("n1.json"));
-  std::ofstream(path("slow")) << "the provider does not stop it yet";
   ASSERT_EQ(xce({"pool", "stop", "n1"}).code, 0);
   EXPECT_EQ(first_.wait(kSoon), 0);
   EXPECT_THAT(read_file(path("one.log")), HasSubstr("pool p is stopping it"));
 
-  std::filesystem::remove(path("slow"));
+  std::filesystem::remove(path("n1.json"));
   start(&second_, "n1", "one");
   EXPECT_EQ(xce({"run", "--workdir", home_, "--", "/bin/sh", "-c", "exit 7"}).code, 7);
   const Finished late = xce({"join", "-", "--run", path("late")}, old);

@@ -11,10 +11,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <set>
+#include <map>
 #include <system_error>
 
 #include "absl/strings/match.h"
@@ -42,41 +43,51 @@ constexpr int kPollMs = 10;
 
 // ---- the jobs' processes ----
 
-// Includes the jobs of an earlier run in the same directory, which are not descendants.
-bool is_of_jobs(pid_t pid, const std::string& data_dir) {
-  return worker::descends_from(pid, getpid()) || !worker::mark_of(pid, data_dir).empty();
+// Processes with their start times, which tell them from later ones with the same pid.
+using Processes = std::map<pid_t, uint64_t>;
+
+void add_process(pid_t pid, Processes* processes) {
+  if (const uint64_t ticks = worker::start_ticks(pid); ticks != 0) processes->emplace(pid, ticks);
 }
 
-std::set<pid_t> processes_of_jobs(const std::string& data_dir) {
+void signal_all(const Processes& processes, int signal) {
+  for (const auto& process : processes)
+    worker::signal_process(process.first, signal,
+                           [&] { return worker::start_ticks(process.first) == process.second; });
+}
+
+// Includes the jobs of an earlier run in the same directory, which are not descendants.
+Processes processes_of_jobs(const std::string& data_dir) {
   while (waitpid(-1, nullptr, WNOHANG) > 0) continue;
-  const std::vector<pid_t> descendants = worker::descendants(getpid());
-  std::set<pid_t> pids(descendants.begin(), descendants.end());
+  Processes found;
+  for (const pid_t pid : worker::descendants(getpid())) add_process(pid, &found);
   for (const worker::MarkedProcess& process : worker::marked_processes(data_dir))
-    pids.insert(process.pid);
-  return pids;
+    add_process(process.pid, &found);
+  return found;
 }
 
 // The shepherds stop their jobs and remove their cgroups. Whatever remains is killed. The worker
 // must have exited.
 absl::Status stop_jobs(const std::string& data_dir) {
-  std::set<pid_t> asked;
-  for (const pid_t pid : processes_of_jobs(data_dir)) {
-    const bool is_marked = !worker::mark_of(pid, data_dir).empty();
-    const pid_t shepherd = is_marked ? worker::shepherd_above(pid, data_dir) : 0;
-    const pid_t target = shepherd != 0 ? shepherd : pid;
-    if (!asked.insert(target).second) continue;
-    worker::signal_process(target, SIGTERM, [&] { return is_of_jobs(pid, data_dir); });
+  Processes asked;
+  for (const auto& process : processes_of_jobs(data_dir)) {
+    const pid_t shepherd = worker::shepherd_above(process.first, data_dir);
+    add_process(shepherd != 0 ? shepherd : process.first, &asked);
   }
+  signal_all(asked, SIGTERM);
   for (const long long begin_ms = steady_ms();; sleep_ms(kPollMs)) {
-    const std::set<pid_t> left = processes_of_jobs(data_dir);
+    Processes left = processes_of_jobs(data_dir);
+    // Only its shepherd knows a process of an earlier run that has cleared its environment.
+    for (const auto& [pid, ticks] : asked) {
+      if (worker::start_ticks(pid) != ticks) continue;
+      for (const pid_t below : worker::descendants(pid)) add_process(below, &left);
+    }
     const long long passed_ms = steady_ms() - begin_ms;
     if (left.empty()) return absl::OkStatus();
     if (passed_ms > kOrderlyMs + kKillMs)
       return absl::FailedPreconditionError(
-          StrCat("process ", *left.begin(), " of a job cannot be killed"));
-    if (passed_ms < kOrderlyMs) continue;
-    for (const pid_t pid : left)
-      worker::signal_process(pid, SIGKILL, [&] { return is_of_jobs(pid, data_dir); });
+          StrCat("process ", left.begin()->first, " of a job cannot be killed"));
+    if (passed_ms >= kOrderlyMs) signal_all(left, SIGKILL);
   }
 }
 
