@@ -286,6 +286,23 @@ TEST_F(PoolsTest, ANoticeWarnsOrPreemptsEachJobOnce) {
   EXPECT_EQ(shows(plain), "FAILED");
 }
 
+TEST_F(PoolsTest, AScriptThatTheWarningKillsRestartsOrFails) {
+  boot("n1");
+  JobSpec once = warned_job();
+  once.requeue = false;
+  const JobId restartable = start(warned_job(), {"n1"}), other = start(once, {"n1"});
+  EXPECT_EQ(ask(root(), Action::kNotice, "n1"), "");
+  for (const JobId id : {restartable, other}) {
+    Report item = report("n1", NotifyKind::kFinish, id);
+    item.outcome = JobState::kKilled;
+    item.exit_signal = SIGUSR1;
+    notify("n1", {item});
+  }
+  EXPECT_EQ(shows(restartable), "PENDING");
+  EXPECT_EQ(shows(other), "FAILED");
+  EXPECT_EQ(job(other).why, Why::kSignal);
+}
+
 TEST_F(PoolsTest, AJobThatCompletesAfterANoticeDoesNotRunAgain) {
   boot("n1");
   const JobId warned = start(warned_job(), {"n1"}), restartable = start(job_with(true), {"n1"});

@@ -22,6 +22,7 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/steps.h"
+#include "libxce/codes/worker.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/gpu_devices.h"
 #include "libxce/model/gpu_series.h"
@@ -302,6 +303,10 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (context.tables.follows(rule::kOwnEndWins) &&
       ended_before_stop(context.tables, job, end.outcome))
     withdraw_stop(context.tables, job);
+  if (end.outcome == JobState::kKilled && died_of_warning(context, job))
+    end = {JobState::kFailed, Why::kSignal, end.time_ms,
+           code::kEndedBySignal(uint32_t{job.exit_signal},
+                                "the warning that a host is about to go away")};
   const bool by_its_own_exit = end.why == Why::kExitCode || end.why == Why::kSignal;
   if (end.outcome == JobState::kFailed && by_its_own_exit && preempt_if_warned(context, job))
     end = {JobState::kKilled, Why::kPreempted, end.time_ms, job.reason};

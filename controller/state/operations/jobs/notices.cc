@@ -68,6 +68,16 @@ void give_notice(ApplyContext& context, Host& host, const std::string& notice) {
   }
 }
 
+bool died_of_warning(ApplyContext& context, const Job& job) {
+  if (job.spec.warn_signal == 0 || job.exit_signal != job.spec.warn_signal ||
+      job.desired != Desired::kRun)
+    return false;
+  return std::any_of(job.allocs.begin(), job.allocs.end(), [&](const Alloc& alloc) {
+    const Host* const host = context.tables.hosts.find(alloc.host);
+    return host != nullptr && has_notice(*host);
+  });
+}
+
 bool preempt_if_warned(ApplyContext& context, Job& job) {
   if (job.spec.warn_signal == 0 || job.desired != Desired::kRun || !may_restart_after_notice(job))
     return false;

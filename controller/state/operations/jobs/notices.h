@@ -12,6 +12,10 @@ namespace xce::state {
 // that may restart is preempted. A repeated notice changes nothing.
 void give_notice(ApplyContext& context, Host& host, const std::string& notice);
 
+// Whether the warning signal of a notice has killed the script. Its worker reports that as KILLED,
+// as for a signal from a user.
+bool died_of_warning(ApplyContext& context, const Job& job);
+
 // Makes the failure of a script count as a preemption, if a notice has warned the job and the job
 // may restart. Returns whether it did. The script has saved its work, or was killed by the signal.
 bool preempt_if_warned(ApplyContext& context, Job& job);
