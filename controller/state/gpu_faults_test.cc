@@ -104,6 +104,16 @@ TEST_F(GpuFaultTest, AFaultExplainsAFailureThatWasReportedJustBefore) {
   EXPECT_TRUE(job(id).reason.is(code::kGpuFailed));
 }
 
+TEST_F(GpuFaultTest, AFaultExplainsAFailureThatOvertookAPreemption) {
+  const JobId id = begin(placed(job_with(/*requeue=*/true), {"n1"}));
+  preempt(id);
+  fail_gpu("n1", 1);
+  end(id, JobState::kFailed, 1);
+  ASSERT_EQ(shows(id), "PENDING");
+  EXPECT_EQ(job(id).attempts->earlier.at(0).state, JobState::kLost);
+  EXPECT_EQ(job(id).attempts->earlier.at(0).reason, kFailure);
+}
+
 TEST_F(GpuFaultTest, ASuccessACancelAndAConfirmedFailureStand) {
   const JobId failed = begin(placed(job_with(true), {"n1"}));
   end(failed, JobState::kFailed, 1);

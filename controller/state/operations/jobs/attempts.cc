@@ -11,6 +11,7 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
+#include "controller/state/operations/jobs/gpu_faults.h"
 #include "controller/state/operations/jobs/gpu_usage.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
@@ -301,8 +302,11 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
     end.reason = job.attempts->outcome_reason;
   if (end.outcome == JobState::kLost) fail_attempt(context, job, job.allocs.front().host);
   if (context.tables.follows(rule::kOwnEndWins) &&
-      ended_before_stop(context.tables, job, end.outcome))
+      ended_before_stop(context.tables, job, end.outcome)) {
     withdraw_stop(context.tables, job);
+    // A GPU fault is ignored while the job is being stopped.
+    if (end.outcome == JobState::kFailed) check_gpus_at_start(context, job);
+  }
   if (end.outcome == JobState::kKilled && died_of_warning(context, job))
     end = {JobState::kFailed, Why::kSignal, end.time_ms,
            code::kEndedBySignal(uint32_t{job.exit_signal},
