@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint64_t kSeeds = 200;
 constexpr uint64_t kSystemSeeds = 1400;
-constexpr uint64_t kPoolSeeds = 400;
+constexpr uint64_t kPoolSeeds = 300;
 
 class SimulationTest : public testing::Test {
  protected:

@@ -67,7 +67,7 @@ sched::ProviderAnswer Cloud::call(const sched::ProviderCall& call, const std::at
   const bool hangs = strikes(Situation::kProviderHangs, 10);
   const bool is_lost = hangs || strikes(Situation::kLostAnswer, 5);
   const bool is_late = hangs || strikes(Situation::kLateEffect, 3);
-  const uint64_t effect_after = random_.below(is_late ? left : std::min(left, 100 * kMs));
+  const uint64_t effect_after = random_.below(is_late ? left : std::min(left, 600 * kMs));
   const auto progress = std::make_shared<Progress>();
   if (!hangs || random_.one_in(2)) {
     world.after(effect_after, [this, call, progress] {

@@ -33,7 +33,7 @@ void NoticeChecks::accepted(const Op& op, const Result& result) {
     return result.item_status.empty() || result.item_status[i] == 0;
   };
   if (const auto* const host = std::get_if<HostControl>(&op)) {
-    if (host->action == HostAction::kResume) noticed_.erase(host->name);
+    if (host->action == HostAction::kResume) withdraw(host->name);
   } else if (const auto* const control = std::get_if<PoolControl>(&op)) {
     for (size_t i = 0; i < control->items.size(); ++i) {
       const InstanceChange& change = control->items[i];
@@ -52,6 +52,17 @@ void NoticeChecks::accepted(const Op& op, const Result& result) {
           scene_.findings.broken(Rule::kNotice, "job ", dispatch.job, " is placed on ", alloc.host,
                                  " after its notice");
     }
+  }
+}
+
+// A warning that is still under way now counts as any signal from an administrator.
+void NoticeChecks::withdraw(const std::string& host) {
+  if (noticed_.erase(host) == 0) return;
+  for (auto& [id, job] : scene_.history.jobs) {
+    AttemptFacts* const attempt = job.open_attempt();
+    if (attempt != nullptr && attempt->spec.warn_signal != 0 &&
+        std::count(attempt->hosts.begin(), attempt->hosts.end(), host) != 0)
+      attempt->signalled = true;
   }
 }
 

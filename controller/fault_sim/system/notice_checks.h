@@ -20,6 +20,7 @@ class NoticeChecks {
 
  private:
   void accepted(const Op& op, const Result& result);
+  void withdraw(const std::string& host);
   void check_jobs_on(const std::string& host);
   void expect_warning(const AttemptFacts* attempt);
   void check_preemption(const Job& job);

@@ -100,9 +100,10 @@ void add_pools(Random& random, Setup* setup) {
 
 // Events just after the intent to start or stop a host.
 void add_pool_bursts(Random& random, Plan* plan) {
-  constexpr EventKind kRaces[] = {EventKind::kKillScheduler,   EventKind::kPauseScheduler,
-                                  EventKind::kControllerFault, EventKind::kPool,
-                                  EventKind::kPoolHost,        EventKind::kSubmit};
+  constexpr EventKind kRaces[] = {EventKind::kKillScheduler,  EventKind::kKillScheduler,
+                                  EventKind::kPauseScheduler, EventKind::kControllerFault,
+                                  EventKind::kPool,           EventKind::kPoolHost,
+                                  EventKind::kSubmit};
   for (uint64_t left = random.below(6); left > 0; --left) {
     const Moment moment = random.one_in(3) ? Moment::kHostStops : Moment::kHostStarts;
     Burst burst{random.between(kPlanStart, plan->end) - kPlanStart / 2, moment, random.next(), {}};
