@@ -53,6 +53,7 @@ worker=$!
 {srun} --quiet --overlap --ntasks=1 --mpi=none --job-name=xce-notice \\
   bash -c 'trap "kill -USR2 $0; exit" TERM; sleep infinity & wait' $$ &
 step=$!
+disown  # or the shell would report that it was killed
 while kill -0 "$worker" 2>/dev/null; do wait "$worker"; done
 wait "$worker"
 code=$?

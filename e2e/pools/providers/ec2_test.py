@@ -6,7 +6,7 @@ import signal
 import unittest
 
 import mock_ec2
-from calls import new_folder, write_script
+from calls import write_script
 from cluster import PREFIX, WORKER_FLAGS, XCE, ClusterTest
 from mock_metadata import INTERRUPTION, SPOT, Metadata
 
@@ -23,7 +23,8 @@ class Ec2Test(ClusterTest):
         # Only the first instance is interrupted.
         if self.booted:
             user_data = user_data.replace(self.metadata.url, Metadata().url)
-        self.booted[machine] = mock_ec2.boot(user_data, new_folder())
+        (self.folder / machine).mkdir()
+        self.booted[machine] = mock_ec2.boot(user_data, self.folder / machine)
 
     def terminate(self, machine):
         self.booted[machine].wait()

@@ -26,7 +26,8 @@ class ScriptsTest(ClusterTest):
 
     def test_hosts_start_for_a_job_and_stop_after_it(self):
         join = f"{XCE} join $XCE_CREDENTIAL_DIR/$host.xce --run $host -- {WORKER_FLAGS}"
-        self.add_scripts(f"{join} & echo $! >$host.pid")
+        self.add_scripts(f"{join} &>$host.log & echo $! >$host.pid")
+        self.addCleanup(lambda: [print(log.read_text()) for log in self.folder.glob("*.log")])
         self.submit("--nodes=2")
         self.await_attempts(1)
         self.finish(started=2)
