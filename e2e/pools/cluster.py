@@ -55,6 +55,8 @@ class Cluster:
             f'masters = "{self._masters}"\n'
             f'tls_ca = "{ca}"\ntls_cert = "{certificate}"\ntls_key = "{key}"\n'
         )
+        if os.geteuid() == 0:  # a job's host vouches for every user but root
+            self._env |= {"XCE_TLS_CA": ca, "XCE_TLS_CERT": certificate, "XCE_TLS_KEY": key}
         for name in self.controllers:
             self.start_controller(name)
         release = ".".join(self.run("xce", "version").split()[1].split(".")[:2])
@@ -108,7 +110,7 @@ class Cluster:
             f"\n--- {path.relative_to(self.folder)}\n"
             + "\n".join(path.read_text(errors="replace").splitlines()[-30:])
             for pattern in patterns
-            for path in sorted(self.folder.glob(pattern))
+            for path in sorted(filter(Path.is_file, self.folder.glob(pattern)))
         )
 
     def attempt(self, *command: object) -> subprocess.CompletedProcess[str]:
