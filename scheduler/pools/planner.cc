@@ -45,12 +45,21 @@ class PoolPlan {
   }
 
   // The view also has the starts that the controllers have not confirmed yet.
+  bool has_jobs_in_view(const std::string& host) const {
+    const auto slot = view_.hosts().hosts().find(host);
+    return slot != view_.hosts().hosts().end() &&
+           std::any_of(slot->second.holds.begin(), slot->second.holds.end(),
+                       [](const auto& hold) { return !hold.second.fence; });
+  }
   bool is_idle(const Host& host) const {
-    const auto slot = view_.hosts().hosts().find(host.attrs.name);
-    if (host.running_jobs != 0) return false;
-    if (slot == view_.hosts().hosts().end()) return true;
-    return std::all_of(slot->second.holds.begin(), slot->second.holds.end(),
-                       [](const auto& hold) { return hold.second.fence; });
+    return host.running_jobs == 0 && !has_jobs_in_view(host.attrs.name);
+  }
+  // The event that removes a host precedes those that requeue its jobs.
+  bool awaits_jobs_of_removed_host() const {
+    const std::vector<std::string>& names = view_.rules().hosts_of_pool(pool_.name);
+    return std::any_of(names.begin(), names.end(), [this](const std::string& name) {
+      return has_jobs_in_view(name) && !view_.hosts().hosts().find(name)->second.joined;
+    });
   }
   bool is_claimed(const Host& host) const { return demand_.claimed.count(host.attrs.name) != 0; }
 
@@ -125,6 +134,7 @@ class PoolPlan {
     });
     live_count_ = live_.size();
     spare_count_ = spares_.size();
+    if (spares_.empty() || awaits_jobs_of_removed_host()) return;
     for (const Host* const host : spares_) {
       if (live_count_ <= pool_.min_hosts || spare_count_ <= wanted_spares_) return;
       CodedText reason = reason_to_stop(host->instance_of_pool);

@@ -264,6 +264,27 @@ TEST_F(PlannerTest, ReplacesANoticedHostWhileItsJobStillRuns) {
   EXPECT_EQ(plan(), "stop a-1");
 }
 
+TEST_F(PlannerTest, KeepsTheReplacementUntilTheJobOfARemovedHostHasLeft) {
+  pool("a");
+  job(1, 4);
+  plan();
+  join_all();
+  round();
+  edit("a-1", [](Host& host, Instance& instance) {
+    host.state = HostState::kDrained;
+    instance.phase = InstancePhase::kDraining;
+    instance.noticed = true;
+  });
+  EXPECT_EQ(plan(), "start a-2");
+  join_all();
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "");
+  remove("a-1");
+  EXPECT_EQ(plan(), "");
+  end(1);
+  EXPECT_EQ(plan(), "stop a-2");
+}
+
 TEST_F(PlannerTest, DrainsWhatIsAboveALoweredMaximum) {
   pool("a").min_hosts = 2;
   plan();
