@@ -53,6 +53,7 @@ class HostsTest(PoolCase):
     def test_a_stop_is_not_an_outage(self) -> None:
         pool = self.add_pool("p", 1)
         pool.set_fault("stop", "hang-after")
+        pool.set_fault("list", "hang")
         self.assert_completes(self.cluster.sbatch("true"))
         self.cluster.start_worker("fixed")
         wait_for("the instance has ended", lambda: pool.hosts("stop"))
