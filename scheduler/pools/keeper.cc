@@ -15,6 +15,7 @@ namespace {
 constexpr size_t kMaxCallsAtOnce = 16;  // of start, and of stop, per pool
 constexpr int64_t kListEveryMs = 30'000, kListSoonMs = 2000, kListAfterErrorMs = 10'000;
 constexpr int64_t kStopAgainMs = 30'000, kStopAfterErrorMs = 5000;
+constexpr int64_t kLongestIntentWaitMs = 5000;  // the rest of the timeout is the provider's
 constexpr int64_t kAwaitLogMs = 1000, kKeepIntentMs = 3'600'000;
 
 size_t index_of(ProviderAction action) { return static_cast<size_t>(action); }
@@ -112,8 +113,9 @@ void Keeper::step_pool(const PoolRecord& record, int64_t now_ms, std::vector<Pro
     Track& one = track(record, member, now_ms);
     if (const auto intent = intents_.extract(instance.key)) {
       const int64_t deadline_ms = intent.mapped().deadline_ms;
+      const int64_t longest_wait_ms = std::min(timeout_ms_of(pool) / 2, kLongestIntentWaitMs);
       if (one.confirmed) continue;  // a person has switched the host on
-      if (instance.starting() && deadline_ms - now_ms >= timeout_ms_of(pool) / 2)
+      if (instance.starting() && now_ms - intent.mapped().made_ms <= longest_wait_ms)
         add_to_call(pool, ProviderAction::kStart, member, now_ms, deadline_ms, &starts);
       else
         report(InstanceAction::kCancel, instance.key, one);

@@ -78,15 +78,15 @@ TEST_F(KeeperTest, CallsStartOnceAndOnlyAfterTheIntentIsInTheLog) {
   const auto members = std::exchange(record.members, {});
   EXPECT_EQ(step(), "list");
   record.members = members;
-  EXPECT_EQ(step(10'000), "start");
-  EXPECT_EQ(calls["start"].deadline_ms, now_ms + 50'000);
+  EXPECT_EQ(step(5000), "start");
+  EXPECT_EQ(calls["start"].deadline_ms, now_ms + 55'000);
   EXPECT_EQ(answer("start", {"timed out"}), "error");
   EXPECT_EQ(step(1000), "");
 }
 
 TEST_F(KeeperTest, CancelsAnIntentAfterALongPause) {
   intend(&keeper);
-  EXPECT_EQ(step(30'001), "list");
+  EXPECT_EQ(step(5001), "list");
   EXPECT_EQ(told(), "cancel");
 }
 
