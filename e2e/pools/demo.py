@@ -12,8 +12,8 @@ from local_pool import LocalPool
 from processes import wait_for
 
 BEGIN = time.monotonic()
-MAXIMUM, PRICE, SHORT_JOBS = 5, 98.32, 6
-SHORT_JOB = 'sleep 2; echo "short-$SLURM_ARRAY_TASK_ID" >>finished'
+MAXIMUM, PRICE, SHORT_JOBS = 6, 98.32, 16
+SHORT_JOB = 'sleep 4; echo "short-$SLURM_ARRAY_TASK_ID" >>finished'
 # The first attempt stops short of the end, so that its host dies in time on any machine.
 TRAINING_JOB = """
 step=$(cat "${XCE_CHECKPOINT:-/dev/null}")
@@ -66,7 +66,6 @@ class Demo:
         wait_for("the reason", lambda: "starting 4 hosts" in self.cluster.run("xce", "jobs"))
         self.show("xce", "jobs")
         self.pool.clear_faults()
-        wait_for("the first job's end", lambda: self.follow() or self.cluster.lines("finished"))
         say("sbatch --requeue --signal=B:USR1@60 train.sh")
         options = ["--requeue", "--signal=B:USR1@60", "--time=10", "--job-name=train"]
         self.training = self.cluster.sbatch(TRAINING_JOB, *options)
@@ -79,8 +78,8 @@ class Demo:
         say(f"{victim} gets a spot notice.")
         self.pool.send_notice(victim, "spot interruption")
         saved = self.follow_until("warned").split()[-1]
-        wait_for("a spare host", lambda: self.follow() and self.has_idle_host())
-        self.show("xce", "pool", "show", "spot")
+        wait_for("the replacement", lambda: self.follow() and self.has_replacement())
+        self.show("xce", "hosts")
         primary = f"c{self.cluster.status()['leader_id']}"
         say(f"{victim} and controller {primary[1:]}, the primary, die together.")
         self.cluster.kill(primary)
@@ -88,15 +87,17 @@ class Demo:
         words = self.follow_until("attempt 2").split()
         return words[3] != victim and words[-1] == saved
 
-    def has_idle_host(self) -> bool:
+    def has_replacement(self) -> bool:
+        """No new host is needed if, on a slow machine, the short jobs have already ended."""
         hosts = self.cluster.query("hosts")["hosts"]
-        return any(host["state"] == "UP" and host["running_jobs"] == 0 for host in hosts)
+        up = [host for host in hosts if host["state"] == "UP"]
+        return len(up) == MAXIMUM - 1 or len(self.cluster.lines("finished")) == SHORT_JOBS
+
+    def job_states(self) -> set[str]:
+        return {job["state"] for job in self.cluster.query("jobs")["jobs"]}
 
     def shrink(self) -> None:
-        wait_for(
-            "the training job's end",
-            lambda: self.follow() and self.cluster.job(self.training)["state"] in FINAL_STATES,
-        )
+        wait_for("the jobs' end", lambda: self.follow() and self.job_states() <= FINAL_STATES)
         say("The queue is empty, so idle hosts stop.")
         wait_for("an empty pool", lambda: self.follow() and not self.pool.phases())
         self.follow()
@@ -109,8 +110,7 @@ class Demo:
         problems = [
             f"{name} finished {finished[name]} times" for name in names if finished[name] != 1
         ]
-        jobs = self.cluster.query("jobs")["jobs"]
-        problems += [f"job {j['id']} is {j['state']}" for j in jobs if j["state"] != "COMPLETED"]
+        problems += [f"a job is {state}" for state in self.job_states() - {"COMPLETED"}]
         if self.pool.status()["started"] != len(self.pool.hosts("start")):
             problems.append("XCE and the provider have counted different numbers of starts")
         return problems + self.pool.broken_promises()

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """No instance is started twice or left when a scheduler, a provider or the log fails."""
 
+import signal
 import unittest
 
 from pool_case import UNTIL_END, PoolCase
@@ -12,11 +13,11 @@ class SchedulerCrashTest(PoolCase):
         """Each test starts its own."""
 
     def test_between_the_intent_and_the_call(self) -> None:
-        self.cluster.start_scheduler("s1", crash_at="pool.before_start")
-        self.cluster.start_scheduler("s2")
+        self.cluster.start_scheduler("s1")
+        self.cluster.start_scheduler("s2", crash_at="pool.before_start")  # the newest is active
         pool = self.add_pool("p", 1, provider_timeout=3)
         job = self.cluster.sbatch("true")
-        wait_for("the crash", lambda: self.cluster.daemons["s1"].poll() is not None)
+        wait_for("the crash", lambda: self.cluster.daemons["s2"].poll() is not None)
         (host,) = self.cluster.query("pool", "show", "p")["hosts"]
         self.wait_for_reason(job, "was never started")
         self.assertEqual(pool.calls("start"), 0)
@@ -40,6 +41,15 @@ class SchedulerCrashTest(PoolCase):
         pool.clear_faults()
         pool.wait_until_empty()
         self.assertEqual((pool.calls("start"), pool.hosts("start")), (1, ["p-1", "p-2"]))
+
+    def test_a_standby_starts_hosts_when_the_active_scheduler_freezes(self) -> None:
+        self.cluster.start_scheduler("s1")
+        self.cluster.start_scheduler("s2")
+        pool = self.add_pool("p", 1)
+        self.cluster.daemons["s2"].send_signal(signal.SIGSTOP)
+        self.assert_completes(self.cluster.sbatch("true"))
+        self.cluster.daemons["s2"].send_signal(signal.SIGCONT)
+        self.assertEqual(pool.hosts("start"), ["p-1"])
 
 
 class ProviderFaultTest(PoolCase):
