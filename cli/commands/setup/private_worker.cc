@@ -19,6 +19,7 @@
 #include <system_error>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/daemons.h"
 #include "cli/commands/setup/machine_file.h"
@@ -66,14 +67,24 @@ Processes processes_of_jobs(const std::string& data_dir) {
   return found;
 }
 
+// The shepherds that have a job, also if its environment is empty or cannot be read.
+Processes shepherds_of(const std::string& data_dir) {
+  Processes found;
+  std::error_code error;
+  for (fs::directory_iterator entry("/proc", error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (pid_t pid = 0; absl::SimpleAtoi(entry->path().filename().string(), &pid))
+      add_process(worker::shepherd_above(pid, data_dir), &found);
+  }
+  return found;
+}
+
 // The shepherds stop their jobs and remove their cgroups. Whatever remains is killed. The worker
 // must have exited.
 absl::Status stop_jobs(const std::string& data_dir) {
-  Processes asked;
-  for (const auto& process : processes_of_jobs(data_dir)) {
-    const pid_t shepherd = worker::shepherd_above(process.first, data_dir);
-    add_process(shepherd != 0 ? shepherd : process.first, &asked);
-  }
+  Processes asked = shepherds_of(data_dir);
+  for (const auto& process : processes_of_jobs(data_dir))
+    if (worker::shepherd_above(process.first, data_dir) == 0) asked.insert(process);
   signal_all(asked, SIGTERM);
   for (const long long begin_ms = steady_ms();; sleep_ms(kPollMs)) {
     Processes left = processes_of_jobs(data_dir);
