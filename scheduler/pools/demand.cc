@@ -71,7 +71,10 @@ class DemandFinder {
     const size_t fitting = std::min(left_[pool], room.sound_names);
     attempt(fitting);
     if (fitting < room.sound_names) attempt(room.sound_names);
-    if (room.sound_names < room.names.size()) attempt(room.names.size());
+    if (room.sound_names == room.names.size()) return;
+    // Offered all names, a multi-host job may take more new hosts than the pool has room for.
+    if (left_[pool] < room.names.size()) attempt(left_[pool]);
+    attempt(room.names.size());
   }
 
   // Imagines the first names of the pool that have not been chosen.

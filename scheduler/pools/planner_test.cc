@@ -195,6 +195,16 @@ TEST_F(PlannerTest, AMultiHostJobUsesIdleHostsFirstAndMaySpanPools) {
   EXPECT_EQ(plan(), "start a-3, start a-4, start b-1");
 }
 
+TEST_F(PlannerTest, CompletesTheHostsOfAJobWithANameThatHasFailed) {
+  pool("a", 3).hosts = "a-[1-5]";
+  pool("a").min_hosts = 2;
+  pool("a").status.failed_hosts = {"a-2", "a-3", "a-4"};
+  EXPECT_EQ(plan(), "start a-1, start a-5");
+  join_all();
+  job(1, 4).spec.nodes = 3;
+  EXPECT_EQ(plan(), "start a-2");
+}
+
 TEST_F(PlannerTest, StartsTheHostThatAJobNames) {
   pool("a", 1).hosts = "n[1-50]";
   options(1, 1, [](JobOptions& asked) { asked.wanted_hosts = "n37"; });
