@@ -88,7 +88,8 @@ int main(int argc, char** argv) {
   const absl::StatusOr<Fleet> fleet = argc == 4 && std::string(argv[1]) == "--pool"
                                           ? pool_hosts(std::atoi(argv[2]), argv[3])
                                           : numbered_hosts(argc, argv);
-  if (!fleet.ok()) return std::fprintf(stderr, "%s%s\n", kUsage, fleet.status().ToString().c_str()), 2;
+  if (!fleet.ok())
+    return std::fprintf(stderr, "%s%s\n", kUsage, fleet.status().ToString().c_str()), 2;
   xce_cluster_config_t peers;
   char why[512] = "";
   if (xce_parse_peers(fleet->controllers.c_str(), &peers, why, sizeof why) != 0)

@@ -55,7 +55,7 @@ class Cluster:
             f'masters = "{self._masters}"\n'
             f'tls_ca = "{ca}"\ntls_cert = "{certificate}"\ntls_key = "{key}"\n'
         )
-        if os.geteuid() == 0:  # a job's host vouches for every user but root
+        if os.geteuid() == 0:  # a job's host authenticates every user but root
             self._env |= {"XCE_TLS_CA": ca, "XCE_TLS_CERT": certificate, "XCE_TLS_KEY": key}
         for name in self.controllers:
             self.start_controller(name)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev demo --elastic: a pool grows for a queue, loses a spot host with the primary, and shrinks."""
+"""./dev demo --elastic: a pool grows, loses a spot host with the primary, and shrinks."""
 
 import collections
 import contextlib
@@ -125,8 +125,8 @@ class Demo:
             f"with a maximum of {MAXIMUM}."
         )
         print(
-            f"Cost: {status['cost']:.2f} for {status['host_ms'] / 1000:.0f} host-seconds at {PRICE} "
-            f"per hour. The provider counted {actual_s:.0f} host-seconds."
+            f"Cost: {status['cost']:.2f} for {status['host_ms'] / 1000:.0f} host-seconds "
+            f"at {PRICE} per hour. The provider counted {actual_s:.0f} host-seconds."
         )
 
 

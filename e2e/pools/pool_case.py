@@ -1,4 +1,4 @@
-"""The base class of the tests: a cluster for each, and a check of the pools' promises after each."""
+"""The base class of the tests. Each gets a cluster, and ends with a check of its pools."""
 
 import sys
 import unittest
