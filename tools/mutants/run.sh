@@ -16,6 +16,7 @@ check_all() {
     for label in $(field Tests "${f%.patch}"); do
       package=${label%:*}
       grep -qs "\"${label#*:}\"" "${package#//}/BUILD.bazel" && continue
+      [ -f "${package#//}/${label#*:}.cc" ] && continue
       compgen -G "${package#//}/*/${label#*:}.cc" >/dev/null && continue
       echo "tools/mutants/$f: there is no test $label"; bad=1
     done
