@@ -122,6 +122,8 @@ TEST_F(HostRows, UnusedNamesOfAPoolArePoweredOffAndCountAsIdle) {
             "night idle 16 64000 none n[1-2]\n");
   EXPECT_EQ(text("%F %C"), "0/7/0/7 0/70/0/70\n");
   EXPECT_EQ(full_host_state(hosts_[0]), "idle+cloud+powered_down");
+  hosts_.insert(hosts_.begin(), host("a1", "small"))->state = HostState::kUnreachable;
+  EXPECT_EQ(text("%t"), "idle\nidle~\ndown*\n");
   hosts_ = cli::with_unstarted_hosts(joined_hosts, {cloud_pool(0)});
   EXPECT_EQ(host_state(hosts_[0], true), "drain~");
   EXPECT_EQ(full_host_state(hosts_[0]), "idle+cloud+drain+powered_down");

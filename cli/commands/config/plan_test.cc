@@ -55,6 +55,7 @@ TEST(ConfigPlan, ComparesOnlyTheSettingsOfAPool) {
   const std::string pool = "[pools.p]\nprovider = 'ec2'\ncpus = 2\nmax = 3\n";
   Configuration cluster = cluster_with(pool + "settings = { b = '2', a = '1' }\nprice = 2\n");
   cluster.pools[0].status.hosts = 2;
+  EXPECT_EQ(plan_for(cluster, pool + "price = 2\nsettings = { a = '1', b = '2' }\n"), "");
   EXPECT_EQ(plan_for(cluster, pool + "price = 2.0\nsettings.a = '1'\nsettings.b = '3'\n"),
             " [pools.p]\n-settings.b = \"2\"\n+settings.b = \"3\"\n");
   EXPECT_EQ(plan_for(cluster, kDefaultQueue, /*prune=*/true).find("-[pools.p]\n"), 0);

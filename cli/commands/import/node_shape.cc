@@ -18,7 +18,7 @@ absl::StatusOr<int64_t> node_number(const std::vector<Setting>& settings, const 
                                     int64_t otherwise, int64_t most = 1 << 14) {
   const std::string text = value_of(settings, key);
   if (text.empty()) return otherwise;
-  const absl::StatusOr<int64_t> number = parse_number(text, 0, most);
+  absl::StatusOr<int64_t> number = parse_number(text, 0, most);
   if (number.ok()) return number;
   return absl::InvalidArgumentError(absl::StrCat(key, ": ", number.status().message()));
 }

@@ -29,7 +29,7 @@ struct ImportedPools {
 };
 
 ImportedPools import_pools(const std::string& lines) {
-  const std::string conf = "ResumeProgram=/on\nSuspendProgram=/off\n" + lines;
+  std::string conf = "ResumeProgram=/on\nSuspendProgram=/off\n" + lines;
   SlurmImport import;
   EXPECT_TRUE(import.read({"f", "", "", ""}, [&conf](const std::string&) { return conf; }).ok());
   EXPECT_FALSE(import.report().any_closed);
