@@ -78,7 +78,7 @@ class Cluster:
         """Replaces the only controller with one that begins from the backup."""
         self.kill("c1")
         shutil.rmtree(self.folder / "c1")
-        self.run(*self._controller_command("c1"), f"--restore={backup}")
+        self.run("env", "-i", *self._controller_command("c1"), f"--restore={backup}")
         self.start_controller("c1")
 
     def start_scheduler(self, name: str, crash_at: str = "") -> None:
