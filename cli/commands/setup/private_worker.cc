@@ -149,7 +149,7 @@ absl::Status claim_directory(const std::string& dir, const std::string& instance
 // The address of a socket is short, and has no commas in a list of vouchers. `directory` must stay
 // open.
 std::string voucher_path(const std::string& dir, const UniqueFd& directory) {
-  const std::string path = dir + "/voucher";
+  std::string path = dir + "/voucher";
   if (path.size() < sizeof sockaddr_un::sun_path && !absl::StrContains(path, ',')) return path;
   return StrCat("/proc/", getpid(), "/fd/", directory.get(), "/voucher");
 }
