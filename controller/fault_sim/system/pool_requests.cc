@@ -127,7 +127,7 @@ std::string adopt_ordinary_host(Caller& caller, const std::string& host) {
   Pool pool = definition_of(caller.scene, plan);
   pool.hosts = host_range(caller.scene.setup.adoptable_host, plan.last_host);
   if (caller.random.one_in(2)) pool.max_hosts = plan.max_hosts + 1;
-  const std::string text = store_pool(
+  std::string text = store_pool(
       caller, pool, false,
       absl::StrCat("set pool ", pool.name, " to max=", pool.max_hosts, " hosts=", pool.hosts));
   if (caller.scene.peace) return text;
