@@ -238,7 +238,31 @@ TEST_F(PoolsTest, TouchesOnlyHostsThatItStartedOrWasGiven) {
   EXPECT_EQ(ask(root(), Action::kDrain, "p-1"), "host_not_in_pool");
   EXPECT_EQ(ask(alice(), Action::kAdopt, "p-1"), "pool_change_denied");
   EXPECT_EQ(ask(root(), Action::kAdopt, "p-1"), "");
+  EXPECT_EQ(instance("p-1").key.rfind(key_prefix_of(pool()) + "adopted-", 0), 0U);
   EXPECT_EQ(step(Action::kStop, "p-1"), "ok");
+}
+
+TEST_F(PoolsTest, AHostWithAFaultDoesNotEndTheFailures) {
+  send(intent("p-1"));
+  step(Action::kFailed, "p-1");
+  pass(10'000);
+  send(intent("p-1"));
+  Join faulty{Role::kWorker, shape_of(pool(), "p-1"), 1, 30000};
+  faulty.host.fault = "no driver";
+  EXPECT_EQ(run(a_daemon(Role::kWorker, "p-1"), faulty).status, 0);
+  EXPECT_EQ(pool().status.failures, 1U);
+  EXPECT_EQ(join("p-1", ""), "");
+  EXPECT_EQ(pool().status.failures, 0U);
+}
+
+TEST_F(PoolsTest, AReservationCanNameTheHostsOfAPoolFromTheSameChange) {
+  boot("n1");
+  ConfigChange change;
+  change.put.pools = {defined("q")};
+  change.put.reservations = {{"r", {"n1", "p-2", "q-2"}, 0, time_ms, time_ms + 1000, {"alice"}}};
+  EXPECT_EQ(run(root(), change).message, "");
+  change.put.reservations[0].hosts = {"q-3"};
+  EXPECT_EQ(run(root(), change).message.code(), "reservation_host_not_found");
 }
 
 TEST_F(PoolsTest, AdmitsWhatOnlyAPoolCouldRun) {

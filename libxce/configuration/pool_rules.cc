@@ -127,6 +127,7 @@ HostAttrs shape_of(const Pool& pool, const std::string& host) {
   HostAttrs attrs;
   attrs.name = host;
   attrs.cpus = pool.cpus;
+  attrs.cores = 1;  // unknown cores would satisfy a job that no real host of the pool does
   attrs.memory_mb = pool.memory_mb;
   attrs.gres = pool.gres;
   attrs.features = pool.features;

@@ -21,7 +21,8 @@ constexpr int64_t kMinTurnRestMs = 5, kMinPlanRestMs = 50;
 }  // namespace
 
 PoolDriver::PoolDriver(client::Link* link, const SchedulerSession* session, SharedView* shared,
-                       const PoolOptions& options, const RoundLimits& round, Clock now_ms, LogFn log)
+                       const PoolOptions& options, const RoundLimits& round, Clock now_ms,
+                       LogFn log)
     : link_(link),
       session_(session),
       shared_(shared),
@@ -46,7 +47,8 @@ bool PoolDriver::rest(int64_t at_least_ms) {
   std::unique_lock<std::mutex> lock(mutex_);
   changed_.wait_for(lock, std::chrono::milliseconds(at_least_ms), [this] { return stop_.load(); });
   const int64_t until_plan_ms = plan_due_ ? next_plan_ms_ - monotonic_ms() : kPoolTickMs;
-  changed_.wait_for(lock, std::chrono::milliseconds(std::clamp<int64_t>(until_plan_ms, 0, kPoolTickMs)),
+  changed_.wait_for(lock,
+                    std::chrono::milliseconds(std::clamp<int64_t>(until_plan_ms, 0, kPoolTickMs)),
                     [this] { return stop_ || woken_; });
   woken_ = plan_due_ = false;
   return !stop_;
@@ -60,13 +62,14 @@ void PoolDriver::run() {
     rest_ms = kMinTurnRestMs;
     if (!epoch) continue;
     if (const std::pair connection(*epoch, link_->generation()); connection != connection_) {
+      keeper_.list_soon(/*new_epoch=*/connection.first != connection_.first);
       connection_ = connection;
       plan_options_.connected_ms = now_ms_();
-      keeper_.list_soon();
     }
     const int64_t began_ms = monotonic_ms();
     for (ProviderCall& call : keeper_.step(records(), began_ms)) launch(std::move(call));
-    rest_ms = std::clamp((monotonic_ms() - began_ms) * kPoolRestFactor, kMinTurnRestMs, kPoolTickMs / 4);
+    rest_ms =
+        std::clamp((monotonic_ms() - began_ms) * kPoolRestFactor, kMinTurnRestMs, kPoolTickMs / 4);
     if (!turn(*epoch)) rest_ms = kPoolTickMs / 4;
   }
   for (Running& one : running_) one.thread.join();
@@ -119,7 +122,8 @@ void PoolDriver::launch(ProviderCall call) {
 
 // Writes what the providers have said, and then a new plan if one is due. False: a write has failed.
 bool PoolDriver::turn(uint64_t epoch) {
-  for (std::vector<InstanceChange> facts; !(facts = keeper_.take_changes(kMaxInstanceChanges)).empty();) {
+  for (std::vector<InstanceChange> facts;
+       !(facts = keeper_.take_changes(kMaxInstanceChanges)).empty();) {
     if (publish(epoch, facts)) continue;
     keeper_.put_back(facts);
     return false;
@@ -136,12 +140,15 @@ std::vector<InstanceChange> PoolDriver::plan(uint64_t epoch) {
   const int64_t ended_ms = monotonic_ms();
   next_plan_ms_ = ended_ms + std::max(kMinPlanRestMs, (ended_ms - began_ms) * kPoolRestFactor);
   std::map<std::string, Pool> pools;
-  for (const Pool* const pool : shared_->view.rules().pools()) pools[pool->name] = with_defaults(*pool);
+  for (const Pool* const pool : shared_->view.rules().pools())
+    pools[pool->name] = with_defaults(*pool);
   // The time tells the keys apart after a restore, when epochs may repeat.
   const std::string unique = absl::StrCat(absl::Hex(time_ms), "-", absl::Hex(epoch));
   std::vector<InstanceChange> changes;
   for (InstanceChange& change : planned) {
     if (changes.size() == kMaxInstanceChanges) break;  // the next plan has the others
+    // Strays must be on record first, so that they count against the maximum.
+    if (change.action == InstanceAction::kStart && !keeper_.has_listed(change.pool)) continue;
     if (change.action != InstanceAction::kStart ||
         keeper_.intend(pools.at(change.pool), unique, ended_ms, &change))
       changes.push_back(std::move(change));
@@ -159,10 +166,10 @@ bool PoolDriver::publish(uint64_t epoch, const std::vector<InstanceChange>& chan
       if (change.action == InstanceAction::kStart) keeper_.withdraw(change.key);
       continue;
     }
-    const bool is_trouble =
-        change.action == InstanceAction::kFailed || change.action == InstanceAction::kStopFailed ||
-        change.action == InstanceAction::kStray ||
-        (change.action == InstanceAction::kError && !change.reason.empty());
+    const bool is_trouble = change.action == InstanceAction::kFailed ||
+                            change.action == InstanceAction::kStopFailed ||
+                            change.action == InstanceAction::kStray ||
+                            (change.action == InstanceAction::kError && !change.reason.empty());
     const bool has_reason = !change.reason.empty() && change.action != InstanceAction::kGone;
     log_(is_trouble ? XCE_LOG_WARN : XCE_LOG_INFO,
          absl::StrCat(change.key.empty() ? "pool " + change.pool : "host " + change.host, ": ",

@@ -1,6 +1,7 @@
 #include "scheduler/pools/demand.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "libxce/configuration/pool_rules.h"
@@ -11,6 +12,7 @@ namespace xce::sched {
 namespace {
 
 constexpr size_t kMaxClassesForOverdue = 100, kMaxHopefulJobs = 100;
+constexpr int64_t kLongestHostWaitMs = 3'600'000;
 
 bool is_name_taken(const View& view, const std::string& name) {
   const auto slot = view.hosts().hosts().find(name);
@@ -33,7 +35,7 @@ class DemandFinder {
     std::set<JobId> started_for;
     for (const auto& [name, entry] : view_.pool_hosts().all()) {
       const Instance& instance = entry.host.instance_of_pool;
-      if (instance.starting() && !entry.host.drained) trial_.imagine(entry.host);
+      if (is_getting_ready(entry.host)) trial_.imagine(entry.host);
       if (instance.for_job != 0 && !instance.stopping()) started_for.insert(instance.for_job);
     }
     trial_.run();
@@ -50,6 +52,18 @@ class DemandFinder {
   }
 
  private:
+  // A new host's fault may pass, or be that of an image with which all further hosts would start.
+  bool is_getting_ready(const Host& host) const {
+    const Instance& instance = host.instance_of_pool;
+    if (host.drained) return false;
+    if (!instance.running() || host.state != HostState::kDrained || host.attrs.fault.empty())
+      return instance.starting();
+    return std::any_of(rooms_.begin(), rooms_.end(), [&](const PoolRoom& room) {
+      return room.pool.name == instance.pool &&
+             std::abs(now_ms_ - instance.requested_ms) < int64_t{room.pool.join_timeout_s} * 1000;
+    });
+  }
+
   bool has_work() const { return view_.ready().size() != 0 && !trial_.is_full(); }
 
   bool has_wide_jobs() const {
@@ -88,25 +102,22 @@ class DemandFinder {
     }
   }
 
-  // The offered hosts that the placements from `first` on use, in order. Undoes the placements from
-  // the first one for which a pool has no room.
+  // The offered hosts that the placements from `first` on use, in order. If the pools have no room
+  // for all, it takes the first ones and places the jobs again on those.
   std::vector<std::string> used_hosts(size_t first) {
     std::vector<size_t> left = left_;
     std::vector<std::string> used;
     std::set<std::string> seen;
     for (size_t i = first; i < trial_.placed().size(); ++i) {
-      const size_t before = used.size();
-      bool fits = true;
       for (const Alloc& alloc : trial_.placed()[i].allocs) {
         const auto offered = offered_.find(alloc.host);
         if (offered == offered_.end() || !seen.insert(alloc.host).second) continue;
+        if (left[offered->second] == 0) continue;
+        --left[offered->second];
         used.push_back(alloc.host);
-        fits = fits && left[offered->second]-- != 0;
       }
-      if (fits) continue;
-      used.resize(before);
-      trial_.undo_to(i);
     }
+    if (used.size() < seen.size()) place_on(first, used, used.size());
     return used;
   }
 
@@ -158,7 +169,8 @@ class DemandFinder {
     offered_.erase(offered);
   }
 
-  void claim(JobId job, const std::string& host, std::map<JobId, std::vector<std::string>>* awaited) {
+  void claim(JobId job, const std::string& host,
+             std::map<JobId, std::vector<std::string>>* awaited) {
     demand_.claimed.insert(host);
     if (trial_.is_imagined(host)) (*awaited)[job].push_back(host);
   }
@@ -166,7 +178,8 @@ class DemandFinder {
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
   std::vector<Share> hosts_if_idle(const ClassKey& key) const {
     const Need* const licenses = key.licenses();
-    if (limit_of(view_, key) || (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)))
+    if (limit_of(view_, key) ||
+        (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)))
       return {};
     const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
     Supply supply = each_host(view_.hosts(), kNever, [&](const HostSlot& host, const Demand& part) {
@@ -192,13 +205,22 @@ class DemandFinder {
       if (demand_.hopeful.size() >= kMaxHopefulJobs || !hosts_if_idle(job->key).empty())
         demand_.hopeful.insert(id);
     }
+    // The other hosts cost money while they wait. A job without a limit is judged by its age.
+    const auto may_be_free_soon = [this](const Share& share) {
+      return std::all_of(share.host->holds.begin(), share.host->holds.end(), [&](const auto& hold) {
+        const JobRecord* const job = view_.find(hold.first);
+        if (hold.second.ends_ms != 0) return hold.second.ends_ms - now_ms_ <= kLongestHostWaitMs;
+        return job == nullptr || job->start_ms == 0 ||
+               now_ms_ - job->start_ms <= kLongestHostWaitMs;
+      });
+    };
     ClassWalk walk(view_, now_ms_);
     for (size_t classes = 0; classes < kMaxClassesForOverdue; ++classes) {
       const JobClass* const cls = walk.next();
       if (cls == nullptr) return;
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
-      if (hosts.empty()) continue;
+      if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
       for (const Share& share : hosts) {
         choose(share.host->name, walk.id());
         claim(walk.id(), share.host->name, awaited);
@@ -220,7 +242,8 @@ class DemandFinder {
 
 std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
   std::map<std::string, size_t> counts;
-  for (const auto& [name, entry] : view.pool_hosts().all()) ++counts[entry.host.instance_of_pool->pool];
+  for (const auto& [name, entry] : view.pool_hosts().all())
+    ++counts[entry.host.instance_of_pool->pool];
   std::vector<PoolRoom> rooms;
   for (const Pool* const pool : view.rules().pools()) {
     PoolRoom& room = rooms.emplace_back();

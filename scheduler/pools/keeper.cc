@@ -26,6 +26,12 @@ bool exists(InstanceState state) {
   return state == InstanceState::kRunning || state == InstanceState::kStopping;
 }
 
+// The provider has never seen the key of an adopted host. If it goes by keys and not by names, its
+// list lacks that host although it runs.
+bool is_adopted(const Pool& pool, const std::string& key) {
+  return key.rfind(key_prefix_of(pool) + "adopted-", 0) == 0;
+}
+
 template <typename Map, typename Is>
 void erase_values_if(Map* map, const Is& is) {
   for (auto it = map->begin(); it != map->end();)
@@ -51,8 +57,16 @@ bool Keeper::awaits_log(int64_t now_ms) const {
   });
 }
 
-void Keeper::list_soon() {
-  for (auto& [name, caller] : callers_) caller.listed_ms.reset();
+void Keeper::list_soon(bool new_epoch) {
+  for (auto& [name, caller] : callers_) {
+    caller.listed_ms.reset();
+    if (new_epoch) caller.has_listed = false;
+  }
+}
+
+bool Keeper::has_listed(const std::string& pool) const {
+  const auto caller = callers_.find(pool);
+  return caller != callers_.end() && caller->second.has_listed;
 }
 
 std::vector<ProviderCall> Keeper::step(const std::vector<PoolRecord>& pools, int64_t now_ms) {
@@ -164,7 +178,10 @@ void Keeper::answered(const ProviderCall& call, const ProviderAnswer& answer, in
   Caller& caller = callers_[call.pool.name];
   --caller.running[index_of(call.action)];
   const bool is_list = call.action == ProviderAction::kList;
-  if (is_list && caller.listed_ms) caller.listed_ms = now_ms;
+  if (is_list && caller.listed_ms) {
+    caller.listed_ms = now_ms;
+    caller.has_listed = true;
+  }
   if (is_list) caller.list_failed = !answer.error.empty();
   std::map<std::string, const InstanceReport*> reports;
   std::string error = answer.error;
@@ -219,8 +236,9 @@ void Keeper::judge_listed(const ProviderCall& call, const std::string& key,
     report(InstanceAction::kStarted, key, track).provider_id = one->id;
   if (one != nullptr && !one->notice.empty() && !track.noticed)
     report(InstanceAction::kNotice, key, track).reason = one->notice;
-  if (!track.answers && (has_ended || (one == nullptr && call.began_ms >= track.visible_ms)))
-    report(InstanceAction::kGone, key, track);
+  const bool is_missing =
+      one == nullptr && call.began_ms >= track.visible_ms && !is_adopted(call.pool, key);
+  if (!track.answers && (has_ended || is_missing)) report(InstanceAction::kGone, key, track);
 }
 
 // An error stays on show until the same action has worked.

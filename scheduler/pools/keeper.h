@@ -38,7 +38,10 @@ class Keeper {
   bool awaits_log(int64_t now_ms) const;
 
   // Compares with the providers' lists as soon as possible, as is needed after a failover.
-  void list_soon();
+  // `new_epoch`: the log may have been restored from a backup, and lack instances.
+  void list_soon(bool new_epoch = false);
+  // Whether the pool's provider has been asked for its list in this epoch, and the call has ended.
+  bool has_listed(const std::string& pool) const;
   // The calls to make now. Each must be followed by answered().
   std::vector<ProviderCall> step(const std::vector<PoolRecord>& pools, int64_t now_ms);
   void answered(const ProviderCall& call, const ProviderAnswer& answer, int64_t now_ms);
@@ -64,7 +67,7 @@ class Keeper {
     std::array<size_t, 3> running{};  // by ProviderAction
     size_t intents = 0;               // since the last step
     std::optional<int64_t> listed_ms;  // the end of the last list; none: one is due
-    bool list_failed = false;
+    bool has_listed = false, list_failed = false;
     std::optional<ProviderAction> failing;  // the action whose error the pool shows
     std::string shown_error;
     bool shows_only_error = false;  // that error has not caused a back-off

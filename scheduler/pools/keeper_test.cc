@@ -172,6 +172,29 @@ TEST_F(KeeperTest, AnInstanceThatAnotherSchedulerStartedDuringAListIsNotAStray) 
   EXPECT_EQ(told(), "");
 }
 
+TEST_F(KeeperTest, AListThatLacksAnAdoptedHostProvesNothing) {
+  inherit();
+  set(InstancePhase::kRunning, /*confirmed=*/true);
+  Instance adopted = record.members[0].instance;
+  adopted.key = key_prefix_of(record.pool) + "adopted-7-0";
+  record.members[0].instance = adopted;
+  step();
+  answer("list", {});
+  EXPECT_EQ(step(600'000), "list");
+  EXPECT_EQ(answer("list", {}), "");
+}
+
+TEST_F(KeeperTest, ANewEpochNeedsAListThatBeganInIt) {
+  step();
+  keeper.list_soon(/*new_epoch=*/true);
+  answer("list", {});
+  EXPECT_FALSE(keeper.has_listed("p"));
+  EXPECT_EQ(step(), "list");
+  answer("list", {});
+  keeper.list_soon();
+  EXPECT_TRUE(keeper.has_listed("p"));
+}
+
 TEST_F(KeeperTest, BoundsTheCallsOfAHangingProvider) {
   for (int i = 0; i < 16; ++i) {
     intend(&keeper);

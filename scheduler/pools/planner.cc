@@ -89,7 +89,7 @@ class PoolPlan {
     } else if (instance.starting() && has_timed_out(instance.requested_ms)) {
       change(InstanceAction::kStopFailed, host,
              code::kPoolHostDidNotJoin(host.attrs.name, pool_.join_timeout_s));
-    } else if (instance.running() && !host.reboot.empty() && !host.reboot->failed()) {
+    } else if (instance.running() && host.reboot->issued()) {
       live_.push_back(&host);
     } else if (instance.running() && host.state >= HostState::kUnreachable) {
       if (idle && has_timed_out(host.unreachable_ms))
@@ -102,7 +102,8 @@ class PoolPlan {
       change(InstanceAction::kStopFailed, host, shortfall_of(pool_, host.attrs));
     } else {
       live_.push_back(&host);
-      const bool takes_jobs = !host.drained && host.state != HostState::kDrained;
+      const bool takes_jobs =
+          !host.drained && (host.state != HostState::kDrained || host.reboot->waiting());
       if (idle && takes_jobs && !is_claimed(host)) spares_.push_back(&host);
     }
   }

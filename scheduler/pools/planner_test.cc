@@ -231,6 +231,63 @@ TEST_F(PlannerTest, SmallJobsCannotStarveALargeOne) {
   EXPECT_EQ(round(), std::vector<JobId>{2});
 }
 
+TEST_F(PlannerTest, StartsNoHostsThatWouldWaitForHours) {
+  pool("a", 3);
+  queue("default").default_time_s = 200'000;
+  job(1, 4);
+  plan();
+  join_all();
+  round();
+  job(2, 4).spec.nodes = 3;
+  tell(2);
+  now_ms += 190'000'000;
+  ASSERT_TRUE(view.is_overdue(2, now_ms));
+  EXPECT_EQ(plan(), "");
+  now_ms += 7'000'000;
+  EXPECT_EQ(plan(), "start a-2, start a-3");
+}
+
+TEST_F(PlannerTest, AJobWithARangeGetsAsManyOfItsQueuesHostsAsThereIsRoomFor) {
+  pool("a", 2).hosts = "n[1-9]";
+  queue("default").hosts = "n[5-9]";
+  options(1, 1, [](JobOptions& asked) { asked.max_nodes = 5; }).spec.nodes = 2;
+  EXPECT_EQ(plan(), "start n5, start n6");
+}
+
+TEST_F(PlannerTest, StartsNothingForAJobThatNeedsMoreThanTheShapeSays) {
+  pool("a");
+  options(1, 1, [](JobOptions& asked) { asked.min_cores = 4; });
+  EXPECT_EQ(plan(), "");
+}
+
+TEST_F(PlannerTest, WaitsForANewHostWithAFaultInsteadOfStartingMore) {
+  pool("a");
+  job(1);
+  plan();
+  join_all();
+  edit("a-1", [](Host& host, Instance&) {
+    host.state = HostState::kDrained;
+    host.attrs.fault = "no driver";
+  });
+  EXPECT_EQ(plan(), "");
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "stop_failed a-1, start a-2");
+}
+
+TEST_F(PlannerTest, StopsAnIdleHostThatWaitsForItsTurnToReboot) {
+  pool("a").min_hosts = 1;
+  plan();
+  join_all();
+  pool("a").min_hosts = 0;
+  edit("a-1", [](Host& host, Instance&) {
+    host.state = HostState::kDrained;
+    host.drained_by = "root";
+    host.reboot = HostReboot{RebootPhase::kWaiting};
+  });
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "stop a-1");
+}
+
 TEST_F(PlannerTest, KeepsItsMinimumAndItsSpares) {
   pool("a").min_hosts = 1;
   EXPECT_EQ(plan(), "start a-1");

@@ -122,6 +122,7 @@ Result adopt_host(ApplyContext& context, Host& host, InstanceChange change) {
     return refuse(code::kHostNotNamedByPool(change.host, change.pool));
   if (pool->status.hosts >= pool->max_hosts)
     return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
+  // The scheduler recognizes an adopted host by this form.
   change.key =
       absl::StrCat(key_prefix_of(*pool), "adopted-", context.index, "-", pool->status.started);
   change.for_job = 0;
@@ -244,16 +245,19 @@ void join_instance(ApplyContext& context, Host& host, const Join& join) {
   for (const std::string& feature : pool.features)
     if (std::find(features.begin(), features.end(), feature) == features.end())
       features.push_back(feature);
-  if (!host.instance_of_pool->starting()) return;
-  confirm_start(context, host, "");
-  edit_instance(context, host, [&](Instance& instance) {
-    instance.phase = InstancePhase::kRunning;
-    instance.host_key = join.instance_key.empty() ? kOwnCertificate : join.host_key;
-  });
+  const bool is_first = host.instance_of_pool->starting();
+  if (is_first) {
+    confirm_start(context, host, "");
+    edit_instance(context, host, [&](Instance& instance) {
+      instance.phase = InstancePhase::kRunning;
+      instance.host_key = join.instance_key.empty() ? kOwnCertificate : join.host_key;
+    });
+  }
   // Without a back-off, a job that fits only the shape would start host after host.
-  if (const CodedText shortfall = shortfall_of(pool, host.attrs); !shortfall.empty())
-    back_off(context, pool.name, host.attrs.name, shortfall);
-  else
+  const CodedText shortfall = shortfall_of(pool, host.attrs);
+  if (is_first && !shortfall.empty()) back_off(context, pool.name, host.attrs.name, shortfall);
+  const bool has_recovered = host.state == HostState::kDrained && !host.drained;
+  if ((is_first || has_recovered) && shortfall.empty() && host.attrs.fault.empty())
     note_pool_success(context, pool.name, host.attrs.name);
 }
 

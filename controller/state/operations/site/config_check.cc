@@ -17,6 +17,7 @@
 #include "libxce/codes/pools.h"
 #include "libxce/codes/racks.h"
 #include "libxce/codes/site.h"
+#include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/records.h"
 #include "libxce/model/reservation.h"
 
@@ -45,6 +46,7 @@ class ChangeCheck {
     check_counts();
     if (failed()) return refusal_;
     collect_accounts_and_qos();
+    collect_hosts_of_pools();
     each_record(change_.put, [this](const auto& record) {
       if (!failed()) fail(record_key(record), check(record));
     });
@@ -140,6 +142,13 @@ class ChangeCheck {
     for (const Qos& qos : change_.put.qos) accounts_and_qos_.put(policy_with(qos));
   }
 
+  void collect_hosts_of_pools() {
+    for (const Pool& pool : change_.put.pools) {
+      if (hosts_of_put_pools_.size() > kMaxAllPoolHosts) return;  // check_pools() refuses that
+      for (std::string& host : host_names_of(pool)) hosts_of_put_pools_.insert(std::move(host));
+    }
+  }
+
   // ---- one record
 
   template <typename PolicyRecord>
@@ -170,8 +179,12 @@ class ChangeCheck {
       if (!will_have_queue(queue)) return refuse(code::kConfigQueueNotFound(queue));
     // A new cluster can be configured before its first worker joins.
     const bool no_hosts_yet = tables_.hosts.all().empty();
-    return no_hosts_yet ? check_reserved_host_count(reservation)
-                        : check_reserved_hosts(tables_, reservation);
+    if (Result r = check_reserved_host_count(reservation); r.status != 0 || no_hosts_yet) return r;
+    Reservation known = reservation;
+    known.hosts.clear();
+    for (const std::string& host : reservation.hosts)
+      if (hosts_of_put_pools_.count(host) == 0) known.hosts.push_back(host);
+    return known.hosts.empty() ? Result() : check_reserved_hosts(tables_, known);
   }
 
   // ---- several records
@@ -271,7 +284,7 @@ class ChangeCheck {
   const Tables& tables_;
   const ConfigChange& change_;
   std::map<std::string, uint32_t> positions_;  // in change_.put, by key
-  std::set<std::string> removed_;
+  std::set<std::string> removed_, hosts_of_put_pools_;
   PolicyTable accounts_and_qos_;  // as they will be
   Result refusal_;
 };
