@@ -277,8 +277,11 @@ bool AttemptMonitor::is_mass_silence(const Host& host) {
   size_t group = std::upper_bound(times.begin(), times.end(), at_ms + window_ms) -
                  std::lower_bound(times.begin(), times.end(), at_ms - window_ms);
   if (time_ms_ - at_ms <= window_ms) group += silence_->late;
-  return group >= 2 &&
-         (group >= options_->mass_silence_hosts || 2 * group > state_->hosts().size());
+  if (group < 2 || group >= options_->mass_silence_hosts) return group >= 2;
+  const auto& hosts = state_->hosts();
+  const size_t powered = std::count_if(
+      hosts.begin(), hosts.end(), [](const auto& each) { return !each.second.is_changing_power(); });
+  return 2 * group > powered;
 }
 
 bool AttemptMonitor::is_due(uint64_t* proposed_ms) const {

@@ -262,7 +262,7 @@ TEST_F(PoolsTest, AReservationCanNameTheHostsOfAPoolFromTheSameChange) {
   change.put.reservations = {{"r", {"n1", "p-2", "q-2"}, 0, time_ms, time_ms + 1000, {"alice"}}};
   EXPECT_EQ(run(root(), change).message, "");
   change.put.reservations[0].hosts = {"q-3"};
-  EXPECT_EQ(run(root(), change).message.code(), "reservation_host_not_found");
+  EXPECT_EQ(run(root(), change).message.code(), "no_such_host");
 }
 
 TEST_F(PoolsTest, AdmitsWhatOnlyAPoolCouldRun) {

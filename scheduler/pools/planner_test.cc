@@ -232,6 +232,9 @@ TEST_F(PlannerTest, SmallJobsCannotStarveALargeOne) {
 }
 
 TEST_F(PlannerTest, StartsNoHostsThatWouldWaitForHours) {
+  OrderSettings order;
+  order.overdue_after_s = 60;
+  view.set_order(order);
   pool("a", 3);
   queue("default").default_time_s = 200'000;
   job(1, 4);
