@@ -140,6 +140,16 @@ TEST_F(PlannerTest, StartsNothingForAJobThatIsHeldBack) {
   EXPECT_EQ(plan(), "start a-2");
 }
 
+TEST_F(PlannerTest, StartsNoHostThatIsReservedForOthers) {
+  pool("a", 2);
+  view.put_reservation({"r", {"a-1", "a-2"}, 0, now_ms, now_ms + 600'000, {"bob"}});
+  job(1);
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(why(1), Why::kReservation);
+  job(2).spec.user = "bob";
+  EXPECT_EQ(plan(), "start a-1");
+}
+
 TEST_F(PlannerTest, StartsNothingBeyondABudget) {
   pool("a");
   Policy policy;

@@ -162,15 +162,6 @@ CodedText impossible_words(const Survey& s, const Need& need) {
                      shards_in(need.gres) > 1 ? "; a job's shards must fit on one GPU" : "");
 }
 
-// Hosts are free, but kept for others.
-CodedText kept_words(const HostReservation& kept, int64_t now_ms) {
-  const Occurrence next = kept.times.next(now_ms);
-  const std::string start = utc_words(next.start_ms, now_ms), end = utc_words(next.end_ms, now_ms);
-  if (kept.maintenance) return code::kHostsReservedForMaintenance(start, end, kept.record.name);
-  if (next.start_ms <= now_ms) return code::kHostsReservedUntil(end, kept.record.name);
-  return code::kHostsReservedFrom(start, kept.record.name);
-}
-
 // Hosts could run the job, but are not free.
 CodedText busy_words(const Survey& s, const Demand& asks) {
   const Need& need = asks.need;
@@ -461,6 +452,14 @@ std::string latest_start_words(const View& view, const ClassKey& key, int64_t no
   }
   return absl::StrCat("; next in line, starts by ", utc_words(promise.starts_ms(), now_ms),
                       " at the latest");
+}
+
+CodedText kept_words(const HostReservation& kept, int64_t now_ms) {
+  const Occurrence next = kept.times.next(now_ms);
+  const std::string start = utc_words(next.start_ms, now_ms), end = utc_words(next.end_ms, now_ms);
+  if (kept.maintenance) return code::kHostsReservedForMaintenance(start, end, kept.record.name);
+  if (next.start_ms <= now_ms) return code::kHostsReservedUntil(end, kept.record.name);
+  return code::kHostsReservedFrom(start, kept.record.name);
 }
 
 std::string utc_words(int64_t time_ms, int64_t now_ms) {

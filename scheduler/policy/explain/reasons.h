@@ -41,6 +41,8 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
 // For the first job in line: when it starts at the latest, as "; next in line, starts by 10:32 UTC
 // at the latest", or "" when jobs without a time limit are in its way.
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms);
+// Why a job waits although hosts are free: they are reserved for others.
+CodedText kept_words(const HostReservation& kept, int64_t now_ms);
 // A time rounded up to a minute: "10:32 UTC", with the date when it is not within a day from now.
 std::string utc_words(int64_t time_ms, int64_t now_ms);
 // Why a held, blocked or refused job waits.

@@ -169,6 +169,14 @@ void HostPool::remove_reservation(const HostReservation& reservation) {
   ++changes_;
 }
 
+std::vector<std::shared_ptr<const HostReservation>> HostPool::reservations_of(
+    const std::string& host) const {
+  std::vector<std::shared_ptr<const HostReservation>> all;
+  if (const auto kept = kept_.find(host); kept != kept_.end()) all = kept->second;
+  for (const auto& each : kept_everywhere_) enter_reservation(each, &all);
+  return all;
+}
+
 // Every change of a slot lies between unlist() and relist().
 void HostPool::unlist(const HostSlot& slot) {
   by_free_.erase(as_listed(slot));
@@ -249,9 +257,7 @@ HostSlot& HostPool::slot_of(const std::string& name) {
     slot.number = free_numbers_.empty() ? numbers_++ : free_numbers_.back();
     if (!free_numbers_.empty()) free_numbers_.pop_back();
     ++changes_;
-    const auto kept = kept_.find(name);
-    if (kept != kept_.end()) slot.kept = kept->second;
-    for (const auto& each : kept_everywhere_) enter_reservation(each, &slot.kept);
+    slot.kept = reservations_of(name);
     relist(&slot);
     enter_rack(&slot);
   }

@@ -165,6 +165,9 @@ class HostPool {
   void add_reservation(const std::shared_ptr<const HostReservation>& reservation);
   void remove_reservation(const HostReservation& reservation);
 
+  // Those on a host of that name, which need not exist.
+  std::vector<std::shared_ptr<const HostReservation>> reservations_of(const std::string& host) const;
+
   // Licences are what a host without a name has. It is none of hosts().
   void set_licenses(std::vector<Gres> all);
   const HostSlot& licenses() const { return licenses_; }
