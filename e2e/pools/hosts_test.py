@@ -41,6 +41,22 @@ class HostsTest(PoolCase):
         pool.clear_faults()
         self.assert_completes(job)
 
+    def test_the_output_of_a_job_can_be_read_after_its_host_has_stopped(self) -> None:
+        pool = self.add_pool("p", 1)
+        job = self.cluster.sbatch("echo first; echo last", "--output=kept.out")
+        self.assert_completes(job)
+        pool.wait_until_empty()
+        self.assertEqual(self.cluster.run("xce", "logs", job).split(), ["first", "last"])
+        self.assertEqual(self.cluster.run("xce", "logs", "--tail=1", job).split(), ["last"])
+        (self.cluster.folder / "kept.out").unlink()
+        gone = self.cluster.attempt("xce", "logs", job)
+        self.assertIn("its host p-1 is no longer in the cluster", gone.stderr)
+
+    def test_sbatch_points_to_shards_for_a_part_of_a_gpu(self) -> None:
+        for option in ("--gres=gpu:0.5", "--gpus=0.5", "--gpus-per-node=h100:.5"):
+            refused = self.cluster.attempt("sbatch", option, "--wrap=true")
+            self.assertIn("use --gres=shard:N", refused.stderr)
+
     def test_a_name_is_reused_by_fresh_hosts(self) -> None:
         pool = self.add_pool("p", 1)
         for _ in range(3):

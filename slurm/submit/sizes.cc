@@ -60,6 +60,19 @@ bool read_gpu_option(const std::string& text, std::optional<std::vector<Gres>>* 
   return read_resources(text, "gpu:", &to->emplace());
 }
 
+// "gpu:0.5" would otherwise ask for a GPU of the type "0.5".
+bool asks_for_gpu_fraction(std::string_view option, const std::string& text) {
+  for (const std::string& part : cli::split_commas(text)) {
+    const bool is_gpu =
+        option.rfind("gpus", 0) == 0 || (option == "gres" && absl::StartsWith(part, "gpu:"));
+    const std::string count = part.substr(part.rfind(':') + 1);
+    if (double value = 0;
+        is_gpu && absl::StrContains(count, '.') && absl::SimpleAtod(count, &value))
+      return true;
+  }
+  return false;
+}
+
 bool read_gres_option(const std::string& text, Request* request) {
   std::vector<Gres> all, gpus;
   if (!read_resources(text, "", &all)) return false;
@@ -162,6 +175,10 @@ absl::StatusOr<Request> request_of(const Given& given, const std::vector<Host>& 
   Request request;
   for (const auto& [option, text] : given.options()) {
     if (typed_only && !given.typed(option)) continue;
+    if (asks_for_gpu_fraction(option, text))
+      return absl::InvalidArgumentError(
+          absl::StrCat(invalid_option(option, text).message(),
+                       "; for a part of a GPU, use --gres=shard:N or 'xce submit --gpus'"));
     if (!read_size_option(option, text, &request)) return invalid_option(option, text);
   }
   // --gres=gpu overrides --gpus-per-node, whichever comes first.

@@ -5,6 +5,7 @@
 #include "cli/commands.h"
 #include "cli/commands/jobs/attempt_output.h"
 #include "cli/commands/jobs/job_selection.h"
+#include "cli/commands/jobs/local_output.h"
 #include "cli/commands/jobs/output_tail.h"
 #include "frontend/session/follower.h"
 #include "frontend/text/labels.h"
@@ -58,26 +59,46 @@ absl::Status start_error(const Job& job) {
       absl::StrCat("job ", id_of(job), " did not start: ", printable(job.reason.text())));
 }
 
-// Prints what the job has written so far.
-absl::Status show_output(Session& session, const Job& job, const LogsOptions& options) {
-  OutputRange range;
-  if (options.attempt != 0) {
-    ASSIGN_OR_RETURN(range, output_of_attempt(job, options.attempt, options.stream()));
-  }
-  const ReadOutput read = range_reader(session, job.id, options.stream(), range);
-  ASSIGN_OR_RETURN(uint64_t offset,
-                   first_offset(read, job.start_ms != 0 ? options.tail : std::nullopt));
-  if (range.end == UINT64_MAX) {
-    RETURN_IF_ERROR(
-        OutputReader(job.id, options.stream(), 1, range.begin + offset).pump(session, false));
-    return options.attempt == 0 && failed_to_start(job) ? start_error(job) : absl::OkStatus();
-  }
+absl::Status print_all(const ReadOutput& read, uint64_t offset) {
   while (true) {
     ASSIGN_OR_RETURN(const std::string bytes, read(offset, kLogChunkBytes));
     if (bytes.empty()) return absl::OkStatus();
     print(bytes);
     offset += bytes.size();
   }
+}
+
+absl::Status show_from_worker(Session& session, const Job& job, const LogsOptions& options,
+                              OutputRange range) {
+  const ReadOutput read = range_reader(session, job.id, options.stream(), range);
+  ASSIGN_OR_RETURN(const uint64_t offset,
+                   first_offset(read, job.start_ms != 0 ? options.tail : std::nullopt));
+  if (range.end != UINT64_MAX) return print_all(read, offset);
+  RETURN_IF_ERROR(
+      OutputReader(job.id, options.stream(), 1, range.begin + offset).pump(session, false));
+  return options.attempt == 0 && failed_to_start(job) ? start_error(job) : absl::OkStatus();
+}
+
+// Whether a pool has stopped the job's first host, or an administrator has removed it.
+bool has_lost_its_host(Session& session, const Job& job) {
+  if (!is_ended(job.state) || job.allocs.empty() || job.stdout_file.empty()) return false;
+  const auto hosts = session.read<std::vector<Host>>("cannot list hosts", client::hosts);
+  return hosts.ok() && std::none_of(hosts->begin(), hosts->end(), [&job](const Host& host) {
+           return host.attrs.name == job.allocs.front().host && !host.is_changing_power();
+         });
+}
+
+// Prints what the job has written so far.
+absl::Status show_output(Session& session, const Job& job, const LogsOptions& options) {
+  OutputRange range;
+  if (options.attempt != 0) {
+    ASSIGN_OR_RETURN(range, output_of_attempt(job, options.attempt, options.stream()));
+  }
+  absl::Status status = show_from_worker(session, job, options, range);
+  if (!absl::IsResourceExhausted(status) || !has_lost_its_host(session, job)) return status;
+  ASSIGN_OR_RETURN(const ReadOutput read, local_output(job, options.stream(), range));
+  ASSIGN_OR_RETURN(const uint64_t offset, first_offset(read, options.tail));
+  return print_all(read, offset);
 }
 
 // The output of each task that has started, under its name.

@@ -1,10 +1,12 @@
 // xce down: stops the cluster that this user's `xce up` runs.
 #include <signal.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
@@ -31,10 +33,23 @@ pid_t up_process(const std::string& file) {
   return 0;
 }
 
+size_t count_pool_hosts(Connection connection) {
+  if (connection.masters.origin != up_file()) return 0;
+  connection.deadline_ms = 2000;
+  connection.notice = false;
+  const auto session = Session::open(connection);
+  if (!session.ok()) return 0;
+  const auto hosts = (*session)->read<std::vector<Host>>("cannot list hosts", client::hosts);
+  if (!hosts.ok()) return 0;
+  return std::count_if(hosts->begin(), hosts->end(),
+                       [](const Host& host) { return !host.instance_of_pool.empty(); });
+}
+
 absl::StatusOr<int> run_down(const Context& context) {
   unsetenv("XCE_MASTERS");  // for up_is_running()
   const std::string file = up_file();
   const bool running = up_is_running();
+  const size_t pool_hosts = running ? count_pool_hosts(context.connection) : 0;
   bool signalled = false;
   for (const long long end = steady_ms() + kDownWithinMs; up_is_running(); sleep_ms(20)) {
     if (const pid_t pid = signalled ? 0 : up_process(file); pid > 0)
@@ -50,6 +65,9 @@ absl::StatusOr<int> run_down(const Context& context) {
                     "to them.\n"
                   : "'xce up' is not running.\n");
   }
+  if (pool_hosts != 0)
+    complain(absl::StrCat("hosts of pools keep running (", pool_hosts,
+                          "); to stop them, run 'xce up' and 'xce pool modify POOL --max 0'"));
   return kOk;
 }
 
