@@ -31,7 +31,7 @@ class PoolPlan {
     for (const Host* const host : hosts) examine(*host);
     drain_excess();
     stop_unneeded();
-    start_needed();
+    if (!backs_off_) start_needed();
   }
 
  private:
@@ -76,6 +76,7 @@ class PoolPlan {
     item.host = host.attrs.name;
     item.key = host.instance_of_pool->key;
     item.reason = std::move(reason);
+    backs_off_ = backs_off_ || action == InstanceAction::kStopFailed;
   }
 
   // Stops the host if it is of no use, or else counts it.
@@ -178,6 +179,7 @@ class PoolPlan {
   const uint64_t provider_hash_ = provider_hash(pool_);
   std::vector<const Host*> live_;    // starting or running, and expected to work
   std::vector<const Host*> spares_;  // those of them that no job uses or is about to use
+  bool backs_off_ = false;           // once these changes are applied
   size_t wanted_spares_ = pool_.spares;
   size_t live_count_ = 0, spare_count_ = 0, started_ = 0;  // after the changes so far
 };

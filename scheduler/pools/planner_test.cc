@@ -284,7 +284,7 @@ TEST_F(PlannerTest, WaitsForANewHostWithAFaultInsteadOfStartingMore) {
   });
   EXPECT_EQ(plan(), "");
   now_ms += 600'000;
-  EXPECT_EQ(plan(), "stop_failed a-1, start a-2");
+  EXPECT_EQ(plan(), "stop_failed a-1");
 }
 
 TEST_F(PlannerTest, StopsAnIdleHostThatWaitsForItsTurnToReboot) {
