@@ -279,8 +279,9 @@ bool AttemptMonitor::is_mass_silence(const Host& host) {
   if (time_ms_ - at_ms <= window_ms) group += silence_->late;
   if (group < 2 || group >= options_->mass_silence_hosts) return group >= 2;
   const auto& hosts = state_->hosts();
-  const size_t powered = std::count_if(
-      hosts.begin(), hosts.end(), [](const auto& each) { return !each.second.is_changing_power(); });
+  const size_t powered = std::count_if(hosts.begin(), hosts.end(), [](const auto& each) {
+    return !each.second.is_changing_power();
+  });
   return 2 * group > powered;
 }
 

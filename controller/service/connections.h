@@ -110,7 +110,7 @@ class Connections {
   push::Hub* const hub_;
   Replies* const replies_;
   std::unordered_map<ConnId, ConnectionInfo> connections_;
-  std::unordered_map<std::string, uint64_t> watches_;  // watched jobs per user
+  std::unordered_map<std::string, uint64_t> watches_;         // watched jobs per user
   std::set<std::pair<std::string, ConnId>> with_credential_;  // of pools' hosts, by host
   std::map<ConnId, OlderScheduler> older_schedulers_;
   std::optional<OlderScheduler> closed_scheduler_;  // it was active when its connection closed

@@ -30,7 +30,8 @@ bool is_program(const std::string& path) {
 // Sites give their providers credentials and proxies through the scheduler's environment.
 std::vector<std::string> own_environment() {
   std::vector<std::string> variables;
-  for (char** variable = environ; *variable != nullptr; ++variable) variables.emplace_back(*variable);
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    variables.emplace_back(*variable);
   return variables;
 }
 
@@ -61,11 +62,13 @@ ProviderAnswer ProviderProgram::call(const ProviderCall& call, const std::atomic
   for (size_t i = 0; call.action == ProviderAction::kStart && i < call.instances.size(); ++i) {
     absl::StatusOr<std::string> credential = make_credential_(call.instances[i]);
     if (!credential.ok())
-      return not_run(call, absl::StrCat("cannot make a credential: ", credential.status().message()));
+      return not_run(call,
+                     absl::StrCat("cannot make a credential: ", credential.status().message()));
     credentials.push_back(*std::move(credential));
   }
   // In this order, a pause between the two readings can only make the deadline earlier.
-  const int64_t wall_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  const int64_t wall_ms =
+      std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
   const int64_t left_ms = call.deadline_ms - monotonic_ms();
   if (left_ms <= 0 || stop) return not_run(call, "the scheduler was too late to call it");
   const ProgramEnd end = run_site_filter(

@@ -31,10 +31,10 @@ struct NewHost {
 
 struct HostDemand {
   std::vector<NewHost> new_hosts;
-  std::set<std::string> claimed;        // hosts that waiting jobs are to use, new ones included
-  std::map<JobId, uint32_t> starting;   // by record: the hosts that must join before it starts
-  std::set<JobId> hopeful;              // unplaced jobs that can still get all their hosts
-  bool complete = true;                 // false: not all jobs were considered
+  std::set<std::string> claimed;       // hosts that waiting jobs are to use, new ones included
+  std::map<JobId, uint32_t> starting;  // by record: the hosts that must join before it starts
+  std::set<JobId> hopeful;             // unplaced jobs that can still get all their hosts
+  bool complete = true;                // false: not all jobs were considered
 };
 
 // Leaves the view as it was, apart from its time.

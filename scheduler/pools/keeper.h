@@ -63,9 +63,9 @@ class Keeper {
     bool in_call = false;  // of start or stop
     uint64_t step = 0;     // in which it was last in the log
   };
-  struct Caller {  // of a pool's provider
-    std::array<size_t, 3> running{};  // by ProviderAction
-    size_t intents = 0;               // since the last step
+  struct Caller {                      // of a pool's provider
+    std::array<size_t, 3> running{};   // by ProviderAction
+    size_t intents = 0;                // since the last step
     std::optional<int64_t> listed_ms;  // the end of the last list; none: one is due
     bool has_listed = false, list_failed = false;
     std::optional<ProviderAction> failing;  // the action whose error the pool shows
