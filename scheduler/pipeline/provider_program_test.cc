@@ -58,11 +58,11 @@ TEST_F(ProviderProgramTest, AProgramThatHasNotRunHasStartedNothing) {
 TEST_F(ProviderProgramTest, AnyOtherFailureProvesNothing) {
   call_.action = ProviderAction::kList;
   const std::string one = R"({"key":"k1","state":"running"})";
+  const std::string cut = R"({"instances":[)" + one, twice = cut + "," + one + "]}";
   for (const std::string& output :
        {std::string(), std::string("[]"), std::string("{}"), std::string(R"({"instances":[1]})"),
         std::string(R"({"instances":[{"key":"k1","state":"failed"}]})"),
-        std::string(R"({"instances":[{"key":"k1","state":"running","id":5}]})"),
-        R"({"instances":[)" + one + "," + one + "]}", R"({"instances":[)" + one,
+        std::string(R"({"instances":[{"key":"k1","state":"running","id":5}]})"), cut, twice,
         std::string(R"({"instances":[],"error":"half\nlisted"})"), std::string(50'000, '[')}) {
     const ProviderAnswer answer = run("printf %s '" + output + "'");
     EXPECT_NE(answer.error, "") << output.substr(0, 80);
