@@ -25,6 +25,8 @@ func (p *page) inEveryLook(name string) {
 	}{{"light", "light", 1280}, {"dark", "dark", 1280}, {"phone", "light", 390}} {
 		p.do(chromedp.EmulateViewport(look.width, 1500),
 			emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: look.colors}}))
+		// Colors fade from the previous look, and have no contrast halfway.
+		p.script("document.getAnimations().filter((a) => a instanceof CSSTransition).map((a) => a.finish()).length")
 		require.Equal(p.t, "true", p.script("document.documentElement.scrollWidth <= innerWidth"), "%s is wider than the screen", look.name)
 		p.picture(name + "-" + look.name)
 		if look.name != "phone" {
