@@ -56,10 +56,11 @@ class ProviderFaultTest(PoolCase):
     def test_a_hanging_provider_delays_no_other_job(self) -> None:
         self.cluster.start_worker("fixed")
         stuck = self.add_pool("stuck", 1, features="rare", provider_timeout=600)
-        for action in ("start", "stop", "list"):
-            stuck.set_fault(action, "hang")
+        stuck.set_fault("start", "hang")
         waiting = self.cluster.sbatch("true", "--constraint=rare")
         wait_for("a call of start", lambda: stuck.calls("start"))
+        for action in ("stop", "list"):  # not earlier: nothing starts before the first list
+            stuck.set_fault(action, "hang")
         self.assertEqual(self.wait_until_running(self.cluster.sbatch(UNTIL_END)), ["fixed"])
         other = self.add_pool("other", 1)
         self.assertEqual(self.assert_completes(self.cluster.sbatch("true")), ["other-1"])

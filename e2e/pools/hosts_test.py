@@ -69,8 +69,11 @@ class HostsTest(PoolCase):
     def test_a_stop_is_not_an_outage(self) -> None:
         pool = self.add_pool("p", 1)
         pool.set_fault("stop", "hang-after")
+        job = self.cluster.sbatch(UNTIL_END)
+        self.wait_until_running(job)
         pool.set_fault("list", "hang")
-        self.assert_completes(self.cluster.sbatch("true"))
+        self.let_jobs_end()
+        self.assert_completes(job)
         self.cluster.start_worker("fixed")
         wait_for("the instance has ended", lambda: pool.hosts("stop"))
         self.assertEqual(self.cluster.run("sinfo", "-hR"), "")
