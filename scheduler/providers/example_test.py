@@ -4,7 +4,7 @@ import re
 import unittest
 from pathlib import Path
 
-from calls import ProviderTest, wait_for, write_script
+from calls import ProviderTest, command_lines, wait_for, write_script
 
 
 class ExampleTest(ProviderTest):
@@ -30,6 +30,17 @@ class ExampleTest(ProviderTest):
         self.assertFalse(join_file.parent.exists())
         self.prefix = "xce-ffff-"
         self.expect("list", hosts, None, None, "running")
+
+    def test_an_instance_outlives_the_call_and_is_listed_while_it_changes_its_program(self):
+        # Widens two gaps: before the new session, and while a process has no command line.
+        write_script(self.folder / "setsid", 'sleep 0.5; exec /usr/bin/setsid "$@"')
+        write_script(self.folder / "xce", "touch booted; exec sleep 600")
+        hosts = [self.instance("n1")]
+        self.expect("start", hosts, "running")
+        wait_for("n1 boots", (self.folder / hosts[0]["key"] / "booted").exists, limit_s=30)
+        self.expect("list", hosts, "running")
+        wait_for("n1 stops", lambda: self.states("stop", hosts) == ["stopped"])
+        self.assertNotIn("sleep 600 ", command_lines())
 
     def test_starts_nothing_after_the_deadline(self):
         self.expect_refusal("deadline", limit_s=-1)
