@@ -164,6 +164,8 @@ std::string key_prefix_of(const Pool& pool) {
   return absl::StrFormat("xce-%016x-", pool.status.id);
 }
 
+std::string adopted_key_prefix_of(const Pool& pool) { return key_prefix_of(pool) + "adopted-"; }
+
 bool is_key_of(const Pool& pool, std::string_view key) {
   const std::string prefix = key_prefix_of(pool);
   return key.size() > prefix.size() && key.substr(0, prefix.size()) == prefix &&

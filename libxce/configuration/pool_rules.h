@@ -42,6 +42,8 @@ CodedText shortfall_of(const Pool& pool, const HostAttrs& host);
 uint64_t provider_hash(const Pool& pool);
 // The text with which all keys of the pool's instances begin.
 std::string key_prefix_of(const Pool& pool);
+// The same for the hosts that it has adopted, whose keys its provider has never seen.
+std::string adopted_key_prefix_of(const Pool& pool);
 // Whether this can be the key of one of the pool's instances. A key is also a valid host name.
 bool is_key_of(const Pool& pool, std::string_view key);
 

@@ -148,7 +148,8 @@ std::vector<InstanceChange> PoolDriver::plan(uint64_t epoch) {
   for (InstanceChange& change : planned) {
     if (changes.size() == kMaxInstanceChanges) break;  // the next plan has the others
     // Strays must be on record first, so that they count against the maximum.
-    if (change.action == InstanceAction::kStart && !keeper_.has_listed(change.pool)) continue;
+    if (change.action == InstanceAction::kStart && !keeper_.has_listed(pools.at(change.pool)))
+      continue;
     if (change.action != InstanceAction::kStart ||
         keeper_.intend(pools.at(change.pool), unique, ended_ms, &change))
       changes.push_back(std::move(change));

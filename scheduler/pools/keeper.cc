@@ -13,7 +13,7 @@ namespace xce::sched {
 namespace {
 
 constexpr size_t kMaxCallsAtOnce = 16;  // of start, and of stop, per pool
-constexpr int64_t kListEveryMs = 30'000, kListSoonMs = 2000, kListAfterErrorMs = 10'000;
+constexpr int64_t kListEveryMs = 30'000, kListSoonMs = 2000, kListAfterErrorMs = 5000;
 constexpr int64_t kStopAgainMs = 30'000, kStopAfterErrorMs = 5000;
 constexpr int64_t kLongestIntentWaitMs = 5000;  // the rest of the timeout is the provider's
 constexpr int64_t kAwaitLogMs = 1000, kKeepIntentMs = 3'600'000;
@@ -29,7 +29,7 @@ bool exists(InstanceState state) {
 // The provider has never seen the key of an adopted host. If it goes by keys and not by names, its
 // list lacks that host although it runs.
 bool is_adopted(const Pool& pool, const std::string& key) {
-  return key.rfind(key_prefix_of(pool) + "adopted-", 0) == 0;
+  return key.rfind(adopted_key_prefix_of(pool), 0) == 0;
 }
 
 template <typename Map, typename Is>
@@ -47,7 +47,7 @@ bool Keeper::intend(const Pool& pool, const std::string& unique, int64_t now_ms,
   if (running + caller.intents / kMaxInstancesPerCall >= kMaxCallsAtOnce) return false;
   ++caller.intents;
   start->key = absl::StrCat(key_prefix_of(pool), unique, "-", ++keys_);
-  intents_[start->key] = {now_ms, now_ms + timeout_ms_of(pool)};
+  intents_[start->key] = {now_ms, now_ms + timeout_ms_of(pool), caller.list_error};
   return true;
 }
 
@@ -60,13 +60,20 @@ bool Keeper::awaits_log(int64_t now_ms) const {
 void Keeper::list_soon(bool new_epoch) {
   for (auto& [name, caller] : callers_) {
     caller.listed_ms.reset();
-    if (new_epoch) caller.has_listed = false;
+    if (new_epoch) caller.forget_lists();
   }
 }
 
-bool Keeper::has_listed(const std::string& pool) const {
-  const auto caller = callers_.find(pool);
-  return caller != callers_.end() && caller->second.has_listed;
+void Keeper::Caller::forget_lists() {
+  listed_ms.reset();
+  has_listed = false;
+  list_error.clear();
+}
+
+bool Keeper::has_listed(const Pool& pool) const {
+  const auto caller = callers_.find(pool.name);
+  return caller != callers_.end() && caller->second.has_listed &&
+         caller->second.provider_hash == provider_hash(pool);
 }
 
 std::vector<ProviderCall> Keeper::step(const std::vector<PoolRecord>& pools, int64_t now_ms) {
@@ -118,6 +125,8 @@ Keeper::Track& Keeper::track(const PoolRecord& pool, const PoolRecord::Member& m
 void Keeper::step_pool(const PoolRecord& record, int64_t now_ms, std::vector<ProviderCall>* calls) {
   const Pool& pool = record.pool;
   Caller& caller = callers_[pool.name];
+  if (const uint64_t hash = provider_hash(pool); std::exchange(caller.provider_hash, hash) != hash)
+    caller.forget_lists();
   caller.shown_error = pool.status.error.text();
   caller.shows_only_error = pool.status.failures == 0;
   std::vector<ProviderCall> starts, stops;
@@ -129,7 +138,10 @@ void Keeper::step_pool(const PoolRecord& record, int64_t now_ms, std::vector<Pro
       const int64_t deadline_ms = intent.mapped().deadline_ms;
       const int64_t longest_wait_ms = std::min(timeout_ms_of(pool) / 2, kLongestIntentWaitMs);
       if (one.confirmed) continue;  // a person has switched the host on
-      if (instance.starting() && now_ms - intent.mapped().made_ms <= longest_wait_ms)
+      if (const std::string& error = intent.mapped().list_error; !error.empty())
+        report(InstanceAction::kFailed, instance.key, one).reason =
+            code::kProviderFailed("list", error);
+      else if (instance.starting() && now_ms - intent.mapped().made_ms <= longest_wait_ms)
         add_to_call(pool, ProviderAction::kStart, member, now_ms, deadline_ms, &starts);
       else
         report(InstanceAction::kCancel, instance.key, one);
@@ -179,6 +191,7 @@ void Keeper::answered(const ProviderCall& call, const ProviderAnswer& answer, in
   --caller.running[index_of(call.action)];
   const bool is_list = call.action == ProviderAction::kList;
   if (is_list && caller.listed_ms) {
+    if (!caller.has_listed || !caller.list_error.empty()) caller.list_error = answer.error;
     caller.listed_ms = now_ms;
     caller.has_listed = true;
   }

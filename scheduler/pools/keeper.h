@@ -40,8 +40,9 @@ class Keeper {
   // Compares with the providers' lists as soon as possible, as is needed after a failover.
   // `new_epoch`: the log may have been restored from a backup, and lack instances.
   void list_soon(bool new_epoch = false);
-  // Whether the pool's provider has been asked for its list in this epoch, and the call has ended.
-  bool has_listed(const std::string& pool) const;
+  // Whether a call of list has ended in this epoch, with these settings. Until one has also worked,
+  // strays could be unknown, so intents fail with the list's error and start nothing.
+  bool has_listed(const Pool& pool) const;
   // The calls to make now. Each must be followed by answered().
   std::vector<ProviderCall> step(const std::vector<PoolRecord>& pools, int64_t now_ms);
   void answered(const ProviderCall& call, const ProviderAnswer& answer, int64_t now_ms);
@@ -54,6 +55,7 @@ class Keeper {
  private:
   struct Intent {
     int64_t made_ms = 0, deadline_ms = 0;
+    std::string list_error;  // Caller::list_error when it was made
   };
   struct Track {  // of an instance in the log
     std::string host;
@@ -67,10 +69,14 @@ class Keeper {
     std::array<size_t, 3> running{};   // by ProviderAction
     size_t intents = 0;                // since the last step
     std::optional<int64_t> listed_ms;  // the end of the last list; none: one is due
+    uint64_t provider_hash = 0;        // of the pool in the last step
     bool has_listed = false, list_failed = false;
+    std::string list_error;                 // the latest one, as long as no list has worked
     std::optional<ProviderAction> failing;  // the action whose error the pool shows
     std::string shown_error;
     bool shows_only_error = false;  // that error has not caused a back-off
+
+    void forget_lists();
   };
 
   Track& track(const PoolRecord& pool, const PoolRecord::Member& member, int64_t now_ms);

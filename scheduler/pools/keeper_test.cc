@@ -188,11 +188,40 @@ TEST_F(KeeperTest, ANewEpochNeedsAListThatBeganInIt) {
   step();
   keeper.list_soon(/*new_epoch=*/true);
   answer("list", {});
-  EXPECT_FALSE(keeper.has_listed("p"));
+  EXPECT_FALSE(keeper.has_listed(record.pool));
   EXPECT_EQ(step(), "list");
   answer("list", {});
   keeper.list_soon();
-  EXPECT_TRUE(keeper.has_listed("p"));
+  EXPECT_TRUE(keeper.has_listed(record.pool));
+}
+
+TEST_F(KeeperTest, NewSettingsNeedANewList) {
+  step();
+  answer("list", {"unknown region"});
+  record.pool.settings = {"region=right"};
+  EXPECT_FALSE(keeper.has_listed(record.pool));
+  EXPECT_EQ(step(), "list");
+  EXPECT_FALSE(keeper.has_listed(record.pool));
+  answer("list", {});
+  intend(&keeper);
+  EXPECT_EQ(step(), "start");
+}
+
+TEST_F(KeeperTest, AnIntentFailsIfItWasMadeBeforeAListHadWorked) {
+  step();
+  answer("list", {"broken"});
+  intend(&keeper);
+  const auto members = std::exchange(record.members, {});
+  EXPECT_EQ(step(10'000), "list");
+  answer("list", {});
+  record.members = members;
+  EXPECT_EQ(step(), "");
+  EXPECT_EQ(told(), "failed");
+  record.members.clear();
+  EXPECT_EQ(step(30'000), "list");
+  answer("list", {"broken again"});
+  intend(&keeper);
+  EXPECT_EQ(step(), "start");
 }
 
 TEST_F(KeeperTest, BoundsTheCallsOfAHangingProvider) {

@@ -122,9 +122,7 @@ Result adopt_host(ApplyContext& context, Host& host, InstanceChange change) {
     return refuse(code::kHostNotNamedByPool(change.host, change.pool));
   if (pool->status.hosts >= pool->max_hosts)
     return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
-  // The scheduler recognizes an adopted host by this form.
-  change.key =
-      absl::StrCat(key_prefix_of(*pool), "adopted-", context.index, "-", pool->status.started);
+  change.key = absl::StrCat(adopted_key_prefix_of(*pool), context.index, "-", pool->status.started);
   change.for_job = 0;
   attach_instance(context, host, change, InstancePhase::kRunning);
   confirm_start(context, host, "");
