@@ -183,6 +183,7 @@ void AttemptMonitor::scan_host(const Host& host) {
 void AttemptMonitor::scan_short_lease(const Host& host, const ShortLease& lease, Outage& outage) {
   const uint64_t silent_ms =
       std::min(short_silence_ms(host, lease), silence_ms(host, outage.lease_guarded_ms));
+  if (silent_ms >= lease.length_ms) report_quiet_neighbours(host);
   if (host.state < HostState::kUnreachable) {
     if (silent_ms < lease.length_ms || !is_due(&outage.reported_ms)) return;
     spdlog::warn("host {} runs an expedited job and has not responded for {} ms", host.attrs.name,
@@ -192,6 +193,27 @@ void AttemptMonitor::scan_short_lease(const Host& host, const ShortLease& lease,
              silent_ms >= lease.length_ms + lease.length_ms / 10 + kPauseMarginMs) {
     propose(HostAction::kExpire, host, outage,
             "is still not responding; the leases of its expedited jobs have expired");
+  }
+}
+
+// The scheduler prefers replacements from the same rack, which may have failed as a whole. Its other
+// hosts would look reachable for longer, and each would cost the job an attempt.
+void AttemptMonitor::report_quiet_neighbours(const Host& host) {
+  if (host.location.empty()) return;
+  if (!silence_) silence_ = survey();
+  const uint64_t serving_ms = std::max(liveness_->since_ms(), resumed_ms_);
+  for (const Host* const other : silence_->quiet) {
+    const std::string& name = other->attrs.name;
+    if (other->location != host.location || short_leases_.count(name) != 0) continue;
+    if (!liveness_->heard_since(name, serving_ms) &&
+        now_ms_ < serving_ms + find_primary_ms(*other, spread_ms_) + kLateHeartbeatMs)
+      continue;
+    Outage& outage = outages_[name];
+    outage.heard_ms = liveness_->last_heard(name);
+    if (!is_due(&outage.reported_ms)) continue;
+    spdlog::warn("host {} has stopped responding together with {} in its rack", name,
+                 host.attrs.name);
+    ops_->emplace_back(HostLost{name});
   }
 }
 

@@ -73,6 +73,7 @@ class AttemptMonitor {
   bool hosts_heard_since(const Job& job, uint64_t since_ms) const;
   void scan_host(const Host& host);
   void scan_short_lease(const Host& host, const ShortLease& lease, Outage& outage);
+  void report_quiet_neighbours(const Host& host);
   void scan_unreachable(const Host& host, Outage& outage);
   void take_fenced();
   bool is_mass_silence(const Host& host);

@@ -165,6 +165,17 @@ TEST_F(AttemptTimers, ASilentRackRestartsOnlyItsExpeditedJobs) {
   EXPECT_EQ(runs_for_ms(ordinary, 60'000), 60'000u) << "the rack's switch may have failed";
 }
 
+TEST_F(AttemptTimers, ARestartedJobIsNotOfferedTheSilentHostsOfItsRack) {
+  set_racks({{"r1", "n[1-10]"}, {"r2", "n[11-20]"}});
+  const JobId id = start(false, state::expedited());
+  silent = {"n1", "n2", "n20"};
+  pass(500);
+  silent.insert({"n3", "n4"});
+  EXPECT_EQ(runs_for_ms(id, 20'000), 2200u);
+  for (const char* name : {"n3", "n4"}) EXPECT_EQ(c.host(name).state, HostState::kUnreachable);
+  for (const char* name : {"n5", "n20"}) EXPECT_EQ(c.host(name).state, HostState::kUp);
+}
+
 TEST_F(AttemptTimers, TwoSilentRacksAreAMassSilence) {
   set_racks({{"r1", "n[1-4]"}, {"r2", "n[5-8]"}, {"r3", "n[9-20]"}});
   const JobId id = start(false, state::expedited());
