@@ -6,6 +6,7 @@
 #include "absl/time/time.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/coded_status.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
 
 namespace xce::cli {
@@ -64,12 +65,14 @@ absl::StatusOr<int> change_each(const Context& context, Session& session, const 
   absl::Status last;
   std::vector<std::string> changed;
   for (const std::string& name : names) {
-    const Change one = change(name);
+    Change one = change(name);
     Result result;
     auto rc = session.call("cannot " + one.what,
                            [&](xcecli_ctx_t ctx) { return client::write(ctx, one.op, &result); });
     if (rc.ok() && result.message.is(code::kHostStaysOutOfService))
       rc = coded_status(absl::StatusCode::kFailedPrecondition, result.message);
+    else if (rc.ok() && result.message.is(code::kPoolHostIsBeingRemoved))
+      one.done = printable(result.message.text());
     else if (rc.ok() && !result.message.empty())
       complain(printable(result.message.text()));
     if (rc.ok()) {

@@ -371,7 +371,8 @@ int run(Options options) {
                            supervisor.stop();
                          });
   if (options.exit_if_dismissed) {
-    link.set_dismissal_handler([&](int status) {
+    link.set_dismissal_handler([&](int status, const CodedText& why) {
+      spdlog::info("exiting: {}", why.text());
       exit_status = status;
       supervisor.stop();
     });

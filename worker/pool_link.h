@@ -5,6 +5,7 @@
 
 #include <xce/errnox.h>
 
+#include <cerrno>
 #include <functional>
 #include <utility>
 #include <variant>
@@ -20,11 +21,10 @@ class PoolLink : public client::ContextLink {
  public:
   using ContextLink::ContextLink;
 
-  // `handler` gets kExitInstanceEnded or kExitCredentialUsed after each such refusal, on the
-  // thread of the call. Set it before the first call.
-  void set_dismissal_handler(std::function<void(int)> handler) {
-    on_dismissal_ = std::move(handler);
-  }
+  // Gets kExitInstanceEnded or kExitCredentialUsed, and the refusal, on the thread of the call.
+  using DismissalHandler = std::function<void(int, const CodedText&)>;
+  // Set it before the first call.
+  void set_dismissal_handler(DismissalHandler handler) { on_dismissal_ = std::move(handler); }
 
   int write(const Op& op, Result* out) override {
     const int status = ContextLink::write(op, out);
@@ -34,18 +34,20 @@ class PoolLink : public client::ContextLink {
   int hosts(std::vector<Host>* out) override { return check_dismissal(ContextLink::hosts(out)); }
 
  private:
-  // A dismissal becomes -E_XCE_PERM, after which the reflector retries slowly and logs sparingly.
+  // With a handler, a dismissal becomes -ECANCELED, which ends the reflector. Without one it becomes
+  // -E_XCE_PERM, after which the reflector retries slowly and logs sparingly.
   int check_dismissal(int status) {
     if (status >= 0) return status;
     const CodedText why = client::last_failure(status);
     const bool is_used = why.is(code::kHostCredentialUsed);
     if (!is_used && !why.is(code::kHostCredentialObsolete) && !why.is(code::kPoolHostIsStopping))
       return status;
-    if (on_dismissal_) on_dismissal_(is_used ? kExitCredentialUsed : kExitInstanceEnded);
-    return -E_XCE_PERM;
+    if (!on_dismissal_) return -E_XCE_PERM;
+    on_dismissal_(is_used ? kExitCredentialUsed : kExitInstanceEnded, why);
+    return -ECANCELED;
   }
 
-  std::function<void(int)> on_dismissal_;
+  DismissalHandler on_dismissal_;
 };
 
 }  // namespace xce::worker

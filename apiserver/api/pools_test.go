@@ -13,7 +13,7 @@ import (
 // busyPool is a backend whose pool changes between a read and the next write.
 type busyPool struct {
 	*fake
-	overtakes int    // so many writes
+	overtakes int    // how many writes it overtakes
 	change    object // of the pool, beside its modify_index
 }
 

@@ -337,6 +337,17 @@ TEST_F(PoolsTest, AJobThatCompletesAfterANoticeDoesNotRunAgain) {
   }
 }
 
+TEST_F(PoolsTest, ANoticeStaysTheCauseOfAJobThatWasStarting) {
+  boot("n1");
+  const JobId id = run(alice(), job_with(true)).job;
+  dispatch(plan(id, {"n1"}));
+  EXPECT_EQ(ask(root(), Action::kNotice, "n1"), "");
+  notify("n1", {report("n1", NotifyKind::kStart, id)});
+  end(id, JobState::kKilled);
+  EXPECT_EQ(shows(id), "PENDING");
+  EXPECT_EQ(job(id).attempts->earlier.at(0).reason.code(), "preempted_by_notice");
+}
+
 TEST_F(PoolsTest, ANoticeReachesTheStepsOnAllHosts) {
   bring_up("p-1");
   bring_up("p-2");

@@ -48,9 +48,30 @@ class HostsTest(PoolCase):
         pool.wait_until_empty()
         self.assertEqual(self.cluster.run("xce", "logs", job).split(), ["first", "last"])
         self.assertEqual(self.cluster.run("xce", "logs", "--tail=1", job).split(), ["last"])
+        pool.modify("--min=1")
+        wait_for("a new host of that name", lambda: pool.phases() == {"p-1": "running"})
+        self.assertEqual(self.cluster.run("xce", "logs", job).split(), ["first", "last"])
+        pool.modify("--min=0")
+        pool.wait_until_empty()
         (self.cluster.folder / "kept.out").unlink()
         gone = self.cluster.attempt("xce", "logs", job)
         self.assertIn("its host p-1 is no longer in the cluster", gone.stderr)
+
+    def test_removing_a_host_stops_it_without_an_error(self) -> None:
+        pool = self.add_pool("p", 1, idle=3600)
+        pool.set_fault("stop", "hang")
+        self.assert_completes(self.cluster.sbatch("true"))
+        said = self.cluster.run("xce", "host", "remove", "p-1")
+        self.assertEqual(pool.phases(), {"p-1": "stopping"})
+        self.assertEqual(said, "Stopping p-1: it leaves the list once its instance is gone")
+        log = pool.instance_of("p-1") / "log"
+        wait_for("the worker exits", lambda: "the pool has stopped" in log.read_text())
+        self.assertNotIn(" error ", log.read_text())
+
+    def test_a_refusal_names_a_pool_that_is_switched_off(self) -> None:
+        self.add_pool("p", 0)
+        refused = self.cluster.attempt("sbatch", "--wrap=true")
+        self.assertIn("pool p has a maximum of 0", refused.stderr)
 
     def test_sbatch_points_to_shards_for_a_part_of_a_gpu(self) -> None:
         for option in ("--gres=gpu:0.5", "--gpus=0.5", "--gpus-per-node=h100:.5"):

@@ -22,6 +22,7 @@ class NoticesTest(PoolCase):
 
     def start_job(self, after_warning: str, *options: str) -> int:
         job = self.cluster.sbatch(SCRIPT.format(then=after_warning), *options)
+        self.wait_until_running(job)
         wait_for("the job's first line", lambda: self.output(job))
         return job
 
@@ -53,8 +54,9 @@ class NoticesTest(PoolCase):
     def test_a_job_without_a_warning_signal_is_requeued_at_once(self) -> None:
         job = self.start_job(":", "--requeue")
         self.pool.set_fault("stop", "hang")
-        self.cluster.run("xce", "host", "notice", "p-1")
+        self.cluster.run("xce", "host", "notice", "p-1", "--reason=spot")
         self.assert_completes(job)
+        self.assertIn("host p-1 is about to go away (spot)", self.cluster.run("xce", "job", job))
         lines = [line for line in self.output(job) if line.startswith(("on ", "warned"))]
         self.assertEqual(lines, ["on p-1 from nothing", "on p-2 from nothing"])
 

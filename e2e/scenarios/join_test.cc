@@ -182,6 +182,18 @@ TEST_F(Join, ANoticeComesFromTheHostOrAnAdministrator) {
   EXPECT_NE(kill(job, 0), 0);
 }
 
+TEST_F(Join, DownWarnsOfHostsThatKeepRunning) {
+  add_pool("n[1-2]", "2");
+  credential("n2");
+  Words argv = {find_program("cli/xce"), "down"};
+  if (geteuid() == 0)  // it finds `xce up` only in the same user namespace
+    argv.insert(argv.begin(), {"/usr/bin/nsenter", "--user", "--preserve-credentials",
+                               absl::StrCat("--target=", up_.pid())});
+  const Finished down = run(argv[0], {argv.begin() + 1, argv.end()}, env_, "", kSoon);
+  EXPECT_EQ(down.code, 0);
+  EXPECT_THAT(down.err, HasSubstr("hosts of pools keep running (2)"));
+}
+
 TEST_F(Join, RefusesWhatItCannotUse) {
   add_pool("n1", "1");
   const auto error_of = [&](const Words& more, const std::string& input) {

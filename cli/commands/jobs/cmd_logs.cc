@@ -1,5 +1,7 @@
 // xce logs: a job's output, from wherever it runs.
 #include <algorithm>
+#include <set>
+#include <string>
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
@@ -79,23 +81,32 @@ absl::Status show_from_worker(Session& session, const Job& job, const LogsOption
   return options.attempt == 0 && failed_to_start(job) ? start_error(job) : absl::OkStatus();
 }
 
+// The hosts that were found to be gone, so that the tasks of an array need not each list all hosts.
+using GoneHosts = std::set<std::string>;
+
 // Whether a pool has stopped the job's first host, or an administrator has removed it.
-bool has_lost_its_host(Session& session, const Job& job) {
+bool has_lost_its_host(Session& session, const Job& job, GoneHosts* gone) {
   if (!is_ended(job.state) || job.allocs.empty() || job.stdout_file.empty()) return false;
+  const std::string& name = job.allocs.front().host;
+  if (gone->count(name) != 0) return true;
   const auto hosts = session.read<std::vector<Host>>("cannot list hosts", client::hosts);
-  return hosts.ok() && std::none_of(hosts->begin(), hosts->end(), [&job](const Host& host) {
-           return host.attrs.name == job.allocs.front().host && !host.is_changing_power();
-         });
+  if (!hosts.ok() || std::any_of(hosts->begin(), hosts->end(), [&name](const Host& host) {
+        return host.attrs.name == name && !host.is_changing_power();
+      }))
+    return false;
+  gone->insert(name);
+  return true;
 }
 
 // Prints what the job has written so far.
-absl::Status show_output(Session& session, const Job& job, const LogsOptions& options) {
+absl::Status show_output(Session& session, const Job& job, const LogsOptions& options,
+                         GoneHosts* gone) {
   OutputRange range;
   if (options.attempt != 0) {
     ASSIGN_OR_RETURN(range, output_of_attempt(job, options.attempt, options.stream()));
   }
   absl::Status status = show_from_worker(session, job, options, range);
-  if (!absl::IsResourceExhausted(status) || !has_lost_its_host(session, job)) return status;
+  if (!absl::IsResourceExhausted(status) || !has_lost_its_host(session, job, gone)) return status;
   ASSIGN_OR_RETURN(const ReadOutput read, local_output(job, options.stream(), range));
   ASSIGN_OR_RETURN(const uint64_t offset, first_offset(read, options.tail));
   return print_all(read, offset);
@@ -106,6 +117,7 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
                                const LogsOptions& options) {
   int code = kOk;
   bool any = false;
+  GoneHosts gone;
   for (const Job& task : tasks) {
     if (is_waiting(task.state) && task.attempt >= std::max(options.attempt, 1U)) {
       complain(absl::StrCat("job ", id_of(task), " waits to run again; the output of its earlier ",
@@ -115,7 +127,7 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
     if (task.attempt < options.attempt) continue;
     any = true;
     print(absl::StrCat("==> ", id_of(task), " <==\n"));
-    const absl::Status status = show_output(session, task, options);
+    const absl::Status status = show_output(session, task, options, &gone);
     if (absl::IsUnavailable(status)) return status;
     if (status.ok()) continue;
     complain(std::string(status.message()));
@@ -159,7 +171,8 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
                      " and has no output yet; wait for output with 'xce logs -f ", id,
                      "', or see why the job is waiting with 'xce job ", id, "'"));
   }
-  RETURN_IF_ERROR(show_output(*session, jobs[0], options));
+  GoneHosts gone;
+  RETURN_IF_ERROR(show_output(*session, jobs[0], options, &gone));
   return kOk;
 }
 

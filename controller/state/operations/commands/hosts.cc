@@ -117,7 +117,9 @@ Result check_host_size(const HostAttrs& attrs) {
 // A pool's host stays on record until its provider has stopped it.
 Result stop_for_user(ApplyContext& context, Host& host, const Identity& who) {
   begin_stop(context, host, code::kPoolHostStoppedByUser(words_for(who, false)));
-  return {};
+  Result result;
+  result.message = code::kPoolHostIsBeingRemoved(host.attrs.name);
+  return result;
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/worker.h"
 
@@ -69,7 +70,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   if (job.admin_suspend) begin_pause(context, job);
   if (context.tables.follows(rule::kOutputStart) && !report.output_start.empty())
     edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
-  job.reason = message_of(context, report);
+  if (!job.reason.is(code::kPreemptedByNotice)) job.reason = message_of(context, report);
   job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
   job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
   context.touch(job);

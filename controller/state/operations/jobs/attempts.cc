@@ -21,6 +21,7 @@
 #include "controller/state/operations/jobs/recovery.h"
 #include "libxce/codes/devices.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/steps.h"
 #include "libxce/codes/worker.h"
@@ -314,6 +315,8 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   const bool by_its_own_exit = end.why == Why::kExitCode || end.why == Why::kSignal;
   if (end.outcome == JobState::kFailed && by_its_own_exit && preempt_if_warned(context, job))
     end = {JobState::kKilled, Why::kPreempted, end.time_ms, job.reason};
+  if (end.outcome == JobState::kKilled && job.reason.is(code::kPreemptedByNotice))
+    end.reason = job.reason;
   const StopCause stop = stop_cause(context.tables, job);
   if (has_failed_gpu(job))
     end = {JobState::kLost, Why::kHostLost, end.time_ms, job.attempts->outcome_reason};

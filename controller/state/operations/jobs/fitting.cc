@@ -8,9 +8,11 @@
 #include <string>
 
 #include "controller/state/operations/jobs/racks.h"
+#include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/site/possible_hosts.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/pools.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/job_queues.h"
@@ -84,6 +86,14 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
                         options.min_threads) != 0;
   if (allowed < nodes && !by_size) return refuse(code::kTooFewEligibleHosts(nodes, allowed));
   return refuse(code::kResourcesUnavailable());
+}
+
+// Adds a pool whose hosts could take a part of the job if its maximum were not 0.
+CodedText with_stopped_pool(const Tables& tables, const JobSpec& spec, const CodedText& refusal) {
+  for (const Pool* const pool : tables.policies.pools())
+    if (pool->max_hosts == 0 && room_for_tasks(shape_of(*pool, ""), spec) != 0)
+      return extended(refusal, code::kPoolIsSwitchedOff(pool->name));
+  return refusal;
 }
 
 // The warning that says what the hosts lack for a job that does not fit.
@@ -235,7 +245,10 @@ Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit) {
                               : code::kInvalidFeatureRule(choice.status().message()));
   }
   if (!must_fit) return {};
-  if (Result r = check_fit(tables, *choice, spec); r.status) return r;
+  if (Result r = check_fit(tables, *choice, spec); r.status) {
+    r.message = with_stopped_pool(tables, spec, r.message);
+    return r;
+  }
   const CodedText shortage = rack_shortage(tables, spec, queue_of(tables, spec));
   return shortage.empty() ? Result() : refuse(shortage);
 }
