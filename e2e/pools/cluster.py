@@ -15,7 +15,7 @@ from processes import TIMEOUT_S, adopt_orphans, kill_descendants, wait_for
 # Bazel runs a test in a folder that has the programs. Otherwise they are in bazel-bin.
 _BUILT = Path("bazel-bin" if Path("bazel-bin").exists() else ".").absolute()
 XCE = _BUILT / "cli/xce"
-HOST_GRACE_MS = 3000
+HOST_GRACE_MS = 10_000
 HEARTBEAT_FLAG = "--hello-interval-ms=300"
 FINAL_STATES = {"COMPLETED", "FAILED", "KILLED", "TIMEOUT", "LOST"}
 

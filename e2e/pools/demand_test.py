@@ -60,14 +60,18 @@ class DemandTest(PoolCase):
         cheap.set_capacity(1)
         self.assertEqual(self.wait_until_running(self.cluster.sbatch(UNTIL_END)), ["b-1"])
         self.assertEqual(dear.calls("start"), 0)
-        self.assertEqual(self.wait_until_running(self.cluster.sbatch(UNTIL_END)), ["a-1"])
-        self.assertIn("no capacity; next try in", self.cluster.run("xce", "pool", "show", "b"))
+        job = self.cluster.sbatch(UNTIL_END)
+        show = ("xce", "pool", "show", "b")
+        wait_for("the back-off", lambda: "no capacity; next try in" in self.cluster.run(*show))
+        self.assertEqual(self.wait_until_running(job), ["a-1"])
         self.assertEqual((cheap.calls("start"), cheap.hosts("start")), (2, ["b-1"]))
 
     def test_a_multi_host_job_gets_all_its_hosts_or_gives_them_back(self) -> None:
         pool = self.add_pool("p", 3, idle=600)
         pool.set_capacity(2)
         job = self.cluster.sbatch("srun printenv SLURMD_NODENAME", "--nodes=3")
+        wait_for("two starts", lambda: len(pool.hosts("start")) == 2)
+        pool.set_capacity(0)  # for a retry that comes before the test goes on
         wait_for("two hosts are given back", lambda: len(pool.hosts("stop")) == 2)
         self.wait_for_reason(job, "no capacity")
         pool.wait_until_empty()

@@ -70,6 +70,7 @@ class Demo:
         options = ["--requeue", "--signal=B:USR1@60", "--time=10", "--job-name=train"]
         self.training = self.cluster.sbatch(TRAINING_JOB, *options)
         self.follow_until("step 20")
+        wait_for("the job runs", lambda: self.cluster.job(self.training)["state"] == "RUNNING")
         self.show("xce", "pools")
 
     def lose_host(self) -> bool:

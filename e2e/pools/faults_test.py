@@ -4,6 +4,7 @@
 import signal
 import unittest
 
+from cluster import XCE
 from pool_case import UNTIL_END, PoolCase
 from processes import wait_for
 
@@ -13,12 +14,12 @@ class SchedulerCrashTest(PoolCase):
         """Each test starts its own."""
 
     def test_between_the_intent_and_the_call(self) -> None:
-        self.cluster.start_scheduler("s1")
-        self.cluster.start_scheduler("s2", crash_at="pool.before_start")  # the newest is active
-        pool = self.add_pool("p", 1, provider_timeout=3)
+        self.cluster.start_scheduler("s2", crash_at="pool.before_start")
+        pool = self.add_pool("p", 1, provider_timeout=10)
         job = self.cluster.sbatch("true")
         wait_for("the crash", lambda: self.cluster.daemons["s2"].poll() is not None)
         (host,) = self.cluster.query("pool", "show", "p")["hosts"]
+        self.cluster.start_scheduler("s1")
         self.wait_for_reason(job, "was never started")
         self.assertEqual(pool.calls("start"), 0)
         pool.modify("--idle=1")  # ends the back-off
@@ -33,7 +34,7 @@ class SchedulerCrashTest(PoolCase):
         pool.set_fault("start", "hang-after")
         pool.set_fault("stop", "hang")
         job = self.cluster.sbatch("true", "--nodes=2")
-        wait_for("two instances", lambda: len(pool.hosts("start")) == 2)
+        wait_for("two instances", lambda: len(list(pool.folder.glob("instances/*/pid"))) == 2)
         self.cluster.kill(self.cluster.status()["scheduler"])
         self.assert_completes(job)
         wait_for("a call of stop", lambda: pool.calls("stop"))
@@ -69,19 +70,29 @@ class ProviderFaultTest(PoolCase):
         stuck.clear_faults()
         self.assertEqual(self.assert_completes(waiting), ["stuck-1"])
 
+    def test_a_dearer_pool_stands_in_for_one_whose_provider_is_missing(self) -> None:
+        self.cluster.run("xce", "pool", "add", "cheap", "--provider=typo", "--cpus=1", "--max=1")
+        self.add_pool("dear", 1, price=5)
+        self.assertEqual(self.assert_completes(self.cluster.sbatch("true")), ["dear-1"])
+        self.assertIn("finds no provider typo", self.cluster.run("xce", "pool", "show", "cheap"))
+
     def test_a_call_without_a_valid_answer_is_not_repeated(self) -> None:
         errors = {
             "lose-reply": "exited with code 1",
             "rubbish": "its output is not a JSON object",
-            "hang-after": "did not finish within 3 s",
+            "hang-after": "did not finish within 15 s",
         }
+        gate = self.cluster.folder / "gated-xce"  # a join would clear the error
+        gate.write_text(f'#!/bin/sh\nuntil [ -e "$0.go" ]; do sleep 0.1; done\nexec {XCE} "$@"\n')
+        gate.chmod(0o755)
         for fault in errors:
-            pool = self.add_pool(fault, 2, features=fault, boot_s=5, provider_timeout=3)
+            pool = self.add_pool(fault, 2, features=fault, xce=gate, provider_timeout=15)
             pool.set_fault("start", fault)
             pool.set_fault("stop", "lose-reply")
         jobs = [self.cluster.sbatch("true", f"--constraint={fault}") for fault in errors]
         for error in errors.values():
             wait_for(error, lambda error=error: error in self.cluster.run("xce", "pools"))
+        gate.with_suffix(".go").touch()
         for pool, job in zip(self.pools, jobs, strict=True):
             self.assertEqual(self.assert_completes(job), [f"{pool.name}-1"])
         for pool in self.pools:
@@ -102,6 +113,20 @@ class RestoreTest(PoolCase):
         self.assertEqual(self.assert_completes(self.cluster.sbatch("true")), ["p-2"])
         self.let_jobs_end()
         self.assertEqual(self.assert_completes(older), ["p-1"])
+
+    def test_nothing_starts_until_a_list_has_shown_the_strays(self) -> None:
+        pool = self.add_pool("p", 1)
+        self.cluster.run("xce", "cluster", "backup", "backup")
+        pool.set_fault("stop", "hang")
+        self.wait_until_running(self.cluster.sbatch(UNTIL_END))
+        pool.set_fault("list", "lose-reply")
+        self.cluster.restore("backup")
+        job = self.cluster.sbatch("true")
+        wait_for("an attempt", lambda: pool.status()["failures"] or pool.calls("start") > 1)
+        self.assertEqual(pool.hosts("start"), ["p-1"])
+        self.wait_for_reason(job, "the provider's list failed")
+        pool.clear_faults()
+        self.assert_completes(job)
 
 
 if __name__ == "__main__":

@@ -22,7 +22,13 @@ class LocalPool:
     """Adds a pool. `options` are those of `xce pool add`, with "_" for "-"."""
 
     def __init__(
-        self, cluster: Cluster, name: str, maximum: int, boot_s: int = 0, **options: object
+        self,
+        cluster: Cluster,
+        name: str,
+        maximum: int,
+        boot_s: int = 0,
+        xce: Path = XCE,
+        **options: object,
     ) -> None:
         self.name = name
         self.maximum = maximum
@@ -30,7 +36,7 @@ class LocalPool:
         self._cluster = cluster
         self._settings = {
             "dir": str(self.folder),
-            "xce": str(XCE),
+            "xce": str(xce),
             "boot_s": str(boot_s),
             "worker_flags": f"{HEARTBEAT_FLAG} --log-format=text",
         }

@@ -3,11 +3,15 @@
 import concurrent.futures
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
 import tempfile
 import time
+
+# A command prints this whenever a call takes a second, as it may on a busy machine.
+SLOW_CALL_NOTICE = re.compile(r"^\w+: no primary controller yet, still trying .*\n", re.MULTILINE)
 
 
 class Skipped(Exception):
@@ -39,7 +43,7 @@ def sh(command, folder, env=None, limit_s=120, code=0):
         raise Failed(f"`{command.strip()}` did not end within {limit_s} s:\n{said[-3000:]}") from None
     if process.returncode != code:
         raise Failed(f"`{command.strip()}` exited with {process.returncode}, not {code}:\n{said[-3000:]}")
-    return said
+    return SLOW_CALL_NOTICE.sub("", said)
 
 
 def wait_for(what, ready, limit_s=60):

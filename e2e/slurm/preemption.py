@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Several partitions, preemption by QOS, guarantees, minimum run times and priority weights."""
 
+import os
 import pathlib
+import socket
 import subprocess
 import sys
 
@@ -72,6 +74,15 @@ def an_account_takes_its_guarantee_back(folder: pathlib.Path) -> None:
     cases.sh(f"scancel {borrower}", folder)
 
 
+def stop_the_sites_scheduler() -> None:
+    """As a standby, it could take over after a stall. No later case has a scheduler."""
+    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as site:
+        site.connect(os.environ["XCE_SITE_CONTROL"])
+        site.send(b"stop scheduler")
+        if site.recv(4096) != b"ok":
+            raise cases.Failed("the site's scheduler still runs")
+
+
 def imported_weights_order_the_jobs(folder: pathlib.Path) -> None:
     expect_match(folder, "sprio -w 2>&1", "has no priority weights", code=1)
     (folder / "slurm.conf").write_text("PriorityWeightJobSize=6400\n")
@@ -81,6 +92,7 @@ def imported_weights_order_the_jobs(folder: pathlib.Path) -> None:
     await_state(folder, blocker, "RUNNING")
     small = submit(folder, f"-p short {SLEEP}")
     wide = submit(folder, f"-p short -N2 -c16 {SLEEP}")
+    stop_the_sites_scheduler()
     command = [str(SCHEDULER), "--config", "xce.toml", "--name", "weighted"]
     with subprocess.Popen(command, cwd=folder, stderr=subprocess.DEVNULL) as scheduler:
         try:

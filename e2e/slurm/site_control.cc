@@ -48,6 +48,10 @@ void SiteControl::serve() {
 
 std::string SiteControl::answer(const std::string& request) {
   if (request == "primary") return absl::StrCat(cluster_->wait_primary(-1, milliseconds(30000)));
+  if (request == "stop scheduler") {
+    cluster_->scheduler(0).kill9();
+    return "ok";
+  }
   std::string verb, role;
   int i = -1;
   std::istringstream(request) >> verb >> role >> i;

@@ -7,6 +7,7 @@
 // | pid worker|controller N |                                             | The process ID |
 // | start controller N      | Restarts it                                 | ok             |
 // | start worker N          | Restarts it with a new boot ID              | ok             |
+// | stop scheduler          | Kills it                                    | ok             |
 // | pull|plug ROLE N        | Its network cable. Needs --network          | ok             |
 //
 // I/O, one thread.

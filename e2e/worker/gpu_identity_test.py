@@ -78,7 +78,7 @@ class GpuIdentityTest(ClusterTest):
     def expect_card(self, job: str, card: int, launcher: str = "") -> None:
         self.sh(f"echo {launcher} sh identify > ask; mv ask {job}.ask")
         wait_until("the job's answer", lambda: not (machine.HOME / f"{job}.ask").exists())
-        answer = (machine.HOME / f"{job}.answer").read_text().split()
+        answer = self.sh(f"cat {job}.answer").split()
         self.assertEqual(answer[:2], [str(card), f"GPU-card{card}"], answer)
         if self.host(self.name)["enforces"]["gpus"] == "cgroup":
             self.assertEqual(answer[2:], [f"GPU-card{card}"])

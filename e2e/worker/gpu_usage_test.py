@@ -101,7 +101,13 @@ class GpuUsageTest(ClusterTest):
         set_load("n1", "0")
         set_load("n2", "80")
         job_id = self.start_job("-- sleep 600")
-        wait_until("usage", lambda: sum(self.usage(job_id).get("measured_ms", [])) > 6000)
+
+        def has_both_hosts() -> bool:  # a worker that stalls discards its samples
+            usage = self.usage(job_id)
+            measured_ms = sum(usage.get("measured_ms", []))
+            return bool(measured_ms > 6000 and 0.35 < sum(usage["busy_ms"]) / measured_ms < 0.45)
+
+        wait_until("the usage of both hosts", has_both_hosts)
         self.attempt(f"xce kill {job_id}; xce wait {job_id}")
         usage = self.usage(job_id)
         self.assertAlmostEqual(sum(usage["busy_ms"]) / sum(usage["measured_ms"]), 0.4, delta=0.2)
@@ -120,7 +126,8 @@ class GpuUsageTest(ClusterTest):
             set_load(host, "0")
         job_id = self.start_job("--queue strict -- sleep 600")
         wait_until("the warning", lambda: self.usage(job_id).get("warned_time"))
-        self.assertIn("warning: its GPUs have been idle", self.sh(f"xce job {job_id}"))
+        text = "warning: its GPUs have been idle"
+        wait_until("its text", lambda: text in self.sh(f"xce job {job_id}"))
         set_load("n2", "3")
         wait_until("its withdrawal", lambda: not self.usage(job_id)["warned_time"])
         as_root(

@@ -7,6 +7,7 @@ fake devices and drivers of a test never show outside it.
 import ctypes
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -18,6 +19,8 @@ from typing import Any
 
 CLONE_NEWNS = 0x20000
 TIMEOUT_S = 120
+# A command prints this whenever a call takes a second, as it may on a busy machine.
+SLOW_CALL_NOTICE = re.compile(r"^\w+: no primary controller yet, still trying .*\n", re.MULTILINE)
 UID = 61001
 TOP = Path("/mnt")
 HOME = TOP / "home"
@@ -152,7 +155,7 @@ class ClusterTest(unittest.TestCase):
         result = cls.attempt(script)
         if result.returncode != 0:
             raise AssertionError(f"exit code {result.returncode} from {script}\n{result.stdout}")
-        return result.stdout.strip()
+        return SLOW_CALL_NOTICE.sub("", result.stdout).strip()
 
     @classmethod
     def host(cls, name: str) -> dict[str, Any]:

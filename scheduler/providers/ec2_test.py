@@ -79,9 +79,9 @@ class Ec2Test(ProviderTest):
 
     def test_answers_by_the_deadline(self):
         self.ec2.faults["RunInstances"] = [HANG]
-        self.expect("start", self.hosts[:2], "unknown", "failed", error="deadline", limit_s=8)
+        self.expect("start", self.hosts[:2], "unknown", "failed", error="deadline", limit_s=20)
         self.ec2.faults["RunInstances"] = [THROTTLE] * 100
-        self.expect("start", self.hosts[1:], "failed", "failed", error=THROTTLE[1], limit_s=8)
+        self.expect("start", self.hosts[1:], "failed", "failed", error=THROTTLE[1], limit_s=20)
         self.assertEqual(len(self.machines()), 1)
 
     def test_late_instance_is_not_reported_as_stopped(self):

@@ -3,7 +3,7 @@
 import unittest
 
 from calls import ProviderTest, copy_of, lines_of, write_script
-from mock_bmc import PASSWORD, USER, Bmc
+from mock_bmc import IPMITOOL, PASSWORD, USER, Bmc
 
 
 class IpmiTest(ProviderTest):
@@ -70,7 +70,7 @@ class IpmiTest(ProviderTest):
 
     def test_password_is_on_no_command_line(self):
         log = self.folder / "log"
-        write_script(self.folder / "ipmitool", f'echo "$*" >>{log}; exec /usr/bin/ipmitool "$@"')
+        write_script(self.folder / "ipmitool", f'echo "$*" >>{log}; exec {IPMITOOL} "$@"')
         self.env["PATH"] = f"{self.folder}:/usr/bin"
         self.expect("start", self.hosts[:1], "running")
         self.assertEqual([PASSWORD in line for line in lines_of(log)], [False, False])

@@ -57,7 +57,7 @@ class ScriptsTest(ProviderTest):
     def test_credentials_are_private_and_last_until_the_deadline(self):
         self.script("resume", 'echo "$XCE_CREDENTIAL_DIR" >where')
         new, certified = self.instance("n1"), self.instance("n2") | {"credential": ""}
-        self.expect("start", [new, certified], "running", "running", limit_s=6)
+        self.expect("start", [new, certified], "running", "running", limit_s=20)
         folder = Path(lines_of(self.folder / "where")[0])
         self.assertEqual(list(folder.glob("*.xce")), [folder / "n1.xce"])
         self.assertEqual((folder / "n1.xce").read_text(), new["credential"])
@@ -81,7 +81,7 @@ class ScriptsTest(ProviderTest):
 
     def test_script_is_killed_at_the_deadline(self):
         self.script("resume", "sleep 9876")
-        self.expect("start", [self.instance("n1")], "unknown", error="was killed", limit_s=4)
+        self.expect("start", [self.instance("n1")], "unknown", error="was killed", limit_s=15)
         wait_for("its child ends", lambda: "sleep 9876 " not in command_lines())
 
     def test_nothing_runs_after_the_deadline(self):

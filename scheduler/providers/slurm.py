@@ -32,7 +32,7 @@ BATCH_SCRIPT = """\
 #!/bin/bash
 xce={xce}
 dir=$(mktemp -d {work_dir}/xce.XXXXXX) || exit
-trap 'rm -rf "$dir"' EXIT
+trap 'trap "" TERM; rm -rf "$dir"' EXIT
 (umask 077 && printf %s {credential} >"$dir/join.xce") || exit
 
 notice() {{

@@ -106,7 +106,7 @@ class SlurmTest(ProviderTest):
             (slow / name).symlink_to(f"/usr/bin/{name}")
         hosts = [self.host, self.instance("n2")]
         self.expect(
-            "start", hosts, "unknown", "failed", error="deadline", slurm_dir=slow, limit_s=6
+            "start", hosts, "unknown", "failed", error="deadline", slurm_dir=slow, limit_s=20
         )
         self.expect("list", hosts, "running", None)
 

@@ -1,5 +1,6 @@
 """A BMC, which is Debian's ipmi_sim with a script as its chassis."""
 
+import os
 import socket
 import subprocess
 
@@ -34,6 +35,14 @@ case $* in
   'set shutdown 1') [ -e hung ] || off ;;
 esac
 """
+
+# On a busy machine ipmi_sim answers late, and ipmitool would repeat its request or give up.
+PATIENT = """
+[ -z "$(ss -Hlun "sport = :$4")" ] || set -- "$@" -N 10
+exec /usr/bin/ipmitool "$@"
+"""
+IPMITOOL = write_script(new_folder() / "ipmitool", PATIENT)
+os.environ["PATH"] = f"{os.path.dirname(IPMITOOL)}:{os.environ['PATH']}"
 
 
 class Bmc:
