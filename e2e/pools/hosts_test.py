@@ -48,6 +48,7 @@ class HostsTest(PoolCase):
         pool.wait_until_empty()
         self.assertEqual(self.cluster.run("xce", "logs", job).split(), ["first", "last"])
         self.assertEqual(self.cluster.run("xce", "logs", "--tail=1", job).split(), ["last"])
+        self.assertEqual(self.cluster.run("xce", "logs", "-f", job).split(), ["first", "last"])
         pool.modify("--min=1")
         wait_for("a new host of that name", lambda: pool.phases() == {"p-1": "running"})
         self.assertEqual(self.cluster.run("xce", "logs", job).split(), ["first", "last"])

@@ -150,6 +150,35 @@ TEST_F(PlannerTest, StartsNoHostThatIsReservedForOthers) {
   EXPECT_EQ(plan(), "start a-1");
 }
 
+TEST_F(PlannerTest, SaysWhyNoPoolHelps) {
+  pool("a");
+  pool("off", 0).cpus = 8;
+  view.put_reservation({"r", {"a-1", "a-2"}, 0, now_ms, now_ms + 600'000, {"bob"}});
+  job(1).spec.nodes = 3;
+  job(2, 8);
+  job(3, 16);
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(why(1), Why::kReservation);
+  EXPECT_EQ(reason(2), "no pool can start the hosts that it needs; pool off has a maximum of 0");
+  EXPECT_EQ(reason(3), "no pool can start the hosts that it needs");
+  host("own", 1);
+  tell();
+  EXPECT_EQ(reason(3),
+            "no host has 16 cpus (the largest has 1); no pool can start the hosts that it needs");
+}
+
+TEST_F(PlannerTest, NamesTheRackOptionsThatNoPoolMeets) {
+  pool("a");
+  Policy policy;
+  policy.kind = PolicyKind::kTopology;
+  policy.topology = Topology{{{"r1", "a-[1-2]"}, {"r2", "a-[3-4]"}}, {}};
+  put(policy);
+  options(1, 1, [](JobOptions& asked) { asked.max_racks = 1; });
+  jobs[1].spec.nodes = 3;
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(coded_reason(1).code(), "waiting_for_pool_racks");
+}
+
 TEST_F(PlannerTest, StartsNothingBeyondABudget) {
   pool("a");
   Policy policy;

@@ -164,14 +164,15 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
   if (several || options.selects()) return show_tasks(*session, jobs, options);
   const std::string& id = found[0].text;
   if (jobs.empty()) return no_such_job(id);
-  if (options.follow) return follow_output(*session, jobs[0], options);
+  GoneHosts gone;
+  if (options.follow && !has_lost_its_host(*session, jobs[0], &gone))
+    return follow_output(*session, jobs[0], options);
   if (is_waiting(jobs[0].state)) {
     return absl::FailedPreconditionError(
         absl::StrCat("job ", id, " is ", name_of(jobs[0].state),
                      " and has no output yet; wait for output with 'xce logs -f ", id,
                      "', or see why the job is waiting with 'xce job ", id, "'"));
   }
-  GoneHosts gone;
   RETURN_IF_ERROR(show_output(*session, jobs[0], options, &gone));
   return kOk;
 }

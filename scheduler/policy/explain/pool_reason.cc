@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libxce/codes/pools.h"
+#include "libxce/codes/scheduler.h"
 #include "libxce/configuration/pool_rules.h"
 #include "scheduler/policy/explain/limit_reason.h"
 
@@ -16,26 +17,42 @@ bool terms_allow(const Terms* terms, const HostAttrs& host) {
          (terms->shape || wanted.empty() || wanted.contains(host.name));
 }
 
-// `*in_the_way` receives a reservation that keeps the job off a host that would otherwise suit.
-bool pool_suits(const View& view, const Pool& pool, const ClassKey& key,
-                const HostReservation** in_the_way) {
+// How many hosts of the pool could take a part of the job, counted up to `most`. `*in_the_way`
+// receives a reservation that keeps the job off a host that would otherwise suit.
+size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, size_t most,
+                      const HostReservation** in_the_way) {
   HostAttrs host = shape_of(pool, "");
   const Amounts total = Amounts::of(host);
-  if (pool.max_hosts == 0 || key.tasks_in(total, total, true) == 0) return false;
+  if (key.tasks_in(total, total, true) == 0) return 0;
   const auto queue = view.queues().find(key.queue);
   const Terms* const of_queue = queue == view.queues().end() ? nullptr : queue->second.hosts.get();
-  const std::vector<std::string>& names = view.rules().hosts_of_pool(pool.name);
   const int64_t until_ms = later(view.now_ms(), view.duration_ms(key));
   HostSlot slot;
   slot.total = total;
-  return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
+  size_t count = 0;
+  for (const std::string& name : view.rules().hosts_of_pool(pool.name)) {
+    if (count == most) break;
     host.name = name;
-    if (!terms_allow(key.terms.get(), host) || !terms_allow(of_queue, host)) return false;
+    if (!terms_allow(key.terms.get(), host) || !terms_allow(of_queue, host)) continue;
     slot.kept = view.hosts().reservations_of(name);
-    const HostReservation* const kept = slot.excludes(key.need, view.now_ms(), until_ms);
-    if (kept != nullptr) *in_the_way = kept;
-    return kept == nullptr;
-  });
+    if (const HostReservation* const kept = slot.excludes(key.need, view.now_ms(), until_ms))
+      *in_the_way = kept;
+    else
+      ++count;
+  }
+  return count;
+}
+
+// Adds to the reason that the hosts give why the pools do not help either.
+CodedText without_pools(const View& view, const ClassKey& key, const CodedText& of_hosts) {
+  CodedText words = code::kNoPoolSuits();
+  for (const Pool* const pool : view.rules().pools()) {
+    const Amounts total = Amounts::of(shape_of(*pool, ""));
+    if (pool->max_hosts == 0 && key.tasks_in(total, total, true) != 0)
+      words = words.with_text(words.text() + "; " + code::kPoolIsSwitchedOff(pool->name).text());
+  }
+  if (of_hosts.is(code::kNoHostJoined)) return words;
+  return of_hosts.with_text(of_hosts.text() + "; " + words.text());
 }
 
 }  // namespace
@@ -45,18 +62,22 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason) {
   const Pool* backing_off = nullptr;
   const Pool* crowded = nullptr;
   const HostReservation* in_the_way = nullptr;
-  uint64_t hosts = 0;
+  size_t hosts = 0;
   for (const Pool* const pool : view.rules().pools()) {
-    if (!pool_suits(view, *pool, key, &in_the_way)) continue;
-    hosts += pool->max_hosts;
+    const size_t most = std::min(pool->max_hosts, key.nodes);
+    const size_t suitable = suitable_hosts(view, *pool, key, most, &in_the_way);
+    if (suitable == 0) continue;
+    hosts += suitable;
     if (is_backing_off(pool->status, view.now_ms()))
       backing_off = pool;
     else if (pool->status.hosts != 0 && pool->status.hosts + key.nodes > pool->max_hosts)
       crowded = pool;
   }
-  if (hosts == 0 && in_the_way != nullptr && reason.why == Why::kNoHost)
-    return {Why::kReservation, kept_words(*in_the_way, view.now_ms())};
-  if (hosts == 0 || hosts + view.hosts().usable_hosts() < key.nodes) return reason;
+  if (hosts == 0 || hosts + view.hosts().usable_hosts() < key.nodes) {
+    if (reason.why == Why::kResources) return reason;
+    if (in_the_way != nullptr) return {Why::kReservation, kept_words(*in_the_way, view.now_ms())};
+    return {reason.why, without_pools(view, key, reason.words)};
+  }
   if (backing_off != nullptr) {
     const PoolStatus& status = backing_off->status;
     return {Why::kResources,
@@ -66,7 +87,8 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason) {
   if (reason.why == Why::kResources) return reason;
   if (crowded != nullptr)
     return {Why::kResources, code::kWaitingForPoolRoom(crowded->name, crowded->max_hosts)};
-  return {Why::kResources, code::kWaitingForPoolHost()};
+  return {Why::kResources,
+          key.racks.any() ? code::kWaitingForPoolRacks() : code::kWaitingForPoolHost()};
 }
 
 Reason with_starting_hosts(const View& view, JobId job, const Reason& reason) {
@@ -77,7 +99,8 @@ Reason with_starting_hosts(const View& view, JobId job, const Reason& reason) {
 
 bool is_about_pools(const Reason& reason) {
   return reason.words.is(code::kStartingHosts, code::kWaitingForPoolRetry,
-                         code::kWaitingForPoolRoom, code::kWaitingForPoolHost);
+                         code::kWaitingForPoolRoom, code::kWaitingForPoolHost,
+                         code::kWaitingForPoolRacks, code::kNoPoolSuits);
 }
 
 }  // namespace xce::sched
