@@ -29,6 +29,7 @@ constexpr OldText kOldTexts[] = {
     {code::kOutputDiskFull.name, "cannot write {file}: No space left on device; free {}"},
     {code::kStepHostUnreachable.name, "host {host} of job {job} does not answer now{}"},
     {code::kHostUnreachable.name, "host {host} is unreachable{}"},
+    {code::kHostLost.name, "host {host} was lost"},
     {code::kKilledOnUnreachableHost.name,
      "killed by {user} while its host {host} was unreachable{}"},
     {code::kAbandonedOnUnreachableHost.name, "{cause} while its host {host} was unreachable{}"},

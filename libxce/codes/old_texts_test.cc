@@ -32,6 +32,7 @@ TEST(OldTexts, GetTheirCodeAndKeepTheirText) {
        "file",
        "output_disk_full",
        {"/o"}},
+      {"host n3 was lost", "host_lost", {"n3"}},
   };
   for (const CodedText& value : expected) {
     const CodedText found = with_code(value.text());
