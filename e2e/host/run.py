@@ -20,6 +20,7 @@ import disk_checks
 import fault_checks
 import isolation_checks
 import lifecycle_checks
+import pool_checks
 import setup_checks
 import site_checks
 import ssh_checks
@@ -68,6 +69,7 @@ ALL: list[Check] = [
     site_checks.certificate_renewal,
     setup_checks.installer_hosts_file,
     setup_checks.join_again,
+    pool_checks.pool_host,
     setup_checks.doctor,
     setup_checks.slurm_compat,
     lifecycle_checks.nothing_left_behind,

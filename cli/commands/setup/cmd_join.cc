@@ -19,6 +19,7 @@
 #include "cli/commands/setup/pool_host.h"
 #include "cli/commands/setup/private_worker.h"
 #include "cli/commands/setup/renewal.h"
+#include "libxce/base/systemd.h"
 
 namespace xce::cli {
 namespace {
@@ -54,7 +55,9 @@ absl::StatusOr<std::string> read_join_file(const std::string& path) {
   return absl::InvalidArgumentError("the join file on standard input is larger than 1 MiB");
 }
 
-absl::Status start_units(const std::vector<std::string>& units) {
+absl::Status start_units(std::vector<std::string> units) {
+  // The worker waits for it only if its start is already queued.
+  absl::c_stable_partition(units, [](const auto& unit) { return unit == "xce-certificates"; });
   const std::string names = absl::StrJoin(units, " ");
   const std::string start =
       absl::StrCat("systemctl enable ", names, " && systemctl restart ", names);
@@ -204,6 +207,7 @@ absl::StatusOr<int> run_serve(const Context&) {
                         .status());
   }
   RETURN_IF_ERROR(serve_voucher(kVoucherSocket, own));
+  notify_ready();
   while (true) {
     if (const auto renewed = renew_all(false); !renewed.ok())
       complain(
