@@ -27,6 +27,7 @@ printf '@include common-session\\n' > /etc/pam.d/xce-check
 """
 NO_OVERRIDES = """
 rm -f /run/systemd/system/xce-worker.service.d/check.conf /run/systemd/logind.conf.d/zz-check.conf
+rmdir --ignore-fail-on-non-empty /run/systemd/system/xce-worker.service.d
 rm -f /etc/pam.d/xce-check
 sed -i '/^nas:/d' /etc/fstab
 """
