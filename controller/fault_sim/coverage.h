@@ -34,7 +34,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kGuaranteePreemption, "preemptions for a guarantee")       \
   XCE_POOL_SITUATIONS(F)
 
-// Only pool runs reach these. Those up to kStopIgnored are faults, of which each seed has a subset.
+// Only pool runs reach these. Those up to kCallerKilled are faults, of which each seed has a subset.
 #define XCE_POOL_SITUATIONS(F)                                                \
   F(kNoCapacity, "starts without capacity")                                   \
   F(kProviderFails, "provider calls that fail at once")                       \
@@ -48,6 +48,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kTooSmall, "instances that are too small")                                \
   F(kSlowStop, "slow stops")                                                  \
   F(kStopIgnored, "stops that have no effect")                                \
+  F(kCallerKilled, "starts during which a scheduler is killed")               \
   F(kOrphanedStart, "starts that take effect after their scheduler has died") \
   F(kForeignListed, "lists with foreign instances")                           \
   F(kReclaimed, "instances reclaimed without a notice")                       \

@@ -71,7 +71,7 @@ class DemandTest(PoolCase):
         pool.set_capacity(2)
         job = self.cluster.sbatch("srun printenv SLURMD_NODENAME", "--nodes=3")
         wait_for("two starts", lambda: len(pool.hosts("start")) == 2)
-        pool.set_capacity(0)  # for a retry that comes before the test goes on
+        pool.set_capacity(0)  # an early retry must start nothing
         wait_for("two hosts are given back", lambda: len(pool.hosts("stop")) == 2)
         self.wait_for_reason(job, "no capacity")
         pool.wait_until_empty()

@@ -24,9 +24,11 @@ HostCredential credential_of(const std::string& key) { return {key, "key of " + 
 
 }  // namespace
 
-Cloud::Cloud(Scene* scene, HostFaults* faults, Workload* workload, PoolChecks* checks)
+Cloud::Cloud(Scene* scene, HostFaults* faults, ClusterFaults* cluster_faults, Workload* workload,
+             PoolChecks* checks)
     : scene_(*scene),
       faults_(*faults),
+      cluster_faults_(*cluster_faults),
       workload_(*workload),
       checks_(*checks),
       instances_(scene->history.instances),
@@ -68,6 +70,8 @@ sched::ProviderAnswer Cloud::call(const sched::ProviderCall& call, const std::at
   const bool is_lost = hangs || strikes(Situation::kLostAnswer, 5);
   const bool is_late = hangs || strikes(Situation::kLateEffect, 3);
   const uint64_t effect_after = random_.below(is_late ? left : std::min(left, 600 * kMs));
+  if (call.action == ProviderAction::kStart && strikes(Situation::kCallerKilled, 8))
+    world.after(random_.below(effect_after + 1), [this] { kill_a_scheduler(); });
   const auto progress = std::make_shared<Progress>();
   if (!hangs || random_.one_in(2)) {
     world.after(effect_after, [this, call, progress] {
@@ -85,6 +89,10 @@ sched::ProviderAnswer Cloud::call(const sched::ProviderCall& call, const std::at
   progress->caller_died = caller.ending();
   if (is_lost || !progress->reports) return {hangs ? "timed out" : "connection reset"};
   return {"", std::move(*progress->reports)};
+}
+
+void Cloud::kill_a_scheduler() {
+  if (!scene_.peace) scene_.world.tell(cluster_faults_.cause(EventKind::kKillScheduler, random_));
 }
 
 std::vector<InstanceReport> Cloud::carry_out(const sched::ProviderCall& call) {

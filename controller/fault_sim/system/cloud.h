@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/fault_sim/system/cluster_faults.h"
 #include "controller/fault_sim/system/host_faults.h"
 #include "controller/fault_sim/system/pool_checks.h"
 #include "controller/fault_sim/system/scene.h"
@@ -21,7 +22,8 @@ namespace xce::sim {
 
 class Cloud final : public sched::Provider {
  public:
-  Cloud(Scene* scene, HostFaults* faults, Workload* workload, PoolChecks* checks);
+  Cloud(Scene* scene, HostFaults* faults, ClusterFaults* cluster_faults, Workload* workload,
+        PoolChecks* checks);
 
   // On a thread of a simulated scheduler.
   sched::ProviderAnswer call(const sched::ProviderCall& call,
@@ -37,6 +39,7 @@ class Cloud final : public sched::Provider {
  private:
   // Whether this fault happens now. It is then counted.
   bool strikes(Situation fault, uint64_t one_in);
+  void kill_a_scheduler();
   std::vector<sched::InstanceReport> carry_out(const sched::ProviderCall& call);
   sched::InstanceReport start(const Pool& pool, const sched::ProviderInstance& wanted);
   sched::InstanceReport stop(const Pool& pool, const std::string& key);
@@ -54,6 +57,7 @@ class Cloud final : public sched::Provider {
 
   Scene& scene_;
   HostFaults& faults_;
+  ClusterFaults& cluster_faults_;
   Workload& workload_;
   PoolChecks& checks_;
   std::map<std::string, InstanceFacts>& instances_;

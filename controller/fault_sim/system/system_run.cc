@@ -280,9 +280,9 @@ class SystemRun {
   NoticeChecks notices_{&scene_};
   PoolChecks pool_checks_{&scene_};
   const std::unique_ptr<Cloud> cloud_ =
-      plan_.setup.pools.empty()
-          ? nullptr
-          : std::make_unique<Cloud>(&scene_, &host_faults_, &programs_, &pool_checks_);
+      plan_.setup.pools.empty() ? nullptr
+                                : std::make_unique<Cloud>(&scene_, &host_faults_, &cluster_faults_,
+                                                          &programs_, &pool_checks_);
   std::vector<std::unique_ptr<Machine>> controllers_;
   std::vector<std::unique_ptr<SchedulerHost>> schedulers_;
   ClusterFaults cluster_faults_{&scene_, &controllers_, &schedulers_};
