@@ -11,7 +11,7 @@ from pathlib import Path
 import cluster
 import facts
 import session
-from changes import is_documented_change
+from accepted_differences import Accepted
 
 ROOT = Path.cwd()  # the runfiles, laid out like bazel-bin and the source tree together
 LIBRARY = ROOT / "libxce/abi/libxce.so.0"
@@ -59,13 +59,15 @@ class OldPrograms(unittest.TestCase):
         self.assertTrue(recordings)
         for recording in recordings:
             release = recording.parent.name
+            accepted = Accepted("recording", release)
             rows = json.loads(recording.read_text())
             self.assertEqual([row[0] for row in rows], [s.line for s in self.steps[: len(rows)]])
             for (line, recorded), step in zip(rows, self.steps, strict=False):
                 with self.subTest(release=release, line=line):
                     lost = facts.missing(recorded, step.observations)
-                    lost = [fact for fact in lost if not is_documented_change(release, line, fact)]
+                    lost = [fact for fact in lost if not accepted.accepts(line, fact)]
                     self.assertFalse(lost, f"no longer true. The output:\n{step.output[:3000]}")
+            self.assertEqual(accepted.unused(), [], "these differences no longer occur")
 
     def test_c_examples_work_when_recompiled(self) -> None:
         for release in RELEASES:
