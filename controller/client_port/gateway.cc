@@ -13,6 +13,7 @@
 #include "libxce/base/check.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"
+#include "libxce/base/supported_daemons.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/service.h"
 #include "libxce/net/address.h"
@@ -297,9 +298,12 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
     refuse(connection, request.seq, coded_text_of(status));
     return;
   }
-  if (decoded.is_release_0_1 && decoded.hello.role == Role::kScheduler) {
-    // It would take the waiting tasks of an array for one job, and never start the others.
-    const CodedText why = code::kSchedulerReleaseUnsupported();
+  if (const Role role = decoded.hello.role;
+      (role == Role::kScheduler || role == Role::kWorker || role == Role::kApiserver) &&
+      is_unsupported_daemon(request.release)) {
+    const CodedText why =
+        code::kDaemonReleaseUnsupported(name_of(role), version_text(request.release), kRelease,
+                                        version_text(oldest_daemon_version()));
     on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", why.text()));
     refuse(connection, request.seq, why);
     connection->close_after_flush();

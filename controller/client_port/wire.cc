@@ -64,7 +64,6 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kHostLost: return invalid_request(code::kOperationReserved(name_of(request.ask)));
     case OpCode::kHello:
       out->hello = read_hello(op.getHello());
-      out->is_release_0_1 = op.getHello().getVersion().startsWith("0.1.");
       request.release = version_of(op.getHello().getVersion().cStr());
       request.failed_check = text(op.getHello().getFailedCheck()).substr(0, kMaxFailedCheckBytes);
       break;

@@ -25,7 +25,6 @@ struct Decoded {
                     // caller's remaining time
   Identity hello;   // of a hello
   std::optional<Person> on_behalf;  // whom an apiserver asks for
-  bool is_release_0_1 = false;      // the sender of a hello
 };
 
 // Reads one request. InvalidArgument: the bytes are no request at all (close the connection) when

@@ -12,10 +12,6 @@
 #include "controller/service/scheduler_release.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
-#include "controller/service/worker_releases.h"
-#include "controller/state/attempts_testutil.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/base/resource_limits.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/wire/codec.h"
 #include "xce/errnox.h"
@@ -42,21 +38,21 @@ JobControl giving(JobId id, size_t dependencies) {
   return control;
 }
 
-JobSpec with_min_cpus() {
+JobSpec in_one_rack() {
   JobSpec spec = waiting_for(0);
   JobOptions options;
-  options.min_cpus = 2;
+  options.max_racks = 1;
   spec.options = options;
   return spec;
 }
 
-JobSpec sbatch_job(const std::string& limits = own_resource_limits()) {
-  JobSpec spec = waiting_for(0);
-  JobOptions options;
-  options.slurm = options.create_output_dirs = options.fill_hosts = true;
-  options.resource_limits = limits;
-  spec.options = options;
-  return spec;
+PolicyControl qos_with_min_run() {
+  PolicyControl control;
+  control.complete = control.with_preemption = true;
+  control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.name = "steady";
+  control.policy.qos.min_run_s = 60;
+  return control;
 }
 
 auto send(TestClient& from, uint64_t number, const Op& op) {
@@ -128,14 +124,14 @@ class OlderPeersTest : public ::testing::Test {
     return answer->reply().getStatus();
   }
 
-  std::unique_ptr<TestClient> join_worker_of_03() {
+  std::unique_ptr<TestClient> join_worker() {
     Join join;
     join.role = Role::kWorker;
     join.instance = 7;
     join.host.cpus = 4;
     join.host.memory_mb = 1000;
-    join.host.version = "0.3.0";
-    auto worker = connect(Role::kWorker, "0.3.0");
+    join.host.version = kRelease;
+    auto worker = connect(Role::kWorker, kRelease);
     EXPECT_EQ(send(*worker, 1, join)->reply().getStatus(), 0);
     return worker;
   }
@@ -231,15 +227,40 @@ TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithALongListAsHeld) {
   EXPECT_TRUE(seen.spec.dependencies.empty());
 }
 
+TEST_F(OlderPeersTest, RefusesDaemonsBefore04ButNotTheirClients) {
+  const auto hello = [this](Role role, const char* release) {
+    TestClient client(harness_.port());
+    client.client_hi = client.client_lo = ++clients_;
+    client.send_preamble();
+    const auto answer = client.call([&](wire::Request::Builder request) {
+      auto op = request.initOp().initHello();
+      op.setRole(static_cast<wire::Role>(role));
+      op.setName("s1");
+      op.setUser("root");
+      op.setVersion(release);
+    });
+    message_ = answer->reply().getMessage().cStr();
+    return answer->reply().getStatus();
+  };
+  for (const Role role : {Role::kWorker, Role::kScheduler, Role::kApiserver}) {
+    EXPECT_EQ(hello(role, "0.4.0"), 0) << message_;
+    for (const char* release : {"0.1.0", "0.2.0", "0.3.1"}) {
+      EXPECT_EQ(hello(role, release), E_XCE_AUTH) << name_of(role) << " " << release;
+      EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.4 or later"));
+    }
+  }
+  EXPECT_EQ(hello(Role::kUser, "0.1.0"), 0) << message_;
+}
+
 TEST_F(OlderPeersTest, RefusesWhatAConnectedSchedulerWouldIgnore) {
   set_controllers(kRelease);
+  const auto of_05 = connect(Role::kScheduler, "0.5.0");
+  EXPECT_EQ(write(in_one_rack()), 0) << message_;
   const auto of_04 = connect(Role::kScheduler, "0.4.0");
-  EXPECT_EQ(write(with_min_cpus()), 0) << message_;
   EXPECT_EQ(write(waiting_for(1025)), E_XCE_INVALID);
   EXPECT_THAT(message_, HasSubstr("scheduler 's1' runs release 0.4"));
-  const auto of_03 = connect(Role::kScheduler, "0.3.0");
-  EXPECT_EQ(write(with_min_cpus()), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.4"));
+  EXPECT_EQ(write(in_one_rack()), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.5"));
   EXPECT_EQ(write(waiting_for(1)), 0) << message_;
 }
 
@@ -263,125 +284,60 @@ TEST_F(OlderPeersTest, ASchedulerOf04WouldIgnorePreemptionRightsAndSeveralQueues
 }
 
 TEST_F(OlderPeersTest, TheActiveSchedulerCountsUntilAnotherTakesOver) {
-  auto old = connect(Role::kScheduler, "0.3.0");
+  set_controllers(kRelease);
+  auto old = connect(Role::kScheduler, "0.4.0");
   ASSERT_EQ(old->join(Role::kScheduler)->reply().getStatus(), 0);
   old.reset();
   ASSERT_TRUE(harness_.eventually(
       [&] { return harness_.service().telemetry().cluster.scheduler.empty(); }));
   const auto current = connect(Role::kScheduler, kRelease);
-  EXPECT_EQ(write(with_min_cpus()), E_XCE_INVALID);
+  EXPECT_EQ(write(in_one_rack()), E_XCE_INVALID);
   ASSERT_EQ(current->join(Role::kScheduler)->reply().getStatus(), 0);
-  EXPECT_EQ(write(with_min_cpus()), 0) << message_;
-}
-
-TEST_F(OlderPeersTest, AtVersion04AWorkerOf03GetsNoJobWithAGracePeriod) {
-  JobSpec graceful = waiting_for(0);
-  Recovery recovery;
-  recovery.grace_s = 60;
-  graceful.recovery = recovery;
-  ASSERT_EQ(write(graceful), 0) << message_;
-  const auto worker = join_worker_of_03();
-  EXPECT_EQ(write(graceful), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("grace periods need release 0.4"));
-
-  const auto scheduler = connect(Role::kScheduler, "0.4.0");
-  EXPECT_THAT(place(*scheduler, take_over(*scheduler), {1, 2}), ElementsAre(0, E_XCE_STALE));
-}
-
-TEST_F(OlderPeersTest, AWorkerOf03GetsInheritedLimitsButNoRequestedOnes) {
-  set_controllers(kRelease);
-  ASSERT_EQ(write(sbatch_job("CORE=0")), 0) << message_;
-  const auto worker = join_worker_of_03();
-  ASSERT_EQ(write(sbatch_job()), 0) << message_;
-  EXPECT_EQ(write(sbatch_job("CORE=0")), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("resource limits need release 0.4"));
-  const auto scheduler = connect(Role::kScheduler, "0.4.0");
-  EXPECT_THAT(place(*scheduler, take_over(*scheduler), {2, 3}), ElementsAre(E_XCE_STALE, 0));
+  EXPECT_EQ(write(in_one_rack()), 0) << message_;
 }
 
 TEST_F(OlderPeersTest, AnActiveSchedulerStartsNoJobWhoseSettingsItIgnores) {
-  PolicyControl control;
-  control.complete = true;
-  control.policy.kind = PolicyKind::kQos;
-  control.policy.qos.name = "small";
-  set_quota_limit(&control.policy.qos.all, &Quota::max_hosts, 1);
-  ASSERT_EQ(write(control), 0) << message_;
-  JobSpec limited = waiting_for(0);
+  set_controllers(kRelease);
+  ASSERT_EQ(write(qos_with_min_run()), 0) << message_;
+  JobSpec steady = waiting_for(0);
   JobOptions options;
-  options.qos = "small";
-  limited.options = options;
-  ASSERT_EQ(write(limited), 0) << message_;
-  const auto worker = join_worker_of_03();
-  // Only a 0.4 primary lets a 0.3 scheduler become active now, so its session starts as 0.4.
-  const auto earlier = connect(Role::kScheduler, "0.4.0");
+  options.qos = "steady";
+  steady.options = options;
+  ASSERT_EQ(write(steady), 0) << message_;
+  const auto worker = join_worker();
+  // A 0.4 scheduler cannot become active now, so its session starts as 0.5.
+  const auto earlier = connect(Role::kScheduler, "0.5.0");
   const uint64_t epoch = take_over(*earlier);
   --clients_;
-  const auto scheduler = connect(Role::kScheduler, "0.3.0");
+  const auto scheduler = connect(Role::kScheduler, "0.4.0");
   ASSERT_EQ(take_over(*scheduler), epoch);
   EXPECT_THAT(place(*scheduler, epoch, {1, 2}), ElementsAre(0, E_XCE_STALE));
 
   Dispatches preempting;
   preempting.evictions = {Eviction{1, 1}};
-  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 4, &preempting); });
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 5, &preempting); });
   EXPECT_EQ(preempting.evictions.size(), 1U);
-  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 3, &preempting); });
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 4, &preempting); });
   EXPECT_TRUE(preempting.evictions.empty());
 }
 
-class Version03Test : public OlderPeersTest {
- protected:
-  void SetUp() override { set_controllers("0.3.0"); }
-};
-
-TEST_F(Version03Test, AcceptsAPlainSbatchOf04) {
-  root_ = connect(Role::kUser, "0.4.0");
-  ASSERT_EQ(write(sbatch_job()), 0) << message_;
-  EXPECT_EQ(job_seen_by(Role::kUser, kRelease, 1).spec.options->resource_limits, "");
-  EXPECT_EQ(write(sbatch_job("CORE=0")), E_XCE_INVALID);
-  EXPECT_EQ(send(*connect(Role::kUser, kRelease), 1, sbatch_job())->reply().getStatus(),
-            E_XCE_INVALID)
-      << "a current client decides itself what to leave out";
-}
-
 TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithNewerOptionsAsHeld) {
-  ASSERT_EQ(write(with_min_cpus()), 0) << message_;
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.3.0", 2).state, JobState::kHeld);
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.3.0", 1).state, JobState::kPending);
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.4.0", 2).state, JobState::kPending);
-  EXPECT_EQ(job_seen_by(Role::kUser, "0.3.0", 2).state, JobState::kPending);
+  set_controllers(kRelease);
+  ASSERT_EQ(write(in_one_rack()), 0) << message_;
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.4.0", 2).state, JobState::kHeld);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.4.0", 1).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.5.0", 2).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kUser, "0.4.0", 2).state, JobState::kPending);
 }
 
 TEST_F(OlderPeersTest, ASchedulerThatWouldIgnoreASettingCannotTakeOver) {
-  PolicyControl control;
-  control.complete = true;
-  control.policy.kind = PolicyKind::kQos;
-  control.policy.qos.name = "closed";
-  set_quota_limit(&control.policy.qos.all, &Quota::max_running, 0);
-  ASSERT_EQ(write(control), 0) << message_;
-  const auto of_03 = connect(Role::kScheduler, "0.3.0");
-  const auto refused = of_03->join(Role::kScheduler);
+  set_controllers(kRelease);
+  ASSERT_EQ(write(qos_with_min_run()), 0) << message_;
+  const auto of_04 = connect(Role::kScheduler, "0.4.0");
+  const auto refused = of_04->join(Role::kScheduler);
   EXPECT_EQ(refused->reply().getStatus(), E_XCE_INVALID);
-  EXPECT_THAT(refused->reply().getMessage().cStr(), HasSubstr("does not support limits of 0"));
-  EXPECT_EQ(connect(Role::kScheduler, "0.4.0")->join(Role::kScheduler)->reply().getStatus(), 0);
-}
-
-TEST(OlderWorker, GetsNoRetryThatHasACheckpoint) {
-  state::AttemptCluster c;
-  const JobId id = c.start(state::AttemptCluster::job_with(true), {"n1"});
-  ASSERT_EQ(c.about(state::alice(), JobAction::kCheckpoint, id, 1, "/saved"), 0);
-  c.end(id, JobState::kLost);
-  Join join;
-  join.role = Role::kWorker;
-  join.instance = 1;
-  join.host = c.host("n2").attrs;
-  join.host.name = "old";
-  join.host.version = "0.3.0";
-  ASSERT_EQ(c.run(state::a_daemon(Role::kWorker, "old"), join).status, 0);
-  Dispatches both;
-  both.items = {c.plan(id, {"old"}), c.plan(id, {"n2"})};
-  void_placements_on_older_workers(c.state, &both);
-  EXPECT_EQ(both.items[0].attempt, 0U);
-  EXPECT_EQ(both.items[1].attempt, 2U);
+  EXPECT_THAT(refused->reply().getMessage().cStr(), HasSubstr("not support minimum run times"));
+  EXPECT_EQ(connect(Role::kScheduler, "0.5.0")->join(Role::kScheduler)->reply().getStatus(), 0);
 }
 
 TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
@@ -410,42 +366,32 @@ TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
 TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {
   JobSpec spec;
   JobOptions options;
-  options.slurm = options.fill_hosts = options.create_output_dirs = true;
-  options.resource_limits = "STACK=8388608";
+  options.rank_variables = true;
   spec.options = options;
-  EXPECT_EQ(scheduler_release_for(spec).version, 0);
-  options.whole_hosts = true;
-  spec.options = options;
-  EXPECT_EQ(scheduler_release_for(spec).version, 0) << "0.3 had --exclusive";
-  options.slurm = options.fill_hosts = false;
-  spec.options = options;
-  EXPECT_EQ(scheduler_release_for(spec).version, 4) << "whole_hosts was requested";
-  std::swap(options.fill_hosts, options.whole_hosts);
-  spec.options = options;
-  EXPECT_EQ(scheduler_release_for(spec).version, 4) << "fill_hosts was requested";
+  EXPECT_EQ(scheduler_release_for_op(spec).version, 0);
+  spec.gres = std::vector<Gres>{{"gpu", 1}};
+  EXPECT_EQ(scheduler_release_for_op(spec).version, 0);
+  Gres half{"gpu", 1};
+  half.fraction_ppm = 500'000;
+  spec.gres.push_back(half);
+  EXPECT_STREQ(scheduler_release_for_op(spec).options, "fractions of a GPU");
 
-  PolicyControl policy;
-  policy.complete = true;
-  Quota& quota = policy.policy.association.quota;
-  set_quota_limit(&quota, &Quota::max_submitted, 0);
-  set_quota_limit(&quota, &Quota::max_running, 1);
-  EXPECT_EQ(scheduler_release_for(policy).version, 0);
-  set_quota_limit(&quota, &Quota::max_running, 0);
-  EXPECT_EQ(scheduler_release_for(policy).version, 4);
+  PolicyControl policy = qos_with_min_run();
+  EXPECT_EQ(scheduler_release_for_op(policy).version, 5);
   policy.remove = true;
-  EXPECT_EQ(scheduler_release_for(policy).version, 0);
+  EXPECT_EQ(scheduler_release_for_op(policy).version, 0);
 
   QueueControl queue;
   queue.action = QueueAction::kUpdate;
-  queue.queue.limits_qos = "small";
+  queue.queue.min_run_s = 60;
   queue.mask = bit_of(QueueChange::priority);
-  EXPECT_EQ(scheduler_release_for(queue).version, 0);
-  queue.mask = bit_of(QueueChange::limits_qos);
-  EXPECT_EQ(scheduler_release_for(queue).version, 4);
+  EXPECT_EQ(scheduler_release_for_op(queue).version, 0);
+  queue.mask = bit_of(QueueChange::min_run_s);
+  EXPECT_EQ(scheduler_release_for_op(queue).version, 5);
 
   ConfigChange change;
-  change.put.qos.emplace_back().budgets = {{"cpu", 60}};
-  EXPECT_EQ(scheduler_release_for(change).version, 4);
+  change.put.qos.emplace_back().preempts = {"low"};
+  EXPECT_EQ(scheduler_release_for_op(change).version, 5);
 }
 
 }  // namespace

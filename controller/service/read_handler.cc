@@ -5,11 +5,11 @@
 #include <string>
 #include <utility>
 
+#include "controller/service/earlier_output.h"
 #include "controller/service/ledger_read.h"
 #include "controller/service/rights.h"
 #include "controller/service/site_reads.h"
 #include "controller/service/state_time.h"
-#include "controller/service/worker_releases.h"
 #include "libxce/codes/service.h"
 
 namespace xce::service {

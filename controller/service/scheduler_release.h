@@ -6,18 +6,14 @@
 #include "controller/state/state.h"
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
+#include "libxce/model/daemon_release.h"
 
 namespace xce::service {
 
-struct SchedulerRelease {
-  ClusterVersion version = 0;  // 0: any scheduler from release 0.3 on will do
-  const char* settings = "";   // that need it, for messages: "budgets"
-};
-
-SchedulerRelease scheduler_release_for(const Op& op);
-SchedulerRelease scheduler_release_for_job(const JobSpec& spec);
+DaemonRelease scheduler_release_for_op(const Op& op);
+DaemonRelease scheduler_release_for_job(const JobSpec& spec);
 // For the queues, accounts and QOS that exist. Visits all of them.
-SchedulerRelease scheduler_release_for_site(const state::State& state);
+DaemonRelease scheduler_release_for_site(const state::State& state);
 
 // Makes a placement outdated if a scheduler of `release` ignores a setting of the job's queue,
 // accounts or QOS, so that the job keeps waiting. While any such setting exists, also removes the

@@ -12,7 +12,6 @@
 #include "controller/service/scheduler_release.h"
 #include "controller/service/state_time.h"
 #include "controller/service/work.h"
-#include "controller/service/worker_releases.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/queues.h"
@@ -21,7 +20,6 @@
 #include "libxce/model/job_queues.h"
 #include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
-#include "libxce/model/worker_release.h"
 #include "libxce/wire/since.h"
 #include "spdlog/spdlog.h"
 #include "xce/errnox.h"
@@ -55,17 +53,6 @@ bool needs_groups(const state::State& state, const Identity& who, const JobContr
 // An earlier attempt of a resent request may have been accepted.
 CodedText unless_resent(const Request& request, const CodedText& refusal) {
   return request.resent ? code::kResentWriteRefused(refusal) : refusal;
-}
-
-// Clears what the sbatch of 0.4 sets although the user did not ask for it. Later clients do this
-// themselves (libxce/client/implicit_fields.h).
-void drop_sbatch_defaults(Op* op) {
-  auto* const spec = std::get_if<JobSpec>(op);
-  if (spec == nullptr || !has_inherited_limits(spec->options)) return;
-  JobOptions options = spec->options;
-  options.resource_limits.clear();
-  options.create_output_dirs = options.fill_hosts = options.whole_hosts = false;
-  spec->options = std::move(options);
 }
 
 void fill_result(OpCode ask, const Result& result, Answer* answer) {
@@ -171,7 +158,6 @@ void WriteHandler::add(Request request) {
   }
   if (!check_version(request, &command.op)) return;
   if (!check_clock(request, command.op) || !check_schedulers(request, command.op)) return;
-  if (!check_workers(request, &command.op)) return;
   if (auto* dispatches = std::get_if<Dispatches>(&command.op)) {
     if (const OlderScheduler* const sender = connections_->older_scheduler(request.conn))
       void_decisions_of_older_scheduler(*state_, sender->release, dispatches);
@@ -385,11 +371,6 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     *op = wire::without_newer(*op, state_->version());
     needed = missing_version(*op);
   }
-  if (needed == state::kVersion04) {
-    const ConnectionInfo* const sender = connections_->find(request.conn);
-    if (sender != nullptr && sender->is_older) drop_sbatch_defaults(op);
-    needed = missing_version(*op);
-  }
   if (needed == 0) return true;
   const std::string release = version_text(needed);
   replies_->fail(request, has_long_dependencies(*op)
@@ -403,28 +384,18 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
   const OlderScheduler* const oldest =
       joins ? connections_->older_scheduler(request.conn) : connections_->oldest_scheduler();
   if (oldest == nullptr) return true;
-  const SchedulerRelease needed =
-      joins ? scheduler_release_for_site(*state_) : scheduler_release_for(op);
+  const DaemonRelease needed =
+      joins ? scheduler_release_for_site(*state_) : scheduler_release_for_op(op);
   if (needed.version <= oldest->release) return true;
   // The active scheduler may always rejoin, or upgrading the controllers could stop all scheduling.
   if (joins && oldest->session == state_->scheduler().client) {
     spdlog::warn("scheduler {} does not support {}; the affected jobs wait until it is upgraded",
-                 oldest->name, needed.settings);
+                 oldest->name, needed.options);
     return true;
   }
   const CodedText refusal = code::kSchedulerTooOld(oldest->name, version_text(oldest->release),
-                                                   needed.settings, version_text(needed.version));
+                                                   needed.options, version_text(needed.version));
   // An earlier attempt of the same request may have been accepted before that scheduler connected.
-  replies_->fail(request, unless_resent(request, refusal));
-  return false;
-}
-
-bool WriteHandler::check_workers(const Request& request, Op* op) {
-  if (state_->version() < state::kVersion04) return true;
-  if (auto* items = std::get_if<Dispatches>(op)) void_placements_on_older_workers(*state_, items);
-  const auto* const spec = std::get_if<JobSpec>(op);
-  const CodedText refusal = spec != nullptr ? older_worker_refusal(*state_, *spec) : CodedText();
-  if (refusal.empty()) return true;
   replies_->fail(request, unless_resent(request, refusal));
   return false;
 }

@@ -60,7 +60,6 @@ class WriteHandler {
   bool pass_filter(Request& request);  // or after handing it to the submit filter
   bool prepare_join(const Request& request, Join* join);
   bool check_version(const Request& request, Op* op);
-  bool check_workers(const Request& request, Op* op);
   bool check_clock(const Request& request, const Op& op);
   bool check_schedulers(const Request& request, const Op& op);
 

@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "frontend/launch/older_workers.h"
+#include "frontend/launch/step_limits.h"
 #include "frontend/launch/task_hub.h"
 #include "frontend/launch/task_layout.h"
 #include "frontend/launch/task_output.h"
@@ -262,11 +262,8 @@ absl::Status TaskRunner::submit(const Job& job) {
     hosts_.push_back({places.hosts[i], places.tasks[i], std::nullopt, 0});
   parts_.resize(hosts_.size());
   ASSIGN_OR_RETURN(hub_, open_hub(session_, hosts_.size()));
-  const auto list_hosts = [this] {
-    return session_.read<std::vector<xce::Host>>("cannot list the hosts", client::hosts);
-  };
   ASSIGN_OR_RETURN(JobSpec spec, spec_of(places));
-  ASSIGN_OR_RETURN(spec, fit_to_workers(std::move(spec), job, list_hosts));
+  move_tight_limits_to_tasks(&spec);
   ASSIGN_OR_RETURN(first_, request_step(spec));
   if (absl::Status opened = open_files(job); !opened.ok()) {
     JobControl kill;

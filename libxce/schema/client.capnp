@@ -12,6 +12,12 @@ annotation since @0xc2e5b3a1f4d60789 (field, enumerant) :Text;
 # On the fields of a job that every user may read. All other fields of a job and of its parts are private: only the job's
 # owner and administrators get them (controller/push/redaction.h).
 annotation public @0xe41b7c09a35d82f6 (field) :Void;
+# Which daemons must know a field of a job, queue, policy or reservation. An older worker or scheduler would ignore a value
+# other than 0 or empty, so it gets no such job (libxce/model/daemon_release.h). The text names the field in messages. The
+# build fails unless every such field that is newer than the oldest supported daemons has one of these three.
+annotation worker @0xd94f6a1c3b8e2075 (field) :Text;
+annotation scheduler @0xb17c52e9a40d6f83 (field) :Text;
+annotation anyDaemon @0xf3a80d6b5c19e247 (field) :Void;
 
 struct Request {
   seq @0 :UInt64;               # chosen by the client, unique on its connection
@@ -157,8 +163,8 @@ struct Gres {
   count @1 :UInt32 $public;
   indices @2 :List(UInt32) $public;  # of what a job holds on a host: which ones, by the host's numbers; empty: not told apart.
                               # Of a host: the numbers of its devices; empty: 0 to count - 1
-  fractionPpm @3 :UInt32 $since("0.5") $public;  # with a count of 1: only this many millionths of the device; 0: all of it
-  devices @4 :List(DeviceId) $since("0.5") $public;  # of what a job holds: the identities of `indices`; empty: unknown
+  fractionPpm @3 :UInt32 $since("0.5") $public $scheduler("fractions of a GPU");  # with a count of 1: only this many millionths of the device; 0: all of it
+  devices @4 :List(DeviceId) $since("0.5") $public $anyDaemon;  # of what a job holds: the identities of `indices`; empty: unknown
 }
 
 struct Join {
@@ -281,9 +287,9 @@ struct Recovery {
   retryOn @3 :List(UInt32) $public;  # exit codes that are retried; empty: all
   retryDelayS @4 :UInt32 $public;  # before the first retry; doubles with each retry
   retryMemoryPercent @5 :UInt32 $public;  # memory added for the retry after an out-of-memory kill
-  graceS @6 :UInt32 $public;  # from SIGTERM to SIGKILL; 0: the queue's, or 5
+  graceS @6 :UInt32 $public $worker("grace periods");  # from SIGTERM to SIGKILL; 0: the queue's, or 5
   progressTimeoutS @7 :UInt32 $public;  # restart after this time without a checkpoint or progress report; 0: never
-  retryMemoryLimitMb @8 :UInt64 $since("0.5") $public;  # set by the primary: the most memory per host that the submit filter accepted; 0: any
+  retryMemoryLimitMb @8 :UInt64 $since("0.5") $public $anyDaemon;  # set by the primary: the most memory per host that the submit filter accepted; 0: any
 }
 
 # The parallel task that failed first in an attempt.
@@ -438,26 +444,26 @@ struct JobOptions {
   fillHosts @38 :Bool $since("0.4") $public;  # fill the first hosts with tasks instead of spreading the tasks evenly
   wholeHosts @39 :Bool $since("0.4") $public;  # an exclusive job also gets all generic resources, and memory for all CPUs
   resourceLimits @40 :Text $since("0.4") $public;  # soft limits of its processes, such as STACK=8388608,CORE=unlimited
-  loginEnvironment @41 :Bool $since("0.4") $public;  # add the variables that the user's login shell sets on the host
+  loginEnvironment @41 :Bool $since("0.4") $public $worker("login environments");  # add the variables that the user's login shell sets on the host
   createOutputDirs @42 :Bool $since("0.4") $public;  # create missing directories of the output files
-  containerImage @43 :Text $since("0.4");  # run in this image: a path on the host, or [REGISTRY#]IMAGE[:TAG]
-  containerName @44 :Text $since("0.4");  # keep the container on the host under this name, or use the one kept there
+  containerImage @43 :Text $since("0.4") $worker("containers");  # run in this image: a path on the host, or [REGISTRY#]IMAGE[:TAG]
+  containerName @44 :Text $since("0.4") $worker("containers");  # keep the container on the host under this name, or use the one kept there
   containerMounts @45 :List(Text) $since("0.4");  # SOURCE[:TARGET[:FLAGS]]
   containerWorkdir @46 :Text $since("0.4");  # working directory inside the container
   containerEnv @47 :List(Text) $since("0.4");  # variables for which the job's value overrides the image's
   containerMountHome @48 :Bool $since("0.4") $public;  # mount the user's home directory
   containerReadonly @49 :Bool $since("0.4") $public;  # the container's file system is read-only
   containerRemapRoot @50 :Bool $since("0.4") $public;  # the user appears as root inside the container
-  sheetColumns @51 :List(Text) $since("0.5");  # variables of a sample sheet, whose rows are in env: see libxce/sheet/sheet_rows.h
-  rankVariables @52 :Bool $since("0.5") $public;  # also set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT
-  maxRacks @53 :UInt32 $since("0.5") $public;  # maximum number of racks (leaf switches); 0: any
-  maxRacksWaitS @54 :UInt32 $since("0.5") $public;  # maxRacks no longer applies after the job has waited this long; 0: it always applies
-  segment @55 :UInt32 $since("0.5") $public;  # the hosts form groups of this size, each within one rack; 0: none
-  spreadSegments @56 :Bool $since("0.5") $public;  # each segment is in a rack of its own
-  consolidateSegments @57 :Bool $since("0.5") $public;  # all segments are in the smallest level of groups that can hold them
-  exclusiveRacks @58 :Bool $since("0.5") $public;  # no other job runs in the job's racks
-  queues @59 :List(Text) $since("0.5") $public;  # it starts in whichever of these has room; includes JobSpec.queue. Empty: only that
-  outputColumns @60 :Bool $since("0.6") $public;  # %{NAME} in stdoutPath and stderrPath is the task's cell of that column of the sheet
+  sheetColumns @51 :List(Text) $since("0.5") $worker("sample sheets and rank variables");  # variables of a sample sheet, whose rows are in env: see libxce/sheet/sheet_rows.h
+  rankVariables @52 :Bool $since("0.5") $public $worker("sample sheets and rank variables");  # also set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT
+  maxRacks @53 :UInt32 $since("0.5") $public $scheduler("options about racks and segments");  # maximum number of racks (leaf switches); 0: any
+  maxRacksWaitS @54 :UInt32 $since("0.5") $public $scheduler("options about racks and segments");  # maxRacks no longer applies after the job has waited this long; 0: it always applies
+  segment @55 :UInt32 $since("0.5") $public $scheduler("options about racks and segments");  # the hosts form groups of this size, each within one rack; 0: none
+  spreadSegments @56 :Bool $since("0.5") $public $scheduler("options about racks and segments");  # each segment is in a rack of its own
+  consolidateSegments @57 :Bool $since("0.5") $public $scheduler("options about racks and segments");  # all segments are in the smallest level of groups that can hold them
+  exclusiveRacks @58 :Bool $since("0.5") $public $scheduler("options about racks and segments");  # no other job runs in the job's racks
+  queues @59 :List(Text) $since("0.5") $public $scheduler("jobs with several queues");  # it starts in whichever of these has room; includes JobSpec.queue. Empty: only that
+  outputColumns @60 :Bool $since("0.6") $public $worker("columns of a sample sheet in output file names");  # %{NAME} in stdoutPath and stderrPath is the task's cell of that column of the sheet
 }
 enum Launch {
   program @0;                 # script or args, once, on the first host
@@ -490,8 +496,8 @@ struct Step {
   movable @12 :Bool $since("0.4") $public;  # while it waits, it may be moved to other hosts of the job that have room
   ownEnvironment @13 :Bool $since("0.4") $public;  # its environment replaces that of the job instead of adding to it
   # Instead of hosts, and of tasks, gpus and memoryMb, in larger jobs (libxce/model/packed_step.h). The controllers' to fill in
-  packedHosts @14 :Text $since("0.5") $public;
-  packedCounts @15 :Text $since("0.5") $public;
+  packedHosts @14 :Text $since("0.5") $public $anyDaemon;
+  packedCounts @15 :Text $since("0.5") $public $anyDaemon;
 }
 enum StepShare {              # of the job's processors on its host
   none @0;                    # it shares them with all other steps, and starts at once
@@ -771,10 +777,10 @@ struct Queue {
   limitsQos @26 :Text $since("0.4");                   # the limits and budgets of this QOS apply to all its jobs
   requeue @27 :Bool $since("0.4");              # its batch jobs get `requeue`, unless they have neverAgain
   graceS @28 :UInt32 $since("0.4");             # default of Recovery.graceS
-  idleGpuWarnS @29 :UInt32 $since("0.5");  # a job is warned when all its GPUs have been idle this long; 0: never
-  idleGpuEndS @30 :UInt32 $since("0.5");  # it is ended then; 0: never
-  minRunS @31 :UInt32 $since("0.5");  # its jobs cannot be preempted before they have run this long
-  priorityFactor @32 :UInt32 $since("0.5");  # for weighted priorities, as Slurm's PriorityJobFactor
+  idleGpuWarnS @29 :UInt32 $since("0.5") $anyDaemon;  # a job is warned when all its GPUs have been idle this long; 0: never
+  idleGpuEndS @30 :UInt32 $since("0.5") $anyDaemon;  # it is ended then; 0: never
+  minRunS @31 :UInt32 $since("0.5") $scheduler("minimum run times");  # its jobs cannot be preempted before they have run this long
+  priorityFactor @32 :UInt32 $since("0.5") $scheduler("a queue's priority factor");  # for weighted priorities, as Slurm's PriorityJobFactor
 }
 
 struct User { name @0 :Text; pending @1 :UInt32; running @2 :UInt32; finished @3 :UInt64; cpuMs @4 :UInt64; }
@@ -851,13 +857,13 @@ struct Reservation {
   comment @7 :Text;
   modifyIndex @8 :UInt64;
   accounts @9 :List(Text) $since("0.3");    # as users and queues
-  deniedUsers @10 :List(Text) $since("0.5");
-  deniedAccounts @11 :List(Text) $since("0.5");
-  allHosts @12 :Bool $since("0.5");         # instead of hosts; includes those that join later
-  maintenance @13 :Bool $since("0.5");      # may overlap others, and admits only jobs that name it
-  overlap @14 :Bool $since("0.5");          # may overlap others
-  repeat @15 :Repetition $since("0.5");     # startMs and endMs then describe the first occurrence
-  utcOffsetS @16 :Int32 $since("0.5");      # decides on which day of the week an occurrence starts
+  deniedUsers @10 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");
+  deniedAccounts @11 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");
+  allHosts @12 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");         # instead of hosts; includes those that join later
+  maintenance @13 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");      # may overlap others, and admits only jobs that name it
+  overlap @14 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");          # may overlap others
+  repeat @15 :Repetition $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");     # startMs and endMs then describe the first occurrence
+  utcOffsetS @16 :Int32 $since("0.5") $anyDaemon;      # decides on which day of the week an occurrence starts
 }
 enum Repetition { none @0; hourly @1; daily @2; weekly @3; weekday @4; weekend @5; }
 enum ReservationAction { create @0; remove @1; update @2 $since("0.5"); }
@@ -919,9 +925,9 @@ struct Association {
   used @11 :List(TimeUsed) $since("0.4");         # maintained by the controllers; ignored in a change
   description @12 :Text $since("0.4");
   organization @13 :Text $since("0.4");
-  guaranteedCpus @14 :UInt32 $since("0.5");  # of an account: its jobs may preempt borrowers to get this many
-  guaranteedGpus @15 :UInt32 $since("0.5");
-  parentShares @16 :Bool $since("0.5");  # for fair share it counts as a part of its parent, as Slurm's Fairshare=parent
+  guaranteedCpus @14 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs");  # of an account: its jobs may preempt borrowers to get this many
+  guaranteedGpus @15 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs");
+  parentShares @16 :Bool $since("0.5") $scheduler("using the fair share of the parent account");  # for fair share it counts as a part of its parent, as Slurm's Fairshare=parent
 }
 struct Qos {
   name @0 :Text;
@@ -931,8 +937,8 @@ struct Qos {
   budgets @4 :List(TimeBudget) $since("0.4");
   used @5 :List(TimeUsed) $since("0.4");          # maintained by the controllers; ignored in a change
   description @6 :Text $since("0.4");
-  preempts @7 :List(Text) $since("0.5");  # its jobs may preempt the jobs of these QOS
-  minRunS @8 :UInt32 $since("0.5");  # its jobs cannot be preempted before they have run this long
+  preempts @7 :List(Text) $since("0.5") $scheduler("preemption by QOS");  # its jobs may preempt the jobs of these QOS
+  minRunS @8 :UInt32 $since("0.5") $scheduler("minimum run times");  # its jobs cannot be preempted before they have run this long
 }
 struct License {
   name @0 :Text;
@@ -942,8 +948,8 @@ struct License {
 }
 struct Rack { location @0 :Text; hosts @1 :Text; }   # "spine1/rack7", "n[1-18]"
 struct Topology {            # a cluster has at most one; it may name hosts that have not joined
-  racks @0 :List(Rack);
-  blockSizes @1 :List(UInt32);   # as Slurm's BlockSizes: racks are blocks, and jobs wait for the fewest. Empty: best effort
+  racks @0 :List(Rack) $anyDaemon;
+  blockSizes @1 :List(UInt32) $scheduler("block sizes");   # as Slurm's BlockSizes: racks are blocks, and jobs wait for the fewest. Empty: best effort
 }
 enum PolicyKind { association @0; qos @1; license @2; topology @3 $since("0.5"); pool @4 $since("0.5"); }
 struct Policy {              # one of these
@@ -953,7 +959,7 @@ struct Policy {              # one of these
   license @3 :License;
   modifyIndex @4 :UInt64;    # of a change: refused when the record has changed since this one; 0: changed in any case
   topology @5 :Topology $since("0.5");
-  pool @6 :Pool $since("0.5");
+  pool @6 :Pool $since("0.5") $scheduler("pools");
 }
 struct PolicyCtrl {
   remove @0 :Bool;                    # else the record is made, or takes the place of the one there
@@ -972,7 +978,7 @@ struct Configuration {
   limits @4 :List(LimitCtrl);         # the mask names what differs from the built-in or inherited limits
   reservations @5 :List(Reservation);
   topology @6 :Topology $since("0.5");
-  pools @7 :List(Pool) $since("0.5");
+  pools @7 :List(Pool) $since("0.5") $scheduler("pools");
 }
 struct ConfigPage {
   configuration @0 :Configuration;

@@ -52,7 +52,7 @@ absl::Status read_step_options(const Given& given, const Surroundings& around, c
   ASSIGN_OR_RETURN(const std::string cpus, cpu_binding_of(given));
   RETURN_IF_ERROR(gpu_binding_of(given).status());
   run->bind = cpus != "none";
-  if (!given.has("propagate")) {  // older workers may do without them: see fit_to_workers
+  if (!given.has("propagate")) {  // see move_tight_limits_to_tasks
     JobOptions inherited = run->step.options;
     inherited.resource_limits = std::exchange(limits, "");
     run->step.options = std::move(inherited);

@@ -452,8 +452,8 @@ std::vector<std::string> environment_of(const Given& given, bool batch, Draft& d
   return out;
 }
 
-// A complete list of limits that starts with AS counts as inherited, and a 0.3 worker may ignore it
-// (libxce/model/worker_release.h). So requested limits have AS at the end.
+// A 0.5 primary takes a complete list of limits that starts with AS as inherited, not as requested.
+// So requested limits have AS at the end.
 void mark_as_requested(std::string* limits) {
   const size_t comma = limits->find(',');
   if (comma == std::string::npos || !absl::StartsWith(*limits, "AS=")) return;

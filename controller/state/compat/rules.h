@@ -138,7 +138,7 @@ inline constexpr Rule kOutputStart{kVersion05};
 inline constexpr Rule kEarlierOutput{kVersion06};
 // Steps are compared with the limits apart from jobs.
 inline constexpr Rule kOwnLimitsOfSteps{kVersion05};
-// No job gets a host whose worker would ignore its options (libxce/model/worker_release.h).
+// No job gets a host whose worker would ignore its options (libxce/model/daemon_release.h).
 inline constexpr Rule kWorkerReleases{kVersion05};
 // An attempt with a step that ended under 0.3 does not add its steps to its usage.
 inline constexpr Rule kKeepUsageOf03{kVersion05};

@@ -420,7 +420,7 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
 }
 
 // Adds to a reason that hosts are ruled out by the release of their workers.
-void mention_old_workers(const HostPool& pool, const WorkerRelease& needed, Reason* reason) {
+void mention_old_workers(const HostPool& pool, const DaemonRelease& needed, Reason* reason) {
   size_t too_old = 0;
   for (const auto& [name, host] : pool.hosts())
     if (host.usable() && !needed.is_met_by(*host.attrs)) ++too_old;

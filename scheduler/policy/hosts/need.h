@@ -14,7 +14,7 @@
 #include "libxce/model/host.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/job.h"
-#include "libxce/model/worker_release.h"
+#include "libxce/model/daemon_release.h"
 #include "scheduler/policy/hosts/host_reservation.h"
 
 namespace xce::sched {
@@ -114,7 +114,7 @@ struct Judged {
 struct Terms {
   uint64_t number = 0;               // tells it from others
   std::optional<HostChoice> choice;  // none: any host
-  WorkerRelease worker;              // that its hosts must have
+  DaemonRelease worker;              // that its hosts must have
   std::string reservation;           // "": none by name
   Need licenses;                     // of the whole cluster, as if it were a host; no gres: none
   std::optional<Shape> shape;        // none: each host has the same share

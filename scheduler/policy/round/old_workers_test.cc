@@ -35,23 +35,6 @@ TEST(OldWorkers, AJobWaitsUntilTheHostIsUpgraded) {
   EXPECT_THAT(s.round(), testing::ElementsAre(1));
 }
 
-TEST(OldWorkers, RequestedLimitsAndCheckpointsNeedRelease04) {
-  Story s;
-  put_worker(&s, "h1", "0.3.0");
-  s.options(1, 1, [](JobOptions& o) { o.resource_limits = "CORE=0"; });
-  AttemptLog log;
-  log.checkpoint_attempt = 1;
-  s.job(2).attempts = log;
-  s.options(3, 1, [](JobOptions& o) {
-    o.slurm = true;
-    o.resource_limits = "AS=1,CORE=1,CPU=1,DATA=1,FSIZE=1,MEMLOCK=1,NOFILE=1,NPROC=1,RSS=1,STACK=1";
-  });
-  s.tell();
-  EXPECT_THAT(s.round(), testing::ElementsAre(3));
-  EXPECT_THAT(s.reason(1), testing::HasSubstr("which resource limits need"));
-  EXPECT_THAT(s.reason(2), testing::HasSubstr("which checkpoints need"));
-}
-
 TEST(OldWorkers, OtherJobsStillUseTheOldHosts) {
   Story s;
   put_worker(&s, "h1", "0.4.0");

@@ -45,12 +45,12 @@ uint32_t held_seconds(const Job& job, int64_t now_ms) {
 
 }  // namespace
 
-ClassKey JobReader::class_of(const JobSpec& spec, bool heard, bool has_checkpoint) {
+ClassKey JobReader::class_of(const JobSpec& spec, bool heard) {
   std::optional<Shape> shape;
   ClassKey key;
   static_cast<Demand&>(key) = demand_of(spec, &shape);
-  if (!spec.options.empty() || !spec.recovery.empty() || has_checkpoint)
-    key.terms = terms_.terms_of(spec, std::move(shape), has_checkpoint);
+  if (!spec.options.empty() || !spec.recovery.empty())
+    key.terms = terms_.terms_of(spec, std::move(shape));
   key.queue = heard ? names_.intern(spec.queue) : names_.known(spec.queue);
   key.user = heard ? names_.intern(spec.user) : names_.known(spec.user);
   key.account = names_.known(spec.account);  // others matter to nobody
@@ -67,10 +67,8 @@ ClassKey JobReader::class_of(const JobSpec& spec, bool heard, bool has_checkpoin
 void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   const JobSpec& spec = job.spec;
   record->array_id = job.array_id;
-  // The path of the checkpoint is private, so schedulers do not get it.
-  const bool resumes = is_waiting(job.state) && job.attempts->checkpoint_attempt != 0;
-  record->key = job.attempts->avoided.empty() ? class_of(spec, true, resumes)
-                                              : class_of(without_avoided_hosts(job), true, resumes);
+  record->key = job.attempts->avoided.empty() ? class_of(spec, true)
+                                              : class_of(without_avoided_hosts(job), true);
   record->key.limited_array = spec.array_limit > 0 ? job.array_id : 0;
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
   // Rounded up to a second, so that jobs that were submitted together form one class.

@@ -16,7 +16,7 @@ class JobReader {
   explicit JobReader(Names* names) : names_(*names) {}
 
   // The class of a job with this request. `heard`: the job exists, so its names are kept.
-  ClassKey class_of(const JobSpec& spec, bool heard, bool has_checkpoint = false);
+  ClassKey class_of(const JobSpec& spec, bool heard);
   // Updates a record that is in no place.
   void fill(JobRecord* record, const Job& job, int64_t now_ms);
 

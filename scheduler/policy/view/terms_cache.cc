@@ -59,10 +59,9 @@ std::string words_of(const JobOptions& asked, const std::optional<Shape>& shape)
 
 }  // namespace
 
-std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::optional<Shape> shape,
-                                                  bool has_checkpoint) {
+std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::optional<Shape> shape) {
   const JobOptions& asked = spec.options.get();
-  const WorkerRelease worker = worker_release_to_place(spec, has_checkpoint);
+  const DaemonRelease worker = worker_release_for(spec);
   std::string words = words_of(asked, shape);
   if (worker.version != 0) absl::StrAppend(&words, "worker for ", worker.options);
   if (words.empty()) return nullptr;

@@ -17,8 +17,7 @@ namespace xce::sched {
 class TermsCache {
  public:
   // Null: the job asks for nothing special.
-  std::shared_ptr<const Terms> terms_of(const JobSpec& spec, std::optional<Shape> shape,
-                                        bool has_checkpoint);
+  std::shared_ptr<const Terms> terms_of(const JobSpec& spec, std::optional<Shape> shape);
 
  private:
   std::map<std::string, std::weak_ptr<const Terms>> terms_;  // by their content

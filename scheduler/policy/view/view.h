@@ -150,9 +150,7 @@ class View {
   const Queue* queue(NameId id) const { return rules_.queue(id); }
   const HostReservation* reservation(const ClassKey& key) const { return rules_.reservation(key); }
   int64_t duration_ms(const ClassKey& key) const { return rules_.duration_ms(key); }
-  ClassKey class_of(const JobSpec& spec, bool heard, bool has_checkpoint = false) {
-    return jobs_.reader().class_of(spec, heard, has_checkpoint);
-  }
+  ClassKey class_of(const JobSpec& spec, bool heard) { return jobs_.reader().class_of(spec, heard); }
   size_t records() const { return jobs_.records().size(); }
   size_t waiting() const { return jobs_.waiting().size(); }
   uint32_t time_limit_s(const ClassKey& key) const { return rules_.time_limit_s(key); }

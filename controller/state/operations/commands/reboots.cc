@@ -13,8 +13,8 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
+#include "libxce/model/daemon_release.h"
 #include "libxce/model/host_names.h"
-#include "libxce/model/worker_release.h"
 
 namespace xce::state {
 namespace {
@@ -48,7 +48,7 @@ void complete_reboot(ApplyContext& context, Host& host) {
 }
 
 Result check_can_reboot(const HostAttrs& host) {
-  if (!WorkerRelease{kVersion05}.is_met_by(host))
+  if (!DaemonRelease{kVersion05}.is_met_by(host))
     return refuse(code::kRebootWorkerTooOld(host.name, host.version));
   return host.can_reboot ? Result() : refuse(code::kRebootProgramMissing(host.name));
 }

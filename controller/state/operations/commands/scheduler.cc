@@ -24,7 +24,7 @@
 #include "controller/state/operations/site/reservations.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/model/job_queues.h"
-#include "libxce/model/worker_release.h"
+#include "libxce/model/daemon_release.h"
 #include "xce/errnox.h"
 
 namespace xce::state {

@@ -27,7 +27,7 @@
 #include "libxce/model/fields.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/size.h"
-#include "libxce/model/worker_release.h"
+#include "libxce/model/daemon_release.h"
 
 namespace xce::state {
 namespace {
@@ -123,7 +123,7 @@ Result check_sheet(const JobOptions& options) {
 
 // The scheduler may be too old to avoid older hosts, so there must be none.
 Result check_worker_releases(const Tables& tables, const JobSpec& spec, ClusterVersion* known) {
-  const WorkerRelease needed = worker_release_for(spec);
+  const DaemonRelease needed = worker_release_for(spec);
   const bool was_ignored = needed.version <= kVersion04 && !has_container(spec.options);
   if (needed.version <= *known || (was_ignored && !tables.follows(rule::kWorkerReleases))) return {};
   for (const auto& [name, host] : tables.hosts.all())
