@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "controller/consensus/core/term_fence.h"
 #include "controller/consensus/peers/test_transport.h"
 #include "controller/consensus/runtime.h"
 
@@ -46,16 +45,6 @@ struct Hand {
     std::string frame;
     append_raft_frame(message, &frame);
     deliver(from, frame);
-  }
-  // That node answers the probe with which a primary opens its term (core/term_fence.h).
-  void answer_fence(uint64_t from, uint64_t term) { deliver(from, fence_answer(from, term)); }
-  static xce_core_message fence_answer(uint64_t from, uint64_t term) {
-    xce_core_message result{};
-    result.type = XCE_MSG_APPEND_ENTRIES_RESULT;
-    result.peer = from;
-    result.term = term;
-    result.rejected = TermFence().probe_before(result)->prev_log_index;
-    return result;
   }
   // The newest message of this type to that node, or nullptr.
   const xce_core_message* last_sent(uint64_t to, int type) const {

@@ -169,11 +169,6 @@ void Raft::send_entries(const xce_core_message& message) {
         "internal error: Raft tried to send entries that are not in the log. Please report this."));
     return;
   }
-  if (const auto probe = fence_.probe_before(message)) {
-    std::string frame;
-    append_raft_frame(*probe, &frame);
-    outbox_.send(message.peer, std::move(frame));
-  }
   const bool defer = may_defer_ && is_spare(message.peer);
   if (defer) deferred_until_ms_ = std::min(deferred_until_ms_, now_ms() + options_->spare_delay_ms);
   do {
@@ -216,7 +211,6 @@ void Raft::submit(std::vector<LogEntry> entries) {
 }
 
 int Raft::receive(const xce_core_message& message, const char* event) {
-  if (!fence_.admits(message, xce_core_term(core()))) return XCE_CORE_IGNORED;
   if (message.type == XCE_MSG_REQUEST_VOTE_RESULT && !message.pre_vote &&
       message.term == xce_core_term(core()) && !knows_primary())
     pace_.on_answer(now_ms());

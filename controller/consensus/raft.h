@@ -16,7 +16,6 @@
 #include "controller/consensus/core/configurations.h"
 #include "controller/consensus/core/core.h"
 #include "controller/consensus/core/standby_order.h"
-#include "controller/consensus/core/term_fence.h"
 #include "controller/consensus/core/vote_pace.h"
 #include "controller/consensus/log/stored_log.h"
 #include "controller/consensus/options.h"
@@ -129,7 +128,6 @@ class Raft {
   bool diverged_ = false;
   StoredLog log_;
   Outbox outbox_;
-  TermFence fence_;
   StandbyOrder order_;
   VotePace pace_;
   uint64_t vote_ticket_ = 0;                 // of the newest write of a term or a vote

@@ -92,7 +92,6 @@ class Replay : public testing::Test {
     result.type = XCE_MSG_APPEND_ENTRIES_RESULT;
     result.term = 2;
     result.last_log_index = node_->log().last_index;
-    hand_.answer_fence(2, 2);
     hand_.deliver(2, result);
   }
 
@@ -186,7 +185,6 @@ TEST_F(Replay, ElectedWhileItLoadsItsStateItHandsOver) {
   stored.term = 2;
   stored.last_log_index = node_->log().last_index;
   for (const NodeId peer : {1, 2}) {
-    hand_.answer_fence(peer, 2);
     hand_.deliver(peer, stored);
   }
   EXPECT_TRUE(hand_.last_sent(1, XCE_MSG_TIMEOUT_NOW) || hand_.last_sent(2, XCE_MSG_TIMEOUT_NOW));
@@ -217,27 +215,10 @@ TEST_F(Replay, WhileItLoadsItDoesNotHandOverToNodesThatAreFurtherBehind) {
   stored.term = 2;
   stored.last_log_index = node_->log().last_index;
   for (const NodeId peer : {1, 2}) {
-    hand_.answer_fence(peer, 2);
     hand_.deliver(peer, stored);
     EXPECT_EQ(hand_.last_sent(peer, XCE_MSG_TIMEOUT_NOW), nullptr);
   }
   EXPECT_EQ(node_->role().role, NodeRole::kLeader);
-}
-
-// Release 0.3 sends such an acknowledgement in answer to a snapshot of an old term.
-TEST_F(Replay, CommitsNothingOnAnAcknowledgementThatPrecedesTheFence) {
-  suspected(kLast - 1, 1);
-  elect();
-  hand_.finish_writes();
-  ASSERT_EQ(node_->log().last_index, kLast + 1);
-  xce_core_message stale{};
-  stale.type = XCE_MSG_APPEND_ENTRIES_RESULT;
-  stale.term = 2;
-  stale.last_log_index = kLast + 1;
-  hand_.deliver(2, stale);
-  EXPECT_EQ(node_->log().commit, kLast);
-  stored_by_2();
-  EXPECT_EQ(node_->log().commit, kLast + 1);
 }
 
 TEST_F(Replay, WhoHasAppliedLessIsNoBetter) {

@@ -10,6 +10,7 @@
 #include "controller/consensus/log/memory_log.h"
 #include "controller/consensus/peers/peer_codec.h"
 #include "controller/consensus/test_cluster.h"
+#include "libxce/base/version.h"
 #include "libxce/net/frame.h"
 
 namespace xce::consensus {
@@ -125,7 +126,7 @@ class StrangerTest : public testing::Test {
     out.cluster = node_.consensus->cluster_id();
     out.instance = {7, id};
     out.boot = 99;
-    out.release = "0.2.0";
+    out.release = kRelease;
     return out;
   }
   xce_core_message append(uint64_t term, uint64_t prev, uint64_t prev_term,
@@ -175,6 +176,15 @@ TEST_F(StrangerTest, RefusesAControllerOfRelease01) {
   FakePeer peer(&cluster_, &node_);
   peer.hello(old);
   EXPECT_NE(peer.answer().find("controller 2 runs release 0.1"), std::string::npos);
+  old.release = "0.3.2";
+  FakePeer of_03(&cluster_, &node_);
+  of_03.hello(old);
+  EXPECT_NE(of_03.answer().find("first upgrade the whole cluster to 0.4"), std::string::npos);
+  reach();
+  old.release = "0.4.0";
+  FakePeer of_04(&cluster_, &node_);
+  of_04.hello(old);
+  EXPECT_EQ(of_04.answer(), "");
 }
 
 TEST_F(StrangerTest, OnlyMembersOfTheClusterAreLetIn) {

@@ -57,9 +57,6 @@ class RaftFixture : public testing::Test, private Raft::Events {
         raft_.set_applied(raft_.applied() + 1);
       raft_.update_role();
     }
-    // The peers, which exist only as the test's messages, answer the probe of each term.
-    for (const Member& peer : raft_.configurations().members().all)
-      raft_.receive(Hand::fence_answer(peer.id, xce_core_term(raft_.core())), "the fence");
   }
   void pass_ms(uint64_t ms) { hand_.clock_ns += ms * 1000000; }
 

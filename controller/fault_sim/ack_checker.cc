@@ -7,9 +7,6 @@ namespace {
 
 using consensus::PeerMessage;
 
-// Stands in for the uninitialised index of release 0.3. The library cuts it to the primary's log.
-constexpr uint64_t kArbitraryIndex = uint64_t{1} << 40;
-
 uint64_t match_index(const consensus::Replica& primary, uint64_t peer) {
   for (const NodeStatus& node : primary.nodes())
     if (node.id == peer) return node.match_index;
@@ -51,10 +48,6 @@ void AckChecker::pass(uint64_t from, uint64_t to, const consensus::Replica& rece
   world_->tell(absl::StrCat("node ", to, " receives the answer of node ", from, " to ",
                             to_snapshot ? "a snapshot" : "entries", " of an earlier term"));
   if (to_snapshot) ++stale_snapshot_answers_;
-  if (old_standbys_) {
-    result.rejected = 0;
-    result.last_log_index = kArbitraryIndex;
-  }
   const uint64_t before = match_index(receiver, from);
   deliver();
   if (const uint64_t after = match_index(receiver, from); after > before)

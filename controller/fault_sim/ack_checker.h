@@ -2,8 +2,6 @@
 //
 // - A node acknowledges entries in a term only after it has received a request of that term.
 // - A primary never counts the answer to a request of an earlier term.
-//
-// It can also make standbys behave like release 0.3, which answers such requests with "success".
 #ifndef XCE_CONTROLLER_FAULT_SIM_ACK_CHECKER_H_
 #define XCE_CONTROLLER_FAULT_SIM_ACK_CHECKER_H_
 
@@ -21,8 +19,7 @@ namespace xce::sim {
 
 class AckChecker {
  public:
-  // `old_standbys`: every answer to an old term arrives as a success with an arbitrary index.
-  AckChecker(World* world, bool old_standbys) : world_(world), old_standbys_(old_standbys) {}
+  explicit AckChecker(World* world) : world_(world) {}
 
   // Checks a message for node `to`, which is `receiver`, and calls `deliver` to hand it over.
   void pass(uint64_t from, uint64_t to, const consensus::Replica& receiver,
@@ -37,7 +34,6 @@ class AckChecker {
   void note_request(uint64_t to, const consensus::PeerMessage& message);
 
   World* const world_;
-  const bool old_standbys_;
   std::set<std::pair<uint64_t, uint64_t>> requested_;  // the receiver and the term of each request
   std::map<uint64_t, uint64_t> snapshots_received_;    // by node
   uint64_t stale_snapshot_answers_ = 0;

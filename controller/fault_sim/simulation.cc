@@ -35,7 +35,7 @@ class Simulation {
         world_(seed, run.print),
         network_(&world_),
         oracle_(&world_),
-        acks_(&world_, /*old_standbys=*/seed % 2 == 0) {
+        acks_(&world_) {
     Random& random = world_.random();
     const uint64_t size = random.below(10);
     const int controllers = size == 0 ? 1 : size <= 7 ? 3 : 5;

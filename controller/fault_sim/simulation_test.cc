@@ -56,17 +56,17 @@ void expect_each_sender(const Coverage& sent, bool of_pools) {
 }
 
 TEST_F(SimulationTest, KeepsItsPromisesWithManySeeds) {
-  uint64_t stale_snapshot_answers[2] = {};  // even seeds simulate standbys of release 0.3
+  uint64_t stale_snapshot_answers = 0;
   uint64_t successors = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const RunReport report = simulate_controllers(seed);
     ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only controllers --seed " << seed;
-    stale_snapshot_answers[seed % 2] += report.stale_snapshot_answers;
+    stale_snapshot_answers += report.stale_snapshot_answers;
     successors += report.successors;
   }
   EXPECT_GE(successors, 20u) << "too few failovers use a spare connection";
-  for (const uint64_t count : stale_snapshot_answers)
-    EXPECT_GE(count, 5u) << "too few runs answer a snapshot after its sender's re-election";
+  EXPECT_GE(stale_snapshot_answers, 10u)
+      << "too few runs answer a snapshot after its sender's re-election";
 }
 
 TEST_F(SimulationTest, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {

@@ -267,7 +267,7 @@ class SystemRun {
   const Plan plan_;
   Network network_{&world_};
   Oracle oracle_{&world_};
-  AckChecker acks_{&world_, /*old_standbys=*/false};
+  AckChecker acks_{&world_};
   CallChecker calls_{&oracle_, &report_.coverage};
   Clients clients_{&world_, &network_, plan_.setup.controllers, &calls_};
   Findings findings_{&world_, &options_, &report_};
