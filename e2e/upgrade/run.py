@@ -17,6 +17,9 @@ import processes
 import releases
 from scenario import Upgrade
 
+# Daemons share a cluster with those of the next two releases.
+_LIVE_UPGRADES = sorted(releases.COMMITS)[-2:]
+
 
 def _order(text: str) -> list[str]:
     if sorted(text.split(",")) != sorted(plan.KINDS):
@@ -26,8 +29,8 @@ def _order(text: str) -> list[str]:
 
 def _old_bin(text: str) -> tuple[str, Path]:
     version, _, folder = text.partition("=")
-    if version not in releases.COMMITS or not folder:
-        known = " or ".join(f"{version}=DIR" for version in releases.COMMITS)
+    if version not in _LIVE_UPGRADES or not folder:
+        known = " or ".join(f"{version}=DIR" for version in _LIVE_UPGRADES)
         raise argparse.ArgumentTypeError(f"expected {known}")
     return version, Path(folder).absolute()
 
@@ -38,7 +41,7 @@ def _parse_arguments() -> argparse.Namespace:
         "--from",
         dest="versions",
         action="append",
-        choices=list(releases.COMMITS),
+        choices=list(_LIVE_UPGRADES),
         help="the release to start from; repeatable (default: each in turn)",
     )
     parser.add_argument(
@@ -63,7 +66,7 @@ def _parse_arguments() -> argparse.Namespace:
     )
     parser.add_argument("--new-bin", type=Path, metavar="DIR", help="the same for this release")
     arguments = parser.parse_args()
-    arguments.versions = list(dict.fromkeys(arguments.versions or releases.COMMITS))
+    arguments.versions = list(dict.fromkeys(arguments.versions or _LIVE_UPGRADES))
     arguments.old_bin = dict(arguments.old_bin)
     for version in arguments.old_bin.keys() - arguments.versions:
         parser.error(f"--old-bin {version}=DIR needs --from {version}")
