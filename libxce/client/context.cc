@@ -426,6 +426,16 @@ std::string Context::current_master() {
   return look([](const Engine& engine) { return engine.primary(); });
 }
 
+Compatibility Context::compatibility() {
+  return look([](const Engine& engine) {
+    return engine.primary_connection() != 0 ? engine.compatibility() : Compatibility::kUnset;
+  });
+}
+
+Compatibility Context::earlier_compatibility() {
+  return look([](const Engine& engine) { return engine.earlier_compatibility(); });
+}
+
 std::string Context::stats_json() {
   return look([this](const Engine& engine) {
     const Engine::Stats& stats = engine.stats();

@@ -105,6 +105,8 @@ class Context {
   uint64_t generation();
   int more_patience_ms();
   std::string current_master();
+  Compatibility compatibility();  // unset without a connection to the primary
+  Compatibility earlier_compatibility();  // see HelloReply
   std::string stats_json();
   const uint64_t* client_id() const { return client_id_; }
   const char* name() const { return config_.name; }

@@ -284,12 +284,18 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
 
 // ---- events -------------------------------------------------------------------------------------
 
+void Engine::learn_compatibility(const ReplyHeader& hello) {
+  compatibility_ = hello.compatibility;
+  earlier_compatibility_ = hello.earlier_compatibility;
+}
+
 void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms) {
   now_ms_ = now_ms;
   if (reply.spread_ms != 0) spread_ms_ = reply.spread_ms;
   if (reply.seq != kHelloSeq && is_spare(id)) return;
   if (reply.seq == kHelloSeq && id != link_.id) consider_spare(id, reply);
   if (id == link_.id) {
+    if (reply.seq == kHelloSeq && reply.status == 0) learn_compatibility(reply);
     if (reply.seq == kHelloSeq || !spares_planned_) {
       learn(reply.members);  // they may have changed
       plan_spares();

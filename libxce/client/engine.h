@@ -42,6 +42,7 @@
 #include "libxce/client/failover.h"
 #include "libxce/client/spares.h"
 #include "libxce/model/coded_text.h"
+#include "libxce/model/types.h"
 #include "xce/client.h"
 
 namespace xce::client {
@@ -96,6 +97,8 @@ struct ReplyHeader {
   uint64_t node = 0;      // of hello: the controller's id
   std::string release = {};  // of hello: the controller's; "": it names none
   bool is_older = false;     // that release, than this client's
+  Compatibility compatibility = Compatibility::kUnset;  // of hello, with the next one
+  Compatibility earlier_compatibility = Compatibility::kUnset;
 };
 
 struct CallResult {
@@ -184,6 +187,9 @@ class Engine {
   ConnectionId primary_connection() const { return link_.serving ? link_.id : 0; }
   std::string primary() const;  // "host:port", or "" without a connection
   const std::string& primary_release() const { return link_.release; }  // "": not known
+  // As the last primary reported them in its HelloReply; unset before the first connection.
+  Compatibility compatibility() const { return compatibility_; }
+  Compatibility earlier_compatibility() const { return earlier_compatibility_; }
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
   bool is_spare(ConnectionId connection) const { return spares_.address_of(connection) != nullptr; }
@@ -295,10 +301,13 @@ class Engine {
   void plan_spares();
   void tend_spares();
   void consider_spare(ConnectionId id, const ReplyHeader& hello);
+  void learn_compatibility(const ReplyHeader& hello);
   void follow_successor();
   void release(ConnectionId id);  // hangs up, unless it is a spare
 
   const std::vector<Address> candidates_;
+  Compatibility compatibility_ = Compatibility::kUnset;
+  Compatibility earlier_compatibility_ = Compatibility::kUnset;
   const FailoverConfig config_;
   const std::function<double()> random_;
   int64_t now_ms_ = 0, last_tick_ms_ = 0;

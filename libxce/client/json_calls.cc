@@ -174,6 +174,15 @@ int cluster(JsonCall* call) {
   return rc;
 }
 
+int cluster_compatibility(JsonCall* call) {
+  read_nothing(call->request);
+  if (call->ctx == nullptr) return 0;
+  Compatibility value = Compatibility::kUnset;
+  const int rc = compatibility(call->ctx, &value);
+  if (rc >= 0) call->answer["compatibility"] = name_of(value);
+  return rc;
+}
+
 int workload_sums(JsonCall* call) {
   read_nothing(call->request);
   if (call->ctx == nullptr) return 0;
@@ -287,6 +296,7 @@ const struct {
     {"report", report_usage},
     {"correctionlist", correction_list},
     {"clusterstatus", cluster},
+    {"compatibility", cluster_compatibility},
     {"parse_submission",
      [](JsonCall* c) {
        c->answer = parse_submission(c->request);

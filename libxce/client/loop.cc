@@ -11,6 +11,7 @@
 #include "libxce/base/version.h"
 #include "libxce/client/client_log.h"
 #include "libxce/codes/old_texts.h"
+#include "libxce/model/compatibility.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::client {
@@ -23,6 +24,10 @@ CodedText refusal_of(wire::Reply::Reader from) {
   } catch (const wire::CodecError&) {
     return from.getMessage().cStr();
   }
+}
+
+Compatibility known(wire::Compatibility value) {
+  return value == wire::Compatibility::RELEASE04 ? Compatibility::k04 : Compatibility::k05;
 }
 
 }  // namespace
@@ -47,6 +52,11 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
     if (const ClusterVersion version = version_of(hello.getVersion().cStr()); version != 0) {
       reply.release = hello.getVersion().cStr();
       reply.is_older = version < own_version();
+      reply.compatibility = reply.earlier_compatibility = compatibility_at(version);
+    }
+    if (hello.getCompatibility() != wire::Compatibility::UNSET) {
+      reply.compatibility = known(hello.getCompatibility());
+      reply.earlier_compatibility = known(hello.getEarlierCompatibility());
     }
     for (const auto node : hello.getMembers())
       if (node.getPort() != 0 && node.getHost().size() > 0)

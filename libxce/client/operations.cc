@@ -15,6 +15,7 @@
 #include "libxce/codes/client.h"
 #include "libxce/codes/old_texts.h"
 #include "libxce/codes/steps.h"
+#include "libxce/model/compatibility.h"
 #include "libxce/wire/by_fields.h"
 
 namespace xce::client {
@@ -110,13 +111,28 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Resul
   return rc;
 }
 
-int take_page(Reply reply, JobPage* out) {
+void add_compatibility(xcecli_ctx_t ctx, Job* job) {
+  if (job != nullptr && job->compatibility == Compatibility::kUnset)
+    job->compatibility = ctx->earlier_compatibility();
+}
+
+// Only for schedulers. Other clients may send the record back, which an older cluster would refuse.
+void add_compatibility(xcecli_ctx_t ctx, Reservation* reservation) {
+  if (reservation != nullptr && reservation->compatibility == Compatibility::kUnset &&
+      ctx->role() == HostRole_scheduler)
+    reservation->compatibility = ctx->earlier_compatibility();
+}
+
+int take_page(xcecli_ctx_t ctx, Reply reply, JobPage* out) {
   if (!reply.getBody().isJobs()) return kWrongAnswer;
   const auto page = reply.getBody().getJobs();
   JobPage taken{reply.getIndex(), page.getNextAfterId(), page.getTotal(), {}};
   taken.jobs.reserve(wire::bounded(page.getJobs(), wire::kMostItems<Job>, "jobs"));
   for (const auto job : page.getJobs()) taken.jobs.push_back(wire::read_job(job));
-  for (Job& job : taken.jobs) add_codes(&job);
+  for (Job& job : taken.jobs) {
+    add_codes(&job);
+    add_compatibility(ctx, &job);
+  }
   *out = std::move(taken);
   return 0;
 }
@@ -200,19 +216,19 @@ int write(xcecli_ctx_t ctx, const Op& op, Result* result) {
 int jobs(xcecli_ctx_t ctx, const JobFilter& filter, JobPage* out, bool stale_ok) {
   return read(
       ctx, [&](OpBuilder to) { wire::write_fields(filter, to.initJobList()); },
-      [&](Reply reply) { return take_page(reply, out); }, stale_ok);
+      [&](Reply reply) { return take_page(ctx, reply, out); }, stale_ok);
 }
 
 int history(xcecli_ctx_t ctx, const JobFilter& filter, JobPage* out, bool stale_ok) {
   return read(
       ctx, [&](OpBuilder to) { wire::write_fields(filter, to.initJobHist()); },
-      [&](Reply reply) { return take_page(reply, out); }, stale_ok);
+      [&](Reply reply) { return take_page(ctx, reply, out); }, stale_ok);
 }
 
 int job(xcecli_ctx_t ctx, JobId id, JobPage* out) {
   return read(
       ctx, [&](OpBuilder to) { to.setJobInfo(id); },
-      [&](Reply reply) { return take_page(reply, out); });
+      [&](Reply reply) { return take_page(ctx, reply, out); });
 }
 
 // Takes the body of that kind; false: it is another one.
@@ -231,8 +247,11 @@ int queues(xcecli_ctx_t ctx, std::vector<Queue>* out) {
       ctx, out, [](OpBuilder to) { to.setQueueList(); }, XCE_TAKE(Queues));
 }
 int reservations(xcecli_ctx_t ctx, std::vector<Reservation>* out) {
-  return read_all(
+  const int rc = read_all(
       ctx, out, [](OpBuilder to) { to.setReservationList(); }, XCE_TAKE(Reservations));
+  if (rc < 0) return rc;
+  for (Reservation& reservation : *out) add_compatibility(ctx, &reservation);
+  return rc;
 }
 int policies(xcecli_ctx_t ctx, std::vector<Policy>* out) {
   return read_all(
@@ -257,8 +276,21 @@ int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out) {
 }
 
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out) {
-  return ask_any(
+  const int rc = ask_any(
       ctx, [](OpBuilder to) { to.setClusterStatus(); }, into(out, XCE_TAKE(Cluster)));
+  if (rc >= 0 && out->compatibility == Compatibility::kUnset)
+    out->compatibility = compatibility_at(version_of(out->version));
+  return rc;
+}
+
+int compatibility(xcecli_ctx_t ctx, Compatibility* out) {
+  if (ctx == nullptr) return -EINVAL;
+  ClusterStatus status;
+  status.compatibility = ctx->compatibility();
+  if (status.compatibility == Compatibility::kUnset)
+    if (const int rc = cluster_status(ctx, &status); rc < 0) return rc;
+  *out = status.compatibility;
+  return 0;
 }
 
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out) {
@@ -294,10 +326,13 @@ int send_estimates(xcecli_ctx_t ctx, const EstimateList& estimates) {
 
 void set_push_handler(xcecli_ctx_t ctx, PushHandler handler) {
   if (handler == nullptr) return ctx->set_push_handler(nullptr);
-  ctx->set_push_handler([handler = std::move(handler)](uint64_t revision, auto event) {
+  ctx->set_push_handler([ctx, handler = std::move(handler)](uint64_t revision, auto event) {
     const wire::NewerPeer newer;
     Push push = wire::read_push(event, revision);
-    if (Job* const job = std::get_if<Job>(std::get_if<Event>(&push))) add_codes(job);
+    Event* const change = std::get_if<Event>(&push);
+    if (Job* const job = std::get_if<Job>(change)) add_codes(job);
+    add_compatibility(ctx, std::get_if<Job>(change));
+    add_compatibility(ctx, std::get_if<Reservation>(change));
     handler(revision, std::move(push));
   });
 }

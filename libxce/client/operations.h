@@ -59,6 +59,9 @@ int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out);
 // Any controller answers these for itself, without a primary.
 int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out);
+// The cluster's setting (libxce/model/compatibility.h), which is never unset. It costs no request
+// while the context is connected to the primary.
+int compatibility(xcecli_ctx_t ctx, Compatibility* out);
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out);  // of a job
 // A piece of a backup; id 0 begins one. -E_XCE_STALE: the primary has changed, begin anew.
 int backup(xcecli_ctx_t ctx, const BackupPosition& from, BackupPart* out);

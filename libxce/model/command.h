@@ -274,6 +274,7 @@ struct Configuration {
   std::vector<Reservation> reservations;
   Rare<Topology> topology;
   std::vector<Pool> pools;
+  Compatibility compatibility = Compatibility::kUnset;
 };
 #define XCE_CONFIGURATION_FIELDS(F) \
   F(queues, Queues)                 \
@@ -283,7 +284,8 @@ struct Configuration {
   F(limits, Limits)                 \
   F(reservations, Reservations)     \
   F(topology, Topology)             \
-  F(pools, Pools)
+  F(pools, Pools)                   \
+  F(compatibility, Compatibility)
 
 struct ConfigPage {
   Configuration configuration;
@@ -341,6 +343,7 @@ struct PendReason {
   Why why = Why::kNone;
   uint32_t tasks = 0;  // of its record, from `job` on; 0: all
   uint32_t job_version = 0;  // with `hopeless`: as in Dispatch
+  bool behind_others = false;
 };
 #define XCE_PEND_REASON_FIELDS(F) \
   F(job, JobId)                   \
@@ -348,7 +351,8 @@ struct PendReason {
   F(hopeless, Hopeless)           \
   F(why, Why)                     \
   F(tasks, Tasks)                 \
-  F(job_version, JobVersion)
+  F(job_version, JobVersion)      \
+  F(behind_others, BehindOthers)
 
 struct PendReasons {
   uint64_t epoch = 0;
@@ -446,6 +450,7 @@ struct Entry {
   std::vector<Command> commands;
   int64_t clock_offset_ms = 0, serving_since_ms = 0;
   uint64_t cluster_id = 0;  // the cluster's ID from this entry on; 0: unchanged
+  Compatibility initial_compatibility = Compatibility::kUnset;  // see log.capnp
 };
 
 // What a command came to. Replicated, and kept for replays.

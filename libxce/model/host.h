@@ -257,6 +257,7 @@ struct Reservation {  // see client.capnp
   bool all_hosts = false, maintenance = false, overlap = false;
   Repetition repeat = Repetition::kNone;
   int32_t utc_offset_s = 0;
+  Compatibility compatibility = Compatibility::kUnset;
 };
 #define XCE_RESERVATION_FIELDS(F)    \
   F(name, Name)                      \
@@ -275,7 +276,8 @@ struct Reservation {  // see client.capnp
   F(maintenance, Maintenance)        \
   F(overlap, Overlap)                \
   F(repeat, Repeat)                  \
-  F(utc_offset_s, UtcOffsetS)
+  F(utc_offset_s, UtcOffsetS)        \
+  F(compatibility, Compatibility)
 
 struct User {
   std::string name;

@@ -471,6 +471,9 @@ struct Job {
   bool admin_hold = false;    // held by an administrator: its owner cannot release it
   // From cluster version 0.5; controller/state/operations/jobs/holds.h has the rules.
   bool user_hold = false, admin_suspend = false, admin_kill = false, awaits_earlier_run = false;
+  Compatibility compatibility = Compatibility::kUnset;  // with slurm_rules: see compatibility.h
+  bool slurm_rules = false;
+  bool behind_others = false;  // it waits for resources, but is not the first in its queue
   uint32_t version = 0;       // rises with each change that invalidates a scheduler's decision
   int64_t placed_ms = 0;      // when its newest attempt was given hosts; 0: not known
   Allocation allocs;          // while has_hosts(state); kept afterwards for the record
@@ -521,7 +524,10 @@ struct Job {
   F(admin_suspend, AdminSuspend)          \
   F(admin_kill, AdminKill)                \
   F(awaits_earlier_run, AwaitsEarlierRun) \
-  F(placed_ms, PlacedMs)
+  F(placed_ms, PlacedMs)                  \
+  F(compatibility, Compatibility)         \
+  F(slurm_rules, SlurmRules)              \
+  F(behind_others, BehindOthers)
 
 static_assert(sizeof(Job) <= 544, "a million jobs wait in a cluster");
 

@@ -32,6 +32,8 @@ struct HelloReply {
   bool host_known = false;
   std::vector<HostPort> members;
   uint32_t lease_ms = 0;
+  Compatibility compatibility = Compatibility::kUnset;
+  Compatibility earlier_compatibility = Compatibility::kUnset;
 };
 #define XCE_HELLO_REPLY_FIELDS(F)    \
   F(node_id, NodeId)                 \
@@ -43,7 +45,9 @@ struct HelloReply {
   F(version, Version)                \
   F(host_known, HostKnown)           \
   F(members, Members)                \
-  F(lease_ms, LeaseMs)
+  F(lease_ms, LeaseMs)               \
+  F(compatibility, Compatibility)    \
+  F(earlier_compatibility, EarlierCompatibility)
 
 struct Joined {
   Index revision = 0;
@@ -112,6 +116,7 @@ struct ClusterStatus {
   uint64_t founder_id = 0;
   int64_t restored_ms = 0;
   std::vector<Alarm> alarms;
+  Compatibility compatibility = Compatibility::kUnset;
 };
 #define XCE_CLUSTER_STATUS_FIELDS(F)           \
   F(node_id, NodeId)                           \
@@ -138,6 +143,7 @@ struct ClusterStatus {
   F(founder_id, FounderId)                     \
   F(restored_ms, RestoredMs)                   \
   F(alarms, Alarms)                            \
+  F(compatibility, Compatibility)              \
   F(version, Version)
 
 struct ClusterConf {

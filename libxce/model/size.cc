@@ -48,6 +48,17 @@ constexpr size_t kFields04 = std::is_same_v<T, JobOptions> ? 51
 template <typename T>
 constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60 : SIZE_MAX;
 
+// The rules of a record count for nothing, so that it has the same size under each of them.
+template <typename T>
+bool is_about_rules([[maybe_unused]] const T& value, [[maybe_unused]] const void* field) {
+  if constexpr (std::is_same_v<T, Job>)
+    return field == &value.compatibility || field == &value.slurm_rules ||
+           field == &value.behind_others;
+  if constexpr (std::is_same_v<T, Reservation> || std::is_same_v<T, Configuration>)
+    return field == &value.compatibility;
+  return false;
+}
+
 // These two fields of 0.6 are not last in their list.
 template <typename T>
 bool is_about_restore([[maybe_unused]] const T& value, [[maybe_unused]] const void* field) {
@@ -166,6 +177,7 @@ class Size {
     size_t place = 0;
     bool uses_newer = false, uses_newest = false;
     each_field(value, [&](const char*, const auto& field) {
+      if (is_about_rules(value, &field)) return;
       if (place++ < kFields03<T>) return size.add(field);
       if ((place > kFields05<T> || is_about_restore(value, &field)) && !has_value(field)) return;
       if (place > kFields04<T>) {

@@ -47,6 +47,14 @@ const char* name_of(JobState state) { return pick(kStateNames, state); }
 const char* name_of(HostState state) { return pick(kHostNames, state); }
 const char* name_of(InstancePhase phase) { return pick(kPhaseNames, phase); }
 const char* name_of(InstanceAction action) { return pick(kInstanceActionNames, action); }
+const char* name_of(Compatibility value) {
+  switch (value) {
+    case Compatibility::kUnset: return "";
+    case Compatibility::k04: return "0.4";
+    case Compatibility::k05: return "0.5";
+  }
+  return "?";
+}
 const char* name_of(Role role) { return pick(kRoleNames, role); }
 const char* name_of(DependencyKind kind) { return pick(kDependencyNames, kind); }
 const char* name_of(StopCause cause) { return pick(kStopNames, cause); }

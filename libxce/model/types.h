@@ -102,6 +102,7 @@ enum class DependencyKind : uint8_t {
   kSingleton,
   kAfterCorr,
 };
+enum class Compatibility : uint8_t { kUnset, k04, k05 };  // see compatibility.h
 enum class DeadDependency : uint8_t { kCluster, kEnd, kWait };
 enum class Stream : uint8_t { kStdout, kStderr, kUsage, kSamples };
 enum class Launch : uint8_t { kProgram, kTasks, kHold };
@@ -176,6 +177,7 @@ const char* name_of(JobState state);
 const char* name_of(HostState state);
 const char* name_of(InstancePhase phase);    // "starting"
 const char* name_of(InstanceAction action);  // "stop_failed"
+const char* name_of(Compatibility value);    // "0.4"; "" if it is unset
 const char* name_of(Role role);
 const char* name_of(DependencyKind kind);
 const char* name_of(StopCause cause);

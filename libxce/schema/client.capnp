@@ -575,7 +575,13 @@ struct Job {
   awaitsEarlierRun @36 :Bool $since("0.5") $public;  # HELD until the steps of its last attempt, or an unfenced predecessor, have ended
   placedMs @37 :Int64 $since("0.5") $public;  # when its newest attempt was given hosts; 0: not known
   reasonCode @38 :Code $since("0.5") $public;
+  compatibility @39 :Compatibility $since("0.6") $public;  # the cluster's when it was submitted; unset: before 0.6
+  slurmRules @40 :Bool $since("0.6") $public;  # it follows Slurm where that differs from 0.4
+  behindOthers @41 :Bool $since("0.6") $public;  # with Why.resources: Slurm's reason is Priority
 }
+
+# Which release's meaning applies where 0.4 and 0.5 disagree.
+enum Compatibility { unset @0; release04 @1; release05 @2; }
 
 # Why a job waits, why it ended, or why a request was refused.
 enum Why {
@@ -864,6 +870,7 @@ struct Reservation {
   overlap @14 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");          # may overlap others
   repeat @15 :Repetition $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");     # startMs and endMs then describe the first occurrence
   utcOffsetS @16 :Int32 $since("0.5") $anyDaemon;      # decides on which day of the week an occurrence starts
+  compatibility @17 :Compatibility $since("0.6") $anyDaemon;  # the cluster's when it was made; set by the controllers
 }
 enum Repetition { none @0; hourly @1; daily @2; weekly @3; weekday @4; weekend @5; }
 enum ReservationAction { create @0; remove @1; update @2 $since("0.5"); }
@@ -979,6 +986,7 @@ struct Configuration {
   reservations @5 :List(Reservation);
   topology @6 :Topology $since("0.5");
   pools @7 :List(Pool) $since("0.5") $scheduler("pools");
+  compatibility @8 :Compatibility $since("0.6") $anyDaemon;  # unset: unchanged. It cannot be removed
 }
 struct ConfigPage {
   configuration @0 :Configuration;
@@ -1094,6 +1102,7 @@ struct PendReason {
   tasks @4 :UInt32 $since("0.3");   # so many of the record's, from jobId on; 0: all
   jobVersion @5 :UInt32 $since("0.5");  # with hopeless: as in Dispatch
   reasonCode @6 :Code $since("0.5");
+  behindOthers @7 :Bool $since("0.6");  # see Job
 }
 struct PendReasons { epoch @0 :UInt64; items @1 :List(PendReason); }
 struct Estimate { jobId @0 :UInt64; startMs @1 :Int64; }   # 0: no longer known
@@ -1195,6 +1204,8 @@ struct HelloReply {
   hostKnown @7 :Bool;
   members @8 :List(Node);     # the controllers as of now: where else to look for a primary
   leaseMs @9 :UInt32;         # of a joined worker: its jobs with requeue may run so long after this hello was sent
+  compatibility @10 :Compatibility $since("0.6");  # the cluster's; the answer is sent again when it changes
+  earlierCompatibility @11 :Compatibility $since("0.6");  # of the jobs and reservations that have none
 }
 struct BackupPart {           # of the bytes of a backup; the answer to `backup` has none
   id @0 :UInt64;              # for the next backupRead, on the same connection
@@ -1223,6 +1234,7 @@ struct ClusterStatus {
   alarms @22 :List(Alarm) $since("0.6");
   founderId @23 :UInt64 $since("0.6");  # the ID that the cluster had before any restore
   restoredMs @24 :Int64 $since("0.6");  # when it was last restored from a backup; 0: never
+  compatibility @25 :Compatibility $since("0.6");
 }
 struct Alarm {                # a condition that needs an administrator
   message @0 :Text;

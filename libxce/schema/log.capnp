@@ -11,6 +11,7 @@ struct Entry {
   clockOffsetMs @3 :Int64 $Client.since("0.6");   # the sum of all steps of the cluster's clock; timeMs minus this is steady time
   servingSinceMs @4 :Int64 $Client.since("0.6");  # the steady time at which this primary took over; 0: not known
   clusterId @5 :UInt64 $Client.since("0.6");  # the cluster's ID from this entry on; 0: unchanged
+  initialCompatibility @6 :Client.Compatibility $Client.since("0.6");  # if this entry raises the version to 0.6; unset: by the version before
 }
 
 struct Command {

@@ -46,6 +46,8 @@ struct SavedTotals {
   founderId @14 :UInt64 $Client.since("0.6");
   restoredMs @15 :Int64 $Client.since("0.6");
   skippedIds @16 :List(UInt64) $Client.since("0.6");
+  compatibility @17 :Client.Compatibility $Client.since("0.6");  # with the next one: controller/state/compat/meanings.h
+  earlierCompatibility @18 :Client.Compatibility $Client.since("0.6");
 }
 
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }

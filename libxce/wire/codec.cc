@@ -248,6 +248,7 @@ std::string encode_entry(const xce::Entry& entry) {
   root.setClockOffsetMs(entry.clock_offset_ms);
   root.setServingSinceMs(entry.serving_since_ms);
   root.setClusterId(entry.cluster_id);
+  root.setInitialCompatibility(static_cast<Compatibility>(entry.initial_compatibility));
   auto commands = root.initCommands(entry.commands.size());
   for (size_t i = 0; i < entry.commands.size(); ++i) {
     const xce::Command& from = entry.commands[i];
@@ -270,6 +271,7 @@ xce::Entry decode_entry(std::string_view bytes) {
     entry.clock_offset_ms = root.getClockOffsetMs();
     entry.serving_since_ms = root.getServingSinceMs();
     entry.cluster_id = root.getClusterId();
+    read_value(root.getInitialCompatibility(), &entry.initial_compatibility, "compatibility");
     entry.commands.reserve(bounded(root.getCommands(), kMostItems<xce::JobSpec>, "commands"));
     for (auto from : root.getCommands()) {
       xce::Command& to = entry.commands.emplace_back();  // in place: commands are large
