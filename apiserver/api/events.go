@@ -61,7 +61,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 			if skipped = event.Revision; filter.selects(&event) {
-				skipped, err = 0, writeEvent(w, event)
+				skipped, err = 0, writeEvent(w, event, model.PersonOf(r.Context()))
 			}
 		case <-tick.C:
 			if skipped != 0 { // advances Last-Event-ID, so that a filtered stream can resume after a quiet time
@@ -81,8 +81,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func writeEvent(w http.ResponseWriter, event model.Event) error {
-	data := event.JSON
+func writeEvent(w http.ResponseWriter, event model.Event, person *model.Person) error {
+	data := event.JSONFor(person)
 	if data == nil {
 		var err error
 		if data, err = json.Marshal(event); err != nil {

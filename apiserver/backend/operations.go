@@ -102,6 +102,12 @@ func goEvent(from *C.xce_event_t) (event model.Event, ok bool) {
 		return event, false
 	}
 	text := C.GoBytes(unsafe.Pointer(out), max(0, n))
+	var public *C.char
+	n = C.xce_event_public_json(from, &public)
+	defer C.xce_free_json(public)
+	if n != 0 {
+		event.Private, text = text, C.GoBytes(unsafe.Pointer(public), max(0, n))
+	}
 	if json.Unmarshal(text, &event) != nil {
 		return model.Event{Kind: "gap", Revision: uint64(from.revision)}, true
 	}

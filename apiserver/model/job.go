@@ -42,7 +42,16 @@ type Event struct {
 	ID       uint64          `json:"id,omitempty"`    // of a removed job
 	Tasks    uint32          `json:"tasks,omitempty"` // removed jobs: so many ids from ID on
 	Name     string          `json:"name,omitempty"`  // of a removed host or queue
-	JSON     json.RawMessage `json:"-"`               // all of it; nil: there is no more
+	JSON     json.RawMessage `json:"-"`               // what every user may see; nil: there is no more
+	Private  json.RawMessage `json:"-"`               // the same with the job's private fields; nil: it has none
+}
+
+// JSONFor returns as much of the event as the person may see.
+func (e *Event) JSONFor(person *Person) json.RawMessage {
+	if e.Private != nil && person != nil && (person.Trusted || person.Role == Admin || person.User == e.Job.User) {
+		return e.Private
+	}
+	return e.JSON
 }
 
 // Concerns says whether the event tells of the job of this id.

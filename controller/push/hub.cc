@@ -7,10 +7,10 @@
 #include <type_traits>
 
 #include "controller/push/job_digest.h"
-#include "controller/push/redaction.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/packed_step.h"
 #include "libxce/model/size.h"
+#include "libxce/wire/redaction.h"
 
 namespace xce::push {
 namespace {

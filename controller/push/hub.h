@@ -66,8 +66,8 @@ class Hub {
   void send_digests(ConnId conn);
   // This consumer's release needs steps unpacked, so fewer of them fit into a batch.
   void count_steps_unpacked(ConnId conn);
-  // From now on, this subscribed user gets the private fields (redaction.h) of their own jobs, or as
-  // an administrator of all jobs. Other consumers, except workers, get only public fields.
+  // From now on, this consumer gets the private fields (libxce/wire/redaction.h) of the user's jobs,
+  // or as an administrator of all jobs. Other consumers, except workers, get only public fields.
   void reveal_jobs_of(ConnId conn, const std::string& user, bool administrator);
   // Like join, but resumes after `from` (0: now). When events after it are gone, a GAP comes first.
   void subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,

@@ -37,6 +37,9 @@ void Connections::open(const Request& hello) {
   connection.session = session;
   if (!hello.who->instance_key.empty()) with_credential_.emplace(hello.who->name, hello.conn);
   connection.is_older = hello.release != 0 && hello.release < state::kVersion05;
+  // Older API servers pass each event on to all of their users.
+  connection.redacts_events =
+      hello.who->role == Role::kApiserver && hello.release >= state::kVersion06;
   if (hello.who->role == Role::kScheduler && hello.release != 0 && hello.release < own_version())
     older_schedulers_[hello.conn] = {hello.who->name, hello.release, session};
 }
@@ -79,6 +82,7 @@ const ConnectionInfo* Connections::join(ConnId id) {
   connection.joined = true;
   hub_->join(id, connection.who->role, connection.who->name, connection.flow);
   if (connection.is_older) hub_->count_steps_unpacked(id);
+  if (connection.redacts_events) hub_->reveal_jobs_of(id, "", /*administrator=*/true);
   // Digests are part of the protocol that a worker accepts by announcing short leases.
   const auto host = state_->hosts().find(connection.who->name);
   if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
@@ -161,7 +165,7 @@ void Connections::subscribe(const Request& request) {
   count_watches(&connection, who.user, what.jobs.size());
   const auto describe_subscriber = [&] {
     if (connection.is_older) hub_->count_steps_unpacked(request.conn);
-    // An API server passes its events on to all of its users, so it gets no private fields.
+    if (connection.redacts_events) hub_->reveal_jobs_of(request.conn, "", /*administrator=*/true);
     if (who.role == Role::kUser)
       hub_->reveal_jobs_of(request.conn, who.user, state::is_privileged(who));
   };

@@ -34,6 +34,7 @@ struct ConnectionInfo {
   uint64_t hello_seq = 0;  // of its first request
   bool joined = false;
   bool is_older = false;        // its release is before 0.5
+  bool redacts_events = false;  // an API server that hides private fields from other users
   ClusterVersion left_out = 0;  // the version needed for fields omitted from its join; 0: none
   std::string watcher;          // the user whose limit its watched jobs count against
   size_t watches = 0;

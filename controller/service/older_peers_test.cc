@@ -218,6 +218,28 @@ TEST_F(OlderPeersTest, EachSubscriberGetsAListThatItCanDecode) {
   EXPECT_THAT(shortened.reason, HasSubstr("only the first 1024 of 2000 dependencies"));
 }
 
+TEST_F(OlderPeersTest, OnlyAnApiServerThatRedactsEventsGetsPrivateFields) {
+  set_controllers(kRelease);
+  std::vector<std::pair<std::unique_ptr<TestClient>, std::string>> subscribers;
+  subscribers.emplace_back(connect(Role::kApiserver, "0.5.0"), "");
+  subscribers.emplace_back(connect(Role::kApiserver, kRelease), "secret");
+  for (const auto& [client, expected] : subscribers)
+    client->call([](wire::Request::Builder request) { request.initOp().initSubscribe(); });
+  JobSpec spec = waiting_for(1);
+  JobOptions options = spec.options;
+  options.command = "secret";
+  spec.options = std::move(options);
+  ASSERT_EQ(write(spec), 0) << message_;
+  for (const auto& [client, expected] : subscribers) {
+    const auto pushed = client->push();
+    ASSERT_NE(pushed, nullptr);
+    std::string got = "no event";
+    for (const auto event : pushed->push().getEvents())
+      if (event.isJob()) got = event.getJob().getSpec().getOptions().getCommand().cStr();
+    EXPECT_EQ(got, expected);
+  }
+}
+
 TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithALongListAsHeld) {
   set_controllers(kRelease);
   ASSERT_EQ(write(waiting_for(2000)), 0) << message_;

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "controller/push/job_digest.h"
-#include "controller/push/redaction.h"
 #include "controller/service/rights.h"
 #include "libxce/codes/service.h"
 #include "libxce/model/size.h"
+#include "libxce/wire/redaction.h"
 
 namespace xce::service {
 namespace {
@@ -25,7 +25,7 @@ void redact(Job* job, bool full, const Identity& who) {
   if (!full) job->spec.body = nullptr;
   if (may_see(*job, who)) return;
   const std::string webhook = who.role == Role::kScheduler ? job->spec.options->webhook : "";
-  push::remove_private_fields(job);
+  remove_private_fields(job);
   if (webhook.empty()) return;
   JobOptions options = job->spec.options;  // the scheduler calls the webhook
   options.webhook = webhook;

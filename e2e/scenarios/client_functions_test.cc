@@ -113,6 +113,9 @@ class Member {
     EXPECT_GE(CALL(xce_event_json, event, &json), 0);
     const std::string text = json == nullptr ? "" : json;
     CALL(xce_free_json, json);
+    EXPECT_GE(CALL(xce_event_public_json, event, &json), 0);
+    EXPECT_TRUE(json == nullptr || event->kind == XCE_EVENT_JOB);
+    CALL(xce_free_json, json);
     xce_fields_t* fields = nullptr;
     EXPECT_EQ(CALL(xce_event_fields, event, &fields), text.empty() ? -ENODATA : 0);
     int64_t id = 0;

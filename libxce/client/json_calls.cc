@@ -24,6 +24,7 @@
 #include "libxce/json/array_description.h"
 #include "libxce/json/json.h"
 #include "libxce/json/pools.h"
+#include "libxce/wire/redaction.h"
 
 namespace xce::client {
 namespace {
@@ -362,6 +363,17 @@ int xce_event_json(const xce_event_t* event, char** out) {
   if (event->push == nullptr) return 0;
   const xce::Json json = xce::json_of(event->revision, *static_cast<const xce::Push*>(event->push));
   return json.is_null() ? 0 : give(json, out);
+}
+
+int xce_event_public_json(const xce_event_t* event, char** out) {
+  if (event == nullptr || out == nullptr) return -EINVAL;
+  *out = nullptr;
+  const auto* const change = std::get_if<xce::Event>(static_cast<const xce::Push*>(event->push));
+  const auto* const job = std::get_if<xce::Job>(change);
+  if (job == nullptr || !xce::has_private_fields(*job)) return 0;
+  xce::Job visible = *job;
+  xce::remove_private_fields(&visible);
+  return give(xce::json_of(event->revision, xce::Push(xce::Event(std::move(visible)))), out);
 }
 
 void xce_free_json(char* text) { std::free(text); }

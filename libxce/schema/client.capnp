@@ -10,7 +10,7 @@ $Cxx.namespace("xce::wire");
 # refused until every controller knows it (docs/internals/storage.md).
 annotation since @0xc2e5b3a1f4d60789 (field, enumerant) :Text;
 # On the fields of a job that every user may read. All other fields of a job and of its parts are private: only the job's
-# owner and administrators get them (controller/push/redaction.h).
+# owner and administrators get them (libxce/wire/redaction.h).
 annotation public @0xe41b7c09a35d82f6 (field) :Void;
 # Which daemons must know a field of a job, queue, policy or reservation. An older worker or scheduler would ignore a value
 # other than 0 or empty, so it gets no such job (libxce/model/daemon_release.h). The text names the field in messages. The

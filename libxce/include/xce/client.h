@@ -406,6 +406,9 @@ XCE_API int xcecli_json(xcecli_ctx_t ctx, const char* operation, const char* req
 /* What a stream of events tells of a push, in its handler: {"kind": "job", "revision": 7,
  * "job": {...}}. Returns its length; 0 and *out NULL: it concerns daemons alone. */
 XCE_API int xce_event_json(const xce_event_t* event, char** out);
+/* For a program that passes events on to several users: like xce_event_json, but without the job's
+ * private fields. 0 and *out NULL: the event has no private fields. */
+XCE_API int xce_event_public_json(const xce_event_t* event, char** out);
 XCE_API void xce_free_json(char* text);
 
 #ifdef __cplusplus

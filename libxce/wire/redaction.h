@@ -1,14 +1,14 @@
 // The private fields of a job: all that client.capnp does not mark as $public. Reads, the history and
 // events remove them here before a job goes to anyone but its owner, an administrator or its worker.
 // PURE.
-#ifndef XCE_CONTROLLER_PUSH_REDACTION_H_
-#define XCE_CONTROLLER_PUSH_REDACTION_H_
+#ifndef XCE_LIBXCE_WIRE_REDACTION_H_
+#define XCE_LIBXCE_WIRE_REDACTION_H_
 
 #include <capnp/schema.h>
 
 #include "libxce/model/job.h"
 
-namespace xce::push {
+namespace xce {
 
 bool is_public(capnp::StructSchema::Field field);
 
@@ -17,6 +17,6 @@ bool has_private_fields(const Job& job);
 // Gives every private field its default value.
 void remove_private_fields(Job* job);
 
-}  // namespace xce::push
+}  // namespace xce
 
-#endif  // XCE_CONTROLLER_PUSH_REDACTION_H_
+#endif  // XCE_LIBXCE_WIRE_REDACTION_H_

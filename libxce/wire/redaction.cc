@@ -1,4 +1,4 @@
-#include "controller/push/redaction.h"
+#include "libxce/wire/redaction.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +13,7 @@
 #include "libxce/model/fields.h"
 #include "libxce/schema/client.capnp.h"
 
-namespace xce::push {
+namespace xce {
 namespace {
 
 constexpr uint64_t kPublicAnnotation = 0xe41b7c09a35d82f6;
@@ -138,4 +138,4 @@ void remove_private_fields(Job* job) {
   remove_private(*job);
 }
 
-}  // namespace xce::push
+}  // namespace xce

@@ -1,4 +1,4 @@
-#include "controller/push/redaction.h"
+#include "libxce/wire/redaction.h"
 
 #include <capnp/dynamic.h>
 #include <capnp/message.h>
@@ -11,7 +11,7 @@
 #include "libxce/wire/codec.h"
 #include "libxce/wire/testing/fill.h"
 
-namespace xce::push {
+namespace xce {
 namespace {
 
 using Names = std::set<std::string>;
@@ -129,4 +129,4 @@ TEST(Redaction, RemovesEveryPrivateFieldAndNoOther) {
 }
 
 }  // namespace
-}  // namespace xce::push
+}  // namespace xce
