@@ -3,9 +3,12 @@
 #include <CLI/Config.hpp>
 #include <algorithm>
 #include <cstdlib>
+#include <functional>
+#include <iostream>
 #include <istream>
 #include <memory>
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -34,14 +37,27 @@ std::string flag_of(std::string key) {
   return key;
 }
 
+// Of two spellings of a key, the one with underscores applies.
+bool is_respelled(const toml::table& table, const std::string& key) {
+  return std::any_of(table.begin(), table.end(), [&key](const auto& entry) {
+    const std::string other(std::string_view(entry.first));
+    return other > key && flag_of(other) == flag_of(key);
+  });
+}
+
 bool is_flag_only(const std::string& flag) {
   return flag == "config" || flag == "check-config" || flag == "help" || flag == "version";
 }
 
-std::string text_of(const toml::node& node, const CLI::Option& option, const std::string& what) {
+// Gets the mistakes in spite of which a daemon starts.
+using OnMistake = std::function<void(const TomlError&)>;
+
+std::string text_of(const toml::node& node, const CLI::Option& option, const std::string& what,
+                    const OnMistake& on_mistake) {
   if (const auto text = node.value_exact<std::string>()) return *text;
   if (const auto truth = node.value_exact<bool>()) {
-    if (option.get_expected_min() != 0) throw TomlError(node, what + " cannot be true or false");
+    if (option.get_expected_min() != 0)
+      on_mistake(TomlError(node, what + " cannot be true or false"));
     return *truth ? "true" : "false";
   }
   if (!node.is_number())
@@ -53,11 +69,12 @@ std::string text_of(const toml::node& node, const CLI::Option& option, const std
 }
 
 std::vector<std::string> inputs_of(const toml::node& node, const CLI::Option& option,
-                                   const std::string& flag, const std::string& what) {
+                                   const std::string& flag, const std::string& what,
+                                   const OnMistake& on_mistake) {
   const toml::array* const list = node.as_array();
-  if (list == nullptr) return {text_of(node, option, what)};
+  if (list == nullptr) return {text_of(node, option, what, on_mistake)};
   std::vector<std::string> inputs;
-  for (const toml::node& value : *list) inputs.push_back(text_of(value, option, what));
+  for (const toml::node& value : *list) inputs.push_back(text_of(value, option, what, on_mistake));
   if (takes_commas(flag)) return {absl::StrJoin(inputs, ",")};
   if (inputs.size() != 1 && option.get_items_expected_max() <= 1)
     throw TomlError(node, what + " takes one value, not a list");
@@ -106,6 +123,14 @@ class Table final : public CLI::Config {
                             "; correct the file");
   }
 
+  // Release 0.4 started with such a file, so only --check-config refuses it.
+  void tolerate(const TomlError& mistake) const {
+    if (app_->count(kCheckFlag) != 0) throw TomlError(mistake);
+    std::cerr << absl::StrCat(app_->get_name(), ": warning: ",
+                              app_->get_config_ptr()->as<std::string>(), ": line ", mistake.line(),
+                              ": ", mistake.what(), "\n");
+  }
+
   // Null if this daemon has no such setting.
   CLI::Option* option_of(const std::string& flag) const {
     return is_flag_only(flag) ? nullptr : app_->get_option_no_throw("--" + flag);
@@ -113,10 +138,11 @@ class Table final : public CLI::Config {
 
   std::vector<CLI::ConfigItem> items_of(const toml::table& file) const {
     // The options of other groups, such as the scheduler's simulator, are not the daemon's.
-    check_settings_layout(file, name_, [this](const std::string& key) {
+    const auto is_own_key = [this](const std::string& key) {
       const CLI::Option* const option = option_of(flag_of(key));
       return option != nullptr && option->get_group() == app_->get_config_ptr()->get_group();
-    });
+    };
+    check_settings_layout(file, name_, is_own_key, on_mistake_);
     std::vector<CLI::ConfigItem> items;
     std::set<std::string> flags;
     if (const toml::table* const own = file[name_].as_table()) {
@@ -125,8 +151,8 @@ class Table final : public CLI::Config {
         if (option_of(flag) == nullptr)
           throw TomlError(*node, absl::StrCat("[", name_, "] has no setting '", key, "' (",
                                               app_->get_name(), " --help lists its flags)"));
-        if (!flags.insert(flag).second) throw TomlError(*node, what + " is set twice");
-        take(flag, what, *node, &items);
+        if (!flags.insert(flag).second) tolerate(TomlError(*node, what + " is set twice"));
+        if (!is_respelled(*own, key)) take(flag, what, *node, &items);
       }
     }
     if (const toml::node* const node = file.get("masters");
@@ -140,9 +166,15 @@ class Table final : public CLI::Config {
     CLI::Option* const option = option_of(flag);
     CLI::ConfigItem item;
     item.name = flag;
-    item.inputs = inputs_of(node, *option, flag, what);
     const char* const variable = std::getenv(option->get_envname().c_str());
-    if (item.inputs.empty() || (variable != nullptr && variable[0] != '\0')) return;
+    const bool has_variable = variable != nullptr && variable[0] != '\0';
+    try {
+      item.inputs = inputs_of(node, *option, flag, what, on_mistake_);
+    } catch (const TomlError& mistake) {
+      if (!has_variable && option->empty()) throw;
+      tolerate(mistake);  // the value is overridden
+    }
+    if (item.inputs.empty() || has_variable) return;
     try_value(item, node, what, option);
     items->push_back(std::move(item));
   }
@@ -150,6 +182,7 @@ class Table final : public CLI::Config {
   CLI::App* const app_;
   const std::string name_;
   const Masters masters_;
+  const OnMistake on_mistake_ = [this](const TomlError& mistake) { tolerate(mistake); };
 };
 
 }  // namespace

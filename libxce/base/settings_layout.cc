@@ -32,44 +32,54 @@ std::string with_underscores(std::string key) {
   return key;
 }
 
-void check_top_key(const std::string& key, const toml::node& node, const std::string& own_table,
-                   bool is_own) {
-  if (is_listed_in(kTopKeys, key)) return;
+// What is wrong with a key before the first table, or "".
+std::string top_key_mistake(const std::string& key, const std::string& own_table, bool is_own) {
+  if (is_listed_in(kTopKeys, key)) return "";
   if (is_listed_in(kTopKeys, with_underscores(key)))
-    throw TomlError(node, absl::StrCat("write '", key, "' as ", with_underscores(key)));
-  if (is_own) throw TomlError(node, absl::StrCat("'", key, "' belongs under [", own_table, "]"));
-  throw TomlError(node, absl::StrCat("unknown setting '", key,
-                                     "'; a daemon's settings go under its table, and the settings "
-                                     "before the first table are ",
-                                     absl::StrJoin(kTopKeys, ", ")));
+    return absl::StrCat("write '", key, "' as ", with_underscores(key));
+  if (is_own) return absl::StrCat("'", key, "' belongs under [", own_table, "]");
+  return absl::StrCat("unknown setting '", key,
+                      "'; a daemon's settings go under its table, and the settings before the "
+                      "first table are ",
+                      absl::StrJoin(kTopKeys, ", "));
 }
 
 }  // namespace
 
 void check_settings_layout(const toml::table& file, const std::string& own_table,
-                           const std::function<bool(const std::string&)>& is_own_key) {
+                           const std::function<bool(const std::string&)>& is_own_key,
+                           const std::function<void(const TomlError&)>& on_unread) {
   for (const auto& [name, node] : entries_of(file)) {
     const toml::table* const table = node->as_table();
-    if (is_listed_in(kTables, name) && table == nullptr)
-      throw TomlError(
-          *node, absl::StrCat(name, " must be a table: write [", name, "] on a line of its own"));
-    if (table == nullptr && !node->is_array_of_tables()) {
-      check_top_key(name, *node, own_table, is_own_key(with_underscores(name)));
+    if (is_listed_in(kTables, name) && table == nullptr) {
+      const std::string mistake =
+          absl::StrCat(name, " must be a table: write [", name, "] on a line of its own");
+      if (name == own_table) throw TomlError(*node, mistake);
+      on_unread(TomlError(*node, mistake));
       continue;
     }
-    if (!is_listed_in(kTables, name))
-      throw TomlError(*node, absl::StrCat("unknown table [", name,
-                                          "]; the tables are [controller], [scheduler] and "
-                                          "[worker]"));
+    if (table == nullptr && !node->is_array_of_tables()) {
+      const std::string mistake =
+          top_key_mistake(name, own_table, is_own_key(with_underscores(name)));
+      if (!mistake.empty()) on_unread(TomlError(*node, mistake));
+      continue;
+    }
+    if (!is_listed_in(kTables, name)) {
+      on_unread(TomlError(*node, absl::StrCat("unknown table [", name,
+                                              "]; the tables are [controller], [scheduler] and "
+                                              "[worker]")));
+      continue;
+    }
     for (const auto& [written, value] : entries_of(*table)) {
       const std::string key = with_underscores(written);
       if (is_listed_in(kCommonKeys, key)) continue;
-      if (is_listed_in(kTopKeys, key))
-        throw TomlError(*value, absl::StrCat("'", written, "' belongs before the first table, not ",
-                                             "under [", name, "]"));
-      if (name != own_table && is_own_key(key))
-        throw TomlError(*value, absl::StrCat("'", written, "' belongs under [", own_table,
-                                             "], not under [", name, "]"));
+      if (is_listed_in(kTopKeys, key)) {
+        on_unread(TomlError(*value, absl::StrCat("'", written, "' belongs before the first table, ",
+                                                 "not under [", name, "]")));
+      } else if (name != own_table && is_own_key(key)) {
+        on_unread(TomlError(*value, absl::StrCat("'", written, "' belongs under [", own_table,
+                                                 "], not under [", name, "]")));
+      }
     }
   }
 }

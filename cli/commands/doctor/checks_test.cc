@@ -94,7 +94,7 @@ TEST(Doctor, FindsNothingOnAHealthySite) {
 }
 
 TEST(Doctor, FindsWhatWillStopADaemon) {
-  expect_finding("next-start", kFail, "xce-controller will not start again: no key",
+  expect_finding("next-start", kFail, "xce-controller may not start again: no key",
                  [](auto& m, auto&) { m.trials[0].error = "no key"; });
   expect_finding("disk", kFail, "is full", [](auto& m, auto&) { m.disks[0].free_mb = 3; });
   expect_finding("disk", kWarn, "only 90 MiB", [](auto& m, auto&) { m.disks[0].free_mb = 90; });

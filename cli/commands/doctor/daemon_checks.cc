@@ -12,7 +12,7 @@ void check_next_start(const MachineFacts& machine, Check check) {
   for (const DaemonTrial& trial : machine.trials) {
     (trial.tried ? valid : untried).push_back(trial.unit);
     if (trial.error.empty()) continue;
-    check.problem(absl::StrCat(trial.unit, " will not start again: ", trial.error),
+    check.problem(absl::StrCat(trial.unit, " may not start again: ", trial.error),
                   absl::StrCat("correct the setting, or the file that it names",
                                trial.user.empty() ? "" : ", which must be readable by ", trial.user,
                                "; do not restart the daemon before that"));
