@@ -87,26 +87,10 @@ bool is_set_apart(RecordIterator record, RecordIterator end) {
          record[1].line + 1 == record[2].line;
 }
 
-// With one column, a title looks like a header, and a header like a value. So only comments are
-// skipped, and only if a name without digits follows, and then only numbered values.
-RecordIterator find_single_header(const TextRecords& records) {
-  const auto header = std::find_if(records.begin(), records.end(), [](const TextRecord& one) {
-    return !absl::StartsWith(one.cells[0], "# ");
-  });
-  const auto is_numbered = [](const TextRecord& one) { return has_digit(one.cells[0]); };
-  const bool is_certain = records.end() - header > 1 && !is_numbered(*header) &&
-                          std::all_of(header + 1, records.end(), is_numbered);
-  return is_certain ? header : records.begin();
-}
-
 // Skips titles and comments. A title has one cell, and is padded with empty cells or set apart by a
 // blank line. Otherwise it could be the header of a sheet with one column.
 RecordIterator find_header(const TextRecords& records) {
   const size_t width = usual_width(records);
-  if (std::all_of(records.begin(), records.end(),
-                  [](const TextRecord& one) { return one.cells.size() == 1 || is_comment(one); })) {
-    return find_single_header(records);
-  }
   const auto header = std::find_if(records.begin(), records.end(), [width](const TextRecord& one) {
     return one.cells.size() > 1 && !is_comment_among(one, width);
   });
@@ -344,11 +328,6 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   if (sheet.rows.size() > kMaxArrayTasks || sheet.rows.size() * width > kMaxSheetBytes) {
     return sheet_error(header->line, "the sheet is too large: the limits are ", kMaxArrayTasks,
                        " rows and ", kMaxSheetBytes, " cells; split it");
-  }
-  if (width > header->cells.size() + 1) {
-    return sheet_error(header->line, "this line would be the header, but it names only ",
-                       header->cells.size(), " of ", width,
-                       " columns; remove the lines above the header, or name every column");
   }
   ASSIGN_OR_RETURN(sheet.columns, column_names(*header, width));
   for (std::vector<std::string>& row : sheet.rows) row.resize(width);

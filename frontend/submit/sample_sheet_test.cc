@@ -62,6 +62,8 @@ TEST(SampleSheet, WarnsOfEveryGuess) {
             "ID,DAYS/S1|1[s.csv:2: skipping a title or comment]");
   EXPECT_TRUE(absl::StartsWith(sheet_text("Run 5,May,\na,b,c\n"),
                                "RUN_5,MAY,COLUMN_3/a|b|c[s.csv:1: this header has no name"));
+  EXPECT_TRUE(absl::StartsWith(sheet_text("id,x,,\na,1,2,3\nb,4,5,6\n"),
+                               "ID,X,COLUMN_3,COLUMN_4/a|1|2|3/b|4|5|6[s.csv:1: this header has no"));
   EXPECT_EQ(sheet_text("a,b\nJos\xe9,1\n"),
             "A,B/Jos\u00e9|1[s.csv is not in UTF-8; reading it as Windows-1252]");
   EXPECT_TRUE(absl::StartsWith(sheet_text("a,b\n1,2\n3\n"), "A,B/1|2/3|[s.csv:3: this row has"));
@@ -78,9 +80,9 @@ TEST(SampleSheet, ReadsOnlyTheSamplesOfASequencersSheet) {
   EXPECT_EQ(sheet_text("id\n[a]\n[b]\n"), "ID/[a]/[b]");
 }
 
-TEST(SampleSheet, FindsOrQuestionsTheHeaderOfOneColumn) {
-  EXPECT_EQ(sheet_text("# by Ann\naccession\nSRR1\nSRR2\n"),
-            "ACCESSION/SRR1/SRR2[s.csv:1: skipping a title or comment]");
+TEST(SampleSheet, QuestionsTheHeaderOfOneColumn) {
+  EXPECT_TRUE(absl::StartsWith(sheet_text("# sample\ncontrol\nS1\nS2\n"),
+                               "SAMPLE/control/S1/S2[s.csv:1: this line is read as the header"));
   EXPECT_EQ(sheet_text("#SampleID\ncontrol\nS1\nS2\n"), "SAMPLEID/control/S1/S2");
   EXPECT_EQ(sheet_text("sample\nwt\n\nko\nko2\nko3\n"), "SAMPLE/wt/ko/ko2/ko3");
   EXPECT_TRUE(absl::StartsWith(sheet_text("sample\n\ncontrol\nS1\nS2\n"),
@@ -167,7 +169,6 @@ TEST(SampleSheet, ErrorsNameTheLineAndTheCause) {
            {"a,b\n1,\x1f\n", "s.csv has a control character on line 2"},
            {"\x1f\x8b\x08", "s.csv is compressed; decompress it with gunzip first"},
            {"[a]\nx,1\n[b]\ny,2\n", "s.csv:1: the sheet has sections such as [a], and it is not"},
-           {"Project,P1,,\nid,a,b,c\nx,1,2,3\n", "s.csv:1: this line would be the header, but"},
            {"PK\x03\x04", "s.csv is a workbook"},
            {"a\n" + std::string(kMaxCellBytes + 1, 'x'), "s.csv:2: this row is too large"},
            {std::string(kMaxSheetBytes + 1, 'x'), "s.csv is too large"}}) {

@@ -48,8 +48,9 @@ std::vector<std::pair<Column, Cell>> usage_cells(const report::Query& query, con
   }
   hours("GIB", row.used, "mem");
   hours("BILLING", row.used, "billing");
-  hours("CPU-FAILED", row.failed, "cpu");
-  hours("CPU-PREEMPTED", row.preempted, "cpu");
+  const std::string prefix = terminal_width() == 0 ? "" : "CPU-";  // scripts know the short titles
+  hours(prefix + "FAILED", row.failed, "cpu");
+  hours(prefix + "PREEMPTED", row.preempted, "cpu");
   if (has_gpus) {
     hours("GPU-FAILED", row.failed, "gres/gpu");
     hours("GPU-PREEMPTED", row.preempted, "gres/gpu");
