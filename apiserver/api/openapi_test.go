@@ -35,8 +35,8 @@ var sampleBodies = map[string]string{
 	"reboot-hosts": `{"all": true}`, "cancel-reboots": `{"hosts": ["h"]}`,
 	"parse-submission": `{"script": "#!/bin/sh\n#XCE -c 2", "options": {"memory": "1G"}}`,
 	"put-accounts":     `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
-	"put-topology":       `{"racks": [{"location": "r1", "hosts": "n[1-2]"}]}`,
-	"put-pool": `{"provider": "ec2", "cpus": 8}`, "change-pool": `{"max_hosts": 0}`,
+	"put-topology": `{"racks": [{"location": "r1", "hosts": "n[1-2]"}]}`,
+	"put-pool":     `{"provider": "ec2", "cpus": 8}`, "change-pool": `{"max_hosts": 0}`,
 	"create-reservation": `{"name": "r", "all_hosts": true}`, "change-reservation": `{"repeat": "daily"}`,
 	"correct-usage": `{"queue": "q", "reason": "r", "seconds": {"cpu": -1}, "user": "ann"}`,
 }
@@ -186,4 +186,25 @@ func TestTheDocumentIsServed(t *testing.T) {
 		"/api/v1/events", "/livez", "/readyz", "/metrics", "/metrics/controller"} {
 		require.Contains(t, document.Paths, path)
 	}
+}
+
+func TestTheTypeOfAJobFollowsTheCompatibilitySetting(t *testing.T) {
+	s := newServer(t)
+	const union = `{"anyOf":[{"$ref":"#/components/schemas/Job"},`
+	hasUnion := func(path string) bool {
+		w := s.do("GET", path, "")
+		require.Equal(t, 200, w.Code, path)
+		return strings.Contains(w.Body.String(), union)
+	}
+	for _, setting := range []string{"0.4", "0.5", "0.4", "0.5"} {
+		s.fake.compatibility = setting
+		require.Equal(t, setting == "0.5", hasUnion("/openapi.json"))
+		require.Equal(t, setting == "0.5", hasUnion("/openapi-3.0.json"))
+		require.False(t, hasUnion("/openapi.json?compatibility=0.4"))
+		require.True(t, hasUnion("/openapi.json?compatibility=0.5"))
+	}
+	s.fake.err = notThere()
+	require.True(t, hasUnion("/openapi.json"), "an outage keeps the last setting")
+	require.Contains(t, s.do("GET", "/openapi.yaml", "").Body.String(), "openapi: 3.1")
+	s.problem(s.do("GET", "/openapi.json?compatibility=0.6", ""), 400)
 }

@@ -87,6 +87,8 @@ type Server struct {
 	remembered remembered
 	document   *huma.OpenAPI // of the interface, after Handler
 	schemas    map[string]*huma.Schema
+
+	description description
 }
 
 // New makes a server of backend, whose pushes arrive in hub.
@@ -157,6 +159,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	config.CreateHooks = nil // no "$schema" in answers
 	config.DocsPath = ""     // its page would load scripts from elsewhere
 	config.SchemasPath = ""
+	config.OpenAPIPath = "" // see registerDescription
 	config.Info.Description = "REST API of an XCE cluster. Errors are returned as " +
 		"application/problem+json, with the fields code, request_id and retryable. For " +
 		"examples, see docs/reference/rest.md in the source tree."
@@ -187,6 +190,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerCluster(api)
 	s.registerRaw(api, mux)
 	s.registerControllerMetrics(api, mux)
+	s.registerDescription(mux)
 	if s.options.Verifier == nil {
 		withoutTokens(s.document)
 	}

@@ -52,6 +52,8 @@ type fake struct {
 	pool       object          // of the one pool, "h"
 	persons    []*model.Person // who asked
 	keys       []string        // of writes
+
+	compatibility string
 }
 
 func (f *fake) Schemas() (json.RawMessage, error) { return backend.Check("schemas", nil) }
@@ -177,6 +179,8 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return fakeReport(request.(*reportInput)), nil
 	case "correctionlist":
 		return object{"corrections": []any{whole("Correction", object{"user": request.(*correctionFilter).User})}}, nil
+	case "compatibility":
+		return object{"compatibility": f.compatibility}, nil
 	case "userlist":
 		return object{"users": []any{whole("User", object{"name": "ann"})}}, nil
 	case "limitlist":
@@ -402,6 +406,21 @@ func TestAPanicEndsOnlyItsRequest(t *testing.T) {
 	require.Equal(t, 1, s.logs.FilterMessage("a handler panicked").Len())
 	s.fake.panics = false
 	require.Equal(t, 200, s.do("GET", "/api/v1/jobs", "").Code)
+}
+
+func TestOnlyOwnersAndAdministratorsGetPrivateFieldsInEvents(t *testing.T) {
+	event := model.Event{Kind: "job", Job: &model.Job{User: "ann"}, JSON: []byte(`"public"`), Private: []byte(`"private"`)}
+	for person, expected := range map[*model.Person]string{
+		{User: "ann", Role: model.Viewer}:    "private",
+		{User: "bob", Role: model.Admin}:     "private",
+		{User: "bob", Role: model.User}:      "public",
+		{User: "nobody", Role: model.Viewer}: "public",
+		nil:                                  "public",
+	} {
+		w := httptest.NewRecorder()
+		require.NoError(t, writeEvent(w, event, person))
+		require.Contains(t, w.Body.String(), `data: "`+expected+`"`, person)
+	}
 }
 
 func TestEventsStreamAndResume(t *testing.T) {
