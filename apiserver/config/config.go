@@ -21,6 +21,7 @@ type Config struct {
 	PortFile          string  `yaml:"-"`
 	File              string  `yaml:"-"` // from which the settings were read
 	CheckOnly         bool    `yaml:"-"`
+	Warning           error   `yaml:"-"` // a mistake in the file, which only --check-config refuses
 	LogLevel          string  `yaml:"log_level"`
 	ControllerMetrics string  `yaml:"controller_metrics"`
 	ExitIfUnreachable bool    `yaml:"exit_if_unreachable"`
@@ -151,6 +152,9 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 	config, err := read(file)
 	if err != nil {
 		return nil, err
+	}
+	if config.Warning != nil && given.CheckOnly {
+		return nil, fmt.Errorf("--config %s: %w", file, config.Warning)
 	}
 	config.File = file
 	if masters := env("XCE_MASTERS"); masters != "" {

@@ -63,6 +63,15 @@ func TestAnEmptyPeersFlagIsGivenOn(t *testing.T) {
 	require.Equal(t, []string{""}, config.Backend.Peers, "the C parser says what is wrong with it")
 }
 
+func TestASecondDocumentIsOnlyAWarningAtTheStart(t *testing.T) {
+	for _, second := range []string{"log_level: debug\n", "{\n"} {
+		config, err := load("--config", file(t, "log_level: warn\n---\n"+second))
+		require.NoError(t, err)
+		require.Equal(t, "warn", config.LogLevel)
+		require.ErrorContains(t, config.Warning, "line ")
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	for name, c := range map[string]struct {
 		args []string
@@ -75,7 +84,7 @@ func TestRefusals(t *testing.T) {
 		"no host":       {[]string{"--listen", ":9980"}, "a non-loopback address requires"},
 		"no port":       {[]string{"--listen", "127.0.0.1"}, "expected host:port"},
 		"port":          {[]string{"--listen", "127.0.0.1:70000"}, "between 0 and 65535"},
-		"two documents": {[]string{"--config", file(t, "log_level: warn\n---\nlisten: x\n")}, "line 2: a second YAML document"},
+		"two documents": {[]string{"--check-config", "--config", file(t, "log_level: warn\n---\nlisten: x\n")}, "line 2: a second YAML document"},
 		"large file":    {[]string{"--config", file(t, strings.Repeat("#\n", 1<<20))}, "larger than 1 MiB"},
 		"remote relay":  {[]string{"--controller-metrics", "example.org:9991"}, "expected a loopback address"},
 		"https half":    {[]string{"--https-cert", "c"}, "must be given together"},

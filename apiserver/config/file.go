@@ -25,7 +25,7 @@ func readFile(path string) ([]byte, error) {
 	return data, err
 }
 
-// decode refuses unknown keys, and settings in a second YAML document, which nothing would read.
+// decode refuses unknown keys. It warns about a second YAML document, which nothing reads.
 func decode(data []byte, config *Config) error {
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.KnownFields(true)
@@ -33,7 +33,11 @@ func decode(data []byte, config *Config) error {
 	for err == nil {
 		var next yaml.Node
 		if err = decoder.Decode(&next); err == nil && next.Content[0].Tag != "!!null" {
-			return fmt.Errorf("line %d: a second YAML document begins here; remove the ---", next.Line)
+			err = fmt.Errorf("line %d: a second YAML document begins here; remove the ---", next.Line)
+		}
+		if err != nil && !errors.Is(err, io.EOF) {
+			config.Warning = err
+			return nil
 		}
 	}
 	if errors.Is(err, io.EOF) {
