@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
@@ -85,6 +86,11 @@ constexpr struct {
     {"srun", "spread-segments", "SRUN_SPREAD_SEGMENTS"},
     {"srun", "tres-per-task", "SLURM_TRES_PER_TASK"},
 };
+
+// Release 0.4 ignored the variables of these options. A site's login scripts may set them, so a value
+// that XCE cannot honor gives a warning instead of stopping every submission.
+constexpr std::string_view kOnlyWarnedVariables[] = {
+    "bb", "container", "container-id", "cpu-freq", "gpu-freq", "gpus-per-socket", "gres-flags"};
 
 int error_exit_code = 1;
 int immediate_exit_code = 1;
@@ -174,8 +180,14 @@ absl::StatusOr<Given> parse_variables(const Command& command) {
       continue;  // it asks for nothing
     // SBATCH_DEBUG=3 is the same as -vvv.
     const bool counts = std::string_view(option.name) == "verbose";
-    for (int n = counts ? std::clamp(std::atoi(text), 1, 9) : 1; n > 0; --n)
-      RETURN_IF_ERROR(take(option, text, &given));
+    for (int n = counts ? std::clamp(std::atoi(text), 1, 9) : 1; n > 0; --n) {
+      const absl::Status taken = take(option, text, &given);
+      if (taken.ok()) continue;
+      if (std::count(std::begin(kOnlyWarnedVariables), std::end(kOnlyWarnedVariables),
+                     option.name) == 0)
+        return taken;
+      print_warnings({absl::StrCat("ignoring an environment variable: ", taken.message())});
+    }
   }
   given.mark_inherited();
   return given;
