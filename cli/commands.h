@@ -149,7 +149,8 @@ absl::StatusOr<int> change_each(const Context& context, const char* key,
 // of libxce/client/operations.h.
 template <typename T, typename Read, typename Row>
 absl::StatusOr<int> show_list(const Context& context, const char* key, const Read& read,
-                              std::vector<Column> columns, const Row& row, const char* none = "") {
+                              std::vector<Column> columns, const Row& row, const char* none = "",
+                              const char* column_of_0_5 = "") {
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const std::vector<T> items,
                    session->read<std::vector<T>>(std::string("cannot list ") + key, read));
@@ -161,6 +162,10 @@ absl::StatusOr<int> show_list(const Context& context, const char* key, const Rea
   }
   Table table(std::move(columns));
   for (const T& item : items) table.add_row(row(item));
+  if (*column_of_0_5 != '\0') {
+    ASSIGN_OR_RETURN(const Compatibility compatibility, session->compatibility());
+    if (compatibility == Compatibility::k04) table.remove_if_empty(column_of_0_5);
+  }
   print(table.render(terminal_width(), use_colour()));
   if (items.empty() && *none != '\0') complain(none);
   return kOk;

@@ -92,6 +92,7 @@ class JobController {
   }
 
   void fail_partly(const Resolved& job, const std::string& all, const Result& result) {
+    outcome_.refused_in_part = true;
     const std::string text = absl::StrCat("could ", request_.verb, " only ", result.count, " of ",
                                           all, ": ", printable(result.message.text()));
     fail(job, coded_status(absl::StatusCode::kFailedPrecondition, result.message.with_text(text)));

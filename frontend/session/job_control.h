@@ -24,6 +24,7 @@ struct ControlOutcome {
   std::vector<const Resolved*> accepted;  // changed, or already as requested
   int changed = 0;                        // each task of an array counts
   std::vector<std::string> notices;       // about accepted jobs
+  bool refused_in_part = false;           // an error covers several jobs, and names only one cause
 };
 
 // Continues after a refusal, but not once the controllers are unreachable. The outcome points into

@@ -67,6 +67,10 @@ class Session {
     if (!rc.ok()) return rc.status();
     return value;
   }
+  // The cluster's setting, for the few cases in which releases 0.4 and 0.5 disagree.
+  absl::StatusOr<Compatibility> compatibility() {
+    return read<Compatibility>("cannot read the cluster's settings", client::compatibility);
+  }
   // One write; gives how many jobs a control has changed. Prints the notices that come with an
   // accepted submission.
   absl::StatusOr<int> write(const std::string& what, const Op& op, Result* result = nullptr);

@@ -62,8 +62,9 @@ absl::StatusOr<SubmitOptions> options_of_line(const std::vector<std::string>& wo
 }  // namespace
 
 absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
-                                                std::vector<std::string>* warnings) {
-  ASSIGN_OR_RETURN(const Directives directives, read_directives(name, bytes));
+                                                std::vector<std::string>* warnings,
+                                                DirectiveForms forms) {
+  ASSIGN_OR_RETURN(const Directives directives, read_directives(name, bytes, forms));
   SubmitOptions all;
   for (const Directive& line : directives.lines) {
     const auto given = options_of_line(line.words);
@@ -81,6 +82,10 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
                 warnings);
   warn_of_lines(name, directives.misspelled,
                 "ignoring a line that looks like an option; begin it with '#XCE '", warnings);
+  warn_of_lines(name, directives.loose,
+                "ignoring an #XCE line that is indented or lacks a plain space; begin the line "
+                "with '#XCE '",
+                warnings);
   warn_of_lines(name, head_lines(bytes, "#SBATCH"),
                 "#SBATCH lines are ignored; submit the script with sbatch (package xce-slurm), or "
                 "use #XCE lines",

@@ -73,6 +73,27 @@ void Table::add_row(std::vector<Cell> cells) {
   rows_.push_back(std::move(cells));
 }
 
+ptrdiff_t Table::position_of(std::string_view title) const {
+  const auto found = std::find_if(columns_.begin(), columns_.end(),
+                                  [title](const Column& column) { return column.title == title; });
+  return found == columns_.end() ? -1 : found - columns_.begin();
+}
+
+void Table::remove_if_empty(std::string_view title) {
+  const ptrdiff_t at = position_of(title);
+  const auto has_value = [at](const auto& row) { return !row.begin()[at].text.empty(); };
+  if (at < 0 || std::any_of(rows_.begin(), rows_.end(), has_value)) return;
+  columns_.erase(columns_.begin() + at);
+  for (auto& row : rows_) row.erase(row.begin() + at);
+}
+
+void Table::move_to_end(std::string_view title) {
+  const ptrdiff_t at = position_of(title);
+  if (at < 0) return;
+  std::rotate(columns_.begin() + at, columns_.begin() + at + 1, columns_.end());
+  for (auto& row : rows_) std::rotate(row.begin() + at, row.begin() + at + 1, row.end());
+}
+
 // What tells least goes first: columns that say the same in each row, the ends of long names, other
 // spare columns. The last column, which says why, keeps room for a few words.
 std::vector<size_t> Table::widths(size_t terminal_width) const {

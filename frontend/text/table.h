@@ -4,6 +4,7 @@
 #define XCE_FRONTEND_TEXT_TABLE_H_
 
 #include <algorithm>
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -60,12 +61,16 @@ class Table {
 
   // One cell a column; missing ones are empty. Control characters become '?'.
   void add_row(std::vector<Cell> cells);
+  // Call these after the last row. They do nothing if no column has this title.
+  void remove_if_empty(std::string_view title);
+  void move_to_end(std::string_view title);
   size_t rows() const { return rows_.size(); }
   // The table, one line a row under a line of titles. terminal_width 0: as wide as it wants to be.
   // With kWrap, a row's last cell continues on further lines.
   std::string render(size_t terminal_width, bool colour, Overflow overflow = Overflow::kWrap) const;
 
  private:
+  ptrdiff_t position_of(std::string_view title) const;      // -1: there is no such column
   std::vector<size_t> widths(size_t terminal_width) const;  // 0: left out
 
   std::vector<Column> columns_;

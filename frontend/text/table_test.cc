@@ -75,5 +75,16 @@ TEST(Table, Utf8CountsByCharacter) {
   EXPECT_EQ(clip("abc", 0), "");
 }
 
+TEST(Table, AnOptionalColumnIsRemovedOnlyIfItIsEmpty) {
+  Table table({{"A"}, {"B"}, {"C"}, {"D"}});
+  table.add_row({"1", "", "", "4"});
+  table.add_row({"5", "", "7", "8"});
+  for (const char* title : {"B", "C"}) {
+    table.remove_if_empty(title);
+    table.move_to_end(title);
+  }
+  EXPECT_EQ(table.render(0, false), "A  D  C\n1  4\n5  8  7\n");
+}
+
 }  // namespace
 }  // namespace xce::cli

@@ -37,22 +37,18 @@ Table host_limits_table(const std::vector<Host>& hosts) {
   return table;
 }
 
-// The column POOL appears only if a host has one.
-Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>& maintenance) {
-  constexpr int kPoolColumn = 2;
-  const bool with_pools = std::any_of(
-      hosts.begin(), hosts.end(), [](const Host& host) { return !host.instance_of_pool.empty(); });
-  std::vector<Column> columns = {{"HOST", Align::kLeft, 40},
-                                 {"STATE"},
-                                 {"CPUS", Align::kRight},
-                                 {"MEMORY", Align::kRight},
-                                 {"GRES"},
-                                 {"FEATURES", Align::kLeft, 30, 2},
-                                 {"LOCATION", Align::kLeft, 0, 3},
-                                 {"JOBS", Align::kRight, 0, 1},
-                                 {"REASON"}};
-  if (with_pools) columns.insert(columns.begin() + kPoolColumn, Column{"POOL"});
-  Table table(std::move(columns));
+Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>& maintenance,
+                  Compatibility compatibility) {
+  Table table({{"HOST", Align::kLeft, 40},
+               {"STATE"},
+               {"POOL"},
+               {"CPUS", Align::kRight},
+               {"MEMORY", Align::kRight},
+               {"GRES"},
+               {"FEATURES", Align::kLeft, 30, 2},
+               {"LOCATION", Align::kLeft, 0, 3},
+               {"JOBS", Align::kRight, 0, 1},
+               {"REASON"}});
   for (const Host& host : hosts) {
     std::string reason = host_reason_words(host);
     if (const std::string window = maintenance_words(maintenance, host.attrs.name); !window.empty())
@@ -60,6 +56,7 @@ Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>
     std::vector<Cell> row = {
         host.attrs.name,
         Cell(host_state_word(host), colour_of(host)),
+        host.instance_of_pool->pool,
         absl::StrCat(host.used_cpus, "/", host.attrs.cpus),
         absl::StrCat(memory_words(host.used_memory_mb), "/", memory_words(host.attrs.memory_mb)),
         host.attrs.gres.empty() ? "-" : gres_use_words(host),
@@ -67,9 +64,14 @@ Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>
         host.location,
         absl::StrCat(host.running_jobs),
         reason};
-    if (with_pools) row.insert(row.begin() + kPoolColumn, host.instance_of_pool->pool);
     table.add_row(std::move(row));
   }
+  table.remove_if_empty("POOL");
+  if (compatibility == Compatibility::k05) return table;
+  table.remove_if_empty("LOCATION");
+  // Scripts find 0.4's columns in their places. On a terminal, the reason stays last and can wrap.
+  if (terminal_width() == 0)
+    for (const char* title : {"LOCATION", "POOL"}) table.move_to_end(title);
   return table;
 }
 
@@ -87,8 +89,10 @@ absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& opt
     print_json(Json{{"hosts", list}});
     return kOk;
   }
-  const Table table =
-      options.limits ? host_limits_table(hosts) : hosts_table(hosts, read_maintenance(*session));
+  ASSIGN_OR_RETURN(const Compatibility compatibility, session->compatibility());
+  const Table table = options.limits
+                          ? host_limits_table(hosts)
+                          : hosts_table(hosts, read_maintenance(*session), compatibility);
   print(table.render(terminal_width(), use_colour()));
   if (!hosts.empty()) return kOk;
   complain(read_possible_hosts(*session).value_or(hosts).empty()

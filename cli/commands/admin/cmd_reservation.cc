@@ -174,7 +174,7 @@ absl::StatusOr<int> run_list(const Context& context, const std::string& name) {
                 r.comment,
                 option_words(r)};
       },
-      name.empty() ? "" : "no reservation has this name");
+      name.empty() ? "" : "no reservation has this name", "OPTIONS");
 }
 
 void add_reservation_options(CLI::App* app, ReservationOptions* options) {

@@ -14,6 +14,8 @@
 #include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/jobs.h"
 #include "libxce/codes/site.h"
 
 namespace xce::cli {
@@ -190,7 +192,7 @@ absl::Status check_changed_requeue(Session& session, const ControlOptions& optio
       "'xce requeue --hold', 'xce modify' and 'xce release'");
 }
 
-// Removes the jobs that need not be killed any more from `targets`, and returns them.
+// Removes the jobs that have ended from `targets`, and returns them.
 std::vector<Resolved> take_ended(std::vector<Resolved>* targets) {
   const auto first = std::stable_partition(targets->begin(), targets->end(), [](const auto& one) {
     return one.array || !is_ended(one.state);
@@ -198,6 +200,24 @@ std::vector<Resolved> take_ended(std::vector<Resolved>* targets) {
   std::vector<Resolved> ended(first, targets->end());
   targets->erase(first, targets->end());
   return ended;
+}
+
+// In 0.4, a list of jobs succeeded if any of them did. That still holds if the others need no change.
+absl::StatusOr<bool> skips_needless_changes(Session& session, const ControlOptions& options,
+                                            const std::vector<Resolved>& targets) {
+  const auto is_live_job = [](const Resolved& one) { return !one.array && !is_ended(one.state); };
+  if (targets.size() < 2 || !options.op_key.empty() ||
+      std::none_of(targets.begin(), targets.end(), is_live_job))
+    return false;
+  ASSIGN_OR_RETURN(const Compatibility compatibility, session.compatibility());
+  return compatibility == Compatibility::k04;
+}
+
+bool is_needless_change(const absl::Status& refusal) {
+  const CodedText why = coded_text_of(refusal);
+  return why.is(code::kJobHasEnded) || why.is(code::kCannotResumeEndedJob) ||
+         why.is(code::kCannotModifyEndedJob) || why.is(code::kJobNotHeld) ||
+         why.is(code::kCannotResumeWaitingJob) || why.is(code::kCannotRequeueWaitingJob);
 }
 
 absl::Status rerun_archived(Session& session, const ControlOptions& options,
@@ -266,13 +286,19 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
     RETURN_IF_ERROR(check_changed_requeue(*session, options, selection.found));
   }
   std::vector<Resolved> ended;
-  if (verb.action == JobAction::kKill) ended = take_ended(&selection.found);
-  absl::Status status;
-  const auto on_error = [&status](const Resolved&, const absl::Status& error) {
-    keep_failure(error, &status);
+  ASSIGN_OR_RETURN(const bool skips, skips_needless_changes(*session, options, selection.found));
+  if (verb.action == JobAction::kKill || (skips && verb.action != JobAction::kRequeue))
+    ended = take_ended(&selection.found);
+  absl::Status status, needless;
+  const auto on_error = [&](const Resolved& job, const absl::Status& error) {
+    keep_failure(error, skips && !job.array && is_needless_change(error) ? &needless : &status);
   };
   const ControlOutcome outcome =
       control_jobs(*session, {control, verb.name, options.op_key, on_error}, selection.found);
+  if (!needless.ok() && status.ok() && (outcome.accepted.empty() || outcome.refused_in_part))
+    status = needless;
+  else if (!needless.ok())
+    complain(std::string(needless.message()));
   std::vector<Resubmission> copies;
   const absl::Status rerun =
       rerun_archived(*session, options, control, selection.archived, &copies);

@@ -74,6 +74,16 @@ absl::StatusOr<SampleSheet> read_sheet(const std::string& path) {
   return sheet;
 }
 
+// Asks the cluster only if the answer matters for this script.
+absl::StatusOr<DirectiveForms> directive_forms(const Connection& connection,
+                                               const std::string& script) {
+  const auto plain = read_directives("", script, DirectiveForms::kPlainOnly);
+  if (!plain.ok() || plain->loose.empty()) return DirectiveForms::kPlainOnly;
+  ASSIGN_OR_RETURN(const auto session, Session::open(connection));
+  ASSIGN_OR_RETURN(const Compatibility compatibility, session->compatibility());
+  return compatibility == Compatibility::k04 ? DirectiveForms::kPlainOnly : DirectiveForms::kAny;
+}
+
 }  // namespace
 
 void warn_of_bare_numbers(const SubmitOptions& options) {
@@ -104,7 +114,8 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     if (!notice.empty()) complain(notice);
     RETURN_IF_ERROR(check_script(name, script, XCE_MAX_SCRIPT_BYTES));
     std::vector<std::string> warnings;
-    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script, &warnings));
+    ASSIGN_OR_RETURN(const DirectiveForms forms, directive_forms(context.connection, script));
+    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script, &warnings, forms));
     for (const std::string& warning : warnings) complain(warning);
     options = merge(options, directives);
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
