@@ -119,9 +119,7 @@ class OutcomeTest(ClusterTest):
 
     def test_values_that_cannot_be_pickled_are_reported(self):
         def fail():
-            error = NeedsTwoArguments("this", "that")
-            error.lock = threading.Lock()
-            raise error
+            raise NeedsTwoArguments("this", "that")
 
         executor = self.executor()
         self.assertRaises(TypeError, executor.submit, id, threading.Lock())

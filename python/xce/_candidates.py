@@ -42,11 +42,16 @@ class Candidates:
             variables = frozenset(manifest.get("variables", {}).items())
             self._groups[variables][name] = manifest.get("settings")
 
-    def take(self, notes: Mapping[str, Any]) -> str | None:
-        """Removes the best batch for a call with this manifest, and returns its name."""
+    def take(self, notes: Mapping[str, Any], exactly: bool) -> str | None:
+        """Removes the best batch for a call with this manifest, and returns its name.
+
+        With `exactly`, all variables must match.
+        """
         variables = notes.get("variables", {})
         key: frozenset[tuple[str, str]] | None = frozenset(variables.items())
         if key not in self._groups:
+            if exactly:
+                return None
             names = self._parameters.union(notes.get("parameters", ()))
             key = next((k for k in self._groups if agree(dict(k), variables, names)), None)
         if key is None:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import logging
+import operator
 from collections.abc import Mapping
 from typing import Literal
 
@@ -63,3 +65,22 @@ class JobExit(SystemExit, JobFailed):
 
 
 JobExit.__name__ = JobExit.__qualname__ = "SystemExit"  # as other executors report it
+
+
+def also_job_failed(error: BaseException, twin: BaseException, job: JobInfo) -> BaseException:
+    """Makes `error` a JobFailed too, as which releases up to 0.5 raised it. Its text names its class.
+
+    `twin` is a copy, which is pickled in its place.
+    """
+    cls = type(error)
+    members: dict[str, object] = {
+        "__module__": cls.__module__,
+        "__qualname__": cls.__qualname__,
+        "__str__": lambda _: f"in job {job.id}: {cls.__name__}: {twin}",
+        "__reduce_ex__": lambda *_: (operator.getitem, ((twin,), 0)),
+    }
+    if not hasattr(error, "job"):
+        members["job"] = job
+    with contextlib.suppress(TypeError):  # the class allows no such subclass
+        object.__setattr__(error, "__class__", type(cls.__name__, (cls, JobFailed), members))
+    return error

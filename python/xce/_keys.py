@@ -3,7 +3,8 @@
 Calls match if they have the same function, arguments and context: the settings that are a part of
 what runs, such as the directory. Much of the environment differs from one run to the next, so the
 context has only the variables that the call mentions by name, or that the program passes as `env`.
-_candidates.py decides whether those that the program has set in `os.environ` must match.
+_candidates.py decides whether those that the program has set in `os.environ` must match. With the
+cluster's compatibility setting "0.5", they always must.
 """
 
 from __future__ import annotations
@@ -50,6 +51,7 @@ class Keys:
     def __init__(self, workspace: Workspace, connection: Connection) -> None:
         self._workspace = workspace
         self._connection = connection
+        self._as_in_0_5 = _compatibility(connection) == "0.5"
         self._first_env = _settings.environment()
         self._set_by_script = _set_by_script(self._first_env)
         self._lock = threading.Lock()
@@ -73,7 +75,7 @@ class Keys:
         code, found = _fingerprint.with_names(work, env.keys(), inputs.add)
         mentioned = found.mentioned.union(re.findall(r"\w+", " ".join(request.get("command", ()))))
         significant = self._significant(env, mentioned)
-        inherited = isinstance(request["env"], _settings.Inherited)
+        inherited = isinstance(request["env"], _settings.Inherited) and not self._as_in_0_5
         required = {k: v for k, v in significant.items() if not inherited or k in mentioned}
         variables = {k: v for k, v in significant.items() if k not in required}
         context = {name: request[name] for name in _CONTEXT if name in request}
@@ -94,9 +96,9 @@ class Keys:
                 seen.see(notes["variables"])
                 notes["parameters"] = sorted(parameters := seen.names)
             if "submit_key" in request:
-                name = self._only_name(digest, exact, notes)
+                name = self._only_name(digest, exact, notes, inherited)
             else:
-                name = self._next_name(digest, exact, notes)
+                name = self._next_name(digest, exact, notes, inherited)
             if old and not (self._workspace.calls / name).exists():
                 if variables:
                     parameters = parameters | self._parameters_of_0_4(old[:40])
@@ -104,7 +106,9 @@ class Keys:
                 self._adopt(old[:40], name, {**context, "env": required}, notes)
         return name, notes
 
-    def _next_name(self, digest: str, exact: list[str], notes: dict[str, Any]) -> str:
+    def _next_name(
+        self, digest: str, exact: list[str], notes: dict[str, Any], inherited: bool
+    ) -> str:
         """Takes the batch of an identical call of an earlier run, or else names a new one."""
         for each in (*exact, digest):
             if each not in self._stored:
@@ -113,17 +117,21 @@ class Keys:
                 names = self._stored[each]
                 self._candidates[each] = Candidates((n, self._manifest(n)) for n in names)
             wanted = notes if each == digest else {"settings": notes["settings"]}
-            if name := self._candidates[each].take(wanted):
+            if name := self._candidates[each].take(wanted, exactly=not inherited):
                 self._compare(self._manifest(name).get("env"), notes["env"])
                 return name
         self._highest[digest] += 1
         return f"{digest}.{self._highest[digest]}"
 
-    def _only_name(self, digest: str, exact: list[str], notes: dict[str, Any]) -> str:
+    def _only_name(
+        self, digest: str, exact: list[str], notes: dict[str, Any], inherited: bool
+    ) -> str:
         """Repeats under a submit key are one job."""
         for each in exact:
             if (self._workspace.calls / f"{each}.0").exists():
-                return f"{each}.0"
+                # Batch 0 may belong to a call that inherited other variables.
+                is_other = not inherited and self._manifest(f"{each}.0").get("variables")
+                return f"{each}.1" if is_other else f"{each}.0"
         first = self._manifest(f"{digest}.0")
         variables = first.get("variables", {}), notes.get("variables", {})
         if first and not agree(*variables, notes.get("parameters", ())):
@@ -204,6 +212,12 @@ class Keys:
                     if error.name != "E_XCE_NOENT":
                         raise
         return self._old_jobs[name]
+
+
+def _compatibility(connection: Connection) -> str:
+    """Returns the cluster's setting, or its version if libxce or the cluster is too old for that."""
+    status = connection.call("clusterstatus")
+    return str(status.get("compatibility") or status.get("version"))
 
 
 def _set_by_script(env: Mapping[str, str]) -> dict[str, str]:
