@@ -50,8 +50,9 @@ Json job_schema() {
   properties["hosts"] = list_of(type("string"));
   properties["attempts"] = list_of(written<Attempt>());
   properties["attempts"]["description"] =
-      "the job's current attempt and up to 20 earlier ones. Job listings and events leave this "
-      "field empty unless the job has been restarted";
+      "the job's current attempt and up to 500 earlier ones, of which the last 20 keep their "
+      "reason. Job listings and events leave this field empty unless the job has been "
+      "restarted";
   properties["lost_time_ms"] =
       type("integer",
            "time lost to restarts, in milliseconds. This includes time spent waiting to restart "
