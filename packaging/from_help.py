@@ -2,7 +2,6 @@
 """Makes manual pages and completions of what programs say with --help, so that each thing is written once.
 
 from_help.py man PROGRAM SECTION RELEASE   a manual page of PROGRAM and its commands
-from_help.py markdown PROGRAM              the same as sections of a Markdown page
 from_help.py bash|zsh|fish PROGRAM         completions of its commands and options
 """
 
@@ -30,7 +29,7 @@ class Page:
         return " ".join(self.words)
 
 
-def read(program, words):
+def read(program: str, words: list[str]) -> list[Page]:
     """Returns the pages of `program` (called `words`) and, each after the one above it, of its commands."""
     emulator = [os.environ["XCE_EMULATOR"]] if "XCE_EMULATOR" in os.environ else []  # in a cross build
     is_xce = words == ["xce"]  # its --help is only a first screen, and all sections but the options list commands
@@ -91,12 +90,6 @@ def man(pages, section, release):
         print(f".SS {roff(page.path)}\n{roff(page.lines[0])}\n{body(page)}")
 
 
-def markdown(pages):
-    for page in pages:
-        level = "#" * min(len(page.words) + 1, 4)
-        print(f"{level} {page.path}\n\n```text", *page.lines, "```\n", sep="\n")
-
-
 def quoted(text):
     return "'" + text.replace("'", "'\\''") + "'"
 
@@ -153,7 +146,7 @@ def main(kind, program, *rest):
     if kind == "man":
         man(pages, *rest)
     else:
-        {"bash": bash, "zsh": zsh, "fish": fish, "markdown": markdown}[kind](pages)
+        {"bash": bash, "zsh": zsh, "fish": fish}[kind](pages)
 
 
 if __name__ == "__main__":

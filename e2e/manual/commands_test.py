@@ -96,10 +96,6 @@ class ManualTest(unittest.TestCase):
             ["no command drain", "no option --mien", "no option --mem"],
         )
 
-    def test_the_reference_lists_every_command(self) -> None:
-        listed = set(SPAN.findall(Path("docs/reference/commands.md").read_text()))
-        self.assertEqual({name for name, _ in PAGES[()].commands} - listed, set())
-
 
 class HelpTest(unittest.TestCase):
     def test_the_first_screen_fits_and_is_true(self) -> None:

@@ -47,11 +47,13 @@ def free_addresses(count: int) -> list[str]:
 class Cluster:
     """Controllers, a scheduler and workers. Their data and logs are in `directory`."""
 
-    def __init__(self, directory: Path, controllers: int) -> None:
+    def __init__(self, directory: Path, controllers: int, metrics: bool = False) -> None:
         self.directory = directory
         self.home = directory / "home"
         self.home.mkdir()
-        self._addresses = free_addresses(controllers)
+        addresses = free_addresses(2 * controllers)
+        self._addresses = addresses[:controllers]
+        self.metrics_addresses = addresses[controllers:] if metrics else []
         self._daemons: dict[str, subprocess.Popen[bytes]] = {}
         self.env = {
             "HOME": str(self.home),
@@ -66,10 +68,18 @@ class Cluster:
         peers = ",".join(f"{i}={address}" for i, address in enumerate(self._addresses, 1))
         members = ["--id", str(number), "--peers", peers] if "," in peers else ["--single"]
         flags = ["--listen", self._addresses[number - 1], "--data-dir", f"c{number}", *members]
+        if self.metrics_addresses:
+            flags += ["--metrics-listen", self.metrics_addresses[number - 1]]
         self._start(f"c{number}", [f"{BUILT}/controller/xce_controller", *flags])
 
     def start_scheduler(self) -> None:
         self._start("scheduler", [f"{BUILT}/scheduler/xce_scheduler"])
+
+    def start_api_server(self, *flags: str) -> str:
+        """Returns the address at which it will listen."""
+        [address] = free_addresses(1)
+        self._start("api", [f"{BUILT}/apiserver/xce_apiserver", "--listen", address, *flags])
+        return address
 
     def start_worker(self, name: str, *flags: str, wrapper: Sequence[str] = ()) -> None:
         command = [*wrapper, f"{BUILT}/worker/xcecd", "--name", name, *flags]
@@ -138,12 +148,12 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running(controllers: int = 1) -> Iterator[Cluster]:
+def running(controllers: int = 1, metrics: bool = False) -> Iterator[Cluster]:
     """Starts a cluster without workers. Meanwhile, this process has its user's environment."""
     before, directory_before = dict(os.environ), os.getcwd()
     # A short path, because the daemons create Unix sockets in it.
     with tempfile.TemporaryDirectory(prefix="py-", dir="/tmp") as directory:
-        cluster = Cluster(Path(directory), controllers)
+        cluster = Cluster(Path(directory), controllers, metrics)
         try:
             os.environ.clear()
             os.environ.update(cluster.env)

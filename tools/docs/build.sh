@@ -1,7 +1,7 @@
 #!/bin/bash
 # Builds the manual as a site in ./site. Fails on a broken link, anchor or source path.
 # usage: tools/docs/build.sh [--check]
-#   --check   only check the pages: keep no site, and do not need the programs in bazel-bin
+#   --check   only check the pages, and keep no site
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -9,8 +9,8 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 export XCE_DOCS_PAGES=$scratch/pages
 case "$*" in
-  "") export XCE_DOCS_SITE=$PWD/site XCE_DOCS_PROGRAMS=$PWD/bazel-bin ;;
-  --check) export XCE_DOCS_SITE=$scratch/site XCE_DOCS_PROGRAMS= ;;
+  "") export XCE_DOCS_SITE=$PWD/site ;;
+  --check) export XCE_DOCS_SITE=$scratch/site ;;
   *)
     echo "usage: $0 [--check]" >&2
     exit 2

@@ -1,4 +1,4 @@
-"""MkDocs hooks: the navigation, the generated reference, and a check of the paths that pages name.
+"""MkDocs hooks: the navigation, and a check of the paths that pages name.
 
 They run in the root of the repository. A warning fails the build.
 """
@@ -7,11 +7,9 @@ import logging
 import os
 import pathlib
 import re
-import subprocess
 from typing import Any
 
 LOG = logging.getLogger("mkdocs.hooks.xce")
-HELP_MARKER = re.compile(r"^<!-- help: (\S+) -->$", re.M)
 SOURCE_PATH = re.compile(r"`(?:\./)?([\w.-]+)(/[\w./-]*)`")
 
 
@@ -26,15 +24,8 @@ def on_config(config: dict[str, Any]) -> None:
 
 
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
-    """Checks source paths, and replaces each "<!-- help: PROGRAM -->" with that program's help."""
+    """Checks source paths."""
     for top, rest in SOURCE_PATH.findall(markdown):
         if os.path.isdir(top) and not top.startswith("bazel-") and not os.path.exists(top + rest):
             LOG.warning("%s names %s%s, which does not exist", page.file.src_uri, top, rest)
-    built = os.environ.get("XCE_DOCS_PROGRAMS")
-    if not built:
-        return markdown
-    return HELP_MARKER.sub(lambda marker: reference(f"{built}/{marker[1]}"), markdown)
-
-
-def reference(program: str) -> str:
-    return subprocess.check_output(["packaging/from_help.py", "markdown", program], text=True)
+    return markdown
