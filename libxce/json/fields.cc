@@ -68,7 +68,7 @@ constexpr Rule kRules[] = {
      "queue to submit to, or several separated by commas; default: the cluster's default queue", 0,
      "", 255},
     {"JobSpec.work_dir",
-     "working directory, as an absolute path; default: the user's home directory", 0, "", kPath},
+     "working directory, as an absolute path; default: HOME in env, or else /tmp", 0, "", kPath},
     {"JobSpec.stdin_path", "", 0, "", kPath},
     {"JobSpec.stdout_path",
      "file for standard output; may contain %j (job ID), %A (array ID), %a (array index), %x (job "

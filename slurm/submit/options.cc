@@ -41,7 +41,7 @@ constexpr Row kIdentityRows[] = {
 constexpr Row kHostRows[] = {
     {kAll,
      {"partition", 'p', kNeeded, kHonoured, "PARTITION",
-      "queue to submit to; if you list several, the job goes to the first that accepts it"}},
+      "queue to submit to; if you list several, the job starts in whichever has room"}},
     {kAll, {"qos", 'q', kNeeded, kHonoured, "QOS", "quality of service"}},
     {kAll, {"reservation", 0, kNeeded, kHonoured, "RESERVATION", "run in this reservation"}},
     {kAll,
