@@ -1,6 +1,7 @@
 """Turns help texts, OpenAPI, C headers and metrics into Markdown for the manual. No I/O."""
 
 import re
+import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
@@ -135,7 +136,8 @@ def objects(openapi: Json, bases: Mapping[str, str]) -> str:
             out.append(f"The fields of [{bases[name]}](#{bases[name].lower()}).\n")
             continue
         if shared := [row[0] for row in rows[name] if row in inherited and "." not in row[0]]:
-            out.append(f"As in [{bases[name]}](#{bases[name].lower()}): {', '.join(shared)}.\n")
+            sentence = f"As in [{bases[name]}](#{bases[name].lower()}): {', '.join(shared)}."
+            out.append(textwrap.fill(sentence, 100) + "\n")
         if own := [row for row in rows[name] if row not in inherited]:
             out.append(_table(("Field", "Type", "Meaning"), own))
     return "\n".join(out)
