@@ -28,7 +28,7 @@ jobs:
 
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the linters and the upgrade check read earlier releases
+          fetch-depth: 0 # the linters and the compatibility tests read earlier releases
 
       - uses: actions/cache@v4
         with:

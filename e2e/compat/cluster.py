@@ -2,12 +2,13 @@
 
 import contextlib
 import os
-import shutil
 import subprocess
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
+
+import history
 
 TIMEOUT_S = 60  # of one command, and of one daemon's start
 PROGRAMS = [
@@ -75,17 +76,16 @@ def _stop(daemon: subprocess.Popen[bytes]) -> None:
 
 
 @contextlib.contextmanager
-def running(built: Path, kept: list[Path], directory: Path) -> Iterator[Cluster]:
+def running(built: Path, directory: Path) -> Iterator[Cluster]:
     """Runs the programs under `built` (laid out like bazel-bin) in the empty `directory`.
 
-    The examples of all `kept` releases are copied to examples/ there; the oldest copy of a file
-    wins.
+    The examples of all releases are copied to examples/ there; the oldest copy of a file wins.
     """
     built = built.absolute()
     _link_programs(built, directory / "bin")
     (directory / ".curlrc").write_text(CURLRC)
-    for release in reversed(kept):
-        shutil.copytree(release / "examples", directory / "examples", dirs_exist_ok=True)
+    for release in reversed(history.COMMITS):
+        history.unpack(release, directory, "examples")
     env = {"PATH": f"{directory}/bin:/usr/bin:/bin", "HOME": str(directory), "LANG": "C.UTF-8"}
     cluster = Cluster(directory, env)
 

@@ -10,28 +10,37 @@ from pathlib import Path
 
 import cluster
 import facts
+import history
 import session
 from accepted_differences import Accepted
 
 ROOT = Path.cwd()  # the runfiles, laid out like bazel-bin and the source tree together
 LIBRARY = ROOT / "libxce/abi/libxce.so.0"
 HEADERS = ROOT / "libxce/include"
-RELEASES = session.kept_releases()
-STABLE_ABI = [release for release in RELEASES if (release / "exports.txt").exists()]
+RELEASES = list(history.COMMITS)
+STABLE_ABI = RELEASES[RELEASES.index("0.3") :]  # these also have a Python package
+# Patterns for the output of the first example in python/README.md.
+PYTHON_EXAMPLE_OUTPUT = {
+    "0.3": r"1024\n11\n\d+ 0\n",
+    "0.4": r"1024\n4999950000\n0\n",
+    "0.5": r"1024\n4999950000\n0\n14\n",
+}
 
 
 class OldPrograms(unittest.TestCase):
     cluster: cluster.Cluster
     steps: list[session.Step]
+    trees: dict[str, Path]
 
     @classmethod
     def setUpClass(cls) -> None:
         stack = contextlib.ExitStack()
         cls.addClassCleanup(stack.close)
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        cls.cluster = stack.enter_context(cluster.running(ROOT, RELEASES, directory))
+        cls.cluster = stack.enter_context(cluster.running(ROOT, directory))
+        cls.trees = {release: history.unpack(release, directory / release) for release in RELEASES}
         # First, because its job ids are those of a new cluster.
-        cls.steps = list(session.run(cls.cluster, RELEASES[-1].name))
+        cls.steps = list(session.run(cls.cluster, RELEASES[-1]))
 
     def succeed(self, line: str) -> str:
         done = self.cluster.shell(f"export LD_LIBRARY_PATH={LIBRARY.parent}; {line}")
@@ -44,9 +53,9 @@ class OldPrograms(unittest.TestCase):
         files = shlex.join([f"-I{headers}", str(source), str(LIBRARY)])
         self.succeed(f"{compiler} -Wall -Wextra -Wpedantic -Werror {files} -o program")
 
-    def run_c_examples(self, release: Path, headers: Path) -> None:
+    def run_c_examples(self, release: str, headers: Path) -> None:
         for name, key in [("submit.c", ""), ("submit_and_wait.cc", "key-$RANDOM-$$")]:
-            source = release / "examples" / name
+            source = self.trees[release] / "libxce/examples" / name
             masters = "$XCE_MASTERS" if "HOST:PORT" in source.read_text() else ""
             self.compile(source, headers)
             said = self.succeed(f"./program {masters} {key} sh -c 'echo ran'")
@@ -71,26 +80,29 @@ class OldPrograms(unittest.TestCase):
 
     def test_c_examples_work_when_recompiled(self) -> None:
         for release in RELEASES:
-            with self.subTest(release=release.name):
+            with self.subTest(release=release):
                 self.run_c_examples(release, HEADERS)
 
     def test_c_binaries_work_without_recompiling(self) -> None:
         self.assertTrue(STABLE_ABI)
         for release in STABLE_ABI:
-            with self.subTest(release=release.name):
-                self.run_c_examples(release, release / "include")
-                self.compile(session.HERE / "layout.c", release / "include")
+            with self.subTest(release=release):
+                headers = self.trees[release] / "libxce/include"
+                self.run_c_examples(release, headers)
+                self.compile(session.HERE / "layout.c", headers)
                 self.assertEqual(self.succeed("./program $XCE_MASTERS"), "ok\n")
 
-    def test_python_example_works_with_its_own_package_and_todays(self) -> None:
+    def test_python_example_works_with_its_own_package_and_every_later_one(self) -> None:
         (self.cluster.directory / "Makefile").write_text("test:\n")
-        examples = sorted(session.HERE.glob("*/examples/futures.py"))
-        self.assertTrue(examples)
-        for example in examples:
-            for package in [example.parents[1] / "python", ROOT / "python"]:
-                with self.subTest(example=example, package=package):
-                    said = self.succeed(f"PYTHONPATH={package} python3 -B {example}")
-                    self.assertRegex(said, r"^1024\n11\n\d+ 0\n$")
+        trees = [self.trees[release] for release in STABLE_ABI]
+        for number, release in enumerate(STABLE_ABI):
+            readme = (self.trees[release] / "python/README.md").read_text()
+            example = readme.split("```python\n")[1].split("```")[0]
+            (self.cluster.directory / "futures.py").write_text(example)
+            for tree in [*trees[number:], ROOT]:
+                with self.subTest(example=release, package=tree.name):
+                    said = self.succeed(f"PYTHONPATH={tree}/python python3 -B futures.py")
+                    self.assertRegex(said, f"^{PYTHON_EXAMPLE_OUTPUT[release]}$")
 
 
 if __name__ == "__main__":

@@ -2,11 +2,12 @@
 """Source code written for the C headers of any release compiles with today's, without warnings."""
 
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 
+import history
 import old_names
-import session
 
 HEADERS = Path("libxce/include")
 COMPILERS = [
@@ -29,22 +30,27 @@ def errors(compiler: str, source: str, headers: Path) -> str:
     return (done.stderr[:3000] or "failed") if done.returncode != 0 else ""
 
 
-def program_of(release: Path) -> str:
-    headers = {path.name: path.read_text() for path in sorted(release.glob("include/xce/*.h"))}
-    return old_names.program(headers, REORDERED.get(release.name, frozenset()))
-
-
 class OldSources(unittest.TestCase):
+    def headers_of(self, release: str) -> Path:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        return history.unpack(release, folder, str(HEADERS)) / HEADERS
+
+    def program_of(self, release: str) -> str:
+        paths = sorted(self.headers_of(release).glob("xce/*.h"))
+        headers = {path.name: path.read_text() for path in paths}
+        return old_names.program(headers, REORDERED.get(release, frozenset()))
+
     def test_every_name_keeps_its_type_or_value(self) -> None:
-        for release in session.kept_releases():
+        for release in history.COMMITS:
+            program = self.program_of(release)
             for compiler in COMPILERS:
-                with self.subTest(release=release.name, compiler=compiler):
-                    self.assertFalse(errors(compiler, program_of(release), HEADERS))
+                with self.subTest(release=release, compiler=compiler):
+                    self.assertFalse(errors(compiler, program, HEADERS))
 
     def test_the_check_notices_a_renamed_member(self) -> None:
-        program = program_of(session.HERE / "0.1")
-        self.assertEqual(errors(COMPILERS[0], program, session.HERE / "0.1/include"), "")
-        self.assertIn("job_id", errors(COMPILERS[0], program, session.HERE / "0.2/include"))
+        program = self.program_of("0.1")
+        self.assertEqual(errors(COMPILERS[0], program, self.headers_of("0.1")), "")
+        self.assertIn("job_id", errors(COMPILERS[0], program, self.headers_of("0.2")))
 
     def test_job_and_job_id_are_one_member_and_remain_free_as_variable_names(self) -> None:
         source = """

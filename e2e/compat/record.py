@@ -8,21 +8,21 @@ from pathlib import Path
 
 import cluster
 import facts
+import history
 import session
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("release", help="such as 0.3; its folder must exist")
+    parser.add_argument("release", choices=list(history.COMMITS))
     parser.add_argument("built", type=Path, help="the bazel-bin of that release")
     args = parser.parse_args()
     folder = session.HERE / args.release
-    if not folder.is_dir():
-        parser.error(f"{folder} does not exist; copy the release's headers and examples there")
+    folder.mkdir(exist_ok=True)
     rows = []
     with (
         tempfile.TemporaryDirectory() as directory,
-        cluster.running(args.built, session.kept_releases(), Path(directory)) as running,
+        cluster.running(args.built, Path(directory)) as running,
     ):
         for step in session.run(running, args.release):
             print(f"$ {step.line}\n{step.output[:300].rstrip()}")

@@ -28,11 +28,6 @@ def _numbers(release: str) -> list[int]:
     return [int(number) for number in release.split(".")]
 
 
-def kept_releases() -> list[Path]:
-    """The folders of the kept releases, oldest first."""
-    return sorted(HERE.glob("[0-9]*.[0-9]*"), key=lambda folder: _numbers(folder.name))
-
-
 def run(cluster: Cluster, release: str) -> Iterator[Step]:
     """Runs the command lines that `release` and the releases before it had, in order."""
     for line in (HERE / "commands.txt").read_text().splitlines():

@@ -3,16 +3,15 @@
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-COMMITS = {
-    "0.3": "30daa403b616f1c8db7931ea654da88d64bc5fbd",
-    "0.4": "71fe57e6d758b50c2f4670021d872df87ce11af6",
-    "0.5": "5574a87af7826ab818ecedf23bbc5e5dfc8ed51f",
-}
+sys.path.append(str(ROOT))
+from e2e.compat.history import COMMITS, Unavailable, unpack  # noqa: E402
+
 CONTROLLER = "controller/xce_controller"
 SCHEDULER = "scheduler/xce_scheduler"
 API_SERVER = "apiserver/xce_apiserver"
@@ -21,10 +20,6 @@ XCE = "cli/xce"
 CLIENTS = (XCE, "slurm/xce-slurm")
 _PROGRAMS = (CONTROLLER, SCHEDULER, API_SERVER, *WORKER, *CLIENTS)
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "xce"
-
-
-class Unavailable(Exception):
-    """The programs of a release cannot be found or built."""
 
 
 @dataclass(frozen=True)
@@ -71,16 +66,10 @@ def build_current() -> Release:
 
 
 def _export(version: str, tree: Path) -> None:
-    commit = COMMITS[version]
-    probe = ["git", "cat-file", "-e", f"{commit}^{{commit}}"]
-    if subprocess.run(probe, cwd=ROOT, stderr=subprocess.DEVNULL, check=False).returncode != 0:
-        raise Unavailable(
-            f"release {version} (commit {commit[:8]}) is not in this tree's git history; "
-            f"run 'git fetch --unshallow', or pass --old-bin {version}=DIR"
-        )
-    tree.mkdir()
-    _run(ROOT, "git", "archive", f"--output={tree}.tar", commit)
-    _run(tree, "tar", "-xf", f"{tree}.tar")
+    try:
+        unpack(version, tree)
+    except Unavailable as error:
+        raise Unavailable(f"{error}; or pass --old-bin {version}=DIR") from None
     # The API server embeds npm packages. Those of tools/setup.sh may be other versions.
     npm = tree / "third_party/npm"
     _run(npm, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")

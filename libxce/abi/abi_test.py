@@ -2,17 +2,18 @@
 """Binaries built against release 0.3 or later work with this build of libxce.so."""
 
 import shutil
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 import abi
 
+sys.path.append("e2e/compat")
+import history
+
 TODAY = abi.Interface(Path("libxce/include"), abi.exports_of(Path("libxce/abi/libxce.so.0")))
-RELEASES = {
-    exports.parent.name: abi.Interface(exports.parent / "include", exports.read_text())
-    for exports in Path("e2e/compat").glob("*/exports.txt")
-}
+RELEASES: dict[str, abi.Interface] = {}
 ADVICE = "The C structs are frozen: programs access new fields by name (xce/fields.h)."
 
 COMPATIBLE_EDIT = ("types.h", "} xce_why_t;", ", XCE_WHY_APPENDED} xce_why_t;")
@@ -36,6 +37,14 @@ BREAKING_EDITS = {
     "a parameter is added": ("client.h", "xcecli_nop(", "xcecli_nop(int more, ", "xcecli_nop"),
     "a callback changes": ("client.h", "(*xcecli_push_cb)(", "(*xcecli_push_cb)(int, ", "push"),
 }
+
+
+def setUpModule() -> None:
+    folder = Path(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
+    releases = list(history.COMMITS)
+    for name in releases[releases.index("0.3") :]:
+        headers = history.unpack(name, folder / name, "libxce/include") / "libxce/include"
+        RELEASES[name] = abi.Interface(headers, Path("e2e/compat", name, "exports.txt").read_text())
 
 
 def changes_after_edit(header: str, old: str, new: str) -> str:

@@ -1,12 +1,18 @@
 #!/usr/bin/python3 -B
 """A keyed run that began with the package of release 0.4 resumes with today's."""
 
+import sys
+import tempfile
 import unittest
+from pathlib import Path
 
 from cluster import ROOT
 from fixture import ClusterTest
 
-OLD = {"PYTHONPATH": str(ROOT / "e2e/compat/0.4/python")}
+sys.path.append(str(ROOT / "e2e/compat"))
+import history
+
+OLD = {}  # the environment that selects the package of 0.4
 SWEEP = """
     import os, sys, xce
     class Square:
@@ -31,6 +37,13 @@ SWEEP = """
         print(held.result().value, after.result())
     executor.detach()
 """
+
+
+def setUpModule():
+    folder = tempfile.TemporaryDirectory()
+    unittest.addModuleCleanup(folder.cleanup)
+    tree = history.unpack("0.4", Path(folder.name), "python", "VERSION")
+    OLD["PYTHONPATH"] = str(tree / "python")
 
 
 class UpgradeTest(ClusterTest):

@@ -20,6 +20,7 @@ case "$*" in
 esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
+ROOT_PARTS += ["releases"]
 
 
 class Nightly(unittest.TestCase):
@@ -63,6 +64,7 @@ class Nightly(unittest.TestCase):
         expected |= {"test-upgrade", "test-python"}
         if os.geteuid() == 0:
             expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
+            expected |= {"test-releases"}
         else:
             for part in ROOT_PARTS:
                 self.assertIn(f"skipped {part}: it needs root", self.output)
@@ -154,6 +156,12 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.soak("python", cases), 1)
         self.assertEqual(self.calls, ["test-python 3.9", "test-python 3.14"])
         self.assertEqual(self.again, ["./dev test-python 3.14 keys_test"])
+
+    @unittest.skipIf(os.geteuid() != 0, "the part needs root")
+    def test_a_failed_suite_of_an_earlier_release_is_repeated_alone(self):
+        cases = "*) echo 'FAILED 0.4 a/b:c_test (3 s): 2 ran'; echo 1 passed, 1 failed; exit 1 ;;"
+        self.assertEqual(self.soak("releases", cases), 1)
+        self.assertEqual(self.again, ["./dev test-releases 0.4 a/b:c_test"])
 
     def test_invalid_settings_are_refused(self):
         for arguments, variables, cause in [

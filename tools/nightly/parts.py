@@ -155,6 +155,11 @@ def _test_python(_settings: Settings, _minutes: float) -> Stages:
     ]
 
 
+def _releases(_settings: Settings, _minutes: float) -> Stages:
+    each = (r"FAILED (\d+\.\d+ \S+) \(.*", "./dev test-releases {}")
+    return [[Command("releases", "./dev test-releases", each_failure=each)]]
+
+
 def _command(name: str) -> Callable[[Settings, float], Stages]:
     return lambda _settings, _minutes: [[Command(name, f"./dev {name}")]]
 
@@ -164,6 +169,7 @@ PARTS = [
     Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
     Part("sim", 2, 20, _sim),
     Part("upgrade", 20, 8, _upgrade),
+    Part("releases", 50, 0, _releases, needs=("root",)),
     Part("asan-e2e", 45, 0, _sanitized("asan", "e2e", "//e2e/...")),
     Part("asan-unit", 35, 0, _sanitized("asan", "unit", "//... -//e2e/...")),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
