@@ -234,6 +234,11 @@ int main(int argc, char** argv) {
                  "Drain a host after this many outages in 24 hours. Only outages that interrupt "
                  "jobs are counted; 0: never")
       ->capture_default_str();
+  app.add_option("--initial-compatibility", flags.initial_compatibility,
+                 "Compatibility that the cluster gets when it is created, or upgraded to 0.6: 0.4 "
+                 "or 0.5. Change it later with 'xce cluster compatibility'. Default: 0.5 after an "
+                 "upgrade from 0.5, otherwise 0.4")
+      ->envname("XCE_INITIAL_COMPATIBILITY");
   app.add_option("--login-hosts", flags.login_hosts,
                  "Login hosts, such as login[1-2]. Any user except root can submit and control "
                  "jobs from these hosts. On any other host, users can do so only while they have a "

@@ -14,6 +14,7 @@
 #include "controller/fence_program.h"
 #include "libxce/base/host_port.h"
 #include "libxce/base/loopback.h"
+#include "libxce/model/compatibility.h"
 #include "xce/cluster.h"
 #include "xce/config.h"
 
@@ -257,6 +258,11 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
   if (flags.history_max_mb != 0 && (flags.history_max_mb < 64 || flags.history_max_mb > 1 << 30))
     return InvalidArgumentError(StrCat("--history-max-mb ", flags.history_max_mb,
                                        " must be 0 (no limit) or between 64 and ", 1 << 30));
+  if (const auto value = compatibility_named(flags.initial_compatibility))
+    out.service.initial_compatibility = *value;
+  else if (!flags.initial_compatibility.empty())
+    return InvalidArgumentError(
+        StrCat("--initial-compatibility ", flags.initial_compatibility, " must be 0.4 or 0.5"));
   if (flags.data_dir.empty()) return InvalidArgumentError("--data-dir is empty");
   out.consensus.data_dir = flags.data_dir;
   out.consensus.heartbeat_ms = flags.heartbeat_ms;

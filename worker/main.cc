@@ -210,6 +210,8 @@ JobSettings job_settings(const Options& options) {
   settings.processes_per_extra_cpu = options.processes_per_extra_cpu;
   settings.memory_per_cpu_mb = static_cast<uint64_t>(options.memory_per_cpu_mb);
   settings.no_new_privs = options.no_new_privs;
+  if (options.visible_devices == "numbers") settings.gpu_names = GpuNames::kNumbers;
+  if (options.visible_devices == "uuids") settings.gpu_names = GpuNames::kUuids;
   settings.container_runtime = options.container_runtime;
   settings.container_dir = absolute(options.container_dir);
   return settings;

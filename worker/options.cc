@@ -228,6 +228,11 @@ ParsedOptions parse_options(int argc, char** argv) {
       "--allow-root-jobs", o.allow_root_jobs,
       "accept jobs submitted as root; this gives root access on this host to anyone who may submit "
       "jobs as another user");
+  app.add_option("--visible-devices", o.visible_devices,
+                 "how CUDA_VISIBLE_DEVICES and ROCR_VISIBLE_DEVICES name whole GPUs: numbers, "
+                 "uuids, or auto, which gives UUIDs only to jobs with the compatibility 0.5")
+      ->check(CLI::IsMember({"auto", "numbers", "uuids"}))
+      ->capture_default_str();
   app.add_flag("--no-new-privs", o.no_new_privs,
                "prevent jobs from gaining privileges, so that sudo and su fail");
   app.add_option("--pam", o.pam,

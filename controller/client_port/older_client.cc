@@ -44,8 +44,11 @@ std::optional<Job> job_for_older(const Job& job, const Recipient& recipient, Ste
   // A job whose options the scheduler would ignore waits for a newer scheduler.
   const bool must_wait = recipient.role == Role::kScheduler && job.state == JobState::kPending &&
                          scheduler_release_for_job(job.spec).version > recipient.release;
-  if (!counts_twice && !cannot_decode && !needs_lists && !must_wait) return std::nullopt;
+  const bool lacks_hold = job.admin_suspend && !job.admin_hold;  // which covered suspensions
+  if (!counts_twice && !cannot_decode && !needs_lists && !must_wait && !lacks_hold)
+    return std::nullopt;
   Job seen = job;
+  if (lacks_hold) seen.admin_hold = true;
   if (must_wait) seen.state = JobState::kHeld;
   if (needs_lists)
     seen.spec.step = steps != nullptr ? steps->unpack(job.spec.step) : unpacked(job.spec.step);

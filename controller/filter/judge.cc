@@ -37,12 +37,30 @@ FilterVerdict judge_retries(const Request& request, JobId requeue_of, const RunF
   return verdict;
 }
 
+// The job as its user asked for it, but with the memory and the retries that the filter gave it.
+JobSpec with_memory_of(const JobSpec& judged, JobSpec asked) {
+  JobOptions options = asked.options;
+  options.memory_per_cpu_mb = judged.options->memory_per_cpu_mb;
+  options.all_memory = judged.options->all_memory;
+  options.tasks = judged.options->tasks;
+  options.tasks_per_host = judged.options->tasks_per_host;
+  asked.options = std::move(options);
+  asked.cpus = judged.cpus;
+  asked.nodes = judged.nodes;
+  asked.memory_mb = judged.memory_mb;
+  asked.recovery = judged.recovery;
+  return asked;
+}
+
 FilterVerdict judge_in_queue(const Request& request, JobId requeue_of, const RunFilter& run,
                              Op* op) {
+  const JobSpec asked = std::get<JobSpec>(*op);
   FilterVerdict verdict = run(submission_input(std::get<JobSpec>(*op), requeue_of, false), op);
   JobSpec& spec = std::get<JobSpec>(*op);
   if (is_final(verdict) || spec.recovery->retry_memory_percent == 0) return verdict;
-  const FilterVerdict on_retries = judge_retries(request, requeue_of, run, &spec);
+  JobSpec shown = request.hides_filter_changes ? with_memory_of(spec, asked) : spec;
+  const FilterVerdict on_retries = judge_retries(request, requeue_of, run, &shown);
+  spec.recovery = shown.recovery;
   return is_final(on_retries) ? on_retries : verdict;
 }
 

@@ -52,6 +52,8 @@ uint64_t record_size(std::string_view bytes) {
 struct ClusterNames {
   ClusterVersion version = own_version();
   uint64_t cluster_id = 0, founder_id = 0;
+  wire::Compatibility compatibility = wire::Compatibility::UNSET;
+  wire::Compatibility earlier_compatibility = wire::Compatibility::UNSET;
 };
 
 struct RecordKind {
@@ -74,6 +76,12 @@ RecordKind kind_of_record(std::string_view record) {
       kind.names.version = std::min(own_version(), totals.getVersion());
     kind.names.cluster_id = totals.getClusterId();
     kind.names.founder_id = totals.getFounderId();
+    const auto is_valid = [](wire::Compatibility value) {
+      return value == wire::Compatibility::RELEASE04 || value == wire::Compatibility::RELEASE05;
+    };
+    if (!is_valid(totals.getCompatibility()) || !is_valid(totals.getEarlierCompatibility())) return;
+    kind.names.compatibility = totals.getCompatibility();
+    kind.names.earlier_compatibility = totals.getEarlierCompatibility();
   });
   return kind;
 }
@@ -177,6 +185,8 @@ class CounterSurvey final : public state::StateBuilder {
       totals.setVersion(names.version);
       totals.setClusterId(names.cluster_id);
       totals.setFounderId(names.founder_id);
+      totals.setCompatibility(names.compatibility);
+      totals.setEarlierCompatibility(names.earlier_compatibility);
       totals.setApplied(counters_.applied);
       totals.setNowMs(counters_.now_ms);
       totals.setServedMs(counters_.now_ms);

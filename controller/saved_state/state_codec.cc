@@ -75,6 +75,8 @@ class Encoder final : public state::StateSink {
       to.setClusterId(from.lineage.cluster_id);
       to.setFounderId(from.lineage.founder_id);
       to.setRestoredMs(from.lineage.restored_ms);
+      to.setCompatibility(static_cast<wire::Compatibility>(from.meanings.current));
+      to.setEarlierCompatibility(static_cast<wire::Compatibility>(from.meanings.earlier));
       if (const std::vector<JobId>& skipped = from.lineage.skipped_ids; !skipped.empty())
         to.setSkippedIds(kj::arrayPtr(skipped.data(), skipped.size()));
       if (state::rule::kLedger.holds_at(from.version))
@@ -452,6 +454,8 @@ class Decoder {
     totals.scheduler.name = string_of(from.getSchedulerName());
     totals.lineage = {from.getClusterId(), from.getFounderId(), from.getRestoredMs(), {}};
     for (const JobId id : from.getSkippedIds()) totals.lineage.skipped_ids.push_back(id);
+    wire::read_value(from.getCompatibility(), &totals.meanings.current, "compatibility");
+    wire::read_value(from.getEarlierCompatibility(), &totals.meanings.earlier, "compatibility");
     totals.ledger = read_ledger_head(from.getLedger());
     to_.totals(totals);
   }

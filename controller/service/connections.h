@@ -90,7 +90,7 @@ class Connections {
   void add_usage(std::vector<LimitUse>* uses) const;
 
   HelloReply hello_body(const Request& request) const;
-  // If the set of controllers has changed, sends it to every connection.
+  // If the set of controllers or the compatibility has changed, sends it to every connection.
   void announce_members();
   // This node has become the primary. In a large cluster, schedules an announcement for each
   // connected worker. spread_ms: see reconnect_spread_ms().
@@ -116,6 +116,7 @@ class Connections {
   std::map<ConnId, OlderScheduler> older_schedulers_;
   std::optional<OlderScheduler> closed_scheduler_;  // it was active when its connection closed
   std::vector<HostPort> announced_members_;
+  state::Meanings announced_meanings_ = state::Meanings().at(kFirstVersion);
   std::deque<std::pair<uint64_t, ConnId>> announcements_;  // by the time at which they are due
 };
 

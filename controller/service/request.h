@@ -132,6 +132,7 @@ struct Request {
   uint64_t origin_cluster_id = 0;
   // For the submit filter: the jobs that the request would run again or change, as they are now.
   std::vector<Job> filter_jobs = {};
+  bool hides_filter_changes = false;  // from the filter's run for the job's largest retry
   uint64_t largest_memory_mb = 0;  // of any host
   ClusterVersion release = 0;      // of a hello's sender; 0: it names none
   std::string failed_check = {};   // of a hello's sender; see libxce/base/check.h

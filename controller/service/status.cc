@@ -49,6 +49,7 @@ ClusterStatus StatusReporter::cluster_status() const {
   status.last_election_took_ms = node_->elections().last_took_ms;
   status.ready = node_->serving();
   status.version = version_text(state_->version());
+  status.compatibility = state_->meanings().current;
   status.disk = node_->disk();
   if (!node_->serving() || !scheduler_->gone()) status.scheduler = state_->scheduler().name;
   status.alarms = alarms_->list();

@@ -221,7 +221,8 @@ bool WriteHandler::pass_filter(Request& request) {
     replies_->fail(request, code::kAdminCommentNeedsAdmin());
     return false;
   }
-  if (!options_->submit_filter || !needs_filter(op)) return true;
+  if (!options_->submit_filter || !needs_filter(op) || is_unfiltered_requeue(*state_, op))
+    return true;
   if (spec != nullptr) set_owner(who, spec);
   if (!prepare_for_filter(*state_, &request)) {
     replies_->fail(request, code::kTooManyFilteredJobs(kMaxFilteredJobs));
@@ -307,6 +308,7 @@ void WriteHandler::add_own(Op op) {
 }
 
 void WriteHandler::propose(uint64_t now_ms) {
+  writes_.set_initial_compatibility(options_->initial_compatibility);
   if (!writes_.idle()) writes_.set_cluster_id(cluster_id_to_propose(*state_, *replica_));
   writes_.set_clock(time_->steady().offset_ms(), time_->steady().serving_since_ms());
   writes_.propose(now_ms, time_->time_ms(), common_version_);

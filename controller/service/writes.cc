@@ -62,6 +62,7 @@ void Writes::propose_entry() {
   entry.serving_since_ms = serving_since_ms_;
   entry.version = version_;
   entry.cluster_id = cluster_id_;
+  entry.initial_compatibility = initial_compatibility_;
   auto proposal = std::make_shared<Proposal>();
   while (!added_.empty()) {
     const Added& next = added_.next();

@@ -14,16 +14,18 @@ namespace xce::state {
 
 class AttemptCluster : public Cluster {
  public:
-  explicit AttemptCluster(int hosts = 4, ClusterVersion version = kVersion05) {
-    upgrade_to(version);
+  explicit AttemptCluster(int hosts = 4, ClusterVersion version = kVersion05,
+                          Compatibility initial = Compatibility::k05) {
+    upgrade_to(version, initial);
     join_scheduler("s", 1);
     for (int i = 1; i <= hosts; ++i) boot("n" + std::to_string(i));
   }
 
-  void upgrade_to(ClusterVersion version) {
+  void upgrade_to(ClusterVersion version, Compatibility initial = Compatibility::k05) {
     Entry entry;
     entry.time_ms = time_ms;
     entry.version = version;
+    entry.initial_compatibility = initial;
     applied = state.apply(++index, entry);
   }
   // Changes the fields of the default queue that the mask names, such as bit_of(QueueChange::hosts).

@@ -33,6 +33,13 @@ class Chaos {
       command.origin_job = some_job(state);
       command.origin_attempt = static_cast<uint32_t>(upto(3));
     }
+    if (state.version() >= kVersion06 && one_in(40)) {
+      ConfigChange change;
+      change.put.compatibility = one_in(3) ? Compatibility::k05 : Compatibility::k04;
+      command.who = root();
+      command.op = change;
+      return command;
+    }
     switch (upto(12)) {
       case 0:
       case 1:

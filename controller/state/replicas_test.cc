@@ -70,13 +70,14 @@ TEST_P(Replicas, AgreeAndKeepTheInvariants) {
   int64_t time_ms = 1000;
   Known known;
   std::vector<std::pair<Command, Result>> answered;
-  for (int round = 0; round < 8000; ++round) {
+  for (int round = 0; round < 10000; ++round) {
     Entry entry;
     time_ms += static_cast<int64_t>(chaos.upto(2000)) - 200;
     entry.time_ms = time_ms;
     if (round == 1000) entry.version = kSlurmVersion;
     if (round == 3000) entry.version = kVersion04;
     if (round == 5000) entry.version = kVersion05;
+    if (round == 8000) entry.version = kVersion06;
     if (round > 5000 && round % 500 == 0) reload(second);
     for (uint64_t n = chaos.upto(4); n > 0; --n) entry.commands.push_back(chaos.command(first));
     for (Command& command : entry.commands) {

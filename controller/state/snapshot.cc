@@ -22,6 +22,7 @@ void State::save(StateSink& sink) const {
   totals.session_floor = tables.sessions.floor();
   totals.scheduler = tables.scheduler;
   totals.lineage = tables.lineage;
+  totals.meanings = tables.meanings;
   totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
   totals.ledger = tables.ledger.head();
   sink.totals(totals);
@@ -84,6 +85,8 @@ void StateBuilder::totals(const SavedTotals& totals) {
   tables.served_ms = totals.served_ms;
   tables.scheduler = totals.scheduler;
   tables.lineage = totals.lineage;
+  // Totals that were salvaged may lack the setting.
+  if (tables.follows(rule::kCompatibility)) tables.meanings = totals.meanings.at(totals.version);
   tables.ledger.restore(totals.ledger);
   tables.jobs.restore_counts(totals.next_job, totals.finished);
   tables.jobs.to_notify().insert(totals.to_notify.begin(), totals.to_notify.end());

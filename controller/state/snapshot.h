@@ -29,6 +29,7 @@ struct SavedTotals {
   Index session_floor = 0;
   State::Scheduler scheduler;
   Lineage lineage;
+  Meanings meanings;
   std::vector<JobId> to_notify;
   LedgerHead ledger;
 };

@@ -285,6 +285,8 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
   if (begins(rule::kAdminTimeLimit)) keep_time_limits_of_04(context);
   if (begins(rule::kLedger)) begin_ledger(context);
+  if (begins(rule::kCompatibility))
+    tables.meanings = first_meanings(tables.version, entry.initial_compatibility);
   tables.ledger.compact(ledger_time(tables.now_ms));
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
@@ -380,6 +382,7 @@ State::Stats State::stats() const {
 
 const State::Scheduler& State::scheduler() const { return impl_->tables.scheduler; }
 const Lineage& State::lineage() const { return impl_->tables.lineage; }
+Meanings State::meanings() const { return impl_->tables.meanings.at(version()); }
 int64_t State::now_ms() const { return impl_->tables.now_ms; }
 Index State::applied() const { return impl_->tables.applied; }
 ClusterVersion State::version() const { return impl_->tables.version; }

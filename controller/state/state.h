@@ -38,6 +38,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/state/compat/meanings.h"
 #include "controller/state/ledger/read.h"
 #include "controller/state/queries/listing.h"
 #include "controller/state/queries/workload.h"
@@ -142,6 +143,7 @@ class State {
   using Scheduler = ActiveScheduler;
   const Scheduler& scheduler() const;
   const Lineage& lineage() const;
+  Meanings meanings() const;  // neither value is unset
 
   // The cluster's time, since the epoch: that of the newest entry. Where that would go back by no
   // more than kMaxStandstillMs, it stands still: clocks differ a little. By more, it was wrong.

@@ -1,4 +1,5 @@
 #include "libxce/client/c_values.h"
+#include "libxce/model/compatibility.h"
 
 #include <cstring>
 
@@ -114,6 +115,7 @@ xce_job_t job_to_c(const Job& from, Arena* arena, LastStep* last_step) {
   auto to = zeroed<xce_job_t>();
   to_c(from, &to, arena);
   to_c(from.spec, &to.spec, arena);
+  to.admin_hold = shown_admin_hold(from);
   if (from.spec.step != nullptr && is_packed(*from.spec.step)) {
     LastStep own;
     LastStep& last = last_step != nullptr ? *last_step : own;

@@ -77,6 +77,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       const auto page = wire::read<ConfigPage>(body.getConfig());
       changed = changed || (whole.digest != 0 && whole.digest != page.digest);
       whole.digest = page.digest;
+      whole.configuration.compatibility = page.configuration.compatibility;
       each_record(page.configuration,
                   [&](const auto& record) { add_record(record, &whole.configuration); });
       return true;

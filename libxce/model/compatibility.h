@@ -25,11 +25,16 @@ constexpr Compatibility compatibility_at(uint16_t version) {
 }
 
 // Records from before 0.6 have no value. libxce fills it in for the records that it receives; the
-// state machine must use controller/state/compat/meanings.h instead of the next two functions.
+// state machine must use the members of its Tables instead of the next two functions.
 inline bool follows_04(const Job& job) { return job.compatibility == Compatibility::k04; }
 
 // Whether the job gets the behavior that 0.5 adopted from Slurm.
 inline bool follows_slurm(const Job& job) { return !follows_04(job) || job.slurm_rules; }
+
+// Job::why as Slurm has it: only the first job of a queue waits for resources.
+inline Why slurm_why(const Job& job) {
+  return job.why == Why::kResources && job.behind_others ? Why::kPriority : job.why;
+}
 
 // Job::admin_hold as programs see it. In 0.4, it covered suspensions.
 inline bool shown_admin_hold(const Job& job) {

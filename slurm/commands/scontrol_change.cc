@@ -23,6 +23,7 @@
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/service.h"
 #include "libxce/codes/site.h"
+#include "libxce/model/compatibility.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
 #include "slurm/command.h"
@@ -587,8 +588,8 @@ int delete_reservation(const std::string& name, const Settings&) {
     filter.steps = Steps::kNone;
     bool used = false;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
-      used =
-          !name.empty() && job.spec.options->reservation == name && job.desired != Desired::kKill;
+      used = !name.empty() && job.spec.options->reservation == name &&
+             job.desired != Desired::kKill && follows_slurm(job);
       return !used;
     }));
     if (used) return complain("Requested reservation is in use");

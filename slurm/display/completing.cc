@@ -5,6 +5,7 @@
 #include <set>
 
 #include "libxce/codes/scheduler.h"
+#include "libxce/model/compatibility.h"
 #include "slurm/display/words.h"
 
 namespace xce::slurm {
@@ -69,6 +70,7 @@ void explain_by_hosts(const std::vector<HostRow>& rows, Job* task) {
       ++(is_drained ? drained : is_up ? up : unreachable);
     }
   }
+  task->behind_others = false;
   task->why = up >= task->spec.nodes ? Why::kResources : Why::kNoHost;
   if (task->why == Why::kNoHost)
     task->reason = code::kNoHostAcceptingJobs(drained, unreachable, "");
@@ -83,7 +85,8 @@ void plan_hosts_after_epilogs(const std::vector<HostRow>& rows, std::vector<Job>
   for (Job* const task : tasks_behind_epilogs(&jobs)) explain_by_hosts(rows, task);
   std::set<std::string> queues;
   for (const Job& job : jobs) {
-    if (job.state == JobState::kPending && job.why == Why::kResources && job.spec.nodes > 1) {
+    if (job.state == JobState::kPending && slurm_why(job) == Why::kResources &&
+        job.spec.nodes > 1) {
       queues.insert(job.spec.queue);
     }
   }

@@ -7,6 +7,7 @@
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/codes/worker.h"
+#include "libxce/model/compatibility.h"
 
 namespace xce::slurm {
 namespace {
@@ -42,7 +43,7 @@ StateWords words_of(const Job& job) {
 Why why_of(const Job& job) {
   if (is_completing(job)) return job.attempts->outcome_why;
   if (is_ended(job.state) && has_failed_prolog(job)) return Why::kNone;
-  if (job.why != Why::kNone) return job.why;
+  if (job.why != Why::kNone) return slurm_why(job);
   switch (job.state) {
     case JobState::kHeld: return job.admin_hold ? Why::kHeldByAdmin : Why::kHeld;
     case JobState::kFailed: return job.exit_signal != 0 ? Why::kSignal : Why::kExitCode;

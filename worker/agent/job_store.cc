@@ -167,7 +167,8 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
     tell_resources(alloc.gres, &spec.env);
   }
   spec.gpus = gpu_numbers_of(job, host_);
-  assign_gpus(settings_.gpus ? settings_.gpus->gpus() : std::vector<Gpu>(), &spec);
+  assign_gpus(settings_.gpus ? settings_.gpus->gpus() : std::vector<Gpu>(), &spec,
+              settings_.gpu_names);
   spec.container_runtime = settings_.container_runtime;
   spec.container_dir = settings_.container_dir;
   if (held.memory_mb != 0) to.memory_mb = held.memory_mb;

@@ -16,6 +16,7 @@
 #include "worker/agent/users.h"
 #include "worker/lifecycle/job_host.h"
 #include "worker/lifecycle/lifecycle.h"
+#include "worker/shepherd/gpus.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce::worker {
@@ -30,6 +31,7 @@ struct JobSettings {
   bool no_new_privs = false;                  // set-user-id programs give them nothing
   std::string pam_service;                    // of a session around each job; "": none
   std::vector<std::string> launcher_cgroups;  // for the launcher and shepherds; none: the worker's
+  GpuNames gpu_names = GpuNames::kAuto;
   bool isolates_gpus = false;                 // the kernel can close devices to a job
   std::string private_tmp;                    // parent of the jobs' private directories; "": none
   std::shared_ptr<GpuInventory> gpus;         // null: none

@@ -32,12 +32,13 @@ struct ShepherdSpec {
   int64_t lease_segment = 0;         // with the next: a SharedLease::Name
   uint64_t lease_cookie = 0;
   std::vector<uint32_t> gpus;  // that it was given, by their numbers on this host
-  // Set by assign_gpus(): the device files of these GPUs and of all, and their UUIDs if they are
-  // selected that way.
+  // Set by assign_gpus(): the device files of these GPUs and of all, and their UUIDs if all have
+  // one.
   std::vector<std::string> gpu_devices, host_gpu_devices, gpu_uuids;
   // Their positions among the cards that exist now, if these differ from their numbers.
   std::vector<uint32_t> gpu_positions;
   bool amd_gpus = false;
+  bool gpus_by_number = false;  // the vendor's variable lists numbers, even if UUIDs are known
   std::string container_runtime, container_dir;  // the worker's settings
   bool no_new_privs = false;
   uint32_t imex_major = 0, imex_channels = 0;  // of the ImexDriver; 0: its channels stay open
@@ -82,6 +83,7 @@ struct ShepherdSpec {
   F(gpu_uuids)                      \
   F(gpu_positions)                  \
   F(amd_gpus)                       \
+  F(gpus_by_number)                 \
   F(container_runtime)              \
   F(container_dir)                  \
   F(no_new_privs)                   \

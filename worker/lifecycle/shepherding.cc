@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "libxce/codes/worker.h"
+#include "libxce/model/compatibility.h"
 
 namespace xce::worker {
 namespace {
@@ -355,7 +356,7 @@ void Shepherding::signal_part(uint32_t signal, SignalTo to) {
 }
 
 bool Shepherding::gets_slurm_signals() const {
-  return spec_.job.spec.options->slurm && !is_ssh_step(spec_.job);
+  return spec_.job.spec.options->slurm && follows_slurm(spec_.job) && !is_ssh_step(spec_.job);
 }
 
 void Shepherding::set_suspended(bool suspended) {

@@ -16,6 +16,7 @@
 #include <sstream>
 #include <tuple>
 
+#include "libxce/model/compatibility.h"
 #include "worker/shepherd/imex.h"
 #include "worker/shepherd/process_tree.h"
 
@@ -263,7 +264,12 @@ bool has_left_driver(const Gpu& gpu, const std::string& root) {
   return !gpu.amd && !gpu.bus.empty() && access((root + kNvidiaCards + gpu.bus).c_str(), F_OK) != 0;
 }
 
-void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec) {
+void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec, GpuNames names) {
+  // CUDA gives no numbers to MIG instances, and counts the other cards of their host differently.
+  const auto is_mig = [](const Gpu& gpu) { return gpu.present() && gpu.is_mig_instance(); };
+  spec->gpus_by_number =
+      (names == GpuNames::kAuto ? follows_04(spec->job) : names == GpuNames::kNumbers) &&
+      std::none_of(host.begin(), host.end(), is_mig);
   spec->amd_gpus = !host.empty() && host.back().amd;
   std::vector<std::string>& all = spec->host_gpu_devices;
   for (const Gpu& gpu : host) all.insert(all.end(), gpu.devices.begin(), gpu.devices.end());
@@ -295,12 +301,16 @@ void tell_gpus(const ShepherdSpec& spec, bool ruled, std::vector<std::string>* e
   // Both vendors' libraries number only the GPUs that they can open.
   std::vector<std::string> numbers;
   const auto& positions = spec.gpu_positions.empty() ? spec.gpus : spec.gpu_positions;
-  for (size_t i = 0; i < positions.size(); ++i)
-    numbers.push_back(std::to_string(ruled ? i : positions[i]));
+  for (const uint32_t position : positions) {
+    const auto is_before = [position](uint32_t other) { return other < position; };
+    const auto among_own = std::count_if(positions.begin(), positions.end(), is_before);
+    numbers.push_back(std::to_string(ruled ? among_own : position));
+  }
   if (!spec.gpu_uuids.empty()) env->push_back("XCE_GPU_UUIDS=" + joined(spec.gpu_uuids));
   if (const std::vector<std::string> addresses = pci_addresses_of(spec); !addresses.empty())
     env->push_back("XCE_GPU_PCI_ADDRESSES=" + joined(addresses));
-  const std::string list = joined(spec.gpu_uuids.empty() ? numbers : spec.gpu_uuids);
+  const std::string list =
+      joined(spec.gpus_by_number || spec.gpu_uuids.empty() ? numbers : spec.gpu_uuids);
   if (spec.amd_gpus) {
     // HIP_VISIBLE_DEVICES would select again among these, so it stays unset.
     env->push_back("ROCR_VISIBLE_DEVICES=" + list);

@@ -47,16 +47,21 @@ bool has_left_driver(const Gpu& gpu, const std::string& root);
 // The type by which users ask for a model: "NVIDIA H100 80GB HBM3" is an "h100".
 std::string gpu_type(const std::string& model);
 
+// How CUDA_VISIBLE_DEVICES and ROCR_VISIBLE_DEVICES name whole GPUs. With kAuto, the job's
+// compatibility decides.
+enum class GpuNames : uint8_t { kAuto, kNumbers, kUuids };
+
 // Fills in the spec's GPU fields from `spec->gpus` and the host's list. An index beyond the list,
 // which only a configured GPU can have, is taken to be /dev/nvidiaINDEX.
-void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec);
+void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec,
+                 GpuNames names = GpuNames::kAuto);
 
 // Rules for devices.deny, such as "c 195:1 rwm", for the GPUs that the job does not have. NVIDIA's
 // files in `dev` are created on first use, so they need not exist.
 std::vector<std::string> rules_against_gpus(const ShepherdSpec& spec,
                                             const std::string& dev = "/dev");
 
-// Adds the variables of the host's GPU vendor, with UUIDs if all GPUs have one. A job without GPUs gets an empty list, because the
+// Adds the variables of the host's GPU vendor. A job without GPUs gets an empty list, because the
 // libraries show every GPU if the variable is unset. `ruled`: the rules above are in force.
 void tell_gpus(const ShepherdSpec& spec, bool ruled, std::vector<std::string>* env);
 

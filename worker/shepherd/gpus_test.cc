@@ -129,6 +129,29 @@ TEST(GpuVariables, AreOnlyThoseOfTheVendor) {
   EXPECT_EQ(variables(true, true), Env{"ROCR_VISIBLE_DEVICES=0,1"});
 }
 
+TEST(GpuVariables, NameWholeCardsAsTheJobOrTheSiteChooses) {
+  std::vector<Gpu> host;
+  for (const std::string bus : {"c", "a", "b"})  // the library counts by address
+    host.push_back({"", {"card" + bus}, false, bus, "GPU-" + bus});
+  const auto visible = [&host](Compatibility rules, GpuNames names, bool ruled) {
+    ShepherdSpec spec;
+    spec.job.compatibility = rules;
+    spec.gpus = {0, 2};
+    assign_gpus(host, &spec, names);
+    std::vector<std::string> env;
+    tell_gpus(spec, ruled, &env);
+    return env.at(0) + " " + env.at(1);
+  };
+  const std::string start = "XCE_GPU_UUIDS=GPU-c,GPU-b CUDA_VISIBLE_DEVICES=";
+  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kAuto, false), start + "2,1");
+  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kAuto, true), start + "1,0");
+  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kUuids, true), start + "GPU-c,GPU-b");
+  EXPECT_EQ(visible(Compatibility::k05, GpuNames::kAuto, true), start + "GPU-c,GPU-b");
+  EXPECT_EQ(visible(Compatibility::k05, GpuNames::kNumbers, false), start + "2,1");
+  host[1].devices.emplace_back("nvidia-caps/nvidia-cap3");  // a MIG instance
+  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kNumbers, false), start + "GPU-c,GPU-b");
+}
+
 TEST(GpuType, IsTheWordByWhichPeopleKnowTheModel) {
   EXPECT_EQ(gpu_type("Tesla V100-SXM2-16GB"), "v100");
   EXPECT_EQ(gpu_type("NVIDIA L40S"), "l40s");

@@ -8,6 +8,7 @@
 #include "cli/commands/config/keys.h"
 #include "frontend/text/words.h"
 #include "libxce/configuration/records.h"
+#include "libxce/model/compatibility.h"
 
 namespace xce::cli {
 namespace {
@@ -52,6 +53,8 @@ class ConfigReader {
         read_limits(*node);
       else if (name == "topology")
         read_record(Topology(), *node);
+      else if (name == "compatibility")
+        read_compatibility(*node);
       else if (name == "undefined")
         read_undefined(*node);
       else
@@ -163,6 +166,12 @@ class ConfigReader {
     }
   }
 
+  void read_compatibility(const toml::node& node) {
+    const auto value = compatibility_named(node.value_exact<std::string>().value_or(""));
+    if (!value) throw TomlError(node, R"(compatibility: expected "0.4" or "0.5", in quotes)");
+    file_->configuration.compatibility = *value;
+  }
+
   void read_undefined(const toml::node& node) {
     for (const auto& [name, value] : entries_of(as_table(node, kUndefinedHeader)))
       read_key(keys_of(&file_->undefined), kUndefinedHeader, name, *value);
@@ -212,6 +221,7 @@ absl::StatusOr<ConfigFile> read_config_file(const std::string& path, std::string
 absl::StatusOr<std::string> write_config_file(const Configuration& configuration) {
   std::string text;
   absl::Status status;
+  if (configuration.compatibility == Compatibility::k05) text = "compatibility = \"0.5\"\n";
   each_record(configuration, [&](const auto& record) {
     std::string table = header_of(record) + "\n";
     for (const auto& [key, value] : written_keys(record))

@@ -68,6 +68,7 @@ class ConfigPlanner {
     if (!prune_) keep_other_records();
     RETURN_IF_ERROR(choose_default_queue());
     RETURN_IF_ERROR(choose_default_accounts());
+    compare_compatibility();
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
     compare(topology_records(current_), topology_records(wanted_));
     RETURN_IF_ERROR(check_references());
@@ -219,6 +220,19 @@ class ConfigPlanner {
     return absl::OkStatus();
   }
 
+  // A file without this key leaves it unchanged, even with --prune.
+  void compare_compatibility() {
+    const Compatibility wanted = wanted_.compatibility;
+    if (wanted == Compatibility::kUnset || wanted == current_.compatibility) return;
+    const auto keys_with = [](Compatibility value) {
+      if (value == Compatibility::kUnset) return WrittenKeys();
+      return WrittenKeys{{"compatibility", absl::StrCat("\"", name_of(value), "\"")}};
+    };
+    plan_.change.put.compatibility = wanted;
+    plan_.differences.push_back({ConfigDifference::kChange, "compatibility", "",
+                                 keys_with(current_.compatibility), keys_with(wanted)});
+  }
+
   template <typename Record>
   void compare(const std::vector<Record>& current, const std::vector<Record>& wanted) {
     auto unmatched = by_key(current);
@@ -314,7 +328,8 @@ std::string differences_text(const std::vector<ConfigDifference>& differences) {
   constexpr const char* kSigns[] = {"+", " ", "-"};  // by ConfigDifference::Kind
   std::string text;
   for (const ConfigDifference& difference : differences) {
-    absl::StrAppend(&text, kSigns[difference.kind], printable(difference.header), "\n");
+    if (!difference.header.empty())
+      absl::StrAppend(&text, kSigns[difference.kind], printable(difference.header), "\n");
     for (const auto& [key, value] : difference.before)
       absl::StrAppend(&text, "-", key, " = ", printable(value), "\n");
     for (const auto& [key, value] : difference.after)

@@ -279,9 +279,11 @@ AdminRequest apply_configuration(Caller& caller) {
   if (caller.scene.setup.has(Feature::kRacks))
     change.put.topology = make_topology(caller.scene.setup, caller.random.next());
   change.check_only = caller.random.one_in(5);
+  change.put.compatibility = static_cast<Compatibility>(caller.random.below(3));
   return {change,
           absl::StrCat(change.check_only ? "check" : "apply", " a configuration with queue ",
-                       now.name, " at max-running=", change.put.queues[0].max_running)};
+                       now.name, " at max-running=", change.put.queues[0].max_running,
+                       " and compatibility=", name_of(change.put.compatibility))};
 }
 
 std::string maintain(Caller& caller) {

@@ -8,6 +8,7 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
+#include "libxce/model/compatibility.h"
 #include "libxce/model/job_queues.h"
 
 namespace xce::sim {
@@ -62,10 +63,15 @@ bool too_long(const JobSpec& spec, uint32_t most_s) {
   return most_s != 0 && (spec.time_limit_s == 0 || spec.time_limit_s > most_s);
 }
 
+bool has_time_limit_of_04(const Job& job) {
+  return !follows_slurm(job) && job.spec.options->queues.empty();
+}
+
 // The rule that should have refused the job in this queue, or "".
-std::string obstacle_to(const Scene& scene, const JobSpec& spec, const Queue& queue,
-                        Decided decided) {
-  if (decided.queue && !queue.open) return "its queue is closed";
+std::string obstacle_to(const Scene& scene, const Job& job, const Queue& queue, Decided decided) {
+  const JobSpec& spec = job.spec;
+  if (decided.queue && !queue.open && !(decided.requeued && follows_04(job)))
+    return "its queue is closed";
   if (decided.queue && queue.allowed_users.size() + queue.allowed_groups.size() != 0 &&
       !contains(queue.allowed_users, spec.user) && !contains(queue.allowed_groups, spec.user))
     return "its user may not use the queue";
@@ -107,7 +113,7 @@ std::string exceeded_limit(const Scene& scene, const Job& job) {
   const Queue& queue = scene.state.queues().at(job.spec.queue);
   if (!queue.active) return "its queue is stopped";
   if (job.spec.time_limit_s != 0 && too_long(job.spec, queue.max_time_s) &&
-      !job.attempts->admin_time_limit)
+      !job.attempts->admin_time_limit && !has_time_limit_of_04(job))
     return "it exceeds its queue's time limit";
   std::vector<Scope> scopes = account_scopes(scene, job.spec);
   for (Scope& scope : queue_scopes(queue, job.spec.user)) scopes.push_back(std::move(scope));
@@ -193,7 +199,7 @@ void check_precedence(Scene& scene, const JobFacts& job) {
 void check_admitted(Scene& scene, const Job& job, Decided decided) {
   for (const auto& [name, queue] : scene.state.queues()) {
     if (!is_in_queue(job, name)) continue;
-    if (const std::string why = obstacle_to(scene, job.spec, queue, decided); !why.empty())
+    if (const std::string why = obstacle_to(scene, job, queue, decided); !why.empty())
       scene.findings.broken(Rule::kAdmission, "a request for job ", job.id, " was accepted in ",
                             name, ", but ", why);
   }

@@ -15,6 +15,7 @@ struct Decided {
   bool queue = false;       // that it is in its queue
   bool time_limit = false;  // its time limit
   bool account = false;     // that it counts against its account
+  bool requeued = false;    // the request was a requeue
 };
 void check_admitted(Scene& scene, const Job& job, Decided decided);
 // A user's submission or requeue of the job was accepted. Checks the request limit `jobs`.

@@ -6,6 +6,7 @@
 #include "controller/fault_sim/system/pools.h"
 #include "controller/fault_sim/system/racks.h"
 #include "controller/fault_sim/system/requests.h"
+#include "libxce/model/compatibility.h"
 
 namespace xce::sim {
 namespace {
@@ -39,7 +40,13 @@ std::optional<JobAction> help_for(const Scene& scene, const JobFacts& job,
   if (is_ended(record.state)) return std::nullopt;
   const bool awaits_own_steps =
       record.awaits_earlier_run && record.attempts->predecessor == record.id;
+  // With the compatibility 0.4, it waits until a reservation of that name exists again.
+  const std::string& reservation = record.spec.options->reservation;
+  const bool lacks_reservation = is_waiting(record.state) && !follows_slurm(record) &&
+                                 !reservation.empty() &&
+                                 scene.state.reservations().count(reservation) == 0;
   if (!record.spec.options->calendar.empty() || (some_dead && awaits_own_steps) ||
+      lacks_reservation ||
       (is_waiting(record.state) &&
        !fits_in_racks(scene.setup, record.spec, unusable_for(scene, record.spec, dead))))
     return JobAction::kKill;

@@ -10,6 +10,7 @@
 #include "controller/fault_sim/system/outcome_checks.h"
 #include "controller/service/request.h"
 #include "libxce/codes/gpu_usage.h"
+#include "libxce/model/compatibility.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
 #include "libxce/model/reservation.h"
@@ -44,7 +45,7 @@ void check_reservation_ends(Scene& scene, const Entry& entry, const state::Appli
       attempt->reservation_ended = true;
     const Job* const record = scene.state.job(id);
     if (expired && record != nullptr && has_hosts(record->state) &&
-        record->desired != Desired::kKill)
+        record->desired != Desired::kKill && follows_slurm(*record))
       scene.findings.broken(Rule::kTimeLimit, attempt->name(), " outlives its reservation");
   }
 }
@@ -76,6 +77,8 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     check_origin(entry.commands[i], applied.results[i]);
     if (applied.results[i].status == 0) accepted(entry.commands[i], applied.results[i]);
   }
+  if (std::exchange(scene_.compatibility, scene_.state.meanings().current) != Compatibility::k05)
+    scene_.compatibility_since = scene_.world.now();
   check_reservation_ends(scene_, entry, applied);
   for (const Event& event : applied.events) {
     const auto* const record = std::get_if<Job>(&event);
@@ -180,7 +183,7 @@ void LogObserver::accepted_control(const Identity& who, const JobControl& contro
     changes_.by_admin.insert(id);
     job.touched_by_admin = job.touched_by_admin || control.modify_mask != 0;
   } else if (is_requeue(control.action) && is_ended(job.record.state)) {
-    changes_.admitted[id] = {true, true, true};
+    changes_.admitted[id] = {true, true, true, true};
   } else if (control.action == JobAction::kModify && is_waiting(job.record.state)) {
     Decided& decided = changes_.admitted[id];
     const JobSpec &from = job.record.spec, &to = control.modify;

@@ -55,6 +55,7 @@ Setup make_setup(Random& random) {
   setup.fair_share = random.one_in(4);
   setup.features = static_cast<uint32_t>(random.next());
   setup.features |= static_cast<uint32_t>(random.next());  // three quarters of them
+  setup.starts_as_05 = setup.features % 3 == 0;
   for (size_t kind = 0; !needs_pools(static_cast<EventKind>(kind)); ++kind)
     if (kind == 0 || random.below(5) < 2) setup.kinds.push_back(static_cast<EventKind>(kind));
   add_focus(random, &setup);
@@ -148,7 +149,7 @@ std::string Setup::describe() const {
       "ms", spare_connections ? " spare-connections" : "", fencing ? " fencing" : "",
       filter ? " submit-filter" : "", prolog ? " prolog" : "", diskless ? " fixed-worker-ids" : "",
       has(Feature::kAccounts) ? " accounts" : "", has(Feature::kRacks) ? " racks" : "",
-      about_pools);
+      starts_as_05 ? " compatibility=0.5" : "", about_pools);
 }
 
 Plan make_plan(Random random, bool with_pools) {

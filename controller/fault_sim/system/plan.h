@@ -139,6 +139,7 @@ struct Setup {
   bool spare_connections = false, fencing = false, filter = false, prolog = false;
   bool diskless = false, watcher = false, conservative_backfill = false, fair_share = false;
   uint32_t features = 0;
+  bool starts_as_05 = false;  // its compatibility, which the administrator may change
   Focus focus = Focus::kNone;
   std::vector<EventKind> kinds;  // that this seed uses
   std::vector<PoolPlan> pools;   // they share the last of the `hosts`

@@ -55,6 +55,8 @@ struct Scene {
   std::map<std::string, std::unique_ptr<ComputeHost>> hosts = {};
   std::set<std::string> pooled = {};  // hosts that have power only as an instance of a pool
   std::map<std::string, uint64_t> banned_since = {};  // users whom the submit filter rejects
+  Compatibility compatibility = Compatibility::kUnset;
+  uint64_t compatibility_since = 0;  // while it is 0.5
   std::function<void(Moment, JobId)> on_moment = {};
   uint64_t primary_since = 0;  // when the present primary was first seen to serve
   bool peace = false;          // all faults have ended

@@ -178,6 +178,8 @@ inline constexpr Rule kChargeKnownTime{kVersion06};
 inline constexpr Rule kLedgerCorrections{kVersion06};
 // Searching the hosts for a submission, and admitting jobs again, take a fixed amount of work.
 inline constexpr Rule kBoundedWork{kVersion06};
+// The cluster, its jobs and its reservations have a compatibility (meanings.h).
+inline constexpr Rule kCompatibility{kVersion06};
 
 }  // namespace rule
 

@@ -58,6 +58,7 @@ ConfigPage read_configuration(const Tables& tables, const std::string& after,
   if (!absl::SimpleAtoi(after, &skipped)) skipped = 0;
   ConfigPage page;
   page.digest = config_digest(tables);
+  page.configuration.compatibility = tables.meanings.current;
   next_after->clear();
   size_t position = 0, bytes = 0;
   each_stored_record(tables, [&](const auto& record) {

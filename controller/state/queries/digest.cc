@@ -71,6 +71,7 @@ class Sample {
               jobs.to_notify().size(), tables.requeue_wanted.size(), tables.limits.each(),
               tables.limits.all(), tables.scheduler.epoch, tables.scheduler.client,
               tables.scheduler.name);
+    hash_.all(tables.meanings.current, tables.meanings.earlier);
   }
 
   // Halves the range of IDs until one record is left. IDs have large gaps, so a random ID would

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/compat/meanings.h"
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/ledger/ledger.h"
@@ -58,6 +59,7 @@ struct Tables {
   int64_t served_ms = 0;  // time that entries have let pass: what is kept for a while is kept by it
   Index applied = 0;
   ClusterVersion version = kFirstVersion;  // by whose rules entries are applied (rules.h)
+  Meanings meanings;
 
   std::function<void()> on_progress;  // set only during State::apply(); may be empty
   mutable size_t progress = 0;
@@ -71,6 +73,13 @@ struct Tables {
     if (on_progress) on_progress();
   }
   bool follows(Rule rule) const { return rule.holds_at(version); }
+  // As in libxce/model/compatibility.h, for a job or a reservation of any release.
+  template <typename Record>
+  bool follows_04(const Record& record) const {
+    const bool is_set = record.compatibility != Compatibility::kUnset;
+    return (is_set ? record.compatibility : meanings.at(version).earlier) == Compatibility::k04;
+  }
+  bool follows_slurm(const Job& job) const { return !follows_04(job) || job.slurm_rules; }
   // Makes the rules of release 0.1 apply (release_0_1.h), while the tables are still empty.
   void use_rules_of_0_1() {
     version = kVersion01;

@@ -41,6 +41,7 @@ std::string State::fingerprint() const {
   FieldHash digest(FieldHash::Sentences::kIncluded);
   digest.all(tables.version, tables.applied, tables.now_ms, tables.served_ms, tables.jobs.next_id(),
              tables.jobs.finished(), tables.jobs.all().size());
+  digest.all(tables.meanings.current, tables.meanings.earlier);
   for (const auto& entry : tables.jobs.all()) digest.add_job(tables.jobs.row(entry));
   for (const auto& [name, record] : tables.jobs.users()) {
     const User& user = record.user;

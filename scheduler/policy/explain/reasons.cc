@@ -232,7 +232,8 @@ class QueueFront {
     const bool in_front = job.array_id != 0 && job.array_id == first_->array_id &&
                           job.key.requeued.behind_job == first_->key.requeued.behind_job;
     const CodedText& words = reason.words;
-    if (reason.why == Why::kResources) return {in_front ? Why::kResources : Why::kPriority, words};
+    if (reason.why == Why::kResources)
+      return {in_front ? Why::kResources : Why::kPriority, words, false, !in_front};
     // Clients warn about Why::kNoHost, so only the code changes.
     return {Why::kNoHost, in_front ? code::kHostsUnavailableBehindTasks(words.code(), words)
                                    : code::kHostsUnavailableBehindJobs(words.code(), words)};
@@ -273,6 +274,10 @@ class Pass {
     items_.push_back(
         PendReason{id, reason.words, hopeless && ends, reason.why, alone ? job->tasks : 0});
     if (items_.back().hopeless) items_.back().job_version = job->version + 1;
+    if (reason.lacks_resources && job->follows_04) {
+      items_.back().why = Why::kResources;
+      items_.back().behind_others = true;
+    }
     view_.set_reason(id, reason.why, hash, now_ms_);
     return true;
   }

@@ -36,7 +36,7 @@ struct HostReservation {
   NameId id = 0;
   Timetable times;
   bool maintenance = false, overlap = false;
-  // Sorted. The accounts include their sub-accounts.
+  // Sorted. The accounts include the sub-accounts that they stand for.
   std::vector<NameId> users, queues, accounts, denied_users, denied_accounts;
   uint32_t seen = 0;  // retake in which it was last seen
 };

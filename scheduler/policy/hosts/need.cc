@@ -130,6 +130,7 @@ uint32_t Amounts::fraction_ppm_for(const Need& need) const {
   const uint32_t shards = shards_per_gpu == 0 ? 0 : shards_in(need.gres);
   // Beside whole GPUs, shards are only counted: the controllers accept no fraction there.
   if (shards == 0 || gpus_in(need.gres) != 0) return fraction_ppm_in(need.gres);
+  if (need.loose_shards && shards > shards_per_gpu) return 0;
   return fraction_of_shards(shards, shards_per_gpu);
 }
 

@@ -30,6 +30,7 @@ struct Need {
   uint32_t memory_per_cpu_mb = 0;  // with `whole_host`: for each CPU of the host
   uint32_t tasks = 1;  // of the job, that run there
   Owner owner;
+  bool loose_shards = false;  // shards that exceed one card are only counted, as in 0.4
 };
 
 // Sorted by name, with counts above 0. A kind counts its types: who asks for one gpu:h100 and one

@@ -138,7 +138,7 @@ class Round {
 
   // When a job that starts now ends at the latest; 0: unknown.
   int64_t end_of(const ClassKey& key, int64_t duration_ms) const {
-    if (const HostReservation* named = view_.reservation(key))  // the job ends with it
+    if (const HostReservation* named = view_.reservation(key); named && !key.outlasts_reservation)
       return std::min(later(now_ms_, duration_ms), named->times.next(now_ms_).end_ms);
     return duration_ms == kNever ? 0 : now_ms_ + duration_ms;
   }

@@ -40,7 +40,8 @@ struct ClassKey : Demand {
   uint32_t grace_s = 0;          // Recovery::grace_s
   JobId limited_array = 0;       // the array, if it has a limit of its own
   uint32_t array_limit = 0;
-  bool admin_time_limit = false;  // AttemptLog::admin_time_limit
+  bool admin_time_limit = false;  // AttemptLog::admin_time_limit, or the rules of 0.4
+  bool outlasts_reservation = false;  // it is not stopped when its reservation ends
   bool other_queue = false;       // the jobs also wait in their own queue, in another class
   Requeued requeued;
 

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "libxce/base/hash.h"
+#include "libxce/model/compatibility.h"
+#include "libxce/model/gpu_fractions.h"
 #include "libxce/model/pauses.h"
 #include "libxce/model/precedence.h"
 #include "scheduler/policy/view/restart_delay.h"
@@ -73,7 +75,11 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
   // Rounded up to a second, so that jobs that were submitted together form one class.
   record->key.racks.max_racks_until_ms = (max_racks_expiry_ms(job).value_or(0) + 999) / 1000 * 1000;
-  record->key.admin_time_limit = job.attempts->admin_time_limit;
+  record->key.admin_time_limit =
+      job.attempts->admin_time_limit || (!follows_slurm(job) && spec.options->queues.empty());
+  record->key.outlasts_reservation = !spec.options->reservation.empty() && !follows_slurm(job);
+  record->key.need.loose_shards = follows_04(job) && shards_in(record->key.need.gres) != 0;
+  record->follows_04 = follows_04(job);
   record->key.requeued = requeued_of(job.attempts);
   record->dead_dependency = spec.options->dead_dependency;
   record->state = job.state;
@@ -100,6 +106,7 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->singleton =
       std::any_of(spec.dependencies.begin(), spec.dependencies.end(),
                   [](const Dependency& d) { return d.kind == DependencyKind::kSingleton; });
+  record->serial_tasks = record->singleton && !follows_slurm(job);
   record->modify_index = job.modify_index;
   record->retry_ms = spec.options->begin_ms > now_ms ? spec.options->begin_ms : 0;
   // The controllers delay a retry by setting its begin time.
@@ -116,7 +123,7 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   const uint64_t hash = job.reason.empty() ? 0 : fnv1a(job.reason.text());
   if (hash != 0 && hash != record->reason_hash) {
     record->reason_hash = hash;
-    record->why = job.why;
+    record->why = slurm_why(job);
   }
   record->allocs = has_hosts(job.state) ? job.allocs.get() : std::vector<Alloc>();
   if (record->planned && record->attempt >= record->planned->attempt) {

@@ -122,6 +122,27 @@ TEST(Records, TheTasksOfASingletonArrayRunTogether) {
   EXPECT_THAT(s.round(), ElementsAre(4, 5, 6));
 }
 
+TEST(Records, WithTheCompatibility04OnlySlurmsSingletonArraysRunTogether) {
+  for (const bool slurm : {false, true}) {
+    Story s;
+    s.host("h1", 8);
+    Job& array = s.array(1, 3);
+    array.spec.dependencies = {{DependencyKind::kSingleton, 0}};
+    array.compatibility = Compatibility::k04;
+    array.slurm_rules = slurm;
+    s.tell();
+    if (slurm) {
+      EXPECT_THAT(s.round(), ElementsAre(1, 2, 3));
+      continue;
+    }
+    for (JobId id = 1; id <= 3; ++id) {
+      EXPECT_THAT(s.round(), ElementsAre(id));
+      EXPECT_THAT(s.round(), ElementsAre());
+      s.end(id);
+    }
+  }
+}
+
 TEST(Records, ConservativeBackfillPlansTheTasksOneByOne) {
   Story s;
   s.host("h1", 2);

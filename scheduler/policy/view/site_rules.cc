@@ -206,7 +206,9 @@ void SiteRules::replace_reservation(const Reservation& record,
   made->overlap = record.overlap;
   made->users = ids_of(record.users);
   made->queues = ids_of(record.queues);
-  made->accounts = with_sub_accounts(accounts_, ids_of(record.accounts));
+  made->accounts = ids_of(record.accounts);
+  if (record.compatibility != Compatibility::k04)
+    made->accounts = with_sub_accounts(accounts_, made->accounts);
   made->denied_users = ids_of(record.denied_users);
   made->denied_accounts = with_sub_accounts(accounts_, ids_of(record.denied_accounts));
   if (*kept) {

@@ -85,7 +85,7 @@ inline Job& own(const Request& request, const Tasks& of) {
 }
 
 // admit() for one of a request's many jobs. Only unusually large jobs draw on the work budget.
-inline Result admit_next(const Request& request, const Tasks& of, const Admission& admission,
+inline Result admit_next(const Request& request, const Tasks& of, Admission admission,
                          JobSpec& spec) {
   constexpr uint64_t kFreeWorkPerJob = 200;
   const Tables& tables = request.context.tables;
@@ -93,6 +93,7 @@ inline Result admit_next(const Request& request, const Tasks& of, const Admissio
     if (tables.work.is_spent()) return refuse(code::kTooMuchAdmissionWork(label(of)));
     tables.work.spend(work - kFreeWorkPerJob);
   }
+  if (admission.route != Route::kModify) admission.job = &of.job;
   return admit(tables, admission, spec);
 }
 

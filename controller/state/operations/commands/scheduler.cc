@@ -172,12 +172,15 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
     CodedText reason = bounded_reason(item.reason);
     const bool ends = item.hopeless && !waits->spec.dependencies.empty();
     const bool same_why = waits->why == item.why || !context.tables.follows(rule::kPendingCodes);
-    if (!ends && waits->reason.text() == reason.text() && same_why) continue;
+    if (!ends && waits->reason.text() == reason.text() && same_why &&
+        waits->behind_others == item.behind_others)
+      continue;
     const uint32_t behind = waits->tasks - static_cast<uint32_t>(item.job - waits->id);
     Job& record = item.tasks == 0 ? context.tables.jobs.at(waits->id)
                                   : take_out(context, item.job, std::min(item.tasks, behind));
     result.count += record.tasks;
     record.why = item.why;
+    record.behind_others = item.behind_others;
     if (ends) {
       end_job(context, record, JobState::kKilled, context.now_ms, std::move(reason));
       continue;

@@ -216,6 +216,8 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   job.user_hold = spec.hold && context.tables.follows(rule::kHoldFlags);
   if (spec.hold) job.reason = code::kHeldAtSubmission();
   job.why = spec.hold ? Why::kHeld : why_waits(spec, context.now_ms);
+  job.compatibility = context.tables.meanings.current;
+  job.slurm_rules = job.compatibility == Compatibility::k04 && spec.options->slurm;
   job.submit_ms = context.now_ms;
   job.eligible_ms = spec.hold || has_dependencies ? 0 : context.now_ms;
   if (!indices.empty()) {
@@ -270,6 +272,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
           spec.submit_key.empty() ? nullptr : tables.keys.find(spec.user, spec.submit_key))
     return duplicate(*made, spec);
   if (command.filter_rejected) return refuse(code::kFilterRejected(command.filter_message));
+  settle_exclusive_racks(tables, spec);
   ClusterVersion workers_release = 0;
   if (Result r = check_resources(tables, spec, &workers_release); r.status) return r;
   if (spec.step) {

@@ -54,14 +54,20 @@ bool is_new_to_queue(const Admission& admission, const JobSpec& spec) {
   return admission.route == Route::kSubmit || admission.route == Route::kRequeue;
 }
 
-bool needs_open_queue(const Admission& admission, const JobSpec& spec) {
+bool keeps_terms_of_04(const Tables& tables, const Admission& admission) {
+  return admission.job != nullptr && admission.route != Route::kRequeue &&
+         !tables.follows_slurm(*admission.job);
+}
+
+bool needs_open_queue(const Tables& tables, const Admission& admission, const JobSpec& spec) {
+  if (admission.job != nullptr && tables.follows_04(*admission.job)) return false;
   return is_new_to_queue(admission, spec) || admission.route == Route::kRepeat ||
          (admission.route == Route::kRelease && !is_privileged(admission.who));
 }
 
 Result check_entry(const Tables& tables, const Admission& admission, const Queue& queue,
                    const JobSpec& spec) {
-  if (!queue.open && needs_open_queue(admission, spec))
+  if (!queue.open && needs_open_queue(tables, admission, spec))
     return refuse(code::kQueueClosed(spec.queue));
   if (Result r = check_access(queue, admission.who, spec.user); r.status) return r;
   if (!is_new_to_queue(admission, spec)) return {};
@@ -109,6 +115,8 @@ Result settle_existing_job(const Tables& tables, const Admission& admission, con
   }
   const bool requested = route == Route::kRequeue || route == Route::kRelease;
   if (requested && is_privileged(admission.who)) return {};
+  if (keeps_terms_of_04(tables, admission) && admission.job->spec.options->queues.empty())
+    return {};
   if (queue.max_time_s != 0 && (spec.time_limit_s == 0 || spec.time_limit_s > queue.max_time_s)) {
     if (requested && spec.time_limit_s != 0) return refuse_time(queue, spec);
     spec.time_limit_s = queue.max_time_s;
@@ -177,7 +185,9 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
       r.status)
     return r;
   if (Result r = check_licenses(tables.policies, spec); r.status) return r;
-  if (Result r = check_reservation(tables, spec); r.status) return r;
+  const bool awaits_reservation =
+      keeps_terms_of_04(tables, admission) && named_reservation(tables, spec) == nullptr;
+  if (Result r = check_reservation(tables, spec); r.status && !awaits_reservation) return r;
   if (is_new) return check_hosts(tables, spec, spec.options->must_fit);
   // The other routes may take many jobs at once, and searching the hosts for each is too slow.
   return route == Route::kModify ? check_changed_hosts(tables, *admission.before, spec) : Result();
@@ -209,8 +219,9 @@ Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
     return admit_to(tables, admission, queue->second, spec);
   Identity administrator;
   administrator.role = Role::kController;
-  return admit_to(tables, {admission.route, administrator, admission.tasks, admission.before},
-                  queue->second, spec);
+  return admit_to(
+      tables, {admission.route, administrator, admission.tasks, admission.before, admission.job},
+      queue->second, spec);
 }
 
 uint64_t admission_work(const Tables& tables, const JobSpec& spec) {
@@ -233,21 +244,21 @@ uint64_t admission_work(const Tables& tables, const JobSpec& spec) {
   return work;
 }
 
-Result admit_automatically(const Tables& tables, Route route, JobSpec& spec) {
+Result admit_automatically(const Tables& tables, Route route, JobSpec& spec, const Job* job) {
   Identity owner;
   owner.role = Role::kUser;
   owner.user = spec.user;
   owner.uid = spec.uid;
   if (const auto queue = tables.queues.find(spec.queue); queue != tables.queues.end())
     owner.groups = queue->second.allowed_groups;
-  return admit(tables, {route, owner}, spec);
+  return admit(tables, {route, owner, 1, nullptr, job}, spec);
 }
 
-void admit_or_hold(ApplyContext& context, Job& job, Route route) {
+void admit_or_hold(ApplyContext& context, Job& job, Route route, bool is_new) {
   if (!context.tables.follows(rule::kAdmitOnEveryRoute)) return;
   hold_if_reservation_is_gone(context, job);
   JobSpec spec = job.spec;
-  const Result result = admit_automatically(context.tables, route, spec);
+  const Result result = admit_automatically(context.tables, route, spec, is_new ? nullptr : &job);
   if (result.status == 0) return context.tables.jobs.set_spec(job, std::move(spec));
   if (is_held(job)) return;  // its release is checked in any case
   job.user_hold = true;

@@ -11,6 +11,9 @@
 //   kRestart   -              -            is lowered                     held
 //
 // (*) Unless an administrator asks. Access rules and the limits on a job's size apply to all routes.
+//
+// A job with the compatibility 0.4 keeps the terms of its submission: a closed queue still runs it,
+// and unless it follows Slurm, only kRequeue checks its time limit and needs its reservation.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
 
@@ -38,6 +41,7 @@ struct Admission {
   const Identity& who;
   size_t tasks = 1;
   const JobSpec* before = nullptr;  // of kModify: the job's current request
+  const Job* job = nullptr;         // that was accepted earlier and waits again
 };
 
 // Checks the job, and fills in the defaults of its queue and account. After a refusal `spec` is
@@ -50,11 +54,13 @@ uint64_t admission_work(const Tables& tables, const JobSpec& spec);
 
 // admit() for a job that starts to wait without a request, with its owner's rights. The owner's
 // groups are unknown here, so a queue that admits any group admits the job.
-Result admit_automatically(const Tables& tables, Route route, JobSpec& spec);
+Result admit_automatically(const Tables& tables, Route route, JobSpec& spec,
+                           const Job* job = nullptr);
 
 // Holds a job that has just started to wait without a request, unless it is admitted. Its owner can
 // release it once it would be. Does nothing before cluster version 0.5.
-void admit_or_hold(ApplyContext& context, Job& job, Route route);
+// is_new: it is the next job of a recurring one.
+void admit_or_hold(ApplyContext& context, Job& job, Route route, bool is_new = false);
 
 // Whether the job, which has no hosts yet, can always be read back: E_XCE_INVALID.
 Result check_size(const Job& job);

@@ -43,7 +43,7 @@ void add_successor(ApplyContext& context, const Job& ended, Job next) {
   if (next.admin_hold) next.reason = code::kHeldAfterAdminStop(ended.id);
   Job& job = context.tables.jobs.add(std::move(next));
   apply_holds(context, job);
-  admit_or_hold(context, job, Route::kRepeat);
+  admit_or_hold(context, job, Route::kRepeat, /*is_new=*/true);
   if (may_still_run(context.tables, ended.id)) await_predecessor(context, job, ended.id);
 }
 
@@ -55,6 +55,8 @@ void add_next(ApplyContext& context, const Job& ended) {
   job.spec = ended.spec;
   job.spec.submit_key.clear();
   job.spec.hold = false;
+  job.compatibility = ended.compatibility;
+  job.slurm_rules = ended.slurm_rules;
   wait_for_calendar(context.now_ms, job.spec);
   job.submit_ms = context.now_ms;
   if (context.tables.follows(rule::kHoldFlags))

@@ -91,6 +91,7 @@ void await_imex_channel(ApplyContext& context, Job& job) {
   spec.options = std::move(options);
   context.tables.jobs.set_spec(job, std::move(spec));
   job.why = Why::kResources;
+  job.behind_others = false;
   job.reason = code::kWaitingForImexChannel();
   context.touch(job);
 }

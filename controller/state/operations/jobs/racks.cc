@@ -107,6 +107,15 @@ bool has_room_for_locations(const Job& job, const std::vector<Alloc>& allocs,
 
 }  // namespace
 
+void settle_exclusive_racks(const Tables& tables, JobSpec& spec) {
+  if (!spec.options->exclusive_racks || !spec.options->slurm ||
+      tables.meanings.current != Compatibility::k04 || has_locations(tables))
+    return;
+  JobOptions options = spec.options;
+  options.exclusive_racks = false;
+  spec.options = std::move(options);
+}
+
 Result check_rack_request(const Tables& tables, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   if (!has_rack_options(options)) return {};

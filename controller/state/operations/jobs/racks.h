@@ -10,6 +10,9 @@
 
 namespace xce::state {
 
+// With the compatibility 0.4, Slurm's --exclusive=topo means whole hosts while there are no racks.
+void settle_exclusive_racks(const Tables& tables, JobSpec& spec);
+
 // Refuses options that contradict each other or the topology.
 Result check_rack_request(const Tables& tables, const JobSpec& spec);
 

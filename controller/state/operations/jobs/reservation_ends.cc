@@ -48,7 +48,7 @@ void stop_jobs_of_ended_reservations(ApplyContext& context) {
            context, {JobState::kStarting, JobState::kRunning, JobState::kSuspended})) {
     Job& job = tables.jobs.at(id);
     const Reservation* const named = named_reservation(tables, job.spec);
-    if (named == nullptr || job.desired == Desired::kKill ||
+    if (named == nullptr || job.desired == Desired::kKill || !tables.follows_slurm(job) ||
         !outlives_occurrence(job, Timetable(*named), context.now_ms)) {
       continue;
     }
@@ -62,7 +62,7 @@ void stop_jobs_of_ended_reservations(ApplyContext& context) {
 void hold_if_reservation_is_gone(ApplyContext& context, Job& job) {
   Tables& tables = context.tables;
   if (!tables.follows(rule::kReservationEnds) || job.spec.options->reservation.empty() ||
-      named_reservation(tables, job.spec) != nullptr) {
+      !tables.follows_slurm(job) || named_reservation(tables, job.spec) != nullptr) {
     return;
   }
   JobSpec spec = job.spec;

@@ -57,7 +57,7 @@ Result admit_to_one(const Tables& tables, Admission admission, const JobSpec& sp
   *settled =
       admission.route == Route::kSubmit ? only_in_queue(spec, name) : request_in(queue, spec);
   if (admission.route == Route::kRepeat || admission.route == Route::kRestart)
-    return admit_automatically(tables, admission.route, *settled);
+    return admit_automatically(tables, admission.route, *settled, admission.job);
   if (admission.route != Route::kModify) return admit(tables, admission, *settled);
   JobSpec before = *admission.before;
   const bool stays = names_queue(before, name);

@@ -318,6 +318,8 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   context.tables.count_progress(owner.allocs.size());
   Job job;
   job.submit_ms = job.eligible_ms = context.now_ms;
+  job.compatibility = owner.compatibility;
+  job.slurm_rules = owner.slurm_rules;
   job.spec = spec;
   if (context.tables.follows(rule::kStepRecords))
     job.spec.step = std::make_shared<const Step>(packed(*spec.step));

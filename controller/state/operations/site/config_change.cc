@@ -10,6 +10,7 @@
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/queries/config_read.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/codes/compatibility.h"
 #include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
 
@@ -25,7 +26,10 @@ void store_record(ApplyContext& context, const Queue& given) {
 }
 
 void store_record(ApplyContext& context, const Reservation& given) {
-  Reservation& reservation = context.tables.reservations[given.name] = given;
+  const auto [at, is_new] = context.tables.reservations.try_emplace(given.name);
+  const Compatibility rules = is_new ? context.tables.meanings.current : at->second.compatibility;
+  Reservation& reservation = at->second = given;
+  reservation.compatibility = rules;
   std::vector<std::string>& hosts = reservation.hosts;
   std::sort(hosts.begin(), hosts.end());
   hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
@@ -77,8 +81,13 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   if (!is_privileged(command.who)) return refuse(code::kConfigChangeDenied());
   if (change.base_digest != 0 && change.base_digest != config_digest(context.tables))
     return refuse(code::kConfigChanged());
+  if (change.remove.compatibility != Compatibility::kUnset)
+    return refuse(code::kCompatibilityNotRemovable());
   Result result = check_config_change(context.tables, change);
   if (result.status != 0 || change.check_only) return result;
+  if (change.put.compatibility != Compatibility::kUnset &&
+      context.tables.follows(rule::kCompatibility))
+    context.tables.meanings.current = change.put.compatibility;
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
   each_record(change.put, [&context](const auto& record) { store_record(context, record); });
   if (!change.put.topology.empty() || !change.remove.topology.empty()) locate_all_hosts(context);

@@ -25,6 +25,7 @@ struct ReservationCandidate {
   using Names = std::vector<std::string>;
   const Tables& tables;
   const JobSpec& spec;
+  const Reservation& reservation;
 
   bool user_in(const Names& names) const { return is_one_of(names, spec.user); }
   bool queue_in(const Names& names) const { return is_one_of(names, spec.queue); }
@@ -32,6 +33,7 @@ struct ReservationCandidate {
     if (names.empty() || spec.account.empty()) return false;
     if (is_one_of(names, spec.account)) return true;
     if (!tables.follows(rule::kReservedSubAccounts)) return false;
+    if (&names == &reservation.accounts && tables.follows_04(reservation)) return false;
     const AccountChain chain = account_chain(tables.policies.all(), spec.account, "");
     return std::any_of(chain.begin(), chain.end(), [&names](const Association* link) {
       return is_one_of(names, link->account);
@@ -41,12 +43,13 @@ struct ReservationCandidate {
 
 bool may_use_reserved(const Tables& tables, const Reservation& reservation, const JobSpec& spec) {
   return reservation_admits(reservation, named_reservation(tables, spec),
-                            ReservationCandidate{tables, spec});
+                            ReservationCandidate{tables, spec, reservation});
 }
 
 // `old` is the version that it replaces, or null. Its hosts and queues may have been removed since.
 Result store_reservation(ApplyContext& context, Reservation wanted, const Reservation* old) {
   Tables& tables = context.tables;
+  wanted.compatibility = old != nullptr ? old->compatibility : tables.meanings.current;
   if (wanted.start_ms == 0) wanted.start_ms = context.now_ms;
   std::sort(wanted.hosts.begin(), wanted.hosts.end());
   wanted.hosts.erase(std::unique(wanted.hosts.begin(), wanted.hosts.end()), wanted.hosts.end());
