@@ -34,6 +34,7 @@
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/gpu_inventory.h"
 #include "worker/agent/identity.h"
+#include "worker/agent/load_meter.h"
 #include "worker/agent/outbox.h"
 #include "worker/agent/output_reader.h"
 #include "worker/agent/processors.h"
@@ -356,6 +357,7 @@ int run(Options options) {
   for_connector.host.data_dir_id = *directory;
   for_connector.host.enforces = *limits;
   for_connector.devices = [&](HostAttrs* host) { settings.gpus->announce(host); };
+  for_connector.load = [meter = LoadMeter()]() mutable { return meter.load(); };
   for_connector.signal_former_jobs = [&](uint64_t cluster_id, int signal) {
     return signal_former_jobs(cluster_id, options.name, options.data_dir, signal);
   };

@@ -66,6 +66,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
       out->hello = read_hello(op.getHello());
       request.release = version_of(op.getHello().getVersion().cStr());
       request.failed_check = text(op.getHello().getFailedCheck()).substr(0, kMaxFailedCheckBytes);
+      request.load = read<HostLoad>(op.getHello().getLoad());
       break;
     case OpCode::kJobList: request.what = read<JobFilter>(op.getJobList()); break;
     case OpCode::kJobHist: request.what = read<JobFilter>(op.getJobHist()); break;

@@ -35,6 +35,7 @@ void Connections::open(const Request& hello) {
   connection.flow = hello.flow;
   connection.client = hello.client;
   connection.session = session;
+  connection.load = hello.load;
   if (!hello.who->instance_key.empty()) with_credential_.emplace(hello.who->name, hello.conn);
   connection.is_older = hello.release != 0 && hello.release < state::kVersion05;
   // Older API servers pass each event on to all of their users.
@@ -198,6 +199,14 @@ void Connections::add_usage(std::vector<LimitUse>* uses) const {
     const auto own = watches_.find(use.user);
     use.used.connections = all ? connections_.size() : per_user[use.user];
     use.used.watches = all ? watched : own == watches_.end() ? 0 : own->second;
+  }
+}
+
+void Connections::add_loads(std::vector<Host>* hosts) const {
+  for (Host& host : *hosts) {
+    if (host.state >= HostState::kUnreachable) continue;
+    const ConnectionInfo* const worker = find(hub_->worker_of(host.attrs.name));
+    if (worker != nullptr && !worker->load.empty()) host.load = worker->load;
   }
 }
 

@@ -39,6 +39,7 @@ struct ConnectionInfo {
   std::string watcher;          // the user whose limit its watched jobs count against
   size_t watches = 0;
   uint64_t heard_ms = 0;  // time of a worker's or scheduler's latest request
+  HostLoad load;          // from a worker's latest hello
 };
 
 struct OlderScheduler {
@@ -88,6 +89,8 @@ class Connections {
   void unsubscribe(const Request& request);
   // Fills in each user's number of connections and of watched jobs on this controller.
   void add_usage(std::vector<LimitUse>* uses) const;
+  // Fills in the load of each reachable host, as its joined worker last reported it.
+  void add_loads(std::vector<Host>* hosts) const;
 
   HelloReply hello_body(const Request& request) const;
   // If the set of controllers or the compatibility has changed, sends it to every connection.

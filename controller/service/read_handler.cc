@@ -44,6 +44,7 @@ void ReadHandler::answer(const Request& request) {
   else
     answer_read(*state_, request, &reply);
   if (auto* uses = std::get_if<std::vector<LimitUse>>(&reply.body)) connections_->add_usage(uses);
+  if (auto* hosts = std::get_if<std::vector<Host>>(&reply.body)) connections_->add_loads(hosts);
   if (auto* page = std::get_if<JobPageBody>(&reply.body))
     for (Job& job : page->jobs)
       if (job.state == JobState::kPending) job.estimated_start_ms = estimates_.of(job.id);

@@ -136,6 +136,7 @@ struct Request {
   uint64_t largest_memory_mb = 0;  // of any host
   ClusterVersion release = 0;      // of a hello's sender; 0: it names none
   std::string failed_check = {};   // of a hello's sender; see libxce/base/check.h
+  HostLoad load = {};              // of a worker's hello
 };
 
 struct Closed {  // the connection is gone; nothing can be sent to it any more

@@ -517,6 +517,38 @@ TEST(WorkerSession, ALeaseIsGivenToWhoHasJoinedOnly) {
   EXPECT_EQ(lease_in_hello(&namesake, "h1"), 0u);
 }
 
+TEST(WorkerSession, HostsShowTheLoadOfTheirJoinedWorkerWithoutALogEntry) {
+  Harness harness;
+  TestClient worker(harness.port()), namesake(harness.port()), user(harness.port());
+  ASSERT_EQ(worker.hello(Role::kWorker, "h1"), 0);
+  ASSERT_EQ(worker.join(Role::kWorker)->reply().getStatus(), 0);
+  ASSERT_EQ(namesake.hello(Role::kWorker, "h1"), 0);
+  ASSERT_EQ(user.hello(Role::kUser), 0);
+  const auto report = [](TestClient* from, uint32_t cpu_percent) {
+    from->call([&](Request r) {
+      auto hello = r.initOp().initHello();
+      hello.setRole(wire::Role::WORKER);
+      hello.setName("h1");
+      hello.setUser("ann");
+      hello.setUid(1000);
+      hello.initLoad().setCpuPercent(cpu_percent);
+      hello.getLoad().setTotalMemoryMb(4096);
+    });
+  };
+  const auto listed = [&] {
+    const auto answer = user.call([](Request r) { r.initOp().setWorkerList(); });
+    const auto load = answer->reply().getBody().getHosts()[0].getLoad();
+    return std::make_pair(load.getCpuPercent(), load.getTotalMemoryMb());
+  };
+  EXPECT_EQ(listed().second, 0u);  // as with a worker of an earlier release
+  uint64_t proposals = 0;
+  harness.on_loop([&] { proposals = harness.replica().proposals; });
+  report(&worker, 37);
+  report(&namesake, 99);
+  EXPECT_EQ(listed(), std::make_pair(uint32_t{37}, uint64_t{4096}));
+  harness.on_loop([&] { EXPECT_EQ(harness.replica().proposals, proposals); });
+}
+
 TEST(WorkerSession, HellosOfWhoHasNotJoinedDoNotKeepAHostUp) {
   ServiceOptions options;
   options.host_grace_ms = 600;

@@ -20,6 +20,7 @@
 #include "libxce/client/older_release.h"
 #include "libxce/client/worker_search.h"
 #include "libxce/codes/client.h"
+#include "libxce/wire/by_fields.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::client {
@@ -188,6 +189,14 @@ void Context::put_hello(wire::Hello::Builder hello) const {
   hello.setPid(static_cast<uint32_t>(pid_));
   const bool is_daemon = role() == HostRole_worker || role() == HostRole_scheduler;
   if (is_daemon && *first_failed_check() != '\0') hello.setFailedCheck(first_failed_check());
+  if (role() != HostRole_worker) return;
+  const std::lock_guard<std::mutex> lock(load_mutex_);
+  if (!load_.empty()) wire::write_fields(load_, hello.initLoad());
+}
+
+void Context::set_load(const HostLoad& load) {
+  const std::lock_guard<std::mutex> lock(load_mutex_);
+  load_ = load;
 }
 
 // ---- calls --------------------------------------------------------------------------------------

@@ -23,6 +23,7 @@
 #include "libxce/client/implicit_fields.h"
 #include "libxce/client/loop.h"
 #include "libxce/model/coded_text.h"
+#include "libxce/model/host.h"
 #include "libxce/net/digest.h"
 #include "libxce/schema/client.capnp.h"
 #include "xce/client.h"
@@ -101,6 +102,7 @@ class Context {
   int call_by(Context* other, const std::function<int()>& call);
 
   void set_implicit(ImplicitField field, bool implicit);  // see implicit_fields.h
+  void set_load(const HostLoad& load);                    // for later hellos
 
   uint64_t generation();
   int more_patience_ms();
@@ -157,6 +159,9 @@ class Context {
   std::atomic<uint64_t> calls_{0}, failures_{0}, next_number_{1};
   std::atomic<uint32_t> implicit_{kImplicitByDefault};
   std::shared_mutex calling_;  // shared by the threads in run()
+
+  mutable std::mutex load_mutex_;
+  HostLoad load_;
 
   std::mutex mu_;  // guards what follows but loop_
   Handler<xcecli_reconnect_cb> reconnect_;

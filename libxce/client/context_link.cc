@@ -107,6 +107,8 @@ void ContextLink::attach(Reflector* reflector) {
 
 int ContextLink::more_patience_ms() { return ctx_->more_patience_ms(); }
 
+void ContextLink::set_load(const HostLoad& load) { ctx_->set_load(load); }
+
 std::string ContextLink::current_master() {
   char out[XCE_MAXHOSTNAME_LEN + 16] = "";
   xcecli_current_master(ctx_, out, sizeof out);

@@ -36,6 +36,7 @@ class ContextLink : public Link {
   std::string last_error() override;
   std::string last_trail() override;
   int64_t time_ms() override;
+  void set_load(const HostLoad& load) override;
 
   int hello(xce_hello_t* out, int deadline_ms) override;
   void set_op_key(const std::string& key) override {

@@ -38,6 +38,9 @@ class Link {
   // machine's. Any thread.
   virtual int64_t time_ms();
 
+  // A worker's later hellos report this load. Any thread.
+  virtual void set_load(const HostLoad&) {}
+
   // ---- calls
   // Connects first, if need be. deadline_ms 0: the context's own.
   virtual int hello(xce_hello_t*, int /*deadline_ms*/) { return -ENOSYS; }

@@ -351,6 +351,13 @@ constexpr Rule kRules[] = {
     {"HostReboot.keep_scheduling", "whether jobs may start on the host while it waits"},
     {"HostReboot.after", "whether the reboot keeps an earlier drain, ends it, or drains the host"},
     {"HostAttrs.can_reboot", "whether the host's worker has a reboot program"},
+    {"Host.load",
+     "what the whole machine is using, measured by its worker every few seconds; null in events, "
+     "and if the worker is unreachable or does not report it",
+     kNone},
+    {"HostLoad.cpu_percent", "busy share of all the machine's CPUs, from 0 to 100"},
+    {"HostLoad.used_memory_mb", "memory in use, in MiB, without caches that the kernel can drop"},
+    {"HostLoad.total_memory_mb", "the machine's memory in MiB, including what jobs cannot request"},
     {"Host.instance", "", kHidden},
     {"Host.outbox_applied", "", kHidden},
     {"HostAttrs.fault",

@@ -140,7 +140,7 @@ constexpr bool may_be_absent = std::is_same_v<T, TaskFailure> || std::is_same_v<
                                std::is_same_v<T, AvoidedHosts> || std::is_same_v<T, HostReboot> ||
                                std::is_same_v<T, GpuUsage> || std::is_same_v<T, Hardware> ||
                                std::is_same_v<T, Topology> || std::is_same_v<T, Instance> ||
-                               std::is_same_v<T, EarlierOutput>;
+                               std::is_same_v<T, EarlierOutput> || std::is_same_v<T, HostLoad>;
 
 inline void append(Json* to, const std::string& name, Json value) {
   auto& members = to->get_ref<Json::object_t&>();

@@ -53,6 +53,7 @@
   S(CompletingJob, XCE_COMPLETING_JOB_FIELDS)           \
   S(UnfencedRun, XCE_UNFENCED_RUN_FIELDS)               \
   S(HostReboot, XCE_HOST_REBOOT_FIELDS)                 \
+  S(HostLoad, XCE_HOST_LOAD_FIELDS)                     \
   S(Host, XCE_HOST_FIELDS)                              \
   S(Queue, XCE_QUEUE_FIELDS)                            \
   S(Reservation, XCE_RESERVATION_FIELDS)                \

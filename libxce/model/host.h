@@ -126,6 +126,15 @@ struct HostReboot {  // a planned reboot; see client.capnp
   F(after, After)                    \
   F(failure, Failure)
 
+struct HostLoad {  // measured by a worker; see client.capnp
+  uint32_t cpu_percent = 0;
+  uint64_t used_memory_mb = 0, total_memory_mb = 0;
+
+  bool empty() const { return total_memory_mb == 0; }
+};
+#define XCE_HOST_LOAD_FIELDS(F) \
+  F(cpu_percent, CpuPercent) F(used_memory_mb, UsedMemoryMb) F(total_memory_mb, TotalMemoryMb)
+
 struct Host {
   HostAttrs attrs;
   HostState state = HostState::kUp;
@@ -152,6 +161,7 @@ struct Host {
   Rare<HostReboot> reboot;
   std::string location;  // "spine1/rack7"; "": unknown
   Rare<Instance> instance_of_pool;
+  Rare<HostLoad> load;  // in answers only: the state does not hold it
 
   // A pool is starting or stopping it. Its state is then kGone, but it is not an outage.
   bool is_changing_power() const {
@@ -183,7 +193,8 @@ struct Host {
   F(drained_ms, DrainedMs)         \
   F(reboot, Reboot)                \
   F(location, Location)            \
-  F(instance_of_pool, InstanceOfPool)
+  F(instance_of_pool, InstanceOfPool) \
+  F(load, Load)
 
 struct Queue {
   std::string name;

@@ -149,6 +149,9 @@ class Size {
   void add(const Rare<Hardware>& hardware) {
     if (!hardware.empty()) add(hardware.get());
   }
+  void add(const Rare<HostLoad>& load) {
+    if (!load.empty()) add(load.get());
+  }
   void add(const Rare<Topology>& topology) {
     if (!topology.empty()) add(topology.get());
   }

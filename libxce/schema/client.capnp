@@ -114,6 +114,7 @@ struct Hello {
   version @5 :Text;
   pid @6 :UInt32;
   failedCheck @7 :Text $since("0.6");  # of a daemon: the first of its internal checks that failed
+  load @8 :HostLoad $since("0.6");     # of a worker
 }
 
 struct JobFilter {
@@ -636,6 +637,13 @@ struct CompletingJob {
   cpus @1 :UInt32;           # that it holds on this host
   awaited @2 :Bool;          # it waits for this host's epilog
 }
+# What a whole machine is using, whether for jobs or not, as its worker last measured it.
+struct HostLoad {
+  cpuPercent @0 :UInt32;        # of all its CPUs together
+  usedMemoryMb @1 :UInt64;      # without the caches that the kernel can drop
+  totalMemoryMb @2 :UInt64;     # 0: nothing was measured
+}
+
 struct Host {
   attrs @0 :HostAttrs;
   state @1 :HostState;
@@ -663,6 +671,7 @@ struct Host {
   completing @23 :List(CompletingJob) $since("0.5");  # those of runningJobs that only wait for epilogs
   location @24 :Text $since("0.5");  # "spine1/rack7", whose last part is the rack: from attrs.ownLocation, Topology or the NVLink domain
   instanceOfPool @25 :Instance $since("0.5");  # absent: no pool has started it
+  load @26 :HostLoad $since("0.6");  # absent: unknown. Not replicated: the primary adds it to workerList
 }
 
 # Hosts that a provider starts and stops: docs/internals/pools.md.

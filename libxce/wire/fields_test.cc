@@ -50,6 +50,7 @@ void expect_listed(const std::set<std::string>& but = {}) {
 TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::Host, Host>({"reboot", "attrs"});  // too deep for Filler: the next two
   expect_listed<xce::HostReboot, HostReboot>();
+  expect_listed<xce::HostLoad, HostLoad>();
   expect_listed<xce::HostAttrs, HostAttrs>();
   expect_listed<xce::Enforcement, Enforcement>();
   expect_listed<xce::Hardware, Hardware>();

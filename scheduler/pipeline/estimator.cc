@@ -34,7 +34,10 @@ void Estimator::run() {
   while (rest(rest_ms)) {
     rest_ms = options_.every_ms;
     const std::optional<uint64_t> epoch = session_->deciding_epoch();
-    if (!epoch) continue;
+    if (!epoch) {
+      plan_.set({});
+      continue;
+    }
     const auto began = std::chrono::steady_clock::now();
     estimate(*epoch);
     const auto took_ms = std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -55,12 +58,16 @@ void Estimator::estimate(uint64_t epoch) {
     std::lock_guard<std::mutex> lock(shared_->mutex);
     if (shared_->view.waiting() == 0) {
       told_.clear();  // the primary forgets jobs that do not wait
+      plan_.set({});
       return;
     }
     outlook = gather_outlook(shared_->view, now_ms, options_.limits);
   }
   const size_t waiting = outlook.ready.size() + outlook.blocked.size();
-  const std::vector<Estimate> starts = estimate_starts(std::move(outlook), options_.limits);
+  std::vector<PlannedStart> planned;
+  const std::vector<Estimate> starts =
+      estimate_starts(std::move(outlook), options_.limits, &planned);
+  plan_.set(std::move(planned));
   log_(XCE_LOG_DEBUG, absl::StrCat("estimated the start times of ", starts.size(), " of ", waiting,
                                    " waiting jobs in ", now_ms_() - now_ms, " ms"));
   tell(epoch, starts, now_ms);

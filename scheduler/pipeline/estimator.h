@@ -19,6 +19,7 @@
 #include "libxce/client/link.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/scheduler_session.h"
+#include "scheduler/pipeline/latest_plan.h"
 #include "scheduler/policy/explain/estimate.h"
 
 namespace xce::sched {
@@ -43,6 +44,7 @@ class Estimator {
   // Works until stop(). Call on one thread.
   void run();
   void stop();  // any thread
+  const LatestPlan& plan() const { return plan_; }
 
  private:
   bool rest(int64_t ms);  // false: stopped
@@ -55,6 +57,7 @@ class Estimator {
   const EstimatorOptions options_;
   const Clock now_ms_;
   const LogFn log_;
+  LatestPlan plan_;
 
   std::mutex mutex_;
   std::condition_variable stopping_;

@@ -66,6 +66,7 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
           log),
       pools_(link, &session_, &shared_, options.pools, options.round, now_ms, log) {
   questions_.set_statistics(&statistics_);
+  questions_.set_plan(&estimator_.plan());
   shared_.fair_share_half_life_ms = options_.fair_share_half_life_ms;
   shared_.view.set_fair_share(options_.fair_share_half_life_ms);
   shared_.view.set_order(options_.order);

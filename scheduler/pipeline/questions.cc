@@ -115,6 +115,8 @@ void Questions::answer(const std::string& command, OutputChunk* reply) {
       reply->data = priorities();
     else if (command == "statistics" && statistics_ != nullptr)
       reply->data = statistics_->json();
+    else if (command == "plan" && plan_ != nullptr)
+      reply->data = plan_->json();
     else if (command == "shares")
       reply->data = shares("");
     else if (absl::StartsWith(command, kSharesAfter))

@@ -14,6 +14,7 @@
 #include "libxce/json/json.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/fifo.h"
+#include "scheduler/pipeline/latest_plan.h"
 #include "scheduler/pipeline/statistics.h"
 #include "scheduler/policy/explain/estimate.h"
 
@@ -32,8 +33,9 @@ class Questions {
   // Works until stop(). Call on one thread.
   void run();
   void stop() { waiting_.close(); }  // any thread
-  // Must outlive this object. Call it before run().
+  // Both must outlive this object. Call these before run().
   void set_statistics(const Statistics* statistics) { statistics_ = statistics; }
+  void set_plan(const LatestPlan* plan) { plan_ = plan; }
 
  private:
   void answer(const std::string& command, OutputChunk* answer);
@@ -50,6 +52,7 @@ class Questions {
   const std::function<std::string()> status_;
   Fifo<SchedAdmin> waiting_;
   const Statistics* statistics_ = nullptr;
+  const LatestPlan* plan_ = nullptr;
 };
 
 }  // namespace xce::sched

@@ -60,6 +60,7 @@ class QuestionsTest : public testing::Test {
 
   FakePort port_;
   SharedView shared_;
+  LatestPlan plan_;
   Questions questions_{
       &port_, &shared_, {}, [] { return int64_t{1'000'000}; }, [] { return "well"; }};
   std::thread thread_{[this] { questions_.run(); }};
@@ -91,6 +92,26 @@ TEST_F(QuestionsTest, TheLineAndTheShares) {
   EXPECT_EQ(line["jobs"][0]["queue_priority"], 2);
   EXPECT_EQ(line["more"], false);
   EXPECT_EQ(answer("shares")["shares"].size(), 0u);  // nobody has used anything
+}
+
+TEST_F(QuestionsTest, ThePlanNamesTheHostsAndTimesOfWaitingJobs) {
+  questions_.set_plan(&plan_);
+  EXPECT_EQ(ask("plan").data, R"({"starts":[],"more":false})");
+  std::vector<PlannedStart> planned;
+  estimate_starts(gather_outlook(shared_.view, 1'000'000, {}), {}, &planned);
+  plan_.set(planned);
+  EXPECT_EQ(answer("plan")["starts"], Json::parse(R"([
+      {"job": 1, "start_ms": 1000000, "end_ms": 1100000, "hosts": ["n1"]},
+      {"job": 2, "start_ms": 1100000, "end_ms": 1200000, "hosts": ["n1"]}])"));
+}
+
+TEST_F(QuestionsTest, APlanThatDoesNotFitAReplySaysSo) {
+  const PlannedStart wide{1, 1, 2, std::vector<std::string>(10'000, std::string(30, 'n'))};
+  plan_.set(std::vector<PlannedStart>(5, wide));
+  questions_.set_plan(&plan_);
+  const Json plan = answer("plan");
+  EXPECT_EQ(plan["starts"].size(), 2u);
+  EXPECT_EQ(plan["more"], true);
 }
 
 TEST_F(QuestionsTest, WeightedPrioritiesComeWithTheirFactors) {

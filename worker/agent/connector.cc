@@ -83,6 +83,7 @@ bool Connector::wait_for_supervisor() {
 int Connector::hello(bool* joined) {
   if (!wait_for_supervisor()) return -ECANCELED;
   if (reboots_.wants_join(reboot_hint_.exchange(false))) reflector_.rejoin();
+  if (options_.load) link_->set_load(options_.load());
   xce_hello_t hello = {};
   const int64_t sent_ms = SystemClocks().boot_ms();
   int status = link_->hello(&hello, 0);

@@ -27,6 +27,7 @@ class Connector : public client::Reflector::Member {
   struct Options {
     HostAttrs host;
     std::function<void(HostAttrs*)> devices;  // if set, updates a copy of `host` at each join
+    std::function<HostLoad()> load;           // if set, called before each hello
     // As in former_jobs.h. If not set, there are none.
     std::function<bool(uint64_t cluster_id, int signal)> signal_former_jobs;
     uint64_t instance = 0;

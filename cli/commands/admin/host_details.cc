@@ -69,6 +69,11 @@ std::string host_sheet(const Host& host, const std::vector<Reservation>& mainten
   sheet.line("Address", printable(attrs.address));
   sheet.line("Version", printable(attrs.version));
   sheet.line("Joined", at(host.joined_ms));
+  if (const HostLoad& load = host.load; !load.empty()) {
+    sheet.line("Load", absl::StrCat(load.cpu_percent, "% of the machine's CPUs, and ",
+                                    memory_words(load.used_memory_mb), " of its ",
+                                    memory_words(load.total_memory_mb), " of memory"));
+  }
   for (const HostLoss& loss : host.losses)
     sheet.line("Outage", absl::StrCat(at(loss.time_ms), ", which stopped job ", loss.job));
   add_hardware(attrs.hardware, &sheet);

@@ -49,6 +49,10 @@ class FieldHash {
   }
   void add(const SharedTexts& texts) { add(texts.list()); }
   void add(const Allocation& allocation) { add(allocation.get()); }
+  // The state holds none, so a host's hash is the same as in earlier releases.
+  void add(const Rare<HostLoad>& load) {
+    if (!load.empty()) add(load.get());
+  }
   template <typename T>
   void add(const Rare<T>& value) {
     add(value.get());

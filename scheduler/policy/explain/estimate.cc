@@ -232,8 +232,8 @@ class Pool {
 
 class Solver {
  public:
-  Solver(Outlook outlook, const EstimateLimits& limits)
-      : in_(std::move(outlook)), plan_(in_.hosts, in_.licenses, in_.now_ms) {
+  Solver(Outlook outlook, const EstimateLimits& limits, std::vector<PlannedStart>* on_hosts)
+      : in_(std::move(outlook)), plan_(in_.hosts, in_.licenses, in_.now_ms), on_hosts_(on_hosts) {
     exact_ =
         in_.hosts.empty() ? 0 : std::min(limits.exact_jobs, limits.host_budget / in_.hosts.size());
     for (RunLimit& limit : in_.limits)
@@ -290,7 +290,7 @@ class Solver {
     Lane lane;
     for (uint32_t left = job.tasks; left > 0; left -= std::min(left, lane.wide * lane.deep)) {
       if (planned_ >= exact_ && lane.wide * lane.deep == 1 && left > 1) lane = lanes(cls, left);
-      const int64_t start_ms = add_lane(cls, lane, from_ms);
+      const int64_t start_ms = add_lane(job.job + (job.tasks - left), cls, lane, from_ms);
       if (start_ms == 0) break;
       if (first_ms == 0) first_ms = start_ms;
       end_ms = std::max(end_ms, start_ms + cls.run_ms * lane.deep);
@@ -318,14 +318,14 @@ class Solver {
   }
 
   // When its first tasks start; 0: never.
-  int64_t add_lane(const Outlook::Class& cls, const Lane& lane, int64_t from_ms) {
+  int64_t add_lane(JobId first, const Outlook::Class& cls, const Lane& lane, int64_t from_ms) {
     for (const size_t place : cls.limits) {
       const RunLimit& limit = in_.limits[place];
       if (limit.ends_ms.size() >= limit.most) from_ms = std::max(from_ms, limit.ends_ms.front());
     }
     const int64_t run_ms = cls.run_ms * lane.deep;
     const int64_t start_ms =
-        planned_++ < exact_ ? plan(cls, from_ms) : pool(cls, lane.wide, from_ms, run_ms);
+        planned_++ < exact_ ? plan(first, cls, from_ms) : pool(cls, lane.wide, from_ms, run_ms);
     if (start_ms == 0) return 0;
     for (const size_t place : cls.limits)
       for (uint32_t i = 0; i < lane.wide; ++i) use(&in_.limits[place], start_ms + run_ms);
@@ -342,10 +342,14 @@ class Solver {
     std::push_heap(ends.begin(), ends.end(), std::greater<>());
   }
 
-  int64_t plan(const Outlook::Class& cls, int64_t from_ms) {
+  int64_t plan(JobId job, const Outlook::Class& cls, int64_t from_ms) {
     const Plan::Slot slot = plan_.find(cls.asks, cls.where, cls.run_ms, from_ms);
     if (slot.starts_ms == kNever) return 0;
     plan_.reserve(slot, cls.asks, cls.run_ms);
+    if (on_hosts_ != nullptr) {
+      on_hosts_->push_back({job, slot.starts_ms, slot.starts_ms + cls.run_ms, {}});
+      for (const Share& share : slot.hosts) on_hosts_->back().hosts.push_back(share.host->name);
+    }
     return slot.starts_ms;
   }
   uint64_t pool_cpus(const Outlook::Class& cls) const {
@@ -358,6 +362,7 @@ class Solver {
 
   Outlook in_;
   Plan plan_;
+  std::vector<PlannedStart>* const on_hosts_;  // may be null
   std::unique_ptr<Pool> pool_;
   size_t exact_ = 0;
   size_t planned_ = 0;
@@ -374,8 +379,9 @@ Outlook gather_outlook(const View& view, int64_t now_ms, const EstimateLimits& l
   return Gatherer(view, now_ms, limits).run(further);
 }
 
-std::vector<Estimate> estimate_starts(Outlook outlook, const EstimateLimits& limits) {
-  return Solver(std::move(outlook), limits).run();
+std::vector<Estimate> estimate_starts(Outlook outlook, const EstimateLimits& limits,
+                                      std::vector<PlannedStart>* planned) {
+  return Solver(std::move(outlook), limits, planned).run();
 }
 
 }  // namespace xce::sched

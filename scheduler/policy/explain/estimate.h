@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -83,9 +84,17 @@ Outlook gather_outlook(const View& view, int64_t now_ms, const EstimateLimits& l
                        const ClassKey* further = nullptr);
 inline constexpr JobId kFurtherJob = UINT64_MAX - 1;
 
+// Where and when a waiting job, or one task of an array, is expected to run.
+struct PlannedStart {
+  JobId job = 0;
+  int64_t start_ms = 0, end_ms = 0;
+  std::vector<std::string> hosts;
+};
+
 // Jobs of which a time is known, in no order; the others can never start as things are, or wait for
-// such a job.
-std::vector<Estimate> estimate_starts(Outlook outlook, const EstimateLimits& limits);
+// such a job. `planned`, unless null, receives the starts that were planned host by host.
+std::vector<Estimate> estimate_starts(Outlook outlook, const EstimateLimits& limits,
+                                      std::vector<PlannedStart>* planned = nullptr);
 
 }  // namespace xce::sched
 
