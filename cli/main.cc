@@ -11,11 +11,12 @@
 #include "cli/commands.h"
 #include "cli/help.h"
 #include "cli/suggestions.h"
-#include "cli/usage_errors.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/parse.h"
+#include "libxce/base/flag_values.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/usage_errors.h"
 #include "libxce/base/version.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/coded_status.h"
@@ -55,7 +56,7 @@ void add_global_options(CLI::App* app, GlobalOptions* global) {
   app->add_option("--tls-key", global->tls.key, "your private key")->type_name("FILE");
   app->add_option("--output", global->output, "output format: table or json")
       ->type_name("FORMAT")
-      ->check(one_of({"table", "json"}));
+      ->check(one_of({"table", "json"}).description(""));
   app->add_flag("--json", global->json, "the same as --output json");
   add_parsed(
       app, "--deadline", &global->deadline_ms, parse_duration_ms,

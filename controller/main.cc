@@ -18,9 +18,11 @@
 #include "controller/options.h"
 #include "controller/restore.h"
 #include "libxce/base/data_dir.h"
+#include "libxce/base/flag_values.h"
 #include "libxce/base/log.h"
 #include "libxce/base/settings_file.h"
 #include "libxce/base/systemd.h"
+#include "libxce/base/usage_errors.h"
 #include "libxce/base/version.h"
 #include "spdlog/spdlog.h"
 
@@ -250,11 +252,11 @@ int main(int argc, char** argv) {
                  "Program that may reject or change each job before it is accepted");
   app.add_option("--submit-filter-timeout-s", flags.submit_filter_timeout_s,
                  "Kill the submit filter after this many seconds and treat it as failed")
-      ->check(CLI::Range(1, 20))
+      ->check(xce::in_range(1, 20))
       ->capture_default_str();
   app.add_option("--submit-filter-failure", flags.submit_filter_failure,
                  "Whether to accept or reject a job when the submit filter fails")
-      ->check(CLI::IsMember({"accept", "reject"}))
+      ->check(xce::one_of({"accept", "reject"}))
       ->capture_default_str();
   app.add_option("--port-file", flags.port_file, "Write the listening port to this file");
   app.add_option("--log-level", log_level, "Log level: trace, debug, info, warn, error or off")
@@ -269,7 +271,7 @@ int main(int argc, char** argv) {
   } catch (const CLI::Success& success) {  // --help, --version
     return app.exit(success);
   } catch (const CLI::ParseError& error) {
-    return complain(error.what());
+    return complain(xce::explain_parse_error(error, app, argv[argc - 1]));
   }
   const std::string wrong = xce::log::init("xce_controller", log_level, log_format);
   if (!wrong.empty()) return complain(wrong);

@@ -20,9 +20,11 @@
 #include <vector>
 
 #include "libxce/base/files.h"
+#include "libxce/base/flag_values.h"
 #include "libxce/base/log.h"
 #include "libxce/base/settings_file.h"
 #include "libxce/base/systemd.h"
+#include "libxce/base/usage_errors.h"
 #include "libxce/base/version.h"
 #include "libxce/client/context_link.h"
 #include "libxce/net/host_credential.h"
@@ -201,18 +203,18 @@ int main(int argc, char** argv) {
   app.add_option("--start-timeout-s", flags.start_timeout_s,
                  "exit if the scheduler cannot join the cluster within this many seconds; 0: wait "
                  "indefinitely")
-      ->check(CLI::Range(0, 86'400))
+      ->check(xce::in_range(0, 86'400))
       ->capture_default_str();
   xce::sched::add_order_flags(&app, &flags.policy);
   app.add_option("--dead-dependencies", flags.dead_dependencies,
                  "what to do with a job whose dependency can never be met: end (cancel the job) or "
                  "wait (keep it pending)")
-      ->check(CLI::IsMember({"end", "wait"}))
+      ->check(xce::one_of({"end", "wait"}))
       ->capture_default_str();
   app.add_option("--license-program", flags.license_program,
                  "program that the active scheduler runs every minute; it must print one line per "
                  "license, in the format NAME TOTAL USED_ELSEWHERE")
-      ->check(CLI::ExistingFile);
+      ->check(xce::expecting(CLI::ExistingFile, "an existing file"));
   app.add_option("--provider-dir", flags.provider_dirs,
                  "directories in which the providers of pools are looked up; default: "
                  "/etc/xce/providers, then the providers that come with XCE")
@@ -241,7 +243,8 @@ int main(int argc, char** argv) {
   } catch (const CLI::Success& e) {
     return app.exit(e);
   } catch (const CLI::ParseError& e) {
-    fprintf(stderr, "xce_scheduler: %s\nTry xce_scheduler --help.\n", e.what());
+    fprintf(stderr, "xce_scheduler: %s\nTry xce_scheduler --help.\n",
+            xce::explain_parse_error(e, app, argv[argc - 1]).c_str());
     return 2;
   }
   if (const absl::Status status = xce::sched::check_order_flags(flags.policy); !status.ok()) {

@@ -1,5 +1,7 @@
 #include "scheduler/order_flags.h"
 
+#include "libxce/base/flag_values.h"
+
 namespace xce::sched {
 namespace {
 
@@ -9,7 +11,7 @@ void add_weight_flags(CLI::App* app, PriorityWeights* weights) {
   const auto add = [app](const std::string& name, uint32_t& weight, const std::string& factor) {
     app->add_option("--priority-weight-" + name, weight,
                     "weight of " + factor + " in the job's priority")
-        ->check(CLI::Range(int64_t{0}, int64_t{UINT32_MAX}))
+        ->check(in_range(int64_t{0}, int64_t{UINT32_MAX}))
         ->capture_default_str();
   };
   add("age", weights->age, "the time that a job has waited");
@@ -19,7 +21,7 @@ void add_weight_flags(CLI::App* app, PriorityWeights* weights) {
   add("queue", weights->queue, "the priority factor of a job's queue");
   app->add_option("--priority-max-age-s", weights->max_age_s,
                   "seconds of waiting after which a job has the full weight of age")
-      ->check(CLI::Range(int64_t{0}, kCenturyS))
+      ->check(in_range(int64_t{0}, kCenturyS))
       ->capture_default_str();
   app->add_flag("--priority-favor-small", weights->favor_small,
                 "give the weight of size to small jobs instead of large ones");
@@ -32,7 +34,7 @@ void add_order_flags(CLI::App* app, OrderFlags* flags) {
                   "backfill policy: none, easy (never delay the first pending job), shortest (the "
                   "same, and short jobs backfill first) or conservative (never delay any "
                   "higher-priority job)")
-      ->check(CLI::IsMember({"none", "easy", "shortest", "conservative"}))
+      ->check(one_of({"none", "easy", "shortest", "conservative"}))
       ->capture_default_str();
   app->add_flag("--smallest-first", flags->order.smallest_first,
                 "among jobs of equal priority, start those first that are expected to use the "
@@ -41,12 +43,12 @@ void add_order_flags(CLI::App* app, OrderFlags* flags) {
          "--overdue-after-s", flags->order.overdue_after_s,
          "longest time, in seconds, for which later jobs may use the part of a limit that a "
          "job needs, or pass it with --smallest-first")
-      ->check(CLI::Range(int64_t{0}, kCenturyS))
+      ->check(in_range(int64_t{0}, kCenturyS))
       ->capture_default_str();
   app->add_option("--fair-share-half-life-s", flags->fair_share_half_life_s,
                   "half-life of fair-share usage, in seconds (one week is 604800); 0 turns fair "
                   "share off, so jobs are first come, first served")
-      ->check(CLI::Range(int64_t{0}, kCenturyS))
+      ->check(in_range(int64_t{0}, kCenturyS))
       ->capture_default_str();
   add_weight_flags(app, &flags->order.weights);
 }

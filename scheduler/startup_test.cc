@@ -90,7 +90,7 @@ TEST(Sim, SaysWhatIsWrongWithAFile) {
   EXPECT_THAT(no_trace.said(), HasSubstr("scheduler/xce_scheduler line 1:"));
   Program no_policy({"--sim", "x", "--policy", "fifo"});
   EXPECT_EQ(no_policy.wait(), 2);
-  EXPECT_THAT(no_policy.said(), HasSubstr("fifo not in {fcfs,easy,shortest,conservative,smallest}"));
+  EXPECT_THAT(no_policy.said(), HasSubstr("'fifo' is not fcfs, easy, shortest, conservative or smallest"));
 }
 
 }  // namespace

@@ -15,7 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "libxce/base/flag_values.h"
 #include "libxce/base/settings_file.h"
+#include "libxce/base/usage_errors.h"
 #include "libxce/base/version.h"
 #include "libxce/configuration/topology_check.h"
 
@@ -133,7 +135,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--reserved-memory-mb", o.reserved_memory_mb,
                  "memory to keep for the system, in MiB; default: 5% of total memory, but at least "
                  "256 and at most 4096")
-      ->check(CLI::Range(uint64_t{0}, own_memory_mb() - 1).description(""))
+      ->check(in_range(uint64_t{0}, own_memory_mb() - 1).description(""))
       ->excludes(memory);
   app.add_option(
       "--gres", gres,
@@ -165,15 +167,15 @@ ParsedOptions parse_options(int argc, char** argv) {
                  "timeout for the prolog, epilog and health check, in seconds. If one of them "
                  "fails or times out, the host is drained; after a failed prolog, the job is also "
                  "held")
-      ->check(CLI::Range(1, 24 * 3600))
+      ->check(in_range(1, 24 * 3600))
       ->capture_default_str();
   app.add_option("--gpu-report-interval-s", o.gpu_report_interval_s,
                  "interval between reports of the jobs' GPU usage to the controller, in seconds")
-      ->check(CLI::Range(1, 3600))
+      ->check(in_range(1, 3600))
       ->capture_default_str();
   app.add_option("--hello-interval-ms", o.hello_interval_ms,
                  "interval between heartbeats to the controller")
-      ->check(CLI::Range(10, 3600 * 1000))
+      ->check(in_range(10, 3600 * 1000))
       ->capture_default_str();
   app.add_option("--reboot-program", reboot_program,
                  "path and arguments of the program that 'xce host reboot' runs on this host, or "
@@ -181,7 +183,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--call-deadline-ms", o.call_deadline_ms,
                  "timeout for a request to the controllers; a request that times out is logged and "
                  "retried")
-      ->check(CLI::Range(100, 3600 * 1000))
+      ->check(in_range(100, 3600 * 1000))
       ->capture_default_str();
   app.add_flag("--exit-if-unreachable", o.exit_if_unreachable,
                "exit with status 1 when no controller can be reached at startup");
@@ -215,7 +217,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--memory-per-cpu-mb", o.memory_per_cpu_mb,
                  "memory limit per CPU, in MiB, for jobs that do not request memory; 0 means no "
                  "limit; default: the host's memory per CPU, but at least 512")
-      ->check(CLI::NonNegativeNumber);
+      ->check(expecting(CLI::NonNegativeNumber, "0 or more"));
   app.add_option("--jobs-as", o.jobs_as,
                  "run all jobs as this user, regardless of who submitted them");
   app.add_flag(
@@ -240,7 +242,7 @@ ParsedOptions parse_options(int argc, char** argv) {
                  "path), for example for limits or auditing; default: none");
   app.add_option("--min-free-mb", o.min_free_mb,
                  "drain the host when the data directory has less free space than this, in MiB")
-      ->check(CLI::PositiveNumber)
+      ->check(expecting(CLI::PositiveNumber, "more than 0"))
       ->capture_default_str();
   app.add_option("--worker-id", o.worker_id,
                  "stable ID for this worker, such as a serial number; needed if the data directory "
@@ -255,10 +257,13 @@ ParsedOptions parse_options(int argc, char** argv) {
   use_settings_file(&app, "worker", Masters::kArePeers);
   try {
     app.parse(argc, argv);
+  } catch (const CLI::Success& success) {  // --help, --version
+    parsed.exit_status = app.exit(success);
+    return parsed;
   } catch (const CLI::ParseError& e) {
-    const int status = app.exit(e);
-    if (status != 0) std::cerr << "Run 'xcecd --help' for a list of options.\n";
-    parsed.exit_status = status == 0 ? 0 : 2;
+    std::cerr << explain_parse_error(e, app, argv[argc - 1])
+              << "\nRun 'xcecd --help' for a list of options.\n";
+    parsed.exit_status = 2;
     return parsed;
   }
   const auto resources = parse_gres(gres);

@@ -15,6 +15,7 @@
 #include "frontend/session/settings.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/parse.h"
+#include "libxce/base/usage_errors.h"
 #include "libxce/base/version.h"
 
 namespace xce::cli {
@@ -69,7 +70,7 @@ int run_main(int argc, char** argv) {
   } catch (const CLI::Success& success) {
     return app.exit(success);
   } catch (const CLI::ParseError& error) {
-    complain(absl::StrCat(error.what(), "; see 'xce_test --help'"));
+    complain(explain_parse_error(error, app, argv[argc - 1]) + "; see 'xce_test --help'");
     return kUsage;
   }
   const auto timeout_ms = parse_number(timeout, 1, 1000000000);

@@ -1,36 +1,27 @@
-// Explains a flag's bad value in place of CLI11, whose message names neither the type nor the unit.
+// Checks of a flag's value. They accept what CLI11's checks accept, with XCE's own messages.
 #ifndef XCE_LIBXCE_BASE_FLAG_VALUES_H_
 #define XCE_LIBXCE_BASE_FLAG_VALUES_H_
 
 #include <CLI/CLI.hpp>
-#include <cstdint>
 #include <string>
-#include <utility>
+#include <type_traits>
+#include <vector>
 
-#include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 
 namespace xce {
 
-// "'7d' is not a whole number of seconds", or "" if `text` is a number of the flag's type or the flag
-// takes no number.
-inline std::string explain_bad_number(const CLI::Option& flag, const std::string& text) {
-  const std::string type = flag.get_type_name();
-  const bool is_whole = absl::StartsWith(type, "INT") || absl::StartsWith(type, "UINT");
-  int64_t whole = 0;
-  double number = 0;
-  if (is_whole ? absl::SimpleAtoi(text, &whole)
-               : !absl::StartsWith(type, "FLOAT") || absl::SimpleAtod(text, &number)) {
-    return "";
-  }
-  constexpr std::pair<const char*, const char*> kUnits[] = {
-      {"-s", " of seconds"}, {"-ms", " of milliseconds"}, {"-mb", " of MiB"}};
-  const char* unit = "";
-  for (const auto& [suffix, words] : kUnits) {
-    if (absl::EndsWith(flag.get_name(), suffix)) unit = words;
-  }
-  return absl::StrCat("'", text, "' is not a ", is_whole ? "whole " : "", "number", unit);
+// Accepts what `check` accepts. Otherwise the message is "'VALUE' is not " and `expected`.
+CLI::Validator expecting(CLI::Validator check, std::string expected);
+
+// Accepts only these words, of which there are at least two.
+CLI::Validator one_of(const std::vector<std::string>& words);
+
+// Accepts the numbers from `min` to `max`, inclusive.
+template <typename Number>
+CLI::Validator in_range(Number min, Number max) {
+  static_assert(std::is_integral_v<Number>);
+  return expecting(CLI::Range(min, max), absl::StrCat("a whole number from ", min, " to ", max));
 }
 
 }  // namespace xce

@@ -16,9 +16,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "libxce/base/flag_values.h"
 #include "libxce/base/settings_layout.h"
 #include "libxce/base/toml_file.h"
+#include "libxce/base/usage_errors.h"
 
 namespace xce {
 namespace {
@@ -92,8 +92,7 @@ void try_value(const CLI::ConfigItem& item, const toml::node& node, const std::s
       option->add_result(item.inputs);
     option->run_callback();
   } catch (const CLI::ParseError& error) {
-    const std::string cause = explain_bad_number(*option, item.inputs[0]);
-    throw TomlError(node, absl::StrCat(what, ": ", cause.empty() ? error.what() : cause));
+    throw TomlError(node, what + ": " + explain_bad_value(error, *option, item.inputs[0]));
   }
   option->clear();
 }

@@ -105,7 +105,7 @@ TEST_F(SettingsFileTest, TheCheckRefusesWhatNoProgramWouldRead) {
       {"[worker]\nfeatures = ib # fast\n", "if it is text, put it in quotes: features = \"ib\""},
       {"[worker]\nfeatures = [ib, ssd]\n", "line 2: invalid list; put each text in quotes"},
       {"[worker]\ncpus = 1\ncpus = 2\n", "line 3: invalid TOML key-value pair: cannot redefine"},
-      {"[worker]\nlimit_cpus = 'perhaps'\n", "line 2: [worker] limit_cpus"},
+      {"[worker]\nlimit_cpus = 'perhaps'\n", "line 2: [worker] limit_cpus: 'perhaps' is not true or"},
       {"\xff\xfe[", "save it as UTF-8"},
       {std::string(2 << 20, '\n'), "larger than 1 MiB"}};
   for (const auto& [file, error] : kCases)

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "libxce/base/flag_values.h"
 #include "scheduler/trace_sim/formats.h"
 #include "scheduler/trace_sim/json_traces.h"
 
@@ -129,11 +130,11 @@ void add_cluster_options(CLI::App* app, CLI::Option* sim, SimFlags* flags) {
       add("--hosts-file", flags->hosts_file,
           "hosts to simulate: the output of 'xce hosts --json', or Alibaba's list of nodes")
           ->excludes("--hosts", "--cpus");
-  add("--gpus", flags->gpus, "GPUs per simulated host")->check(CLI::Range(1, 1024))->excludes(file);
+  add("--gpus", flags->gpus, "GPUs per simulated host")->check(in_range(1, 1024))->excludes(file);
   add("--more-hosts", flags->more_hosts, "add this many copies of the simulated hosts")
-      ->check(CLI::Range(0, 100'000));
+      ->check(in_range(0, 100'000));
   add("--rack-size", flags->rack_size, "put the simulated hosts into racks of this size")
-      ->check(CLI::Range(1, 1'000'000));
+      ->check(in_range(1, 1'000'000));
   CLI::Option* const hide =
       app->add_flag("--hide-racks", flags->options.hide_racks,
                     "measure locality, but do not show the racks to the scheduler")
@@ -142,28 +143,28 @@ void add_cluster_options(CLI::App* app, CLI::Option* sim, SimFlags* flags) {
   CLI::Option* const blocks =
       add("--block-size", flags->options.block_size,
           "make the racks strict blocks of this size, so that jobs wait for the fewest racks")
-          ->check(CLI::Range(1, 1'000'000))
+          ->check(in_range(1, 1'000'000))
           ->excludes(hide);
   CLI::Option* const faults =
       add("--faults", flags->faults_file, "replay the faults and repairs in this JSON file");
   add("--checkpoint-s", flags->options.checkpoint_s,
       "seconds between a job's checkpoints; default: an interrupted job starts over")
-      ->check(CLI::Range(1, 1'000'000'000))
+      ->check(in_range(1, 1'000'000'000))
       ->needs(faults);
   flags->options.estimate_samples = 200;
   CLI::Option* const estimates =
       add("--estimates", flags->options.estimate_samples,
           "check the start estimates of up to this many jobs, spread over the trace")
-          ->check(CLI::Range(0, 1'000'000))
+          ->check(in_range(0, 1'000'000))
           ->capture_default_str();
   CLI::Option* const pack =
       add("--pack", flags->pack_percent,
           "instead of a replay, place random jobs until they ask for this percentage of the GPUs")
-          ->check(CLI::Range(1, 1000))
+          ->check(in_range(1, 1000))
           ->excludes("--policy")
           ->excludes(faults, hide, blocks, estimates);
   add("--runs", flags->runs, "number of seeds for --pack")
-      ->check(CLI::Range(1, 1000))
+      ->check(in_range(1, 1000))
       ->capture_default_str()
       ->needs(pack);
 }
@@ -200,11 +201,11 @@ SimCommand::SimCommand(CLI::App* app) {
   app->add_option("--policy", flags_.policy, "policies to compare: fcfs, easy, shortest (the scheduler's default), conservative, "
  "smallest (as with --smallest-first); default: all")
       ->delimiter(',')
-      ->check(CLI::IsMember({"fcfs", "easy", "shortest", "conservative", kSmallestFirst}))
+      ->check(one_of({"fcfs", "easy", "shortest", "conservative", kSmallestFirst}))
       ->needs(sim)
       ->group(group);
   app->add_option("--cpus", flags_.cpus, "number of CPUs; default: from the trace's header")
-      ->check(CLI::Range(1u, 1'000'000'000u))
+      ->check(in_range(1u, 1'000'000'000u))
       ->group(group);
   app->add_option(
          "--hosts", flags_.hosts,
@@ -216,7 +217,7 @@ SimCommand::SimCommand(CLI::App* app) {
   app->add_flag("--json", flags_.json, "print JSON")->needs(sim)->group(group);
   generated_ = app->add_option("--sim-generate", generate_.jobs,
                                "print a synthetic trace with this number of jobs, and exit")
-                   ->check(CLI::Range(1, 10'000'000))
+                   ->check(in_range(1, 10'000'000))
                    ->excludes(sim)
                    ->group(group);
   app->add_option("--seed", generate_.seed, "random seed of the synthetic trace, or of the first run of --pack")

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "cli/usage_errors.h"
 #include "frontend/text/words.h"
+#include "libxce/base/flag_values.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
@@ -215,7 +215,7 @@ void add_fields(CLI::App* app, QueueOptions* options) {
       "QOS names allowed in the queue, or 'all'");
   add("--allow-sub-accounts", bit_of(QueueChange::allow_sub_accounts), &queue.allow_sub_accounts,
       yes, "yes|no", "whether --allow-accounts includes sub-accounts")
-      ->check(one_of({"yes", "no"}));
+      ->check(one_of({"yes", "no"}).description(""));
   const auto denied = [](const std::string& text) {
     return parse_names(text == "none" ? "" : text);
   };
@@ -239,7 +239,7 @@ void add_fields(CLI::App* app, QueueOptions* options) {
       or_none(memory), "SIZE", "default memory per CPU, such as 2G, or 'none'");
   add("--preemptible", XCE_QUEUE_PREEMPTIBLE, &queue.preemptible, yes, "yes|no",
       "requeue this queue's running jobs when a higher-priority queue needs their hosts")
-      ->check(one_of({"yes", "no"}));
+      ->check(one_of({"yes", "no"}).description(""));
   add("--min-run-time", bit_of(QueueChange::min_run_s), &queue.min_run_s, time, "TIME",
       "do not preempt a job before it has run this long, or 'none'");
   add("--idle-gpu-warn", bit_of(QueueChange::idle_gpu_warn_s), &queue.idle_gpu_warn_s, time, "TIME",
@@ -248,7 +248,7 @@ void add_fields(CLI::App* app, QueueOptions* options) {
       "end a job when all its GPUs have been idle this long, or 'none'");
   add("--requeue", bit_of(QueueChange::requeue), &queue.requeue, yes, "yes|no",
       "requeue batch jobs by default when one of their hosts is lost")
-      ->check(one_of({"yes", "no"}));
+      ->check(one_of({"yes", "no"}).description(""));
   add("--grace", bit_of(QueueChange::grace_s), &queue.grace_s, time, "TIME",
       "time between SIGTERM and SIGKILL when a job is stopped; a job may request less, but not "
       "more ('none': use the default of 5 s)");

@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "cli/commands.h"
 #include "cli/commands/setup/machine_file.h"
+#include "libxce/base/flag_values.h"
 #include "libxce/base/new_file.h"
 #include "libxce/net/key_pair.h"
 
@@ -157,7 +158,7 @@ void register_pki(Registry* registry) {
   auto [issue, issued] = registry->add_with<PkiOptions>(
       "issue", "issue a certificate: DIR/ROLE-NAME.crt and DIR/ROLE-NAME.key",
       "  xce pki issue /etc/xce/pki --role worker --name host1 --days 90", run_issue, parent);
-  const CLI::Range any_id(int64_t{0}, int64_t{UINT32_MAX});
+  const CLI::Validator any_id = in_range(int64_t{0}, int64_t{UINT32_MAX});
   issue.app->add_option("DIR", issued.dir, "directory of the certificate authority")->required();
   issue.app->add_option("--role", issued.role, "user, worker, scheduler, apiserver, controller")
       ->required();
@@ -166,7 +167,7 @@ void register_pki(Registry* registry) {
                    "name of the host, user or daemon, or the controller's ID")
       ->required();
   issue.app->add_option("--days", issued.days, "validity in days")
-      ->check(CLI::Range(1, net::kCaDays))
+      ->check(in_range(1, net::kCaDays))
       ->capture_default_str();
   issue.app
       ->add_option("--uid", issued.uid,

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/setup/machine_file.h"
+#include "libxce/base/flag_values.h"
 #include "libxce/base/new_file.h"
 #include "xce/config.h"
 
@@ -213,7 +214,7 @@ void register_token(Registry* registry, CLI::App* pki) {
       run_token, pki);
   token.app->add_option("FILE", options.file, "the join file to write")->capture_default_str();
   token.app->add_option("--hours", options.hours, "number of hours until the join file expires")
-      ->check(CLI::Range(int64_t{1}, int64_t{24 * 365}))
+      ->check(in_range(int64_t{1}, int64_t{24 * 365}))
       ->capture_default_str();
 }
 
