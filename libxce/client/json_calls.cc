@@ -14,6 +14,7 @@
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "libxce/client/parse_submission.h"
+#include "libxce/client/plan_json.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/sorted_jobs.h"
 #include "libxce/client/usage_report.h"
@@ -68,6 +69,11 @@ int pool_list(JsonCall* call) {
   if (rc >= 0)
     call->answer["pools"] = pools_json(all_policies, all_hosts, absl::ToUnixMillis(absl::Now()));
   return rc;
+}
+
+int scheduler_plan(JsonCall* call) {
+  read_nothing(call->request);
+  return call->ctx == nullptr ? 0 : read_plan(call->ctx, &call->answer);
 }
 
 int limit_list(JsonCall* call) {
@@ -296,6 +302,7 @@ const struct {
     {"limitlist", limit_list},
     {"report", report_usage},
     {"correctionlist", correction_list},
+    {"plan", scheduler_plan},
     {"clusterstatus", cluster},
     {"compatibility", cluster_compatibility},
     {"parse_submission",
