@@ -218,8 +218,10 @@ TEST(EveryFieldOfAJob, TellsOneSubmissionFromAnother) {
 
 TEST(EveryFieldOfAJob, IsInItsJson) {
   const Json plain = json_of(plain_job(), true);
-  // The array became tasks. The other two mean nothing to users.
-  expect_of_each("JSON", {"spec.array", "spec.bodyHash", "version"},
+  // The array became tasks. The others are for the daemons and for Slurm's commands.
+  expect_of_each("JSON",
+                 {"spec.array", "spec.bodyHash", "version", "compatibility", "slurmRules",
+                  "behindOthers"},
                  [&](const Job& job) { return json_of(job, true) != plain; });
 }
 

@@ -91,6 +91,20 @@ TEST(Judge, TheFilterSeesTheLargestMemoryOfARetry) {
   EXPECT_EQ(verdict.message, "a retry could get 128 MiB of memory: too much");
 }
 
+TEST(Judge, AFilterFor04NeverSeesItsOwnChanges) {
+  const Filter filter = [](const JsonRequest& input) {
+    return input.at("job").at("queue") == "express" ? R"({"reject": true})"
+                                                    : R"({"set": {"queue": "express"}})";
+  };
+  for (const bool hides : {false, true}) {
+    Request request = request_for(job_of(16, 2));
+    request.hides_filter_changes = hides;
+    EXPECT_EQ(judge_with(filter, &request).rejected, !hides);
+    EXPECT_EQ(std::get<JobSpec>(std::get<Op>(request.what)).queue, "express");
+    EXPECT_EQ(retry_limit_mb(request), 64U);
+  }
+}
+
 TEST(Judge, AFilterThatLowersMemoryLimitsTheRetries) {
   Request request = request_for(job_of(16, 1000));
   EXPECT_FALSE(judge_with(above_64_mib(R"({"set": {"memory_mb": 50}})"), &request).rejected);

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/client_port/older_client.h"
 #include "controller/client_port/wire.h"
 #include "controller/service/dependency_limits.h"
 #include "controller/service/scheduler_release.h"
@@ -383,6 +384,13 @@ TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
   EXPECT_EQ(cpu_ms_for(3), 30U);
   EXPECT_EQ(cpu_ms_for(4), 2030U);
   EXPECT_EQ(cpu_ms_for(0), 2030U);
+}
+
+TEST(OlderClient, BeforeRelease05SeesASuspensionAsAnAdminHold) {
+  Job job;
+  job.admin_suspend = true;
+  EXPECT_TRUE(job_for_older(job, {Role::kUser, 4}).value_or(job).admin_hold);
+  EXPECT_FALSE(job_for_older(job, {Role::kUser, 5}).value_or(job).admin_hold);
 }
 
 TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {

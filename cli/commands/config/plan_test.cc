@@ -44,6 +44,19 @@ TEST(ConfigPlan, AnExportDiffersInNothingAndRecreatesEverything) {
   }
 }
 
+TEST(ConfigPlan, ChangesTheCompatibilityOnlyIfTheFileHasIt) {
+  Configuration cluster = cluster_with("");
+  cluster.compatibility = Compatibility::k05;
+  const std::string exported = write_config_file(cluster).value();
+  EXPECT_EQ(read_config_file("f", exported)->configuration.compatibility, Compatibility::k05);
+  EXPECT_EQ(plan_for(cluster, exported, /*prune=*/true), "");
+  EXPECT_EQ(plan_for(cluster, kDefaultQueue, /*prune=*/true), "");
+  EXPECT_EQ(plan_for(cluster, "compatibility = '0.4'"),
+            "-compatibility = \"0.5\"\n+compatibility = \"0.4\"\n");
+  EXPECT_EQ(read_config_file("f", "compatibility = 0.4").status().message(),
+            "f:1: compatibility: expected \"0.4\" or \"0.5\", in quotes");
+}
+
 TEST(ConfigPlan, RemovesRecordsOnlyWhenPruning) {
   const Configuration cluster = cluster_with("max_time = 60\n[qos.old]\npriority = 1\n");
   EXPECT_EQ(plan_for(cluster, ""), "");
