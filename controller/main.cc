@@ -189,6 +189,11 @@ int main(int argc, char** argv) {
   app.add_flag("--accept-loss", restore.accept_loss,
                "With --restore: recover the readable parts of a damaged backup or snapshot, and "
                "list what is lost");
+  app.add_flag("--small-job-ids", restore.small_job_ids,
+               "With --restore: skip only a billion job IDs, for programs that keep them in 32 "
+               "bits. Another restore of this backup can then issue the same IDs")
+      ->configurable(false)
+      ->needs("--restore");
   bool prepare_join = false;
   std::string backup_to_verify;
   CLI::Option* const verify_option =

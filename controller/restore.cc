@@ -77,6 +77,7 @@ absl::StatusOr<std::string> restore(const Restore& what, const consensus::Option
   how.index = state::restored_index(backup.header.index, how.now_ms);
   how.backup_cluster_id = backup.header.cluster;
   how.hold_waiting = !what.keep_pending;
+  how.small_job_ids = what.small_job_ids;
   how.when = when;
   auto restored = state::restore(*backup.state, how);
   if (!restored.ok()) return restored.status();

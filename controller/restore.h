@@ -17,6 +17,7 @@ struct Restore {
   bool keep_pending = false;  // it is known that no job has started since the backup
   bool accept_loss = false;   // what cannot be read is left out, and named
   bool replace_data = false;  // a controller's data in the directory is moved aside
+  bool small_job_ids = false;  // see state::RestoreOptions
 };
 
 // Checks the whole backup, then makes options.data_dir: a cluster whose only member is

@@ -32,7 +32,7 @@ class Restorer final : public StateBuilder {
     restored_ms_ = std::max<int64_t>(how_.now_ms != 0 ? how_.now_ms : now_ms_, 1);
     const auto age_ms =
         static_cast<uint64_t>(std::min(std::abs(restored_ms_ - now_ms_), kMaxAgeMs));
-    totals.next_job += kRestoreJobIds + kMaxJobIdsPerMs * age_ms;
+    totals.next_job += kRestoreJobIds + (how_.small_job_ids ? 0 : kMaxJobIdsPerMs * age_ms);
     totals.session_floor = how_.index;
     totals.scheduler.epoch += kRestoreEpochs + kMaxEpochsPerMs * age_ms;
     Lineage& lineage = totals.lineage;

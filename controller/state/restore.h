@@ -35,6 +35,7 @@ struct RestoreOptions {
   std::string when;          // of the backup, in words, for the jobs' reasons
   int64_t now_ms = 0;        // the time of the restore; 0: that of the backup's last entry
   uint64_t backup_cluster_id = 0;  // in the backup file, whose state names none before 0.6
+  bool small_job_ids = false;      // the job IDs that are skipped do not depend on the backup's age
 };
 
 // An index above those of the backup's cluster and of all earlier restores of it.

@@ -126,6 +126,14 @@ TEST_F(RestoredAttempts, ALaterRestoreOfOneBackupSkipsTheNumbersOfAnEarlierOne) 
   EXPECT_GT(second->lineage().restored_ms, first->lineage().restored_ms);
 }
 
+TEST_F(RestoredAttempts, SmallJobIdsFitInto31BitsHoweverOldTheBackupIs) {
+  RestoreOptions how;
+  how.now_ms = time_ms + 1000 * kHourMs;
+  how.index = restored_index(index, how.now_ms);
+  how.small_job_ids = true;
+  EXPECT_EQ(restore(state, how).value()->next_job(), state.next_job() + kRestoreJobIds);
+}
+
 TEST_F(RestoredAttempts, AWrongClockStillRaisesEveryNumber) {
   for (const int64_t age_ms : {-time_ms + 1, -kHourMs, int64_t{1} << 50}) {
     const auto restored = restored_after(age_ms);
