@@ -14,7 +14,9 @@ BUILT = Path("bazel-bin" if Path("bazel-bin").exists() else ".").absolute()
 as_root = unittest.skipUnless(os.geteuid() == 0, "only root can administer a cluster")
 
 
-class MessagesTest(unittest.TestCase):
+class ShellTest(unittest.TestCase):
+    """The tests of a class share a cluster."""
+
     home: Path
     env: dict[str, str]
 
@@ -50,6 +52,8 @@ class MessagesTest(unittest.TestCase):
     def wait_for(self, command: str, text: str) -> None:
         self.sh(f"until {command} | grep -qF -- '{text}'; do sleep 0.05; done")
 
+
+class MessagesTest(ShellTest):
     def test_a_job_that_waits_for_its_retry_shows_its_output(self) -> None:
         job = self.submit("--retries 1 --retry-delay 1h -- sh -c 'echo a; echo no genome; exit 2'")
         self.wait_for(f"xce job {job}", "or later, to retry after a failure")
@@ -57,6 +61,7 @@ class MessagesTest(unittest.TestCase):
             self.assertIn("a\nno genome\n", self.sh(f"xce logs {job} {options}"))
         self.assertEqual(self.sh(f"xce logs {job} --tail 1"), "no genome\n")
         self.assertIn("Last lines of output:\n  a\n  no genome\n", self.sh(f"xce job {job}"))
+        self.assertNotIn("Last lines", self.sh(f"xce job {job} 2> /dev/null"))
         program = f"import xce; print(xce.Client().output({job}), end='')"
         self.assertEqual(self.sh(f'python3 -c "{program}"'), "a\nno genome\n")
         token = '"Authorization: Bearer $(xce login --hours 1)"'
@@ -78,7 +83,7 @@ class MessagesTest(unittest.TestCase):
         self.sh("mkdir brief")
         job = self.submit(f"--wait --workdir brief --output {self.home}/kept -- echo first")
         self.sh(f"rmdir brief; xce requeue {job}")
-        self.assertIn("FAILED to start: ", self.sh(f"xce wait {job}", succeeds=False))
+        self.assertIn("FAILED with exit code 1: ", self.sh(f"xce wait {job}", succeeds=False))
         self.assertRegex(self.sh(f"xce logs {job}", succeeds=False), "^first\n.*did not start")
         self.assertIn("(did not start: ", self.sh(f"xce jobs {job}"))
 

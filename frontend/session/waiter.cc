@@ -200,9 +200,7 @@ std::string stuck_words(const Job& job) {
 
 std::string outcome_words(const EndedJob& job) {
   std::string out = absl::StrCat("Job ", job.text, " ", name_of(job.state));
-  if (job.state == JobState::kFailed && job.run_ms < 0 && !job.reason.empty())
-    out += " to start";
-  else if (job.state == JobState::kFailed)
+  if (job.state == JobState::kFailed)
     absl::StrAppend(&out, " with exit code ", exit_code_words(job.exit_code, job.exit_signal));
   if (job.run_ms >= 0) absl::StrAppend(&out, " after ", long_duration(job.run_ms));
   if (job.state != JobState::kCompleted && !job.reason.empty())

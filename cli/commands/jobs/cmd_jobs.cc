@@ -444,7 +444,8 @@ absl::StatusOr<int> run_job(const Context& context, const JobRef& ref) {
   }
   ASSIGN_OR_RETURN(const std::string steps, steps_table(*session, job, now));
   print(sheet_of(job, now) + attempts_table(job, now) + steps);
-  print(failure_advice(context.connection, job));
+  // A script that searches the standard output for a state must not find the job's own output.
+  write_all(STDERR_FILENO, failure_advice(context.connection, job));
   return kOk;
 }
 
