@@ -74,7 +74,7 @@ class CommandsTest(PoolCase):
         self.assert_refused("is not stopping", "xce", "pool", "forget", "p-1")
         run(*power_down)
         wait_for("p-1 is stopping", lambda: "STOPPING" in run("xce", "hosts"))
-        self.assertRegex(run("xce", "hosts"), r"p-1 +STOPPING +p ")
+        self.assertRegex(run("xce", "hosts"), r"(?m)^p-1 +STOPPING .* p$")
         self.assertIn("STOPPING in pool p: p-1", run("xce", "top"))
         self.assertEqual(run("sinfo", "-ht", "powering_down", "-o%t %N"), "idle% p-1")
         self.assert_refused("still has hosts", "xce", "pool", "remove", "p")

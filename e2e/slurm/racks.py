@@ -23,7 +23,7 @@ def import_tree(folder: pathlib.Path) -> None:
 def every_command_shows_the_racks(folder: pathlib.Path) -> None:
     import_tree(folder)
     checks.expect_match(folder, "xce topology show", r"^top/r10 +2 +\d +n\[1-2\] +n9$")
-    checks.expect_match(folder, "xce hosts", "^n3 .* top/r2 ")
+    checks.expect_match(folder, "xce hosts", "^n3 .* top/r2$")
     checks.expect(
         folder,
         "scontrol show topology n3",
