@@ -159,7 +159,7 @@ class GpuDevicesTest(ClusterTest):
 
     def test_a_warning_spares_the_job_and_ends_when_the_driver_withdraws_it(self) -> None:
         self.begin("warned", gpu_profiles.small_profile())
-        script = "until [ -e go ]; do sleep 0.05; done; srun printenv CUDA_VISIBLE_DEVICES > seen"
+        script = "until [ -e go ]; do sleep 0.05; done; srun printenv XCE_GPU_UUIDS > seen"
         job = self.sh(f"sbatch --parsable -w warned --gres=gpu:1 --wrap '{script}'")
         self.wait_for_state(job, "RUNNING")
         card = self.job(job)["allocations"][0]["gpu_devices"][0]["number"]
@@ -219,7 +219,7 @@ class GpuDevicesTest(ClusterTest):
         self.assertEqual(pair, [2, 3] if single < 2 else [0, 1])
 
     def test_a_job_gets_cpus_near_its_gpus(self) -> None:
-        self.begin("near", gpu_profiles.small_profile(), "--cpus=2")
+        self.begin("near", gpu_profiles.small_profile(), "--cpus=2", "--visible-devices=uuids")
         tasks = "sh -c 'echo $XCE_CORES $XCE_GPU_CORES $CUDA_VISIBLE_DEVICES'"
         self.log_xid(0, 79)
         self.log_xid(1, 79)
@@ -228,7 +228,7 @@ class GpuDevicesTest(ClusterTest):
         self.assertEqual(told.splitlines()[-1], "1 1;1 GPU-card2,GPU-card3")
 
     def test_tasks_bind_to_the_closest_gpus(self) -> None:
-        self.begin("closest", gpu_profiles.small_profile(), "--cpus=2")
+        self.begin("closest", gpu_profiles.small_profile(), "--cpus=2", "--visible-devices=uuids")
         told = self.sh(
             "srun -w closest -n2 --gres=gpu:4 --gpu-bind=closest printenv CUDA_VISIBLE_DEVICES"
         )
