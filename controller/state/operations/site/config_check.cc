@@ -20,7 +20,6 @@
 #include "libxce/codes/pools.h"
 #include "libxce/codes/racks.h"
 #include "libxce/codes/site.h"
-#include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/records.h"
 #include "libxce/model/reservation.h"
 
@@ -49,7 +48,8 @@ class ChangeCheck {
     check_counts();
     if (failed()) return refusal_;
     collect_accounts_and_qos();
-    collect_hosts_of_pools();
+    if (!change_.put.reservations.empty())
+      hosts_of_put_pools_ = host_names_of_pools(tables_, change_.put.pools);
     each_record(change_.put, [this](const auto& record) {
       tables_.count_progress();
       if (!failed()) fail(record_key(record), check(record));
@@ -156,17 +156,6 @@ class ChangeCheck {
     for (const auto& [key, policy] : accounts_and_qos_.all())
       if (policy.kind == PolicyKind::kQos) all.push_back(&policy.qos);
     preemptions_.emplace(all, [this] { tables_.count_progress(); });
-  }
-
-  void collect_hosts_of_pools() {
-    if (change_.put.reservations.empty()) return;
-    for (const Pool& pool : change_.put.pools) {
-      if (hosts_of_put_pools_.size() > kMaxAllPoolHosts) return;  // check_pools() refuses that
-      for (std::string& host : host_names_of(pool)) {
-        tables_.count_progress();
-        hosts_of_put_pools_.insert(std::move(host));
-      }
-    }
   }
 
   // ---- one record

@@ -33,6 +33,10 @@ void forget_failure_of(const std::string& host, PoolStatus* status) {
   failed.erase(std::remove(failed.begin(), failed.end(), host), failed.end());
 }
 
+bool are_within_limits(size_t pools, size_t host_names) {
+  return pools <= kMaxPools && host_names <= kMaxAllPoolHosts;
+}
+
 // Whether `pools`, the result of a change, have distinct names within the limits. Lists only the
 // names of the pools that are put.
 bool have_distinct_names(const Tables& tables, const std::map<std::string, const Pool*>& pools) {
@@ -48,7 +52,7 @@ bool have_distinct_names(const Tables& tables, const std::map<std::string, const
     unchanged.insert(pool);
     kept_names += stored.hosts_of_pool(name).size();
   }
-  if (pools.size() > kMaxPools) return false;
+  if (!are_within_limits(pools.size(), 0)) return false;
   std::set<std::string> names;
   for (const Pool* const pool : put) {
     for (std::string& host : host_names_of(*pool)) {
@@ -56,7 +60,7 @@ bool have_distinct_names(const Tables& tables, const std::map<std::string, const
       if (unchanged.count(stored.pool_of_host(host)) != 0 || !names.insert(std::move(host)).second)
         return false;
     }
-    if (kept_names + names.size() > kMaxAllPoolHosts) return false;
+    if (!are_within_limits(pools.size(), kept_names + names.size())) return false;
   }
   return true;
 }
@@ -72,7 +76,7 @@ Result check_host_names_of_pools(const Tables& tables,
     for (const std::string& host : host_names_of(*pool))
       if (const auto [owner, is_new] = owners.emplace(host, pool); !is_new)
         return refuse(code::kPoolsShareHost(owner->second->name, name, host));
-    if (pools.size() > kMaxPools || owners.size() > kMaxAllPoolHosts)
+    if (!are_within_limits(pools.size(), owners.size()))
       return refuse(code::kTooManyPools(kMaxPools, kMaxAllPoolHosts));
   }
   return {};
@@ -100,6 +104,18 @@ Result check_pool_changes(const Tables& tables, const std::vector<Pool>& put,
     pools[pool.name] = &pool;
   }
   return check_host_names_of_pools(tables, pools, culprit);
+}
+
+std::set<std::string> host_names_of_pools(const Tables& tables, const std::vector<Pool>& pools) {
+  std::set<std::string> names;
+  for (const Pool& pool : pools) {
+    if (!are_within_limits(0, names.size())) break;
+    for (std::string& host : host_names_of(pool)) {
+      tables.count_progress();
+      names.insert(std::move(host));
+    }
+  }
+  return names;
 }
 
 void take_over_status(const ApplyContext& context, Policy* policy) {

@@ -2,6 +2,7 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_POOLS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_SITE_POOLS_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,8 @@ namespace xce::state {
 // `*culprit` receives the name of the pool at fault.
 Result check_pool_changes(const Tables& tables, const std::vector<Pool>& put,
                           const std::vector<Pool>& removed, std::string* culprit);
+// Stops early for pools with too many names, which check_pool_changes() refuses.
+std::set<std::string> host_names_of_pools(const Tables& tables, const std::vector<Pool>& pools);
 // Gives a pool that is about to be stored its status: a new one, or that of the pool it replaces.
 void take_over_status(const ApplyContext& context, Policy* policy);
 
