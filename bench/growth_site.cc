@@ -76,6 +76,33 @@ JobSpec sleep_job(uint32_t cpus, int seconds) {
   return spec;
 }
 
+JobSpec srun_step(JobId job, std::vector<std::string> hosts, StepShare share, int seconds) {
+  JobOptions options;
+  options.launch = Launch::kTasks;
+  options.tasks = static_cast<uint32_t>(hosts.size());
+  options.slurm = true;
+  Step step;
+  step.job = job;
+  step.tasks.assign(hosts.size(), 1);
+  step.hosts = std::move(hosts);
+  step.share = share;
+  JobSpec spec;
+  spec.name = "sleep";
+  spec.work_dir = "/tmp";
+  spec.stdin_path = spec.stdout_path = std::string("/dev/null");
+  spec.body = std::make_shared<const JobBody>(
+      JobBody{"", {"--mpi=pmi", "--", "sleep", absl::StrCat(seconds)}});
+  spec.options = std::move(options);
+  spec.step = std::make_shared<const Step>(std::move(step));
+  return spec;
+}
+
+JobSpec job_on_hosts(int hosts) {
+  JobSpec spec = sleep_job(1, kDayS);
+  spec.nodes = static_cast<uint32_t>(hosts);
+  return spec;
+}
+
 std::string Cost::cpu_text() const {
   return absl::StrCat("CPU: command ", ms(command_cpu_us), ", primary ", ms(primary_cpu_us));
 }
@@ -97,6 +124,8 @@ absl::StatusOr<std::unique_ptr<Site>> Site::start(Run* run, const Shape& shape) 
   ClusterOptions options;
   options.controllers = shape.controllers;
   options.schedulers = shape.hosts != 0 || shape.has_pools ? 1 : 0;
+  options.faults = shape.is_watched;
+  if (shape.is_watched) options.controller_args = {"--metrics-listen", "127.0.0.1:0"};
   std::unique_ptr<Cluster> cluster = run->cluster(options);
   if (cluster == nullptr) return absl::UnavailableError("the cluster did not start");
   std::unique_ptr<Site> site(new Site(std::move(cluster), run->settings.tls));

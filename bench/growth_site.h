@@ -25,6 +25,10 @@ inline constexpr uint32_t kUnfinished =
 
 // A job that a simulated worker completes after this time.
 JobSpec sleep_job(uint32_t cpus, int seconds);
+// One that runs for a day on this number of hosts.
+JobSpec job_on_hosts(int hosts);
+// What srun submits for one task on each of these hosts.
+JobSpec srun_step(JobId job, std::vector<std::string> hosts, StepShare share, int seconds);
 
 // The median costs of a command.
 struct Cost {
@@ -43,7 +47,8 @@ class Site {
     int controllers = 1;
     int hosts = 0;  // simulated
     int cpus_per_host = 1;
-    bool has_pools = false;  // without hosts or pools, there is no scheduler
+    bool has_pools = false;   // without hosts or pools, there is no scheduler
+    bool is_watched = false;  // the controllers have metrics, and clocks that can be set
   };
   using Lines = std::vector<std::string>;
 

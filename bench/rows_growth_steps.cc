@@ -17,34 +17,6 @@ namespace {
 constexpr char kOrdinaryUser[] = "tester";
 constexpr int kStepHosts = 8;  // of a job with many steps
 
-// What srun submits for one task on each of these hosts.
-JobSpec srun_step(JobId job, std::vector<std::string> hosts, StepShare share, int seconds) {
-  JobOptions options;
-  options.launch = Launch::kTasks;
-  options.tasks = static_cast<uint32_t>(hosts.size());
-  options.slurm = true;
-  Step step;
-  step.job = job;
-  step.tasks.assign(hosts.size(), 1);
-  step.hosts = std::move(hosts);
-  step.share = share;
-  JobSpec spec;
-  spec.name = "sleep";
-  spec.work_dir = "/tmp";
-  spec.stdin_path = spec.stdout_path = std::string("/dev/null");
-  spec.body = std::make_shared<const JobBody>(
-      JobBody{"", {"--mpi=pmi", "--", "sleep", absl::StrCat(seconds)}});
-  spec.options = std::move(options);
-  spec.step = std::make_shared<const Step>(std::move(step));
-  return spec;
-}
-
-JobSpec job_on_hosts(int hosts) {
-  JobSpec spec = sleep_job(1, kDayS);
-  spec.nodes = static_cast<uint32_t>(hosts);
-  return spec;
-}
-
 // Run::cluster() lifts the limits if the benchmark runs as root. Otherwise, it cannot change them.
 absl::Status restore_default_limits(Site& site) {
   for (const char* whose : {"", "*"}) site.write(LimitControl{whose, {}, 0}).IgnoreError();
