@@ -84,7 +84,8 @@ Daemon::Daemon(DaemonOptions options)
           with_filter(options_, &filter_), clock_with_anchor(options_), &state_, &replica_,
           [this](std::vector<Outgoing> outgoing) { gateway_.post(std::move(outgoing)); },
           &history_),
-      runner_(&loop_, &service_),
+      runner_(&loop_, &service_, &replica_),
+      turns_(&loop_),
       gateway_(options_.limits, options_.tls,
                [this](std::vector<Inbound> inbound) { runner_.post(std::move(inbound)); }),
       filter_(options_.filter, [this](Request request) { runner_.post({std::move(request)}); }) {
@@ -166,6 +167,7 @@ void Daemon::publish() {
   Telemetry telemetry = service_.telemetry();
   telemetry.stopping = stopping_;
   telemetry.inbox = runner_.inbox();
+  telemetry.turn_cpu_s = turns_.seconds();
   board_.put(std::move(telemetry));
 }
 
@@ -388,6 +390,7 @@ void Daemon::end() {
   replica_.stop();  // answers the waiting callers
   filter_.stop();
   runner_.close();  // hands the last answers to the gateway
+  turns_.close();
   gateway_.stop();
   from_history_.close();
   uv_close(reinterpret_cast<uv_handle_t*>(&term_), nullptr);

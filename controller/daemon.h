@@ -26,6 +26,7 @@
 #include "controller/service/service.h"
 #include "controller/service/telemetry.h"
 #include "controller/state/state.h"
+#include "controller/turn_meter.h"
 
 namespace xce::service {
 
@@ -118,6 +119,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   consensus::Node replica_;
   Service service_;
   Runner runner_;
+  TurnMeter turns_;
   Gateway gateway_;
   SubmitFilter filter_;
   uv_signal_t term_, int_;

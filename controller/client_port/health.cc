@@ -144,6 +144,8 @@ void put_work(const Telemetry& t, Page* page) {
                 count);
   page->histogram("xce_proposal_commands", "Number of commands batched into one log entry",
                   t.proposal_commands);
+  page->histogram("xce_consensus_turn_cpu_seconds",
+                  "CPU time of one turn of the consensus thread's event loop", t.turn_cpu_s);
   page->histogram("xce_disk_sync_seconds", "Duration of one durable log write", t.disk.sync_s);
   page->gauge("xce_disk_ok",
               "1 if the disk works; 0 if it has failed and this controller is out of service",

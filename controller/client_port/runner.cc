@@ -21,20 +21,21 @@ Service::Clock Runner::clock() {
   return clock;
 }
 
-Runner::Runner(uv_loop_t* loop, Service* service) : service_(service) {
-  mailbox_.open(loop, [this](std::vector<Inbound> inbound) { service_->take(std::move(inbound)); });
+Runner::Runner(uv_loop_t* loop, Service* service, const Replica* replica)
+    : pacer_(service, replica) {
+  mailbox_.open(loop, [this](std::vector<Inbound> inbound) { pacer_.take(std::move(inbound)); });
   uv_prepare_init(loop, &before_wait_);
   uv_idle_init(loop, &more_);
   uv_timer_init(loop, &ticker_);
   before_wait_.data = more_.data = ticker_.data = this;
   uv_prepare_start(&before_wait_, [](uv_prepare_t* p) { static_cast<Runner*>(p->data)->turn(); });
   uv_timer_start(
-      &ticker_, [](uv_timer_t* t) { static_cast<Runner*>(t->data)->service_->tick(); }, kTickMs,
+      &ticker_, [](uv_timer_t* t) { static_cast<Runner*>(t->data)->pacer_.tick(); }, kTickMs,
       kTickMs);
 }
 
 void Runner::turn() {
-  if (service_->turn())
+  if (pacer_.turn())
     uv_idle_start(&more_, [](uv_idle_t*) {});
   else
     uv_idle_stop(&more_);
@@ -42,7 +43,7 @@ void Runner::turn() {
 
 void Runner::close() {
   if (std::exchange(closed_, true)) return;
-  service_->turn();
+  pacer_.turn();
   mailbox_.close();
   uv_close(reinterpret_cast<uv_handle_t*>(&before_wait_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&more_), nullptr);

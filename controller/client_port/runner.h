@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "controller/client_port/mailbox.h"
+#include "controller/service/pacer.h"
 #include "controller/service/request.h"
 #include "controller/service/service.h"
 
@@ -15,7 +16,7 @@ namespace xce::service {
 
 class Runner {
  public:
-  Runner(uv_loop_t* loop, Service* service);
+  Runner(uv_loop_t* loop, Service* service, const Replica* replica);
   // Hands what came in to the service.
   void post(std::vector<Inbound> inbound) { mailbox_.post_all(std::move(inbound)); }
   size_t inbox() const { return mailbox_.size(); }  // any thread
@@ -27,7 +28,7 @@ class Runner {
  private:
   void turn();
 
-  Service* const service_;
+  Pacer pacer_;
   Mailbox<Inbound> mailbox_;
   uv_prepare_t before_wait_;
   uv_idle_t more_;  // runs while there is more to do at once: the loop then does not wait

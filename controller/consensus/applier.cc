@@ -68,9 +68,39 @@ uint64_t Applier::progress() const {
 }
 
 void Applier::apply() {
-  if (has_more_) return;  // or each event of this turn would take a share of its own
-  const uint64_t begin = raft_->now_ns();
-  while (may_apply()) {
+  if (has_more_ || is_in_slice_) return;  // or each event of this turn would take its own share
+  if (!share_ && !may_apply()) return;
+  if (!share_) share_.emplace(&stack_, [this] { apply_share(); });
+  run_slice(/*may_pause=*/true);
+  has_more_ = is_applying() || may_apply();
+}
+
+void Applier::finish() {
+  if (share_ && !is_in_slice_) run_slice(/*may_pause=*/false);
+}
+
+void Applier::run_slice(bool may_pause) {
+  slice_began_ns_ = raft_->now_ns();
+  may_pause_ = may_pause;
+  is_in_slice_ = true;
+  share_->resume();
+  is_in_slice_ = false;
+  if (share_->finished()) share_.reset();
+}
+
+void Applier::pause_if_due() {
+  if (!is_in_slice_ || !may_pause_ || !is_applying() || !raft_->running()) return;
+  if (raft_->now_ns() - slice_began_ns_ < raft_->options().apply_slice_ns) return;
+  has_paused_ = true;
+  mark_->begin(0);  // a crash during the pause is not this entry's fault
+  share_->suspend();
+  mark_->begin(applying_);
+}
+
+// A paused entry ends the share, so that whatever has waited for it runs before the next one.
+void Applier::apply_share() {
+  has_paused_ = false;
+  while (!has_paused_ && may_apply()) {
     const uint64_t index = raft_->applied() + 1;
     if (stops_at(index)) {
       stop_at(index);
@@ -81,13 +111,11 @@ void Applier::apply() {
     // An entry that nobody shared a record with takes a sector of the log.
     applied_bytes_ +=
         entry.type == XCE_ENTRY_BARRIER ? kSector : entry_item_size(entry.data.size());
-    const bool command = entry.type == XCE_ENTRY_COMMAND;
+    if (entry.type == XCE_ENTRY_COMMAND) apply_command(index, entry);
     raft_->set_applied(index);
-    if (command) apply_command(index, entry);
     proposals_->on_applied(index, term);
-    if (raft_->now_ns() - begin > kShareNs) break;
+    if (raft_->now_ns() - slice_began_ns_ > kShareNs) break;
   }
-  has_more_ = may_apply();
 }
 
 void Applier::apply_command(uint64_t index, const LogEntry& entry) {
@@ -97,6 +125,7 @@ void Applier::apply_command(uint64_t index, const LogEntry& entry) {
   if (skipped)
     spdlog::warn("consensus: skipping {}, which an administrator marked with --skip-entry",
                  describe(index));
+  applying_ = index;
   mark_->begin(index);
   if (skipped)
     state_machine_->skip(index, command);
@@ -105,6 +134,7 @@ void Applier::apply_command(uint64_t index, const LogEntry& entry) {
   else
     state_machine_->apply(index, entry.term, command);
   mark_->end(index);
+  applying_ = 0;
 }
 
 // To describe an entry may end the process as well; the next time it goes without a description.
@@ -140,7 +170,7 @@ void Applier::stop_at(uint64_t index) {
 
 SkipView Applier::skips() const {
   if (mark_ == nullptr) return {};
-  return {skipped_, std::max(raft_->applied(), mark_->applied())};
+  return {skipped_, std::max({raft_->applied(), mark_->applied(), applying_})};
 }
 
 std::string Applier::compare_skips(NodeId peer, const SkipView& skips) {

@@ -1,5 +1,8 @@
 // Applies committed entries to the state machine, a short share each turn of the loop.
 //
+// Entries are applied in a coroutine. A long one is paused between slices, so that the loop keeps
+// serving the other controllers. Until it is finished, nothing else may use the state.
+//
 // An entry that has ended this process again and again is not tried any more; an operator may have
 // it skipped, and all controllers must skip the same ones: see docs/internals/consensus.md.
 // Thread: the consensus thread.
@@ -8,10 +11,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "controller/consensus/core/coroutine.h"
 #include "controller/consensus/core/state_machine.h"
 #include "controller/consensus/log/apply_mark.h"
 #include "controller/consensus/log/skip_view.h"
@@ -44,6 +49,14 @@ class Applier {
   bool has_more() const { return has_more_; }
   void begin_turn() { has_more_ = false; }
 
+  // An entry has begun and is not finished. Raft::applied() does not include it.
+  bool is_applying() const { return applying_ != 0; }
+  // If the state machine calls this within an entry whose slice is used up, it returns in a later
+  // turn of the loop.
+  void pause_if_due();
+  // Applies the rest of a paused entry at once.
+  void finish();
+
   // How close this node is to serving, as a log index to compare with other nodes: the applied
   // index, or a proportional part of it while the snapshot is being loaded.
   uint64_t progress() const;
@@ -62,7 +75,11 @@ class Applier {
   bool take_skips_changed() { return std::exchange(skips_changed_, false); }
 
  private:
+  static constexpr size_t kStackBytes = size_t{8} << 20;  // as a thread's
+
   bool may_apply() const;
+  void run_slice(bool may_pause);
+  void apply_share();
   bool stops_at(uint64_t index) const;
   void stop_at(uint64_t index);
   std::string describe(uint64_t index);
@@ -76,6 +93,11 @@ class Applier {
   bool skips_changed_ = false;
   bool has_more_ = false;
   uint64_t applied_bytes_ = 0;
+  const Stack stack_{kStackBytes};
+  std::optional<Coroutine> share_;  // runs apply_share()
+  uint64_t applying_ = 0;           // the entry's index
+  uint64_t slice_began_ns_ = 0;
+  bool is_in_slice_ = false, may_pause_ = false, has_paused_ = false;
 };
 
 }  // namespace xce::consensus

@@ -142,6 +142,7 @@ void Node::stop() {
   if (life_ == kStopped) return;
   life_ = kStopped;
   raft_->halt();
+  applier_.finish();
   if (raft_->outbox().net() != nullptr) raft_->outbox().net()->close();
   timer_.reset();
   loop_hook_.reset();
@@ -159,6 +160,7 @@ void Node::fail(absl::Status status) {
   life_ = kFailed;
   spdlog::critical("consensus: this controller is going out of service: {}", status.ToString());
   raft_->halt();
+  applier_.finish();
   if (raft_->outbox().net() != nullptr) raft_->outbox().net()->hang_up();
   if (timer_ != nullptr) timer_->stop();
   if (loop_hook_ != nullptr) loop_hook_->set_busy(false);
@@ -259,6 +261,11 @@ void Node::report_alarms(const std::vector<Alarm>& alarms) {
   std::string frame;
   append_alarms_frame(alarms, &frame);
   raft_->outbox().send(role().leader, std::move(frame));
+}
+
+void Node::keep_alive() {
+  raft_->keep_alive();
+  applier_.pause_if_due();
 }
 
 void Node::change_members(const MemberChange& request,
@@ -467,6 +474,7 @@ void Node::on_snapshot_needed(NodeId follower) {
 // wants it.
 void Node::install_received() {
   auto received = receiver_.check();
+  if (received) applier_.finish();
   if (!received || !raft_->running()) return;
   if (raft_->diverged()) receiver_.confirm(received->source);
   if (repair_.take(&received->result)) return;
@@ -518,9 +526,11 @@ void Node::advance() {
     if (running() && applier_.take_skips_changed()) registry_.reconnect();
     if (running()) applier_.apply();
     if (running()) loop_hook_->set_busy(applier_.has_more());
-    if (running()) check_state();
+    const bool is_state_whole = !applier_.is_applying();
+    if (running() && is_state_whole) check_state();
     if (running()) once_more_if(repair_.step());
     if (running()) update_role();
+    if (running()) tell_role();
     if (running())
       reads_.answer(role(), raft_->applied(),
                     [this](const std::set<NodeId>& yes) { return raft_->is_majority(yes); });
@@ -533,7 +543,7 @@ void Node::advance() {
       once_more_if(hand_over_.leave_until_loaded(reports_, applier_.progress()));
     if (running() && backups_.waiting())
       backups_.answer(raft_->log().memory().snapshot_index(), dir_->cluster());
-    if (running() && !receiver_.busy()) compaction_.step();
+    if (running() && is_state_whole && !receiver_.busy()) compaction_.step();
   } while (advancing_ == kOnceMore && running());
   advancing_ = kIdle;
   if (running()) timer_->start(std::min(raft_->timeout_at_ms(), takeover_.due_ms()));
@@ -543,6 +553,7 @@ void Node::check_state() {
   if (const auto digest = state_machine_->take_digest()) watch_.on_own_digest(*digest);
   if (!repair_.begin_if_outvoted(watch_.outvoted_at())) return;
   update_role();
+  tell_role();
   proposals_.give_up();  // this node will not apply them
   backups_.refuse(absl::UnavailableError("this controller is repairing its state"));
 }
@@ -571,8 +582,13 @@ void Node::update_role() {
   if (before.role != now.role || before.leader != now.leader)
     spdlog::info("consensus: node {} is a {} in term {} (leader ID: {})", options_.self,
                  word(now.role), now.term, now.leader);
-  if (raft_->running()) listener_->on_role(now);
+  is_role_untold_ = true;
   advancing_ = kOnceMore;
+}
+
+void Node::tell_role() {
+  if (!raft_->running() || applier_.is_applying()) return;
+  if (std::exchange(is_role_untold_, false)) listener_->on_role(role());
 }
 
 }  // namespace xce::consensus

@@ -53,7 +53,7 @@ namespace xce::consensus {
 class Listener {
  public:
   virtual ~Listener() = default;
-  // Called after every change of what role() returns.
+  // Called after every change of what role() returns, but not while an entry is paused.
   virtual void on_role(const RoleInfo& role) { (void)role; }
   // The node has stopped taking part, for good: its disk failed, or its log contradicts the
   // leader's. The message names the file and what to do. Only stop() is of use afterwards.
@@ -85,7 +85,8 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   void transfer(NodeId to, std::function<void(const absl::Status&)> done) override;
   void tell_cut_off(uint32_t hosts) override;
   void report_alarms(const std::vector<Alarm>& alarms) override;
-  void keep_alive() override { raft_->keep_alive(); }
+  void keep_alive() override;
+  bool is_applying() const override { return applier_.is_applying(); }
   void change_members(const MemberChange& request,
                       std::function<void(const absl::Status&)> done) override;
   void backup(BackupReady ready) override;
@@ -114,6 +115,7 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   // Lets every part do what has become possible, and arms the timer. Ends every event.
   void advance();
   void update_role();
+  void tell_role();
   void check_state();
   void submit_soon();
   void submit_waiting();
@@ -138,6 +140,7 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   std::map<NodeId, std::string> releases_;  // of the peers' programs, by their hello
   Proposals proposals_;
   uint64_t lost_role_ms_ = 0;  // when this node last ceased to lead
+  bool is_role_untold_ = false;
   Reads reads_;
   Applier applier_;
   SnapshotSender sender_;

@@ -47,6 +47,8 @@ struct Options {
   int election_timeout_ms = 300;
   // How long entries may wait for a standby that their commit does not need (core/standby_order.h).
   uint64_t spare_delay_ms = 4;
+  // A long entry is paused at the first Replica::keep_alive() after this time in one turn.
+  uint64_t apply_slice_ns = 4'000'000;
   FileSystem* fs = nullptr;  // nullptr: the operating system's
   uint64_t seed = 0;         // of election timers and pauses; give each node another one
   // For connections between the nodes; null: without TLS. Each node's certificate names its id.

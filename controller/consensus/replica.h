@@ -108,9 +108,11 @@ class Replica {
   // Reports this controller's alarms to the leader, which forgets them unless they are repeated.
   virtual void report_alarms(const std::vector<Alarm>& /*alarms*/) {}
 
-  // Tells the other controllers that this one is making progress. Call it often while applying a
-  // long entry, so that they do not take the silence for a failure. It runs no callbacks.
+  // Tells the other controllers that this one is making progress. Call it often during long work.
+  // Within an entry, it may pause that entry for a turn of the loop, in which callbacks run.
   virtual void keep_alive() = 0;
+  // Whether an entry is half applied. Its tables must then be neither read nor changed.
+  virtual bool is_applying() const { return false; }
 
   // Adds, removes or replaces a controller (members.h); for the leader. The answer comes when that
   // is done: for one that was added or replaced, when it is a voter. What has begun goes on,
@@ -139,7 +141,7 @@ class Replica {
   virtual std::vector<NodeStatus> nodes() const = 0;
   virtual LogStatus log() const = 0;
   virtual DiskStatus disk() const = 0;  // empty before the start and after the end
-  // The ID by which controllers recognize each other. Clients see service::cluster_id_of().
+  // The ID by which controllers recognize each other. Clients see service::public_cluster_id().
   virtual uint64_t cluster_id() const = 0;
   // A random number for the ID of a cluster whose first command this node proposes.
   virtual uint64_t founding_id() const { return cluster_id(); }

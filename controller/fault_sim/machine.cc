@@ -66,6 +66,7 @@ void Machine::start() {
   consensus::Options options = options_;
   options.fs = &disk_;
   options.seed = random_.next();
+  options.apply_slice_ns = 0;  // see pause_entry()
   process->consensus =
       std::make_unique<consensus::Node>(runtime_of(this), std::move(options), this, this);
   service::ServiceOptions service_options = service_options_;
@@ -81,6 +82,8 @@ void Machine::start() {
   process->service = std::make_unique<service::Service>(
       service_options, clock, process->state.get(), process->consensus.get(),
       [this](std::vector<service::Outgoing> outgoing) { to_clients(std::move(outgoing)); });
+  process->pacer =
+      std::make_unique<service::Pacer>(process->service.get(), process->consensus.get());
   const absl::Status status = process->consensus->start();
   if (dying()) {
     kill();
@@ -157,6 +160,7 @@ void Machine::wipe(std::vector<consensus::Peer> peers) {
 
 void Machine::corrupt_state() {
   post([this] {
+    if (process_->is_entry_paused) return work_after(kMs, [this] { corrupt_state(); });
     world_->tell(absl::StrCat("the state of node ", id(), " is corrupted"));
     oracle_->corrupted(id());
     process_->state->swap(*copy_of(*process_->state, /*corrupt=*/true));
@@ -267,7 +271,7 @@ bool Machine::take_inbox() {
     run();
     if (dying()) return false;
   }
-  if (!process_->inbound.empty()) process_->service->take(std::exchange(process_->inbound, {}));
+  if (!process_->inbound.empty()) process_->pacer->take(std::exchange(process_->inbound, {}));
   return !dying();
 }
 
@@ -289,15 +293,17 @@ bool Machine::run_timers() {
 }
 
 void Machine::before_wait() {
-  if (process_->busy && process_->more) process_->more();
+  if (process_->busy && process_->more && world_->now() >= process_->next_slice_at)
+    process_->more();
   if (!dying() && process_->flush) process_->flush();
-  if (!dying() && process_->service->turn()) wake_at(world_->now() + 20 * kUs);
+  if (!dying() && process_->pacer->turn()) wake_at(world_->now() + 20 * kUs);
 }
 
 void Machine::sleep() {
   uint64_t next = UINT64_MAX;
   if (process_->busy || !process_->inbox.empty())
     next = world_->now() + random_.between(10, 60) * kUs;
+  if (process_->busy && process_->inbox.empty()) next = std::max(next, process_->next_slice_at);
   for (const auto& [id, timer] : process_->timers)
     if (timer.due != 0) next = std::min(next, std::max(timer.due, world_->now() + kUs));
   if (next != UINT64_MAX) wake_at(next);
@@ -345,7 +351,7 @@ void Machine::set_busy(bool busy) {
 void Machine::next_service_tick() {
   const uint64_t timer = add_timer(nullptr);
   process_->timers[timer].fire = [this, timer] {
-    process_->service->tick();
+    process_->pacer->tick();
     start_timer(timer, kServiceTickMs);
   };
   start_timer(timer, kServiceTickMs);
@@ -412,6 +418,7 @@ void Machine::filter(service::Request request) {
 
 void Machine::to_clients(std::vector<service::Outgoing> outgoing) {
   if (dying() || !up()) return;
+  check_state_is_whole("answers clients");
   for (service::Outgoing& each : outgoing) {
     if (auto* answer = std::get_if<service::Answer>(&each)) {
       const auto client = process_->clients.find(answer->conn);
@@ -443,12 +450,27 @@ void Machine::to_clients(std::vector<service::Outgoing> outgoing) {
 
 void Machine::apply(uint64_t index, uint64_t term, std::string_view entry) {
   oracle_->applied(id(), index, term, entry);
-  if (index % 16 == 0) process_->consensus->keep_alive();  // no simulated entry is long enough
+  if (index % 16 == 0) pause_entry();
   process_->service->apply(index, entry);
   oracle_->compare(id(), index, *process_->state);
 }
 
+// No simulated entry is long enough to be paused, so some pretend to be.
+void Machine::pause_entry() {
+  process_->next_slice_at = world_->now() + random_.below(random_.one_in(16) ? 100 * kMs : kMs);
+  process_->is_entry_paused = true;
+  process_->consensus->keep_alive();
+  process_->is_entry_paused = false;
+  process_->next_slice_at = 0;
+}
+
+void Machine::check_state_is_whole(const char* use) const {
+  if (process_->is_entry_paused)
+    world_->wrong(absl::StrCat("node ", id(), " ", use, " while an entry is half applied"));
+}
+
 bool Machine::save(const std::function<bool(std::string_view)>& write) const {
+  check_state_is_whole("takes a snapshot");
   return service::save_state(*process_->state, write);
 }
 
@@ -466,6 +488,7 @@ absl::StatusOr<std::unique_ptr<consensus::StateMachine::Restored>> Machine::load
 }
 
 void Machine::restore(uint64_t index, Restored* state) {
+  check_state_is_whole("replaces its state");
   world_->tell(absl::StrCat("node ", id(), " takes the state of entry ", index));
   process_->state->swap(*static_cast<LoadedState*>(state)->state);
   oracle_->restored(id(), index, *process_->state);
@@ -476,6 +499,7 @@ void Machine::on_role(const consensus::RoleInfo& role) {
   world_->tell(absl::StrCat("node ", id(), " is ", word(role.role), " in term ", role.term,
                             ", leader ", role.leader, role.ready ? ", ready" : ""));
   if (role.role == consensus::NodeRole::kLeader) oracle_->leads(id(), role.term);
+  check_state_is_whole("changes its role");
   process_->service->role_changed(role);
 }
 

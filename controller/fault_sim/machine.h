@@ -24,6 +24,7 @@
 #include "controller/fault_sim/network.h"
 #include "controller/fault_sim/oracle.h"
 #include "controller/fault_sim/world.h"
+#include "controller/service/pacer.h"
 #include "controller/service/service.h"
 #include "controller/state/state.h"
 
@@ -136,6 +137,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
     std::unique_ptr<state::State> state;
     std::unique_ptr<consensus::Node> consensus;
     std::unique_ptr<service::Service> service;
+    std::unique_ptr<service::Pacer> pacer;
     std::vector<std::function<void()>> inbox;
     std::map<uint64_t, Timer> timers;
     std::function<void()> flush, more, disk_write;
@@ -145,6 +147,8 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
     bool busy = false;
     bool turn_due = false;
     uint64_t turn_at = 0;
+    uint64_t next_slice_at = 0;  // of a paused entry
+    bool is_entry_paused = false;
   };
 
   void end_process();
@@ -155,6 +159,8 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   void before_wait();
   void sleep();
   void next_service_tick();
+  void pause_entry();
+  void check_state_is_whole(const char* use) const;
   Sink accept(const ConnectionPtr& connection);
   void from_client(push::ConnId id, NetEvent event);
   void filter(service::Request request);

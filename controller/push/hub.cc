@@ -16,6 +16,8 @@ namespace xce::push {
 namespace {
 
 constexpr char kEveryUser[] = "\xff";  // a Consumer::viewer
+constexpr size_t kEventsPerProgress = 256;
+constexpr uint64_t kMaxTrimmedPerFlush = 4096;  // events
 
 int64_t bytes_of(const Event& event, bool full) {
   return static_cast<int64_t>(encoded_bytes(event, full));
@@ -131,9 +133,11 @@ void Hub::give(ConnId conn, Own own) {
 }
 
 // `hosts` starts with those of the job's allocations, in their order.
-void Hub::job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts) {
+void Hub::job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts,
+                         const std::function<void()>& count_progress) {
   EventPtr whole, digest;
   for (size_t place = 0; place < hosts.size(); ++place) {
+    count_progress();
     const ConnId conn = worker_of(hosts[place]);
     if (conn == 0) continue;
     if (!consumers_.at(conn).takes_digests || (place == 0 && may_launch(job))) {
@@ -179,14 +183,17 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
 
 void Hub::add(Index index, std::vector<Event> events, const std::function<void()>& on_progress) {
   applied_ = index;
-  size_t added = 0;
+  size_t progress = 0;
+  const std::function<void()> count_progress = [&] {
+    if (++progress % kEventsPerProgress == 0 && on_progress) on_progress();
+  };
   for (Event& event : events) {
-    if (++added % 256 == 0 && on_progress) on_progress();
+    count_progress();
     const std::vector<std::string> hosts = audience(event);
     // Only workers get bodies: the ring must not keep those of jobs that have left the state.
     // Every job has a submit key, so without it most events are the same for all consumers.
     if (Job* job = std::get_if<Job>(&event)) {
-      job_to_workers(index, *job, hosts);
+      job_to_workers(index, *job, hosts, count_progress);
       job->spec.body = nullptr;
       job->spec.submit_key = std::string();
       job->spec.body_hash = 0;
@@ -210,7 +217,12 @@ void Hub::add(Index index, std::vector<Event> events, const std::function<void()
     }
     ring_.back().memory += new_dependency_bytes(*shared);
     ring_memory_ += ring_.back().memory;
+    trim_after_adding();
   }
+  for (; !events.empty(); events.pop_back()) count_progress();
+}
+
+void Hub::trim_after_adding() {
   if (consumers_.empty())
     trim_ring(options_.ring_events, options_.ring_bytes, end_position());
   else
@@ -450,7 +462,9 @@ Hub::Out Hub::flush() {
     uint64_t needed = end_position();
     for (const auto& [conn, consumer] : due_)
       if (!consumer->narrow()) needed = std::min(needed, consumer->next);
-    trim_ring(options_.ring_events, options_.ring_bytes, needed);
+    const uint64_t until = std::min(needed, first_position_ + kMaxTrimmedPerFlush);
+    trim_ring(options_.ring_events, options_.ring_bytes, until);
+    out.more = out.more || (until < needed && first_position_ == until);
   }
   out.too_slow = std::move(slow);
   if (!finished_.empty()) {

@@ -55,7 +55,7 @@ class Hub {
   // After restored(): a job that holds hosts in the state that took their place.
   void holding(const Job& job);
   // The events of the entry at `index`, which rises.
-  // on_progress: called after every few hundred events.
+  // on_progress: called after every few hundred events or hosts. It may call end_all() and send().
   void add(Index index, std::vector<Event> events, const std::function<void()>& on_progress = {});
 
   // From now on, events after `index` go to this connection. A second join or subscribe replaces
@@ -127,12 +127,14 @@ class Hub {
 
   // Drops the oldest events, down to that many of so many bytes, but none from position `until` on.
   void trim_ring(size_t events, int64_t bytes, uint64_t until);
+  void trim_after_adding();
   int64_t new_dependency_bytes(const Event& event);
   uint64_t end_position() const { return first_position_ + ring_.size(); }
   Consumer& put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
   void give(ConnId conn, Own own);
   std::vector<std::string> audience(const Event& event);
-  void job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts);
+  void job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts,
+                      const std::function<void()>& count_progress);
   void to_watchers(Index index, const EventPtr& event);
   // A ring position, whether steps are shortened, Consumer::viewer and Consumer::unpacks.
   using BatchStart = std::tuple<uint64_t, bool, std::string, bool>;

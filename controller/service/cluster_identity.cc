@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <utility>
 #include <variant>
 #include <vector>
 
@@ -30,7 +29,7 @@ bool has_older_controller(const consensus::Replica& replica) {
 
 }  // namespace
 
-uint64_t cluster_id_of(const state::State& state, const consensus::Replica& replica) {
+uint64_t public_cluster_id(const state::State& state, const consensus::Replica& replica) {
   if (state.lineage().cluster_id != 0) return state.lineage().cluster_id;
   // A cluster that was restored, or founded before 0.6, has the ID of its data directories.
   if (state.applied() != 0 || has_older_controller(replica)) return replica.cluster_id();
@@ -41,33 +40,33 @@ uint64_t cluster_id_of(const state::State& state, const consensus::Replica& repl
 // The snapshots of older controllers lack the ID, so every entry repeats it until they are gone.
 uint64_t cluster_id_to_propose(const state::State& state, const consensus::Replica& replica) {
   const bool is_final = state.lineage().cluster_id != 0 && state.version() >= state::kVersion06;
-  return is_final ? 0 : cluster_id_of(state, replica);
+  return is_final ? 0 : public_cluster_id(state, replica);
 }
 
 CodedText foreign_write_refusal(const state::State& state, const consensus::Replica& replica,
-                                Request* request, Alarms* alarms) {
-  auto* const join = std::get_if<Join>(&std::get<Op>(request->what));
+                                const Request& request, Alarms* alarms) {
+  const auto* const join = std::get_if<Join>(&std::get<Op>(request.what));
   if (join == nullptr) {
     // It was first sent to a cluster with a longer log, which may have applied it.
-    const bool is_from_elsewhere = request->resent && request->op_seq != 0 &&
-                                   request->session_start_index > replica.log().last_index &&
-                                   request->session_start_index > state.applied();
+    const bool is_from_elsewhere = request.resent && request.op_seq != 0 &&
+                                   request.session_start_index > replica.log().last_index &&
+                                   request.session_start_index > state.applied();
     return is_from_elsewhere ? code::kSessionExpired() : CodedText();
   }
-  const uint64_t cluster_id = std::exchange(join->cluster_id, 0);
-  const Index seen_index = std::exchange(join->seen_index, 0);
-  if (cluster_id == 0 || request->who->role != Role::kWorker) return {};
+  if (join->cluster_id == 0 || request.who->role != Role::kWorker) return {};
   CodedText refusal;
-  if (cluster_id != cluster_id_of(state, replica))
-    refusal = code::kWorkerOfOtherCluster(request->who->name);
-  else if (seen_index > std::max(state.applied(), replica.log().applied))
-    refusal = code::kWorkerKnowsNewerState(request->who->name);
+  if (join->cluster_id != public_cluster_id(state, replica))
+    refusal = code::kWorkerOfOtherCluster(request.who->name);
+  else if (join->seen_index > std::max(state.applied(), replica.log().applied))
+    refusal = code::kWorkerKnowsNewerState(request.who->name);
   if (refusal.empty())
-    forget_foreign_worker(request->conn, alarms);
+    forget_foreign_worker(request.conn, alarms);
   else
-    alarms->raise(foreign_worker_key(request->conn), refusal, kForeignWorkerRemedy);
+    alarms->raise(foreign_worker_key(request.conn), refusal, kForeignWorkerRemedy);
   return refusal;
 }
+
+void drop_cluster_claim(Join* join) { join->cluster_id = join->seen_index = 0; }
 
 void forget_foreign_worker(ConnId conn, Alarms* alarms) { alarms->clear(foreign_worker_key(conn)); }
 

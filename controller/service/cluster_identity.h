@@ -14,15 +14,17 @@ namespace xce::service {
 
 // The cluster's ID. Until the first entry of a new cluster is applied, the primary returns the ID
 // that it proposes, and other controllers return 0.
-uint64_t cluster_id_of(const state::State& state, const consensus::Replica& replica);
+uint64_t public_cluster_id(const state::State& state, const consensus::Replica& replica);
 
 // The Entry::cluster_id of the primary's next entries.
 uint64_t cluster_id_to_propose(const state::State& state, const consensus::Replica& replica);
 
 // Why a write cannot be applied by this cluster, although another might apply it; empty: it can.
-// Raises an alarm for a refused worker. Clears the fields of a Join that only this check needs.
+// Raises an alarm for a refused worker.
 CodedText foreign_write_refusal(const state::State& state, const consensus::Replica& replica,
-                                Request* request, Alarms* alarms);
+                                const Request& request, Alarms* alarms);
+// Clears the fields of a Join that only foreign_write_refusal() needs, so that they are not logged.
+void drop_cluster_claim(Join* join);
 // Clears the alarm of a connection that has closed.
 void forget_foreign_worker(ConnId conn, Alarms* alarms);
 

@@ -5,9 +5,9 @@
 
 #include <cstdint>
 #include <variant>
-#include <vector>
 
 #include "absl/container/btree_map.h"
+#include "absl/types/span.h"
 #include "controller/service/request.h"
 #include "libxce/model/event.h"
 
@@ -30,7 +30,7 @@ class Estimates {
     }
   }
   // Jobs that do not wait any more have none.
-  void forget(const std::vector<Event>& events) {
+  void forget(absl::Span<const Event> events) {
     if (starts_.empty()) return;
     for (const Event& event : events) {
       if (const auto* job = std::get_if<Job>(&event); job && job->state != JobState::kPending)

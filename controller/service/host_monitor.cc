@@ -40,7 +40,7 @@ void HostMonitor::on_request(const Request& request, uint64_t now_ms) {
 }
 
 // The worker of a lost or removed host must join again, even if its connection is still open.
-void HostMonitor::on_events(const std::vector<Event>& events, uint64_t now_ms) {
+void HostMonitor::on_events(absl::Span<const Event> events, uint64_t now_ms) {
   if (!node_->serving()) return;
   for (const Event& event : events) {
     if (const auto* job = std::get_if<Job>(&event)) attempts_.on_job(*job, now_ms);

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "controller/push/hub.h"
 #include "controller/service/attempt_monitor.h"
 #include "controller/service/connections.h"
@@ -55,7 +56,7 @@ class HostMonitor {
     idle_gpus_.on_applied(entry, applied, now_ms);
   }
   // The events of an applied entry.
-  void on_events(const std::vector<Event>& events, uint64_t now_ms);
+  void on_events(absl::Span<const Event> events, uint64_t now_ms);
 
   // Whether to call scan() now. A scan visits every host, so large clusters scan less often.
   bool scan_due(uint64_t now_ms) const;

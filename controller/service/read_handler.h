@@ -42,7 +42,7 @@ class ReadHandler {
     if (list.epoch == state_->scheduler().epoch) estimates_.take(list);
   }
   // Drops the estimates of jobs that are no longer pending.
-  void on_events(const std::vector<Event>& events) { estimates_.forget(events); }
+  void on_events(absl::Span<const Event> events) { estimates_.forget(events); }
   void clear_estimates() { estimates_.clear(); }
   StartWaitTable& start_waits() { return start_waits_; }
 

@@ -14,7 +14,7 @@ Answer Replies::answer_to(ConnId conn, uint64_t seq, OpCode ask) const {
   answer.seq = seq;
   answer.term = node_->role().term;
   answer.index = state_->applied();
-  answer.cluster_id = cluster_id_of(*state_, *replica_);
+  answer.cluster_id = public_cluster_id(*state_, *replica_);
   answer.ask = ask;
   answer.counted = !is_one_way(ask);
   return answer;

@@ -25,6 +25,7 @@ namespace {
 constexpr size_t kMaxWaitingBytes = 32 * 1024 * 1024;  // of one person's requests
 constexpr int64_t kMaxOutboxBytes = 8 * 1024 * 1024;   // of answers that wait to be encoded
 constexpr int64_t kMaxCatchUpWaitMs = 500;
+constexpr size_t kEventsPerPiece = 1024;
 
 // A new primary lets requests wait briefly while it applies its log. A refused client would back
 // off beyond the moment when it can be served, and its handshakes would slow the replay.
@@ -227,7 +228,7 @@ void Service::serve(Request request) {
     return;
   }
   if (!is_write(request.ask)) return reads_.add(std::move(request));
-  if (CodedText why = foreign_write_refusal(*state_, *replica_, &request, &alarms_); !why.empty())
+  if (CodedText why = foreign_write_refusal(*state_, *replica_, request, &alarms_); !why.empty())
     replies_.fail(request, std::move(why));
   else
     writer_.add(std::move(request));
@@ -293,8 +294,12 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   if (serving()) hosts_.on_applied(*entry, applied, time_.now_ms());
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);
-  hosts_.on_events(applied.events, time_.now_ms());
-  reader_.on_events(applied.events);
+  for (size_t at = 0; at < applied.events.size(); at += kEventsPerPiece) {
+    if (at != 0) keep_alive();
+    const auto piece = absl::MakeConstSpan(applied.events).subspan(at, kEventsPerPiece);
+    hosts_.on_events(piece, time_.now_ms());
+    reader_.on_events(piece);
+  }
   hub_.add(index, std::move(applied.events), keep_alive);
 }
 

@@ -31,7 +31,7 @@ ClusterStatus StatusReporter::cluster_status() const {
   status.heartbeat_ms = static_cast<uint32_t>(log.heartbeat_ms);
   status.election_timeout_ms = static_cast<uint32_t>(log.election_timeout_ms);
   const state::Lineage& lineage = state_->lineage();
-  status.cluster_id = cluster_id_of(*state_, *replica_);
+  status.cluster_id = public_cluster_id(*state_, *replica_);
   status.founder_id = lineage.founder_id != 0 ? lineage.founder_id : status.cluster_id;
   status.restored_ms = lineage.restored_ms;
   status.node_id = node_->id();

@@ -31,6 +31,7 @@ struct Telemetry {
   std::map<std::pair<OpCode, int32_t>, uint64_t> requests;  // answered, by status; ever
   uint64_t elections = 0;                                   // times that a leader became known
   Histogram proposal_commands;                              // commands of one entry proposed
+  Histogram turn_cpu_s;                                     // of the consensus thread's loop
   consensus::DiskStatus disk;
   consensus::LogStatus log;
   // Queues of the consensus thread, and of the mailbox to it.

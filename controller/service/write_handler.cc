@@ -148,7 +148,7 @@ void WriteHandler::add(Request request) {
   const bool is_from_this_cluster =
       request.origin_cluster_id == 0
           ? state_->job(request.origin_job) != nullptr
-          : request.origin_cluster_id == cluster_id_of(*state_, *replica_);
+          : request.origin_cluster_id == public_cluster_id(*state_, *replica_);
   if (state_->version() < state::kVersion05) {
     if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
     if (auto* control = std::get_if<PolicyControl>(&command.op)) control->with_preemption = false;
@@ -262,6 +262,7 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
                    code::kJoinRoleMismatch(name_of(join->role), name_of(request.who->role)));
     return false;
   }
+  drop_cluster_claim(join);
   join->instance_key = request.who->instance_key;
   join->host_key = request.who->host_key;
   if (join->role != Role::kWorker) return true;

@@ -172,7 +172,9 @@ std::vector<Job> depart(ApplyContext& context) {
 std::vector<Event> events_of(ApplyContext& context) {
   const Tables& tables = context.tables;
   std::vector<Event> events;
-  events.reserve(context.jobs_removed.size() + context.jobs.size());
+  events.reserve(context.jobs_removed.size() + context.jobs.size() + context.hosts.size() +
+                 context.policies.size() + context.policies_removed.size() +
+                 context.outboxes.size());
   for (const auto& [id, tasks] : context.jobs_removed) events.push_back(JobRemoved{id, tasks});
   for (const std::string& name : context.hosts_removed) {
     if (!tables.hosts.find(name)) events.push_back(HostRemoved{name});
@@ -185,9 +187,11 @@ std::vector<Event> events_of(ApplyContext& context) {
   }
   for (const auto& [key, policy] : context.policies_removed) {
     if (tables.policies.find(key) == nullptr) events.push_back(PolicyRemoved{policy});
+    context.count_progress();
   }
   for (const std::string& key : context.policies) {
     if (const Policy* const policy = tables.policies.find(key)) events.push_back(*policy);
+    context.count_progress();
   }
   for (const std::string& name : context.reservations) {
     const auto it = tables.reservations.find(name);
@@ -199,6 +203,7 @@ std::vector<Event> events_of(ApplyContext& context) {
   }
   for (const std::string& name : context.hosts) {
     if (const Host* host = tables.hosts.find(name)) events.push_back(*host);
+    context.count_progress();
   }
   const auto& records = tables.jobs.all();
   auto record = records.end();
@@ -213,6 +218,12 @@ std::vector<Event> events_of(ApplyContext& context) {
   }
   for (const auto& [host, seq] : context.outboxes) events.push_back(OutboxApplied{host, seq});
   return events;
+}
+
+// Freeing a large set at once would take as long as many slices of an entry.
+template <typename Set>
+void clear_gradually(const Tables& tables, Set& set) {
+  for (auto it = set.begin(); it != set.end(); it = set.erase(it)) tables.count_progress();
 }
 
 // Keeps the result for a repetition, within what its user may have.
@@ -299,6 +310,8 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   }
   if (tables.follows(rule::kStepRecords))
     tables.jobs.close_steps([&tables] { tables.count_progress(); });
+  clear_gradually(tables, context.jobs);
+  clear_gradually(tables, context.policies_removed);
   tables.on_progress = nullptr;
   tables.version = std::max(tables.version, entry.version);  // from the next entry on
   return applied;

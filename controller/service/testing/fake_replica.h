@@ -196,7 +196,7 @@ class Harness {
     jobs_.open(&loop_, [](std::vector<std::function<void()>> jobs) {
       for (auto& job : jobs) job();
     });
-    runner_ = std::make_unique<Runner>(&loop_, &service_);
+    runner_ = std::make_unique<Runner>(&loop_, &service_, &replica_);
     replica_.later = [this](std::function<void()> job) { jobs_.post(std::move(job)); };
     archive_.later = replica_.later;
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };

@@ -145,10 +145,12 @@ void Digester::add_entry(const ApplyContext& context, const std::vector<Result>&
   for (const Event& event : events) {
     const Job* const job = std::get_if<Job>(&event);
     if (job == nullptr) continue;
+    context.count_progress();
     add(job->id, job->tasks, job->state, job->desired, job->why, job->attempt, job->version,
         job->exit_code, job->end_ms, job->allocs.size());
   }
   for (const std::string& name : context.hosts) {
+    context.count_progress();
     if (const Host* host = std::as_const(context.tables.hosts).find(name)) {
       add(host->state, host->used_cpus, host->used_memory_mb, host->running_jobs);
     }

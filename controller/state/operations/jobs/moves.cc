@@ -40,7 +40,9 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   for (Alloc& alloc : allocs) context.tables.hosts.choose_indices(&alloc, context.tables.version);
   for (Alloc& alloc : allocs) alloc.location = context.tables.hosts.find(alloc.host)->location;
   identify_gpus(context.tables, job, &allocs);
+  context.tables.count_progress(allocs.size());
   jobs.set_allocs(job, std::move(allocs));
+  context.tables.count_progress(job.allocs.size());
   hold_racks(context.tables, job);
   jobs.set_state(job, JobState::kStarting);
   ++job.attempt;

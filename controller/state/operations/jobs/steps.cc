@@ -188,7 +188,8 @@ void begin(ApplyContext& context, Job& step, const Job& job, Alloc alloc) {
 }
 
 // Whether what a step asks for can ever be free in the job.
-Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t>& places) {
+Result check_tasks(const Tables& tables, const JobSpec& spec, const Job& job,
+                   const std::vector<size_t>& places) {
   const Step& step = *spec.step;
   if (!step.tasks.empty() && step.tasks.size() != places.size())
     return refuse(code::kStepTaskCountsMismatch(step.tasks.size(), places.size()));
@@ -208,6 +209,7 @@ Result check_tasks(const JobSpec& spec, const Job& job, const std::vector<size_t
     if (step.share == StepShare::kExact && cpus > has.cpus)
       return refuse(code::kStepExceedsJobCpus(cpus, has.host, has.cpus));
   }
+  tables.count_progress(job.allocs.size());
   const StepRoom room(job);
   for (const size_t place : places)
     if (!room.offer(placed, place, place))
@@ -300,7 +302,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
     if (host == nullptr || host->state >= HostState::kUnreachable)
       return refuse(code::kStepHostUnreachable(name, id));
   }
-  if (Result r = check_tasks(spec, *job, places); r.status) return r;
+  if (Result r = check_tasks(tables, spec, *job, places); r.status) return r;
   tables.count_progress(job->allocs.size());
   const size_t most = max_steps(tables.version, job->allocs.size());
   const size_t more =
@@ -314,6 +316,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   Job& owner = jobs.at(spec.step->job);
   std::string foreign;  // find_owner has looked
   const std::vector<size_t> places = places_of(*spec.step, owner, &foreign);
+  context.tables.count_progress(owner.allocs.size());
   fill_from(context, owner, places, spec);
   context.tables.count_progress(owner.allocs.size());
   Job job;
@@ -336,6 +339,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   // Told with the job's next change: not each step is worth an event to all its hosts.
   if (context.tables.follows(rule::kNumberedSteps)) ++owner.steps;
   const JobId first = jobs.next_id();
+  context.tables.count_progress(owner.allocs.size());
   const StepRoom whole_job(owner);
   for (const size_t place : places) {
     if (places.size() > 1) {

@@ -164,9 +164,11 @@ Result check_queue_settings(const Queue& queue) { return check(queue); }
 
 Result check_queue_is_unused(const Tables& tables, const Queue& queue) {
   uint64_t pending = queue.pending;  // which counts only the jobs whose first queue this is
-  for (const JobId id : tables.jobs.of_queue(queue.name))
+  for (const JobId id : tables.jobs.of_queue(queue.name)) {
+    tables.count_progress();
     if (const Job* const job = tables.jobs.all().at(id); job && job->spec.queue != queue.name)
       pending += job->tasks;
+  }
   if (pending || queue.running)
     return refuse(code::kQueueHasJobs(queue.name, pending, queue.running));
   for (const JobId id : tables.jobs.of_queue(queue.name))

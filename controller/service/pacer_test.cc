@@ -1,0 +1,101 @@
+#include "controller/service/pacer.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <memory>
+#include <numeric>
+#include <utility>
+#include <vector>
+
+#include "controller/service/testing/fake_replica.h"
+
+namespace xce::service::testing {
+namespace {
+
+class Pacing : public ::testing::Test {
+ protected:
+  struct PausingReplica : FakeReplica {
+    bool is_applying() const override { return is_paused; }
+    void report_alarms(const std::vector<Alarm>& /*alarms*/) override { ++ticks; }
+    bool is_paused = false;
+    int ticks = 0;
+  };
+
+  Pacing() {
+    replica_.later = [](const std::function<void()>& /*job*/) {};
+  }
+
+  // A standby answers each at once, with a refusal.
+  void send_hellos(size_t count) {
+    std::vector<Inbound> batch;
+    for (size_t i = 0; i < count; ++i) {
+      Request hello;
+      hello.conn = ++last_conn_;
+      hello.ask = OpCode::kHello;
+      hello.who = who_;
+      hello.flow = std::make_shared<push::Flow>();
+      batch.emplace_back(std::move(hello));
+    }
+    pacer_.take(std::move(batch));
+  }
+  void keep(const std::vector<Outgoing>& outgoing) {
+    for (const Outgoing& each : outgoing)
+      if (const auto* answer = std::get_if<Answer>(&each)) answered_.push_back(answer->conn);
+  }
+  static std::shared_ptr<const Identity> a_user() {
+    Identity who;
+    who.role = Role::kUser;
+    who.user = "ann";
+    return std::make_shared<const Identity>(std::move(who));
+  }
+
+  const std::shared_ptr<const Identity> who_ = a_user();
+  ConnId last_conn_ = 0;
+  std::vector<ConnId> answered_;
+  state::State state_;
+  PausingReplica replica_;
+  Service service_{{},
+                   {[] { return uint64_t{1'000'000'000}; }, [] { return int64_t{1}; }},
+                   &state_,
+                   &replica_,
+                   [this](const std::vector<Outgoing>& outgoing) { keep(outgoing); }};
+  Pacer pacer_{&service_, &replica_};
+};
+
+TEST_F(Pacing, RequestsAndTicksWaitForAPausedEntry) {
+  send_hellos(1);
+  replica_.is_paused = true;
+  send_hellos(1);
+  pacer_.tick();
+  EXPECT_FALSE(pacer_.turn());
+  EXPECT_TRUE(answered_.empty());
+  EXPECT_EQ(replica_.ticks, 0);
+
+  replica_.is_paused = false;
+  send_hellos(1);
+  pacer_.turn();
+  EXPECT_EQ(answered_, (std::vector<ConnId>{1, 2, 3}));
+  EXPECT_EQ(replica_.ticks, 1);
+}
+
+TEST_F(Pacing, AnotherControllerConnectsDuringAPausedEntry) {
+  replica_.is_paused = true;
+  pacer_.take({Closed{1}, PeerConnection{}, Closed{2}});
+  EXPECT_EQ(replica_.adopted, 1U);
+}
+
+TEST_F(Pacing, ABurstIsTakenInSeveralTurnsAndInOrder) {
+  send_hellos(2 * kMaxInboundPerTurn + 1);
+  send_hellos(1);
+  EXPECT_TRUE(pacer_.turn());
+  EXPECT_EQ(answered_.size(), kMaxInboundPerTurn);
+  EXPECT_TRUE(pacer_.turn());
+  EXPECT_FALSE(pacer_.turn());
+  std::vector<ConnId> all(last_conn_);
+  std::iota(all.begin(), all.end(), 1);
+  EXPECT_EQ(answered_, all);
+}
+
+}  // namespace
+}  // namespace xce::service::testing
