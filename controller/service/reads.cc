@@ -18,6 +18,7 @@ namespace {
 constexpr size_t kMaxShownName = 64;       // in a message
 constexpr size_t kMaxRows = 1000;          // a page: bounds the time of one turn
 constexpr size_t kMaxPageBytes = 3 << 20;  // a page: fits a frame
+constexpr size_t kMaxListRows = 10'000;    // a page of anything but jobs
 constexpr char kLast[] = "\xff";           // comes behind all names
 
 // Removes what was not asked for, and what the caller may not see.
@@ -164,7 +165,7 @@ void answer_list(const std::map<std::string, Value>& all, const std::string& aft
   size_t bytes = 0;
   for (auto it = after.empty() ? all.begin() : all.upper_bound(after); it != all.end(); ++it) {
     bytes += encoded_bytes(it->second);
-    if (!page.empty() && bytes > kMaxPageBytes) {
+    if (page.size() == kMaxListRows || (!page.empty() && bytes > kMaxPageBytes)) {
       answer->next_after = std::prev(it)->first;
       break;
     }
@@ -190,10 +191,11 @@ void answer_limits(const state::State& state, const Request& request, Answer* an
   answer_list(uses, request.after, answer);
 }
 
-std::map<std::string, User> users_of(const state::State& state) {
+void answer_users(const state::State& state, const std::string& after, Answer* answer) {
   std::map<std::string, User> users;
-  for (User& user : state.users()) users.emplace_hint(users.end(), user.name, std::move(user));
-  return users;
+  for (User& user : state.users(after, kMaxListRows + 1))
+    users.emplace_hint(users.end(), user.name, std::move(user));
+  answer_list(users, after, answer);
 }
 
 }  // namespace
@@ -264,7 +266,7 @@ void answer_read(const state::State& state, const Request& request, Answer* answ
     case OpCode::kQueueList: answer_list(state.queues(), request.after, answer); break;
     case OpCode::kReservationList: answer_list(state.reservations(), request.after, answer); break;
     case OpCode::kPolicyList: answer_list(state.policies(), request.after, answer); break;
-    case OpCode::kUserList: answer_list(users_of(state), request.after, answer); break;
+    case OpCode::kUserList: answer_users(state, request.after, answer); break;
     case OpCode::kLimitList: answer_limits(state, request, answer); break;
     case OpCode::kResList: answer->body = resources(state); break;
     case OpCode::kResVal:

@@ -365,9 +365,12 @@ std::string State::default_account(const std::string& user) const {
   return impl_->tables.policies.default_account(user);
 }
 
-std::vector<User> State::users() const {
+std::vector<User> State::users(const std::string& after, size_t most) const {
+  const auto& all = impl_->tables.jobs.users();
   std::vector<User> users;
-  for (const auto& [name, record] : impl_->tables.jobs.users()) users.push_back(record.user);
+  for (auto it = after.empty() ? all.begin() : all.upper_bound(after);
+       it != all.end() && users.size() < most; ++it)
+    users.push_back(it->second.user);
   return users;
 }
 

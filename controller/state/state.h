@@ -115,7 +115,8 @@ class State {
   const std::map<std::string, Reservation>& reservations() const;
   const std::map<std::string, Policy>& policies() const;  // by key_of
   std::string default_account(const std::string& user) const;  // "": the user has none
-  std::vector<User> users() const;                        // by name
+  // By name: the first `most` of those that follow `after`.
+  std::vector<User> users(const std::string& after = "", size_t most = SIZE_MAX) const;
   const LimitTable& limits() const;
   // The limits of a user and what there is of jobs, bytes and sessions; then those of all users
   // together ("*"). user "*": of each who has jobs or limits of his own.
