@@ -61,6 +61,26 @@ TEST(Hub, ServesManyWorkersOverSeveralFlushesAndStarvesNone) {
   EXPECT_FALSE(hub.flush().more);
 }
 
+TEST(Hub, ReportsProgressWithinTheHostsOfOneJob) {
+  std::vector<Event> events = job(1, "n0");
+  for (int i = 1; i < 1024; ++i)
+    std::get<Job>(events[0]).allocs.push_back({"n" + std::to_string(i), 1, 0, {}});
+  int calls = 0;
+  Hub().add(1, std::move(events), [&calls] { ++calls; });
+  EXPECT_EQ(calls, 4);
+}
+
+TEST(Hub, ManyOldEventsAreFreedOverSeveralFlushes) {
+  HubOptions options;
+  options.ring_events = 10;
+  Hub hub(options);
+  hub.join(1, Role::kWorker, "n1", flow());
+  for (JobId id = 1; id <= 10'000; ++id) hub.add(id, job(id));
+  EXPECT_TRUE(hub.flush().more);
+  EXPECT_TRUE(hub.flush().more);
+  EXPECT_FALSE(hub.flush().more);
+}
+
 TEST(Hub, WorkersThatDoNotReadTakeNoTurn) {
   HubOptions options;
   options.queues_per_flush = 1;

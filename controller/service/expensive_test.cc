@@ -308,6 +308,92 @@ TEST_F(LargeCluster, AStepOnAllHostsKeepsHeartbeatsFlowing) {
   EXPECT_EQ(send(ann, kill).status, 0);
 }
 
+// ---- entries that change many records -----------------------------------------------------------
+
+// An entry can be paused only where it reports progress.
+class ManyRecords : public ::testing::Test {
+ protected:
+  static constexpr uint64_t kLongestSlice = kLongestPause / 10;
+  static constexpr uint32_t kRecords = 60'000;
+
+  ManyRecords() { apply({}); }  // for the cluster's version
+
+  Result apply(Op op) {
+    Entry entry;
+    entry.version = own_version();
+    entry.time_ms = 1'700'000'000'000 + clock_offset_ms_;
+    entry.clock_offset_ms = clock_offset_ms_;
+    Command& command = entry.commands.emplace_back();
+    command.who.role = Role::kUser;
+    command.who.user = "root";
+    command.op = std::move(op);
+    uint64_t longest = 0, since = steps();
+    const auto end_slice = [&] {
+      longest = std::max(longest, steps() - since);
+      since = steps();
+    };
+    const state::Applied applied = state_.apply(state_.applied() + 1, entry, false, end_slice);
+    end_slice();
+    EXPECT_LE(longest, kLongestSlice) << "entry " << state_.applied();
+    events_ = applied.events.size();
+    return applied.results.at(0);
+  }
+
+  // Releasing every second task gives each task a record of its own.
+  JobId submit_divided_array(const std::string& queue) {
+    JobSpec spec = held_job([](JobOptions&) {});
+    spec.user = "root";
+    spec.queue = queue;
+    for (uint32_t i = 0; i < kRecords; ++i) spec.array.push_back(i);
+    const JobId array = apply(spec).job;
+    JobControl release;
+    release.action = JobAction::kRelease;
+    for (JobId id = array; id < array + kRecords; id += 2) release.ids.push_back(id);
+    EXPECT_EQ(apply(release).count, kRecords / 2);
+    return array;
+  }
+
+  state::State state_;
+  int64_t clock_offset_ms_ = 0;
+  size_t events_ = 0;
+};
+
+TEST_F(ManyRecords, ControlsOfAWholeArrayCanBePausedOften) {
+  JobControl control;
+  control.ids = {submit_divided_array("default")};
+  control.whole_array = true;
+  for (const JobAction action :
+       {JobAction::kHold, JobAction::kRelease, JobAction::kModify, JobAction::kKill}) {
+    control.action = action;
+    control.modify_mask = action == JobAction::kModify ? bit_of(JobChange::time_limit_s) : 0;
+    control.modify.time_limit_s = 60;
+    EXPECT_GE(apply(control).count, kRecords / 2);
+  }
+}
+
+TEST_F(ManyRecords, AStepOfTheClockCanBePausedOften) {
+  submit_divided_array("default");
+  clock_offset_ms_ = 3'600'000;
+  apply({});
+  EXPECT_EQ(events_, kRecords);
+}
+
+TEST_F(ManyRecords, TheRemovalOfALongQueueCanBePausedOften) {
+  QueueControl control;
+  control.queue.name = "long";
+  ASSERT_EQ(apply(control).status, 0);
+  submit_divided_array("long");
+  control.action = QueueAction::kRemove;
+  EXPECT_NE(apply(control).status, 0);
+}
+
+TEST_F(ManyRecords, ALargeConfigurationCanBePausedOften) {
+  ConfigChange change = qos_chain(9000, 1);
+  EXPECT_EQ(apply(change).status, 0);
+  std::swap(change.put, change.remove);
+  EXPECT_EQ(apply(change).status, 0);
+}
+
 // ---- logs of earlier releases, whose primaries accepted all of this -----------------------------
 
 class OldLog : public ::testing::TestWithParam<ClusterVersion> {

@@ -115,6 +115,24 @@ TEST_F(Reads, TenThousandHostsComeInPages) {
   EXPECT_LT(pages, 5u);
 }
 
+TEST_F(Reads, ManyUsersAreListedInPages) {
+  JobSpec spec;
+  spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}});
+  for (int i = 0; i <= 10'000; ++i) {
+    spec.user = "u" + std::to_string(100'000 + i);
+    ASSERT_EQ(apply(person(spec.user), spec).status, 0);
+  }
+  Request request;
+  request.ask = OpCode::kUserList;
+  const Answer first = ask(request);
+  EXPECT_EQ(std::get<std::vector<User>>(first.body).size(), 10'000u);
+  request.after = first.next_after;
+  const Answer second = ask(request);
+  ASSERT_EQ(std::get<std::vector<User>>(second.body).size(), 1u);
+  EXPECT_EQ(std::get<std::vector<User>>(second.body)[0].name, "u110000");
+  EXPECT_EQ(second.next_after, "");
+}
+
 // An array that waits for hundreds of jobs: its tasks' rows are large, and were a page too many.
 TEST_F(Reads, RowsWithManyDependenciesFitAPage) {
   JobSpec spec;
