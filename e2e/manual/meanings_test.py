@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""What commands and REST mean under each value of the cluster's compatibility setting."""
+
+import json
+import os
+import unittest
+
+import messages_test
+
+HOST_COLUMNS = "HOST STATE CPUS MEMORY GRES FEATURES JOBS REASON"
+
+
+@unittest.skipUnless(os.geteuid() == 0, "only root can change the setting")
+class MeaningsTest(messages_test.ShellTest):
+    def setUp(self) -> None:
+        self.follow("0.4")
+
+    def follow(self, release: str) -> None:
+        self.sh(f"xce cluster compatibility {release}")
+
+    def titles(self, command: str) -> str:
+        return " ".join(self.sh(f"xce {command}").splitlines()[0].split())
+
+    def test_an_indented_option_line_is_a_comment_unless_the_cluster_follows_0_5(self) -> None:
+        (self.home / "good.sh").write_text("#!/bin/sh\n#XCE --name a\n  #XCE --name b\n")
+        (self.home / "bad.sh").write_text("#!/bin/sh\n  #XCE --cpus 64 (for Ann's cluster)\n")
+        name = "xce job $(xce submit --quiet good.sh 2> warning) --json"
+        self.assertEqual(json.loads(self.sh(name))["name"], "a")
+        self.assertIn("good.sh:3: ignoring an #XCE line", self.sh("cat warning"))
+        self.sh("xce submit --wait bad.sh")
+        self.follow("0.5")
+        self.assertEqual(json.loads(self.sh(name))["name"], "b")
+        self.assertIn("bad.sh:2: ", self.sh("xce submit bad.sh", succeeds=False))
+
+    def test_slurm_variables_that_cannot_be_honored_give_a_warning(self) -> None:
+        for release in ("0.4", "0.5"):
+            self.follow(release)
+            for variable in ("BURST_BUFFER=x", "CONTAINER=/x", "GPUS_PER_SOCKET=1", "GPU_FREQ=x"):
+                said = self.sh(f"SBATCH_{variable} sbatch -W --wrap true")
+                self.assertIn("warning: ignoring an environment variable", said)
+            self.assertIn("hello", self.sh("SRUN_CONTAINER=/x srun echo hello"))
+            self.sh("sbatch --container /x --wrap true", succeeds=False)
+
+    def test_newer_columns_come_last_and_only_with_values(self) -> None:
+        self.assertEqual(self.titles("hosts"), HOST_COLUMNS)
+        self.assertNotIn("OPTIONS", self.titles("reservation list"))
+        self.follow("0.5")
+        self.assertEqual(self.titles("hosts"), HOST_COLUMNS.replace("JOBS", "LOCATION JOBS"))
+        self.assertIn("OPTIONS", self.titles("reservation list"))
+        self.follow("0.4")
+        host = json.loads(self.sh("xce hosts --json"))["hosts"][0]["name"]
+        self.sh(f"echo SwitchName=r1 Nodes={host} > topology.conf")
+        self.sh("xce topology import topology.conf")
+        self.assertEqual(self.titles("hosts"), HOST_COLUMNS + " LOCATION")
+        self.sh("xce reservation create r --all-hosts --start 24h --duration 1h --maintenance")
+        self.addCleanup(self.sh, "xce reservation delete r")
+        self.assertRegex(self.titles("reservation list"), "COMMENT OPTIONS$")
+
+    def test_a_job_that_needs_no_change_fails_a_list_only_in_0_5(self) -> None:
+        ended = self.submit("--wait -- true")
+        running = self.submit("-- sleep 1000")
+        self.wait_for(f"xce job {running}", "RUNNING")
+        waiting = self.submit("--begin 1h -- true")
+        lists = [f"{verb} {ended} {waiting}" for verb in ("hold", "release", "modify -t 5m")]
+        lists += [f"release {running} {waiting}", f"resume {ended} {waiting} {running}"]
+        for release in ("0.4", "0.5"):
+            self.follow(release)
+            for words in lists:
+                self.sh(f"xce {words}", succeeds=release == "0.4")
+            for words in (f"hold {ended}", f"release {ended} {running}"):
+                self.sh(f"xce {words}", succeeds=False)
+            self.sh(f"xce hold {running} {waiting}", succeeds=False)
+
+    def test_rest_events_show_a_checkpoint_to_its_owner_and_administrators(self) -> None:
+        tokens = {"root": "xce login --hours 1"}
+        tokens |= {user: f"xce token --user {user} --hours 1" for user in ("daemon", "nobody")}
+        for user, command in tokens.items():
+            self.sh(f'echo "Authorization: Bearer $({command})" > {user}.token')
+            self.sh(
+                f"curl -sN -H @{user}.token $API/api/v1/events?kind=job > {user}.events 2>&1 &"
+                f"echo $! > {user}.pid"
+            )
+            self.addCleanup(self.sh, f"kill $(cat {user}.pid)")
+            self.wait_for(f"cat {user}.events", "stream of changes")
+        job = json.dumps({"command": ["true"], "name": "private", "hold": True})
+        self.sh(
+            f"curl -sSf -H @daemon.token -H 'Idempotency-Key: my-secret' --json '{job}'"
+            " $API/api/v1/jobs"
+        )
+        for user in tokens:
+            self.wait_for(f"cat {user}.events", '"name":"private"')
+            self.assertEqual("my-secret" in self.sh(f"cat {user}.events"), user != "nobody", user)
+
+    def test_the_description_of_a_job_follows_the_setting(self) -> None:
+        def schema() -> object:
+            paths = json.loads(self.sh("curl -sSf $API/openapi.json"))["paths"]
+            content = paths["/api/v1/jobs/{id}"]["get"]["responses"]["200"]["content"]
+            return next(iter(content["application/json"]["schema"]))
+
+        self.assertEqual(schema(), "$ref")
+        self.follow("0.5")
+        self.sh("until curl -sf $API/openapi.json | grep -q 'anyOf.*/Job\"'; do sleep 0.05; done")
+        self.assertEqual(schema(), "anyOf")
+
+
+if __name__ == "__main__":
+    unittest.main()
