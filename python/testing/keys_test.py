@@ -195,6 +195,38 @@ class KeysTest(ClusterTest):
         """
         self.assertEqual([self.script(source, 1), self.script(source, 2)], ["1\n", "2\n"])
 
+    def test_explicit_environment_never_gets_the_result_of_other_inherited_variables(self):
+        source = """
+            import os, sys, xce
+            settings = {sys.argv[1]: sys.argv[1]}
+            if sys.argv[2:]:
+                os.environ["SEED"] = sys.argv[2]
+            else:
+                settings["env"] = dict(os.environ)
+            with xce.Executor(**settings) as executor:
+                job = executor.submit(lambda: os.environ.get("seed".upper()))
+                print(job.result(), job.id)
+        """
+        for setting in ("key", "submit_key"):
+            self.assertEqual(self.script(source, setting, 1).split()[0], "1")
+            explicit = self.script(source, setting)
+            self.assertEqual(explicit.split()[0], "None")
+            self.assertEqual(self.script(source, setting), explicit)
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can change the setting")
+    def test_every_variable_that_the_program_sets_counts_if_the_cluster_follows_0_5(self):
+        source = """
+            import os, sys, xce
+            os.environ["SEED"] = sys.argv[2]
+            with xce.Executor(key=sys.argv[1]) as executor:
+                print(executor.submit(lambda: os.environ["seed".upper()]).result(), end="")
+        """
+        self.addCleanup(self.cluster.xce, "cluster", "compatibility", "0.4")
+        for release, expected in (("0.4", "111"), ("0.5", "121")):
+            self.cluster.xce("cluster", "compatibility", release)
+            results = "".join(self.script(source, release, seed) for seed in (1, 2, 1))
+            self.assertEqual(results, expected, release)
+
     def test_batch_with_the_name_that_release_0_5_gave_it_is_found(self):
         source = """
             import dataclasses, functools, os, sys, xce

@@ -21,7 +21,7 @@ class ObjectsTest(ClusterTest):
     def test_exceptions_keep_their_class_message_and_attributes(self):
         self.script(
             """
-            import dataclasses, json, subprocess, sys, urllib.error, xce
+            import dataclasses, json, re, subprocess, sys, urllib.error, xce
             class Refused(Exception):
                 def __init__(self, message, *, status):
                     super().__init__(message)
@@ -50,7 +50,8 @@ class ObjectsTest(ClusterTest):
                 values.append(Errors([Bad("brain")]))
             def describe(error):
                 names = "args status errno filename returncode content pos exceptions".split()
-                return repr([type(error), str(error), *(getattr(error, n, "-") for n in names)])
+                text = re.sub(rf"^in job \\d+: {type(error).__name__}: ", "", str(error))
+                return repr([type(error), text, *(getattr(error, n, "-") for n in names)])
             def fail(error): raise error
             with xce.Executor() as executor:
                 raised = executor.map(fail, values, chunksize=100, return_exceptions=True)
@@ -60,6 +61,28 @@ class ObjectsTest(ClusterTest):
                 assert describe(dependent.exception()) == describe(values[0])
             """
             + COMPARE
+        )
+
+    def test_exception_that_earlier_releases_raised_as_job_failed_is_of_both_classes(self):
+        self.script(
+            """
+            import copy, xce
+            class Refused(Exception):
+                def __init__(self, message, *, status):
+                    super().__init__(message)
+                    self.status = status
+            class Bad(Exception):
+                def __init__(self, name): super().__init__(f"bad {name}")
+            def fail(error): raise error
+            with xce.Executor() as executor:
+                job = executor.submit(fail, Refused("no", status=429))
+                both, plain = job.exception(), executor.submit(fail, Bad("liver")).exception()
+                again = executor.submit(lambda error: (error.status, str(error)), both)
+            assert isinstance(both, Refused) and isinstance(both, xce.JobFailed), type(both).mro()
+            assert (both.job.id, str(both)) == (job.id, f"in job {job.id}: Refused: no"), both
+            assert again.result() == (429, "no") and copy.copy(both).status == 429
+            assert (type(plain), str(plain)) == (Bad, "bad liver"), plain
+            """
         )
 
     def test_members_of_enumerations_keep_their_attributes_and_data(self):

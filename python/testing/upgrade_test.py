@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
-"""A keyed run that began with the package of release 0.4 resumes with today's."""
+"""A keyed run that began with the package of release 0.4 or 0.5 resumes with today's."""
 
+import os
 import sys
 import tempfile
 import unittest
@@ -13,6 +14,7 @@ sys.path.append(str(ROOT / "e2e/compat"))
 import history
 
 OLD = {}  # the environment that selects the package of 0.4
+OF_0_5 = {}
 SWEEP = """
     import os, sys, xce
     class Square:
@@ -42,8 +44,9 @@ SWEEP = """
 def setUpModule():
     folder = tempfile.TemporaryDirectory()
     unittest.addModuleCleanup(folder.cleanup)
-    tree = history.unpack("0.4", Path(folder.name), "python", "VERSION")
-    OLD["PYTHONPATH"] = str(tree / "python")
+    for release, env in (("0.4", OLD), ("0.5", OF_0_5)):
+        tree = history.unpack(release, Path(folder.name, release), "python", "VERSION")
+        env["PYTHONPATH"] = str(tree / "python")
 
 
 class UpgradeTest(ClusterTest):
@@ -98,6 +101,24 @@ class UpgradeTest(ClusterTest):
         before = self.script(source, 1, 2, **OLD).splitlines()
         new, *reused = self.script(source, 0, 2, 1).splitlines()
         self.assertEqual((new.split()[0], reused), ("0", before[::-1]))
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can change the setting")
+    def test_keys_of_both_releases_resume_under_both_settings(self):
+        source = """
+            import os, sys, xce
+            os.environ["THREADS"] = "1"
+            with xce.Executor(key=sys.argv[1]) as executor:
+                jobs = [executor.submit(os.urandom, 8), executor.run(["true"])]
+                jobs.append(executor.options(env={"A": "1"}, work_dir="/").submit(os.urandom, 8))
+            print([(job.id, job.result()) for job in jobs])
+        """
+        self.addCleanup(self.cluster.xce, "cluster", "compatibility", "0.4")
+        for setting in ("0.4", "0.5"):
+            self.cluster.xce("cluster", "compatibility", setting)
+            for release, package in (("0.4", OLD), ("0.5", OF_0_5)):
+                key = f"{release}-under-{setting}"
+                before = self.script(source, key, **package)
+                self.assertEqual(self.script(source, key), before, key)
 
     def test_calls_that_were_stored_but_never_submitted_run(self):
         source = """
