@@ -71,10 +71,10 @@ class MeaningsTest(messages_test.ShellTest):
                 self.sh(f"xce {words}", succeeds=False)
             self.sh(f"xce hold {running} {waiting}", succeeds=False)
 
-    def test_rest_events_show_a_checkpoint_to_its_owner_and_administrators(self) -> None:
-        tokens = {"root": "xce login --hours 1"}
-        tokens |= {user: f"xce token --user {user} --hours 1" for user in ("daemon", "nobody")}
-        for user, command in tokens.items():
+    def test_rest_events_show_private_fields_to_the_owner_and_administrators(self) -> None:
+        roles = {"root": "admin", "daemon": "user", "nobody": "user"}
+        for user, role in roles.items():
+            command = f"xce_apiserver token --key .xce/token.key --user {user} --role {role}"
             self.sh(f'echo "Authorization: Bearer $({command})" > {user}.token')
             self.sh(
                 f"curl -sN -H @{user}.token $API/api/v1/events?kind=job > {user}.events 2>&1 &"
@@ -87,7 +87,7 @@ class MeaningsTest(messages_test.ShellTest):
             f"curl -sSf -H @daemon.token -H 'Idempotency-Key: my-secret' --json '{job}'"
             " $API/api/v1/jobs"
         )
-        for user in tokens:
+        for user in roles:
             self.wait_for(f"cat {user}.events", '"name":"private"')
             self.assertEqual("my-secret" in self.sh(f"cat {user}.events"), user != "nobody", user)
 

@@ -68,9 +68,9 @@ JobExit.__name__ = JobExit.__qualname__ = "SystemExit"  # as other executors rep
 
 
 def also_job_failed(error: BaseException, twin: BaseException, job: JobInfo) -> BaseException:
-    """Makes `error` a JobFailed too, as which releases up to 0.5 raised it. Its text names its class.
+    """Makes `error` also a JobFailed, which is what releases up to 0.5 raised in its place.
 
-    `twin` is a copy, which is pickled in its place.
+    Its text then names its class, as theirs did. `twin` is a copy, which is pickled instead.
     """
     cls = type(error)
     members: dict[str, object] = {

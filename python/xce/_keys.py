@@ -215,7 +215,7 @@ class Keys:
 
 
 def _compatibility(connection: Connection) -> str:
-    """Returns the cluster's setting, or its version if libxce or the cluster is too old for that."""
+    """Returns the cluster's setting, or its version if libxce is too old to report that."""
     status = connection.call("clusterstatus")
     return str(status.get("compatibility") or status.get("version"))
 
