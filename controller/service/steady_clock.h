@@ -20,8 +20,13 @@ class SteadyClock {
   // These two are for the primary's entries: see log.capnp.
   int64_t offset_ms() const { return offset_ms_; }
   int64_t serving_since_ms() const { return serving_since_ms_; }
+  // The size of a step back that awaits confirmation, or 0. Until then, cluster time ignores it.
+  int64_t unconfirmed_ms() const { return leads_ && behind_since_ms_ ? behind_ms_ : 0; }
   // Whether the clock has stepped so recently that daemons may not have noticed it.
   bool has_just_stepped(uint64_t now_ms) const;
+  // Corrects the time of a worker's report that arrives at cluster time `time_ms`, if the worker
+  // has evidently not noticed the last step forward.
+  int64_t corrected_ms(int64_t reported_ms, int64_t time_ms, uint64_t now_ms) const;
 
   // Another primary's entry has been applied. fresh: it was written just now.
   void follow(int64_t steady_ms, bool fresh, uint64_t now_ms);
@@ -36,6 +41,7 @@ class SteadyClock {
   bool leads_ = false;
   int64_t logged_ms_ = 0;  // the steady time of the last entry before lead()
   int64_t offset_ms_ = 0, serving_since_ms_ = 0;
+  int64_t last_step_ms_ = 0, behind_ms_ = 0;
   std::optional<uint64_t> stepped_at_ms_;
   std::optional<uint64_t> behind_since_ms_;  // a small step back awaits confirmation
 };

@@ -36,6 +36,35 @@ TEST(SteadyClock, NeitherDriftNorADelayedReadingIsAStep) {
   EXPECT_EQ(clock.offset_ms(), -5000) << "this one has lasted";
 }
 
+TEST(SteadyClock, TimeRunsOnWhileAStepBackAwaitsConfirmation) {
+  SteadyClock clock;
+  clock.lead(kLoggedMs, 0);
+  clock.measure(kLoggedMs + 100, 100);
+  clock.measure(kLoggedMs + 1000 - 28'000, 1000);
+  EXPECT_EQ(clock.unconfirmed_ms(), 28'000);
+  clock.measure(kLoggedMs + 4000 - 28'000, 4000);
+  EXPECT_EQ(clock.unconfirmed_ms(), 0);
+  EXPECT_EQ(clock.offset_ms(), -28'000);
+}
+
+TEST(SteadyClock, CorrectsAReportThatHasMissedAStepForward) {
+  SteadyClock clock;
+  clock.lead(kLoggedMs, 0);
+  clock.measure(kLoggedMs + 100, 100);
+  const int64_t time_ms = kLoggedMs + 1000 + 4000;
+  clock.measure(time_ms, 1000);
+  EXPECT_EQ(clock.corrected_ms(time_ms - 4010, time_ms, 1000), time_ms - 10);
+  EXPECT_EQ(clock.corrected_ms(time_ms - 10, time_ms, 1000), time_ms - 10);
+  EXPECT_EQ(clock.corrected_ms(time_ms + 5000, time_ms + 9000, 10'000), time_ms + 5000);
+}
+
+TEST(SteadyClock, AStepBackDoesNotHideAnOutage) {
+  SteadyClock clock;
+  clock.lead(kLoggedMs, 0);
+  clock.measure(kLoggedMs - kOneDayMs, 100);
+  EXPECT_GT(clock.serving_since_ms(), kLoggedMs);
+}
+
 TEST(SteadyClock, ANewPrimaryNoticesAStepDuringTheFailover) {
   SteadyClock clock;
   clock.follow(kLoggedMs, true, 1000);

@@ -34,7 +34,8 @@ void Timekeeper::compare_clocks() {
   }
   cluster_clock_.agree(std::move(clocks), voters, now_ms());
   const int64_t offset_ms = steady_.offset_ms();
-  if (cluster_clock_.is_present(time_ms(), now_ms())) steady_.measure(time_ms(), now_ms());
+  const int64_t shown_ms = cluster_clock_.time_ms(now_ms());
+  if (cluster_clock_.is_present(shown_ms, now_ms())) steady_.measure(shown_ms, now_ms());
   if (const int64_t step_s = (steady_.offset_ms() - offset_ms) / 1000; step_s != 0) {
     spdlog::warn(
         "the controllers' clocks were set {} by {} seconds; the times of jobs move with them",
@@ -47,7 +48,7 @@ void Timekeeper::compare_clocks() {
     clock_.save_anchor(*anchor_ms);
     saved_anchor_ms_ = anchor_ms;
   }
-  std::string warning = agreed() ? wrong_clocks(known, time_ms()) : "";
+  std::string warning = agreed() ? wrong_clocks(known, shown_ms) : "";
   if (warning == warning_) return;
   warning_ = std::move(warning);
   if (warning_.empty())

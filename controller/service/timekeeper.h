@@ -30,7 +30,7 @@ class Timekeeper {
   uint64_t now_us() const { return clock_.monotonic_us(); }
   uint64_t now_ms() const { return now_us() / 1000; }
   // Cluster time, in milliseconds since the epoch.
-  int64_t time_ms() const { return cluster_clock_.time_ms(now_ms()); }
+  int64_t time_ms() const { return cluster_clock_.time_ms(now_ms()) + steady_.unconfirmed_ms(); }
   // Whether the clocks of a majority have been known at least once.
   bool agreed() const { return cluster_clock_.agreed(); }
   // A warning that names the controllers whose clocks are wrong; empty if there are none.

@@ -135,7 +135,13 @@ void WriteHandler::add(Request request) {
   // acts on behalf of others.
   if (auto* join = std::get_if<Join>(&command.op); join != nullptr && !prepare_join(request, join))
     return;
-  if (auto* notify = std::get_if<Notify>(&command.op)) notify->host = request.who->name;
+  if (auto* notify = std::get_if<Notify>(&command.op)) {
+    notify->host = request.who->name;
+    const int64_t time_ms = time_->time_ms();
+    const uint64_t now_ms = time_->now_ms();
+    for (Report& report : notify->items)
+      report.time_ms = time_->steady().corrected_ms(report.time_ms, time_ms, now_ms);
+  }
   if (auto* spec = std::get_if<JobSpec>(&command.op)) set_owner(*request.who, spec);
   if (state_->version() < state::kVersion04) {
     // There are no newer fields that an older client could have dropped.

@@ -58,6 +58,20 @@ TEST_P(ClockSteps, MoveARetryButNotAUsersDate) {
   EXPECT_EQ(time_ms - job(dated).eligible_ms, 5000);
 }
 
+TEST_P(ClockSteps, DoNotDelayTheRequeueOfAJobThatWasOnceRetried) {
+  Recovery recovery;
+  recovery.retries = 1;
+  recovery.retry_delay_s = 1;
+  const JobId id = start_one(0, recovery);
+  finish(id, 1, JobState::kFailed);
+  pass(2000);
+  start_again(id, {"n1"});
+  finish(id, 1);
+  step();
+  ASSERT_EQ(order(alice(), JobAction::kRequeue, id), 0);
+  EXPECT_LE(job(id).spec.options->begin_ms, time_ms);
+}
+
 TEST_P(ClockSteps, MoveAFinishedJobOnlyIfADelayCountsFromIt) {
   const JobId awaited = start_one(), other = start_one();
   finish(awaited, 1);
@@ -161,6 +175,16 @@ TEST_F(KnownTime, ALostJobDoesNotPayForAnOutage) {
   end(id, JobState::kLost);
   EXPECT_EQ(budget_s(), 16U);
   EXPECT_EQ(used_seconds(ledger_row().failed, "cpu"), 16U);
+}
+
+TEST_F(KnownTime, ALostJobDoesNotPayAfterAnOutageWhoseLengthIsHidden) {
+  const JobId id = start_one();
+  pass(16'000);
+  outage(1);
+  pass(8000);
+  boot("n1");
+  end(id, JobState::kLost);
+  EXPECT_EQ(budget_s(), 16U);
 }
 
 TEST_F(KnownTime, ALostJobDoesNotPayWhileItsHostIsUnreachable) {

@@ -149,7 +149,7 @@ Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Releas
 void Ledger::miss(JobId id, LedgerSpan span) {
   LedgerMeter& meter = meters_.at(id);
   const LedgerTime from = std::max(span.from, meter.unseen_until);
-  if (from >= span.to) return;
+  if (from > span.to) return;
   meter.unseen_s += meter.seconds_until(span.to) - meter.seconds_until(from);
   meter.unseen_until = span.to;
 }
