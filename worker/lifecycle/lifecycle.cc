@@ -153,8 +153,10 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
   local->wanted_stops = {finished_pauses_s(job), is_paused(job)};
   lenders_.erase({job.id, job.attempt});
   if (!job.attempts->lent_cpus.empty()) lenders_.insert({job.id, job.attempt});
-  if (std::exchange(local->restored_ms, job.attempts->restored_ms) != job.attempts->restored_ms)
+  if (std::exchange(local->restored_ms, job.attempts->restored_ms) != job.attempts->restored_ms) {
     local->ordered_signals = job.attempts->restored_signals;
+    local->ordered_limit_s.reset();  // the shepherd must learn which limit the backup has
+  }
   local->signals = job.signals;
   local->signal = job.signal;
   local->signal_to = job.signal_to;

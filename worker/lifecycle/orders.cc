@@ -9,11 +9,12 @@ namespace xce::worker {
 namespace {
 
 // Shepherds of earlier releases read only the first number, so that one includes the pauses.
-std::string encode_limit(uint32_t limit_s, ClockStops stops, bool restored) {
-  if (stops == ClockStops() && !restored) return absl::StrCat("limit ", limit_s, "\n");
+std::string encode_limit(uint32_t limit_s, ClockStops stops, int64_t restored_ms) {
+  if (stops == ClockStops() && restored_ms == 0) return absl::StrCat("limit ", limit_s, "\n");
   const uint64_t sum_s = std::min<uint64_t>(uint64_t{limit_s} + stops.finished_s, UINT32_MAX);
   return absl::StrCat("limit ", limit_s == 0 || stops.stopped ? 0 : sum_s, " ", limit_s, " ",
-                      stops.finished_s, " ", stops.stopped ? 1 : 0, restored ? " 1\n" : "\n");
+                      stops.finished_s, " ", stops.stopped ? 1 : 0,
+                      restored_ms == 0 ? "" : absl::StrCat(" ", restored_ms), "\n");
 }
 
 }  // namespace
@@ -29,8 +30,7 @@ std::string encode_order(const Order& order) {
                           order.restored_ms == 0 ? "" : absl::StrCat(" ", order.restored_ms), "\n");
     case Control::kSuspend: return "suspend\n";
     case Control::kResume: return "resume\n";
-    case Control::kLimit:
-      return encode_limit(order.time_limit_s, order.stops, order.restored_ms != 0);
+    case Control::kLimit: return encode_limit(order.time_limit_s, order.stops, order.restored_ms);
   }
   return "";
 }

@@ -206,6 +206,19 @@ void Shepherding::keep_limits(int64_t now_ms) {
   if (excess.memory || excess.processes) start_sweep();
 }
 
+// A restore brings back an earlier limit. If that is shorter, the present one stays, because ending
+// the job could not be undone. A limit that the job never had was set after the restore.
+uint32_t Shepherding::limit_for(uint32_t ordered_s, int64_t restored_ms) {
+  const uint32_t present_s = spec_.job.spec.time_limit_s;
+  earlier_limits_s_.insert(present_s);
+  if (std::exchange(limit_restored_ms_, restored_ms) != restored_ms &&
+      earlier_limits_s_.count(ordered_s) != 0)
+    outdated_limit_s_ = ordered_s;
+  if (outdated_limit_s_ != ordered_s) outdated_limit_s_.reset();
+  if (!outdated_limit_s_ || ordered_s == 0) return ordered_s;
+  return present_s == 0 ? 0 : std::max(present_s, ordered_s);
+}
+
 // The limit counts from the job's start, also when it is changed later.
 void Shepherding::set_limit(uint32_t seconds) {
   const bool changed = std::exchange(spec_.job.spec.time_limit_s, seconds) != seconds;
@@ -319,10 +332,12 @@ void Shepherding::obey(const std::string& order) {
     if (clock_stopped_) own_stops_ms_ += now_ms() - stopped_at_ms_;
     stopped_at_ms_ = now_ms();
     // A restored cluster does not know the pauses after its backup.
-    const int64_t own_s = number_at(words, 5) != 0 ? (own_stops_ms_ + 999) / 1000 : 0;
+    int64_t restored_ms = 0;
+    const bool restored = words.size() > 5 && absl::SimpleAtoi(words[5], &restored_ms);
+    const int64_t own_s = restored ? (own_stops_ms_ + 999) / 1000 : 0;
     clock_stopped_s_ = std::max(number_at(words, 3), static_cast<uint32_t>(own_s));
     clock_stopped_ = number_at(words, 4) != 0;
-    set_limit(words.size() > 2 ? number_at(words, 2) : argument);
+    set_limit(limit_for(words.size() > 2 ? number_at(words, 2) : argument, restored_ms));
   } else if (order == "suspend" || order == "resume") {
     set_suspended(order == "suspend");
   }

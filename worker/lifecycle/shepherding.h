@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "worker/lifecycle/clocks.h"
@@ -127,6 +128,7 @@ class Shepherding {
   void signal_part(uint32_t signal, SignalTo to);
   void set_suspended(bool suspended);
   void set_limit(uint32_t seconds);
+  uint32_t limit_for(uint32_t ordered_s, int64_t restored_ms);
   void announce();
   void terminate();    // SIGTERM, and SIGKILL after the grace period
   void start_sweep();  // SIGKILL, repeatedly until no process is left
@@ -145,6 +147,9 @@ class Shepherding {
   int64_t stop_at_ = kNever;                      // SIGSTOP follows SIGTSTP
   uint32_t clock_stopped_s_ = 0;                  // see ClockStops
   int64_t own_stops_ms_ = 0, stopped_at_ms_ = 0;  // the same, as this shepherd has measured it
+  std::set<uint32_t> earlier_limits_s_;
+  int64_t limit_restored_ms_ = 0;             // the restore that the last limit came from
+  std::optional<uint32_t> outdated_limit_s_;  // of that restore's backup, until a user changes it
   bool clock_stopped_ = false, limit_changed_ = false;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
   bool started_ = false, warned_ = false, announced_ = false;

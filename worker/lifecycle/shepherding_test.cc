@@ -290,6 +290,28 @@ TEST(Shepherding, PauseThatARestoreHasForgottenStillExtendsTheLimit) {
   EXPECT_EQ(job.signals, "15@40000 9@45000 ");
 }
 
+// The signals of a job with a limit of 10 s, which is raised to 30 s.
+std::string signals_after_raised_limit(const std::string& later_orders) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = "limit 30\n" + later_orders; };
+  ShepherdSpec spec;
+  spec.job.spec.time_limit_s = 10;
+  supervise(spec, &job);
+  return job.signals;
+}
+
+TEST(Shepherding, ARestoreDoesNotShortenTheLimit) {
+  const std::string restored = "limit 10 10 0 0 70\n";
+  EXPECT_EQ(signals_after_raised_limit(restored + restored), "15@30000 9@35000 ");
+  EXPECT_EQ(signals_after_raised_limit(restored + "limit 10 10 0 0 80\n"), "15@30000 9@35000 ");
+}
+
+TEST(Shepherding, AUserCanShortenTheLimitAfterARestore) {
+  EXPECT_EQ(signals_after_raised_limit("limit 20 20 0 0 70\n"), "15@20000 9@25000 ");
+  EXPECT_EQ(signals_after_raised_limit("limit 30 30 0 0 70\nlimit 10 10 0 0 70\n"),
+            "15@10000 9@15000 ");
+}
+
 TEST(Shepherding, ShortenedLimitWarnsAtOnce) {
   FakeJob job;
   job.script[1000] = [&] { job.orders = "limit 10\n"; };
