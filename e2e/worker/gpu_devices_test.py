@@ -175,6 +175,17 @@ class GpuDevicesTest(ClusterTest):
         self.log_xid(card, 154, "GPU recovery action changed from 0x4 (Drain) to 0x0 (None)")
         self.assertEqual(self.opened_gpus(waiting), [card])
 
+    def test_a_new_data_directory_finds_the_errors_of_this_boot(self) -> None:
+        self.begin("moved", gpu_profiles.small_profile(), "--worker-id=moved")
+        self.log_xid(1, 79)
+        wait_until("the fault", lambda: 1 in self.faults())
+        self.stop_worker()
+        shutil.rmtree(machine.data_dir(self.name))
+        self.start_worker_again()
+        self.log_xid(2, 79)
+        wait_until("the next fault", lambda: 2 in self.faults())
+        self.assertIn(1, self.faults())
+
     def test_evidence_against_an_unknown_card_drains_the_host(self) -> None:
         self.begin("unknown", gpu_profiles.small_profile())
         with KERNEL_LOG.open("a") as log:

@@ -122,6 +122,14 @@ void XidLog::save() {
   if (!log_) return;
   for (; !unsaved_.empty(); unsaved_.erase(unsaved_.begin()))
     if (!save_card(*unsaved_.begin())) return;
+  save_position();
+}
+
+void XidLog::begin_at_boot() {
+  if (!options_.kernel_log.empty()) save_position();
+}
+
+void XidLog::save_position() {
   const std::string position = absl::StrCat(next_sequence_, " ", options_.boot_id, "\n");
   if (position != saved_position_ && write(kPositionFile, position)) saved_position_ = position;
 }

@@ -31,6 +31,8 @@ class XidLog {
 
   explicit XidLog(Options options) : options_(std::move(options)) {}
 
+  // Creates `.position`, so that the next XidLog applies all errors since the host booted.
+  void begin_at_boot();
   // Reads what is new, and returns all evidence. It never waits for the log.
   CardFaults read();
   // Writes down what read() has found. What cannot be written is tried again by the next call.
@@ -40,6 +42,7 @@ class XidLog {
   void load();
   std::vector<XidRecord> read_new_records();
   void apply_new_records();
+  void save_position();
   bool save_card(const std::string& card);
   std::string path_of(const std::string& name) const { return options_.dir + "/" + name; }
   bool write(const std::string& name, const std::string& line);
