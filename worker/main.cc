@@ -42,6 +42,7 @@
 #include "worker/agent/site_reboot.h"
 #include "worker/agent/supervisor.h"
 #include "worker/agent/users.h"
+#include "worker/agent/xid_log.h"
 #include "worker/isolation.h"
 #include "worker/options.h"
 #include "worker/pool_link.h"
@@ -196,10 +197,12 @@ std::string closed_on_the_way(const std::string& path) {
   }
 }
 
+std::string gpu_faults_dir(const Options& options) { return options.data_dir + "/gpu_faults"; }
+
 std::shared_ptr<GpuInventory> make_gpu_inventory(const Options& options) {
   GpuInventory::Options inventory{options.data_dir + "/gpus", boot_id(), options.gres};
   inventory.kernel_log = options.kernel_log;
-  inventory.faults_dir = options.data_dir + "/gpu_faults";
+  inventory.faults_dir = gpu_faults_dir(options);
   return std::make_shared<GpuInventory>(std::move(inventory));
 }
 
@@ -215,6 +218,7 @@ JobSettings job_settings(const Options& options) {
   if (options.visible_devices == "uuids") settings.gpu_names = GpuNames::kUuids;
   settings.container_runtime = options.container_runtime;
   settings.container_dir = absolute(options.container_dir);
+  settings.worker_tag = worker_tag(options.peers, options.worker_id);
   return settings;
 }
 
@@ -306,6 +310,7 @@ int run(Options options) {
   }
   if (!options.check_report.empty()) return fputs(options.check_report.c_str(), stdout) < 0 ? 1 : 0;
   PoolLink link(context.get());
+  const bool is_new_directory = access((options.data_dir + "/outbox").c_str(), F_OK) != 0;
   auto outbox = Outbox::open(options.data_dir + "/outbox");
   if (!outbox.ok()) {
     spdlog::error("{}", std::string(outbox.status().message()));
@@ -317,6 +322,9 @@ int run(Options options) {
     spdlog::error("{}", std::string(directory.status().message()));
     return 1;
   }
+  // An earlier directory of this worker may have recorded faults since the host booted.
+  if (is_new_directory && !options.worker_id.empty())
+    XidLog({options.kernel_log, gpu_faults_dir(options), boot_id()}).begin_at_boot();
   // A host that offers another number of processors than there are only pretends.
   auto processors = std::make_shared<Processors>();
   if (processors->count() != options.cpus) processors = nullptr;
@@ -358,9 +366,12 @@ int run(Options options) {
   for_connector.host.enforces = *limits;
   for_connector.devices = [&](HostAttrs* host) { settings.gpus->announce(host); };
   for_connector.load = [meter = LoadMeter()]() mutable { return meter.load(); };
+  const FormerJobs former_jobs{options.name, options.data_dir, settings.worker_tag};
   for_connector.signal_former_jobs = [&](uint64_t cluster_id, int signal) {
-    return signal_former_jobs(cluster_id, options.name, options.data_dir, signal);
+    return former_jobs.signal(cluster_id, signal);
   };
+  if (!options.worker_id.empty())
+    for_connector.cluster_of_former_jobs = [&] { return former_jobs.cluster_id(); };
   for_connector.instance = instance;
   for_connector.hello_interval_ms = options.hello_interval_ms;
   for_connector.exit_if_unreachable = options.exit_if_unreachable;

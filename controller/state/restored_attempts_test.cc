@@ -100,6 +100,26 @@ TEST_F(RestoredAttempts, OneThatRanAcrossTheRestoreIsRetried) {
   EXPECT_EQ(job(id).state, JobState::kPending);
 }
 
+TEST_F(RestoredAttempts, OneIsNotOverdueBecauseItsLimitMayHaveRisen) {
+  JobSpec spec = a_job();
+  spec.time_limit_s = 60;
+  const JobId id = start(spec, {"n1"});
+  restore_after(kHourMs);
+  silence("n1");
+  give_up(HostAction::kOverdue, "n1");
+  EXPECT_EQ(job(id).state, JobState::kRunning);
+}
+
+TEST_F(RestoredAttempts, AStepForwardDoesNotMakeTheRestoreOlder) {
+  restore_after(kHourMs);
+  const int64_t age_ms = time_ms - state.lineage().restored_ms;
+  Entry entry;
+  entry.time_ms = time_ms + kHourMs;
+  entry.clock_offset_ms = kHourMs;
+  state.apply(++index, entry);
+  EXPECT_EQ(entry.time_ms - state.lineage().restored_ms, age_ms);
+}
+
 TEST_F(RestoredAttempts, OneThatWasBeingRequeuedIsHeld) {
   const JobId id = start_with_retry();
   ASSERT_EQ(order(alice(), JobAction::kRequeue, id), 0);

@@ -94,11 +94,14 @@ class Cluster:
         wait_for(joined, lambda: any(joined in self.log(one) for one in self.controllers))
 
     def start_worker(self, name: str, *more_flags: str) -> None:
-        """Starts a host with one CPU that belongs to no pool."""
-        command = [_BUILT / "worker/xcecd", f"--peers={self._masters}", f"--name={name}"]
-        flags = [f"--data-dir={self.folder / name}", "--cpus=1", "--cgroup=none", HEARTBEAT_FLAG]
-        self._start(name, [*command, *flags, *more_flags, "--allow-root-jobs"], "worker", name)
+        """Starts a host with one CPU that belongs to no pool, and waits until it is up."""
+        self.launch_worker(name, self.folder / name, *more_flags)
         wait_for(f"{name} is up", lambda: self.host_states().get(name) == "UP")
+
+    def launch_worker(self, name: str, data_dir: Path, *more_flags: str) -> None:
+        command = [_BUILT / "worker/xcecd", f"--peers={self._masters}", f"--name={name}"]
+        flags = [f"--data-dir={data_dir}", "--cpus=1", "--cgroup=none", HEARTBEAT_FLAG]
+        self._start(name, [*command, *flags, *more_flags, "--allow-root-jobs"], "worker", name)
 
     def kill(self, name: str) -> None:
         daemon = self.daemons.pop(name)

@@ -97,6 +97,35 @@ class ForeignClusterTest(DisasterCase):
         self.go()
         self.reach(job_id, "COMPLETED")
 
+    def start_job_on_a_worker_with_an_id(self) -> None:
+        self.cluster.start_worker("w2", "--worker-id=serial")
+        self.start(RUNS_UNTIL_GO, "--hosts=w2")
+        self.await_lines("pid", 1)
+
+    def change_data_directory(self) -> None:
+        self.cluster.kill("w2")
+        self.cluster.launch_worker("w2", self.cluster.folder / "w2.new", "--worker-id=serial")
+
+    def test_a_new_data_directory_keeps_out_while_the_old_jobs_run(self) -> None:
+        self.start_job_on_a_worker_with_an_id()
+        self.cluster.kill("w1")
+        self.copy_disk("current")
+        self.replace_disk()
+        self.change_data_directory()
+        wait_for("its file", (self.cluster.folder / "w2.new/cluster_id").exists)
+        self.await_alarm("worker_of_other_cluster")
+        self.assertEqual(self.cluster.host_states(), {})
+        self.assertTrue(self.is_alive())
+        self.replace_disk("current")
+        wait_for("the old job is killed", lambda: not self.is_alive())
+
+    def test_a_new_data_directory_finds_the_jobs_from_before_a_restore(self) -> None:
+        self.start_job_on_a_worker_with_an_id()
+        self.back_up()
+        self.cluster.restore("backup")
+        self.change_data_directory()
+        wait_for("the old job is killed", lambda: not self.is_alive())
+
     def test_removing_its_file_moves_a_worker_to_the_new_cluster(self) -> None:
         self.start(RUNS_UNTIL_GO)
         self.await_lines("pid", 1)
@@ -153,6 +182,19 @@ class RestoreTest(DisasterCase):
             self.reach(held, "COMPLETED")
         self.assertLess(*ids)
         self.assertEqual(len(self.cluster.lines("runs")), 2)
+
+    def test_a_time_limit_that_was_raised_after_the_backup_stays(self) -> None:
+        job_id = self.start(f"trap 'echo >> signals' USR1; {RUNS_UNTIL_GO}", "--time=10s")
+        self.await_lines("pid", 1)
+        self.back_up()
+        self.xce("update", job_id, "--time=1h")
+        self.xce("kill", "--script", "--signal=USR1", job_id)  # it follows the new limit
+        self.await_lines("signals", 1)
+        self.cluster.start_worker("w2")
+        self.cluster.restore("backup")
+        self.reach(self.submit("sleep 600", "--time=10s"), "TIMEOUT")
+        self.go()
+        self.reach(job_id, "COMPLETED")
 
     def test_the_scheduler_follows_the_restored_settings(self) -> None:
         self.back_up()

@@ -10,6 +10,7 @@
 
 #include "libxce/base/new_file.h"
 #include "libxce/base/version.h"
+#include "worker/agent/clock.h"
 
 namespace xce::worker {
 namespace {
@@ -37,6 +38,7 @@ ClusterGuard::ClusterGuard(MembershipFile file, const HostAttrs& host, client::L
     : file_(std::move(file)),
       host_(host.name),
       worker_id_(host.worker_id),
+      data_dir_id_(host.data_dir_id),
       link_(link),
       own_(read_file()),
       id_at_start_(own_.cluster_id),
@@ -44,6 +46,13 @@ ClusterGuard::ClusterGuard(MembershipFile file, const HostAttrs& host, client::L
 
 Membership ClusterGuard::read_file() const {
   return file_.read ? parse_membership(file_.read()) : Membership();
+}
+
+void ClusterGuard::inherit(uint64_t cluster_id) {
+  if (own_.cluster_id != 0 || cluster_id == 0) return;
+  spdlog::info("this worker belongs to cluster {}, whose jobs still run on this host", cluster_id);
+  own_.cluster_id = cluster_id;
+  save();
 }
 
 int ClusterGuard::check(const xce_hello_t& hello) {
@@ -72,7 +81,7 @@ int ClusterGuard::check(const xce_hello_t& hello) {
   if (relation_ != before || relation_ == Relation::kRestored) log_change(before);
   if (keeps_out() || own_.cluster_id == 0) return 0;
   const bool is_news = !is_own_id || own_.founder_id != found_.founder_id;
-  own_ = found_;
+  own_ = move_to(own_, found_);
   stranger_id_ = 0;
   copy_.reset();
   if (is_news) save();
@@ -80,12 +89,33 @@ int ClusterGuard::check(const xce_hello_t& hello) {
 }
 
 int ClusterGuard::read_lineage() {
-  if (!is_understood_ || found_.founder_id != 0) return 0;
+  // The time of a restore changes when the controllers' clocks are corrected.
+  const bool may_change =
+      keeps_out() && found_.cluster_id != own_.cluster_id && found_.restored_ms != 0;
+  if (!is_understood_ || (found_.founder_id != 0 && !may_change)) return 0;
   ClusterStatus status;
   if (const int rc = link_->cluster_status(&status); rc < 0) return is_denial(rc) ? 0 : rc;
   if (status.cluster_id != found_.cluster_id) return -E_XCE_NOT_READY;  // others have answered
   found_.founder_id = status.founder_id;
   found_.restored_ms = status.restored_ms;
+  if (status.restored_ms != 0)
+    found_.local_restored_ms =
+        wall_ms() - std::max<int64_t>(link_->time_ms() - status.restored_ms, 0);
+  return 0;
+}
+
+int ClusterGuard::read_host_record(HostRecord* record) {
+  std::vector<Host> hosts;
+  if (const int status = link_->hosts(&hosts); status < 0) return status;
+  const auto own = std::find_if(hosts.begin(), hosts.end(), [this](const Host& host) {
+    return worker_id_ != 0 && host.attrs.name == host_ && host.attrs.worker_id == worker_id_;
+  });
+  if (own == hosts.end())
+    *record = HostRecord::kNone;
+  else if (own->attrs.data_dir_id == 0 || own->attrs.data_dir_id == data_dir_id_)
+    *record = HostRecord::kThisDirectory;
+  else
+    *record = HostRecord::kOtherDirectory;
   return 0;
 }
 
@@ -104,18 +134,14 @@ void ClusterGuard::examine_own_cluster() {
 // Releases before 0.6 do not name a cluster's founder, so a restored cluster is also recognized by
 // its record of this worker. That is asked only once.
 int ClusterGuard::examine_other_cluster() {
-  Relation relation = relation_to_other_id(own_, found_, /*knows_worker=*/false);
+  Relation relation = relation_to_other_id(own_, found_, HostRecord::kNone);
   if (relation == Relation::kForeign && stranger_id_ != found_.cluster_id) {
-    std::vector<Host> hosts;
-    const int status = link_->hosts(&hosts);
+    HostRecord record = HostRecord::kNone;
+    const int status = read_host_record(&record);
     if (status < 0 && !is_denial(status)) return status;
-    const auto is_own = [this](const Host& host) {
-      return worker_id_ != 0 && host.attrs.name == host_ && host.attrs.worker_id == worker_id_;
-    };
     // After a denial the join will be refused too, which dismisses the host.
-    const bool knows_worker = status < 0 ? found_.index >= kRestoredLogStart
-                                         : std::any_of(hosts.begin(), hosts.end(), is_own);
-    relation = relation_to_other_id(own_, found_, knows_worker);
+    if (status < 0 && found_.index >= kRestoredLogStart) record = HostRecord::kThisDirectory;
+    relation = relation_to_other_id(own_, found_, record);
     stranger_id_ = found_.cluster_id;
   }
   relation_ = relation;
@@ -123,7 +149,10 @@ int ClusterGuard::examine_other_cluster() {
 }
 
 void ClusterGuard::log_change(Relation before) const {
-  if (relation_ == Relation::kRestored) {
+  if (relation_ == Relation::kRestored && found_.index < kRestoredLogStart) {
+    spdlog::warn("this worker leaves cluster {} and returns to cluster {}, which knows its host",
+                 own_.cluster_id, found_.cluster_id);
+  } else if (relation_ == Relation::kRestored) {
     spdlog::warn(
         "cluster {} was restored from a backup and is now cluster {}; this worker has joined the "
         "restored cluster",

@@ -35,6 +35,8 @@ class ClusterGuard {
   // Without functions in `file`, the membership lasts only as long as this object.
   ClusterGuard(MembershipFile file, const HostAttrs& host, client::Link* link);
 
+  // Gives a data directory without a cluster the one whose jobs still run on this host. 0: none.
+  void inherit(uint64_t cluster_id);
   // Examines the answer to a hello, and moves to a restored cluster. Negative: a call has failed.
   int check(const xce_hello_t& hello);
   // Whether the controllers of the last hello must not be joined.
@@ -49,6 +51,9 @@ class ClusterGuard {
   // Stores what the worker has seen since its first join.
   void save();
 
+  // Asks the controllers for their record of this worker. Negative: the call has failed.
+  int read_host_record(HostRecord* record);
+
   uint64_t cluster_id() const { return keeps_out() ? own_.cluster_id : found_.cluster_id; }
   uint64_t cluster_id_at_start() const { return id_at_start_; }
 
@@ -61,7 +66,7 @@ class ClusterGuard {
 
   const MembershipFile file_;
   const std::string host_;
-  const uint64_t worker_id_;
+  const uint64_t worker_id_, data_dir_id_;
   client::Link* const link_;
   Membership own_, found_;
   const uint64_t id_at_start_;

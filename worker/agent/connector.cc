@@ -40,6 +40,11 @@ Connector::Connector(Options options, client::Link* link, SupervisorLoop* superv
 
 void Connector::start() {
   thread_ = std::thread([this] {
+    if (options_.cluster_of_former_jobs) {
+      const uint64_t cluster_id = options_.cluster_of_former_jobs();
+      has_former_jobs_ = cluster_id != 0;
+      guard_.inherit(cluster_id);
+    }
     reflector_.run();
     guard_.save();
   });
@@ -126,6 +131,7 @@ int Connector::join(Index* revision) {
   // Before the first push.
   supervisor_->post(ClusterFound{guard_.cluster_id(), guard_.cluster_id_at_start()});
   const int status = link_->write(join, &answer);
+  if (status == -E_XCE_BUSY && !guard_.keeps_out()) disown_if_replaced();
   if (status < 0) return status;
   if (guard_.keeps_out()) return -E_XCE_NOT_READY;  // an older primary has taken over meanwhile
   guard_.joined();
@@ -139,8 +145,21 @@ int Connector::join(Index* revision) {
   return 0;
 }
 
-// Two clusters that were founded before release 0.6 can have the same ID. Such processes therefore
-// count only if the controllers know this host with another data directory.
+// Controllers that know this worker with another data directory, for example after a restore, count
+// none of this directory's attempts. They can refuse the join for as long as a lease lasts.
+void Connector::disown_if_replaced() {
+  const std::vector<Key> alive = supervisor_->alive();
+  const uint64_t connection = link_->generation();
+  HostRecord record = HostRecord::kNone;
+  if (alive.empty() || guard_.read_host_record(&record) < 0 ||
+      record != HostRecord::kOtherDirectory || link_->generation() != connection)
+    return;
+  for (const Key key : alive)
+    supervisor_->post(Disowned{key, "the controllers know only another data directory"});
+}
+
+// Two clusters that were founded before release 0.6 can have the same ID. Unless start() has found
+// them, such processes count only if the controllers know this host with another data directory.
 int Connector::look_for_former_jobs() {
   if (has_joined_ || !options_.signal_former_jobs) return 0;
   if (!options_.signal_former_jobs(guard_.cluster_id(), 0)) {

@@ -30,6 +30,8 @@ class Connector : public client::Reflector::Member {
     std::function<HostLoad()> load;           // if set, called before each hello
     // As in former_jobs.h. If not set, there are none.
     std::function<bool(uint64_t cluster_id, int signal)> signal_former_jobs;
+    // Set only if the worker keeps its ID when its data directory changes.
+    std::function<uint64_t()> cluster_of_former_jobs;
     uint64_t instance = 0;
     int hello_interval_ms = 1000;
     bool exit_if_unreachable = false;
@@ -70,6 +72,7 @@ class Connector : public client::Reflector::Member {
   int settle_unlisted(Key key);
   int look_for_former_jobs();
   void kill_former_jobs();
+  void disown_if_replaced();
 
   const Options options_;
   client::Link* const link_;

@@ -1,5 +1,5 @@
 // Finds the processes of jobs that a worker of this host started with another data directory. That
-// directory is not read, because its disk may be the reason why it was replaced.
+// directory is not read, because its disk may be the reason why it was replaced. Thread-safe.
 #ifndef XCE_WORKER_AGENT_FORMER_JOBS_H_
 #define XCE_WORKER_AGENT_FORMER_JOBS_H_
 
@@ -8,10 +8,22 @@
 
 namespace xce::worker {
 
-// Sends `signal` to each process whose environment names this cluster and host, and a job directory
-// that is not in `data_dir`. Returns whether there are any. Signal 0 only looks. Thread-safe.
-bool signal_former_jobs(uint64_t cluster_id, const std::string& host, const std::string& data_dir,
-                        int signal);
+inline constexpr char kWorkerTagVariable[] = "XCE_WORKER_TAG";
+
+// Identifies a worker across data directories and restores. Its jobs have it in that variable.
+// Workers of several clusters can share a machine and a name, but not their controllers' addresses.
+std::string worker_tag(const std::string& controllers, const std::string& given_worker_id);
+
+// A former job's environment names `host`, and a job directory that is not in `data_dir`.
+struct FormerJobs {
+  // Sends `signal` to each process that has `tag` or names this cluster; workers before 0.6 set no
+  // tag. Returns whether there are any. Signal 0 only looks.
+  bool signal(uint64_t cluster_id, int signal) const;
+  // The cluster of a process that has `tag`, or 0.
+  uint64_t cluster_id() const;
+
+  std::string host, data_dir, tag;
+};
 
 }  // namespace xce::worker
 

@@ -20,6 +20,7 @@
 #include "libxce/codes/worker.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/host_choice.h"
+#include "worker/agent/former_jobs.h"
 #include "worker/agent/request_variables.h"
 #include "worker/lifecycle/orders.h"
 #include "worker/shepherd/process_tree.h"
@@ -157,6 +158,8 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
   }
   to.body = nullptr;
   refresh_request_variables(job.spec, &spec.env);
+  if (!settings_.worker_tag.empty())
+    set_variable(&spec.env, kWorkerTagVariable, settings_.worker_tag);
   spec.job_cpus = held.cpus;
   if (held.cpus != 0) to.cpus = held.cpus;
   uint32_t tasks = 1;

@@ -37,6 +37,7 @@ struct JobSettings {
   std::shared_ptr<GpuInventory> gpus;         // null: none
   std::string container_runtime, container_dir;
   uint32_t processes_per_extra_cpu = 0;  // added to max_processes for each CPU after the first
+  std::string worker_tag;                // see former_jobs.h; "": none
 
   // As whom jobs run: each as its submitter, whom this finds; or all as one user; or, with neither,
   // as this process.

@@ -1,5 +1,6 @@
 #include "worker/lifecycle/membership.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -10,8 +11,11 @@ namespace xce::worker {
 
 // Workers before 0.6 read only the first two numbers.
 std::string format_membership(const Membership& membership) {
-  return absl::StrCat(membership.cluster_id, " ", membership.index, " ", membership.reports, " ",
-                      membership.founder_id, " ", membership.restored_ms, "\n");
+  std::string text = absl::StrCat(membership.cluster_id, " ", membership.index, " ",
+                                  membership.reports, " ", membership.founder_id, " ",
+                                  membership.restored_ms, " ", membership.local_restored_ms);
+  for (const uint64_t id : membership.left_ids) absl::StrAppend(&text, " ", id);
+  return text + "\n";
 }
 
 Membership parse_membership(const std::string& text) {
@@ -21,7 +25,11 @@ Membership parse_membership(const std::string& text) {
     uint64_t number = 0;
     return index < fields.size() && absl::SimpleAtoi(fields[index], &number) ? number : 0;
   };
-  return {field(0), field(1), field(2), field(3), static_cast<int64_t>(field(4))};
+  Membership membership{field(0), field(1), field(2), field(3)};
+  membership.restored_ms = static_cast<int64_t>(field(4));
+  membership.local_restored_ms = static_cast<int64_t>(field(5));
+  for (size_t i = 6; i < fields.size(); ++i) membership.left_ids.push_back(field(i));
+  return membership;
 }
 
 // An outdated log soon grows past the index that the worker has seen. Its count of reports stays
@@ -39,15 +47,30 @@ bool is_grown_copy(const Membership& own, const OutdatedCopy& copy, const Member
   return connection == copy.connection || copy.state.index >= own.index;
 }
 
-Relation relation_to_other_id(const Membership& own, const Membership& found, bool knows_worker) {
+Relation relation_to_other_id(const Membership& own, const Membership& found, HostRecord record) {
+  const std::vector<uint64_t>& left = own.left_ids;
+  if (std::count(left.begin(), left.end(), found.cluster_id) != 0) return Relation::kForeign;
   const bool same_founder = found.founder_id != 0 && (found.founder_id == own.founder_id ||
                                                       found.founder_id == own.cluster_id);
-  if (!same_founder && !knows_worker) return Relation::kForeign;
+  if (!same_founder && record == HostRecord::kNone) return Relation::kForeign;
+  // This directory was new, and joined the first cluster that answered.
+  if (!same_founder && record == HostRecord::kOtherDirectory) return Relation::kRestored;
   // A restore also raises the log index, but two restores are ordered only by their times.
-  const bool is_later = own.restored_ms != 0 && found.restored_ms != 0
-                            ? found.restored_ms > own.restored_ms
-                            : found.index > own.index;
+  if (own.restored_ms == 0 || found.restored_ms == 0)
+    return found.index > own.index ? Relation::kRestored : Relation::kForeign;
+  // Either the controllers' clocks or the worker's may have been set in between.
+  const bool is_later =
+      found.restored_ms > own.restored_ms ||
+      (own.local_restored_ms != 0 && found.local_restored_ms > own.local_restored_ms);
   return is_later ? Relation::kRestored : Relation::kForeign;
+}
+
+Membership move_to(const Membership& own, Membership found) {
+  constexpr size_t kMaxLeftIds = 16;
+  std::vector<uint64_t>& left = found.left_ids = own.left_ids;
+  if (own.cluster_id != found.cluster_id) left.push_back(own.cluster_id);
+  if (left.size() > kMaxLeftIds) left.erase(left.begin(), left.end() - kMaxLeftIds);
+  return found;
 }
 
 }  // namespace xce::worker

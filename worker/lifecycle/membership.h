@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "libxce/model/types.h"
 
@@ -19,6 +20,8 @@ struct Membership {
   uint64_t reports = 0;     // how many of this host's reports it had applied
   uint64_t founder_id = 0;  // its ID before any restore; 0: its controllers are older than 0.6
   int64_t restored_ms = 0;  // when it was last restored; 0: never, or not known
+  int64_t local_restored_ms = 0;  // the same, by the worker's clock
+  std::vector<uint64_t> left_ids = {};  // the last clusters that the worker has left, oldest first
 };
 
 // The contents of the worker's file `cluster_id`. Missing numbers read as 0.
@@ -27,7 +30,7 @@ Membership parse_membership(const std::string& text);
 
 enum class Relation : uint8_t {
   kOwn,       // also any cluster, for a worker that has never joined one
-  kRestored,  // a later restore of the worker's cluster
+  kRestored,  // a later restore of the worker's cluster, or that of its previous data directory
   kOutdated,  // the worker's cluster, without changes that the worker has seen
   kForeign,   // an unrelated cluster, or one that a restore has replaced
 };
@@ -43,8 +46,13 @@ struct OutdatedCopy {
 bool is_grown_copy(const Membership& own, const OutdatedCopy& copy, const Membership& found,
                    uint64_t connection);
 
-// For a cluster with another ID. `knows_worker`: it has this host, with this worker's ID.
-Relation relation_to_other_id(const Membership& own, const Membership& found, bool knows_worker);
+// What a cluster has recorded for this host's name and this worker's ID.
+enum class HostRecord : uint8_t { kNone, kThisDirectory, kOtherDirectory };
+// For a cluster with another ID.
+Relation relation_to_other_id(const Membership& own, const Membership& found, HostRecord record);
+
+// The membership of a worker that accepts `found`.
+Membership move_to(const Membership& own, Membership found);
 
 }  // namespace xce::worker
 

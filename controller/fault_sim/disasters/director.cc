@@ -85,7 +85,7 @@ void Director::lose_controllers(Random random, bool restores) {
       controllers_.found(Cluster::Origin::kEmptyDisks);
     });
     delay += random.between(kSecond, 12 * kSecond);
-    scene_.world.after(delay, [this] { stop_empty_controllers(); });
+    scene_.world.after(delay, [this] { controllers_.stop(/*power_cut=*/false); });
     delay += random.between(kMs, kSecond);
   }
   scene_.world.after(delay, [this, random, restores, old = scene_.cluster] {
@@ -94,14 +94,6 @@ void Director::lose_controllers(Random random, bool restores) {
     controllers_.start(old);
     end_controller_outage();
   });
-}
-
-// A worker with a new data directory belongs to whichever cluster it meets first. `xce doctor` says
-// how to take it back.
-void Director::stop_empty_controllers() {
-  controllers_.stop(/*power_cut=*/false);
-  for (const auto& [name, host] : scene_.cluster->state().hosts())
-    if (moved_hosts_.count(name) != 0) scene_.hosts.at(name)->forget_cluster();
 }
 
 void Director::end_controller_outage() {
@@ -131,11 +123,6 @@ void Director::restore(Random random) {
     if (!saved.ok()) return;
   }
   observe_restore(scene_, **saved, backup.ended);
-  // Workers order restores by their times. With a wrong clock, the administrator must step in.
-  const int64_t restored_ms = scene_.cluster->state().lineage().restored_ms;
-  if (restored_ms <= latest_restore_ms_)
-    for (const auto& [name, host] : scene_.hosts) host->forget_cluster();
-  latest_restore_ms_ = std::max(latest_restore_ms_, restored_ms);
   Coverage& coverage = scene_.report.coverage;
   coverage.count(restored_backups_.insert(number).second ? Situation::kRestore
                                                          : Situation::kSecondRestore);
@@ -194,7 +181,6 @@ void Director::move_data_directory(Random& random) {
   ComputeHost& host = some_host(random);
   narrate(absl::StrCat("the worker of ", host.name(), " restarts with another data directory"));
   restart_worker(host, random.below(2 * kSecond), [&host] { host.move_data_directory(); });
-  moved_hosts_.insert(host.name());
   observe_new_directory(scene_, host);
 }
 

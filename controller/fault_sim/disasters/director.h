@@ -43,7 +43,6 @@ class Director {
   ComputeHost& some_host(Random& random);
   // Kills the worker, calls `change`, and starts the worker a little later.
   void restart_worker(ComputeHost& host, uint64_t delay, const std::function<void()>& change);
-  void stop_empty_controllers();
   void end_controller_outage();
 
   Scene& scene_;
@@ -52,8 +51,7 @@ class Director {
   const std::vector<std::unique_ptr<SchedulerHost>>& schedulers_;
   std::vector<Backup> backups_;
   std::set<size_t> restored_backups_;
-  int64_t latest_restore_ms_ = 0;  // by the clocks of the controllers
-  std::set<std::string> changed_hosts_, moved_hosts_;
+  std::set<std::string> changed_hosts_;
   bool controllers_busy_ = false;  // with one disaster at a time
   size_t controller_outage_ = 0;   // in Scene::outages
   bool clock_is_wrong_ = false;

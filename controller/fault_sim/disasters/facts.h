@@ -44,11 +44,7 @@ struct Placement {
   bool disowned = false;
   uint64_t forgotten = kNever;  // when a backup was restored that is older than this attempt
   bool lost_host = false;       // the worker of one of its hosts has changed its data directory
-  bool predates_restore = false;
 
-  // Whether no worker can find its processes. A worker searches for those of an old data directory
-  // only under the ID of its present cluster.
-  bool is_out_of_reach() const { return lost_host && (predates_restore || disowned); }
   std::string name() const;
   const Execution* script() const;  // null if it has not started
   bool alive() const;

@@ -147,7 +147,6 @@ void observe_restore(Scene& scene, const state::State& saved, uint64_t taken) {
     const Job* const job = saved.job(placement->job);
     const bool known = job != nullptr && job->spec.name == placement->spec.name &&
                        job->attempt >= placement->number && placement->placed <= taken;
-    placement->predates_restore = true;
     if (!known) placement->forgotten = std::min(placement->forgotten, scene.world.now());
     if (!known || job->attempt != placement->number || !has_hosts(job->state))
       placement->disowned = true;

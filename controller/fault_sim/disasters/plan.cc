@@ -83,6 +83,7 @@ Plan make_plan(Random random) {
   if (changes_resources) planner.scatter(Act::kChangeResources, 1, 4);
   plan.gpus = changes_resources || random.one_in(3);
   if (random.one_in(2)) planner.scatter(Act::kRestartDaemon, 1, 5);
+  if (main < 2) planner.scatter(Act::kRaiseTimeLimit, 1, 4);
   std::stable_sort(plan.acts.begin(), plan.acts.end(),
                    [](const PlannedAct& a, const PlannedAct& b) { return a.time < b.time; });
   return plan;

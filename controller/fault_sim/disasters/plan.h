@@ -17,6 +17,7 @@ enum class Act {
   kKill,
   kRequeue,
   kChangeSetting,
+  kRaiseTimeLimit,
   kBackUp,
   // Faults (director.h).
   kRestore,

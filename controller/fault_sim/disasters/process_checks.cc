@@ -37,10 +37,8 @@ void check_start(Scene& scene, const Placement& placement, const Execution& exec
       scene.findings.broken(Rule::kStartsOnce, placement.name(), " starts a second time");
   for (const Placement* const other : scene.facts.placements()) {
     if (other == &placement || !other->alive()) continue;
-    const bool unseen = other->is_out_of_reach() || (other->lost_host && placement.disowned);
-    if (!unseen) check_gpus(scene, placement, execution, *other);
-    // A lease ends an attempt even if nobody can see it.
-    if (other->spec.name == placement.spec.name && (!unseen || other->spec.requeue))
+    check_gpus(scene, placement, execution, *other);
+    if (other->spec.name == placement.spec.name)
       scene.findings.broken(other->job == placement.job ? Rule::kOverlap : Rule::kSuccessor,
                             placement.name(), " starts while ", other->name(), " is running");
   }

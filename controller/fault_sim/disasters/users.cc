@@ -141,6 +141,25 @@ std::string requeue_job(Scene& scene, Random& random) {
                       control(scene, job_owner(), job->id, JobAction::kRequeue));
 }
 
+// The new limit counts once the shepherd has surely received it.
+std::string raise_time_limit(Scene& scene, Random& random) {
+  const auto job = choose_job(scene, random, [](const Job& one) {
+    return one.state == JobState::kRunning && one.spec.time_limit_s != 0;
+  });
+  Placement* const placement = job ? scene.facts.placement_of(*job) : nullptr;
+  if (placement == nullptr || !scene.calm()) return "";
+  JobControl raise{{job->id}, JobAction::kModify};
+  raise.modify_mask = bit_of(JobChange::time_limit_s);
+  raise.modify.time_limit_s = 600;
+  const uint64_t calm_from = scene.calm_from;
+  const int status = send_as(scene, administrator(), raise);
+  std::string text = with_outcome(absl::StrCat("raise the time limit of job ", job->id), status);
+  Process::sleep(500 * kMs);
+  if (status <= 0 || !scene.calm() || scene.calm_from != calm_from) return text;
+  placement->spec.time_limit_s = raise.modify.time_limit_s;
+  return text;
+}
+
 QueueControl about_queue(QueueAction action, const std::string& name, uint32_t max_running = 0) {
   QueueControl control;
   control.action = action;
@@ -200,6 +219,7 @@ std::string send_request(Scene& scene, Act act, Random& random) {
     case Act::kSignal: return send_signal(scene, random);
     case Act::kKill: return kill_job(scene, random);
     case Act::kRequeue: return requeue_job(scene, random);
+    case Act::kRaiseTimeLimit: return raise_time_limit(scene, random);
     default: return change_setting(scene, random);
   }
 }

@@ -54,8 +54,7 @@ void Waits::check() {
     const Execution* const script = placement->script();
     if (script != nullptr && script->alive() && script->owed_signal)
       holds(Rule::kSignals, placement->name() + " does not get its signal", kReactionTime / 3);
-    if (placement->alive() && !placement->is_out_of_reach() &&
-        !runs_in(*scene_.cluster, *placement))
+    if (placement->alive() && !runs_in(*scene_.cluster, *placement))
       holds(Rule::kStrayProcess, placement->name() + " runs unknown to the cluster",
             time_to_settle(scene_, placement));
   }

@@ -94,8 +94,6 @@ void ComputeHost::reconfigure(uint32_t cpus, std::vector<Gres> gres) {
   impl_->host.options.attrs.gres = std::move(gres);
 }
 
-void ComputeHost::forget_cluster() { impl_->host.disk.data().membership.clear(); }
-
 void ComputeHost::reinstall(uint32_t cpus, HostCredential credential) {
   wipe_data_directory();
   impl_->host.options.attrs.cpus = cpus;

@@ -98,8 +98,6 @@ class ComputeHost {
   void move_data_directory();
   // The worker will start with these settings. Each GPU keeps its number. Called likewise.
   void reconfigure(uint32_t cpus, std::vector<Gres> gres);
-  // Removes the file in which the worker remembers its cluster.
-  void forget_cluster();
   // Becomes a new instance, with an empty disk. Called only while the host is powered off.
   void reinstall(uint32_t cpus, HostCredential credential);
   // SIGKILL for the shepherd of one running attempt, chosen by `choice`. Its guard survives.

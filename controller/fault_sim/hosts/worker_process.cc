@@ -38,17 +38,25 @@ worker::MembershipFile membership_file(SharedHost* host) {
           }};
 }
 
-// Stands in for worker/agent/former_jobs.h.
-bool signal_former_jobs(const SharedHost& host, uint64_t cluster_id, int signal) {
+// These stand in for worker/agent/former_jobs.h. All jobs of a simulated host have the same tag.
+bool is_former(const SharedHost& host, const JobRun& run) {
+  return run.has_processes() && run.data_dir() != host.data_dir;
+}
+
+bool signal_former_jobs(const SharedHost& host, int signal) {
   bool any = false;
   for (const auto& [pid, run] : host.runs) {
-    if (!run->has_processes() || run->data_dir() == host.data_dir ||
-        run->cluster_id() != cluster_id)
-      continue;
+    if (!is_former(host, *run)) continue;
     any = true;
     if (signal != 0 && !Process::current()->ending()) run->payload()->signal(signal);
   }
   return any;
+}
+
+uint64_t cluster_of_former_jobs(const SharedHost& host) {
+  for (const auto& [pid, run] : host.runs)
+    if (is_former(host, *run)) return run->cluster_id();
+  return 0;
 }
 
 class SimulatedReboot final : public worker::RebootProgram {
@@ -142,9 +150,11 @@ void WorkerProcess::main() {
   options.host = attributes();
   options.devices = [this](HostAttrs* attrs) { host_->gpus.announce(attrs); };
   options.membership_file = membership_file(host_);
-  options.signal_former_jobs = [this](uint64_t cluster_id, int signal) {
-    return signal_former_jobs(*host_, cluster_id, signal);
+  options.signal_former_jobs = [this](uint64_t /*cluster_id*/, int signal) {
+    return signal_former_jobs(*host_, signal);
   };
+  if (host_->options.fixed_worker_id)
+    options.cluster_of_former_jobs = [this] { return cluster_of_former_jobs(*host_); };
   SimulatedReboot reboot(host_, &supervisor);
   if (host_->options.reboot) options.reboot_program = &reboot;
   options.instance = host_->random.next() | 1;

@@ -173,6 +173,8 @@ void follow_clock(ApplyContext& context, const Entry& entry) {
     step.move_hosts();
     step.move_pools();
   }
+  // Workers compute the age of a restore. A step back may precede it, so only this direction counts.
+  if (step_ms > 0 && tables.lineage.restored_ms != 0) tables.lineage.restored_ms += step_ms;
   const int64_t serving_ms =
       std::min(entry.serving_since_ms + entry.clock_offset_ms, context.now_ms);
   if (entry.serving_since_ms != 0 && serving_ms > before_ms) {
