@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"xce.example/apiserver/auth"
+	"xce.example/apiserver/config"
 )
 
 const tokenHelp = `xce_apiserver token: prints a bearer token for the REST interface.
@@ -31,8 +32,6 @@ Example:
 // issueToken prints a token. The key is read from its file only.
 func issueToken(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("token", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	flags.Usage = func() {}
 	var wanted auth.TokenRequest
 	key := flags.String("key", "", "")
 	hours := flags.Float64("hours", 12, "")
@@ -41,13 +40,13 @@ func issueToken(args []string, out io.Writer) error {
 	flags.StringVar(&wanted.Role, "role", "", "")
 	flags.StringVar(&wanted.Issuer, "issuer", "", "")
 	flags.StringVar(&wanted.Audience, "audience", "", "")
-	switch err := flags.Parse(args); {
+	switch err := config.ParseFlags(flags, args); {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(out, tokenHelp)
 		return nil
 	case err != nil:
 		return fmt.Errorf("%w; xce_apiserver token --help lists the flags", err)
-	case flags.NArg() > 0 || *key == "":
+	case *key == "":
 		return errors.New("token: --key FILE, --user NAME and --role ROLE are required; " +
 			"xce_apiserver token --help lists the flags")
 	}

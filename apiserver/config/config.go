@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"xce.example/apiserver/auth"
@@ -133,18 +132,15 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 	var showVersion bool
 	var given Config
 	flags := flagsFor(&given, &file, &showVersion)
-	if err := flags.Parse(args); errors.Is(err, flag.ErrHelp) {
+	if err := ParseFlags(flags, args); errors.Is(err, flag.ErrHelp) {
 		fmt.Fprint(out, help)
 		return nil, ErrShown
 	} else if err != nil {
-		return nil, fmt.Errorf("%s; --help lists the flags", strings.Replace(err.Error(), "flag provided but not defined: -", "unknown flag --", 1))
+		return nil, fmt.Errorf("%w; --help lists the flags", err)
 	}
 	if showVersion {
 		fmt.Fprintln(out, "xce_apiserver", version)
 		return nil, ErrShown
-	}
-	if flags.NArg() > 0 {
-		return nil, fmt.Errorf("unexpected argument %q; --help lists the flags", flags.Arg(0))
 	}
 	if given.CheckOnly && file == "" {
 		file = "/etc/xce/apiserver.yaml" // as in the systemd unit
@@ -169,15 +165,13 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 	if config.DataDir == "" {
 		config.DataDir = env("STATE_DIRECTORY") // of systemd
 	}
-	_ = flagsFor(config, &file, &showVersion).Parse(args) // as before, over what the file and the environment say
+	_ = ParseFlags(flagsFor(config, &file, &showVersion), args) // as before, over what the file and the environment say
 	return config, config.check()
 }
 
 // flagsFor makes flags that change c. What is not given stays as it is.
 func flagsFor(c *Config, file *string, version *bool) *flag.FlagSet {
 	flags := flag.NewFlagSet("xce_apiserver", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	flags.Usage = func() {}
 	flags.StringVar(file, "config", "", "")
 	flags.BoolVar(version, "version", false, "")
 	flags.Func("peers", "", func(list string) error {

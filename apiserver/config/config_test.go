@@ -79,6 +79,9 @@ func TestRefusals(t *testing.T) {
 	}{
 		"unknown flag":  {[]string{"--bogus"}, "unknown flag --bogus; --help"},
 		"argument":      {[]string{"x"}, `unexpected argument "x"`},
+		"no value":      {[]string{"--listen"}, "--listen needs a value; --help"},
+		"no number":     {[]string{"-max-calls", "many"}, "--max-calls: 'many' is not a whole number"},
+		"no truth":      {[]string{"--check-config=maybe"}, "'maybe' is not true or false"},
 		"all addresses": {[]string{"--listen", "0.0.0.0:9980"}, "a non-loopback address requires"},
 		"another host":  {[]string{"--listen", "example.org:9980"}, "a non-loopback address requires"},
 		"no host":       {[]string{"--listen", ":9980"}, "a non-loopback address requires"},
@@ -98,8 +101,10 @@ func TestRefusals(t *testing.T) {
 		"timeout":       {[]string{"--timeout-ms", "1"}, "between 100"},
 		"calls":         {[]string{"--max-calls", "0"}, "between 1 and 1024"},
 		"no file":       {[]string{"--config", "/nonexistent/x.yaml"}, "no such file"},
-		"unknown key":   {[]string{"--config", file(t, "backend:\n  peer: [a:1]\n")}, "field peer not found"},
-		"wrong type":    {[]string{"--config", file(t, "backend:\n  port: many\n")}, "cannot unmarshal"},
+		"unknown key":   {[]string{"--config", file(t, "backend:\n  peer: [a:1]\n")}, "line 2: there is no setting 'backend.peer'; the keys here are peers, address"},
+		"wrong type":    {[]string{"--config", file(t, "backend:\n  port: many\n")}, "line 2: backend.port must be a whole number"},
+		"not a list":    {[]string{"--config", file(t, "backend:\n  peers: a:1\n")}, "backend.peers must be a list"},
+		"key twice":     {[]string{"--config", file(t, "listen: a:1\nlisten: b:1\n")}, "line 2: listen is set twice"},
 	} {
 		_, err := load(c.args...)
 		require.ErrorContains(t, err, c.says, name)

@@ -30,6 +30,9 @@ func decode(data []byte, config *Config) error {
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.KnownFields(true)
 	err := decoder.Decode(config)
+	if wrongType := (*yaml.TypeError)(nil); errors.As(err, &wrongType) {
+		return explainTypeError(data)
+	}
 	for err == nil {
 		var next yaml.Node
 		if err = decoder.Decode(&next); err == nil && next.Content[0].Tag != "!!null" {
