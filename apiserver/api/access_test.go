@@ -55,6 +55,7 @@ func TestRolesMayDoOnlyWhatTheyAreFor(t *testing.T) {
 		{"DELETE", "/api/v1/hosts/h", "", 401, 403, 403, 200},
 		{"POST", "/api/v1/queues", `{"name": "q"}`, 401, 403, 403, 201},
 		{"POST", "/api/v1/queues/default/stop", "", 401, 403, 403, 200},
+		{"GET", "/api/v1/plan", "", 401, 200, 200, 200},
 		{"GET", "/api/v1/corrections", "", 401, 200, 200, 200},
 		{"POST", "/api/v1/corrections", `{"user": "ann", "queue": "q", "seconds": {}, "reason": "r"}`, 401, 403, 403, 200},
 		{"GET", "/api/v1/pools", "", 401, 200, 200, 200},

@@ -29,7 +29,7 @@ type Conditional struct {
 // answer to a read. Index is a revision that Body reflects at least.
 type answer struct {
 	Status       int
-	ETag         string `header:"ETag" doc:"version tag of the response, for use in If-None-Match"`
+	ETag         string `header:"ETag" doc:"version tag of the response, for use in If-None-Match; it does not cover a host's load"`
 	Index        string `header:"X-XCE-Index" doc:"revision of the data in this response; pass it as the index parameter to wait for a change"`
 	CacheControl string `header:"Cache-Control"`
 	Body         any

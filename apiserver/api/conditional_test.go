@@ -10,6 +10,19 @@ import (
 	"xce.example/apiserver/model"
 )
 
+func TestAHostsLoadDoesNotChangeItsETag(t *testing.T) {
+	for _, path := range []string{"/api/v1/hosts", "/api/v1/hosts/h"} {
+		s := newServer(t)
+		s.fake.hosts = []model.Host{{Name: "h", State: "UP"}}
+		tag := s.do("GET", path, "").Header().Get("ETag")
+		s.fake.hosts[0].Load = []byte(`{"cpu_percent":37,"total_memory_mb":8,"used_memory_mb":1}`)
+		require.Contains(t, s.do("GET", path, "").Body.String(), `"cpu_percent":37`, path)
+		require.Equal(t, 304, s.do("GET", path, "", "If-None-Match", tag).Code, path)
+		s.fake.hosts[0].UsedCPUs = 1
+		require.Equal(t, 200, s.do("GET", path, "", "If-None-Match", tag).Code, path)
+	}
+}
+
 func TestAnETagHoldsUntilTheContentChanges(t *testing.T) {
 	s := newServer(t)
 	s.fake.jobs = []model.Job{{ID: 1, State: "PENDING", ModifyIndex: 3}}

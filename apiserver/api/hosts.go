@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
@@ -87,6 +88,16 @@ func list[T any](ctx context.Context, s *Server, operation string) (rows []passe
 	return rows, err
 }
 
+// taggedPart leaves a host's load out of what its ETag covers. The load changes all the time, so a
+// client that waits for a change with If-None-Match would never wait.
+func taggedPart[T any](row passed[T]) json.RawMessage {
+	host, isHost := any(row.seen).(model.Host)
+	if !isHost || host.Load == nil {
+		return row.raw
+	}
+	return bytes.Replace(row.raw, append([]byte(`"load":`), host.Load...), []byte(`"load":null`), 1)
+}
+
 // named reads the one of that name.
 func named[T any](s *Server, ctx context.Context, operation, kind, name string, nameOf func(*T) string) func() (reading, error) {
 	return func() (reading, error) {
@@ -99,7 +110,7 @@ func named[T any](s *Server, ctx context.Context, operation, kind, name string, 
 		if err != nil {
 			return reading{}, err
 		}
-		return reading{rows[at].raw, rows[at].raw, index}, nil
+		return reading{rows[at].raw, taggedPart(rows[at]), index}, nil
 	}
 }
 
@@ -190,9 +201,11 @@ func (s *Server) listHosts(ctx context.Context, in *listHostsInput) (*answer, er
 			page = page[:in.Limit]
 			body.NextPageToken = page[in.Limit-1].token()
 		}
+		content := []any{body}
 		for _, one := range page {
 			body.Hosts = append(body.Hosts, one.row)
+			content = append(content, taggedPart(one.row))
 		}
-		return reading{body, body, index}, err
+		return reading{body, content, index}, err
 	})
 }

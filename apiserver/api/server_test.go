@@ -177,6 +177,8 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return object{"pools": []any{whole("Pool", object{"name": "h"}, f.pool)}}, nil
 	case "report":
 		return fakeReport(request.(*reportInput)), nil
+	case "plan":
+		return Plan{Starts: []PlannedStart{{JobID: 1, Hosts: []string{"h"}}}}, nil
 	case "correctionlist":
 		return object{"corrections": []any{whole("Correction", object{"user": request.(*correctionFilter).User})}}, nil
 	case "compatibility":

@@ -27,6 +27,8 @@ type Host struct {
 	CPUs        uint32 `json:"cpus"`
 	UsedCPUs    uint32 `json:"used_cpus"`
 	RunningJobs uint32 `json:"running_jobs"`
+
+	Load json.RawMessage `json:"load"`
 }
 
 // Queue of jobs.

@@ -17,7 +17,7 @@ if (location.hash.startsWith("#token=")) {
 }
 
 // An answer that is no error, else throws an Error with status, code and retryable as the interface tells them.
-export async function ask(path, { method = "GET", body, key } = {}) {
+export async function ask(path, { method = "GET", body, key, cache } = {}) {
   const headers = {};
   if (hasToken()) headers.Authorization = `Bearer ${sessionStorage.getItem(TOKEN)}`;
   if (key) headers["Idempotency-Key"] = key;
@@ -25,6 +25,7 @@ export async function ask(path, { method = "GET", body, key } = {}) {
   const answer = await fetch(path, {
     method,
     headers,
+    cache,
     body: body && JSON.stringify(body),
     signal: AbortSignal.timeout(PATIENCE_MS),
   });
@@ -38,4 +39,6 @@ export async function ask(path, { method = "GET", body, key } = {}) {
   });
 }
 
-export const get = async (path) => (await ask(`/api/v1/${path}`)).json();
+// `fresh` bypasses the browser's copy, whose ETag does not cover a host's load.
+export const get = async (path, fresh = false) =>
+  (await ask(`/api/v1/${path}`, { cache: fresh ? "reload" : "default" })).json();

@@ -11,11 +11,17 @@ const WAITS_MS = 10000,
   WAITS_OF = 20; // how often the waits of how many queues are asked for
 const sum = (rows, of) => rows.reduce((total, row) => total + of(row), 0);
 
+const LOADS_MS = 15000; // unchanged hosts are transferred again this often, for their load
+let loadsRead = 0;
+
 export async function allHosts() {
-  const hosts = [];
+  const hosts = [],
+    fresh = Date.now() - loadsRead > LOADS_MS;
+  if (fresh) loadsRead = Date.now();
   for (let token = ""; token !== null;) {
     const page = await get(
       `hosts?limit=1000${token && `&page_token=${encodeURIComponent(token)}`}`,
+      fresh,
     );
     hosts.push(...page.hosts);
     token = page.next_page_token;
@@ -116,8 +122,18 @@ function scarcest(host) {
     .reduce((most, one) => (one.share > most.share ? one : most));
 }
 
+// What a host's worker has measured.
+const measured = ({ load }) =>
+  load
+    ? { share: load.cpu_percent / 100, text: `${load.cpu_percent}% busy` }
+    : { share: 0, text: "no data" };
+
+let showsLoad = false;
+
 export function showHosts(hosts, chosen) {
-  const named = hosts.length <= NAMED;
+  const named = hosts.length <= NAMED,
+    hasLoad = hosts.some((host) => host.load),
+    useOf = hasLoad && showsLoad ? measured : scarcest;
   const words = (host) =>
     [
       host.name,
@@ -126,6 +142,7 @@ export function showHosts(hosts, chosen) {
       `${memory(host.used_memory_mb)} of ${memory(host.memory_mb)}`,
       gpusOf(host.gres) > 0 && `${gpusOf(host.used_gres)} of ${count(gpusOf(host.gres), "GPU")}`,
       count(host.running_jobs, "job"),
+      host.load && `CPUs ${measured(host).text}`,
     ]
       .filter(Boolean)
       .join(", ");
@@ -148,10 +165,10 @@ export function showHosts(hosts, chosen) {
             title: words(host),
             "aria-label": words(host),
             "aria-current": host.name === chosen ? "true" : null,
-            style: { "--use": scarcest(host).share },
+            style: { "--use": useOf(host).share },
           },
           named && host.name,
-          named && make("small", {}, powerOf(host) ?? scarcest(host).text),
+          named && make("small", {}, powerOf(host) ?? useOf(host).text),
         ),
       ),
     ),
@@ -172,10 +189,20 @@ export function showHosts(hosts, chosen) {
       ),
     wrong.length > 8 && make("li", {}, `and ${wrong.length - 8} more`),
   );
-  byId("hosts-note").textContent =
+  const onclick = () => {
+    showsLoad = !showsLoad;
+    showHosts(hosts, chosen);
+  };
+  show(
+    byId("hosts-note"),
     hosts.length === 0
       ? "No hosts have joined yet. Start the worker (xcecd) on a machine."
-      : "Color shows the utilization of each host's most used resource.";
+      : useOf === measured
+        ? "Color shows how busy each host's CPUs are. "
+        : "Color shows each host's most allocated resource. ",
+    hasLoad &&
+      make("button", { type: "button", onclick }, showsLoad ? "Show allocation" : "Show load"),
+  );
 }
 
 // The buttons that drain, resume or reboot a host.

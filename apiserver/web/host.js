@@ -8,25 +8,33 @@ import { ago, asks, gpusOf, isGpu, LIVE, memory, powerOf, story, when } from "./
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
+/** @param {number} used @param {number} total */
+const numberOf = (used, total) => `${used} of ${total}`;
+/** @param {number} used @param {number} total */
+const memoryOf = (used, total) => `${memory(used)} of ${memory(total)}`;
+
 /** @param {Resource} host */
 function resources(host) {
-  /** @type {[string, number, number, (n: number) => string][]} */
+  const { load } = host;
+  /** @type {[string, number, number, (used: number, total: number) => string][]} */
   const rows = [
-    ["CPUs", host.used_cpus, host.cpus, String],
-    ["Memory", host.used_memory_mb, host.memory_mb, memory],
-    ["GPUs", gpusOf(host.used_gres), gpusOf(host.gres), String],
+    ["CPUs allocated", host.used_cpus, host.cpus, numberOf],
+    ["Memory allocated", host.used_memory_mb, host.memory_mb, memoryOf],
+    ["GPUs allocated", gpusOf(host.used_gres), gpusOf(host.gres), numberOf],
+    ["CPUs busy", load?.cpu_percent, load ? 100 : 0, (used) => `${used}%`],
+    ["Memory in use", load?.used_memory_mb, load?.total_memory_mb, memoryOf],
   ];
   return make(
     "dl",
-    { class: "used", "aria-label": "Allocated resources" },
+    { class: "used", "aria-label": "Allocation and load" },
     rows
       .filter(([, , total]) => total > 0)
       .map(([name, used, total, text]) =>
         make(
           "div",
           {},
-          make("dt", {}, `${name} allocated`),
-          make("dd", {}, `${text(used)} of ${text(total)}`, level(used / total)),
+          make("dt", {}, name),
+          make("dd", {}, text(used, total), level(used / total)),
         ),
       ),
   );
@@ -77,7 +85,7 @@ const numaNode = (device) => (device.numa_node < 0 ? "" : String(device.numa_nod
 export async function refreshHost(name) {
   const host = encodeURIComponent(name);
   const [one, running, failed, { changes }] = await Promise.all([
-    get(`hosts/${host}`),
+    get(`hosts/${host}`, true),
     get(`jobs?host=${host}&state=${LIVE.join()}&limit=1000`),
     get(`jobs?host=${host}&state=FAILED,LOST&order=desc&limit=20`),
     get(`hosts/${host}/changes`),

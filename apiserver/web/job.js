@@ -7,7 +7,8 @@ import { byId, make, show } from "./dom.js";
 import { gpuChart, idleGpuWarning } from "./job_gpus.js";
 import { stepTable, usageByHost, usageSummary } from "./job_usage.js";
 import { refreshOutput } from "./output.js";
-import { badge, commandLine, facts, hostLinks, scriptOf } from "./parts.js";
+import { badge, commandLine, dateTime, facts, hostLinks, scriptOf } from "./parts.js";
+import { readPlan } from "./plan.js";
 import { figure, round } from "./plot.js";
 import { resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
@@ -15,6 +16,21 @@ import { sheetOf } from "./sheet.js";
 import { ago, asks, count, firstFailure, kindOf, memory, queuesOf, span, story } from "./words.js";
 
 const STEPS = 1000;
+
+async function plannedPlace(job) {
+  if (job.state !== "PENDING") return null;
+  const start = (await readPlan()).starts.find((one) => one.job_id === job.id);
+  if (!start) return null;
+  return make(
+    "p",
+    { id: "planned" },
+    "Planned on ",
+    hostLinks(start.hosts),
+    ` for ${dateTime(start.start_time)}. This may change; see the `,
+    make("a", { href: "?view=timeline" }, "timeline"),
+    ".",
+  );
+}
 
 // How the estimate of its start has moved, as the server has seen it.
 async function estimate(job) {
@@ -194,9 +210,10 @@ function assignedGpus(job) {
 
 export async function refreshJob(id) {
   const job = await get(`jobs/${id}`);
-  const [array, before, moved, charts, page] = await Promise.all([
+  const [array, before, planned, moved, charts, page] = await Promise.all([
     wholeArray(job),
     dependencies(job),
+    plannedPlace(job),
     estimate(job),
     usageCharts(job),
     job.steps ? get(`jobs?step_of=${id}&order=desc&limit=${STEPS}`) : { jobs: [] },
@@ -219,6 +236,7 @@ export async function refreshJob(id) {
       make("span", { class: `state ${kindOf(job.state)}` }, job.state.toLowerCase()),
     ),
     make("p", { class: "story" }, story(job)),
+    planned,
     idleGpuWarning(job),
     mayControl(job.user) && actions(
       [job.state],

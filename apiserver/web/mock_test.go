@@ -244,6 +244,8 @@ func (m *mock) read(path string, q map[string][]string) any {
 		return m.array(id)
 	case parts[0] == "hosts" && strings.HasSuffix(path, "/changes"):
 		return map[string]any{"changes": []any{}}
+	case path == "plan":
+		return map[string]any{"starts": []any{}, "more": false}
 	case path == "hosts":
 		return map[string]any{"hosts": m.hosts, "total": len(m.hosts), "next_page_token": nil}
 	case path == "queues":

@@ -46,6 +46,14 @@ const nameOf = (job) =>
 const limitOf = (job, start) =>
   job.time_limit_s ? start + job.time_limit_s * 1000 + (job.suspended_ms || 0) : Infinity;
 
+/** @param {Map<string, Period[]>} byHost @param {string[]} hosts @param {Period} period */
+function addTo(byHost, hosts, period) {
+  for (const host of hosts) {
+    if (!byHost.has(host)) byHost.set(host, []);
+    byHost.get(host)?.push(period);
+  }
+}
+
 /** @param {Resource[]} jobs @param {Span} span @returns {Map<string, Period[]>} */
 export function jobsByHost(jobs, span) {
   const byHost = new Map();
@@ -62,12 +70,34 @@ export function jobsByHost(jobs, span) {
         to: ended || Math.max(span.now, limitOf(job, from)),
         job: job.id,
       };
-      if (!overlaps(period, span)) continue;
-      for (const host of attempt === job ? job.hosts : expandHosts(attempt.hosts)) {
-        if (!byHost.has(host)) byHost.set(host, []);
-        byHost.get(host).push(period);
-      }
+      if (overlaps(period, span))
+        addTo(byHost, attempt === job ? job.hosts : expandHosts(attempt.hosts), period);
     }
+  return byHost;
+}
+
+/**
+ * The planned starts on each host. The plan is a few seconds old, so a job that no longer waits is
+ * left out. A job that is not among `jobs` is shown by its ID.
+ * @param {import("./plan.js").Start[]} starts @param {Resource[]} jobs @param {Span} span
+ * @returns {Map<string, Period[]>}
+ */
+export function planByHost(starts, jobs, span) {
+  const byHost = new Map(),
+    byId = new Map(jobs.map((job) => [job.id, job])),
+    arrays = jobs.filter((job) => job.tasks > 1);
+  for (const { job_id: id, start_time, end_time, hosts } of starts) {
+    const job = byId.get(id) ?? arrays.find((one) => id > one.id && id < one.id + one.tasks);
+    const period = {
+      kind: "waiting",
+      name: `${job?.name || "job"} ${id}`,
+      text: [job?.user, "planned", job?.reason].filter(Boolean).join(", "),
+      from: Math.max(span.now, Date.parse(start_time)),
+      to: Date.parse(end_time),
+      job: id,
+    };
+    if ((!job || job.state === "PENDING") && overlaps(period, span)) addTo(byHost, hosts, period);
+  }
   return byHost;
 }
 

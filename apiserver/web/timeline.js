@@ -24,7 +24,7 @@ const LEGEND = {
   done: "completed",
   failed: "failed",
   killed: "killed",
-  waiting: "estimated start",
+  waiting: "planned",
   reserved: "reservation",
   outage: "out of service",
 };
@@ -87,6 +87,7 @@ function trackOf(schedule, host) {
           ...outagesOf(host, changesOf(name) ?? [], span),
           ...schedule.reservationsOf(name),
           ...(schedule.jobs.get(name) ?? []),
+          ...(schedule.plan.get(name) ?? []),
         ]
       : schedule.planned;
     view.tracks.set(name, (track = { periods, span, ticks: ticksOf(span) }));

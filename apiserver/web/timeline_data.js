@@ -2,7 +2,8 @@
 import { get } from "./api.js";
 import { allHosts } from "./cluster.js";
 import { firstPages, keptFor } from "./lists.js";
-import { jobsByHost, plannedStarts, reservationsByHost } from "./schedule.js";
+import { readPlan } from "./plan.js";
+import { jobsByHost, planByHost, plannedStarts, reservationsByHost } from "./schedule.js";
 import { count, LIVE, WAITING } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -14,14 +15,15 @@ const KEPT_MS = 15000,
   CHANGES_AT_ONCE = 4;
 const FIELDS = (
   "id name user state reason stop hosts attempts array_id array_index indices exit_code exit_signal " +
-  "start_time end_time estimated_start_time time_limit_s suspended_ms"
+  "start_time end_time estimated_start_time time_limit_s suspended_ms tasks"
 ).split(" ");
 
 export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range) => {
   const hours = RANGE_HOURS[range];
-  const [hosts, { reservations }, running, waiting, ended] = await Promise.all([
+  const [hosts, { reservations }, plan, running, waiting, ended] = await Promise.all([
     allHosts(),
     get("reservations"),
+    readPlan(),
     firstPages(`jobs?state=${LIVE.join()}`, FIELDS, 10),
     firstPages(`jobs?state=${WAITING.join()}`, FIELDS, 2),
     firstPages(`history?ended_since=${hours}h&order=desc`, FIELDS, 5),
@@ -40,11 +42,14 @@ export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range)
     hosts,
     planned,
     jobs: jobsByHost([...jobs.values()], span),
+    plan: planByHost(plan.starts, [...jobs.values()], span),
     reservationsOf: reservationsByHost(reservations, span),
     omissions: [
       running.more && `only the ${count(running.jobs.length, "oldest running job")}`,
       ended.more && `only the ${count(ended.jobs.length, "newest finished job")}`,
       waiting.more && `only the ${count(waiting.jobs.length, "oldest waiting job")}`,
+      plan.more && `the hosts of only ${count(plan.starts.length, "planned start")}`,
+      plan.problem && `no planned starts on hosts (${plan.problem})`,
     ].filter(Boolean),
     unplanned,
   };

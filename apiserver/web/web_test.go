@@ -36,8 +36,10 @@ func TestNothingInlineAndNoMarkupFromText(t *testing.T) {
 	}
 	scripts, err := files.ReadDir(".")
 	require.NoError(t, err)
+	total := 0
 	for _, file := range scripts {
 		text := get("/assets/" + file.Name()).Body.String()
+		total += len(text)
 		text = strings.TrimPrefix(text, "/*! https://github.com/leeoniya/uPlot") // a comment
 		if file.Name() == "preact.js" {
 			continue // it writes markup only for dangerouslySetInnerHTML, which no other file may name
@@ -46,6 +48,7 @@ func TestNothingInlineAndNoMarkupFromText(t *testing.T) {
 			require.NotContains(t, text, bad, file.Name())
 		}
 	}
+	require.Less(t, total, 255_000, "bytes of all files")
 	loaded := map[string]bool{}
 	require.Less(t, loadWithImports(t, page, loaded), 200_000, "bytes that the page loads")
 	for _, file := range scripts {
