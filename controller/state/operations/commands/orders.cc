@@ -1,5 +1,6 @@
 #include "controller/state/operations/commands/orders.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "controller/state/operations/jobs/admission.h"
@@ -9,6 +10,7 @@
 #include "controller/state/operations/jobs/lent_cpus.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/pausing.h"
+#include "controller/state/operations/jobs/recovery.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
 
@@ -112,12 +114,26 @@ Verdict release(const Request& request, const Tasks& of) {
   return {true, 0, code::kJobStaysHeld(job.id, job.reason)};
 }
 
+// The spec with which an ended job waits again. If the clock was set back after its end, the begin
+// time of its last retry has not followed that step.
+JobSpec spec_for_requeue(const ApplyContext& context, const Job& job) {
+  JobSpec spec = job.spec;
+  const int64_t delay_ms = last_retry_delay_ms(job), begin_ms = spec.options->begin_ms;
+  if (!context.tables.follows(rule::kClockSteps) || delay_ms == 0 || job.end_ms <= context.now_ms ||
+      begin_ms <= context.now_ms || begin_ms - job.end_ms > delay_ms)
+    return spec;
+  JobOptions options = spec.options;
+  options.begin_ms = context.now_ms + std::max<int64_t>(begin_ms - job.end_ms, 0);
+  spec.options = std::move(options);
+  return spec;
+}
+
 Verdict requeue_ended(const Request& request, const Tasks& of) {
   Tables& tables = request.context.tables;
   if (!of.job.spec.options->calendar.empty()) return refused(of, code::kCannotRequeueRecurringJob);
   if (tables.queues.count(of.job.spec.queue) == 0 && of.job.spec.options->queues.empty())
     return refused(of, code::kRequeueQueueDeleted, of.job.spec.queue);
-  JobSpec spec = of.job.spec;
+  JobSpec spec = spec_for_requeue(request.context, of.job);
   if (Result r = admit_next(request, of, {Route::kRequeue, request.command.who, of.count}, spec);
       r.status)
     return refused(r);

@@ -11,7 +11,6 @@
 #include "controller/state/operations/jobs/lent_cpus.h"
 #include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/racks.h"
-#include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/charges.h"
@@ -126,7 +125,6 @@ void give_back(ApplyContext& context, Job& job, CodedText reason) {
 
 void wait_again(ApplyContext& context, Job& job, CodedText reason) {
   JobTable& jobs = context.tables.jobs;
-  if (context.tables.follows(rule::kClockSteps)) move_retry_time_to_present(context, job);
   jobs.set_end(job, 0);
   if (context.tables.follows(rule::kHoldFlags))
     apply_holds_after_attempt(context, job, std::move(reason));

@@ -182,18 +182,6 @@ int64_t last_retry_delay_ms(const Job& job) {
          1000;
 }
 
-void move_retry_time_to_present(ApplyContext& context, Job& job) {
-  const int64_t delay_ms = last_retry_delay_ms(job), begin_ms = job.spec.options->begin_ms;
-  if (delay_ms == 0 || job.end_ms <= context.now_ms || begin_ms <= context.now_ms ||
-      begin_ms - job.end_ms > delay_ms)
-    return;
-  JobSpec spec = job.spec;
-  JobOptions options = spec.options;
-  options.begin_ms = context.now_ms + std::max<int64_t>(begin_ms - job.end_ms, 0);
-  spec.options = std::move(options);
-  context.tables.jobs.set_spec(job, std::move(spec));
-}
-
 void prepare_retry(ApplyContext& context, Job& job, Why failure) {
   const Recovery asked = job.spec.recovery;
   edit_attempts(job, [](AttemptLog& log) { ++log.retried; });

@@ -47,9 +47,6 @@ Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested
 void prepare_retry(ApplyContext& context, Job& job, Why failure);
 // The delay that prepare_retry() last gave the job, or 0.
 int64_t last_retry_delay_ms(const Job& job);
-// For a job that is about to wait again. If it ended before the clock was set back, the begin time of
-// its last retry has not followed that step.
-void move_retry_time_to_present(ApplyContext& context, Job& job);
 
 }  // namespace xce::state
 
