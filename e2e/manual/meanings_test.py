@@ -24,10 +24,11 @@ class MeaningsTest(messages_test.ShellTest):
     def test_an_indented_option_line_is_a_comment_unless_the_cluster_follows_0_5(self) -> None:
         (self.home / "good.sh").write_text("#!/bin/sh\n#XCE --name a\n  #XCE --name b\n")
         (self.home / "bad.sh").write_text("#!/bin/sh\n  #XCE --cpus 64 (for Ann's cluster)\n")
-        name = "xce job $(xce submit --quiet good.sh 2> warning) --json"
+        name = "xce job $(xce submit --quiet good.sh) --json"
         self.assertEqual(json.loads(self.sh(name))["name"], "a")
-        self.assertIn("good.sh:3: ignoring an #XCE line", self.sh("cat warning"))
-        self.sh("xce submit --wait bad.sh")
+        on_terminal = self.sh("script -qec 'xce submit good.sh' /dev/null")
+        self.assertIn("good.sh:3: ignoring an #XCE line", on_terminal)
+        self.assertEqual(self.sh("xce submit --quiet --wait bad.sh > /dev/null"), "")
         self.follow("0.5")
         self.assertEqual(json.loads(self.sh(name))["name"], "b")
         self.assertIn("bad.sh:2: ", self.sh("xce submit bad.sh", succeeds=False))

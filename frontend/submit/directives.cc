@@ -82,10 +82,6 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
                 warnings);
   warn_of_lines(name, directives.misspelled,
                 "ignoring a line that looks like an option; begin it with '#XCE '", warnings);
-  warn_of_lines(name, directives.loose,
-                "ignoring an #XCE line that is indented or lacks a plain space; begin the line "
-                "with '#XCE '",
-                warnings);
   warn_of_lines(name, head_lines(bytes, "#SBATCH"),
                 "#SBATCH lines are ignored; submit the script with sbatch (package xce-slurm), or "
                 "use #XCE lines",
