@@ -187,7 +187,7 @@ class RestoreTest(DisasterCase):
         job_id = self.start(f"trap 'echo >> signals' USR1; {RUNS_UNTIL_GO}", "--time=10s")
         self.await_lines("pid", 1)
         self.back_up()
-        self.xce("update", job_id, "--time=1h")
+        self.xce("modify", job_id, "--time=1h")
         self.xce("kill", "--script", "--signal=USR1", job_id)  # it follows the new limit
         self.await_lines("signals", 1)
         self.cluster.start_worker("w2")
