@@ -35,7 +35,7 @@ inline Identity administrator() { return user_named("root", 0); }
 struct Cluster {
   enum class Origin { kFirst, kRestore, kEmptyDisks };
 
-  Cluster(World* world, Origin how) : origin(how), oracle(world), acks(world, false) {}
+  Cluster(World* world, Origin how) : origin(how), oracle(world), acks(world) {}
 
   const state::State& state() const { return oracle.model(); }
   // Whether the site's jobs are in it.
