@@ -16,6 +16,7 @@ import { causeOf, kindOf } from "./words.js";
  */
 
 const MAX_NAMES = 100000; // per list of hosts
+const LANE_SLACK_MS = 5000; // a planned start may slightly precede the time limit that it waits for
 
 /** Expands a list such as "n[01-03,7],gpu1". @param {string} folded @returns {string[]} */
 export function expandHosts(folded) {
@@ -177,7 +178,7 @@ export function inLanes(periods, most) {
   const placed = periods
     .toSorted((a, b) => a.from - b.from)
     .map((period) => {
-      let lane = ends.findIndex((end) => end <= period.from);
+      let lane = ends.findIndex((end) => end <= period.from + LANE_SLACK_MS);
       if (lane < 0) lane = ends.length < most ? ends.length : ends.indexOf(Math.min(...ends));
       ends[lane] = Math.max(ends[lane] ?? 0, period.to);
       return [period, lane];
