@@ -34,6 +34,9 @@ class MeaningsTest(messages_test.ShellTest):
         self.assertIn("bad.sh:2: ", self.sh("xce submit bad.sh", succeeds=False))
 
     def test_slurm_variables_that_cannot_be_honored_give_a_warning(self) -> None:
+        (self.home / "bin").mkdir()
+        for name in ("sbatch", "srun"):
+            (self.home / "bin" / name).symlink_to(messages_test.BUILT / "slurm/xce-slurm")
         for release in ("0.4", "0.5"):
             self.follow(release)
             for variable in ("BURST_BUFFER=x", "CONTAINER=/x", "GPUS_PER_SOCKET=1", "GPU_FREQ=x"):
@@ -70,7 +73,7 @@ class MeaningsTest(messages_test.ShellTest):
                 self.sh(f"xce {words}", succeeds=release == "0.4")
             for words in (f"hold {ended}", f"release {ended} {running}"):
                 self.sh(f"xce {words}", succeeds=False)
-            self.sh(f"xce hold {running} {waiting}", succeeds=False)
+            self.sh(f"xce modify --cpus 1 {running} {waiting}", succeeds=False)
 
     def test_rest_events_show_private_fields_to_the_owner_and_administrators(self) -> None:
         roles = {"root": "admin", "daemon": "user", "nobody": "user"}
@@ -83,11 +86,9 @@ class MeaningsTest(messages_test.ShellTest):
             )
             self.addCleanup(self.sh, f"kill $(cat {user}.pid)")
             self.wait_for(f"cat {user}.events", "stream of changes")
-        job = json.dumps({"command": ["true"], "name": "private", "hold": True})
-        self.sh(
-            f"curl -sSf -H @daemon.token -H 'Idempotency-Key: my-secret' --json '{job}'"
-            " $API/api/v1/jobs"
-        )
+        fields = {"command": ["true"], "name": "private", "hold": True, "command_line": "my-secret"}
+        self.addCleanup(self.sh, "xce kill --user daemon")
+        self.sh(f"curl -sSf -H @daemon.token --json '{json.dumps(fields)}' $API/api/v1/jobs")
         for user in roles:
             self.wait_for(f"cat {user}.events", '"name":"private"')
             self.assertEqual("my-secret" in self.sh(f"cat {user}.events"), user != "nobody", user)
