@@ -114,6 +114,12 @@ TEST_F(SimulationTest, RestoresEmptyDisksAndClockStepsHarmNoJob) {
   expect_each_situation(reached, kFirstDisasterSituation, kEndOfSituations);
 }
 
+TEST_F(SimulationTest, RareCombinationsOfDisastersHarmNoJob) {
+  for (const uint64_t seed : {52000168, 52000378, 52000571, 52001132, 52001418, 52001705, 52001719,
+                              52003042, 52003653, 52004430})
+    EXPECT_EQ(simulate_disasters(seed).wrong, "") << "seed " << seed;
+}
+
 TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_disasters}) {

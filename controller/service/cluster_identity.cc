@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/compat/rules.h"
+#include "controller/state/restore.h"
+#include "libxce/codes/jobs.h"
 #include "libxce/codes/restores.h"
 #include "libxce/codes/site.h"
 
@@ -25,6 +27,19 @@ bool has_older_controller(const consensus::Replica& replica) {
   return std::any_of(nodes.begin(), nodes.end(), [](const NodeStatus& node) {
     return !node.release.empty() && version_of(node.release) < state::kVersion06;
   });
+}
+
+// Whether a job of another cluster asks for a step of itself, and would get one of the job that has
+// the same ID here. Only a restored attempt can have started under another cluster ID.
+bool is_foreign_step(const state::State& state, const Request& request, uint64_t cluster_id) {
+  const auto* const spec = std::get_if<JobSpec>(&std::get<Op>(request.what));
+  if (spec == nullptr || !spec->step || spec->step->job != request.origin_job ||
+      request.origin_cluster_id == 0 || request.origin_cluster_id == cluster_id)
+    return false;
+  // A restore before 0.6 did not mark its attempts.
+  if (state.lineage().restored_ms == 0 && state.applied() >= state::kRestoreIndexes) return false;
+  const Job* const job = state.job(request.origin_job);
+  return job != nullptr && job->attempts->restored_ms == 0;
 }
 
 }  // namespace
@@ -47,6 +62,9 @@ CodedText foreign_write_refusal(const state::State& state, const consensus::Repl
                                 const Request& request, Alarms* alarms) {
   const auto* const join = std::get_if<Join>(&std::get<Op>(request.what));
   if (join == nullptr) {
+    if (request.origin_job != 0 &&
+        is_foreign_step(state, request, public_cluster_id(state, replica)))
+      return code::kOriginAttemptGivenUp(request.origin_attempt, request.origin_job);
     // It was first sent to a cluster with a longer log, which may have applied it.
     const bool is_from_elsewhere = request.resent && request.op_seq != 0 &&
                                    request.session_start_index > replica.log().last_index &&

@@ -126,6 +126,21 @@ class ForeignClusterTest(DisasterCase):
         self.change_data_directory()
         wait_for("the old job is killed", lambda: not self.is_alive())
 
+    def test_a_job_of_another_cluster_gets_no_step_of_the_job_with_its_id(self) -> None:
+        job_id = self.start(RUNS_UNTIL_GO)
+        step = ("xce", "run", f"--job={job_id}", "--tasks=1")
+
+        def run_step(cluster_id: object) -> str:
+            inside = (f"XCE_JOB_ID={job_id}", "XCE_ATTEMPT=1", f"XCE_CLUSTER_ID={cluster_id}")
+            done = self.cluster.attempt("env", *inside, *step, "--", "echo", "ran")
+            return done.stdout + done.stderr
+
+        self.assertIn("no longer active", run_step(1))
+        first_id = self.cluster.status()["cluster_id"]
+        self.back_up()
+        self.cluster.restore("backup")
+        self.assertIn("ran\n", run_step(first_id))
+
     def test_removing_its_file_moves_a_worker_to_the_new_cluster(self) -> None:
         self.start(RUNS_UNTIL_GO)
         self.await_lines("pid", 1)

@@ -36,6 +36,7 @@ struct Execution {
 struct Placement {
   JobId job = 0;
   uint32_t number = 0;
+  uint64_t cluster_id = 0;
   JobSpec spec;
   std::vector<std::string> hosts;
   uint64_t placed = 0, released = kNever;

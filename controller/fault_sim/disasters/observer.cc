@@ -106,6 +106,7 @@ void note_placement(Scene& scene, const Cluster& cluster, const Job& job) {
   Placement& placement = facts.placements.emplace_back();
   placement.job = job.id;
   placement.number = job.attempt;
+  placement.cluster_id = cluster.state().lineage().cluster_id;
   placement.spec = job.spec;
   placement.hosts = job.allocs.hosts();
   placement.placed = scene.world.now();

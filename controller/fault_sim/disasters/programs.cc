@@ -24,6 +24,7 @@ class JobProgram final : public Program {
         behaviour_(Behaviour::of(placement.spec)),
         process_(&scene.world, &host->clock(),
                  {{"XCE_JOB_ID", absl::StrCat(placement.job)},
+                  {"XCE_CLUSTER_ID", absl::StrCat(placement.cluster_id)},
                   {"XCE_ATTEMPT", absl::StrCat(placement.number)}}) {
     tell("starts");
     process_.spawn([this] { run(); });
