@@ -394,6 +394,22 @@ TEST_F(ManyRecords, ALargeConfigurationCanBePausedOften) {
   EXPECT_EQ(apply(change).status, 0);
 }
 
+TEST_F(ManyRecords, APageOfTheConfigurationCostsTheSameInALargerOne) {
+  const auto longest_page_with = [this](size_t qos) {
+    EXPECT_EQ(apply(qos_chain(qos, 0)).status, 0);
+    uint64_t longest = 0;
+    std::string after;
+    for (bool more = true; more; more = !after.empty()) {
+      const uint64_t before = steps();
+      state_.configuration(std::string(after), &after);
+      longest = std::max(longest, steps() - before);
+    }
+    return longest;
+  };
+  const uint64_t smaller = longest_page_with(6000);
+  EXPECT_LE(longest_page_with(18'000), smaller + smaller / 10);
+}
+
 // ---- logs of earlier releases, whose primaries accepted all of this -----------------------------
 
 class OldLog : public ::testing::TestWithParam<ClusterVersion> {

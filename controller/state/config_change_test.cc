@@ -160,6 +160,19 @@ TEST_F(ConfigChangeTest, ReadsALargeConfigurationInPages) {
   EXPECT_GT(pages, 1);
 }
 
+TEST_F(ConfigChangeTest, PagesThatEndInAnyKindOfRecordJoinUp) {
+  ConfigChange change;
+  change.put.associations = {member("lab", "")};
+  for (int i = 0; i < 9000; ++i) {
+    change.put.associations.push_back(member("lab", "u" + std::to_string(i)));
+    change.put.limits.push_back({std::string(200, 'u') + std::to_string(i), {}, 1});
+  }
+  ASSERT_EQ(run(root(), change).status, 0);
+  const Configuration all = read().configuration;
+  EXPECT_EQ(all.associations.size(), 9001);
+  EXPECT_EQ(all.limits.size(), 9000);
+}
+
 // Logs hold digests, so every later release must compute the same ones.
 TEST_F(ConfigChangeTest, TheDigestIsStable) { EXPECT_EQ(read().digest, 17006141726134633631U); }
 

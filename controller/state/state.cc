@@ -310,6 +310,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   }
   if (tables.follows(rule::kStepRecords))
     tables.jobs.close_steps([&tables] { tables.count_progress(); });
+  impl_->policy_hashes.update(context);
   clear_gradually(tables, context.jobs);
   clear_gradually(tables, context.policies_removed);
   tables.on_progress = nullptr;
@@ -380,7 +381,7 @@ std::vector<LimitUse> State::limit_use(const std::string& user) const {
 }
 
 ConfigPage State::configuration(const std::string& after, std::string* next_after) const {
-  return read_configuration(impl_->tables, after, next_after);
+  return read_configuration(impl_->tables, &impl_->policy_hashes, after, next_after);
 }
 
 std::vector<WorkloadRow> State::workload(JobId after, JobId* next_after) const {
