@@ -178,7 +178,8 @@ int main(int argc, char** argv) {
   app.add_option("--only", only,
                  "run only these benchmarks (comma-separated): durable-write submissions kill stop "
                  "cut term transfer running end-to-end array memory listing kill-big history "
-                 "report recovery pools etcd slurm; 'growth' selects all of these: " +
+                 "report recovery pools etcd slurm, and the two parts of 'turns': host-turns "
+                 "job-turns; 'growth' selects all of these: " +
                      absl::StrJoin(xce::bench::growth::kRows, " "))
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);

@@ -120,6 +120,17 @@ absl::Status on_large_array(Run* run, Site& site) {
   return requests.status();
 }
 
+ConfigChange account_with_users(int number, int users) {
+  ConfigChange change;
+  for (int i = 0; i <= users; ++i) {
+    Association& member = change.put.associations.emplace_back();
+    member.account = absl::StrCat("a", number);
+    member.is_default = i != 0;  // the first is the account itself
+    if (i != 0) member.user = absl::StrCat("u", number, "-", i);
+  }
+  return change;
+}
+
 absl::Status on_large_configuration(Run* run, Site& site) {
   const int count = run->settings.pick(100, 9000, 9000);
   ConfigChange put, remove;
@@ -131,11 +142,16 @@ absl::Status on_large_configuration(Run* run, Site& site) {
   remove.remove = put.put;
   Requests requests(run, &site);
   requests.write(absl::StrCat("configure ", count, " QOS"), put);
+  requests.write("remove those QOS", remove);
+  constexpr int kAccounts = 6;
+  for (int i = 0; i + 1 < kAccounts; ++i)
+    RETURN_IF_ERROR(site.write(account_with_users(i, count)).status());
+  requests.write(absl::StrCat("add ", count, " users to ", (kAccounts - 1) * count),
+                 account_with_users(kAccounts - 1, count));
   requests.read("read that configuration", [](xcecli_ctx_t ctx) {
     ConfigPage page;
     return client::configuration(ctx, &page);
   });
-  requests.write("remove those QOS", remove);
   return requests.status();
 }
 
@@ -190,10 +206,10 @@ absl::Status on_many_jobs(Run* run, Site& site) {
 }  // namespace
 
 absl::Status turns(Run* run) {
-  if (!run->settings.wants({"turns"})) return absl::OkStatus();
-  RETURN_IF_ERROR(on_many_hosts(run));
+  if (run->settings.wants({"turns", "host-turns"})) RETURN_IF_ERROR(on_many_hosts(run));
+  if (!run->settings.wants({"turns", "job-turns"})) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto site, Site::start(run, {3, 0, 1, false, /*is_watched=*/true}));
-  for (auto* part : {on_large_configuration, on_large_array, on_many_jobs})
+  for (auto* part : {on_large_array, on_many_jobs, on_large_configuration})
     RETURN_IF_ERROR(part(run, *site));
   return absl::OkStatus();
 }

@@ -99,8 +99,9 @@ absl::Status watch_turns(Run* run, Site& site, const std::string& what,
   ASSIGN_OR_RETURN(const uint64_t term_after, term_of(site));
 
   const uint64_t elections = term_after - term_before;
-  Row row{"turns", what + ": longest turn, at most", longest_turn_ms(before, *after), "ms",
-          absl::StrCat(elections, " elections; another client waited up to ", ms(wait_us.get()))};
+  Row row{"turns", what, longest_turn_ms(before, *after), "ms",
+          absl::StrCat("no turn was longer; ", elections,
+                       " elections; another client waited up to ", ms(wait_us.get()))};
   row.target = absl::StrCat(kBoundMs, " ms and no election");
   row.met = row.value <= kBoundMs && elections == 0;
   run->report.add(std::move(row));
