@@ -68,7 +68,10 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
   scanned_ms_ = now_ms;
   counts_ = {};
   gpu_counts_ = {};
+  bool is_any_unreachable = false, is_any_overdue = false;  // each saves a pass over the hosts
   for (const auto& [name, host] : state_->hosts()) {
+    is_any_unreachable = is_any_unreachable || host.state == HostState::kUnreachable;
+    is_any_overdue = is_any_overdue || host.reboot->is_overdue(time_ms);
     if (host.is_changing_power()) continue;
     ++counts_[static_cast<size_t>(host.state)];
     for (const GpuDevice& gpu : host.attrs.hardware->gpus)
@@ -81,7 +84,9 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
     spdlog::warn("host {} has sent no heartbeat for {} ms", host, options_->host_grace_ms);
     ops.emplace_back(HostLost{std::move(host)});
   }
-  for (std::string& host : liveness_.gone(state_->hosts(), now_ms)) {
+  std::vector<std::string> gone;
+  if (is_any_unreachable) gone = liveness_.gone(state_->hosts(), now_ms);
+  for (std::string& host : gone) {
     spdlog::warn(
         "host {} has not responded for longer than its lease; its --requeue jobs will restart "
         "elsewhere",
@@ -90,7 +95,7 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
   }
   attempts_.scan(now_ms, time_ms, &ops);
   idle_gpus_.take_findings(&ops);
-  scan_reboots(now_ms, time_ms, &ops);
+  if (is_any_overdue) scan_reboots(now_ms, time_ms, &ops);
   return ops;
 }
 

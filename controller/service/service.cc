@@ -293,7 +293,10 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (applied.digest) digest_ = applied.digest;
   if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   if (serving()) hosts_.on_applied(*entry, applied, time_.now_ms());
+  const bool archives_many = applied.departed.size() > kEventsPerPiece;
+  if (archives_many) keep_alive();
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);
+  if (archives_many) keep_alive();
   for (size_t at = 0; at < applied.events.size(); at += kEventsPerPiece) {
     if (at != 0) keep_alive();
     const auto piece = absl::MakeConstSpan(applied.events).subspan(at, kEventsPerPiece);

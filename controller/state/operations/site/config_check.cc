@@ -145,9 +145,11 @@ class ChangeCheck {
       tables_.count_progress();
       accounts_and_qos_.put(std::move(policy));
     };
-    for (const auto& [key, policy] : tables_.policies.all())
+    for (const auto& [key, policy] : tables_.policies.all()) {
+      tables_.count_progress();
       if (!is_about_hosts(policy.kind) && policy.association.user.empty() && keeps(key))
         put(policy);
+    }
     for (const Association& association : change_.put.associations)
       if (association.user.empty()) put(policy_with(association));
     for (const Qos& qos : change_.put.qos) put(policy_with(qos));
@@ -255,13 +257,16 @@ class ChangeCheck {
     for (const Configuration* part : {&change_.put, &change_.remove})
       for (const Association& association : part->associations)
         if (!association.user.empty()) users[association.user];
-    const auto count = [&users](const Association& association) {
+    const auto count = [&](const Association& association) {
+      tables_.count_progress();
       Accounts& accounts = users.at(association.user);
       accounts.last = &association;
       accounts.defaults += association.is_default ? 1 : 0;
     };
-    for (const auto& [key, policy] : tables_.policies.all())
+    for (const auto& [key, policy] : tables_.policies.all()) {
+      tables_.count_progress();
       if (users.count(policy.association.user) != 0 && keeps(key)) count(policy.association);
+    }
     for (const Association& association : change_.put.associations)
       if (!association.user.empty()) count(association);
     for (const auto& [user, accounts] : users)

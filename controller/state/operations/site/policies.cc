@@ -131,9 +131,11 @@ Result unlist_qos(ApplyContext& context, const std::string& name) {
 // Makes the first of a user's remaining accounts the default.
 void choose_default_account(ApplyContext& context, const std::string& user) {
   PolicyTable& policies = context.tables.policies;
-  const auto first =
-      std::find_if(policies.all().begin(), policies.all().end(),
-                   [&user](const auto& entry) { return entry.second.association.user == user; });
+  const auto is_of_user = [&](const auto& entry) {
+    context.count_progress();
+    return entry.second.association.user == user;
+  };
+  const auto first = std::find_if(policies.all().begin(), policies.all().end(), is_of_user);
   if (first == policies.all().end()) return;
   Policy next = first->second;
   next.association.is_default = true;
