@@ -2,10 +2,9 @@
 """What users and scripts see under each value of the cluster's compatibility setting."""
 
 import json
-import shlex
 
 import machine
-from machine import ClusterTest, as_root, wait_until
+from machine import ClusterTest, wait_until
 
 FILTER = machine.TOP / "filter"
 FILTER_TEXT = """#!/usr/bin/python3
@@ -32,10 +31,6 @@ class CompatibilityTest(ClusterTest):
         super().setUpClass()
         (machine.BIN / "squeue").symlink_to("xce-slurm")
         cls.start_worker("n1", "--cpus=2")
-
-    def admin(self, script: str) -> str:
-        exports = " ".join(f"{name}={shlex.quote(value)}" for name, value in self.env.items())
-        return as_root(f"export {exports}; {script}").strip()
 
     def choose(self, release: str) -> None:
         self.admin(f"xce cluster compatibility {release}")

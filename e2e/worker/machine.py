@@ -162,6 +162,11 @@ class ClusterTest(unittest.TestCase):
         return SLOW_CALL_NOTICE.sub("", result.stdout).strip()
 
     @classmethod
+    def admin(cls, script: str) -> str:
+        """Like sh(), but as root."""
+        return subprocess.check_output(["bash", "-ec", script], env=cls.env, text=True).strip()
+
+    @classmethod
     def host(cls, name: str) -> dict[str, Any]:
         """Returns the host's record, or an empty one."""
         hosts = json.loads(cls.sh("xce hosts --json 2> /dev/null"))["hosts"]
