@@ -18,13 +18,14 @@ API_SERVER = "apiserver/xce_apiserver"
 WORKER = ("worker/xcecd", "worker/shepherd/xce_shepherd", "worker/step/xce_step")
 XCE = "cli/xce"
 CLIENTS = (XCE, "slurm/xce-slurm")
-_PROGRAMS = (CONTROLLER, SCHEDULER, API_SERVER, *WORKER, *CLIENTS)
+LIBRARY = "libxce/abi/libxce.so.0"
+PROGRAMS = (CONTROLLER, SCHEDULER, API_SERVER, *WORKER, *CLIENTS, LIBRARY)
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "xce"
 
 
 @dataclass(frozen=True)
 class Release:
-    """The eight programs of one release."""
+    """The programs and the client library of one release."""
 
     version: str  # such as 0.4
     folder: Path
@@ -42,7 +43,7 @@ def current_version() -> str:
 
 def in_folder(version: str, folder: Path) -> Release:
     """Checks that the folder holds every program, and that it is the right release."""
-    if missing := [name for name in _PROGRAMS if not os.access(folder / name, os.X_OK)]:
+    if missing := [name for name in PROGRAMS if not os.access(folder / name, os.X_OK)]:
         raise Unavailable(f"{folder} lacks {', '.join(missing)}")
     found = subprocess.check_output([folder / XCE, "--version"], text=True).split()[1]
     if version_of(found) != version:
@@ -56,7 +57,7 @@ def _run(folder: Path, *command: str) -> None:
 
 
 def _build(tree: Path) -> None:
-    _run(tree, "bazel", "build", *("//" + ":".join(name.rsplit("/", 1)) for name in _PROGRAMS))
+    _run(tree, "bazel", "build", *("//" + ":".join(name.rsplit("/", 1)) for name in PROGRAMS))
 
 
 def build_current() -> Release:
@@ -78,7 +79,7 @@ def _export(version: str, tree: Path) -> None:
 
 def build_earlier(version: str) -> Release:
     """Builds a release from the git history, unless its programs are already in the cache."""
-    cached = _CACHE / f"programs-{version}-{COMMITS[version][:8]}"
+    cached = _CACHE / f"release-{version}-{COMMITS[version][:8]}"
     if not cached.exists():
         print(f"upgrade: building release {version} into {cached}", flush=True)
         _CACHE.mkdir(parents=True, exist_ok=True)
@@ -87,7 +88,7 @@ def build_earlier(version: str) -> Release:
             _export(version, tree)
             try:
                 _build(tree)
-                for name in _PROGRAMS:
+                for name in PROGRAMS:
                     (programs / name).parent.mkdir(parents=True, exist_ok=True)
                     shutil.copy(tree / "bazel-bin" / name, programs / name)
             finally:

@@ -20,7 +20,7 @@ case "$*" in
 esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
-ROOT_PARTS += ["releases"]
+ROOT_PARTS += ["releases", "release-diff"]
 
 
 class Nightly(unittest.TestCase):
@@ -64,7 +64,7 @@ class Nightly(unittest.TestCase):
         expected |= {"test-upgrade", "test-python"}
         if os.geteuid() == 0:
             expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
-            expected |= {"test-releases"}
+            expected |= {"test-releases", "release-diff"}
         else:
             for part in ROOT_PARTS:
                 self.assertIn(f"skipped {part}: it needs root", self.output)
@@ -162,6 +162,13 @@ class Nightly(unittest.TestCase):
         cases = "*) echo 'FAILED 0.4 a/b:c_test (3 s): 2 ran'; echo 1 passed, 1 failed; exit 1 ;;"
         self.assertEqual(self.soak("releases", cases), 1)
         self.assertEqual(self.again, ["./dev test-releases 0.4 a/b:c_test"])
+
+    @unittest.skipIf(os.geteuid() != 0, "the part needs root")
+    def test_a_scenario_that_differs_is_repeated_alone(self):
+        cases = "*0.5\\ --seeds*) echo 'FAILED seed 7: differs'; echo 1 passed, 1 failed; exit 1 ;;"
+        self.assertEqual(self.soak("release-diff", cases), 1)
+        self.assertEqual([call.split()[2] for call in self.calls], ["0.4", "0.4", "0.5", "0.5"])
+        self.assertEqual(self.again, ["./dev release-diff --from 0.5 --seeds 1 --seed 7 --shrink"])
 
     def test_invalid_settings_are_refused(self):
         for arguments, variables, cause in [

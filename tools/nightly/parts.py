@@ -9,6 +9,7 @@ from pathlib import Path
 _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
 _DIFF_SEEDS_PER_MINUTE = 20
+_SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
 _UPGRADE_FROM = ("0.4", "0.5")
 _PYTHON_VERSIONS = ("3.9", "3.14")  # the oldest and the newest that the package supports
@@ -143,6 +144,24 @@ def _upgrade(settings: Settings, minutes: float) -> Stages:
     return stages
 
 
+def _release_diff(settings: Settings, minutes: float) -> Stages:
+    seeds = max(1, round(minutes * _SCENARIOS_PER_MINUTE / len(_UPGRADE_FROM)))
+    runs = {
+        "kept": "--kept",
+        "seeds": f"--seeds {seeds} --seed {day_number(settings.date) * _DIFF_SEEDS_PER_DAY}",
+    }
+    stages = []
+    for release in _UPGRADE_FROM:
+        test = f"./dev release-diff --from {release}"
+        each = (r"FAILED seed (\d+): .*", test + " --seeds 1 --seed {} --shrink")
+        for name, flags in runs.items():
+            command = Command(
+                f"release-diff-{release}-{name}", f"{test} {flags}", each_failure=each
+            )
+            stages.append([command])
+    return stages
+
+
 def _portable(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("portable", "./dev test-portable")]]
 
@@ -170,6 +189,7 @@ PARTS = [
     Part("sim", 2, 20, _sim),
     Part("upgrade", 20, 8, _upgrade),
     Part("releases", 50, 0, _releases, needs=("root",)),
+    Part("release-diff", 5, 20, _release_diff, needs=("root",)),
     Part("asan-e2e", 45, 0, _sanitized("asan", "e2e", "//e2e/...")),
     Part("asan-unit", 35, 0, _sanitized("asan", "unit", "//... -//e2e/...")),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),

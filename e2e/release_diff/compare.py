@@ -1,0 +1,128 @@
+"""Compares two runs of a scenario. New keys, and new columns at the end, do not count. Pure."""
+
+import json
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from scenario import Command, Scenario, Step
+
+# What each step showed. A run that could not continue is shorter than its scenario.
+Run = list[dict[str, Any]]
+
+_ABSENT = "(absent)"
+# Objects whose keys are data. A new key in them is a difference.
+_MAPS = frozenset(
+    """jobs hosts queues reservations processes files commands
+    gres used_gres task_gres gres_indices licenses states exit_codes counts""".split()
+)
+_DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?")
+
+
+@dataclass(frozen=True)
+class Difference:
+    """One value that differs."""
+
+    index: int  # of the step
+    step: Step
+    path: str  # such as jobs[3].state
+    old: str
+    new: str
+
+    @property
+    def field(self) -> str:
+        """The path without IDs and indices."""
+        return re.sub(r"\[[^]]*\]", "[]", self.path)
+
+    @property
+    def where(self) -> str:
+        """The step, as accepted_differences.toml names it."""
+        return self.step.line if isinstance(self.step, Command) else str(self.step)
+
+    @property
+    def what(self) -> str:
+        """The difference, as accepted_differences.toml names it."""
+        return f"{self.field}: {self.old} -> {self.new}"
+
+    @property
+    def kind(self) -> str:
+        """The same for differences that probably have the same cause."""
+        if self.path.startswith(("output", "exit_code")):
+            command = re.match(r"[a-z]*( [A-Za-z]+)?", self.where)
+            return f"{command[0] if command else ''}: {self.field}"
+        return self.field
+
+
+def _values(old: Any, new: Any, path: str) -> Iterator[tuple[str, Any, Any]]:
+    name = path.rpartition(".")[2]
+    if isinstance(old, dict) and isinstance(new, dict):
+        is_map = name in _MAPS
+        for key in (old | new) if is_map else old:
+            inner = f"{path}[{key}]" if is_map else f"{path}.{key}".lstrip(".")
+            yield from _values(old.get(key, _ABSENT), new.get(key, _ABSENT), inner)
+    elif name == "columns":
+        if new[: len(old)] != old:
+            yield path, old, new
+    elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
+        for index, (old_item, new_item) in enumerate(zip(old, new, strict=True)):
+            yield from _values(old_item, new_item, f"{path}[{index}]")
+    elif old != new or isinstance(old, bool) != isinstance(new, bool):
+        yield path, old, new
+
+
+def _text(value: Any) -> str:
+    return _ABSENT if value == _ABSENT else json.dumps(value, ensure_ascii=False)
+
+
+def _names(hosts: str) -> set[str]:
+    """Expands a list of the sandbox's hosts, such as n[1-2] or n1,n3."""
+    ranges = re.findall(r"(\d)(?:-(\d))?", hosts)
+    return {f"n{n}" for first, last in ranges for n in range(int(first), int(last or first) + 1)}
+
+
+def _is_choice(old: dict[str, Any], new: dict[str, Any]) -> bool:
+    """Returns whether each job has hosts that meet the same constraints in both runs."""
+
+    def traits(job: dict[str, Any], name: str) -> list[bool]:
+        host = old["hosts"][name]
+        queue = old["queues"].get(job["queue"], {})
+        lists = (job["wanted_hosts"], job["refused_hosts"], queue.get("hosts", ""))
+        features = re.findall(r"\w+", f"{job['features']} {job['preferred_features']}")
+        return [
+            host["drained"],
+            *(name in _names(hosts) for hosts in lists),
+            *(feature in host["features"] for feature in features),
+            *(name in reservation["hosts"] for reservation in old["reservations"].values()),
+        ]
+
+    return all(
+        sorted(traits(job, name) for name in job["hosts"])
+        == sorted(traits(job, name) for name in new["jobs"][key]["hosts"])
+        for key, job in old["jobs"].items()
+    )
+
+
+def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
+    """Returns each difference once, at the step where it appears.
+
+    It ends where a job's state or hosts differ, because the rest would be consequences.
+    """
+    found = []
+    earlier: set[tuple[str, str, str]] = set()
+    for index, (step, old_seen, new_seen) in enumerate(zip(scenario, old, new, strict=False)):
+        values = [(path, _text(a), _text(b)) for path, a, b in _values(old_seen, new_seen, "")]
+        own = [value for value in values if value[0].startswith(("output", "exit_code"))]
+        if decisive := [value for value in values if _DECISIVE.fullmatch(value[0])]:
+            failures = [value for value in decisive if value[0] == "failure"]
+            codes = [value for value in own if value[0] == "exit_code"]
+            if all(".hosts" in value[0] for value in decisive) and _is_choice(old_seen, new_seen):
+                decisive = [("choice among equal hosts", *decisive[0][1:])]
+            return found + [
+                Difference(index, step, *value) for value in failures or codes + decisive
+            ]
+        if any(value[0] == "exit_code" for value in own):  # the output follows from it
+            values = [value for value in values if not value[0].startswith("output")]
+        found += [Difference(index, step, *value) for value in values if value not in earlier]
+        earlier.update(value for value in values if value not in own)
+    return found

@@ -1,0 +1,186 @@
+#!/usr/bin/env python3
+"""Tests the generator, the comparison and the shrinker, without a cluster."""
+
+import re
+import subprocess
+import unittest
+from pathlib import Path
+from typing import Any
+
+import generate
+import observe
+import scenario
+from compare import differences
+from scenario import Command, Restart, Setting
+from shrink import shrink
+
+NOW_S = 1_800_000_000  # 2027-01-15 08:00 UTC
+THEMES = generate.themes_of("0.5")
+SCENARIOS = [generate.generate(seed, THEMES) for seed in range(300)]
+
+
+def compared(old: list[dict[str, Any]], new: list[dict[str, Any]]) -> list[str]:
+    steps: scenario.Scenario = [Command("ann", f"step{i}") for i in range(len(old))]
+    return [f"{d.where} {d.what}" for d in differences(steps, old, new)]
+
+
+class GenerateTest(unittest.TestCase):
+    def test_a_seed_decides_the_scenario(self) -> None:
+        self.assertEqual(generate.generate(7, THEMES), SCENARIOS[7])
+        self.assertEqual(len(set(map(scenario.text_of, SCENARIOS))), len(SCENARIOS))
+
+    def test_the_text_of_a_scenario_replays_it(self) -> None:
+        for steps in SCENARIOS:
+            self.assertEqual(scenario.parse(scenario.text_of(steps)), steps)
+
+    def test_every_command_is_valid_bash_without_unexpanded_words(self) -> None:
+        lines = {s.line for steps in SCENARIOS for s in steps if isinstance(s, Command)}
+        subprocess.run(["bash", "-n"], input="\n".join(lines), text=True, check=True)
+        self.assertEqual([line for line in lines if re.search(r"<<|@[a-z]", line)], [])
+
+    def test_a_restart_has_commands_on_both_sides(self) -> None:
+        for steps in SCENARIOS:
+            kinds = "".join(type(step).__name__[0] for step in steps)
+            self.assertRegex(kinds, "^[SC]*CCR[CR]*C$")
+
+    def test_a_job_is_submitted_before_it_is_named(self) -> None:
+        for steps in SCENARIOS:
+            bound = set()
+            for step in (step for step in steps if isinstance(step, Command)):
+                self.assertLessEqual(set(re.findall(r"\$\{(j\d+)", step.line)), bound)
+                bound.add(step.variable)
+
+    def test_the_owner_controls_the_same_job(self) -> None:
+        base = "= submission\nbob new> submit\n= step\nowner> hold @job\n again> release @same\n"
+        steps = generate.generate(1, {"base": generate.parse_theme(base), "other": {}})
+        commands = [str(step) for step in steps if isinstance(step, Command)]
+        self.assertEqual(commands[:2], ["bob j1> submit", "bob j2> submit"])
+        for hold, release in zip(commands[2::2], commands[3::2], strict=True):
+            self.assertRegex(hold, r"^bob> hold \$\{j[12]\}$")
+            self.assertEqual(release, hold.replace("hold", "release"))
+
+    def test_a_release_gets_no_theme_of_a_later_one(self) -> None:
+        self.assertLess(generate.themes_of("0.4").keys(), THEMES.keys())
+
+    def test_invalid_steps_are_refused(self) -> None:
+        for line in ("eve> true", "ann tabel> true", "[workers] a = 1", "upgrade"):
+            self.assertRaises(ValueError, scenario.parse, line)
+
+    def test_top_level_settings_come_before_the_tables(self) -> None:
+        text = scenario.settings_file([Setting("worker", "a = 1"), Setting("", "b = 2")])
+        self.assertEqual(text, "b = 2\n[controller]\n[scheduler]\n[worker]\na = 1\n")
+
+    def test_kept_scenarios_are_valid(self) -> None:
+        paths = list(Path(__file__).with_name("kept").glob("*/*.txt"))
+        self.assertTrue(paths)
+        for path in paths:
+            self.assertTrue(scenario.parse(path.read_text()))
+
+
+class ObserveTest(unittest.TestCase):
+    def test_times_become_hours_from_now(self) -> None:
+        seen = ["2027-01-15T10:00:03.250Z", "2027-01-15 07:59", str(NOW_S + 3600), None]
+        self.assertEqual(observe.stable(seen, NOW_S), ["now+2h", "now+0h", "now+1h", None])
+        self.assertEqual(observe.stable("2099-01-01T00:00:00", NOW_S), "2099-01-01T00:00:00")
+
+    def test_masks_measurements_but_keeps_their_keys(self) -> None:
+        job = {"usage": {"cpu_ms": 3}, "why": "held", "submit_key": "mine"}
+        self.assertEqual(observe.stable(job, NOW_S), job | {"usage": {"cpu_ms": "*"}})
+
+    def test_reads_cells_that_are_aligned_either_way_or_empty(self) -> None:
+        text = "QUEUE  MAX TIME  NOTE\na b        1:00  x\nc                y z\n"
+        self.assertEqual(
+            observe.table(text),
+            {
+                "columns": ["QUEUE", "MAX TIME", "NOTE"],
+                "rows": [
+                    {"QUEUE": "a b", "MAX TIME": "1:00", "NOTE": "x"},
+                    {"QUEUE": "c", "MAX TIME": "", "NOTE": "y z"},
+                ],
+            },
+        )
+
+    def test_reads_pairs_json_and_text(self) -> None:
+        text = "JobId=1 Name=a b\n   TRES=cpu=1,mem=2\n\nJobId=2\n"
+        expected = [{"JobId": "1", "Name": "a b", "TRES": "cpu=1,mem=2"}, {"JobId": "2"}]
+        self.assertEqual(observe.output(text, "pairs"), expected)
+        self.assertEqual(observe.output('{\n"id": 1}\n', ""), {"id": 1})
+        self.assertEqual(observe.output('{"id": 1}\n\n201\n', ""), [{"id": 1}, "", "201"])
+
+
+class CompareTest(unittest.TestCase):
+    def test_new_keys_do_not_count_but_lost_and_changed_ones_do(self) -> None:
+        old = [{"output": {"a": 1, "b": 1, "c": 1}}]
+        self.assertEqual(compared(old, [{"output": {"a": 1, "b": 1, "c": 1, "d": 1}}]), [])
+        self.assertEqual(
+            compared(old, [{"output": {"a": "1", "c": True}}]),
+            [
+                'step0 output.a: 1 -> "1"',
+                "step0 output.b: 1 -> (absent)",
+                "step0 output.c: 1 -> true",
+            ],
+        )
+
+    def test_a_new_column_must_come_last(self) -> None:
+        def run(text: str) -> list[dict[str, Any]]:
+            return [{"output": observe.table(text)}]
+
+        self.assertEqual(compared(run("A|B\n1|2"), run("A|B|C\n1|2|3")), [])
+        self.assertEqual(
+            compared(run("A|B\n1|2"), run("A|C|B\n1|3|2")),
+            ['step0 output.columns: ["A", "B"] -> ["A", "C", "B"]'],
+        )
+        self.assertEqual(len(compared(run("A|B\n1|2"), run("A|B\n1|2\n3|4"))), 1)
+
+    def test_a_new_resource_or_process_counts(self) -> None:
+        old = [{"hosts": {"n1": {"gres": {}}}, "processes": {}}]
+        new = [{"hosts": {"n1": {"gres": {"gpu": 1}}}, "processes": {"1": {}}}]
+        self.assertEqual(
+            compared(old, new),
+            ["step0 hosts[].gres[]: (absent) -> 1", "step0 processes[]: (absent) -> {}"],
+        )
+
+    def test_a_lasting_difference_is_reported_once(self) -> None:
+        old, new = ({"jobs": {"1": {"cpus": cpus}}} for cpus in (1, 2))
+        self.assertEqual(compared([old, old], [new, new]), ["step0 jobs[].cpus: 1 -> 2"])
+
+    def test_the_comparison_ends_where_a_state_differs(self) -> None:
+        old = {"exit_code": 0, "jobs": {"1": {"state": "RUNNING", "starts": 1}}}
+        new = {"exit_code": 1, "jobs": {"1": {"state": "PENDING", "starts": 0}}}
+        self.assertEqual(
+            compared([old, {"exit_code": 0}], [new, {"exit_code": 2}]),
+            ["step0 exit_code: 0 -> 1", 'step0 jobs[].state: "RUNNING" -> "PENDING"'],
+        )
+
+    def test_other_hosts_are_a_choice_only_if_they_meet_the_same_constraints(self) -> None:
+        def run(host: str, **constraints: str) -> list[dict[str, Any]]:
+            keys = ("wanted_hosts", "refused_hosts", "features", "preferred_features", "queue")
+            job = dict.fromkeys(keys, "") | constraints | {"hosts": [host]}
+            features = {"n1": ["ib"], "n2": ["ib"], "n3": []}
+            hosts = {name: {"drained": False, "features": f} for name, f in features.items()}
+            return [{"jobs": {"1": job}, "hosts": hosts, "queues": {}, "reservations": {}}]
+
+        for constraints in ({"features": "ib"}, {"refused_hosts": "n[3-4]"}):
+            self.assertEqual(
+                [compared(run("n1", **constraints), run(h, **constraints)) for h in ("n2", "n3")],
+                [
+                    ['step0 choice among equal hosts: "n1" -> "n2"'],
+                    ['step0 jobs[].hosts[]: "n1" -> "n3"'],
+                ],
+            )
+
+    def test_a_run_that_stops_early_differs(self) -> None:
+        old = [{"failure": None, "exit_code": 0}] * 2
+        self.assertEqual(compared(old, [{"failure": "x"}]), ['step0 failure: null -> "x"'])
+
+
+class ShrinkTest(unittest.TestCase):
+    def test_keeps_only_the_steps_that_matter(self) -> None:
+        steps: scenario.Scenario = [Command("ann", str(i)) for i in range(21)]
+        needed = [steps[2], Restart(clients=True), steps[17]]
+        steps.insert(9, needed[1])
+        self.assertEqual(shrink(steps, lambda rest: all(s in rest for s in needed)), needed)
+
+
+if __name__ == "__main__":
+    unittest.main()
