@@ -64,9 +64,8 @@ class Daemon {
         supervisor({data_dir, "n1", shepherd_path(), jobs, health, 100, boot_id, site, nullptr, stall},
                    outbox.get()),
         logs(&link, &supervisor, jobs),
-        connector({host(), nullptr, nullptr, 1, 20, false,
-                   local_membership_file(data_dir + "/cluster_id")},
-                  &link, &supervisor, [this](const OutputQuery& query) { logs.ask(query); }),
+        connector(connector_options(data_dir), &link, &supervisor,
+                  [this](const OutputQuery& query) { logs.ask(query); }),
         reporter({"n1", 1, 200}, &link, outbox.get(), &connector) {
     supervisor.set_reports_handler([this] { reporter.wake(); });
     supervisor.set_fault_handler([this] { connector.rejoin(); });
@@ -84,6 +83,14 @@ class Daemon {
     connector.stop();
     reporter.stop();
     logs.stop();
+  }
+  static Connector::Options connector_options(const std::string& data_dir) {
+    Connector::Options options;
+    options.host = host();
+    options.instance = 1;
+    options.hello_interval_ms = 20;
+    options.membership_file = local_membership_file(data_dir + "/cluster_id");
+    return options;
   }
   static HostAttrs host() {
     HostAttrs attrs;
