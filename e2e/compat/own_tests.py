@@ -140,6 +140,8 @@ def main() -> int:
     if not (arguments.suites or arguments.list or os.geteuid() == 0):
         sys.exit("most of these tests need root; run this as root, or name the suites")
     signal.signal(signal.SIGTERM, lambda number, _frame: sys.exit(128 + number))
+    # A background job ignores SIGINT, and the tests of Ctrl-C must not inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     totals = {}
     for release in [arguments.release] if arguments.release else history.COMMITS:
         with _unpacked(release) as tree:
