@@ -5,9 +5,10 @@ import shutil
 from pathlib import Path
 
 _CONTROLLER = "controller/xce_controller"
+_XCE = "cli/xce"
 _BUILT = (
     "apiserver/xce_apiserver",
-    "cli/xce",
+    _XCE,
     "cli/xce_test",
     _CONTROLLER,
     "libxce/abi/libxce.so.0",
@@ -65,6 +66,8 @@ def _set_initial_compatibility(tree: Path, release: str) -> None:
     command = shlex.join(["env", f"XCE_INITIAL_COMPATIBILITY={release}", str(controller)])
     _make_room(wrapper).write_text(f'#!/bin/sh\nexec {command} "$@"\n')
     wrapper.chmod(0o755)
+    # `xce up` looks for the controller near its own file, so it must not be a link.
+    _copy((tree / _XCE).resolve(), tree / _XCE)
 
 
 def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: bool) -> None:
