@@ -49,7 +49,7 @@ class Difference:
     def kind(self) -> str:
         """The same for differences that probably have the same cause."""
         if self.path.startswith(("output", "exit_code")):
-            command = re.match(r"[a-z]*( [A-Za-z]+)?", self.where)
+            command = re.search(r"(?<!\S)[a-z]+( [A-Za-z]+)?(?!\S)", self.where)
             return f"{command[0] if command else ''}: {self.field}"
         return self.field
 

@@ -16,6 +16,7 @@ _MASKED = frozenset(f"{_MEASURED} {_UNIQUE} {_RELEASE} {_PROSE}".split()) | {"WH
 _TIME = re.compile(r"(20[0-8]\d-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?Z?")
 _UNIX_TIME = re.compile(r"\b(?:1[7-9]|2\d)\d{8}\b")
 _RANDOM_KEY = re.compile(r"\bxce-[0-9a-f]{32}-\d+|\bslurm(-\d+){4}|\b[0-9a-f]{16,32}\b")
+_PYTHON_RUNNER = "#!/usr/bin/python3"  # the script of a Python job is the package's own code
 _CELL = re.compile(r"\S+(?: \S+)*")
 _PAIR = re.compile(r"(?:^|\s)([A-Za-z][\w/:]*)=")
 
@@ -38,6 +39,8 @@ def stable(value: Any, now_s: float) -> Any:
         return {k: "*" if k in _MASKED else stable(v, now_s) for k, v in value.items()}
     if isinstance(value, int) and _UNIX_TIME.fullmatch(str(value)):
         return _relative(str(value), now_s)
+    if isinstance(value, str) and _PYTHON_RUNNER in value:
+        return "*"
     if isinstance(value, list):
         return [stable(item, now_s) for item in value]
     return _relative(_RANDOM_KEY.sub("*", value), now_s) if isinstance(value, str) else value

@@ -28,6 +28,7 @@ from scenario import USERS, Command, Restart, Scenario, Setting
 
 _QUIET_S = 0.3  # the scheduler writes pending reasons at most every 0.2 s
 _TICK_S = 1.5  # the scheduler notices within a second that a delay is over
+_REASON_S = 3  # a job that is far back in line gets its reason after two seconds
 _PASSES = 2  # work can move to a thread that one pass has already seen
 _SOON_S = 15  # a time limit or a start time this near is waited for
 _MISSING_JOB = "999"
@@ -184,7 +185,12 @@ class _Player:
             self._unchanged = 0
             return False
         self._unchanged += 1
-        return self._unchanged >= _PASSES and not any(map(_is_in_transit, self._list("jobs")))
+        if self._unchanged < _PASSES or any(map(_is_in_transit, self._list("jobs"))):
+            return False
+        lacks_reason = any(
+            (j["state"], j["why"]) == ("PENDING", "none") for j in self._list("jobs")
+        )
+        return not lacks_reason or time.monotonic() - self._changed_s > _REASON_S
 
     def _list(self, name: str) -> list[dict[str, Any]]:
         if name not in self._lists:
