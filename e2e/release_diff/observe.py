@@ -36,7 +36,9 @@ def _relative(text: str, now_s: float) -> str:
 def stable(value: Any, now_s: float) -> Any:
     """Masks what varies between runs."""
     if isinstance(value, dict):
-        return {k: "*" if k in _MASKED else stable(v, now_s) for k, v in value.items()}
+        # A step that ends together with its job may or may not be killed first.
+        masked = _MASKED | {"desired", "kill_signal"} if value.get("step_of") else _MASKED
+        return {k: "*" if k in masked else stable(v, now_s) for k, v in value.items()}
     if isinstance(value, int) and _UNIX_TIME.fullmatch(str(value)):
         return _relative(str(value), now_s)
     if isinstance(value, str) and _PYTHON_RUNNER in value:
