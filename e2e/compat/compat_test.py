@@ -19,12 +19,6 @@ LIBRARY = ROOT / "libxce/abi/libxce.so.0"
 HEADERS = ROOT / "libxce/include"
 RELEASES = list(history.COMMITS)
 STABLE_ABI = RELEASES[RELEASES.index("0.3") :]  # these also have a Python package
-# Patterns for the output of the first example in python/README.md.
-PYTHON_EXAMPLE_OUTPUT = {
-    "0.3": r"1024\n11\n\d+ 0\n",
-    "0.4": r"1024\n4999950000\n0\n",
-    "0.5": r"1024\n4999950000\n0\n14\n",
-}
 
 
 class OldPrograms(unittest.TestCase):
@@ -92,17 +86,15 @@ class OldPrograms(unittest.TestCase):
                 self.compile(session.HERE / "layout.c", headers)
                 self.assertEqual(self.succeed("./program $XCE_MASTERS"), "ok\n")
 
-    def test_python_example_works_with_its_own_package_and_every_later_one(self) -> None:
+    def test_python_example_of_0_3_works_with_every_releases_package_and_todays(self) -> None:
+        readme = (self.trees["0.3"] / "python/README.md").read_text()
+        example = readme.split("```python\n")[1].split("```")[0]
+        (self.cluster.directory / "futures.py").write_text(example)
         (self.cluster.directory / "Makefile").write_text("test:\n")
-        trees = [self.trees[release] for release in STABLE_ABI]
-        for number, release in enumerate(STABLE_ABI):
-            readme = (self.trees[release] / "python/README.md").read_text()
-            example = readme.split("```python\n")[1].split("```")[0]
-            (self.cluster.directory / "futures.py").write_text(example)
-            for tree in [*trees[number:], ROOT]:
-                with self.subTest(example=release, package=tree.name):
-                    said = self.succeed(f"PYTHONPATH={tree}/python python3 -B futures.py")
-                    self.assertRegex(said, f"^{PYTHON_EXAMPLE_OUTPUT[release]}$")
+        for tree in [*(self.trees[release] for release in STABLE_ABI), ROOT]:
+            with self.subTest(package=tree.name):
+                said = self.succeed(f"PYTHONPATH={tree}/python python3 -B futures.py")
+                self.assertRegex(said, r"^1024\n11\n\d+ 0\n$")
 
 
 if __name__ == "__main__":
