@@ -395,8 +395,17 @@ TEST_F(ManyRecords, ALargeConfigurationCanBePausedOften) {
 }
 
 TEST_F(ManyRecords, APageOfTheConfigurationCostsTheSameInALargerOne) {
-  const auto longest_page_with = [this](size_t qos) {
-    EXPECT_EQ(apply(qos_chain(qos, 0)).status, 0);
+  const auto add_account = [this](const std::string& name) {  // of more than one page
+    ConfigChange change;
+    for (int i = 0; i <= 6000; ++i) {
+      Association& member = change.put.associations.emplace_back();
+      member.account = name;
+      member.is_default = i != 0;
+      if (i != 0) member.user = StrCat(name, i);
+    }
+    EXPECT_EQ(apply(change).status, 0);
+  };
+  const auto longest_page = [this] {
     uint64_t longest = 0;
     std::string after;
     for (bool more = true; more; more = !after.empty()) {
@@ -406,8 +415,10 @@ TEST_F(ManyRecords, APageOfTheConfigurationCostsTheSameInALargerOne) {
     }
     return longest;
   };
-  const uint64_t smaller = longest_page_with(6000);
-  EXPECT_LE(longest_page_with(18'000), smaller + smaller / 10);
+  add_account("a");
+  const uint64_t smaller = longest_page();
+  for (const char* const name : {"b", "c", "d"}) add_account(name);
+  EXPECT_LE(longest_page(), smaller + smaller / 10);
 }
 
 // ---- logs of earlier releases, whose primaries accepted all of this -----------------------------

@@ -113,7 +113,7 @@ ConfigPage read_configuration(const Tables& tables, PolicyHashes* hashes, const 
   const auto add = [&](const auto& record) {
     if (position++ < skipped || !next_after->empty()) return;
     if (bytes > kMaxConfigPageBytes) {
-      *next_after = absl::StrFormat("%0*d", kDigits, position - 1);
+      *next_after = absl::StrFormat("%020d", position - 1);
       return;
     }
     Configuration alone;
