@@ -10,7 +10,7 @@ _MEASURED = """cpu_ms peak_memory_kb wall_ms lost_time_ms useful_share uptime_ms
     estimated_start_time TIME SUBMITTED RunTime SuspendTime SecsPreSuspend LastSchedEval Elapsed"""
 _UNIQUE = """modify_index revision request_id next_page_token cluster_id commit applied last_index
     match_index term sessions XCE_JOB_MARK SLURM_TASK_PID SLURM_SRUN_COMM_PORT"""
-_RELEASE = "version release Version"
+_RELEASE = "version release Version slurmd_version"
 _PROSE = "reason detail title message notices errors"
 _MASKED = frozenset(f"{_MEASURED} {_UNIQUE} {_RELEASE} {_PROSE}".split()) | {"WHERE OR WHY"}
 _TIME = re.compile(r"(20[0-8]\d-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?Z?")
