@@ -120,7 +120,7 @@ TEST_F(Story, SignalsCountFromTheBackupAfterARestore) {
   restored.restored_ms = 1000;
   record.signals = restored.restored_signals = 2;
   record.attempts = restored;
-  EXPECT_EQ(tell(Observed{record}), "");
+  EXPECT_EQ(tell(Observed{record}), "limit 0") << "the backup's limit, and no signal";
   record.signals = 3;
   EXPECT_EQ(tell(Observed{record}), "signal 10 (65539)");
 }
