@@ -71,7 +71,8 @@ def find(tree: Path) -> list[Suite]:
     ]
     suites = [s for s in suites if not any(re.fullmatch(left, s.name) for left in _LEFT_OUT)]
     if (tree / _PYTHON_PROGRAM).exists():
-        program = ("env", "PYTHONPATH=python", "python3", "-B", _PYTHON_PROGRAM)
+        installed = ("PYTHONPATH=python", "LD_LIBRARY_PATH=libxce/abi")
+        program = ("env", *installed, "python3", "-B", _PYTHON_PROGRAM)
         suites.append(Suite("python:xce_test", ("e2e/slurm/in_site.sh", *program)))
     python = [suite for suite in suites if suite.name.startswith("python")]
     return suites + [Suite(s.name + _OLD_PACKAGE, s.command, old_package=True) for s in python]
