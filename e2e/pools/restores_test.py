@@ -119,6 +119,24 @@ class ForeignClusterTest(DisasterCase):
         self.replace_disk("current")
         wait_for("the old job is killed", lambda: not self.is_alive())
 
+    def test_a_job_survives_the_cluster_of_an_earlier_data_directory(self) -> None:
+        self.cluster.start_worker("w2", "--worker-id=serial")
+        self.cluster.kill("w1")
+        self.copy_disk("earlier")
+        self.cluster.kill("w2")
+        self.replace_disk()
+        self.cluster.launch_worker("w2", self.cluster.folder / "w2.new", "--worker-id=serial")
+        wait_for("w2 joins", lambda: self.cluster.host_states() == {"w2": "UP"})
+        job_id = self.start(RUNS_UNTIL_GO)
+        self.await_lines("pid", 1)
+        self.copy_disk("present")
+        self.replace_disk("earlier")
+        self.await_alarm("worker_of_other_cluster")
+        self.assertTrue(self.is_alive())
+        self.replace_disk("present")
+        self.go()
+        self.reach(job_id, "COMPLETED")
+
     def test_a_new_data_directory_finds_the_jobs_from_before_a_restore(self) -> None:
         self.start_job_on_a_worker_with_an_id()
         self.back_up()

@@ -55,7 +55,7 @@ void ClusterGuard::inherit(uint64_t cluster_id) {
   save();
 }
 
-int ClusterGuard::check(const xce_hello_t& hello) {
+int ClusterGuard::check(const xce_hello_t& hello, const std::function<bool()>& has_jobs) {
   if (hello.cluster_id == 0) return 0;
   const Relation before = relation_;
   if (keeps_out() && !saved_.empty() && read_file().cluster_id == 0) {
@@ -75,7 +75,7 @@ int ClusterGuard::check(const xce_hello_t& hello) {
     relation_ = Relation::kOwn;
   } else if (is_own_id) {
     examine_own_cluster();
-  } else if (const int status = examine_other_cluster(); status < 0) {
+  } else if (const int status = examine_other_cluster(has_jobs()); status < 0) {
     return status;
   }
   if (relation_ != before || relation_ == Relation::kRestored) log_change(before);
@@ -133,7 +133,8 @@ void ClusterGuard::examine_own_cluster() {
 
 // Releases before 0.6 do not name a cluster's founder, so a restored cluster is also recognized by
 // its record of this worker. That is asked only once.
-int ClusterGuard::examine_other_cluster() {
+int ClusterGuard::examine_other_cluster(bool has_jobs) {
+  if (stranger_awaits_jobs_ && !has_jobs) stranger_id_ = 0;
   Relation relation = relation_to_other_id(own_, found_, HostRecord::kNone);
   if (relation == Relation::kForeign && stranger_id_ != found_.cluster_id) {
     HostRecord record = HostRecord::kNone;
@@ -141,6 +142,9 @@ int ClusterGuard::examine_other_cluster() {
     if (status < 0 && !is_denial(status)) return status;
     // After a denial the join will be refused too, which dismisses the host.
     if (status < 0 && found_.index >= kRestoredLogStart) record = HostRecord::kThisDirectory;
+    // The cluster of an earlier directory may be stale, so it must not cost a running job.
+    stranger_awaits_jobs_ = has_jobs && record == HostRecord::kOtherDirectory;
+    if (stranger_awaits_jobs_) record = HostRecord::kNone;
     relation = relation_to_other_id(own_, found_, record);
     stranger_id_ = found_.cluster_id;
   }

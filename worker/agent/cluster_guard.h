@@ -38,7 +38,8 @@ class ClusterGuard {
   // Gives a data directory without a cluster the one whose jobs still run on this host. 0: none.
   void inherit(uint64_t cluster_id);
   // Examines the answer to a hello, and moves to a restored cluster. Negative: a call has failed.
-  int check(const xce_hello_t& hello);
+  // `has_jobs` is called only for another cluster.
+  int check(const xce_hello_t& hello, const std::function<bool()>& has_jobs);
   // Whether the controllers of the last hello must not be joined.
   bool keeps_out() const { return relation_ > Relation::kRestored; }
   // Makes controllers of 0.6 and later refuse this join, unless they are those of the last hello
@@ -60,7 +61,7 @@ class ClusterGuard {
  private:
   Membership read_file() const;
   int read_lineage();
-  int examine_other_cluster();
+  int examine_other_cluster(bool has_jobs);
   void examine_own_cluster();
   void log_change(Relation before) const;
 
@@ -71,7 +72,8 @@ class ClusterGuard {
   Membership own_, found_;
   const uint64_t id_at_start_;
   std::string saved_;
-  uint64_t stranger_id_ = 0;  // of a cluster that was found not to know this worker
+  uint64_t stranger_id_ = 0;           // of a cluster that was found not to know this worker
+  bool stranger_awaits_jobs_ = false;  // it is joined once the running jobs have ended
   Relation relation_ = Relation::kOwn;
   std::optional<OutdatedCopy> copy_;  // until the current state answers again
   bool is_understood_ = false;
