@@ -287,6 +287,15 @@ TEST_F(OlderPeersTest, RefusesWhatAConnectedSchedulerWouldIgnore) {
   EXPECT_EQ(write(waiting_for(1)), 0) << message_;
 }
 
+TEST_F(OlderPeersTest, TheCompatibilitySettingChangesOnlyToWhatTheSchedulersFollow) {
+  set_controllers(kRelease);
+  const auto of_04 = connect(Role::kScheduler, "0.4.0");
+  ConfigChange change;
+  change.put.compatibility = Compatibility::k05;
+  EXPECT_EQ(write(change), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("does not support this compatibility setting"));
+}
+
 TEST_F(OlderPeersTest, ASchedulerOf04WouldIgnorePreemptionRightsAndSeveralQueues) {
   set_controllers(kRelease);
   const auto of_04 = connect(Role::kScheduler, "0.4.0");

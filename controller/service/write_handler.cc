@@ -17,6 +17,7 @@
 #include "controller/state/operations/site/queues.h"
 #include "libxce/codes/ledger.h"
 #include "libxce/codes/service.h"
+#include "libxce/model/compatibility.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
@@ -393,8 +394,14 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
   const OlderScheduler* const oldest =
       joins ? connections_->older_scheduler(request.conn) : connections_->oldest_scheduler();
   if (oldest == nullptr) return true;
-  const DaemonRelease needed =
-      joins ? scheduler_release_for_site(*state_) : scheduler_release_for_op(op);
+  DaemonRelease needed = joins ? scheduler_release_for_site(*state_) : scheduler_release_for_op(op);
+  // An older scheduler has only the meanings of its own release.
+  if (const auto* const change = std::get_if<ConfigChange>(&op)) {
+    const Compatibility wanted = change->put.compatibility;
+    if (wanted != Compatibility::kUnset && wanted != state_->meanings().current &&
+        wanted != compatibility_at(oldest->release))
+      needed = newer_of(needed, {state::kVersion06, "this compatibility setting"});
+  }
   if (needed.version <= oldest->release) return true;
   // The active scheduler may always rejoin, or upgrading the controllers could stop all scheduling.
   if (joins && oldest->session == state_->scheduler().client) {
