@@ -105,6 +105,25 @@ TEST_P(StoredRecords, JobsKeepTheirRulesAtTheEndOfAReservation) {
   EXPECT_EQ(c.job(waiting).state, is_04() ? JobState::kPending : JobState::kHeld);
 }
 
+TEST_P(StoredRecords, TheNextRunOfARecurringJobKeepsItsRuleForAMissingReservation) {
+  Reservation reservation = reservation_for_a_minute(c);
+  reservation.users = {alice().user};
+  reservation.end_ms += 60'000;
+  reserve(reservation);
+  JobSpec spec = job_in_reservation(false);
+  JobOptions options = spec.options;
+  options.calendar = "* * * * *";
+  spec.options = options;
+  const JobId first = c.run(alice(), spec).job;
+  c.pass(60'000);
+  c.start_again(first, {"n1"});
+  switch_setting();
+  c.pass(61'000);
+  c.end(first, JobState::kCompleted);
+  EXPECT_EQ(c.job(first + 1).state, is_04() ? JobState::kPending : JobState::kHeld);
+  EXPECT_EQ(c.job(first + 1).spec.options->reservation, "r");
+}
+
 TEST_P(StoredRecords, AReservationKeepsItsRuleForSubAccounts) {
   c.put_account("dept");
   Policy students;

@@ -258,7 +258,19 @@ void admit_or_hold(ApplyContext& context, Job& job, Route route, bool is_new) {
   if (!context.tables.follows(rule::kAdmitOnEveryRoute)) return;
   hold_if_reservation_is_gone(context, job);
   JobSpec spec = job.spec;
+  // The next run of a recurring job is admitted like a new job. Under 0.4's rules, it too waits for
+  // a reservation that is gone.
+  const bool awaits_reservation = is_new && !context.tables.follows_slurm(job) &&
+                                  !spec.options->reservation.empty() &&
+                                  named_reservation(context.tables, spec) == nullptr;
+  const auto name_reservation = [&spec](const std::string& name) {
+    JobOptions options = spec.options;
+    options.reservation = name;
+    spec.options = std::move(options);
+  };
+  if (awaits_reservation) name_reservation("");
   const Result result = admit_automatically(context.tables, route, spec, is_new ? nullptr : &job);
+  if (awaits_reservation) name_reservation(job.spec.options->reservation);
   if (result.status == 0) return context.tables.jobs.set_spec(job, std::move(spec));
   if (is_held(job)) return;  // its release is checked in any case
   job.user_hold = true;
