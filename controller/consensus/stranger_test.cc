@@ -180,7 +180,6 @@ TEST_F(StrangerTest, RefusesAControllerOfRelease01) {
   FakePeer of_03(&cluster_, &node_);
   of_03.hello(old);
   EXPECT_NE(of_03.answer().find("first upgrade the whole cluster to 0.4"), std::string::npos);
-  reach();
   old.release = "0.4.0";
   FakePeer of_04(&cluster_, &node_);
   of_04.hello(old);
