@@ -62,8 +62,9 @@ TEST(SampleSheet, WarnsOfEveryGuess) {
             "ID,DAYS/S1|1[s.csv:2: skipping a title or comment]");
   EXPECT_TRUE(absl::StartsWith(sheet_text("Run 5,May,\na,b,c\n"),
                                "RUN_5,MAY,COLUMN_3/a|b|c[s.csv:1: this header has no name"));
-  EXPECT_TRUE(absl::StartsWith(sheet_text("id,x,,\na,1,2,3\nb,4,5,6\n"),
-                               "ID,X,COLUMN_3,COLUMN_4/a|1|2|3/b|4|5|6[s.csv:1: this header has no"));
+  EXPECT_TRUE(
+      absl::StartsWith(sheet_text("id,x,,\na,1,2,3\nb,4,5,6\n"),
+                       "ID,X,COLUMN_3,COLUMN_4/a|1|2|3/b|4|5|6[s.csv:1: this header has no"));
   EXPECT_EQ(sheet_text("a,b\nJos\xe9,1\n"),
             "A,B/Jos\u00e9|1[s.csv is not in UTF-8; reading it as Windows-1252]");
   EXPECT_TRUE(absl::StartsWith(sheet_text("a,b\n1,2\n3\n"), "A,B/1|2/3|[s.csv:3: this row has"));
