@@ -43,6 +43,7 @@ struct Placement {
   std::deque<Execution> executions;
   // A cluster has taken over in which this attempt does not run, so its worker may kill it.
   bool disowned = false;
+  bool of_empty_cluster = false;
   uint64_t forgotten = kNever;  // when a backup was restored that is older than this attempt
   bool lost_host = false;       // the worker of one of its hosts has changed its data directory
 

@@ -111,6 +111,7 @@ void note_placement(Scene& scene, const Cluster& cluster, const Job& job) {
   placement.hosts = job.allocs.hosts();
   placement.placed = scene.world.now();
   placement.disowned = !cluster.is_genuine();
+  placement.of_empty_cluster = !cluster.is_genuine();
   placement.lost_host = uses_moved_host(scene, placement);
 }
 

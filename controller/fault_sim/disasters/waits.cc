@@ -54,7 +54,9 @@ void Waits::check() {
     const Execution* const script = placement->script();
     if (script != nullptr && script->alive() && script->owed_signal)
       holds(Rule::kSignals, placement->name() + " does not get its signal", kReactionTime / 3);
-    if (placement->alive() && !runs_in(*scene_.cluster, *placement))
+    // A worker that has joined empty controllers cannot tell which cluster is the stale one, so it
+    // keeps out of the other until its jobs have ended.
+    if (placement->alive() && !placement->of_empty_cluster && !runs_in(*scene_.cluster, *placement))
       holds(Rule::kStrayProcess, placement->name() + " runs unknown to the cluster",
             time_to_settle(scene_, placement));
   }
