@@ -79,7 +79,8 @@ TEST(Json, HasEveryFieldOfAPoolAndAnInstance) {
 }
 
 TEST(Json, HasEveryFieldOfTheSchema) {
-  expect_every_field<wire::Job>({"indices", "version"}, job_with);  // of one job
+  expect_every_field<wire::Job>(  // of one job
+      {"indices", "version", "compatibility", "slurmRules", "behindOthers"}, job_with);
   expect_every_field<wire::JobSpec>({"bodyHash"},
                                     [](auto from) { return json_of(wire::read_spec(from)); });
   expect_every_field<wire::Host>({"instance", "outboxApplied", "unfenced", "completing"},
@@ -91,7 +92,7 @@ TEST(Json, HasEveryFieldOfTheSchema) {
         return json_of(host);
       });
   expect_every_field<wire::Queue>({}, as_json<Queue>);
-  expect_every_field<wire::Reservation>({}, as_json<Reservation>);
+  expect_every_field<wire::Reservation>({"compatibility"}, as_json<Reservation>);
   expect_every_field<wire::User>({}, as_json<User>);
   expect_every_field<wire::LimitUse>({}, as_json<LimitUse>);
   expect_every_field<wire::ClusterStatus>({"founderId", "restoredMs"}, as_json<ClusterStatus>);
