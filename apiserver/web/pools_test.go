@@ -22,7 +22,8 @@ func TestThePoolsPageFollowsPhasesCostAndErrors(t *testing.T) {
 		"cpus": 8, "gres": object{"gpu": 2}, "min_hosts": 0, "max_hosts": 300, "spares": 1,
 		"price": 0.0416, "status": status}}}}
 	p := browse(t, cluster, "", 1280, 900)
-	p.click("nav a[href='?view=pools']")
+	// A click by position can miss the link while the page is still being filled.
+	p.script(`document.querySelector("nav a[href='?view=pools']").click()`)
 	p.shows(".pool", "<img src=x> no capacity")
 	for _, text := range []string{"No starts until", "1 starting, 1 stopping", "0 to 300, 1 spare",
 		"8 CPUs, 2 GPUs", "0.0416 per host and hour", "1,234.57 for 2 h"} {
