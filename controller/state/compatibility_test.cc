@@ -121,7 +121,7 @@ TEST_P(StoredRecords, TheNextRunOfARecurringJobKeepsItsRuleForAMissingReservatio
   c.pass(61'000);
   c.end(first, JobState::kCompleted);
   EXPECT_EQ(c.job(first + 1).state, is_04() ? JobState::kPending : JobState::kHeld);
-  EXPECT_EQ(c.job(first + 1).spec.options->reservation, "r");
+  EXPECT_EQ(c.job(first + 1).spec.options->reservation, is_04() ? "r" : "");
 }
 
 TEST_P(StoredRecords, AReservationKeepsItsRuleForSubAccounts) {

@@ -71,9 +71,9 @@ class ConfigChangeTest : public testing::Test, public Cluster {
 TEST_F(ConfigChangeTest, StoresEverySettingOfAnyConfiguration) {
   for (uint64_t seed = 0; seed < 50; ++seed) {
     Configuration wanted = ConfigGenerator(seed).configuration();
-    for (Reservation& one : wanted.reservations)
-      one.compatibility = Compatibility::kUnset;  // only the controllers set it
     ASSERT_EQ(run(root(), change_to(wanted)).message, "") << seed;
+    for (Reservation& one : wanted.reservations)
+      one.compatibility = state.meanings().current;  // only the controllers set it
     ASSERT_EQ(settings_hash(read().configuration), settings_hash(wanted)) << seed;
     ASSERT_THAT(state.check_invariants(), testing::IsEmpty());
   }
