@@ -99,9 +99,12 @@ class MeaningsTest(messages_test.ShellTest):
             content = paths["/api/v1/jobs/{id}"]["get"]["responses"]["200"]["content"]
             return next(iter(content["application/json"]["schema"]))
 
+        # The API server learns of a change shortly after the command has returned.
+        has_union = "curl -sf $API/openapi.json | grep -q 'anyOf[^]]*/SelectedJobFields\"'"
+        self.sh(f"while {has_union}; do sleep 0.05; done")
         self.assertEqual(schema(), "$ref")
         self.follow("0.5")
-        self.sh("until curl -sf $API/openapi.json | grep -q 'anyOf.*/Job\"'; do sleep 0.05; done")
+        self.sh(f"until {has_union}; do sleep 0.05; done")
         self.assertEqual(schema(), "anyOf")
 
 
