@@ -13,8 +13,9 @@
 #include "e2e/cluster/run.h"
 #include "e2e/formats/answers.h"
 #include "e2e/formats/conversation.h"
-#include "libxce/base/version.h"
+#include "libxce/base/supported_daemons.h"
 #include "libxce/client/operations.h"
+#include "libxce/net/frame.h"
 #include "libxce/wire/codec.h"
 
 namespace xce::formats {
@@ -39,6 +40,28 @@ int operation_of(const std::vector<uint64_t>& request) {
   capnp::FlatArrayMessageReader message(
       kj::arrayPtr(reinterpret_cast<const capnp::word*>(request.data()), request.size()));
   return message.getRoot<wire::Request>().getOp().which();
+}
+
+// The frame of a request. Users' requests depend on those of the recorded daemons, so a daemon that
+// would be refused for its age names the oldest supported release instead.
+std::string frame_to_replay(const Message& recorded) {
+  std::string frame(recorded.bytes.data(), recorded.bytes.size());
+  if (frame.size() == net::kPreambleSize) return frame;
+  const std::vector<uint64_t> payload = payload_of(recorded);
+  if (operation_of(payload) != wire::Op::HELLO) return frame;
+  capnp::FlatArrayMessageReader reader(
+      kj::arrayPtr(reinterpret_cast<const capnp::word*>(payload.data()), payload.size()));
+  capnp::MallocMessageBuilder request;
+  request.setRoot(reader.getRoot<wire::Request>());
+  auto hello = request.getRoot<wire::Request>().getOp().getHello();
+  if (hello.getRole() == wire::Role::USER ||
+      !is_unsupported_daemon(version_of(hello.getVersion().cStr())))
+    return frame;
+  hello.setVersion(version_text(oldest_daemon_version()) + ".0");
+  const auto words = capnp::messageToFlatArray(request);
+  frame.clear();
+  net::append_frame({words.asChars().begin(), words.asChars().size()}, &frame);
+  return frame;
 }
 
 // Before release 0.4, a queue counted steps among its running jobs.
@@ -154,7 +177,7 @@ TEST_P(Kept, ClientsAreAnsweredAsBefore) {
     auto& client = clients[message.connection];
     if (client == nullptr) client = std::make_unique<service::testing::TestClient>(port);
     if (!message.answer) {
-      ASSERT_TRUE(client->send_raw({message.bytes.data(), message.bytes.size()}));
+      ASSERT_TRUE(client->send_raw(frame_to_replay(message)));
       if (message.bytes.size() == net::kPreambleSize) continue;
       operations.insert(operation_of(payload_of(message)));
       continue;
