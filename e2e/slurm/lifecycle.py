@@ -203,7 +203,7 @@ def steps_are_selected_by_their_own_hosts(folder: pathlib.Path) -> None:
 def wide_step_is_not_called_an_array(folder: pathlib.Path) -> None:
     job = checks.submit(folder, "-N2 --wrap 'srun false'")
     checks.await_state(folder, job, "FAILED")
-    step = cases.sh(f"xce job {job} | awk '$1 == 0 {{print $3}}'", folder).strip()
+    step = cases.sh(f"xce job {job} 2>/dev/null | awk '$1 == 0 {{print $3}}'", folder).strip()
     checks.expect_match(folder, f"xce job {step}", rf"(?s)\AStep 0 of job {job} (?!.*requeue)")
 
 
