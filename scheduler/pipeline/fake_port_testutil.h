@@ -145,6 +145,11 @@ class FakePort : public client::Link {
     Lock lock(mutex_);
     most_items_ = items;
   }
+  // As the controllers do, refuses a placement on CPUs that other jobs hold.
+  void refuse_overcommitment() {
+    Lock lock(mutex_);
+    checks_cpus_ = true;
+  }
   // Pages of more rows are refused, and those with this job.
   void refuse_pages(size_t rows, JobId job) {
     Lock lock(mutex_);
@@ -339,6 +344,16 @@ class FakePort : public client::Link {
     if (after_join) std::exchange(after_join, nullptr)();
     return 0;
   }
+  bool has_room_for(const std::vector<Alloc>& allocs) const {
+    for (const Alloc& wanted : allocs) {
+      uint32_t cpus = wanted.cpus;
+      for (const auto& [id, job] : jobs_)
+        for (const Alloc& held : job.allocs)
+          if (has_hosts(job.state) && held.host == wanted.host) cpus += held.cpus;
+      if (cpus > hosts_.at(wanted.host).attrs.cpus) return false;
+    }
+    return true;
+  }
   int dispatch(uint64_t epoch, const std::vector<Dispatch>& items, std::vector<int>* item_status) {
     Call call;
     call.epoch = epoch;
@@ -361,6 +376,10 @@ class FakePort : public client::Link {
         if (items[i].attempt <= job.attempt || job.state != JobState::kPending) {
           const bool again = items[i].attempt == job.attempt && items[i].allocs == job.allocs;
           (*item_status)[i] = again ? 0 : E_XCE_STALE;
+          continue;
+        }
+        if (checks_cpus_ && !has_room_for(items[i].allocs)) {
+          (*item_status)[i] = E_XCE_STALE;
           continue;
         }
         dispatched_.push_back(items[i].job);
@@ -539,6 +558,7 @@ class FakePort : public client::Link {
   int always_ = 0, joins_ = 0, join_failures_ = 0, states_taken_ = 0, at_gate_ = 0, passes_ = 0;
   int estimate_messages_ = 0;
   size_t most_rows_ = SIZE_MAX, most_items_ = SIZE_MAX;
+  bool checks_cpus_ = false;
   JobId unreadable_ = 0;
   bool open_ = true;
   std::vector<std::pair<Index, Event>> events_;

@@ -34,6 +34,7 @@ class Storm : public testing::TestWithParam<uint64_t> {
     options_.session.page_rows = 40;
     port_.refuse_pages(30, 0);  // pages and commands are found too large, too
     port_.refuse_commands(2);
+    port_.refuse_overcommitment();
     for (int i = 0; i < 4; ++i) port_.add_host(absl::StrCat("h", i), kCpus);
   }
 
