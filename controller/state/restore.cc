@@ -38,7 +38,8 @@ class Restorer final : public StateBuilder {
     Lineage& lineage = totals.lineage;
     const uint64_t old_id = std::exchange(lineage.cluster_id, 0);  // its data directory has the new
     if (lineage.founder_id == 0) lineage.founder_id = old_id != 0 ? old_id : how_.backup_cluster_id;
-    lineage.restored_ms = std::max(restored_ms_, lineage.restored_ms + 1);
+    // A restore comes after its backup and after every earlier restore, whatever the clock says.
+    lineage.restored_ms = std::max({restored_ms_, now_ms_, lineage.restored_ms + 1});
     lineage.skipped_ids.insert(lineage.skipped_ids.end(), {from.next_job, totals.next_job});
     totals.scheduler.client = ClientId();
     totals_ = totals;

@@ -559,12 +559,15 @@ void Supervision::recover() {
 // shepherds wrote), and the locks on the status files (which shepherds live). Every launched attempt
 // is watched again, reported with its result, or reported as lost.
 void Supervision::adopt_jobs() {
+  constexpr uint64_t kEarlierCluster = ~uint64_t{0};  // the journal does not record its ID
   const std::map<Key, Journal::LaunchState> launches = journal_->launches();
   std::set<Key> handled;
   for (const Report& report : journal_->unconfirmed_finals()) {
     const Key key{report.job, report.attempt};
     handled.insert(key);
-    step(Found{key, Phase::kEnded, false, false, report.stdout_file, report.stderr_file});
+    Found found{key, Phase::kEnded, false, false, report.stdout_file, report.stderr_file};
+    if (report.inherited) found.cluster_id = kEarlierCluster;
+    step(found);
   }
   for (const Key key : host_->scan()) {
     const auto launch = launches.find(key);
