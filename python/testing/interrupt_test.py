@@ -17,9 +17,15 @@ futures = [executor.submit(time.sleep, 1000) for _ in range(3)]
 futures += [executor.run(["sleep", "1000"]), *executor.map_futures(time.sleep, [1000, 1000])]
 def ready(*_): print("ready", file=sys.stderr, flush=True)
 def ready_in_next_wait():
-    wait = executor._session.tracker._finished.wait
-    executor._session.tracker._finished.wait = lambda: ready() or wait()
+    finished = executor._session.tracker._finished
+    def wait(*seconds):
+        del finished.wait
+        ready()
+        return finished.wait(*seconds)
+    finished.wait = wait
 """
+# Then only other threads can receive the signal, and it does not end the main thread's wait.
+BLOCK_SIGNAL = "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])\n"
 
 
 class InterruptTest(ClusterTest):
@@ -49,6 +55,12 @@ class InterruptTest(ClusterTest):
         ):
             with self.subTest(ending):
                 self.assertRegex(self.interrupt(ending), r"killing 6 jobs \(\d+-\d+\)")
+                self.wait_until_no_job_is_left()
+
+    def test_ctrl_c_that_another_thread_receives_ends_the_wait(self):
+        for ending in ("ready(); futures[0].result()", "ready_in_next_wait()"):
+            with self.subTest(ending):
+                self.assertIn("killing 6 jobs", self.interrupt(BLOCK_SIGNAL + ending))
                 self.wait_until_no_job_is_left()
 
     def test_ctrl_c_cancels_the_calls_that_wait_for_a_shared_job(self):

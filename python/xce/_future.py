@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar
 
 from xce._connection import connect
+from xce._interrupts import WAIT_SLICE_S
 from xce._job_info import RUNNING
 
 if TYPE_CHECKING:
@@ -85,8 +86,16 @@ class Job(concurrent.futures.Future[T]):
         self._owner.cancel([self])
         return self.cancelled()
 
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        while timeout is None and threading.current_thread() is threading.main_thread():
+            with contextlib.suppress(concurrent.futures.TimeoutError):
+                return super().exception(WAIT_SLICE_S)
+        return super().exception(timeout)
+
     def result(self, timeout: float | None = None) -> T:
         try:
+            if timeout is None:
+                self.exception()
             value: Any = super().result(timeout)
             return value.get() if type(value) is Deferred else value  # type: ignore[no-any-return]
         finally:

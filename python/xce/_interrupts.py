@@ -10,6 +10,9 @@ from collections.abc import Iterable
 from xce._connection import Connection
 from xce._errors import Error, log
 
+# The longest single wait of the main thread. A signal does not end a wait if it arrives just before
+# it, or in another thread, and Python runs the handler only after the wait.
+WAIT_SLICE_S = 0.25
 _PATIENCE_S = 1.0
 _MAX_NAMED_RANGES = 10
 

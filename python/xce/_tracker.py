@@ -174,7 +174,8 @@ class Tracker:
     def join(self) -> None:
         """Waits until a closed tracker has stopped, unless a done callback is the caller."""
         if threading.current_thread() is not self._thread and self in _live:
-            self._finished.wait()
+            while not self._finished.wait(_interrupts.WAIT_SLICE_S):
+                pass
 
     def is_open(self) -> bool:
         return self._open
