@@ -22,7 +22,7 @@ namespace {
 constexpr double kBoundMs = 20;
 constexpr milliseconds kMetricsAge{450};  // two of a controller's intervals
 
-// The number of turns that took at most so many seconds, summed over the controllers.
+// For each bound in seconds, the number of turns within it, summed over the controllers.
 using Turns = std::map<double, uint64_t>;
 
 absl::Status add_turns(Cluster& cluster, int node, Turns* turns) {

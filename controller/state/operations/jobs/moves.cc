@@ -37,8 +37,11 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   // Placing a job that has an attempt would run it twice.
   XCE_CHECK(job.state == JobState::kPending && job.tasks == 1);
   JobTable& jobs = context.tables.jobs;
-  for (Alloc& alloc : allocs) context.tables.hosts.choose_indices(&alloc, context.tables.version);
-  for (Alloc& alloc : allocs) alloc.location = context.tables.hosts.find(alloc.host)->location;
+  for (Alloc& alloc : allocs) {
+    context.count_progress();
+    context.tables.hosts.choose_indices(&alloc, context.tables.version);
+    alloc.location = context.tables.hosts.find(alloc.host)->location;
+  }
   identify_gpus(context.tables, job, &allocs);
   context.tables.count_progress(allocs.size());
   jobs.set_allocs(job, std::move(allocs));

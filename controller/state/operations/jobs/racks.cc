@@ -164,7 +164,10 @@ bool racks_permit(const Tables& tables, const Job& job, const std::vector<Alloc>
   if (!tables.follows(rule::kRacks)) return true;
   std::vector<std::string_view> locations;
   locations.reserve(allocs.size());
-  for (const Alloc& alloc : allocs) locations.emplace_back(tables.hosts.find(alloc.host)->location);
+  for (const Alloc& alloc : allocs) {
+    tables.count_progress();
+    locations.emplace_back(tables.hosts.find(alloc.host)->location);
+  }
   const JobOptions& options = job.spec.options;
   const RackRules rules =
       rack_rules_for(options, static_cast<uint32_t>(allocs.size()), max_racks_at(job, now_ms),
