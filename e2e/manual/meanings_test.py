@@ -60,6 +60,16 @@ class MeaningsTest(messages_test.ShellTest):
         self.addCleanup(self.sh, "xce reservation delete r")
         self.assertRegex(self.titles("reservation list"), "COMMENT OPTIONS$")
 
+    def test_a_reservation_of_all_hosts_names_them_only_in_0_4(self) -> None:
+        names = [host["name"] for host in json.loads(self.sh("xce hosts --json"))["hosts"]]
+        for release, expected in (("0.4", names), ("0.5", [])):
+            self.follow(release)
+            self.sh("xce reservation create all --all-hosts --start 48h --duration 1h --users ann")
+            self.sh("xce reservation modify all --duration 2h")
+            [shown] = json.loads(self.sh("xce reservation list all --json"))["reservations"]
+            self.sh("xce reservation delete all")
+            self.assertEqual((shown["all_hosts"], shown["hosts"]), (True, expected))
+
     def test_a_job_that_needs_no_change_fails_a_list_only_in_0_5(self) -> None:
         ended = self.submit("--wait -- true")
         running = self.submit("-- sleep 1000")

@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "frontend/submit/options.h"
 #include "libxce/client/corrections.h"
+#include "libxce/client/listed_reservations.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "libxce/client/parse_submission.h"
@@ -294,7 +295,7 @@ const struct {
     {"joblog", job_output},
     {"workerlist", [](JsonCall* c) { return list(c, "hosts", hosts); }},
     {"queuelist", [](JsonCall* c) { return list(c, "queues", queues); }},
-    {"reservationlist", [](JsonCall* c) { return list(c, "reservations", reservations); }},
+    {"reservationlist", [](JsonCall* c) { return list(c, "reservations", listed_reservations); }},
     {"policylist", [](JsonCall* c) { return list(c, "policies", policies_but_pools); }},
     {"poollist", pool_list},
     {"userlist", [](JsonCall* c) { return list(c, "users", users); }},

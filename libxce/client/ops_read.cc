@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "libxce/client/c_values.h"
+#include "libxce/client/listed_reservations.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "libxce/wire/by_fields.h"
@@ -122,7 +123,7 @@ int xcecli_queuelist(xcecli_ctx_t ctx, xce_queue_t** out, size_t* n) {
   return give_list<xce::Queue>(ctx, out, n, queues);
 }
 int xcecli_reservationlist(xcecli_ctx_t ctx, xce_reservation_t** out, size_t* n) {
-  return give_list<xce::Reservation>(ctx, out, n, reservations);
+  return give_list<xce::Reservation>(ctx, out, n, listed_reservations);
 }
 int xcecli_policylist(xcecli_ctx_t ctx, xce_policy_t** out, size_t* n) {
   return give_list<xce::Policy>(ctx, out, n, [](xcecli_ctx_t of, std::vector<xce::Policy>* all) {

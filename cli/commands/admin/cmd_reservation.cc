@@ -9,6 +9,7 @@
 #include "cli/commands/admin/maintenance_windows.h"
 #include "frontend/text/when.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/listed_reservations.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
 
@@ -148,7 +149,7 @@ std::string option_words(const Reservation& reservation) {
 
 absl::StatusOr<int> run_list(const Context& context, const std::string& name) {
   const auto read = [&name](xcecli_ctx_t ctx, std::vector<Reservation>* out) {
-    const int rc = client::reservations(ctx, out);
+    const int rc = client::listed_reservations(ctx, out);
     const auto is_other = [&name](const Reservation& r) { return !name.empty() && r.name != name; };
     out->erase(std::remove_if(out->begin(), out->end(), is_other), out->end());
     return rc;
