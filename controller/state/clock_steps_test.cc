@@ -154,6 +154,25 @@ TEST_F(KnownTime, AJobThatEndsDuringAnOutagePaysUntilItsEnd) {
   EXPECT_EQ(ledger_s(), 102U);
 }
 
+TEST_F(KnownTime, ARequeuedJobDoesNotPayUntilTheEndOfAnEarlierStep) {
+  step_clock(kDayMs);
+  const JobId id = start_one();
+  const JobId step = start_step(id);
+  pass(2000);
+  finish(step, 2000);
+  finish(id, 2000);
+  step_clock(-kDayMs);
+  ASSERT_EQ(order(root(), JobAction::kRequeue, id), 0);
+  start_again(id, {"n1"});
+  pass(1000);
+  Report late = report("n1", NotifyKind::kFinish, id);
+  late.usage.wall_ms = 1000;
+  outage(100'000);
+  boot("n1");
+  notify("n1", {late});
+  EXPECT_EQ(budget_s(), 3U);
+}
+
 TEST_F(KnownTime, AJobThatStartsAfterAnOutagePaysFromItsStart) {
   const JobId id = run(alice(), a_job()).job;
   dispatch(plan(id, {"n1"}));

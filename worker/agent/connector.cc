@@ -94,7 +94,7 @@ int Connector::hello(bool* joined) {
   int status = link_->hello(&hello, 0);
   if (status < 0) return status;
   reached_ = true;
-  status = guard_.check(hello, [this] { return !supervisor_->alive().empty(); });
+  status = guard_.check(hello, [this] { return supervisor_->has_processes(); });
   if (status < 0) return status;
   // Older controllers would accept the join with which a worker says that it keeps out.
   if (guard_.keeps_out() && !guard_.is_understood()) return -E_XCE_NOT_READY;

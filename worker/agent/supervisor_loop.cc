@@ -134,6 +134,15 @@ std::vector<Key> SupervisorLoop::alive() const {
   return keys;
 }
 
+bool SupervisorLoop::has_processes() const {
+  const std::vector<Key> keys = alive();
+  const absl::MutexLock lock(&mutex_);
+  return std::any_of(keys.begin(), keys.end(), [this](Key key) {
+    const LocalJob* const local = supervision_.lifecycle().find(key);
+    return local == nullptr || local->phase != Phase::kElsewhere;
+  });
+}
+
 std::optional<SupervisorLoop::OutputFiles> SupervisorLoop::output_files(JobId job) const {
   const absl::MutexLock lock(&mutex_);
   const auto& jobs = supervision_.lifecycle().jobs();

@@ -25,6 +25,21 @@ uint64_t last_billable_moment(const Placement& placement, uint64_t now) {
   return end;
 }
 
+// The manual does not bill a power cut that a step back has hidden, up to a tenth of the run time.
+// The controllers cannot tell it from a host whose clock runs fast.
+uint64_t hidden_time(const Scene& scene, const Execution& script) {
+  uint64_t hidden = 0;
+  for (const Outage& outage : scene.outages) {
+    if (!outage.power_cut || outage.from > script.ended || outage.until < script.started) continue;
+    const auto hides = [&outage](uint64_t time) {
+      return time + kTolerance >= outage.from && time <= outage.until + kTolerance;
+    };
+    if (std::any_of(scene.steps_back.begin(), scene.steps_back.end(), hides))
+      hidden += outage.until - outage.from;
+  }
+  return std::min(hidden, (script.ended - script.started) / 10);
+}
+
 }  // namespace
 
 void check_bills(Scene& scene) {
@@ -37,7 +52,7 @@ void check_bills(Scene& scene) {
     if (script == nullptr || script->alive() || scene.restored || placement->disowned ||
         placement->lost_host)
       continue;
-    const uint64_t ran = script->ended - script->started;
+    const uint64_t ran = script->ended - script->started - hidden_time(scene, *script);
     bill.least += ran - std::min(ran, kTolerance);
   }
   const state::State& state = scene.cluster->state();

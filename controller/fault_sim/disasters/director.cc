@@ -74,9 +74,9 @@ void Director::lose_controllers(Random random, bool restores) {
   controllers_busy_ = true;
   ++scene_.disasters;
   controller_outage_ = scene_.outages.size();
-  scene_.outages.push_back({scene_.world.now()});
+  scene_.outages.push_back({scene_.world.now(), kNever, /*power_cut=*/random.one_in(3)});
   narrate("all controllers stop");
-  controllers_.stop(/*power_cut=*/random.one_in(3));
+  controllers_.stop(scene_.outages.back().power_cut);
   uint64_t delay = random.between(200 * kMs, random.one_in(4) ? 15 * kSecond : 2 * kSecond);
   if (!restores || random.one_in(4)) {
     scene_.world.after(delay, [this] {
@@ -147,6 +147,7 @@ void Director::step_clock(Random& random) {
                          offset_ms == 0 ? "are corrected" : "step", " by ", by_ms / 1000, " s"));
     for (size_t i = 0; i < count; ++i)
       if (i != spared) controllers_.set_clock(i, offset_ms);
+    if (by_ms < 0) scene_.steps_back.push_back(scene_.world.now());
     if (by_ms < 0 && by_ms >= -60'000) scene_.repeated_time += -by_ms * kMs;
     scene_.disturb(kReconnectTime);
   };

@@ -57,6 +57,7 @@ struct JobFacts {
   uint64_t created = 0;
   std::deque<Placement> placements;
   uint64_t asked_to_run = 0;  // when a user last sent a release or a requeue
+  size_t open_requeues = 0;   // that were sent, and have no answer yet
   bool asked_to_stop = false;
   size_t signals_sent = 0;
 

@@ -125,7 +125,11 @@ void observe_job(Scene& scene, Cluster& cluster, const Job& job) {
                                    " is ", name_of(job.state), " (", job.reason.text(), ")"));
   if (fresh && cluster.is_genuine()) check_new_job(scene, job);
   if (job.spec.step) return;
-  if (fresh) scene.facts.of(job).created = scene.world.now();
+  JobFacts& facts = scene.facts.of(job);
+  if (fresh) facts.created = scene.world.now();
+  // A requeue that was delayed can arrive after a whole attempt.
+  if (is_ended(before.state) && is_waiting(job.state) && facts.open_requeues != 0)
+    facts.asked_to_run = scene.world.now();
   const bool continues =
       has_hosts(before.state) && has_hosts(job.state) && before.attempt == job.attempt;
   if (continues) return;

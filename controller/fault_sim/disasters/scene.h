@@ -50,6 +50,7 @@ struct Cluster {
 
 struct Outage {  // during which a worker cannot renew its lease
   uint64_t from = 0, until = kNever;
+  bool power_cut = false;  // of all controllers, which then have only their wall clocks
 };
 
 struct Scene {
@@ -63,6 +64,7 @@ struct Scene {
   std::map<std::string, std::unique_ptr<ComputeHost>> hosts = {};
   Cluster* cluster = nullptr;  // that runs, or ran last
   std::vector<Outage> outages = {};
+  std::vector<uint64_t> steps_back = {};         // when the clocks were set back
   int disasters = 0;                             // that are going on
   uint64_t calm_from = 0;                        // when the last fault has had its effect
   int64_t largest_step_ms = 0;                   // of the clocks so far, in either direction

@@ -82,13 +82,17 @@ std::string submit(Scene& scene, Random& random) {
 int control(Scene& scene, Identity who, JobId id, JobAction action, uint32_t signal = 0) {
   UserClient client = connect_as(scene, std::move(who));
   client.context();
+  std::vector<JobFacts*> asked;
   for (auto& [key, job] : scene.facts.jobs) {
     if (key.second != id) continue;
+    if (action == JobAction::kRequeue) ++asked.emplace_back(&job)->open_requeues;
     if (action != JobAction::kRelease && signal == 0) job.asked_to_stop = true;
     if (action != JobAction::kKill) job.asked_to_run = scene.world.now();
     if (signal != 0) ++job.signals_sent;
   }
-  return client::write(client.context(), JobControl{{id}, action, signal});
+  const int status = client::write(client.context(), JobControl{{id}, action, signal});
+  for (JobFacts* const job : asked) --job->open_requeues;
+  return status;
 }
 
 // A copy, because the record changes while a request is under way.

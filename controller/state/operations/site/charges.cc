@@ -27,7 +27,9 @@ int64_t last_known_end_ms(const Tables& tables, const Job& job, int64_t script_e
   int64_t end_ms = script_end_ms;
   for (const JobId id : jobs.all_steps_of(job.id)) {
     const Job& step = *jobs.find(id);
-    if (step.starts == 0 && tables.follows(rule::kChargeKnownTime)) continue;
+    // The steps of an earlier attempt may have their times from a clock that was ahead.
+    const bool has_run = step.starts != 0 && step.spec.step->attempt == job.attempt;
+    if (!has_run && tables.follows(rule::kChargeKnownTime)) continue;
     if (step.state != JobState::kLost) end_ms = std::max(end_ms, step.end_ms);
   }
   return end_ms;
