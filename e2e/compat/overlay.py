@@ -26,9 +26,10 @@ _BUILT = (
     "e2e/slurm/site",
     "e2e/worker/libcuda.so",
 )
-# The parts of the product that are not compiled, and what installs the product.
+# The parts of the product that are not compiled, what installs the product, and a test driver.
 _SOURCES = (
     "VERSION",
+    "e2e/compat/every_recorded_case.py",
     "libxce/abi/xce.pc.in",
     "libxce/include",
     "packaging/etc",

@@ -21,6 +21,8 @@ _OWN_NETWORK = "tools/build/own_network.sh"
 # The release's packaging test runs this program on an installed cluster.
 _PYTHON_PROGRAM = "python/xce_test.py"
 _OLD_PACKAGE = "+old_package"
+_REPLAY = "e2e/slurm/diff/recorded.py"
+_REPLAY_DRIVER = "e2e/compat/every_recorded_case.py"
 
 
 @dataclass(frozen=True)
@@ -56,6 +58,8 @@ def _suite(package: str, test: dict[str, Any]) -> Suite:
     name, [label] = f"{package}:{test['name']}", test["srcs"]
     program = label[2:].replace(":", "/") if label.startswith("//") else f"{package}/{label}"
     command = [program, *shlex.split(" ".join(test.get("args", [])))]
+    if _REPLAY in command:
+        command.insert(command.index(_REPLAY), _REPLAY_DRIVER)
     if name in _DEFAULT_PORTS and program != _OWN_NETWORK:
         command.insert(0, _OWN_NETWORK)
     return Suite(name, tuple(command))
