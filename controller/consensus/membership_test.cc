@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <set>
 #include <string>
@@ -195,6 +196,34 @@ TEST_F(MembershipTest, ALostDiskIsReplaced) {
   TestNode* const next = cluster_->wait_for_leader();
   ASSERT_NE(next, nullptr);
   EXPECT_EQ(cluster_->propose(*next, "on").kind, ProposalResult::kApplied);
+}
+
+// Two of three start once without their disks, and found a cluster with the same members.
+TEST_F(MembershipTest, ANodeWithTheLogOfOtherFoundersIsNotTakenIn) {
+  start(3);
+  const std::string last = propose_some(3);
+  for (const NodeId id : {1, 2, 3}) cluster_->node(id).kill();
+  const std::string first = cluster_->options(1).data_dir, kept = first + ".kept";
+  std::filesystem::rename(first, kept);
+  cluster_->lose_disk(2);
+  for (const NodeId id : {1, 2}) ASSERT_TRUE(cluster_->start(id).ok());
+  propose_some(1);
+  cluster_->node(1).kill();
+  std::filesystem::remove_all(first);
+  std::filesystem::rename(kept, first);
+  cluster_->node(2).kill();
+  for (const NodeId id : {1, 3}) ASSERT_TRUE(cluster_->start(id).ok());
+  ASSERT_NE(cluster_->wait_for_leader(), nullptr);
+  ASSERT_TRUE(cluster_->start(2).ok());
+
+  const absl::Status refusal = cluster_->change(TestCluster::replace(2));
+  EXPECT_NE(refusal.ToString().find("--replace-data"), std::string::npos) << refusal;
+  cluster_->node(2).kill();
+  cluster_->lose_disk(2);
+  ASSERT_TRUE(cluster_->start(2).ok());
+  ASSERT_TRUE(cluster_->change(TestCluster::replace(2)).ok());
+  EXPECT_TRUE(all_agree({1, 2, 3}));
+  EXPECT_EQ(cluster_->node(2).entries().back(), last);
 }
 
 // It must not refuse the only one that can tell it who belongs to the cluster now.

@@ -357,6 +357,7 @@ Hello Node::own_hello() {
   hello.history = state_machine_->stored_index();
   hello.skips = applier_.skips();
   hello.release = kRelease;
+  hello.was_led = raft_->log().memory().last_term() > 1;  // founders write their members in term 1
   return hello;
 }
 

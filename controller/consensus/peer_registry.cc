@@ -86,6 +86,14 @@ const Member* PeerRegistry::known(NodeId id) const {
   return member != nullptr ? member : raft_->configurations().applied_members().find(id);
 }
 
+bool PeerRegistry::is_on_record(const Hello& hello) const {
+  const Member* const member = raft_->configurations().members().find(hello.node);
+  if (member == nullptr) return false;
+  if (member->tag != 0) return member->tag == hello.instance.lo;
+  const auto seen = instances_.find(hello.node);
+  return seen != instances_.end() && seen->second == hello.instance;
+}
+
 Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   const Configurations& configurations = raft_->configurations();
   if (hello.node == raft_->options().self)
@@ -110,6 +118,12 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   histories_[hello.node] = hello.history;
   // Only looked at so far: if it is not taken in, the old one's directory is still the one to know.
   const bool looked_at = candidate_ && member == &candidate_->member && candidate_->probing;
+  // Founders that lost their disks together have a log with the same indexes and terms as this one,
+  // so Raft would take their entries for this cluster's.
+  if (looked_at && hello.was_led && !is_on_record(hello))
+    return {absl::StrCat("the data directory of controller ", hello.node,
+                         " has a log that may be another cluster's. Stop that controller, run "
+                         "`xce_controller --prepare-join --replace-data` there, and start it")};
   if (looked_at && dialled) candidate_->member.tag = hello.instance.lo;
   const auto seen = looked_at ? instances_.end() : instances_.find(hello.node);
   if (member->tag != 0 || seen != instances_.end()) {

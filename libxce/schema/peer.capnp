@@ -43,6 +43,7 @@ struct PeerHello {
   applied @12 :UInt64;       # the sender has applied, or skipped, every entry up to this one
   skipped @13 :List(UInt64); # entries that it skips: see docs/internals/consensus.md
   release @14 :Text;         # of the sender's program: "0.2.0"
+  wasLed @15 :Bool;          # the sender's log has entries from a primary; false before 0.6
 }
 
 struct RequestVote {

@@ -44,6 +44,7 @@ absl::Status read_hello(wire::PeerHello::Reader in, Hello* out) {
   out->conf_index = in.getConfIndex();
   out->history = in.getHistoryIndex();
   out->release = in.getRelease().cStr();
+  out->was_led = in.getWasLed();
   if (in.getSkipped().size() > kMaxSkippedEntries)
     return invalid("the peer lists too many skipped log entries");
   out->skips.applied = in.getApplied();
@@ -234,6 +235,7 @@ void append_hello_frame(const Hello& hello, std::string* out) {
   to.setConfIndex(hello.conf_index);
   to.setHistoryIndex(hello.history);
   to.setRelease(hello.release);
+  to.setWasLed(hello.was_led);
   to.setApplied(hello.skips.applied);
   auto skipped = to.initSkipped(static_cast<unsigned>(hello.skips.skipped.size()));
   unsigned at = 0;

@@ -43,6 +43,7 @@ struct Hello {
   uint64_t history = 0;     // see StateMachine::stored_index()
   SkipView skips;           // what the sender has applied, and what it skips
   std::string release;      // of the sender's program
+  bool was_led = false;     // the sender's log has entries from a primary
 };
 
 struct Suspect {
