@@ -15,6 +15,7 @@
 #include "libxce/base/check.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"
+#include "libxce/codes/restores.h"
 #include "libxce/codes/service.h"
 #include "libxce/wire/codec.h"
 #include "spdlog/spdlog.h"
@@ -228,10 +229,11 @@ void Service::serve(Request request) {
     return;
   }
   if (!is_write(request.ask)) return reads_.add(std::move(request));
-  if (CodedText why = foreign_write_refusal(*state_, *replica_, request, &alarms_); !why.empty())
-    replies_.fail(request, std::move(why));
-  else
-    writer_.add(std::move(request));
+  CodedText why = foreign_write_refusal(*state_, *replica_, request, &alarms_);
+  if (why.empty()) return writer_.add(std::move(request));
+  // Its host is alive, and outdated controllers must neither fence it nor restart its jobs.
+  if (why.is(code::kWorkerKnowsNewerState)) hosts_.on_joined(request.who->name, now_ms);
+  replies_.fail(request, std::move(why));
 }
 
 // A worker's hello renews the leases of its jobs, so only a confirmed primary may answer it.

@@ -7,6 +7,7 @@ import shutil
 import unittest
 
 from cluster import Cluster
+from local_pool import LocalPool
 from processes import wait_for
 
 RUNS_UNTIL_GO = "echo $$ > pid; until [ -e go ]; do sleep 0.05; done"
@@ -85,17 +86,39 @@ class ForeignClusterTest(DisasterCase):
         self.reach(job_id, "COMPLETED")
 
     def test_a_job_survives_an_outdated_disk_until_the_current_one_returns(self) -> None:
+        self.cluster.start_worker("w2")
         self.copy_disk("outdated")
-        job_id = self.start(RUNS_UNTIL_GO)
+        job_id = self.start(RUNS_UNTIL_GO, "--hosts=w1")
+        self.cluster.kill("w2")
         self.await_lines("pid", 1)
         self.copy_disk("newest")
         self.replace_disk("outdated")
         self.await_alarm("worker_knows_newer_state")
         self.assertTrue(self.is_alive())
+        wait_for("the silent host is missed", lambda: self.cluster.host_states()["w2"] != "UP")
+        self.assertEqual(self.cluster.host_states()["w1"], "UP", "or it would be fenced")
 
         self.replace_disk("newest")
         self.go()
         self.reach(job_id, "COMPLETED")
+
+    def test_an_outdated_disk_stops_no_busy_host_of_a_pool(self) -> None:
+        pool = LocalPool(self.cluster, "p", 1)
+        self.xce("drain", "w1")
+        self.copy_disk("outdated")
+        job_id = self.start(RUNS_UNTIL_GO)
+        self.await_lines("pid", 1)
+        self.copy_disk("newest")
+        self.replace_disk("outdated")
+        wait_for("pools pause", lambda: "no pool starts or stops" in self.cluster.log("s1"))
+        waiting = self.submit("true")
+        wait_for("the scheduler works", lambda: self.cluster.job(waiting)["reason"])
+
+        self.replace_disk("newest")
+        self.go()
+        self.reach(job_id, "COMPLETED")
+        pool.modify("--max=0")
+        pool.wait_until_empty()
 
     def start_job_on_a_worker_with_an_id(self) -> None:
         self.cluster.start_worker("w2", "--worker-id=serial")

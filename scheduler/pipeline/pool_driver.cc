@@ -60,7 +60,8 @@ void PoolDriver::run() {
     collect_answers();
     const std::optional<uint64_t> epoch = session_->deciding_epoch();
     rest_ms = kMinTurnRestMs;
-    if (!epoch) continue;
+    // An outdated log lacks busy hosts, which would be stopped as strays.
+    if (!epoch || session_->is_log_outdated()) continue;
     if (const std::pair connection(*epoch, link_->generation()); connection != connection_) {
       keeper_.list_soon(/*new_epoch=*/connection.first != connection_.first);
       connection_ = connection;

@@ -98,6 +98,11 @@ bool SchedulerSession::overtaken() const {
   return newest_epoch_ > epoch_;
 }
 
+bool SchedulerSession::is_log_outdated() const {
+  Lock lock(mutex_);
+  return lost_position_ != 0;
+}
+
 // ---- in step
 
 // Indexes, epochs and attempt numbers can be compared only within one cluster, so nothing that was
@@ -110,6 +115,8 @@ void SchedulerSession::follow_cluster(const xce_hello_t& hello) {
                                   " instead of ", before, "; discarding the scheduler's state"));
   forget_cluster();
   reflector_.rejoin();
+  Lock lock(mutex_);
+  lost_position_ = 0;
 }
 
 void SchedulerSession::forget_cluster() {
@@ -163,6 +170,15 @@ int SchedulerSession::join(Index* revision) {
   if (rc < 0) {
     rejoin_ = true;
     return rc;
+  }
+  // The current log may be shorter than an outdated one that has grown meanwhile.
+  if (lost_position_ != 0 && answer.revision >= lost_position_) {
+    lost_position_ = 0;
+  } else if (lost_position_ == 0 && answer.revision < position) {
+    lost_position_ = position;
+    log_(XCE_LOG_WARN,
+         "the controllers have an older state than before; no pool starts or stops a host until "
+         "they have their current data or this scheduler is restarted");
   }
   ++joins_;
   *revision = answer.revision;

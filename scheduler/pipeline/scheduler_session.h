@@ -66,6 +66,8 @@ class SchedulerSession : public client::Reflector::Member {
   bool standing_by() const;
   // It is known that another scheduler has taken over since this one joined.
   bool overtaken() const;
+  // The controllers' log lacks entries that this scheduler has seen under the same cluster ID.
+  bool is_log_outdated() const;
 
   // ---- Reflector::Member
   int hello(bool* joined) override;
@@ -99,6 +101,7 @@ class SchedulerSession : public client::Reflector::Member {
   mutable std::mutex mutex_;  // guards the rest
   uint64_t epoch_ = 0;
   uint64_t newest_epoch_ = 0;  // heard of
+  Index lost_position_ = 0;    // how far the log had come before it became outdated; 0: it is not
   bool active_ = false;
   bool current_ = false;  // the view is that of the connection that joined
   bool rejoin_ = false;   // joins again, not only because nobody is active
