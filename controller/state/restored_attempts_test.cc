@@ -77,6 +77,15 @@ TEST_F(RestoredAttempts, TheRetryOfOneThatEndedBeforeTheRestoreIsHeld) {
   EXPECT_TRUE(job(id).reason.is(code::kRestoredHeld)) << job(id).reason.text();
 }
 
+TEST_F(RestoredAttempts, AnOwnersHoldReplacesThatOfTheRestore) {
+  const JobId id = run(alice(), a_job()).job;
+  restore_after(kHourMs);
+  ASSERT_TRUE(job(id).reason.is(code::kRestoredHeld));
+  ASSERT_EQ(order(alice(), JobAction::kHold, id), 0);
+  EXPECT_EQ(job(id).state, JobState::kHeld);
+  EXPECT_FALSE(job(id).reason.is(code::kRestoredHeld));
+}
+
 TEST_F(RestoredAttempts, OneInItsEpilogIsHeldEvenIfTheRestoresClockIsBehind) {
   Join join{Role::kWorker, host("n1").attrs, 1, 30000};
   join.host.has_epilog = true;

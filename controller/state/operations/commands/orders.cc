@@ -13,6 +13,7 @@
 #include "controller/state/operations/jobs/recovery.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
+#include "libxce/codes/site.h"
 
 namespace xce::state::controls {
 namespace {
@@ -55,7 +56,11 @@ Verdict resume(const Request& request, const Tasks& of) {
 }
 
 bool is_held_by_caller(const Request& request, const Job& job) {
-  return is_administrator(request) ? job.admin_hold : is_held(job);
+  if (is_administrator(request)) return job.admin_hold;
+  // The owner takes over a restore's hold, so that `xce release --restored` leaves it.
+  const bool by_restore = request.follows(rule::kDataLossIsNoProof) && !job.admin_hold &&
+                          job.reason.is(code::kRestoredHeld);
+  return is_held(job) && !by_restore;
 }
 
 void set_hold(const Request& request, Job& job) {
