@@ -135,6 +135,13 @@ class GpuHealthTest(unittest.TestCase):
                 self.assertEqual(code, 3)
                 self.assertRegex(line, rf"^GPU \S+: warning: .*{re.escape(reason)}$")
 
+    def test_only_warns_of_memory_errors_that_the_driver_has_contained(self) -> None:
+        self.add_device("0x10de", "0x030200", "nvidia")
+        drains = changed(A100, "drain_and_reset_recommended", "Yes")
+        for xml in (drains, recovery("Drain and Reset")):
+            code, lines = self.check(changed(xml, "dram_uncorrectable", "1"))
+            self.assertEqual((code, lines.count(": warning: "), lines.count("GPU ")), (3, 2, 2))
+
     def test_names_each_fault_of_the_whole_host(self) -> None:
         self.add_device("0x10de", "0x030200", "nvidia")
         for xml, reason in [
