@@ -96,6 +96,9 @@ class Upgrade:
 
     def _stage(self, name: str) -> list[Probe]:
         """Tries the new features and the whole load on the present mix of releases."""
+        shown = self._cluster.status().get("compatibility", self._old.version)
+        if shown != self._old.version:
+            self._check(f"the meanings stay those of {self._old.version} {name}", [shown])
         host = (self._still_old(WORKERS) or WORKERS)[0]
         probes = submit_probes(self._cluster, self._new, name, host)
         self._probes += probes

@@ -279,7 +279,7 @@ int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out) {
   const int rc = ask_any(
       ctx, [](OpBuilder to) { to.setClusterStatus(); }, into(out, XCE_TAKE(Cluster)));
   if (rc >= 0 && out->compatibility == Compatibility::kUnset)
-    out->compatibility = compatibility_at(version_of(out->version));
+    out->compatibility = compatibility_at(version_of(out->version + ".0"));
   return rc;
 }
 
