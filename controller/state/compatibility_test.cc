@@ -157,6 +157,19 @@ TEST_P(StoredRecords, AClosedQueueHoldsOnlyTheRetriesOf05) {
   EXPECT_NE(c.run(alice(), a_job()).status, 0);
 }
 
+TEST_P(StoredRecords, NoOwnerReleasesTheNextRunOfARecurringJobInAClosedQueue) {
+  const JobSpec spec = Cluster::with([](JobOptions& options) { options.calendar = "* * * * *"; });
+  const JobId first = c.run(alice(), spec).job;
+  c.pass(60'000);
+  c.start_again(first, {"n1"});
+  switch_setting();
+  c.set_queue(QueueAction::kClose);
+  c.end(first, JobState::kCompleted);
+  EXPECT_EQ(c.job(first + 1).why, is_04() ? Why::kHeldByAdmin : Why::kHeld);
+  EXPECT_NE(c.order(alice(), JobAction::kRelease, first + 1), 0);
+  EXPECT_EQ(c.job(first + 1).state, JobState::kHeld);
+}
+
 TEST_P(StoredRecords, AStepFollowsItsJob) {
   const JobId id = c.start(a_job(), {"n1"});
   switch_setting();

@@ -273,7 +273,8 @@ void admit_or_hold(ApplyContext& context, Job& job, Route route, bool is_new) {
   if (awaits_reservation) name_reservation(job.spec.options->reservation);
   if (result.status == 0) return context.tables.jobs.set_spec(job, std::move(spec));
   if (is_held(job)) return;  // its release is checked in any case
-  job.user_hold = true;
+  // Under 0.4's rules, an owner's release does not check whether the queue is open.
+  (is_new && context.tables.follows_04(job) ? job.admin_hold : job.user_hold) = true;
   job.reason = bounded_reason(code::kHeldNotAdmitted(result.message));
   apply_holds(context, job);
 }
