@@ -135,7 +135,8 @@ FilterVerdict judge_request(Request* request, const RunFilter& run) {
   for (const Job& job : std::exchange(request->filter_jobs, {})) {
     JobSpec changed = state::with_changes(job.spec, control.modify, control.modify_mask);
     FilterVerdict verdict;
-    if (Op copy = changed; !modifies) verdict = judge_job(*request, job.id, run, &copy);
+    if (Op copy = changed; !modifies && !request->hides_filter_changes)
+      verdict = judge_job(*request, job.id, run, &copy);
     if (!is_final(verdict) && state::renews_retry_limit(control) &&
         changed.recovery->retry_memory_limit_mb != 0) {
       state::set_retry_memory_limit(0, &changed);

@@ -105,6 +105,24 @@ TEST(Judge, AFilterFor04NeverSeesItsOwnChanges) {
   }
 }
 
+TEST(Judge, AFilterFor04SeesOnlyTheChangesOfARequeue) {
+  JobControl control{{7}, JobAction::kRequeue};
+  control.modify_mask = bit_of(JobChange::memory_mb);
+  control.modify.memory_mb = 200;
+  for (const bool hides : {false, true}) {
+    Request request = request_for(control);
+    request.hides_filter_changes = hides;
+    request.filter_jobs.emplace_back().spec = job_of(16);
+    std::string actions;
+    const Filter filter = [&actions](const JsonRequest& input) {
+      actions += input.at("action").get<std::string>() + " ";
+      return "";
+    };
+    EXPECT_FALSE(judge_with(filter, &request).rejected);
+    EXPECT_EQ(actions, hides ? "modify " : "modify submit ");
+  }
+}
+
 TEST(Judge, AFilterThatLowersMemoryLimitsTheRetries) {
   Request request = request_for(job_of(16, 1000));
   EXPECT_FALSE(judge_with(above_64_mib(R"({"set": {"memory_mb": 50}})"), &request).rejected);
