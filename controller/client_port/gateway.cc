@@ -317,6 +317,7 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
     return;
   }
   request.who = connection->who();
+  request.release = connection->recipient.release;
   if (decoded.on_behalf.has_value()) {
     Identity who;
     CodedText why;

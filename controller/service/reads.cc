@@ -175,6 +175,23 @@ void answer_list(const std::map<std::string, Value>& all, const std::string& aft
   answer->body = std::move(page);
 }
 
+// Clients before 0.5 do not know `all_hosts`, so they get the names of the current hosts. Each such
+// reservation has its own page.
+void answer_reservations(const state::State& state, const Request& request, Answer* answer) {
+  answer_list(state.reservations(), request.after, answer);
+  if (request.release == 0 || request.release >= state::kVersion05) return;
+  auto& page = std::get<std::vector<Reservation>>(answer->body);
+  const auto first =
+      std::find_if(page.begin(), page.end(), [](const Reservation& one) { return one.all_hosts; });
+  if (first == page.end()) return;
+  if (first == page.begin())
+    for (const auto& [name, host] : state.hosts()) first->hosts.push_back(name);
+  const auto end = first == page.begin() ? first + 1 : first;
+  if (end != page.end()) answer->next_after = std::prev(end)->name;
+  page.erase(end, page.end());
+  answer->bytes += static_cast<int64_t>(encoded_bytes(page.front()));
+}
+
 void answer_limits(const state::State& state, const Request& request, Answer* answer) {
   const Identity& who = *request.who;
   const auto& asked = std::get<std::string>(request.what);
@@ -264,7 +281,7 @@ void answer_read(const state::State& state, const Request& request, Answer* answ
       break;
     case OpCode::kWorkerList: answer_list(state.hosts(), request.after, answer); break;
     case OpCode::kQueueList: answer_list(state.queues(), request.after, answer); break;
-    case OpCode::kReservationList: answer_list(state.reservations(), request.after, answer); break;
+    case OpCode::kReservationList: answer_reservations(state, request, answer); break;
     case OpCode::kPolicyList: answer_list(state.policies(), request.after, answer); break;
     case OpCode::kUserList: answer_users(state, request.after, answer); break;
     case OpCode::kLimitList: answer_limits(state, request, answer); break;
