@@ -52,7 +52,8 @@ void Waits::check() {
   }
   for (const Placement* const placement : scene_.facts.placements()) {
     const Execution* const script = placement->script();
-    if (script != nullptr && script->alive() && script->owed_signal)
+    // The worker of a new data directory cannot signal the old one's jobs; it kills them.
+    if (script != nullptr && script->alive() && script->owed_signal && !placement->lost_host)
       holds(Rule::kSignals, placement->name() + " does not get its signal", kReactionTime / 3);
     // A worker that has joined empty controllers cannot tell which cluster is the stale one, so it
     // keeps out of the other until its jobs have ended.
