@@ -232,6 +232,15 @@ TEST_F(KnownTime, TheMeasuredTimeHoldsIfAStepLooksLikeAnOutage) {
   EXPECT_EQ(budget_s(), 3U);
 }
 
+TEST_F(KnownTime, AStepWithinAnOutageIsNotTakenForAGracePeriod) {
+  const JobId id = start_one();
+  pass(10'000);
+  outage(5000);  // of which 4 s were a step forward
+  boot("n1");
+  finish(id, 11'000, JobState::kTimeout);
+  EXPECT_EQ(budget_s(), 11U);
+}
+
 TEST_F(KnownTime, TheMeasuredTimeHoldsIfAStepBackHidesAnOutage) {
   const JobId id = start_one();
   pass(5000);

@@ -57,9 +57,12 @@ int64_t settle_run_time(ApplyContext& context, Job& job, const Report& report) {
   const int64_t grace_ms =
       stopped ? std::max<int64_t>(job.spec.recovery->grace_s, kDefaultGraceS) * 1000 : 0;
   const int64_t excess_ms = told_ms - job.start_ms - ran_ms;
+  const bool fits_outage =
+      excess_ms > kSlackMs && excess_ms <= int64_t{unseen_seconds(tables, job)} * 1000 + kSlackMs;
   // A host's clock may run up to 10% fast, which must not lengthen the charge.
-  if (excess_ms >= -kSlackMs - ran_ms / 10 && excess_ms <= kSlackMs + grace_ms) return told_ms;
-  if (excess_ms > 0 && excess_ms <= int64_t{unseen_seconds(tables, job)} * 1000 + kSlackMs) {
+  if (!fits_outage && excess_ms >= -kSlackMs - ran_ms / 10 && excess_ms <= kSlackMs + grace_ms)
+    return told_ms;
+  if (fits_outage) {
     // A part of an outage was a step forward. The job's steps have times from after it.
     const int64_t step_s = excess_ms / 1000;
     tables.ledger.move_meter(job.id, step_s);
