@@ -118,7 +118,7 @@ TEST_F(SimulationTest, RareCombinationsOfDisastersHarmNoJob) {
   for (const uint64_t seed :
        {52000168, 52000378, 52000571, 52001132, 52001418, 52001705, 52001719, 52003042, 52003653,
         52004430, 60000093, 60001107, 61001340, 61002616, 61003449, 61003746, 61003941,
-        62003047, 63001738})
+        62003047, 63001738, 64002442})
     EXPECT_EQ(simulate_disasters(seed).wrong, "") << "seed " << seed;
 }
 

@@ -283,13 +283,16 @@ void Supervision::launch(const Launch& launch) {
   if (health_.prevents_launch(spec.step != nullptr) ||
       (spec.requeue && clocks_->boot_ms() >= lease.until_ms))
     return defer_or_give_back(launch);
-  // The resources of an abandoned attempt may have been given to this job.
-  if (spec.step == nullptr && may_have_remains()) {
+  const Key job = spec.step != nullptr ? job_of_step(launch.job) : launch.key;
+  const LocalJob* const local = lifecycle_.find(job);
+  // The resources of an abandoned attempt may have been given to this job. On its first host, the
+  // script has waited for them.
+  const bool script_has_waited =
+      spec.step != nullptr && local != nullptr && local->phase != Phase::kElsewhere;
+  if (!script_has_waited && may_have_remains()) {
     waits_for_remains_ = true;
     return deferred_.push_back(launch);
   }
-  const Key job = spec.step != nullptr ? job_of_step(launch.job) : launch.key;
-  const LocalJob* const local = lifecycle_.find(job);
   const HeldResources held =
       local == nullptr ? HeldResources()
                        : HeldResources{local->cpus, local->memory_mb, &lifecycle_.lenders()};
