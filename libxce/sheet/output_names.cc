@@ -1,6 +1,7 @@
 #include "libxce/sheet/output_names.h"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include "libxce/sheet/sheet_rows.h"
 
@@ -36,12 +37,16 @@ std::string cell_in_pattern(std::string_view cell) {
 }
 
 std::string with_row_cells(std::string_view pattern, const std::vector<std::string>& env) {
-  const auto cell = [&env](std::string_view name) -> std::optional<std::string> {
-    const std::string start = std::string(kRowVariablePrefix).append(name).append("=");
-    for (const std::string& entry : env) {
-      if (entry.rfind(start, 0) == 0) return cell_in_pattern(entry.substr(start.size()));
-    }
-    return std::nullopt;
+  const std::string_view prefix = kRowVariablePrefix;
+  std::unordered_map<std::string_view, std::string_view> cells;
+  for (const std::string_view entry : env) {
+    const size_t end = entry.find('=');
+    if (entry.rfind(prefix, 0) == 0 && end != std::string_view::npos)
+      cells.emplace(entry.substr(prefix.size(), end - prefix.size()), entry.substr(end + 1));
+  }
+  const auto cell = [&cells](std::string_view name) -> std::optional<std::string> {
+    const auto found = cells.find(name);
+    return found == cells.end() ? std::nullopt : std::optional(cell_in_pattern(found->second));
   };
   return replace_column_patterns(pattern, cell);
 }

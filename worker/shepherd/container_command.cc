@@ -1,5 +1,7 @@
 #include "worker/shepherd/container_command.h"
 
+#include <unordered_map>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -97,10 +99,16 @@ std::vector<std::string> container_prefix(const Container& container) {
 }
 
 void add_container_overrides(const Container& container, std::vector<std::string>* env) {
+  std::unordered_map<std::string, size_t> places;
+  for (size_t i = 0; i < env->size(); ++i) {
+    const std::string& entry = (*env)[i];
+    if (const size_t end = entry.find('='); end != std::string::npos)
+      places.emplace(entry.substr(0, end), i);
+  }
   for (const std::string& name : container.own_names) {
-    const char* const value = find_variable(*env, name);
-    if (value != nullptr && name != "HOME")  // Apptainer refuses that one; kEnterScript sets it
-      env->push_back(absl::StrCat("APPTAINERENV_", name, "=", value));
+    const auto place = places.find(name);
+    if (place != places.end() && name != "HOME")  // Apptainer refuses that; kEnterScript sets it
+      env->push_back("APPTAINERENV_" + (*env)[place->second]);
   }
 }
 
