@@ -21,7 +21,11 @@ namespace {
 using Request = wire::Request::Builder;
 using Outcome = Bench::Outcome;
 
+#ifdef __SANITIZE_ADDRESS__
+constexpr uint64_t kLongestPause = 80'000'000;  // the sanitizers' own checks count as steps
+#else
 constexpr uint64_t kLongestPause = 20'000'000;  // steps
+#endif
 
 std::string beginning_of(wire::Op::Reader op) {
   return std::string(kj::str(op).cStr()).substr(0, 400);
