@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "e2e/cluster/fixture.h"
 #include "e2e/cluster/run.h"
 #include "e2e/cluster/sanitized.h"
@@ -66,8 +67,25 @@ class History : public ClusterTest {
   void outgrow_the_log(Client* client) {
     for (int i = 0; i < 4; ++i) end_an_array(client);
     const uint64_t array = 1;
-    for (int i = 0; i < 400; ++i)
-      (void)xcecli_jobctrl(client->ctx(), &array, 1, XCE_JOBCTRL_KILL, 0, true);
+    const auto write = [&](int count) {
+      for (int i = 0; i < count; ++i)
+        (void)xcecli_jobctrl(client->ctx(), &array, 1, XCE_JOBCTRL_KILL, 0, true);
+    };
+    const auto snapshots = [this](int node) {
+      return std::vector<std::string>(absl::StrSplit(said(node), "the log now begins")).size();
+    };
+    std::vector<size_t> before;
+    for (int node = 0; node < cluster_->controllers(); ++node) before.push_back(snapshots(node));
+    write(400);
+    // The next snapshot to end may have begun too early, but not the one after it.
+    for (int node = 0; node < cluster_->controllers(); ++node) {
+      const auto is_compacted = [&] {
+        if (!cluster_->controller(node).alive() || snapshots(node) >= before[node] + 2) return true;
+        write(20);
+        return false;
+      };
+      ASSERT_TRUE(wait_until(is_compacted, milliseconds(60000))) << said(node);
+    }
   }
   // All pages of jobhist.
   static std::vector<uint64_t> history(Client* client, xce_job_filter_t filter) {
