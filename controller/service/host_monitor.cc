@@ -101,8 +101,7 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
 
 void HostMonitor::scan_reboots(uint64_t now_ms, int64_t time_ms, std::vector<Op>* ops) {
   // A host that returned while there was no primary needs time to find this one.
-  if (now_ms - liveness_.since_ms() < options_->host_grace_ms + uint64_t{2} * spread_ms() ||
-      now_ms - reboots_scanned_ms_ < kRebootScanIntervalMs)
+  if (!have_had_time_to_join(now_ms) || now_ms - reboots_scanned_ms_ < kRebootScanIntervalMs)
     return;
   reboots_scanned_ms_ = now_ms;
   for (const auto& [name, host] : state_->hosts()) {

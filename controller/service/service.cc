@@ -115,6 +115,7 @@ void Service::closed(ConnId conn) {
   daemons_.on_closed(conn);
   backups_.on_closed(conn);
   forget_foreign_worker(conn, &alarms_);
+  stop_guard_.forget(conn);
   check_alarms_.on_closed(conn);
   // Its process has died, or its connection broke: a standby scheduler takes over. Should it come
   // back meanwhile, there are two who take turns, which costs nothing.
@@ -146,12 +147,15 @@ void Service::serve_queue(uint64_t begin_us) {
 }
 
 void Service::take_after_barrier(Request request) {
-  if (CodedText why = host_credential_refusal(request, *state_); !why.empty())
+  if (CodedText why = host_credential_refusal(request, *state_); !why.empty()) {
+    // Empty or outdated data lacks the credentials of hosts that are still in use.
+    if (request.ask == OpCode::kJoin && request.who->role == Role::kWorker) check_write(request);
     replies_.fail(request, std::move(why));
-  else if (is_for_reader(request.ask))
+  } else if (is_for_reader(request.ask)) {
     reader_.answer(request);
-  else
+  } else {
     take_request(std::move(request));
+  }
 }
 
 void Service::take_request(Request request) {
@@ -229,11 +233,21 @@ void Service::serve(Request request) {
     return;
   }
   if (!is_write(request.ask)) return reads_.add(std::move(request));
-  CodedText why = foreign_write_refusal(*state_, *replica_, request, &alarms_);
+  CodedText why = check_write(request);
   if (why.empty()) return writer_.add(std::move(request));
   // Its host is alive, and outdated controllers must neither fence it nor restart its jobs.
-  if (why.is(code::kWorkerKnowsNewerState)) hosts_.on_joined(request.who->name, now_ms);
+  if (request.ask == OpCode::kJoin && why.is(code::kWorkerKnowsNewerState))
+    hosts_.on_joined(request.who->name, now_ms);
   replies_.fail(request, std::move(why));
+}
+
+CodedText Service::check_write(const Request& request) {
+  CodedText why = foreign_write_refusal(*state_, *replica_, request, &alarms_);
+  if (why.is(code::kWorkerKnowsNewerState))
+    stop_guard_.on_newer_worker(request);
+  else if (request.ask == OpCode::kJoin)
+    stop_guard_.forget(request.conn);
+  return why.empty() ? stop_guard_.refusal(request, time_.now_ms()) : why;
 }
 
 // A worker's hello renews the leases of its jobs, so only a confirmed primary may answer it.

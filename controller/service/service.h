@@ -43,6 +43,7 @@
 #include "controller/service/request.h"
 #include "controller/service/scheduler_monitor.h"
 #include "controller/service/status.h"
+#include "controller/service/stop_guard.h"
 #include "controller/service/telemetry.h"
 #include "controller/service/timekeeper.h"
 #include "controller/service/write_handler.h"
@@ -131,6 +132,8 @@ class Service {
   void take_after_barrier(Request request);
   // Routes a request on the primary.
   void serve(Request request);
+  // Why the primary refuses a write instead of logging it; empty: it does not.
+  CodedText check_write(const Request& request);
   void hello(Request request);
   bool may_operate(const Request& request);
   void joined(ConnId conn);
@@ -163,6 +166,7 @@ class Service {
   Replies replies_;
   Connections connections_;
   HostMonitor hosts_;
+  StopGuard stop_guard_{&hosts_};
   ReachMonitor reach_;
   SchedulerMonitor scheduler_;
   WriteHandler writer_;

@@ -120,6 +120,34 @@ class ForeignClusterTest(DisasterCase):
         pool.modify("--max=0")
         pool.wait_until_empty()
 
+    def check_that_a_new_scheduler_spares_the_busy_host(self, pool: LocalPool) -> None:
+        self.copy_disk("outdated")
+        job_id = self.start(RUNS_UNTIL_GO)
+        self.await_lines("pid", 1)
+        self.copy_disk("newest")
+        self.cluster.kill("s1")
+        self.replace_disk("outdated")
+        self.cluster.start_scheduler("s2")
+        self.await_alarm("worker_knows_newer_state")
+        wait_for("a refusal", lambda: "has seen a newer state" in self.cluster.log("s2"))
+        self.assertEqual(pool.hosts("stop"), [])
+
+        self.replace_disk("newest")
+        self.go()
+        self.reach(job_id, "COMPLETED")
+        pool.modify("--max=0")
+        pool.wait_until_empty()
+
+    def test_a_restarted_scheduler_stops_no_host_that_an_outdated_disk_lacks(self) -> None:
+        self.xce("drain", "w1")
+        self.check_that_a_new_scheduler_spares_the_busy_host(LocalPool(self.cluster, "p", 1))
+
+    def test_a_restarted_scheduler_stops_no_host_that_is_idle_on_an_outdated_disk(self) -> None:
+        self.xce("drain", "w1")
+        pool = LocalPool(self.cluster, "p", 1, idle=10)
+        self.reach(self.submit("true"), "COMPLETED")
+        self.check_that_a_new_scheduler_spares_the_busy_host(pool)
+
     def start_job_on_a_worker_with_an_id(self) -> None:
         self.cluster.start_worker("w2", "--worker-id=serial")
         self.start(RUNS_UNTIL_GO, "--hosts=w2")

@@ -7,6 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/crash_point.h"
+#include "libxce/client/operations.h"
+#include "libxce/codes/restores.h"
 #include "libxce/configuration/pool_rules.h"
 
 namespace xce::sched {
@@ -161,7 +163,14 @@ std::vector<InstanceChange> PoolDriver::plan(uint64_t epoch) {
 bool PoolDriver::publish(uint64_t epoch, const std::vector<InstanceChange>& changes) {
   if (changes.empty()) return true;
   Result result;
-  if (stop_ || link_->write(PoolControl{epoch, changes}, &result) < 0) return false;
+  if (stop_) return false;
+  if (const int status = link_->write(PoolControl{epoch, changes}, &result); status < 0) {
+    const CodedText why = client::last_failure(status);
+    if (why.is(code::kWorkerKnowsNewerState) && !std::exchange(is_paused_, true))
+      log_(XCE_LOG_WARN, "pools are paused: " + why.text());
+    return false;
+  }
+  is_paused_ = false;
   for (size_t i = 0; i < changes.size() && i < result.item_status.size(); ++i) {
     const InstanceChange& change = changes[i];
     if (result.item_status[i] != 0) {

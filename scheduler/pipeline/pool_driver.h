@@ -70,6 +70,7 @@ class PoolDriver {
   std::pair<uint64_t, uint64_t> connection_;  // the epoch and the link's generation
   int64_t next_plan_ms_ = 0;
   bool plan_due_ = false;  // a plan had to be put off
+  bool is_paused_ = false;  // because a worker has seen a newer state, which has been logged
 
   std::mutex mutex_;
   std::condition_variable changed_;
