@@ -57,7 +57,9 @@ class Restorer final : public StateBuilder {
       if (!marks_attempts_) job.spec.requeue = false;
       edit_attempts(job, [this, &from](AttemptLog& log) {
         // An attempt that has its outcome ended before the restore, whatever the clocks say.
-        log.restored_ms = log.outcome == JobState::kPending ? restored_ms_ : kMaxTimeMs;
+        // A clock that is behind the backup appears as a step back, which moves this time too.
+        log.restored_ms =
+            log.outcome == JobState::kPending ? std::max(restored_ms_, now_ms_) : kMaxTimeMs;
         log.restored_signals = from.signals;
       });
       job.reason = code::kRestoredRunning(how_.when);

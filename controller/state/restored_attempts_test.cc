@@ -33,6 +33,12 @@ class RestoredAttempts : public ::testing::Test, public AttemptCluster {
     time_ms += age_ms + 1000;
     join_scheduler("s", 1);
   }
+  void step_clock(int64_t step_ms) {
+    Entry entry;
+    entry.time_ms = time_ms += step_ms;
+    entry.clock_offset_ms = state.ledger().head().clock_offset_ms + step_ms;
+    state.apply(++index, entry);
+  }
   JobId start_with_retry() {
     Recovery recovery;
     recovery.retries = 1;
@@ -109,6 +115,22 @@ TEST_F(RestoredAttempts, OneThatRanAcrossTheRestoreIsRetried) {
   EXPECT_EQ(job(id).state, JobState::kPending);
 }
 
+TEST_F(RestoredAttempts, OneThatRanAcrossTheRestoreIsRetriedAfterAStepBack) {
+  const JobId id = start_with_retry();
+  restore_after(kHourMs);
+  step_clock(-kHourMs / 2);
+  report_end(id, JobState::kFailed, time_ms);
+  EXPECT_EQ(job(id).state, JobState::kPending);
+}
+
+TEST_F(RestoredAttempts, OneThatEndedBeforeTheRestoreIsHeldAfterAStepForward) {
+  const JobId id = start_with_retry();
+  restore_after(kHourMs);
+  step_clock(kHourMs);
+  report_end(id, JobState::kFailed, time_ms - 60'000);
+  EXPECT_EQ(job(id).state, JobState::kHeld);
+}
+
 TEST_F(RestoredAttempts, OneIsNotOverdueBecauseItsLimitMayHaveRisen) {
   JobSpec spec = a_job();
   spec.time_limit_s = 60;
@@ -122,11 +144,8 @@ TEST_F(RestoredAttempts, OneIsNotOverdueBecauseItsLimitMayHaveRisen) {
 TEST_F(RestoredAttempts, AStepForwardDoesNotMakeTheRestoreOlder) {
   restore_after(kHourMs);
   const int64_t age_ms = time_ms - state.lineage().restored_ms;
-  Entry entry;
-  entry.time_ms = time_ms + kHourMs;
-  entry.clock_offset_ms = kHourMs;
-  state.apply(++index, entry);
-  EXPECT_EQ(entry.time_ms - state.lineage().restored_ms, age_ms);
+  step_clock(kHourMs);
+  EXPECT_EQ(time_ms - state.lineage().restored_ms, age_ms);
 }
 
 TEST_F(RestoredAttempts, OneThatWasBeingRequeuedIsHeld) {

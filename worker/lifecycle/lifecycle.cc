@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kMaxTombstones = 65536;
 constexpr uint32_t kSignalKill = 9;
-// Above every Job::signals, for shepherds before 0.6, which ignore Order::restored_ms.
+// Above every Job::signals, for shepherds before 0.6, which ignore Order::restore_id.
 constexpr uint32_t kRestoredSignalNumbers = 1 << 16;
 
 std::string words(Key key) {
@@ -153,7 +153,10 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
   local->wanted_stops = {finished_pauses_s(job), is_paused(job)};
   lenders_.erase({job.id, job.attempt});
   if (!job.attempts->lent_cpus.empty()) lenders_.insert({job.id, job.attempt});
-  if (std::exchange(local->restored_ms, job.attempts->restored_ms) != job.attempts->restored_ms) {
+  // Each restore has its own cluster ID.
+  const uint64_t restore_id =
+      job.attempts->restored_ms == 0 ? 0 : std::max<uint64_t>(cluster_id_, 1);
+  if (std::exchange(local->restore_id, restore_id) != restore_id) {
     local->ordered_signals = job.attempts->restored_signals;
     local->ordered_limit_s.reset();  // the shepherd must learn which limit the backup has
   }
@@ -340,7 +343,7 @@ void Lifecycle::align_limit(Key key, LocalJob* local, Actions* out) {
   order.control = Control::kLimit;
   order.time_limit_s = local->wanted_limit_s;
   order.stops = local->wanted_stops;
-  order.restored_ms = local->restored_ms;
+  order.restore_id = local->restore_id;
   out->push_back(order);
 }
 
@@ -353,8 +356,8 @@ void Lifecycle::align_signal(Key key, LocalJob* local, Actions* out) {
   order.key = key;
   order.control = Control::kSignal;
   order.signal = local->signal;
-  order.number = local->signals + (local->restored_ms != 0 ? kRestoredSignalNumbers : 0);
-  order.restored_ms = local->restored_ms;
+  order.number = local->signals + (local->restore_id != 0 ? kRestoredSignalNumbers : 0);
+  order.restore_id = local->restore_id;
   order.to = local->signal_to;
   out->push_back(order);
 }

@@ -147,7 +147,7 @@ struct Order {  // to the job's shepherd
   StopCause cause = StopCause::kNone;
   std::string lost_host = {};
   bool abandoned = false;  // the controllers may start another attempt: no grace period
-  int64_t restored_ms = 0;  // of kSignal: numbers count again after each restore
+  uint64_t restore_id = 0;  // of kSignal: numbers count again after each restore
 };
 struct Remove {  // the job's directory is of no more use
   Key key;
@@ -189,7 +189,7 @@ struct LocalJob {
   uint64_t cluster_id = 0;  // under which it was launched; 0: not known
   bool inherited = false;   // from before a restore, and the restored cluster has not listed it
   bool displaced = false;   // the restored cluster has given its number to a new attempt
-  int64_t restored_ms = 0;  // AttemptLog::restored_ms, as last observed
+  uint64_t restore_id = 0;  // the cluster that has restored it, as last observed; 0: none
 };
 
 class Lifecycle {

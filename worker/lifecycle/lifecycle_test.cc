@@ -123,6 +123,11 @@ TEST_F(Story, SignalsCountFromTheBackupAfterARestore) {
   EXPECT_EQ(tell(Observed{record}), "limit 0") << "the backup's limit, and no signal";
   record.signals = 3;
   EXPECT_EQ(tell(Observed{record}), "signal 10 (65539)");
+  restored.restored_ms = 500;
+  record.attempts = restored;
+  EXPECT_EQ(tell(Observed{record}), "") << "a step of the clock is not another restore";
+  machine_.set_cluster(9);
+  EXPECT_EQ(tell(Observed{record}), "limit 0, signal 10 (65539)");
 }
 
 TEST_F(Story, LaunchesAPackedStepWithPlainLists) {

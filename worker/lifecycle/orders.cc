@@ -9,12 +9,12 @@ namespace xce::worker {
 namespace {
 
 // Shepherds of earlier releases read only the first number, so that one includes the pauses.
-std::string encode_limit(uint32_t limit_s, ClockStops stops, int64_t restored_ms) {
-  if (stops == ClockStops() && restored_ms == 0) return absl::StrCat("limit ", limit_s, "\n");
+std::string encode_limit(uint32_t limit_s, ClockStops stops, uint64_t restore_id) {
+  if (stops == ClockStops() && restore_id == 0) return absl::StrCat("limit ", limit_s, "\n");
   const uint64_t sum_s = std::min<uint64_t>(uint64_t{limit_s} + stops.finished_s, UINT32_MAX);
   return absl::StrCat("limit ", limit_s == 0 || stops.stopped ? 0 : sum_s, " ", limit_s, " ",
                       stops.finished_s, " ", stops.stopped ? 1 : 0,
-                      restored_ms == 0 ? "" : absl::StrCat(" ", restored_ms), "\n");
+                      restore_id == 0 ? "" : absl::StrCat(" ", restore_id), "\n");
 }
 
 }  // namespace
@@ -27,10 +27,10 @@ std::string encode_order(const Order& order) {
                           " ", order.lost_host, "\nkill ", order.signal, "\n");
     case Control::kSignal:
       return absl::StrCat("kill ", order.signal, " ", order.number, " ", static_cast<int>(order.to),
-                          order.restored_ms == 0 ? "" : absl::StrCat(" ", order.restored_ms), "\n");
+                          order.restore_id == 0 ? "" : absl::StrCat(" ", order.restore_id), "\n");
     case Control::kSuspend: return "suspend\n";
     case Control::kResume: return "resume\n";
-    case Control::kLimit: return encode_limit(order.time_limit_s, order.stops, order.restored_ms);
+    case Control::kLimit: return encode_limit(order.time_limit_s, order.stops, order.restore_id);
   }
   return "";
 }

@@ -208,10 +208,10 @@ void Shepherding::keep_limits(int64_t now_ms) {
 
 // A restore brings back an earlier limit. If that is shorter, the present one stays, because ending
 // the job could not be undone. A limit that the job never had was set after the restore.
-uint32_t Shepherding::limit_for(uint32_t ordered_s, int64_t restored_ms) {
+uint32_t Shepherding::limit_for(uint32_t ordered_s, uint64_t restore_id) {
   const uint32_t present_s = spec_.job.spec.time_limit_s;
   earlier_limits_s_.insert(present_s);
-  if (std::exchange(limit_restored_ms_, restored_ms) != restored_ms &&
+  if (std::exchange(limit_restore_id_, restore_id) != restore_id &&
       earlier_limits_s_.count(ordered_s) != 0)
     outdated_limit_s_ = ordered_s;
   if (outdated_limit_s_ != ordered_s) outdated_limit_s_.reset();
@@ -318,9 +318,9 @@ void Shepherding::obey(const std::string& order) {
     if (order == "kill 9") start_sweep();
   } else if (verb == "kill" && words.size() > 3) {
     const uint32_t number = number_at(words, 2);
-    int64_t restored_ms = 0;
-    if (words.size() > 4 && absl::SimpleAtoi(words[4], &restored_ms) &&
-        std::exchange(signals_restored_ms_, restored_ms) != restored_ms)
+    uint64_t restore_id = 0;
+    if (words.size() > 4 && absl::SimpleAtoi(words[4], &restore_id) &&
+        std::exchange(signals_restore_id_, restore_id) != restore_id)
       signals_ = 0;
     if (number <= signals_) return;  // a restarted worker repeats the last one
     signals_ = number;
@@ -332,12 +332,12 @@ void Shepherding::obey(const std::string& order) {
     if (clock_stopped_) own_stops_ms_ += now_ms() - stopped_at_ms_;
     stopped_at_ms_ = now_ms();
     // A restored cluster does not know the pauses after its backup.
-    int64_t restored_ms = 0;
-    const bool restored = words.size() > 5 && absl::SimpleAtoi(words[5], &restored_ms);
+    uint64_t restore_id = 0;
+    const bool restored = words.size() > 5 && absl::SimpleAtoi(words[5], &restore_id);
     const int64_t own_s = restored ? (own_stops_ms_ + 999) / 1000 : 0;
     clock_stopped_s_ = std::max(number_at(words, 3), static_cast<uint32_t>(own_s));
     clock_stopped_ = number_at(words, 4) != 0;
-    set_limit(limit_for(words.size() > 2 ? number_at(words, 2) : argument, restored_ms));
+    set_limit(limit_for(words.size() > 2 ? number_at(words, 2) : argument, restore_id));
   } else if (order == "suspend" || order == "resume") {
     set_suspended(order == "suspend");
   }

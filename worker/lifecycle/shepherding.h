@@ -128,7 +128,7 @@ class Shepherding {
   void signal_part(uint32_t signal, SignalTo to);
   void set_suspended(bool suspended);
   void set_limit(uint32_t seconds);
-  uint32_t limit_for(uint32_t ordered_s, int64_t restored_ms);
+  uint32_t limit_for(uint32_t ordered_s, uint64_t restore_id);
   void announce();
   void terminate();    // SIGTERM, and SIGKILL after the grace period
   void start_sweep();  // SIGKILL, repeatedly until no process is left
@@ -148,14 +148,14 @@ class Shepherding {
   uint32_t clock_stopped_s_ = 0;                  // see ClockStops
   int64_t own_stops_ms_ = 0, stopped_at_ms_ = 0;  // the same, as this shepherd has measured it
   std::set<uint32_t> earlier_limits_s_;
-  int64_t limit_restored_ms_ = 0;             // the restore that the last limit came from
+  uint64_t limit_restore_id_ = 0;             // the restore that the last limit came from
   std::optional<uint32_t> outdated_limit_s_;  // of that restore's backup, until a user changes it
   bool clock_stopped_ = false, limit_changed_ = false;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
   bool started_ = false, warned_ = false, announced_ = false;
   bool killed_outright_ = false;     // SIGKILL was ordered, and no SIGTERM before it
   uint32_t signals_ = 0;             // the number of the last one
-  int64_t signals_restored_ms_ = 0;  // the restore since which that number counts
+  uint64_t signals_restore_id_ = 0;  // the restore since which that number counts
   Lease lease_;                      // of the job's epoch, as last read
   bool paused_ = false;              // its short lease has expired: nothing may continue it
   bool abandoned_ = false;  // another attempt may start soon, which shortens the grace period
