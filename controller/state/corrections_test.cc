@@ -93,6 +93,12 @@ TEST_F(Corrections, OfUsageBeforeAResetLeaveTheBudget) {
   ASSERT_EQ(correct(credit), "");
   EXPECT_EQ(ledger_s(), 60U);
   EXPECT_EQ(budget_s(), 10U);
+
+  EXPECT_EQ(run(root(), of_cpu(-4)).message.text(), "");
+  const CodedText notice = run(root(), of_cpu(-26)).message;
+  EXPECT_TRUE(notice.is(code::kCreditPrecedesReset));
+  EXPECT_EQ(argument_of(notice, "seconds"), "20");
+  EXPECT_EQ(budget_s(), 0U);
 }
 
 TEST_F(Corrections, WithAKeyAreMadeOnce) {

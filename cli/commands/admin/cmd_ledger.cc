@@ -67,8 +67,10 @@ absl::StatusOr<int> run_correction(const Context& context, const CorrectionOptio
   RETURN_IF_ERROR(
       client::set_correction_period(options.period, absl::ToUnixMillis(absl::Now()), &correction));
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  const auto write = [&correction](xcecli_ctx_t ctx) { return client::write(ctx, correction); };
-  ASSIGN_OR_RETURN(const int changed, session->call("cannot correct the usage", write));
+  Result result;
+  ASSIGN_OR_RETURN(const int changed,
+                   session->write("cannot correct the usage", correction, &result));
+  if (!result.message.empty()) complain("warning: " + printable(result.message.text()));
   if (context.json) {
     print_json(Json{{"changed", changed}});
   } else if (changed == 0) {

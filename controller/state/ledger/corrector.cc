@@ -131,14 +131,17 @@ uint64_t LedgerCorrector::credit(size_t resource, uint64_t seconds) {
   return std::min(seconds, total_usage(usage_parts(finished, after_reset)));
 }
 
+LedgerTime LedgerCorrector::end() const {
+  return std::max<LedgerTime>(std::min(period_.to, now_), 1);
+}
+
 uint64_t LedgerCorrector::charge(size_t resource, uint64_t seconds) {
   LedgerLine& line = ledger_.lines_[key_];
-  const LedgerTime end = std::max<LedgerTime>(std::min(period_.to, now_), 1);
   ledger_.edit_series(line.columns[LedgerLine::column_of(resource, LedgerLine::kUsed)],
                       [&](LedgerSeries& series) {
-                        add_rate_within(series, {end - 1, end}, seconds);
+                        add_rate_within(series, {end() - 1, end()}, seconds);
                       });
-  return end >= line.reset ? seconds : 0;
+  return ends_after_reset() ? seconds : 0;
 }
 
 void LedgerCorrector::record(LedgerCorrection correction, size_t most) {

@@ -22,6 +22,8 @@ class LedgerCorrector {
   std::optional<size_t> resource_named(const std::string& name) const;
   // What finished attempts have used within the period. Running attempts may still take back time.
   uint64_t creditable(size_t resource) const;
+  // Whether a charge counts against the budgets. The line must exist.
+  bool ends_after_reset() const { return end() >= ledger_.lines().at(key_).reset; }
 
   // Both return how much of the change lies after the line's last reset.
   uint64_t credit(size_t resource, uint64_t seconds);  // at most creditable()
@@ -32,6 +34,7 @@ class LedgerCorrector {
 
  private:
   LedgerSeries finished_usage(size_t resource) const;
+  LedgerTime end() const;
 
   Ledger& ledger_;
   const LedgerKey key_;

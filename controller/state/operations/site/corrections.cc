@@ -111,8 +111,10 @@ void correct_used(size_t resource, bool is_credit, uint64_t seconds, std::vector
   }
 }
 
-void apply_correction(ApplyContext& context, LedgerCorrector& corrector,
-                      const LedgerCorrection& asked) {
+// Returns a notice if the opposite correction would not restore the budgets.
+CodedText apply_correction(ApplyContext& context, LedgerCorrector& corrector,
+                           const LedgerCorrection& asked) {
+  CodedText notice;
   JobSpec spec;
   spec.account = asked.account;
   spec.user = asked.user;
@@ -128,6 +130,8 @@ void apply_correction(ApplyContext& context, LedgerCorrector& corrector,
     const uint64_t since_reset =
         is_credit ? corrector.credit(resource, seconds) : corrector.charge(resource, seconds);
     if (resource >= Resources::kKinds) continue;  // types of GPUs have no budgets
+    if (is_credit && since_reset != seconds && corrector.ends_after_reset() && notice.empty())
+      notice = code::kCreditPrecedesReset(change.resource, seconds - since_reset);
     for (const std::string& key : keys) {
       Policy* const policy = context.tables.policies.find(key);
       if (policy == nullptr) continue;
@@ -136,6 +140,7 @@ void apply_correction(ApplyContext& context, LedgerCorrector& corrector,
       context.touch(*policy);
     }
   }
+  return notice;
 }
 
 }  // namespace
@@ -156,7 +161,7 @@ Result correct_ledger(ApplyContext& context, const Command& command,
   if (Result r = check_correction_target(context, asked); r.status != 0) return r;
   LedgerCorrector corrector(&tables.ledger, asked, ledger_time(context.now_ms));
   if (Result r = check_corrected_amounts(corrector, asked); r.status != 0) return r;
-  apply_correction(context, corrector, asked);
+  result.message = apply_correction(context, corrector, asked);
   LedgerCorrection made = asked;
   made.author = command.who.user.empty() ? words_for(command.who) : command.who.user;
   made.made_ms = context.now_ms;
