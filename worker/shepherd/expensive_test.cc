@@ -11,6 +11,7 @@
 #include "libxce/sheet/output_names.h"
 #include "libxce/sheet/sheet_rows.h"
 #include "worker/shepherd/container_command.h"
+#include "worker/shepherd/login_variables.h"
 #include "worker/shepherd/own_variables.h"
 #include "worker/shepherd/slurm_variables.h"
 
@@ -94,6 +95,18 @@ TEST(ExpensiveJobs, ManyColumnsInTheNameOfTheOutput) {
     for (const std::string& column : numbered("%{D", count, "}")) pattern += column;
     const Meter meter;
     with_row_cells(pattern, env);
+    return meter.read().steps;
+  });
+}
+
+TEST(ExpensiveJobs, ManyVariablesOfTheJobAndOfItsLoginShell) {
+  expect_linear(4000, [](size_t count) {
+    std::vector<std::string> env = numbered("V", count, "=1");
+    std::string login;
+    for (const std::string& entry : numbered("V", 2 * count, "=2")) login += entry + '\0';
+    const Meter meter;
+    add_login_variables(login, &env);
+    EXPECT_EQ(env.size(), 2 * count);
     return meter.read().steps;
   });
 }

@@ -16,6 +16,7 @@
 
 #include "libxce/base/argv.h"
 #include "libxce/base/unique_fd.h"
+#include "worker/shepherd/login_variables.h"
 #include "worker/shepherd/mounts.h"
 
 namespace xce::worker {
@@ -102,14 +103,7 @@ std::string add_login_environment(std::vector<std::string>* env) {
   if (shell.empty()) shell = "/bin/sh";
   const std::optional<std::string> output = run_login_shell(shell, env);
   const bool has_path = find_variable(env, "PATH") != env->end();
-  const std::string text = output.value_or("");
-  for (size_t at = 0, end = 0; (end = text.find('\0', at)) != std::string::npos; at = end + 1) {
-    const std::string entry = text.substr(at, end - at), name = entry.substr(0, entry.find('='));
-    const bool of_that_shell = name == "_" || name == "PWD" || name == "OLDPWD" || name == "SHLVL";
-    if (!of_that_shell && name != entry && find_variable(env, name) == env->end()) {
-      env->push_back(entry);
-    }
-  }
+  add_login_variables(output.value_or(""), env);
   const std::string commands = variable_value(env, "XCE_COMMANDS_DIR");
   if (!commands.empty()) env->erase(find_variable(env, "XCE_COMMANDS_DIR"));
   if (!has_path && !commands.empty()) {
