@@ -86,8 +86,7 @@ const Member* PeerRegistry::known(NodeId id) const {
   return member != nullptr ? member : raft_->configurations().applied_members().find(id);
 }
 
-bool PeerRegistry::is_on_record(const Hello& hello) const {
-  const Member* const member = raft_->configurations().members().find(hello.node);
+bool PeerRegistry::is_on_record(const Hello& hello, const Member* member) const {
   if (member == nullptr) return false;
   if (member->tag != 0) return member->tag == hello.instance.lo;
   const auto seen = instances_.find(hello.node);
@@ -120,15 +119,15 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   const bool looked_at = candidate_ && member == &candidate_->member && candidate_->probing;
   // Founders that lost their disks together have a log with the same indexes and terms as this one,
   // so Raft would take their entries for this cluster's.
-  if (looked_at && hello.was_led && !is_on_record(hello))
+  // Before 0.6, only applied entries show that a log has had a primary.
+  const bool was_led = hello.was_led || hello.skips.applied > 1;
+  if (looked_at && was_led && !is_on_record(hello, configurations.members().find(hello.node)))
     return {absl::StrCat("the data directory of controller ", hello.node,
                          " has a log that may be another cluster's. Stop that controller, run "
                          "`xce_controller --prepare-join --replace-data` there, and start it")};
   if (looked_at && dialled) candidate_->member.tag = hello.instance.lo;
-  const auto seen = looked_at ? instances_.end() : instances_.find(hello.node);
-  if (member->tag != 0 || seen != instances_.end()) {
-    if (member->tag != 0 ? member->tag == hello.instance.lo : seen->second == hello.instance)
-      return {};
+  if (member->tag != 0 || (!looked_at && instances_.count(hello.node) != 0)) {
+    if (is_on_record(hello, member)) return {};
     // Replaced while this node was away. One that has forgotten its vote knows of nothing newer.
     if (hello.conf_index > configurations.newest_index()) return make_contact(hello, dialled);
     return {absl::StrCat("controller ", hello.node,

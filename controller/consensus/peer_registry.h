@@ -64,7 +64,7 @@ class PeerRegistry {
  private:
   const Member* known(NodeId id) const;
   // Whether the sender is a member, with the data directory that this node knows.
-  bool is_on_record(const Hello& hello) const;
+  bool is_on_record(const Hello& hello, const Member* member) const;
   Greeting check_newcomer(const Hello& hello, bool dialled);
   Greeting make_contact(const Hello& hello, bool dialled);
   void remember_founder(NodeId id, const InstanceId& instance);
