@@ -134,7 +134,7 @@ struct Request {
   std::vector<Job> filter_jobs = {};
   bool hides_filter_changes = false;  // from the filter's run for the job's largest retry
   uint64_t largest_memory_mb = 0;  // of any host
-  ClusterVersion release = 0;      // of a hello's sender; 0: it names none
+  ClusterVersion release = 0;      // of the connection's hello; 0: it names none
   std::string failed_check = {};   // of a hello's sender; see libxce/base/check.h
   HostLoad load = {};              // of a worker's hello
 };

@@ -161,6 +161,8 @@ inline constexpr Rule kImexForLoneHosts{kVersion06};
 inline constexpr Rule kCardsByNumber{kVersion06};
 // A worker's new data directory does not prove that the processes on its host have stopped.
 inline constexpr Rule kDataLossIsNoProof{kVersion06};
+// When its owner holds a job that a restore has held, the hold becomes the owner's.
+inline constexpr Rule kOwnerTakesOverHold{kVersion06};
 // Hosts have locations, and placements must meet the job's rules about racks.
 inline constexpr Rule kRacks{kVersion05};
 // A job can wait in several queues.

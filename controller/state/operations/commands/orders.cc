@@ -58,7 +58,7 @@ Verdict resume(const Request& request, const Tasks& of) {
 bool is_held_by_caller(const Request& request, const Job& job) {
   if (is_administrator(request)) return job.admin_hold;
   // The owner takes over a restore's hold, so that `xce release --restored` leaves it.
-  const bool by_restore = request.follows(rule::kDataLossIsNoProof) && !job.admin_hold &&
+  const bool by_restore = request.follows(rule::kOwnerTakesOverHold) && !job.admin_hold &&
                           job.reason.is(code::kRestoredHeld);
   return is_held(job) && !by_restore;
 }

@@ -10,7 +10,8 @@
 //
 // On a job that runs or has ended, a hold takes effect when the job waits again. admin_suspend then
 // becomes admin_hold. admin_kill stays until an administrator requeues the job. Job::why and
-// Job::reason only describe the flags: no rule reads them.
+// Job::reason only describe the flags, except that the code kRestoredHeld marks a user_hold that a
+// restore has set.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_HOLDS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_HOLDS_H_
 
