@@ -4,6 +4,7 @@
 #include <string>
 
 #include "controller/state/billed_testutil.h"
+#include "libxce/codes/ledger.h"
 
 namespace xce::state {
 namespace {

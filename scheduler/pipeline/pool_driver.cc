@@ -1,5 +1,7 @@
 #include "scheduler/pipeline/pool_driver.h"
 
+#include <xce/errnox.h>
+
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -7,8 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/crash_point.h"
-#include "libxce/client/operations.h"
-#include "libxce/codes/restores.h"
 #include "libxce/configuration/pool_rules.h"
 
 namespace xce::sched {
@@ -165,9 +165,8 @@ bool PoolDriver::publish(uint64_t epoch, const std::vector<InstanceChange>& chan
   Result result;
   if (stop_) return false;
   if (const int status = link_->write(PoolControl{epoch, changes}, &result); status < 0) {
-    const CodedText why = client::last_failure(status);
-    if (why.is(code::kWorkerKnowsNewerState) && !std::exchange(is_paused_, true))
-      log_(XCE_LOG_WARN, "pools are paused: " + why.text());
+    if (status == -E_XCE_INVALID && !std::exchange(is_paused_, true))
+      log_(XCE_LOG_WARN, "pools are paused: " + link_->last_error());
     return false;
   }
   is_paused_ = false;

@@ -69,8 +69,8 @@ class PoolDriver {
   std::list<Running> running_;
   std::pair<uint64_t, uint64_t> connection_;  // the epoch and the link's generation
   int64_t next_plan_ms_ = 0;
-  bool plan_due_ = false;  // a plan had to be put off
-  bool is_paused_ = false;  // because a worker has seen a newer state, which has been logged
+  bool plan_due_ = false;   // a plan had to be put off
+  bool is_paused_ = false;  // by a refusal of the primary, which has been logged
 
   std::mutex mutex_;
   std::condition_variable changed_;
