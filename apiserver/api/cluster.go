@@ -130,7 +130,7 @@ func (s *Server) registerCluster(api huma.API) {
 		"statistics over time: job counts, resource usage and failovers", looks)
 	over.Description = "Sampled once per minute by this API server."
 	huma.Register(api, over, func(ctx context.Context, in *samplesInput) (*samplesOutput, error) {
-		since, err := momentOf("since", in.Since)
+		since, err := s.momentOf("since", in.Since)
 		if err != nil {
 			return nil, problemOf(ctx, err, true)
 		}

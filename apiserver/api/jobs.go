@@ -230,10 +230,10 @@ func (s *Server) list(ctx context.Context, in *listJobsInput, operation string) 
 		query.StepsOf = []uint64{in.StepOf}
 	}
 	var errs [4]error
-	query.Since, errs[0] = momentOf("ended_since", in.Since)
-	query.Until, errs[1] = momentOf("ended_until", in.Until)
-	query.From, errs[2] = momentOf("submitted_since", in.From)
-	query.Before, errs[3] = momentOf("submitted_until", in.Before)
+	query.Since, errs[0] = s.momentOf("ended_since", in.Since)
+	query.Until, errs[1] = s.momentOf("ended_until", in.Until)
+	query.From, errs[2] = s.momentOf("submitted_since", in.From)
+	query.Before, errs[3] = s.momentOf("submitted_until", in.Before)
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, problemOf(ctx, err, true)
 	}

@@ -198,21 +198,16 @@ func TestTimesAreGivenAsOnTheCommandLine(t *testing.T) {
 	for _, parameter := range []string{"submitted_since", "submitted_until", "ended_since", "ended_until"} {
 		require.Equal(t, 200, s.do("GET", "/api/v1/history?"+parameter+"=7d", "").Code, parameter)
 	}
-	now := time.Date(2026, 3, 10, 9, 30, 0, 0, time.UTC)
 	for text, want := range map[string]string{
-		"7d": "2026-03-03 09:30:00", "1d12h": "2026-03-08 21:30:00", "0.5d": "2026-03-09 21:30:00",
-		"90m": "2026-03-10 08:00:00", "now": "2026-03-10 09:30:00", "today": "2026-03-10 00:00:00",
-		"yesterday": "2026-03-09 00:00:00", "14:30": "2026-03-10 14:30:00",
-		"2026-01-31 14:30": "2026-01-31 14:30:00", "2026-01-31T14:30:05.5+01:00": "2026-01-31 13:30:05",
-		"99999d": "1970-01-01 00:00:00",
+		"2026-01": "2026-01-01T00:00:00Z", "2026-01-31T14:30:05.5+01:00": "2026-01-31T13:30:05.5Z",
+		"99999d": "1970-01-01T00:00:00.001Z",
 	} {
-		at, ok := parseMoment(text, now)
-		require.True(t, ok, text)
-		require.Equal(t, want, at.UTC().Format(time.DateTime), text)
+		at, err := s.momentOf("since", text)
+		require.NoError(t, err, text)
+		require.Equal(t, want, at, text)
 	}
 	for _, text := range []string{"7", "d", "-1d", "1d-1h", "1w", "2026-02-31", "99999d2000000h"} {
-		_, ok := parseMoment(text, now)
-		require.False(t, ok, text)
+		require.Equal(t, 400, s.do("GET", "/api/v1/history?ended_since="+text, "").Code, text)
 	}
 }
 

@@ -25,6 +25,8 @@ type Backend interface {
 	Change(ctx context.Context, operation string, request any) (json.RawMessage, error)
 	// ParseSubmission runs libxce's parse_submission, which needs no controller.
 	ParseSubmission(request any) (json.RawMessage, error)
+	// ParseTime runs libxce's parse_time, which needs none either.
+	ParseTime(text string) (json.RawMessage, error)
 	Schemas() (json.RawMessage, error)   // of the values, by name; asks nobody, as do the next three
 	Connection() model.Connection        // to the controllers
 	Load() (running, waiting, slots int) // calls to the controllers

@@ -63,6 +63,10 @@ func (f *fake) ParseSubmission(request any) (json.RawMessage, error) {
 	return backend.Check("parse_submission", request)
 }
 
+func (f *fake) ParseTime(text string) (json.RawMessage, error) {
+	return backend.Check("parse_time", map[string]string{"text": text})
+}
+
 var schemas = sync.OnceValue(func() (all map[string]*huma.Schema) {
 	text, err := backend.Check("schemas", nil)
 	if err != nil || json.Unmarshal(text, &all) != nil {

@@ -83,6 +83,11 @@ func (c *Client) ParseSubmission(request any) (json.RawMessage, error) {
 	return Check("parse_submission", request)
 }
 
+// ParseTime reads a time as users type it.
+func (c *Client) ParseTime(text string) (json.RawMessage, error) {
+	return Check("parse_time", map[string]string{"text": text})
+}
+
 func runJSON(ctx C.xcecli_ctx_t, operation string, request []byte) (json.RawMessage, C.int) {
 	name, text := C.CString(operation), C.CString(string(request))
 	defer C.free(unsafe.Pointer(name))

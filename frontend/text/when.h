@@ -9,9 +9,7 @@
 
 namespace xce::cli {
 
-// "2h", "3d", "1h30m": so long ago; "now", "today", "yesterday" (their midnight); "14:30" and
-// "14:30:05" today; "2026-11-30", "2026-11-30 14:30", "2026-11-30T14:30:05" in local time, with a Z
-// at the end in UTC. In milliseconds since the epoch. The error shows what would be right.
+// parse_time_ms() in local time. The error shows what would be right.
 absl::StatusOr<int64_t> parse_when(std::string_view text, int64_t now_ms);
 // The same for times to come: "2h" and "+2h" are from now on, and a time of day that has passed is
 // tomorrow's.

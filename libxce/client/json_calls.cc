@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "frontend/submit/options.h"
+#include "libxce/calendar/time_text.h"
 #include "libxce/client/corrections.h"
 #include "libxce/client/listed_reservations.h"
 #include "libxce/client/operations.h"
@@ -228,6 +229,18 @@ int correction_list(JsonCall* call) {
   return rc;
 }
 
+int parse_time(JsonCall* call) {
+  constexpr size_t kMaxQuotedBytes = 64;
+  std::string text;
+  read_texts(call->request, {{"text", &text}});
+  const auto time_ms = parse_time_ms(text, absl::ToUnixMillis(absl::Now()), kUtcZone);
+  if (!time_ms) throw BadRequest(code::kInvalidReportTime(text.substr(0, kMaxQuotedBytes)));
+  // In a filter, 0 would mean no bound.
+  const absl::Time time = absl::FromUnixMillis(std::max<int64_t>(*time_ms, 1));
+  call->answer["time"] = absl::FormatTime("%Y-%m-%dT%H:%M:%E*SZ", time, absl::UTCTimeZone());
+  return 0;
+}
+
 // ---- writes -------------------------------------------------------------------------------------
 
 void add_notice(const CodedText& notice, Json* answer) {
@@ -311,6 +324,7 @@ const struct {
        c->answer = parse_submission(c->request);
        return 0;
      }},
+    {"parse_time", parse_time},
     {"workload", workload_sums},
     {"jobsub", submit},
     {"jobctrl", [](JsonCall* c) { return change(c, read_json<JobControl>(c->request)); }},

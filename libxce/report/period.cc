@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
+#include "libxce/calendar/time_text.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/coded_status.h"
 
@@ -35,31 +36,13 @@ std::optional<int> number_between(const std::string& text, int least, int most) 
   return number;
 }
 
-std::optional<absl::Time> parse_moment(const std::string& text, absl::Time now) {
-  const absl::CivilDay today = absl::ToCivilDay(now, absl::UTCTimeZone());
-  if (text == "now") return now;
-  if (text == "today") return start_of(today);
-  if (text == "yesterday") return start_of(today - 1);
-  if (const auto count = number_between(text.substr(0, text.size() - 1), 0, INT32_MAX)) {
-    if (text.back() == 'h') return now - absl::Hours(*count);
-    if (text.back() == 'd') return now - absl::Hours(*count) * 24;
-  }
-  for (const char* const form :
-       {"%Y-%m", "%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
-        "%Y-%m-%dT%H:%M:%E*S", "%Y-%m-%dT%H:%M%Ez", "%Y-%m-%dT%H:%M:%E*S%Ez"}) {
-    absl::Time time;
-    if (absl::ParseTime(form, text, &time, nullptr)) return time;
-  }
-  return std::nullopt;
-}
-
 absl::Status parse_bound(const std::string& text, int64_t now_ms, int64_t* bound_ms) {
   if (text.empty()) return absl::OkStatus();
-  const auto time = parse_moment(text, absl::FromUnixMillis(now_ms));
-  if (!time || *time < absl::UnixEpoch() || *time > start_of(absl::CivilYear(kLastYear + 1))) {
+  const std::optional<int64_t> time_ms = parse_time_ms(text, now_ms, kUtcZone);
+  if (!time_ms || *time_ms < 0 || *time_ms > whole(absl::CivilYear(kLastYear)).until_ms) {
     return period_error(code::kInvalidReportTime(text.substr(0, kMaxQuotedBytes)));
   }
-  *bound_ms = absl::ToUnixMillis(*time);
+  *bound_ms = *time_ms;
   return absl::OkStatus();
 }
 
