@@ -16,4 +16,6 @@ void Answer::refuse(CodedText refusal) {
   message = std::move(refusal);
 }
 
+XCE_DEFINE_OUT_OF_LINE(Answer);
+
 }  // namespace xce::service

@@ -14,6 +14,7 @@
 #include "libxce/model/coded_text.h"
 #include "libxce/model/command.h"
 #include "libxce/model/ledger.h"
+#include "libxce/model/out_of_line.h"
 #include "libxce/model/reply.h"
 
 namespace xce::service {
@@ -66,6 +67,8 @@ struct Answer {
 
   // Sets the message, and from its row in libxce/codes the status, the Why and the outcome.
   void refuse(CodedText refusal);
+
+  XCE_DECLARE_OUT_OF_LINE(Answer);
 };
 
 struct CloseConn {

@@ -12,4 +12,6 @@ const char* name_of(OpCode ask) {
   return i < ops.size() ? ops[i].getProto().getName().cStr() : "?";
 }
 
+XCE_DEFINE_OUT_OF_LINE(Request);
+
 }  // namespace xce::service

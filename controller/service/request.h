@@ -14,6 +14,7 @@
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
 #include "libxce/model/ledger.h"
+#include "libxce/model/out_of_line.h"
 #include "libxce/model/push.h"
 #include "libxce/model/request.h"
 
@@ -137,6 +138,8 @@ struct Request {
   ClusterVersion release = 0;      // of the connection's hello; 0: it names none
   std::string failed_check = {};   // of a hello's sender; see libxce/base/check.h
   HostLoad load = {};              // of a worker's hello
+
+  XCE_DECLARE_OUT_OF_LINE(Request);
 };
 
 struct Closed {  // the connection is gone; nothing can be sent to it any more

@@ -124,7 +124,8 @@ TEST_F(ConfigChangeTest, KeepsWhatIsInUse) {
   ConfigChange removal;
   removal.remove.queues = {queue("night")};
   EXPECT_THAT(refusal(removal), testing::StartsWith("BUSY at 0: queue 'night' has 1 pending"));
-  removal.remove = {{}, {member("lab", "")}};
+  removal.remove = {};
+  removal.remove.associations = {member("lab", "")};
   EXPECT_EQ(refusal(removal),
             "BUSY at 0: cannot remove account lab, because account lab user alice needs it");
 
@@ -141,11 +142,14 @@ TEST_F(ConfigChangeTest, KeepsWhatIsInUse) {
 }
 
 TEST_F(ConfigChangeTest, RefusesAPlanThatAnotherChangeHasOutdated) {
+  PolicyControl add_qos;
+  add_qos.policy.kind = PolicyKind::kQos;
+  add_qos.policy.qos.name = "q";
   const std::vector<Op> others = {QueueControl{QueueAction::kClose, queue("default")},
-                                  LimitControl{"", {5}, 1},
-                                  PolicyControl{false, {PolicyKind::kQos, {}, {"q"}}}};
+                                  LimitControl{"", {5}, 1}, add_qos};
   for (const Op& other : others) {
-    const ConfigChange change{read().digest, {{queue("night")}}};
+    ConfigChange change{read().digest};
+    change.put.queues = {queue("night")};
     ASSERT_EQ(run(root(), other).status, 0);
     EXPECT_THAT(refusal(change), testing::StartsWith("STALE"));
   }

@@ -10,6 +10,7 @@
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 #include "libxce/model/ledger.h"
+#include "libxce/model/out_of_line.h"
 #include "libxce/model/policy.h"
 #include "libxce/model/types.h"
 
@@ -43,6 +44,8 @@ struct JobFilter {
   bool to_notify = false;  // ended jobs whose mail or webhook is still to be sent
   std::string name_contains;  // in any case
   int64_t submitted_since_ms = 0, submitted_until_ms = 0;  // within [since, until); 0: no bound
+
+  XCE_DECLARE_OUT_OF_LINE(JobFilter);
 };
 #define XCE_JOB_FILTER_FIELDS(F)          \
   F(ids, Ids)                             \
@@ -275,6 +278,8 @@ struct Configuration {
   Rare<Topology> topology;
   std::vector<Pool> pools;
   Compatibility compatibility = Compatibility::kUnset;
+
+  XCE_DECLARE_OUT_OF_LINE(Configuration);
 };
 #define XCE_CONFIGURATION_FIELDS(F) \
   F(queues, Queues)                 \
@@ -432,6 +437,8 @@ struct Command {
   bool filter_rejected = false;
   JobId origin_job = 0;  // the job from inside which it was sent; 0: none
   uint32_t origin_attempt = 0;
+
+  XCE_DECLARE_OUT_OF_LINE(Command);
 };
 #define XCE_COMMAND_FIELDS(F)            \
   F(op_seq, OpSeq)                       \

@@ -8,6 +8,7 @@
 
 #include "libxce/model/hardware.h"
 #include "libxce/model/job.h"
+#include "libxce/model/out_of_line.h"
 #include "libxce/model/pool.h"
 #include "libxce/model/types.h"
 
@@ -39,6 +40,8 @@ struct HostAttrs {
   bool can_reboot = false;  // its worker has a reboot program
   Rare<Hardware> hardware;
   std::string own_location;  // from its worker's settings
+
+  XCE_DECLARE_OUT_OF_LINE(HostAttrs);
 };
 #define XCE_HOST_ATTRS_FIELDS(F) \
   F(name, Name)                  \
@@ -167,6 +170,8 @@ struct Host {
   bool is_changing_power() const {
     return instance_of_pool->starting() || instance_of_pool->stopping();
   }
+
+  XCE_DECLARE_OUT_OF_LINE(Host);
 };
 #define XCE_HOST_FIELDS(F)         \
   F(attrs, Attrs)                  \
@@ -220,6 +225,8 @@ struct Queue {
   uint32_t idle_gpu_warn_s = 0, idle_gpu_end_s = 0;  // 0: never
   uint32_t min_run_s = 0;                            // before its jobs can be preempted
   uint32_t priority_factor = 0;                      // for weighted priorities
+
+  XCE_DECLARE_OUT_OF_LINE(Queue);
 };
 #define XCE_QUEUE_FIELDS(F)                           \
   F(name, Name)                                       \

@@ -16,6 +16,7 @@
 #include "libxce/model/allocation.h"
 #include "libxce/model/coded_text.h"
 #include "libxce/model/gpu_usage.h"
+#include "libxce/model/out_of_line.h"
 #include "libxce/model/rare.h"
 #include "libxce/model/shared_texts.h"
 #include "libxce/model/task_indices.h"
@@ -105,6 +106,8 @@ struct JobOptions {
 
   bool empty() const;  // nothing is asked for
   bool notifies() const { return !mail.empty() || !webhook.empty(); }
+
+  XCE_DECLARE_OUT_OF_LINE(JobOptions);
 };
 #define XCE_JOB_OPTIONS_FIELDS(F)              \
   F(tasks, Tasks)                              \
@@ -169,12 +172,6 @@ struct JobOptions {
   F(queues, Queues)                            \
   F(output_columns, OutputColumns)
 
-inline bool JobOptions::empty() const {
-#define XCE_IS_DEFAULT(member, Name) &&member == decltype(member)()
-  return true XCE_JOB_OPTIONS_FIELDS(XCE_IS_DEFAULT);
-#undef XCE_IS_DEFAULT
-}
-
 // How a job is stopped and restarted. client.capnp documents the fields.
 struct Recovery {
   bool expedite = false, no_kill = false;
@@ -225,6 +222,8 @@ struct JobSpec {
   std::shared_ptr<const Step> step;  // null: a job that the scheduler starts
   Rare<JobOptions> options;          // options->tasks; to change them, assign a changed copy
   Rare<Recovery> recovery;
+
+  XCE_DECLARE_OUT_OF_LINE(JobSpec);
 };
 // But `array`, which only submissions have, and `body`.
 #define XCE_JOB_SPEC_FIELDS(F)  \
@@ -391,6 +390,8 @@ struct AttemptLog {
   uint16_t restored_signals = 0;
 
   bool empty() const;
+
+  XCE_DECLARE_OUT_OF_LINE(AttemptLog);
 };
 #define XCE_ATTEMPT_LOG_FIELDS(F)          \
   F(earlier, Earlier)                      \
@@ -431,19 +432,6 @@ struct AttemptLog {
   F(predecessor, Predecessor)              \
   F(gpu_usage, GpuUsage)                   \
   F(earlier_output, EarlierOutput)
-
-inline bool AttemptLog::empty() const {
-  const auto is_default = [](const auto& value) -> bool {
-    using Value = std::decay_t<decltype(value)>;
-    if constexpr (std::is_scalar_v<Value>)
-      return value == Value();
-    else
-      return value.empty();
-  };
-#define XCE_IS_DEFAULT(member, Name) &&is_default(member)
-  return true XCE_ATTEMPT_LOG_FIELDS(XCE_IS_DEFAULT);
-#undef XCE_IS_DEFAULT
-}
 
 // A job; or, with more than one task, the record of an array's tasks with the ids from `id` on that
 // are alike in all but id and index: they wait, or ended without having started.
@@ -487,6 +475,8 @@ struct Job {
   int64_t estimated_start_ms = 0;  // in answers only: the state does not hold it
 
   bool stands_for(JobId task) const { return task >= id && task - id < tasks; }
+
+  XCE_DECLARE_OUT_OF_LINE(Job);
 };
 // But `spec`, and the tasks of a record with their indices, of which a summary has the first few.
 #define XCE_JOB_FIELDS(F)                 \

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "libxce/model/out_of_line.h"
 #include "libxce/model/pool.h"
 #include "libxce/model/rare.h"
 #include "libxce/model/topology.h"
@@ -121,6 +122,8 @@ struct Policy {  // one of the five
   Index modify_index = 0;
   Rare<Topology> topology = {};
   Rare<Pool> pool = {};
+
+  XCE_DECLARE_OUT_OF_LINE(Policy);
 };
 #define XCE_POLICY_FIELDS(F)   \
   F(kind, Kind)                \

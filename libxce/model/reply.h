@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "libxce/model/coded_text.h"
+#include "libxce/model/out_of_line.h"
 #include "libxce/model/types.h"
 
 namespace xce {
@@ -117,6 +118,8 @@ struct ClusterStatus {
   int64_t restored_ms = 0;
   std::vector<Alarm> alarms;
   Compatibility compatibility = Compatibility::kUnset;
+
+  XCE_DECLARE_OUT_OF_LINE(ClusterStatus);
 };
 #define XCE_CLUSTER_STATUS_FIELDS(F)           \
   F(node_id, NodeId)                           \

@@ -30,7 +30,7 @@ Configuration cluster_with(const std::string& text) {
 
 TEST(ConfigPlan, AnExportDiffersInNothingAndRecreatesEverything) {
   Configuration empty;
-  empty.queues.push_back({"default"});
+  empty.queues.emplace_back().name = "default";
   empty.queues[0].is_default = true;
   for (uint64_t seed = 0; seed < 50; ++seed) {
     const Configuration made = ConfigGenerator(seed).configuration();

@@ -10,7 +10,11 @@ namespace xce::cli {
 
 std::string key_for_name(NameList list, const std::string& name) {
   if (list == &UndefinedNames::qos) return record_key(Qos{name});
-  if (list == &UndefinedNames::queues) return record_key(Queue{name});
+  if (list == &UndefinedNames::queues) {
+    Queue queue;
+    queue.name = name;
+    return record_key(queue);
+  }
   Association account;
   account.account = name;
   return record_key(account);

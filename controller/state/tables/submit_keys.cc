@@ -33,6 +33,11 @@ void SubmitKeys::add(const JobSpec& spec, JobId job, uint32_t count) {
   made_[spec.user].set(key, Made{job, count, count, spec.body_hash});
 }
 
+void SubmitKeys::restore(const std::string& user, const Hash128& key, const Made& made) {
+  may_have_0_1_ = true;
+  made_[user].set(key, made);
+}
+
 void SubmitKeys::restore_orphan(Orphan orphan) {
   std::deque<Orphan>& queue = orphans_[is_0_1_ ? "" : orphan.user];
   queue.push_back(std::move(orphan));

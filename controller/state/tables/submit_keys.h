@@ -46,10 +46,7 @@ class SubmitKeys {
   const std::map<std::string, std::deque<Orphan>>& orphans() const { return orphans_; }  // by user
 
   // From a snapshot, in the order of all() and of orphans().
-  void restore(const std::string& user, const Hash128& key, const Made& made) {
-    may_have_0_1_ = true;
-    made_[user].set(key, made);
-  }
+  void restore(const std::string& user, const Hash128& key, const Made& made);
   void restore_orphan(Orphan orphan);
   // New keys get the hash of release 0.1, and the orphans of all users share one queue, as there.
   void use_rules_of_0_1() { is_0_1_ = may_have_0_1_ = true; }
