@@ -1,10 +1,11 @@
 """Compiles the sources of a target as a few large translation units. See combine.py."""
 
 # Bazel must know the outputs before combine.py has read the sources, so some units stay empty.
+# Even those take time to compile.
 _MAX_UNITS = 8
 
 def _units_impl(ctx):
-    count = min(len(ctx.files.srcs), _MAX_UNITS)
+    count = min(max(len(ctx.files.srcs) // 2, 2), _MAX_UNITS)
     units = [ctx.actions.declare_file("%s/%d.cc" % (ctx.label.name, i)) for i in range(count)]
     arguments = ctx.actions.args()
     arguments.add_all(["-I", "-S", ctx.file._script]).add_all(ctx.files.srcs).add("--").add_all(units)

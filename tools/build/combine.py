@@ -17,7 +17,7 @@ import re
 import sys
 from pathlib import Path
 
-MAX_FILES_PER_UNIT = 10
+MAX_FILES_PER_UNIT = 20
 
 OPEN, CLOSE = "namespace {", "}  // namespace"
 COMMENT_OR_LITERAL = re.compile(

@@ -4,6 +4,7 @@ Includes are written from the workspace root ("libxce/model/job.h"). Visibility 
 """
 
 load("//tools/build:combine.bzl", "combined")
+load("//tools/build:precompiled.bzl", "precompiled_for")
 load("//tools/build:pure.bzl", "pure_mark")
 
 _WARNINGS = [
@@ -28,7 +29,10 @@ _GTEST_MAIN = "//third_party/gtest:gtest_main"
 def _copts(srcs, copts):
     # g++ refuses C++ warnings for C only with a warning, which -Werror would raise: ask for them only when no C file is there.
     has_c = any([type(s) == "string" and s.endswith(".c") for s in srcs])
-    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + copts
+    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + copts + precompiled_for(srcs, copts).copts
+
+def _deps(srcs, copts, deps):
+    return deps + precompiled_for(srcs, copts).deps
 
 def xce_cc_library(name, srcs = [], hdrs = [], deps = [], copts = [], **kwargs):
     """A cc_library with XCE's warnings as errors."""
@@ -37,7 +41,7 @@ def xce_cc_library(name, srcs = [], hdrs = [], deps = [], copts = [], **kwargs):
         srcs = combined(name, srcs, kwargs.get("testonly", False)),
         hdrs = hdrs,
         copts = _copts(srcs, copts),
-        deps = deps,
+        deps = _deps(srcs, copts, deps),
         **kwargs
     )
 
@@ -64,7 +68,7 @@ def xce_pure_library(name, srcs = [], hdrs = [], deps = [], copts = [], tags = [
         hdrs = hdrs,
         copts = _copts(srcs, copts),
         tags = tags,
-        deps = deps + [":" + name + ".pure"],
+        deps = _deps(srcs, copts, deps) + [":" + name + ".pure"],
         **kwargs
     )
 
@@ -74,7 +78,7 @@ def xce_cc_binary(name, srcs = [], deps = [], copts = [], **kwargs):
         name = name,
         srcs = combined(name, srcs, kwargs.get("testonly", False)),
         copts = _copts(srcs, copts),
-        deps = deps,
+        deps = _deps(srcs, copts, deps),
         **kwargs
     )
 
@@ -89,7 +93,7 @@ def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, 
         size = size,
         srcs = combined(name, srcs, testonly = True),
         copts = _copts(srcs, copts),
-        deps = deps + ([_GTEST_MAIN] if main else []),
+        deps = _deps(srcs, copts, deps) + ([_GTEST_MAIN] if main else []),
         **kwargs
     )
 
@@ -108,7 +112,7 @@ def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [],
         copts = _copts(srcs, ["-O0"]),
         data = data,
         tags = tags + ["manual"],
-        deps = deps + [_GTEST_MAIN],
+        deps = _deps(srcs, ["-O0"], deps) + [_GTEST_MAIN],
         **kwargs
     )
     files = [native.package_name() + "/" + src for src in srcs if src.endswith(".cc")]
@@ -126,7 +130,8 @@ def xce_folder_test_binary():
     """The binary of every xce_folder_test that the BUILD file has declared before this call."""
     tests = [rule for name, rule in native.existing_rules().items() if name.endswith(_ALONE)]
     srcs = {src.lstrip(":"): None for test in tests for src in test["srcs"]}.keys()
-    deps = {dep: None for test in tests for dep in test["deps"] if not dep.endswith(_GTEST_MAIN)}
+    implied = tuple([_GTEST_MAIN] + precompiled_for(srcs, ["-O0"]).deps)
+    deps = {dep: None for test in tests for dep in test["deps"] if not dep.endswith(implied)}
     xce_cc_binary(
         name = "folder_tests",
         testonly = True,

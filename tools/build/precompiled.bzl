@@ -1,0 +1,64 @@
+"""Precompiles precompiled.h, once for each level of optimization.
+
+GCC uses NAME.h.gch instead of NAME.h if both were compiled with the same options.
+"""
+
+# Builds with these defines vary the options or the compiler by file, or look for missing includes.
+_NOT_WITH = ["goarch", "portable", "sanitized", "separate"]
+
+def _compile(ctx, header, output):
+    toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
+    features = cc_common.configure_features(ctx = ctx, cc_toolchain = toolchain)
+    variables = cc_common.create_compile_variables(
+        cc_toolchain = toolchain,
+        feature_configuration = features,
+        user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + ctx.attr.copts,
+        use_pic = True,
+    )
+    action = {"feature_configuration": features, "action_name": "c++-compile"}
+    flags = cc_common.get_memory_inefficient_command_line(variables = variables, **action)
+
+    # -MD records the included headers in the output, from which -fpch-deps reports them to ccache.
+    ctx.actions.run(
+        executable = cc_common.get_tool_for_action(**action),
+        arguments = flags + ["-MD", "-MF", "/dev/null", "-x", "c++-header", "-c", header.path, "-o", output.path],
+        inputs = depset([header], transitive = [toolchain.all_files]),
+        outputs = [output],
+        env = {"CCACHE_DISABLE": "1", "PATH": "/usr/bin:/bin"},
+        mnemonic = "Precompile",
+    )
+
+def _precompiled_header_impl(ctx):
+    header = ctx.actions.declare_file(ctx.label.name + ".h")
+    files = [header]
+    if any([name in ctx.var for name in _NOT_WITH]):
+        ctx.actions.write(header, "")
+    else:
+        ctx.actions.expand_template(template = ctx.file._source, output = header, substitutions = {})
+        files.append(ctx.actions.declare_file(header.basename + ".gch"))
+        _compile(ctx, header, files[1])
+    own = CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset(files)))
+    return [cc_common.merge_cc_infos(cc_infos = [own] + [dep[CcInfo] for dep in ctx.attr.deps])]
+
+precompiled_header = rule(
+    implementation = _precompiled_header_impl,
+    attrs = {
+        "copts": attr.string_list(),
+        "deps": attr.label_list(providers = [CcInfo]),
+        "_cc_toolchain": attr.label(default = "@bazel_tools//tools/cpp:current_cc_toolchain"),
+        "_source": attr.label(default = "//tools/build:precompiled.h", allow_single_file = True),
+    },
+    fragments = ["cpp"],
+    provides = [CcInfo],
+)
+
+def precompiled_for(srcs, copts):
+    """Returns the `copts` and `deps` with which these sources use a precompiled header, if one fits."""
+    name = {"": "precompiled_O2", "-O1": "precompiled_O1", "-O0": "precompiled_tests"}.get(" ".join(copts))
+    suffixes = [src.rpartition(".")[2] for src in srcs]
+    if not name or "cc" not in suffixes or "c" in suffixes:
+        return struct(copts = [], deps = [])
+    return struct(
+        copts = ["-fpch-deps", "-include", "tools/build/%s.h" % name],
+        deps = ["//tools/build:" + name],
+    )
