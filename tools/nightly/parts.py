@@ -162,6 +162,10 @@ def _release_diff(settings: Settings, minutes: float) -> Stages:
     return stages
 
 
+def _bench(_settings: Settings, _minutes: float) -> Stages:
+    return [[Command("bench", f"./dev bench --against {_UPGRADE_FROM[0]}")]]
+
+
 def _portable(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("portable", "./dev test-portable")]]
 
@@ -190,6 +194,7 @@ PARTS = [
     Part("upgrade", 20, 8, _upgrade),
     Part("releases", 50, 0, _releases, needs=("root",)),
     Part("release-diff", 5, 20, _release_diff, needs=("root",)),
+    Part("bench", 8, 0, _bench),
     Part("asan-e2e", 45, 0, _sanitized("asan", "e2e", "//e2e/...")),
     Part("asan-unit", 35, 0, _sanitized("asan", "unit", "//... -//e2e/...")),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
