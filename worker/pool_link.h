@@ -12,6 +12,7 @@
 
 #include "libxce/client/context_link.h"
 #include "libxce/codes/pools.h"
+#include "libxce/codes/restores.h"
 #include "worker/agent/cluster_guard.h"
 #include "worker/exit_status.h"
 
@@ -35,10 +36,12 @@ class PoolLink : public client::ContextLink {
 
  private:
   // With a handler, a dismissal becomes -ECANCELED, which ends the reflector. Without one it becomes
-  // -E_XCE_PERM, after which the reflector retries slowly and logs sparingly.
+  // -E_XCE_PERM, after which the reflector retries slowly and logs sparingly. The refusal of outdated
+  // controllers becomes -ESTALE.
   int check_dismissal(int status) {
     if (status >= 0) return status;
     const CodedText why = client::last_failure(status);
+    if (why.is(code::kWorkerKnowsNewerState)) return -ESTALE;
     const bool is_used = why.is(code::kHostCredentialUsed);
     if (!is_used && !why.is(code::kHostCredentialObsolete) && !why.is(code::kPoolHostIsStopping))
       return status;

@@ -59,7 +59,8 @@ uint64_t cluster_id_to_propose(const state::State& state, const consensus::Repli
 }
 
 CodedText foreign_write_refusal(const state::State& state, const consensus::Replica& replica,
-                                const Request& request, Alarms* alarms) {
+                                const TermJoins& term_joins, const Request& request,
+                                Alarms* alarms) {
   const auto* const join = std::get_if<Join>(&std::get<Op>(request.what));
   if (join == nullptr) {
     if (request.origin_job != 0 &&
@@ -75,7 +76,8 @@ CodedText foreign_write_refusal(const state::State& state, const consensus::Repl
   CodedText refusal;
   if (join->cluster_id != public_cluster_id(state, replica))
     refusal = code::kWorkerOfOtherCluster(request.who->name);
-  else if (join->seen_index > std::max(state.applied(), replica.log().applied))
+  else if (join->seen_index > std::max(state.applied(), replica.log().applied) ||
+           term_joins.has_seen_other_log(*join))
     refusal = code::kWorkerKnowsNewerState(request.who->name);
   if (refusal.empty())
     forget_foreign_worker(request.conn, alarms);

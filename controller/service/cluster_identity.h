@@ -8,6 +8,7 @@
 #include "controller/consensus/replica.h"
 #include "controller/service/alarms.h"
 #include "controller/service/request.h"
+#include "controller/service/term_joins.h"
 #include "controller/state/state.h"
 
 namespace xce::service {
@@ -22,7 +23,8 @@ uint64_t cluster_id_to_propose(const state::State& state, const consensus::Repli
 // Why a write cannot be applied by this cluster, although another might apply it; empty: it can.
 // Raises an alarm for a refused worker.
 CodedText foreign_write_refusal(const state::State& state, const consensus::Replica& replica,
-                                const Request& request, Alarms* alarms);
+                                const TermJoins& term_joins, const Request& request,
+                                Alarms* alarms);
 // Clears the fields of a Join that only foreign_write_refusal() needs, so that they are not logged.
 void drop_cluster_claim(Join* join);
 // Clears the alarm of a connection that has closed.

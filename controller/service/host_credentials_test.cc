@@ -31,7 +31,8 @@ class HostCredentials : public ::testing::Test {
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };
     replica_.statuses[0].release = kRelease;
     service_.role_changed(replica_.view);
-    pass(1000);
+    // A new primary stops no host before its worker could have joined.
+    for (int s = 0; s < 30; ++s) pass(1000);
     root_ = connect({Role::kUser, "root", true, 0, 0});
     scheduler_ = connect({Role::kScheduler, "s"});
     const Answer joined = call(scheduler_, OpCode::kJoin, Op(Join{Role::kScheduler}));
@@ -280,6 +281,22 @@ TEST_F(HostCredentials, AControllerThatMayBeBehindDoesNotRefuseForGood) {
   replica_.pass_barriers(false);
   settle();
   EXPECT_EQ(answers_.at(at_deposed).message.code(), "primary_role_lost");
+}
+
+// Such a worker has seen a later term, so this primary has outdated data.
+TEST_F(HostCredentials, AHostIsNotStoppedWhileItsWorkerOnlySaysHello) {
+  const auto stop = [this] {
+    return call(scheduler_, OpCode::kPoolCtrl, control(InstanceAction::kStop, "first"));
+  };
+  for (int s = 0; s < 10; ++s, pass(1000)) worker("first", "real");
+  for (int s = 0; s < 30; ++s) pass(1000);
+  EXPECT_EQ(stop().message.code(), "worker_does_not_join");
+  ASSERT_EQ(service_.alarms()->list().size(), 1U);
+  EXPECT_EQ(service_.alarms()->list()[0].message.code(), "worker_does_not_join");
+
+  for (int s = 0; s < 31; ++s) pass(1000);
+  EXPECT_EQ(stop().message.code(), "");
+  EXPECT_TRUE(service_.alarms()->list().empty());
 }
 
 TEST_F(HostCredentials, AJoinIsServedIfItsInstanceAppearsBeforeTheBarrier) {

@@ -62,10 +62,6 @@ class HostMonitor {
   bool have_had_time_to_join(uint64_t now_ms) const {
     return now_ms - liveness_.since_ms() >= options_->host_grace_ms + uint64_t{2} * spread_ms();
   }
-  // Whether this primary has received a heartbeat or a join from the host.
-  bool was_heard(const std::string& host) const {
-    return liveness_.heard_since(host, liveness_.since_ms());
-  }
 
   // Whether to call scan() now. A scan visits every host, so large clusters scan less often.
   bool scan_due(uint64_t now_ms) const;

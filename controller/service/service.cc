@@ -115,7 +115,6 @@ void Service::closed(ConnId conn) {
   daemons_.on_closed(conn);
   backups_.on_closed(conn);
   forget_foreign_worker(conn, &alarms_);
-  stop_guard_.forget(conn);
   check_alarms_.on_closed(conn);
   // Its process has died, or its connection broke: a standby scheduler takes over. Should it come
   // back meanwhile, there are two who take turns, which costs nothing.
@@ -149,7 +148,9 @@ void Service::serve_queue(uint64_t begin_us) {
 void Service::take_after_barrier(Request request) {
   if (CodedText why = host_credential_refusal(request, *state_); !why.empty()) {
     // Empty or outdated data lacks the credentials of hosts that are still in use.
-    if (request.ask == OpCode::kJoin && request.who->role == Role::kWorker) check_write(request);
+    if (request.ask == OpCode::kJoin && request.who->role == Role::kWorker) {
+      if (CodedText foreign = check_write(request); !foreign.empty()) why = std::move(foreign);
+    }
     replies_.fail(request, std::move(why));
   } else if (is_for_reader(request.ask)) {
     reader_.answer(request);
@@ -242,23 +243,29 @@ void Service::serve(Request request) {
 }
 
 CodedText Service::check_write(const Request& request) {
-  CodedText why = foreign_write_refusal(*state_, *replica_, request, &alarms_);
-  if (why.is(code::kWorkerKnowsNewerState))
-    stop_guard_.on_newer_worker(request);
-  else if (request.ask == OpCode::kJoin)
-    stop_guard_.forget(request.conn);
-  return why.empty() ? stop_guard_.refusal(request, time_.now_ms()) : why;
+  CodedText why = foreign_write_refusal(*state_, *replica_, term_joins_, request, &alarms_);
+  if (const auto* const join = std::get_if<Join>(&std::get<Op>(request.what));
+      join != nullptr && request.who->role == Role::kWorker) {
+    stop_guard_.on_join(*request.who, /*keeps_out=*/!why.empty(), time_.now_ms());
+    if (why.empty()) term_joins_.add(*join);
+  }
+  if (!why.empty()) return why;
+  why = stop_guard_.refusal(request, time_.now_ms());
+  // An earlier primary may have applied it.
+  return request.resent && !why.empty() ? code::kResentWriteRefused(why) : why;
 }
 
 // A worker's hello renews the leases of its jobs, so only a confirmed primary may answer it.
 void Service::hello(Request request) {
   check_alarms_.on_hello(request);
-  if (request.who->role != Role::kWorker)
+  if (request.who->role != Role::kWorker) {
     reader_.answer(request);
-  else if (connections_.find(request.conn)->joined)
+  } else if (connections_.find(request.conn)->joined) {
     reads_.add_renewal(std::move(request));
-  else
+  } else {
+    stop_guard_.on_hello(*request.who, time_.now_ms());
     reads_.add(std::move(request));
+  }
 }
 
 bool Service::may_operate(const Request& request) {
@@ -388,6 +395,7 @@ void Service::role_changed(const RoleInfo& role) {
     spdlog::info("this node is the primary in term {}; the log is applied up to entry {}",
                  role.term, state_->applied());
     hosts_.restart(now_ms);
+    term_joins_.restart(state_->applied());
     writer_.restart_ticks(now_ms);
     scheduler_.mark_present(now_ms);
     reach_.on_became_primary(now_ms);
@@ -443,6 +451,7 @@ void Service::tick() {
   const uint64_t now_ms = time_.now_ms();
   daemons_.expire(now_ms);
   admin_.expire(now_ms);
+  stop_guard_.tick(now_ms);
   check_alarms_.on_own_check(options_.node_id, first_failed_check());
   replica_->report_alarms(alarms_.list());
   connections_.announce_members();

@@ -45,6 +45,7 @@
 #include "controller/service/status.h"
 #include "controller/service/stop_guard.h"
 #include "controller/service/telemetry.h"
+#include "controller/service/term_joins.h"
 #include "controller/service/timekeeper.h"
 #include "controller/service/write_handler.h"
 #include "controller/state/state.h"
@@ -166,7 +167,8 @@ class Service {
   Replies replies_;
   Connections connections_;
   HostMonitor hosts_;
-  StopGuard stop_guard_{&hosts_};
+  StopGuard stop_guard_{&hosts_, &hub_, &alarms_};
+  TermJoins term_joins_;
   ReachMonitor reach_;
   SchedulerMonitor scheduler_;
   WriteHandler writer_;

@@ -4,12 +4,54 @@
 #include <string_view>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
 #include "libxce/codes/restores.h"
 
 namespace xce::service {
+namespace {
 
-void StopGuard::on_newer_worker(const Request& join) {
-  newer_[join.conn] = {join.who->name, join.who->instance_key};
+constexpr uint64_t kRememberOutsiderMs = 60'000;  // long enough for a worker to restart
+constexpr uint64_t kOutsiderAlarmMs = 5000;
+constexpr char kOutsiderRemedy[] =
+    "see the worker's log. If these controllers have outdated data, stop them, then start them "
+    "with their current data or restore a backup";
+
+std::string outsider_alarm_key(const std::pair<std::string, std::string>& worker) {
+  return absl::StrCat("outsider/", worker.first, "/", worker.second);
+}
+
+}  // namespace
+
+void StopGuard::on_hello(const Identity& worker, uint64_t now_ms) {
+  const auto entry = outsiders_.try_emplace({worker.name, worker.instance_key}, Outsider{now_ms});
+  entry.first->second.last_ms = now_ms;
+}
+
+void StopGuard::on_join(const Identity& worker, bool keeps_out, uint64_t now_ms) {
+  const WorkerKey key(worker.name, worker.instance_key);
+  alarms_->clear(outsider_alarm_key(key));
+  if (keeps_out)
+    outsiders_[key] = {now_ms, now_ms, /*has_alarm=*/true};
+  else
+    outsiders_.erase(key);
+}
+
+// A worker that has seen a later term does not even try to join.
+void StopGuard::tick(uint64_t now_ms) {
+  for (auto it = outsiders_.begin(); it != outsiders_.end();) {
+    auto& [key, outsider] = *it;
+    if (now_ms - outsider.last_ms >= kRememberOutsiderMs) {
+      alarms_->clear(outsider_alarm_key(key));
+      it = outsiders_.erase(it);
+      continue;
+    }
+    if (!outsider.has_alarm && outsider.last_ms - outsider.first_ms >= kOutsiderAlarmMs &&
+        hub_->worker_of(key.first) == 0) {
+      outsider.has_alarm = true;
+      alarms_->raise(outsider_alarm_key(key), code::kWorkerDoesNotJoin(key.first), kOutsiderRemedy);
+    }
+    ++it;
+  }
 }
 
 CodedText StopGuard::refusal(const Request& write, uint64_t now_ms) const {
@@ -17,22 +59,21 @@ CodedText StopGuard::refusal(const Request& write, uint64_t now_ms) const {
   if (control == nullptr || write.who->role != Role::kScheduler) return {};
   std::set<std::string_view> hosts, keys;
   for (const InstanceChange& change : control->items) {
-    const bool is_stray = change.action == InstanceAction::kStray;
-    if (!is_stray && change.action != InstanceAction::kStop &&
-        change.action != InstanceAction::kStopFailed)
-      continue;
     // A host that has joined can have the same name as a stray.
-    if (!hosts_->have_had_time_to_join(now_ms) && (is_stray || !hosts_->was_heard(change.host)))
-      return code::kStopAwaitsWorker(change.host);
+    const bool is_stray = change.action == InstanceAction::kStray;
+    const bool is_stop =
+        change.action == InstanceAction::kStop || change.action == InstanceAction::kStopFailed;
+    if (!is_stray && (!is_stop || hub_->worker_of(change.host) != 0)) continue;
+    if (!hosts_->have_had_time_to_join(now_ms)) return code::kStopAwaitsWorker(change.host);
     hosts.insert(change.host);
-    if (!change.key.empty()) keys.insert(change.key);
+    keys.insert(change.key);
   }
   if (hosts.empty()) return {};
-  // A provider need not name the host of a stray.
-  const bool is_any_host = hosts.count("") != 0;
-  for (const auto& [conn, worker] : newer_) {
-    if (is_any_host || hosts.count(worker.host) != 0 || keys.count(worker.instance_key) != 0)
-      return code::kWorkerKnowsNewerState(worker.host);
+  // A worker with its own certificate names no instance, and a provider need not name a stray's host.
+  for (const auto& [worker, outsider] : outsiders_) {
+    const auto& [host, key] = worker;
+    if (key.empty() ? hosts.count(host) + hosts.count("") != 0 : keys.count(key) != 0)
+      return code::kWorkerDoesNotJoin(host);
   }
   return {};
 }

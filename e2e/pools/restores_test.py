@@ -4,7 +4,9 @@
 import datetime
 import os
 import shutil
+import signal
 import unittest
+from collections.abc import Callable
 
 from cluster import Cluster
 from local_pool import LocalPool
@@ -120,16 +122,22 @@ class ForeignClusterTest(DisasterCase):
         pool.modify("--max=0")
         pool.wait_until_empty()
 
-    def check_that_a_new_scheduler_spares_the_busy_host(self, pool: LocalPool) -> None:
+    def check_that_a_new_scheduler_spares_the_busy_host(
+        self,
+        pool: LocalPool,
+        alarm: str = "worker_knows_newer_state",
+        after_copy: Callable[[], object] = lambda: None,
+    ) -> None:
         self.copy_disk("outdated")
+        after_copy()
         job_id = self.start(RUNS_UNTIL_GO)
         self.await_lines("pid", 1)
         self.copy_disk("newest")
         self.cluster.kill("s1")
         self.replace_disk("outdated")
         self.cluster.start_scheduler("s2")
-        self.await_alarm("worker_knows_newer_state")
-        wait_for("a refusal", lambda: "has seen a newer state" in self.cluster.log("s2"))
+        self.await_alarm(alarm)
+        wait_for("a refusal", lambda: "pools are paused" in self.cluster.log("s2"))
         self.assertEqual(pool.hosts("stop"), [])
 
         self.replace_disk("newest")
@@ -147,6 +155,49 @@ class ForeignClusterTest(DisasterCase):
         pool = LocalPool(self.cluster, "p", 1, idle=10)
         self.reach(self.submit("true"), "COMPLETED")
         self.check_that_a_new_scheduler_spares_the_busy_host(pool)
+
+    def test_data_from_before_a_restore_stops_no_busy_host(self) -> None:
+        self.xce("drain", "w1")
+        pool = LocalPool(self.cluster, "p", 1)
+        self.back_up()
+        self.check_that_a_new_scheduler_spares_the_busy_host(
+            pool, "worker_of_other_cluster", lambda: self.cluster.restore("backup")
+        )
+
+    def test_a_job_survives_an_outdated_disk_whose_log_has_grown(self) -> None:
+        self.copy_disk("outdated")
+        self.cluster.start_worker("w2")
+        job_id = self.start(RUNS_UNTIL_GO, "--hosts=w2")
+        self.await_lines("pid", 1)
+        worker = self.cluster.daemons["w2"]
+        worker.send_signal(signal.SIGSTOP)
+        self.addCleanup(worker.send_signal, signal.SIGCONT)
+        self.cluster.kill("w1")
+        self.copy_disk("newest")
+        self.replace_disk("outdated")
+        for _ in range(30):
+            self.submit("true", "--hold")
+        worker.send_signal(signal.SIGCONT)
+        self.await_alarm("worker_knows_newer_state")
+        self.copy_disk("grown")  # the worker also keeps out in the next term
+        self.await_alarm("worker_knows_newer_state")
+        self.assertTrue(self.is_alive())
+
+        self.replace_disk("newest")
+        self.go()
+        self.reach(job_id, "COMPLETED")
+
+    def test_a_scheduler_forgets_the_epochs_of_an_outdated_disk(self) -> None:
+        self.copy_disk("outdated")
+        for _ in range(30):
+            self.submit("true", "--hold")
+        self.copy_disk("newest")
+        self.replace_disk("outdated")
+        for number in (1, 2, 3):
+            self.cluster.kill(f"s{number}")
+            self.cluster.start_scheduler(f"s{number + 1}")
+        self.replace_disk("newest")
+        self.reach(self.submit("true"), "COMPLETED")
 
     def start_job_on_a_worker_with_an_id(self) -> None:
         self.cluster.start_worker("w2", "--worker-id=serial")

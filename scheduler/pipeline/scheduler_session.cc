@@ -156,16 +156,19 @@ int SchedulerSession::hello(bool* joined) {
 int SchedulerSession::join(Index* revision) {
   bool can_resume;
   Index position;
+  uint64_t known_epoch;
   {
     Lock lock(mutex_);
     current_ = rejoin_ = false;
     position = cursor_.position();
+    known_epoch = newest_epoch_;
     can_resume = cursor_.can_resume();
   }
   Result answer;
   int rc = can_resume ? pause_events() : 0;  // a join skips to the newest event
   if (rc >= 0) rc = link_->write(Join{Role::kScheduler, {}, 0, 0}, &answer);
-  if (rc >= 0 && answer.revision < position) forget_cluster();  // its log has lost entries
+  if (rc >= 0 && (answer.revision < position || answer.epoch < known_epoch))
+    forget_cluster();  // it has another log
   Lock lock(mutex_);
   if (rc < 0) {
     rejoin_ = true;

@@ -81,7 +81,12 @@ int ClusterGuard::check(const xce_hello_t& hello, const std::function<bool()>& h
   if (relation_ != before || relation_ == Relation::kRestored) log_change(before);
   if (keeps_out() || own_.cluster_id == 0) return 0;
   const bool is_news = !is_own_id || own_.founder_id != found_.founder_id;
-  own_ = move_to(own_, found_);
+  Membership seen = found_;
+  if (is_own_id && !hello.joined) {  // the join may yet show that this state is outdated
+    seen.index = own_.index;
+    seen.reports = own_.reports;
+  }
+  own_ = move_to(own_, seen);
   stranger_id_ = 0;
   copy_.reset();
   if (is_news) save();
@@ -179,14 +184,25 @@ void ClusterGuard::log_change(Relation before) const {
 void ClusterGuard::restrict(Join* join) const {
   if (!is_understood_) return;
   join->cluster_id = cluster_id();
-  join->seen_index = keeps_out() ? kKeepsOut : own_.index;
+  join->seen_index = keeps_out() ? kKeepsOut : joined_id_ == own_.cluster_id ? own_.index : 0;
 }
 
 // The ID of a new cluster is final only once it has committed an entry, such as this join.
 void ClusterGuard::joined() {
-  if (own_.cluster_id != 0) return;
-  own_ = found_;
+  joined_id_ = found_.cluster_id;
+  if (own_.cluster_id == 0) {
+    own_ = found_;
+    save();
+  } else if (own_.cluster_id == found_.cluster_id) {
+    own_.index = found_.index;
+    own_.reports = found_.reports;
+  }
+}
+
+void ClusterGuard::refused_as_newer() {
+  if (keeps_out()) return;
   save();
+  log_change(std::exchange(relation_, Relation::kOutdated));
 }
 
 void ClusterGuard::save() {

@@ -49,6 +49,8 @@ class ClusterGuard {
   bool is_understood() const { return is_understood_; }
   // Call after a successful join.
   void joined();
+  // Call when the controllers have refused a join because this worker has seen a newer state.
+  void refused_as_newer();
   // Stores what the worker has seen since its first join.
   void save();
 
@@ -72,6 +74,7 @@ class ClusterGuard {
   Membership own_, found_;
   const uint64_t id_at_start_;
   std::string saved_;
+  uint64_t joined_id_ = 0;             // of the cluster that this process has last joined
   uint64_t stranger_id_ = 0;           // of a cluster that was found not to know this worker
   bool stranger_awaits_jobs_ = false;  // it is joined once the running jobs have ended
   Relation relation_ = Relation::kOwn;

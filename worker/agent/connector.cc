@@ -131,6 +131,10 @@ int Connector::join(Index* revision) {
   // Before the first push.
   supervisor_->post(ClusterFound{guard_.cluster_id(), guard_.cluster_id_at_start()});
   const int status = link_->write(join, &answer);
+  if (status == -ESTALE) {  // see PoolLink
+    guard_.refused_as_newer();
+    return -E_XCE_INVALID;
+  }
   if (status == -E_XCE_BUSY && !guard_.keeps_out()) disown_if_replaced();
   if (status < 0) return status;
   if (guard_.keeps_out()) return -E_XCE_NOT_READY;  // an older primary has taken over meanwhile
