@@ -91,14 +91,14 @@ TEST_F(Corrections, OfUsageBeforeAResetLeaveTheBudget) {
   use(10);
   LedgerCorrection credit = of_cpu(-50);
   credit.until_ms = time_ms - 10'000;
-  ASSERT_EQ(correct(credit), "");
+  ASSERT_EQ(correct(credit), "credit_precedes_reset");
   EXPECT_EQ(ledger_s(), 60U);
   EXPECT_EQ(budget_s(), 10U);
 
   EXPECT_EQ(run(root(), of_cpu(-4)).message.text(), "");
   const CodedText notice = run(root(), of_cpu(-26)).message;
   EXPECT_TRUE(notice.is(code::kCreditPrecedesReset));
-  EXPECT_EQ(argument_of(notice, "seconds"), "20");
+  EXPECT_EQ(argument_of(notice, "amounts"), "cpu=20s");
   EXPECT_EQ(budget_s(), 0U);
 }
 

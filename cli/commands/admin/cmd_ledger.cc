@@ -67,10 +67,9 @@ absl::StatusOr<int> run_correction(const Context& context, const CorrectionOptio
   RETURN_IF_ERROR(
       client::set_correction_period(options.period, absl::ToUnixMillis(absl::Now()), &correction));
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  Result result;
+  Result result;  // the session prints its warnings
   ASSIGN_OR_RETURN(const int changed,
                    session->write("cannot correct the usage", correction, &result));
-  if (!result.message.empty()) complain("warning: " + printable(result.message.text()));
   if (context.json) {
     print_json(Json{{"changed", changed}});
   } else if (changed == 0) {

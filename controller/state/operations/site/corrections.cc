@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "controller/state/ledger/corrector.h"
 #include "controller/state/operations/site/charges.h"
 #include "libxce/codes/ledger.h"
@@ -114,7 +116,7 @@ void correct_used(size_t resource, bool is_credit, uint64_t seconds, std::vector
 // Returns a notice if the opposite correction would not restore the budgets.
 CodedText apply_correction(ApplyContext& context, LedgerCorrector& corrector,
                            const LedgerCorrection& asked) {
-  CodedText notice;
+  std::vector<std::string> before_reset;
   JobSpec spec;
   spec.account = asked.account;
   spec.user = asked.user;
@@ -130,8 +132,8 @@ CodedText apply_correction(ApplyContext& context, LedgerCorrector& corrector,
     const uint64_t since_reset =
         is_credit ? corrector.credit(resource, seconds) : corrector.charge(resource, seconds);
     if (resource >= Resources::kKinds) continue;  // types of GPUs have no budgets
-    if (is_credit && since_reset != seconds && corrector.ends_after_reset() && notice.empty())
-      notice = code::kCreditPrecedesReset(change.resource, seconds - since_reset);
+    if (is_credit && since_reset != seconds && corrector.ends_after_reset())
+      before_reset.push_back(absl::StrCat(change.resource, "=", seconds - since_reset, "s"));
     for (const std::string& key : keys) {
       Policy* const policy = context.tables.policies.find(key);
       if (policy == nullptr) continue;
@@ -140,7 +142,8 @@ CodedText apply_correction(ApplyContext& context, LedgerCorrector& corrector,
       context.touch(*policy);
     }
   }
-  return notice;
+  if (before_reset.empty()) return {};
+  return code::kCreditPrecedesReset(absl::StrJoin(before_reset, " "));
 }
 
 }  // namespace
