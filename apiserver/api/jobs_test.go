@@ -53,7 +53,7 @@ func TestLibxceSorts(t *testing.T) {
 func TestHistoryAndTheTimesOfEnds(t *testing.T) {
 	s := newServer(t)
 	require.Equal(t, 200, s.do("GET", "/api/v1/jobs?ended_since=2026-01-31T08:00:00Z&ended_until=2026-02-01T08:00:00%2B01:00&state=ended", "").Code)
-	require.Equal(t, jobQuery{States: []string{"ended"}, Limit: 100, Since: "2026-01-31T08:00:00Z", Until: "2026-02-01T08:00:00+01:00", operation: "joblist"}, s.fake.queries[0])
+	require.Equal(t, jobQuery{States: []string{"ended"}, Limit: 100, Since: "2026-01-31T08:00:00Z", Until: "2026-02-01T07:00:00Z", operation: "joblist"}, s.fake.queries[0])
 	require.Equal(t, 200, s.do("GET", "/api/v1/history?user=u&ended_since=24h&sort=end_time&order=desc", "").Code)
 	require.Equal(t, "jobhist", s.fake.queries[1].operation)
 	since, err := time.Parse(time.RFC3339, s.fake.queries[1].Since)

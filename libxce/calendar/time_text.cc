@@ -30,6 +30,17 @@ std::optional<int64_t> read_any_form(const std::string& text,
   return std::nullopt;
 }
 
+// ISO 8601 allows a comma before a fraction, and `date` pads a number with a space.
+std::string normalized_time(std::string_view text) {
+  std::string word;
+  for (const char c : text) {
+    const bool is_padding = absl::ascii_isspace(c) && !word.empty() &&
+                            std::string_view("-:T").find(word.back()) != std::string_view::npos;
+    if (!is_padding) word += c == ',' ? '.' : c;
+  }
+  return word;
+}
+
 std::optional<int64_t> read_date(const std::string& text, const char* suffix) {
   return read_any_form(text,
                        {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%E*S", "%Y-%m-%dT%H:%M",
@@ -44,7 +55,8 @@ const Zone kUtcZone = {[](int64_t seconds) { return kCivilEpoch + seconds; },
 
 std::optional<int64_t> parse_age_ms(std::string_view text) {
   if (text.size() > kMaxTimeTextBytes) return std::nullopt;
-  if (text.substr(0, 1) == "+") text.remove_prefix(1);
+  const bool is_negative = text.substr(0, 1) == "-";
+  if (is_negative || text.substr(0, 1) == "+") text.remove_prefix(1);
   if (text == "0") return 0;
   const std::string word =
       absl::StrReplaceAll(absl::AsciiStrToLower(std::string(text)), {{"µ", "u"}, {"μ", "u"}});
@@ -63,7 +75,7 @@ std::optional<int64_t> parse_age_ms(std::string_view text) {
     age += is_days ? 24 * part : part;
     at = end;
   } while (at < word.size());
-  if (age > kMaxAge) return std::nullopt;
+  if (age > (is_negative ? absl::ZeroDuration() : kMaxAge)) return std::nullopt;
   return absl::ToInt64Milliseconds(age);
 }
 
@@ -77,8 +89,7 @@ std::optional<int64_t> parse_time_ms(std::string_view text, int64_t now_ms, cons
   if (text == "today") return after(today, 0);
   if (text == "yesterday") return after(today - 1, 0);
   if (const auto age_ms = parse_age_ms(text)) return now_ms - *age_ms;
-  // ISO 8601 also allows a comma before a fraction.
-  const std::string word = absl::StrReplaceAll(std::string(text), {{",", "."}});
+  const std::string word = normalized_time(text);
   if (const auto ms = read_any_form(word, {"%H:%M", "%H:%M:%E*S"})) return after(today, *ms);
   if (const auto ms = read_any_form(word, {"%Y-%m"})) return after(kCivilEpoch, *ms);
   if (const auto ms = read_date(word, "")) return after(kCivilEpoch, *ms);
