@@ -169,6 +169,18 @@ std::vector<Job> depart(ApplyContext& context) {
   return departed;
 }
 
+template <typename Visit>
+void each_changed_record(const ApplyContext& context, const Visit& visit) {
+  constexpr int kNearby = 4;  // walking past so few records is cheaper than a search
+  const auto& records = context.tables.jobs.all();
+  auto record = records.end();
+  for (const JobId id : context.jobs) {
+    for (int i = 0; i < kNearby && record != records.end() && record->first < id; ++i) ++record;
+    if (record == records.end() || record->first != id) record = records.find(id);
+    visit(*record);
+  }
+}
+
 std::vector<Event> events_of(ApplyContext& context) {
   const Tables& tables = context.tables;
   std::vector<Event> events;
@@ -205,14 +217,10 @@ std::vector<Event> events_of(ApplyContext& context) {
     if (const Host* host = tables.hosts.find(name)) events.push_back(*host);
     context.count_progress();
   }
-  const auto& records = tables.jobs.all();
-  auto record = records.end();
-  for (const JobId id : context.jobs) {  // often each stands behind the last one
-    if (record == records.end() || record->first != id) record = records.find(id);
-    events.push_back(tables.jobs.row(*record));
-    ++record;
+  each_changed_record(context, [&](const auto& record) {
+    events.push_back(tables.jobs.row(record));
     context.count_progress();
-  }
+  });
   if (context.scheduler_changed) {
     events.push_back(SchedulerChanged{tables.scheduler.epoch, tables.scheduler.name});
   }
@@ -287,8 +295,12 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   follow_ends(context);
   issue_reboots(context);
   follow_instances(context);
-  if (!tables.follows(rule::kWhyCodes))
-    for (const JobId id : context.jobs) keep_to(tables.version, &tables.jobs.at(id));
+  if (!tables.follows(rule::kWhyCodes)) {
+    each_changed_record(context, [&tables](const auto& record) {
+      const auto& [id, job] = record;
+      keep_to(tables.version, job != nullptr ? job : &tables.jobs.at(id));
+    });
+  }
   const auto begins = [&](Rule rule) {
     return !tables.follows(rule) && rule.holds_at(entry.version);
   };

@@ -81,6 +81,8 @@ struct Request {
 
 // The record of these tasks alone, to be changed.
 inline Job& own(const Request& request, const Tasks& of) {
+  // The table's own record needs no second search.
+  if (of.first == of.job.id && of.count == of.job.tasks) return const_cast<Job&>(of.job);
   return take_out(request.context, of.first, of.count);
 }
 
