@@ -10,7 +10,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT))
-from e2e.compat.history import COMMITS, Unavailable, unpack  # noqa: E402
+from e2e.compat.history import COMMITS, unpack  # noqa: E402
+from e2e.compat.history import Unavailable as Unavailable  # noqa: E402
 
 CONTROLLER = "controller/xce_controller"
 SCHEDULER = "scheduler/xce_scheduler"

@@ -10,6 +10,7 @@ DEV = """\
 case "$*" in
   test) {test} ;;
   lint) {lint} ;;
+  code-size) echo 1 passed, 0 failed ;;
   "lint --self-test") echo 1 passed, 0 failed ;;
   "test-host --short") echo 3 passed, 0 failed ;;
 esac
@@ -25,15 +26,15 @@ class CiTest(ScratchTest):
         return done.stdout.splitlines()[-1], done.returncode
 
     def test_the_last_line_is_the_total(self):
-        self.assertEqual(self.run_ci(), ("114 passed, 0 failed", 0))
+        self.assertEqual(self.run_ci(), ("115 passed, 0 failed", 0))
 
     def test_a_failure_in_one_stage_fails_the_job_and_the_others_still_run(self):
         failure = "echo 8 passed, 2 failed; exit 1"
-        self.assertEqual(self.run_ci(lint=failure), ("112 passed, 2 failed", 1))
-        self.assertEqual(self.run_ci(test=failure), ("22 passed, 2 failed", 1))
+        self.assertEqual(self.run_ci(lint=failure), ("113 passed, 2 failed", 1))
+        self.assertEqual(self.run_ci(test=failure), ("23 passed, 2 failed", 1))
 
     def test_a_stage_that_crashes_or_checks_nothing_counts_as_failed(self):
         for lint in ("exit 3", "echo no counts", "echo 0 passed, 0 failed"):
-            self.assertEqual(self.run_ci(lint=lint), ("104 passed, 1 failed", 1))
+            self.assertEqual(self.run_ci(lint=lint), ("105 passed, 1 failed", 1))
         build_error = "echo 100 passed, 0 failed; exit 1"
-        self.assertEqual(self.run_ci(test=build_error), ("114 passed, 1 failed", 1))
+        self.assertEqual(self.run_ci(test=build_error), ("115 passed, 1 failed", 1))
