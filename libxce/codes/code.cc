@@ -1,7 +1,6 @@
 #include "libxce/codes/code.h"
 
 #include <algorithm>
-#include <unordered_map>
 #include <utility>
 
 #include "absl/strings/str_split.h"
@@ -49,13 +48,11 @@ const char* name_of(Retry retry) {
 }
 
 const CodeRow* find_code(std::string_view name) {
-  static const auto* const by_name = [] {
-    auto* const rows = new std::unordered_map<std::string_view, const CodeRow*>(code_rows().size());
-    for (const CodeRow& row : code_rows()) rows->emplace(row.name, &row);
-    return rows;
-  }();
-  const auto found = by_name->find(name);
-  return found != by_name->end() ? found->second : nullptr;
+  const absl::Span<const CodeRow> rows = code_rows();
+  const auto* const row =
+      std::lower_bound(rows.begin(), rows.end(), name,
+                       [](const CodeRow& each, std::string_view key) { return each.name < key; });
+  return row != rows.end() && row->name == name ? row : nullptr;
 }
 
 std::vector<std::string_view> argument_names(const CodeRow& row) {

@@ -481,7 +481,8 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
     }
     bool seen_ended = false;
     for (const auto& [id, record] : records) {
-      const Tasks tasks = all_of(record != nullptr ? *record : jobs.at(id));
+      Job& job = record != nullptr ? *record : jobs.at(id);
+      const Tasks tasks{job, job.id, job.tasks, &job};
       if (same_for_ended && is_ended(tasks.job.state) && std::exchange(seen_ended, true) &&
           sum.add_repeated())
         continue;

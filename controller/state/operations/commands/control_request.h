@@ -40,6 +40,7 @@ struct Tasks {
   const Job& job;  // the record that stands for them
   JobId first = 0;
   uint32_t count = 0;
+  Job* whole = nullptr;  // the table's record, if it is known to hold exactly these tasks
 };
 inline Tasks all_of(const Job& job) { return {job, job.id, job.tasks}; }
 
@@ -81,9 +82,7 @@ struct Request {
 
 // The record of these tasks alone, to be changed.
 inline Job& own(const Request& request, const Tasks& of) {
-  // The table's own record needs no second search.
-  if (of.first == of.job.id && of.count == of.job.tasks) return const_cast<Job&>(of.job);
-  return take_out(request.context, of.first, of.count);
+  return of.whole != nullptr ? *of.whole : take_out(request.context, of.first, of.count);
 }
 
 // admit() for one of a request's many jobs. Only unusually large jobs draw on the work budget.
