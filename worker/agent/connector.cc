@@ -139,6 +139,9 @@ int Connector::join(Index* revision) {
   if (status < 0) return status;
   if (guard_.keeps_out()) return -E_XCE_NOT_READY;  // an older primary has taken over meanwhile
   guard_.joined();
+  ++joins_;
+  if (std::exchange(joined_cluster_id_, guard_.cluster_id()) != guard_.cluster_id())
+    first_join_of_cluster_ = joins_;
   spdlog::info("xcecd ready on {}", host.name);
   *revision = answer.revision;
   supervisor_->post(

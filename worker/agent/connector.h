@@ -58,6 +58,8 @@ class Connector : public client::Reflector::Member {
   uint64_t joined_generation() { return reflector_.joined_generation(); }
   // False also while the worker must stay silent (Stall::kSilent).
   bool joined() { return reflector_.joined() && !supervisor_->silent(); }
+  // The number of the first join of the present cluster. Each join causes one Outbox::rebase().
+  uint64_t first_join_of_cluster() const { return first_join_of_cluster_; }
   // Joins again: the supervisor's fault() or the host's resources have changed.
   void rejoin() { reflector_.rejoin(); }
 
@@ -87,6 +89,8 @@ class Connector : public client::Reflector::Member {
   Index announced_reboot_ = 0;  // used only by event()
   Stall stall_ = Stall::kNone;
   bool has_joined_ = false;
+  uint64_t joins_ = 0, joined_cluster_id_ = 0;
+  std::atomic<uint64_t> first_join_of_cluster_{1};
   bool has_former_jobs_ = false;  // of the data directory that this one replaces
   bool reached_ = false;  // some controller has answered
   ClusterGuard guard_{options_.membership_file, options_.host, link_};

@@ -224,6 +224,7 @@ std::vector<Key> Outbox::confirm(uint64_t seq) {
 
 void Outbox::rebase(uint64_t applied) {
   absl::MutexLock lock(&mutex_);
+  ++rebases_;
   const uint64_t first = reports_.empty() ? next_seq_ : reports_.front().outbox_seq;
   if (first == applied + 1) return;
   confirmed_ = applied;

@@ -11,6 +11,7 @@
 #ifndef XCE_WORKER_AGENT_OUTBOX_H_
 #define XCE_WORKER_AGENT_OUTBOX_H_
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -61,6 +62,7 @@ class Outbox final : public Journal {
   // applied. It changes something only when one side has lost its data; reports already confirmed
   // then stay dropped.
   void rebase(uint64_t applied) override;
+  uint64_t rebases() const { return rebases_; }  // the number of calls so far
   // Sets Report::inherited in every unconfirmed report. The next commit stores that.
   void mark_inherited() override;
 
@@ -100,6 +102,7 @@ class Outbox final : public Journal {
   uint64_t next_seq_ ABSL_GUARDED_BY(mutex_) = 1;
   uint64_t confirmed_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t durable_seq_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::atomic<uint64_t> rebases_{0};
 };
 
 }  // namespace xce::worker

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "worker/agent/clock.h"
 
@@ -59,6 +60,11 @@ void Reporter::run() {
 
 bool Reporter::send_some() {
   if (!connector_->joined()) return false;  // a new primary wants a join first
+  // Under the numbers of another cluster, some reports would be dropped as repeated while others
+  // are applied, and the confirmation would cover them all.
+  const uint64_t first_join = connector_->first_join_of_cluster();
+  if (outbox_->rebases() < first_join) return false;
+  if (std::exchange(seen_first_join_, first_join) != first_join) sent_ = 0;
   const uint64_t confirmed = outbox_->confirmed();
   const int64_t now = monotonic_ms();
   if (confirmed != seen_confirmed_) {

@@ -45,7 +45,7 @@ class Reporter {
   std::thread thread_;
 
   uint64_t sent_ = 0;  // highest number sent since the last start from the front
-  uint64_t seen_confirmed_ = 0;
+  uint64_t seen_confirmed_ = 0, seen_first_join_ = 0;
   int64_t progress_ms_ = 0;  // when something was last sent anew or confirmed
 
   std::mutex mutex_;  // guards the rest
