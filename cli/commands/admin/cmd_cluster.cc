@@ -49,8 +49,10 @@ Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>
                {"LOCATION", Align::kLeft, 0, 3},
                {"JOBS", Align::kRight, 0, 1},
                {"REASON"}});
+  // Scripts for 0.4 read the reason as it was given.
+  const bool with_author = compatibility == Compatibility::k05 || terminal_width() != 0;
   for (const Host& host : hosts) {
-    std::string reason = host_reason_words(host);
+    std::string reason = host_reason_words(host, with_author);
     if (const std::string window = maintenance_words(maintenance, host.attrs.name); !window.empty())
       absl::StrAppend(&reason, reason.empty() ? "" : "; ", window);
     std::vector<Cell> row = {

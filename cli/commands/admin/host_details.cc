@@ -82,10 +82,10 @@ std::string host_sheet(const Host& host, const std::vector<Reservation>& mainten
 
 }  // namespace
 
-std::string host_reason_words(const Host& host) {
+std::string host_reason_words(const Host& host, bool with_author) {
   if (host.instance_of_pool->stopping()) return host.instance_of_pool->reason.text();
   std::string text = host.drain_reason.text();
-  if (host.drained_ms != 0)
+  if (with_author && host.drained_ms != 0)
     absl::StrAppend(&text, text.empty() ? "(" : " (", drain_author(host), ", ",
                     local_time(host.drained_ms, "%Y-%m-%d %H:%M"), ")");
   if (!host.reboot.empty()) absl::StrAppend(&text, text.empty() ? "" : "; ", reboot_words(host));

@@ -13,7 +13,7 @@ namespace xce::cli {
 absl::StatusOr<int> show_host(const Context& context, const std::string& name);
 
 // Why the host is out of service, on whose order and since when, and its planned reboot.
-std::string host_reason_words(const Host& host);
+std::string host_reason_words(const Host& host, bool with_author);
 
 }  // namespace xce::cli
 
