@@ -11,6 +11,7 @@ namespace xce::service {
 namespace {
 
 constexpr uint64_t kRememberOutsiderMs = 60'000;  // long enough for a worker to restart
+constexpr uint64_t kRememberHelloMs = 10'000;     // longer than a worker's back-off
 constexpr uint64_t kOutsiderAlarmMs = 5000;
 constexpr char kOutsiderRemedy[] =
     "see the worker's log. If these controllers have outdated data, stop them, then start them "
@@ -22,7 +23,9 @@ std::string outsider_alarm_key(const std::pair<std::string, std::string>& worker
 
 }  // namespace
 
+// Other programs use a worker's certificate too, such as `xce host notice`.
 void StopGuard::on_hello(const Identity& worker, uint64_t now_ms) {
+  if (worker.instance_key.empty() && hub_->worker_of(worker.name) != 0) return;
   const auto entry = outsiders_.try_emplace({worker.name, worker.instance_key}, Outsider{now_ms});
   entry.first->second.last_ms = now_ms;
 }
@@ -40,7 +43,8 @@ void StopGuard::on_join(const Identity& worker, bool keeps_out, uint64_t now_ms)
 void StopGuard::tick(uint64_t now_ms) {
   for (auto it = outsiders_.begin(); it != outsiders_.end();) {
     auto& [key, outsider] = *it;
-    if (now_ms - outsider.last_ms >= kRememberOutsiderMs) {
+    if (now_ms - outsider.last_ms >=
+        (outsider.has_alarm ? kRememberOutsiderMs : kRememberHelloMs)) {
       alarms_->clear(outsider_alarm_key(key));
       it = outsiders_.erase(it);
       continue;
