@@ -34,16 +34,18 @@ std::string Report::table() const {
   std::string out = absl::StrCat("\n", title_, "\n");
   for (const Row& row : rows_) {
     const bool measured = !row.unit.empty();
-    absl::StrAppendFormat(&out, "\n%-52s %s", row.what,
+    absl::StrAppendFormat(&out, "\n%-9s%-52s %s", row.met ? (*row.met ? "met" : "MISSED") : "",
+                          row.what,
                           measured ? absl::StrCat(number(row.value), " ", row.unit) : "skipped");
     if (!row.detail.empty()) absl::StrAppend(&out, "  (", row.detail, ")");
     if (row.ratio || !row.beside.empty()) {
-      absl::StrAppendFormat(&out, "\n%52s ", "");
+      absl::StrAppendFormat(&out, "\n%61s ", "");
       if (row.ratio) absl::StrAppend(&out, number(*row.ratio), " x ");
       absl::StrAppend(&out, row.beside);
     }
+    if (!row.target.empty()) absl::StrAppendFormat(&out, "\n%61s target %s", "", row.target);
     if (!row.bound.empty())
-      absl::StrAppendFormat(&out, "\n%52s %s%s", "", measured ? "bound by " : "", row.bound);
+      absl::StrAppendFormat(&out, "\n%61s %s%s", "", measured ? "bound by " : "", row.bound);
   }
   out += "\n";
   return out;
@@ -63,6 +65,8 @@ std::string Report::json() const {
     if (!row.detail.empty()) out["detail"] = row.detail;
     if (!row.beside.empty()) out["beside"] = row.beside;
     if (row.ratio) out["ratio"] = *row.ratio;
+    if (!row.target.empty()) out["target"] = row.target;
+    if (row.met) out["met"] = *row.met;
     if (!row.bound.empty()) out["bound"] = row.bound;
     rows.push_back(std::move(out));
   }

@@ -17,6 +17,8 @@ struct Row {
   std::string detail;           // more of the same measurement: "p99 12.1 ms"
   std::string beside;           // what it is measured against, in the same run
   std::optional<double> ratio;  // value / beside
+  std::string target;           // that it is to reach; empty: there is none
+  std::optional<bool> met;      // unset: no target, or not measured
   std::string bound;            // what keeps it from being better
 };
 

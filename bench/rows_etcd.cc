@@ -160,6 +160,8 @@ void puts(Run* run, Etcd* etcd, int leader) {
   ours.unit = "/s";
   ours.beside = absl::StrFormat("etcd's puts without TLS, %.0f /s", puts_per_s);
   ours.ratio = ours.value / puts_per_s;
+  ours.target = ">= 3 x";
+  ours.met = *ours.ratio >= 3;
   ours.bound = "CPU time: the clients and three controllers share the cores";
   run->report.add(std::move(ours));
 }

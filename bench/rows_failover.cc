@@ -51,7 +51,7 @@ void cuts(Run* run) {
   options.links = true;
   if (const auto cluster = run->cluster(options))
     add_gap_row(run, "cut", "primary cut off from the standbys -> next acknowledged write",
-                gaps(run, cluster.get(), Fault::kCut, run->settings.pick(3, 10, 30)),
+                gaps(run, cluster.get(), Fault::kCut, run->settings.pick(3, 10, 30)), 0, 300,
                 "the 250 ms without an answer after which a writer asks the other controllers");
 }
 
@@ -94,7 +94,7 @@ Samples gaps(Run* run, Cluster* cluster, Fault fault, int times) {
 }
 
 void add_gap_row(Run* run, const std::string& id, const std::string& what, Samples samples,
-                 const std::string& bound) {
+                 double p50_ms, double p99_ms, const std::string& bound) {
   const double p50 = samples.quantile(0.5) / 1000, p99 = samples.quantile(0.99) / 1000;
   Row row;
   row.id = id;
@@ -103,6 +103,13 @@ void add_gap_row(Run* run, const std::string& id, const std::string& what, Sampl
   row.unit = "ms";
   row.detail = absl::StrFormat("p99 %.1f ms, longest %.1f ms", p99, samples.quantile(1) / 1000);
   row.bound = bound;
+  if (p99_ms == 0) return run->report.add(std::move(row));
+  row.target = p50_ms > 0 && p99_ms > 0
+                   ? absl::StrFormat("p50 <= %.0f ms, p99 <= %.0f ms", p50_ms, p99_ms)
+                   : absl::StrFormat("p99 <= %.0f ms", p99_ms);
+  row.met = !samples.us.empty() && (p50_ms <= 0 || p50 <= p50_ms) && p99 <= p99_ms;
+  row.ratio = p99 / p99_ms;
+  row.beside = "the target for p99";
   run->report.add(std::move(row));
 }
 
@@ -134,6 +141,8 @@ void suspicions(Run* run) {
       "%d changes of the primary; load %.1f a core (p50); writes p50 %s, longest %s",
       times_logged(cluster.get(), "this node is the primary") - primaries, loads.quantile(0.5),
       ms(writes.quantile(0.5)), ms(writes.quantile(1)));
+  row.target = "none";
+  row.met = row.value == 0;
   run->report.add(std::move(row));
 }
 
@@ -147,26 +156,26 @@ void failovers(Run* run) {
     note("kill -9 of the primary");
     add_gap_row(
         run, "kill", "kill -9 of the primary -> next acknowledged write",
-        gaps(run, cluster.get(), Fault::kKill, s.pick(10, 50, 200)),
+        gaps(run, cluster.get(), Fault::kKill, s.pick(10, 50, 200)), 30, 150,
         "the kernel closing a dead process's sockets, one round of suspicion, one of votes, "
         "the new term's two writes");
   }
   if (s.wants({"stop"})) {
     note("SIGSTOP of the primary");
     add_gap_row(run, "stop", "SIGSTOP of the primary -> next acknowledged write",
-                gaps(run, cluster.get(), Fault::kStop, s.pick(3, 10, 30)),
+                gaps(run, cluster.get(), Fault::kStop, s.pick(3, 10, 30)), 0, 300,
                 "the 250 ms of silence after which a client asks the other controllers");
   }
   if (s.wants({"term"})) {
     note("SIGTERM of the primary");
     add_gap_row(run, "term", "planned hand-over, SIGTERM: longest write",
-                gaps(run, cluster.get(), Fault::kTerm, s.pick(10, 50, 200)),
+                gaps(run, cluster.get(), Fault::kTerm, s.pick(10, 50, 200)), 0, 50,
                 "one message, one vote, the new term's write, the client's new connection");
   }
   if (s.wants({"transfer"})) {
     note("cluster transfer");
     add_gap_row(run, "transfer", "planned hand-over, transfer: longest write",
-                gaps(run, cluster.get(), Fault::kTransfer, s.pick(10, 50, 200)),
+                gaps(run, cluster.get(), Fault::kTransfer, s.pick(10, 50, 200)), 0, 50,
                 "as for SIGTERM");
   }
 }

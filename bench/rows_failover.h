@@ -12,8 +12,9 @@ enum class Fault { kKill, kStop, kCut, kTerm, kTransfer };
 
 // Does that to the primary so many times, with one writer at work; the longest write each time.
 Samples gaps(Run* run, Cluster* cluster, Fault fault, int times);
+// p50_ms 0: the target has no median. p99_ms 0: there is no target.
 void add_gap_row(Run* run, const std::string& id, const std::string& what, Samples samples,
-                 const std::string& bound);
+                 double p50_ms, double p99_ms, const std::string& bound);
 
 }  // namespace xce::bench
 

@@ -15,6 +15,8 @@
 namespace xce::bench {
 namespace {
 
+constexpr double kTargetPageMs = 50;
+constexpr double kMostGrowth = 1.5;  // of time and memory with ten times the jobs: still "flat"
 constexpr uint32_t kPageRows = 1000;
 constexpr JobId kHistoryUsers = 100;
 constexpr JobId kRareUserEvery = 400;  // enough for a full page in the smaller history
@@ -137,6 +139,8 @@ HistoryFigures read_history(Run* run, Cluster* cluster, JobId jobs) {
   absl::StrAppend(&row.detail, "longest of all ", ms(longest_us));
   row.value = figures.slowest_ms;
   row.unit = "ms";
+  row.target = absl::StrCat("<= ", kTargetPageMs, " ms");
+  row.met = row.value <= kTargetPageMs;
   row.bound = "reading and decompressing blocks; one controller, files in the page cache";
   run->report.add(std::move(row));
   return figures;
@@ -159,6 +163,8 @@ std::optional<HistoryFigures> grow_and_read(Run* run, Cluster* cluster, JobId ha
 void add_growth_row(Run* run, Row row, double with_fewer) {
   row.ratio = row.value / with_fewer;
   row.beside = absl::StrFormat("with 500000 jobs, %.0f %s", with_fewer, row.unit);
+  row.target = absl::StrCat("<= ", kMostGrowth, " x");
+  row.met = *row.ratio <= kMostGrowth;
   run->report.add(std::move(row));
 }
 

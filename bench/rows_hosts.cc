@@ -82,10 +82,17 @@ class Scale {
  private:
   using Counts = SimulatedHosts::Counts;
 
+  // most: the target; 0: there is none.
   void add(const std::string& id, const std::string& what, double value, const char* unit,
-           const std::string& detail = "") {
+           double most, const std::string& detail = "") {
     if (!run_->settings.wants({id.c_str()})) return;
     Row row{StrCat(id, "-", hosts_), StrCat(hosts_, " hosts: ", what), value, unit, detail};
+    if (most != 0) {
+      row.target = StrCat("<= ", most, " ", unit);
+      row.met = value <= most;
+      row.ratio = value / most;
+      row.beside = "the target";
+    }
     note(StrCat(row.what, ": ", value, " ", unit, " ", detail));
     run_->report.add(std::move(row));
   }
@@ -143,7 +150,7 @@ class Scale {
     };
     if (!until("all jobs run", all_run)) return false;
     add("fill", "jobs start on empty hosts", hosts_ * kRunningAHost / since_us(begin) * 1e6,
-        "jobs/s");
+        "jobs/s", 0);
     return true;
   }
 
@@ -162,7 +169,7 @@ class Scale {
     const double took_s = since_us(begin) / 1e6;
     settle();
     add("memory", "memory of the primary, a waiting job", (resident_bytes(pid) - before) / jobs,
-        "bytes",
+        "bytes", 600,
         StrFormat("%d jobs submitted in %.0f s; %.0f MB in all", jobs, took_s,
                   resident_bytes(pid) / 1e6));
   }
@@ -173,7 +180,7 @@ class Scale {
     const double before = resident_bytes(pid);
     for (int i = 0; i < kArrays; ++i) write(sleeper(kJobCpus, kLongS, kTasks));
     add("array", "memory of the primary, a waiting task of an array",
-        (resident_bytes(pid) - before) / (kArrays * kTasks), "bytes");
+        (resident_bytes(pid) - before) / (kArrays * kTasks), "bytes", 0);
   }
 
   // Until the log has not grown for a second, or half a minute is over.
@@ -190,7 +197,7 @@ class Scale {
     const Index commit = status().commit;
     const auto begin = Clock::now();
     std::this_thread::sleep_for(milliseconds(5000));
-    add("idle", "primary, idle", (cpu_us(pid) - before) / since_us(begin) * 100, "% of a core",
+    add("idle", "primary, idle", (cpu_us(pid) - before) / since_us(begin) * 100, "% of a core", 20,
         StrFormat("scheduler %.0f %%; %d log entries",
                   (cpu_us(scheduler) - schedulers) / since_us(begin) * 100,
                   status().commit - commit));
@@ -210,23 +217,23 @@ class Scale {
         return run_->failed("a job did not start on a free processor");
       samples.add(since_us(begin));
     }
-    add("start", "submit -> its start is known (p99)", samples.quantile(0.99) / 1000, "ms",
+    add("start", "submit -> its start is known (p99)", samples.quantile(0.99) / 1000, "ms", 300,
         "p50 " + ms(samples.quantile(0.5)));
   }
 
   void lists() {
-    time_xce("jobs");
-    time_xce("hosts");
+    time_xce("jobs", 50);
+    time_xce("hosts", hosts_ <= 100 ? 20 : 50);
     if (!run_->settings.wants({"rest"})) return;
     const double us =
         median_us({"/usr/bin/curl", "-sf", "-H", "Authorization: Bearer " + cluster_->api_token(),
                    StrCat("http://", cluster_->api_address(), "/api/v1/jobs")});
-    add("rest", "first page over REST by curl, the whole process (p50)", us / 1000, "ms");
+    add("rest", "first page over REST by curl, the whole process (p50)", us / 1000, "ms", 50);
   }
 
   // A standby is listed first. As in a login session, there is a runtime directory, in which the
   // first command notes the primary. Without one, every command is redirected.
-  void time_xce(const char* command) {
+  void time_xce(const char* command, double target_ms) {
     if (!run_->settings.wants({command})) return;
     const e2e::ClientTls tls = cluster_->user_certificate();
     std::vector<std::string> masters;
@@ -239,7 +246,7 @@ class Scale {
                         "XDG_RUNTIME_DIR=" + runtime_dir});
     };
     const double us = time_with(cluster_->dir()), redirected_us = time_with("");
-    add(command, StrCat("xce ", command, ", the whole process (p50)"), us / 1000, "ms",
+    add(command, StrCat("xce ", command, ", the whole process (p50)"), us / 1000, "ms", target_ms,
         StrCat(ms(redirected_us), " with a redirect"));
   }
 
@@ -289,15 +296,16 @@ class Scale {
     }
     const size_t marked = times_logged(cluster_, "has sent no heartbeat");
     const std::string of = StrCat(" (longest of ", writes.us.size(), ")");
-    add("kill", "kill -9 -> first write" + of, writes.quantile(1) / 1000, "ms",
+    add("kill", "kill -9 -> first write" + of, writes.quantile(1) / 1000, "ms", 500,
         "p50 " + ms(writes.quantile(0.5)));
     const int lost_leases = counts().lost_leases;
     add("back", "kill -9 -> every host has joined and renewed its lease" + of,
-        returns.quantile(1) / 1e6, "s",
+        returns.quantile(1) / 1e6, "s", 5,
         StrCat(lost_leases, " leases lost, ", marked, " hosts marked unreachable; ",
                hosts_ * run_->settings.waiting_a_host, " jobs pending"));
-    add("connections", "connections for that", connections, "a host");
+    add("connections", "connections for that", connections, "a host", 2);
     add("restart", "restart of a controller until it votes" + of, restarts.quantile(1) / 1e6, "s",
+        2,
         StrCat("p50 ", ms(restarts.quantile(0.5)), "; its state is loaded after ",
                ms(loads.quantile(1))));
     if (marked != 0) run_->failed("healthy hosts were marked unreachable");
@@ -309,7 +317,7 @@ class Scale {
     const std::vector<std::string> parts =
         absl::StrSplit(cluster_->log("scheduler1"), "the longest round took ");
     if (parts.size() != 2) return run_->failed("the scheduler did not tell of its rounds");
-    add("round", "longest scheduling round of the whole run", std::stod(parts[1]), "ms");
+    add("round", "longest scheduling round of the whole run", std::stod(parts[1]), "ms", 100);
   }
 
   Run* const run_;

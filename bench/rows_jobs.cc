@@ -50,6 +50,8 @@ void submit_to_running(Run* run, Cluster* cluster, Samples* spawn) {
   row.detail = absl::StrFormat("p99 %s", ms(samples.quantile(0.99)));
   row.beside = absl::StrFormat("fork+exec+wait, %s", ms(spawn->quantile(0.5)));
   row.ratio = samples.quantile(0.5) / spawn->quantile(0.5);
+  row.target = "p50 <= 5 ms";
+  row.met = row.value <= 5;
   row.bound =
       "two durable writes (submission, dispatch), the shepherd's record on disk, three execs";
   run->report.add(std::move(row));

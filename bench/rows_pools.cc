@@ -24,6 +24,7 @@ using growth::Site;
 using growth::status_of_call;
 
 constexpr int kHostsPerJob = 4;  // of the jobs whose latencies are measured
+constexpr double kTargetUs = 1e6;
 
 std::string provider_dir(Site& site) { return site.cluster().dir() + "/pool"; }
 
@@ -79,6 +80,8 @@ Row latency_row(const std::string& id, const std::string& what, Samples* samples
   const double worst_us = samples->quantile(1);
   Row row{id, what, samples->quantile(0.5) / 1000, "ms",
           absl::StrCat("median of ", samples->us.size(), ", worst ", ms(worst_us))};
+  row.target = "worst <= 1 s";
+  row.met = worst_us <= kTargetUs;
   return row;
 }
 

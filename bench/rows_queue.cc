@@ -63,6 +63,10 @@ void listing(Run* run, Cluster* cluster, int jobs) {
   row.unit = "ms";
   row.detail = absl::StrFormat("%d rows, p99 %s; all %d in %.2f s", per_page,
                                ms(first.quantile(0.99)), rows, whole_us / 1e6);
+  row.ratio = row.value / 5;
+  row.beside = "the target";
+  row.target = "<= 5 ms";
+  row.met = row.value <= 5;
   row.bound = "a barrier for the read (one durable write), then encoding and decoding the rows";
   run->report.add(std::move(row));
 }
@@ -95,6 +99,10 @@ void many_jobs(Run* run) {
   row.unit = "bytes";
   row.detail =
       absl::StrFormat("%d jobs, %.0f MB in all; submitted in %.1f s", jobs, after / 1e6, took_s);
+  row.ratio = row.value / 600;
+  row.beside = "the target";
+  row.target = "<= 600 bytes";
+  row.met = row.value <= 600;
   row.bound = "the job's own words and its index entries; the log's newest 64 MiB until a snapshot";
   if (s.wants({"memory"})) run->report.add(std::move(row));
 
@@ -106,7 +114,7 @@ void many_jobs(Run* run) {
     if (run->errors != errors) return;
     add_gap_row(
         run, "kill-big", absl::StrCat("kill -9 with ", jobs, " pending jobs -> next write"),
-        in_a_row,
+        in_a_row, 0, 0,
         "replaying the log: the kills come faster, so that soon no controller has the state");
     Samples rested;
     for (int i = 0; i < s.pick(5, 15, 15); ++i) {
@@ -115,7 +123,7 @@ void many_jobs(Run* run) {
     }
     if (run->errors != errors) return;
     add_gap_row(run, "kill-big-rested", "the same, each after the standbys have replayed", rested,
-                "");
+                0, 0, "");
   }
 }
 

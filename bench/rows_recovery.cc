@@ -54,14 +54,16 @@ class RecoveryTrials {
       if (!lose_hosts(std::exchange(next_victim_, next_victim_ + lost_), loss, &samples))
         return false;
     const bool silent = loss == LossKind::kSilent;
-    const double worst_s = samples.quantile(1) / 1e6;
+    const double target_s = silent ? 5 : 1, worst_s = samples.quantile(1) / 1e6;
     const char* const kind = lost_ > 1 ? "rack-" : silent ? "" : "reboot-";
     const char* const event = lost_ > 1 ? "a rack's power loss" : silent ? "power loss" : "reboot";
     run_->report.add({absl::StrCat("recovery-", kind, hosts_),
                       absl::StrFormat("job of %d hosts: %s -> next attempt runs (worst of %d)",
                                       hosts_, event, samples.us.size()),
-                      worst_s, "s", absl::StrFormat("p50 %.2f s", samples.quantile(0.5) / 1e6), "",
-                      std::nullopt, silent ? "the short lease" : "stopping the old attempt"});
+                      worst_s, "s", absl::StrFormat("p50 %.2f s", samples.quantile(0.5) / 1e6),
+                      "the target", worst_s / target_s, absl::StrCat("<= ", target_s, " s"),
+                      worst_s <= target_s,
+                      silent ? "the short lease" : "stopping the old attempt"});
     return true;
   }
 

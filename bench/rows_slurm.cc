@@ -43,6 +43,8 @@ void slurm_beside(Run* run) {
     row.ratio = beside()->submissions_per_s / rate;
     row.beside =
         absl::StrFormat("more are XCE's submissions, %.0f /s", beside()->submissions_per_s);
+    row.target = "XCE >= 20 x";
+    row.met = *row.ratio >= 20;
   }
   run->report.add(std::move(row));
 }

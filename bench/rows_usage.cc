@@ -21,6 +21,8 @@
 namespace xce::bench {
 namespace {
 
+constexpr double kTargetReportMs = 1000;
+
 state::LedgerTime start_of_year(absl::CivilYear year) {
   return state::ledger_time(absl::ToUnixMillis(absl::FromCivil(year, absl::UTCTimeZone())));
 }
@@ -100,6 +102,8 @@ void yearly_report(Run* run) {
           times.quantile(0.5) / 1000, "ms"};
   row.detail = absl::StrCat("longest ", ms(times.quantile(1)), "; the ledger has ",
                             ledger.lines().size(), " lines and ", ledger.points(), " points");
+  row.target = absl::StrCat("<= ", kTargetReportMs, " ms");
+  row.met = row.value <= kTargetReportMs;
   row.bound = "summing the points of the ledger";
   run->report.add(std::move(row));
 }

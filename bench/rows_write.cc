@@ -41,6 +41,8 @@ void idle_write(Run* run, Cluster* cluster) {
   row.detail = absl::StrFormat("p90 %.0f us, p99 %.0f us", ours.quantile(0.9), ours.quantile(0.99));
   row.beside = absl::StrFormat("the floor of the next row, %.0f us", bound_us);
   row.ratio = us / bound_us;
+  row.target = "<= 2 x";
+  row.met = *row.ratio <= 2;
   row.bound = absl::StrFormat(
       "two of three writes at once (%.0f us), 2 round trips (%.0f us each), nine threads on these "
       "cores",

@@ -130,6 +130,8 @@ void add_cost_row(Run* run, Row row, const Throughput& ours,
                           (ours.cpu_us + command_us) / (hyperqueue->cpu_us + command_us));
     row.beside = absl::StrFormat("HyperQueue, %.0f us", hyperqueue->cpu_us);
     row.ratio = ours.cpu_us / hyperqueue->cpu_us;
+    row.target = "<= 0.7 x";
+    row.met = *row.ratio <= 0.7;
   }
   run->report.add(std::move(row));
 }
@@ -201,6 +203,8 @@ void measure_short_array(Run* run, Cluster* cluster) {
   if (hyperqueue) {
     row.beside = absl::StrFormat("HyperQueue, %.0f /s", hyperqueue->per_s);
     row.ratio = ours.per_s / hyperqueue->per_s;
+    row.target = ">= 1.5 x";
+    row.met = *row.ratio >= 1.5;
   }
   run->report.add(std::move(row));
   add_cost_row(run, {"array-cost", "CPU time of all daemons per task"}, ours, hyperqueue,

@@ -19,6 +19,7 @@
 namespace xce::bench::growth {
 namespace {
 
+constexpr double kBoundMs = 20;
 constexpr milliseconds kMetricsAge{450};  // two of a controller's intervals
 
 // For each bound in seconds, the number of turns within it, summed over the controllers.
@@ -101,6 +102,8 @@ absl::Status watch_turns(Run* run, Site& site, const std::string& what,
   Row row{"turns", what, longest_turn_ms(before, *after), "ms",
           absl::StrCat("no turn was longer; ", elections,
                        " elections; another client waited up to ", ms(wait_us.get()))};
+  row.target = absl::StrCat(kBoundMs, " ms and no election");
+  row.met = row.value <= kBoundMs && elections == 0;
   run->report.add(std::move(row));
   return absl::OkStatus();
 }
