@@ -29,9 +29,10 @@ consensus::Options Controllers::options_of(int id, Cluster::Origin origin) const
 
 Cluster& Controllers::add_cluster(Cluster::Origin origin) {
   Cluster& cluster = *clusters_.emplace_back(std::make_unique<Cluster>(&scene_.world, origin));
-  cluster.oracle.set_observer([this, &cluster](const Entry&, const state::Applied& applied) {
+  cluster.oracle.set_observer([this, &cluster](const Entry& entry, const state::Applied& applied) {
     for (const Event& event : applied.events)
-      if (const auto* const job = std::get_if<Job>(&event)) observe_job(scene_, cluster, *job);
+      if (const auto* const job = std::get_if<Job>(&event))
+        observe_job(scene_, cluster, entry, *job);
   });
   service::ServiceOptions service;
   service.lease_ms = scene_.plan.lease_ms;

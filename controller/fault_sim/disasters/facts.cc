@@ -24,6 +24,12 @@ bool JobFacts::alive() const {
                      [](const Placement& placement) { return placement.alive(); });
 }
 
+void OpenRequest::count_for(JobFacts* facts, uint64_t now) const {
+  if (action != JobAction::kRelease && signal == 0) facts->asked_to_stop = true;
+  if (action != JobAction::kKill) facts->asked_to_run = now;
+  if (signal != 0) ++facts->signals_sent;
+}
+
 Placement* Facts::placement_of(const Job& record) {
   const Step* const step = record.spec.step.get();
   const auto job = jobs.find({record.spec.name, step != nullptr ? step->job : record.id});

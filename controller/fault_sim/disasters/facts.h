@@ -4,12 +4,14 @@
 
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "libxce/model/command.h"
 #include "libxce/model/job.h"
 
 namespace xce::sim::disasters {
@@ -57,11 +59,20 @@ struct JobFacts {
   uint64_t created = 0;
   std::deque<Placement> placements;
   uint64_t asked_to_run = 0;  // when a user last sent a release or a requeue
-  size_t open_requeues = 0;   // that were sent, and have no answer yet
   bool asked_to_stop = false;
   size_t signals_sent = 0;
 
   bool alive() const;
+};
+
+// A request about a job that has no answer yet.
+struct OpenRequest {
+  JobId job = 0;
+  JobAction action = JobAction::kKill;
+  uint32_t signal = 0;
+
+  // Notes what the request may do to a job with its ID.
+  void count_for(JobFacts* facts, uint64_t now) const;
 };
 
 struct Facts {
@@ -77,6 +88,7 @@ struct Facts {
   std::map<std::string, JobSpec> submitted;  // by name
   std::vector<JobId> acknowledged;           // the IDs that users were given
   std::set<JobId> ids;                       // of all jobs and steps that ever existed
+  std::list<OpenRequest> open_requests;
 };
 
 }  // namespace xce::sim::disasters

@@ -1,6 +1,7 @@
 #include "controller/fault_sim/disasters/observer.h"
 
 #include <algorithm>
+#include <variant>
 
 #include "libxce/model/gpu_fractions.h"
 
@@ -32,6 +33,19 @@ void check_calendar(Scene& scene, const Job& job, const JobFacts& facts) {
   if (early)
     scene.findings.broken(Rule::kCalendar, "job ", job.id, " starts before its time (", calendar,
                           ")");
+}
+
+// Whether a later command of the entry changes the queue of the job that the entry places. The state
+// then does not show the settings under which the job was placed.
+bool changes_queue_afterwards(const Entry& entry, const Job& job) {
+  bool changes = false;
+  for (const Command& command : entry.commands) {
+    if (const auto* const control = std::get_if<QueueControl>(&command.op))
+      changes = changes || control->queue.name == job.spec.queue;
+    if (const auto* const dispatches = std::get_if<Dispatches>(&command.op))
+      for (const Dispatch& item : dispatches->items) changes = changes && item.job != job.id;
+  }
+  return changes;
 }
 
 void check_queue(Scene& scene, const Cluster& cluster, const Job& job) {
@@ -93,7 +107,7 @@ bool uses_moved_host(const Scene& scene, const Placement& placement) {
   });
 }
 
-void note_placement(Scene& scene, const Cluster& cluster, const Job& job) {
+void note_placement(Scene& scene, const Cluster& cluster, const Entry& entry, const Job& job) {
   JobFacts& facts = scene.facts.of(job);
   if (cluster.is_genuine()) {
     check_calendar(scene, job, facts);
@@ -101,7 +115,7 @@ void note_placement(Scene& scene, const Cluster& cluster, const Job& job) {
     if (scene.facts.submitted.at(job.spec.name).hold && !scene.closing && !facts.asked_to_stop)
       scene.findings.broken(Rule::kUserHold, "job ", job.id, " starts although its owner holds it");
   }
-  check_queue(scene, cluster, job);
+  if (!changes_queue_afterwards(entry, job)) check_queue(scene, cluster, job);
   check_gpus(scene, cluster, job);
   Placement& placement = facts.placements.emplace_back();
   placement.job = job.id;
@@ -117,7 +131,7 @@ void note_placement(Scene& scene, const Cluster& cluster, const Job& job) {
 
 }  // namespace
 
-void observe_job(Scene& scene, Cluster& cluster, const Job& job) {
+void observe_job(Scene& scene, Cluster& cluster, const Entry& entry, const Job& job) {
   const auto [record, fresh] = cluster.records.try_emplace(job.id);
   const Job before = std::exchange(record->second, job);
   if (scene.world.prints() && (fresh || before.state != job.state || before.reason != job.reason))
@@ -128,14 +142,17 @@ void observe_job(Scene& scene, Cluster& cluster, const Job& job) {
   JobFacts& facts = scene.facts.of(job);
   if (fresh) facts.created = scene.world.now();
   // A requeue that was delayed can arrive after a whole attempt.
-  if (is_ended(before.state) && is_waiting(job.state) && facts.open_requeues != 0)
-    facts.asked_to_run = scene.world.now();
+  const bool waits_again = is_ended(before.state) && is_waiting(job.state);
+  for (const OpenRequest& request : scene.facts.open_requests) {
+    if (request.job == job.id && (fresh || (waits_again && request.action == JobAction::kRequeue)))
+      request.count_for(&facts, scene.world.now());
+  }
   const bool continues =
       has_hosts(before.state) && has_hosts(job.state) && before.attempt == job.attempt;
   if (continues) return;
   if (Placement* const ended = has_hosts(before.state) ? scene.facts.placement_of(before) : nullptr)
     ended->released = scene.world.now();
-  if (has_hosts(job.state)) note_placement(scene, cluster, job);
+  if (has_hosts(job.state)) note_placement(scene, cluster, entry, job);
 }
 
 void observe_new_directory(Scene& scene, const ComputeHost& host) {

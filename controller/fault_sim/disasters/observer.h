@@ -7,7 +7,7 @@
 namespace xce::sim::disasters {
 
 // For each event of a job or step, after the cluster's reference state has applied the entry.
-void observe_job(Scene& scene, Cluster& cluster, const Job& job);
+void observe_job(Scene& scene, Cluster& cluster, const Entry& entry, const Job& job);
 
 // A backup with this state, which was complete at the time `taken`, has been restored.
 void observe_restore(Scene& scene, const state::State& saved, uint64_t taken);

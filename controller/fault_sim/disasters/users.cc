@@ -1,6 +1,7 @@
 #include "controller/fault_sim/disasters/users.h"
 
 #include <csignal>
+#include <list>
 #include <utility>
 #include <vector>
 
@@ -78,20 +79,16 @@ std::string submit(Scene& scene, Random& random) {
 }
 
 // A request may reach another cluster than the one that its sender has looked at, so it counts for
-// every job with this ID.
+// every job with this ID, including one that empty controllers create before the answer.
 int control(Scene& scene, Identity who, JobId id, JobAction action, uint32_t signal = 0) {
   UserClient client = connect_as(scene, std::move(who));
   client.context();
-  std::vector<JobFacts*> asked;
-  for (auto& [key, job] : scene.facts.jobs) {
-    if (key.second != id) continue;
-    if (action == JobAction::kRequeue) ++asked.emplace_back(&job)->open_requeues;
-    if (action != JobAction::kRelease && signal == 0) job.asked_to_stop = true;
-    if (action != JobAction::kKill) job.asked_to_run = scene.world.now();
-    if (signal != 0) ++job.signals_sent;
-  }
+  std::list<OpenRequest>& open = scene.facts.open_requests;
+  const auto request = open.insert(open.end(), {id, action, signal});
+  for (auto& [key, job] : scene.facts.jobs)
+    if (key.second == id) request->count_for(&job, scene.world.now());
   const int status = client::write(client.context(), JobControl{{id}, action, signal});
-  for (JobFacts* const job : asked) --job->open_requeues;
+  open.erase(request);
   return status;
 }
 
