@@ -6,6 +6,7 @@
 
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/snapshot.h"
 #include "libxce/codes/site.h"
 
@@ -58,8 +59,8 @@ class Restorer final : public StateBuilder {
       edit_attempts(job, [this, &from](AttemptLog& log) {
         // An attempt that has its outcome ended before the restore, whatever the clocks say.
         // A clock that is behind the backup appears as a step back, which moves this time too.
-        log.restored_ms =
-            log.outcome == JobState::kPending ? std::max(restored_ms_, now_ms_) : kMaxTimeMs;
+        log.restored_ms = log.outcome == JobState::kPending ? std::max(restored_ms_, now_ms_)
+                                                            : kEndedBeforeRestoreMs;
         log.restored_signals = from.signals;
       });
       job.reason = code::kRestoredRunning(how_.when);

@@ -83,6 +83,20 @@ TEST_F(RestoredAttempts, TheRetryOfOneThatEndedBeforeTheRestoreIsHeld) {
   EXPECT_TRUE(job(id).reason.is(code::kRestoredHeld)) << job(id).reason.text();
 }
 
+// A step back of the clock has made ten minutes between the backup and the restore look like five
+// seconds, so the measured run time does not fit between the start and the present.
+TEST_F(RestoredAttempts, TheRetryIsHeldEvenIfTheEndIsMovedToThePresent) {
+  const JobId id = start_with_retry();
+  restore_after(5000);
+  Report item = report("n1", NotifyKind::kFinish, id);
+  item.outcome = JobState::kFailed;
+  item.exit_code = 1;
+  item.time_ms = time_ms - 60'000;
+  item.usage.wall_ms = 540'000;
+  notify("n1", {item});
+  EXPECT_EQ(job(id).state, JobState::kHeld);
+}
+
 TEST_F(RestoredAttempts, AnOwnersHoldReplacesThatOfTheRestore) {
   const JobId id = run(alice(), a_job()).job;
   restore_after(kHourMs);

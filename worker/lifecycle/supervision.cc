@@ -150,6 +150,7 @@ void Supervision::on(const ReportsApplied& input) {
 }
 
 void Supervision::on(const ClusterFound& input) {
+  reconciling_ = !alive().empty();  // a new job can overtake the join's answer
   host_->set_cluster_id(input.id);
   bool changed = false;
   daemon_->exclusively([&] {

@@ -210,6 +210,9 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   if (!report.stderr_file.empty())
     job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
   context.tables.jobs.add_cpu(job, report.usage.cpu_ms);
+  // Before settle_run_time(), which can move the end to the present.
+  if (may_have_run_again(job, outcome, time_of(context, report, 0)))
+    edit_attempts(job, [](AttemptLog& log) { log.restored_ms = kEndedBeforeRestoreMs; });
   const int64_t end_ms = settle_run_time(context, job, report);
   if (job.start_ms > end_ms)
     began_by(job, end_ms - static_cast<int64_t>(std::min<uint64_t>(report.usage.wall_ms, end_ms)));

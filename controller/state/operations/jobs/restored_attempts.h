@@ -12,6 +12,10 @@ namespace xce::state {
 
 inline bool is_restored(const Job& job) { return job.attempts->restored_ms != 0; }
 
+// The AttemptLog::restored_ms of an attempt that is known to have ended before the restore. No step
+// of the clock or correction of the attempt's times puts its end after this.
+inline constexpr int64_t kEndedBeforeRestoreMs = int64_t{1} << 42;
+
 // Whether the lost cluster may have started a successor of the attempt, which ends like this. It has
 // not if the script was still running at the restore.
 inline bool may_have_run_again(const Job& job, JobState outcome, int64_t end_ms) {
