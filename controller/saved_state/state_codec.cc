@@ -79,6 +79,8 @@ class Encoder final : public state::StateSink {
       to.setEarlierCompatibility(static_cast<wire::Compatibility>(from.meanings.earlier));
       if (const std::vector<JobId>& skipped = from.lineage.skipped_ids; !skipped.empty())
         to.setSkippedIds(kj::arrayPtr(skipped.data(), skipped.size()));
+      if (const std::vector<uint64_t>& former = from.lineage.former_ids; !former.empty())
+        to.setFormerIds(kj::arrayPtr(former.data(), former.size()));
       if (state::rule::kLedger.holds_at(from.version))
         write_ledger_head(from.ledger, to.initLedger());
     });
@@ -454,6 +456,7 @@ class Decoder {
     totals.scheduler.name = string_of(from.getSchedulerName());
     totals.lineage = {from.getClusterId(), from.getFounderId(), from.getRestoredMs(), {}};
     for (const JobId id : from.getSkippedIds()) totals.lineage.skipped_ids.push_back(id);
+    for (const uint64_t id : from.getFormerIds()) totals.lineage.former_ids.push_back(id);
     wire::read_value(from.getCompatibility(), &totals.meanings.current, "compatibility");
     wire::read_value(from.getEarlierCompatibility(), &totals.meanings.earlier, "compatibility");
     totals.ledger = read_ledger_head(from.getLedger());

@@ -30,7 +30,8 @@ bool has_older_controller(const consensus::Replica& replica) {
 }
 
 // Whether a job of another cluster asks for a step of itself, and would get one of the job that has
-// the same ID here. Only a restored attempt can have started under another cluster ID.
+// the same ID here. Only a restored attempt can have started under another cluster ID, and only
+// under that of a cluster which led to this one.
 bool is_foreign_step(const state::State& state, const Request& request, uint64_t cluster_id) {
   const auto* const spec = std::get_if<JobSpec>(&std::get<Op>(request.what));
   if (spec == nullptr || !spec->step || spec->step->job != request.origin_job ||
@@ -39,7 +40,8 @@ bool is_foreign_step(const state::State& state, const Request& request, uint64_t
   // A restore before 0.6 did not mark its attempts.
   if (state.lineage().restored_ms == 0 && state.applied() >= state::kRestoreIndexes) return false;
   const Job* const job = state.job(request.origin_job);
-  return job != nullptr && job->attempts->restored_ms == 0;
+  return job != nullptr && (job->attempts->restored_ms == 0 ||
+                            !state.lineage().may_descend_from(request.origin_cluster_id));
 }
 
 }  // namespace

@@ -214,6 +214,9 @@ TEST_F(RestoredAttempts, TheFounderStaysTheSameOverRestores) {
   restore_after(kHourMs);
   EXPECT_EQ(state.lineage().cluster_id, 0U);
   EXPECT_EQ(state.lineage().founder_id, 7U);
+  EXPECT_TRUE(state.lineage().may_descend_from(7));
+  EXPECT_TRUE(state.lineage().may_descend_from(8));
+  EXPECT_FALSE(state.lineage().may_descend_from(9));
 }
 
 TEST_F(RestoredAttempts, NoJobCanDependOnAJobThatTheBackupLacks) {

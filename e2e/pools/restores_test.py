@@ -260,6 +260,7 @@ class ForeignClusterTest(DisasterCase):
         self.back_up()
         self.cluster.restore("backup")
         self.assertIn("ran\n", run_step(first_id))
+        self.assertIn("no longer active", run_step(1))
 
     def test_removing_its_file_moves_a_worker_to_the_new_cluster(self) -> None:
         self.start(RUNS_UNTIL_GO)

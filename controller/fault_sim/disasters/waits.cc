@@ -27,6 +27,19 @@ bool runs_in(const Cluster& cluster, const Placement& placement) {
          job->attempt == placement.number && has_hosts(job->state);
 }
 
+// A worker that has joined empty controllers cannot tell which cluster is the stale one, so it keeps
+// out of the other until its jobs have ended. Until then, that cluster has no news of the host.
+bool has_absent_worker(Scene& scene, const Job& job) {
+  if (!scene.cluster->is_genuine()) return false;
+  const std::vector<std::string> hosts = job.allocs.hosts();
+  for (const Placement* const placement : scene.facts.placements())
+    for (const Execution& execution : placement->executions)
+      if (placement->of_empty_cluster && execution.alive() &&
+          std::count(hosts.begin(), hosts.end(), execution.host) != 0)
+        return true;
+  return false;
+}
+
 }  // namespace
 
 void Waits::holds(Rule rule, const std::string& what, uint64_t limit) {
@@ -55,8 +68,7 @@ void Waits::check() {
     // The worker of a new data directory cannot signal the old one's jobs; it kills them.
     if (script != nullptr && script->alive() && script->owed_signal && !placement->lost_host)
       holds(Rule::kSignals, placement->name() + " does not get its signal", kReactionTime / 3);
-    // A worker that has joined empty controllers cannot tell which cluster is the stale one, so it
-    // keeps out of the other until its jobs have ended.
+    // For the jobs of empty controllers, see has_absent_worker().
     if (placement->alive() && !placement->of_empty_cluster && !runs_in(*scene_.cluster, *placement))
       holds(Rule::kStrayProcess, placement->name() + " runs unknown to the cluster",
             time_to_settle(scene_, placement));
@@ -64,6 +76,7 @@ void Waits::check() {
 }
 
 void Waits::check_running(const Job& job) {
+  if (has_absent_worker(scene_, job)) return;
   const Placement* const placement = scene_.facts.placement_of(job);
   if (placement != nullptr)
     for (const Execution& execution : placement->executions)
