@@ -54,7 +54,7 @@ struct JsonField {
   bool is(unsigned what) const { return (special & what) != 0; }
 };
 
-// By the names of struct and member; fields.cc has the exceptions.
+// By the names of struct and member; the schema has the exceptions.
 JsonField json_field(const char* type, const char* member, bool is_int64);
 
 [[noreturn]] inline void refuse(const JsonField& field, const std::string& what) {
@@ -66,45 +66,31 @@ template <typename E, size_t N>
 const char* pick_name(const char* const (&names)[N], E value) {
   return static_cast<size_t>(value) < N ? names[static_cast<size_t>(value)] : "?";
 }
-inline const char* name_of(Desired value) { return pick_name({"run", "suspend", "kill"}, value); }
+inline const char* name_of(Desired value) { return schema_name(value); }
 inline const char* name_of(JobAction value) {
   return pick_name({"kill", "suspend", "resume", "hold", "release", "requeue", "modify",
                     "requeue_hold", "notified", "checkpoint", "progress"},
                    value);
 }
-inline const char* name_of(QueueAction value) {
-  return pick_name({"create", "update", "remove", "open", "close", "start", "stop"}, value);
-}
-inline const char* name_of(RebootPhase value) {
-  return pick_name({"none", "waiting", "issued", "checking", "failed"}, value);
-}
-inline const char* name_of(AfterReboot value) {
-  return pick_name({"keep", "resume", "drain"}, value);
-}
+inline const char* name_of(QueueAction value) { return schema_name(value); }
+inline const char* name_of(RebootPhase value) { return schema_name(value); }
+inline const char* name_of(AfterReboot value) { return schema_name(value); }
 inline const char* name_of(HostAction value) {
   if (value == HostAction::kReboot) return "reboot";
   if (value == HostAction::kCancelReboot) return "cancel_reboot";
   return pick_name({"drain", "resume", "remove", "remove_lost"}, value);
 }
-inline const char* name_of(ReservationAction value) {
-  return pick_name({"create", "remove", "update"}, value);
-}
+inline const char* name_of(ReservationAction value) { return schema_name(value); }
 inline const char* name_of(MemberControl::Action value) {
   return pick_name({"add", "remove", "replace", "transfer"}, value);
 }
-inline const char* name_of(Stream value) {
-  return pick_name({"stdout", "stderr", "usage", "samples"}, value);
-}
-inline const char* name_of(Launch value) { return pick_name({"program", "tasks", "hold"}, value); }
-inline const char* name_of(SignalTo value) { return pick_name({"all", "script", "steps"}, value); }
-inline const char* name_of(DeadDependency value) {
-  return pick_name({"cluster", "end", "wait"}, value);
-}
-inline const char* name_of(StepShare value) { return pick_name({"none", "exact", "whole"}, value); }
-inline const char* name_of(Steps value) { return pick_name({"all", "none", "only"}, value); }
-inline const char* name_of(PolicyKind value) {
-  return pick_name({"association", "qos", "license", "topology", "pool"}, value);
-}
+inline const char* name_of(Stream value) { return schema_name(value); }
+inline const char* name_of(Launch value) { return schema_name(value); }
+inline const char* name_of(SignalTo value) { return schema_name(value); }
+inline const char* name_of(DeadDependency value) { return schema_name(value); }
+inline const char* name_of(StepShare value) { return schema_name(value); }
+inline const char* name_of(Steps value) { return schema_name(value); }
+inline const char* name_of(PolicyKind value) { return schema_name(value); }
 
 // ---- the fields of a struct ---------------------------------------------------------------------
 

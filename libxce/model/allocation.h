@@ -12,57 +12,34 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/model/members.h"
 #include "libxce/model/rare.h"
 
 namespace xce {
 
 struct DeviceId {  // a GPU's identity, which outlasts reboots
-  std::string uuid, pci_address;
+  XCE_MEMBERS(DeviceId);
 };
-#define XCE_DEVICE_ID_FIELDS(F) F(uuid, Uuid) F(pci_address, PciAddress)
 
 inline constexpr uint32_t kWholeDevicePpm = 1'000'000;
 
 struct Gres {  // generic resource, such as gpu
-  std::string name;
-  uint32_t count = 0;
-  std::vector<uint32_t> indices = {};  // of what a job holds: which ones; empty: not told apart
-  uint32_t fraction_ppm = 0;           // with a count of 1: only this part of the device; 0: all
-  Rare<std::vector<DeviceId>> devices = {};  // of what a job holds, ordered like `indices`
+  XCE_MEMBERS(Gres);
+
   // Compares the amounts, not which devices they are on.
   friend bool operator==(const Gres& a, const Gres& b) {
     return a.name == b.name && a.count == b.count && a.fraction_ppm == b.fraction_ppm;
   }
 };
-#define XCE_GRES_FIELDS(F)     \
-  F(name, Name)                \
-  F(count, Count)              \
-  F(indices, Indices)          \
-  F(fraction_ppm, FractionPpm) \
-  F(devices, Devices)
 
 struct Alloc {  // what a job holds on one host
-  std::string host;
-  uint32_t cpus = 0;
-  uint64_t memory_mb = 0;
-  std::vector<Gres> gres;
-  uint32_t tasks = 0;  // 0: one
-  // The state machine fills in these two.
-  uint32_t imex_channel = 0;        // 0: none
-  Rare<std::string> location = {};  // of the host
+  XCE_MEMBERS(Alloc);
+
   friend bool operator==(const Alloc& a, const Alloc& b) {
     return a.host == b.host && a.cpus == b.cpus && a.memory_mb == b.memory_mb && a.gres == b.gres &&
            a.tasks == b.tasks;
   }
 };
-#define XCE_ALLOC_FIELDS(F)    \
-  F(host, Host)                \
-  F(cpus, Cpus)                \
-  F(memory_mb, MemoryMb)       \
-  F(gres, Gres)                \
-  F(tasks, Tasks)              \
-  F(imex_channel, ImexChannel) \
-  F(location, Location)
 
 // Copies share the list, so an event about a job on 10,000 hosts costs no more than any other.
 class Allocation {

@@ -10,6 +10,7 @@
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 #include "libxce/model/ledger.h"
+#include "libxce/model/members.h"
 #include "libxce/model/out_of_line.h"
 #include "libxce/model/policy.h"
 #include "libxce/model/types.h"
@@ -31,74 +32,15 @@ struct Identity {  // established by the connection, never by the request
   F(role, Role) F(user, User) F(uid, Uid) F(name, Name) F(groups, Groups) F(address, From)
 
 struct JobFilter {
-  std::vector<JobId> ids;
-  uint32_t states = 0;  // bit mask of 1 << JobState; 0: all
-  std::string user, queue, host, name;
-  JobId array_id = 0, after_id = 0;
-  uint32_t limit = 0;
-  bool descending = false, full = false;
-  int64_t since_ms = 0, until_ms = 0;  // ended within [since, until); 0: no bound
-  Steps steps = Steps::kAll;
-  std::vector<JobId> steps_of;  // the steps of these jobs alone
-  std::string account;
-  bool to_notify = false;  // ended jobs whose mail or webhook is still to be sent
-  std::string name_contains;  // in any case
-  int64_t submitted_since_ms = 0, submitted_until_ms = 0;  // within [since, until); 0: no bound
-
-  XCE_DECLARE_OUT_OF_LINE(JobFilter);
+  XCE_MEMBERS(JobFilter);
 };
-#define XCE_JOB_FILTER_FIELDS(F)          \
-  F(ids, Ids)                             \
-  F(states, States)                       \
-  F(user, User)                           \
-  F(queue, Queue)                         \
-  F(host, Host)                           \
-  F(name, Name)                           \
-  F(array_id, ArrayId)                    \
-  F(after_id, AfterId)                    \
-  F(limit, Limit)                         \
-  F(descending, Descending)               \
-  F(full, Full)                           \
-  F(since_ms, SinceMs)                    \
-  F(until_ms, UntilMs)                    \
-  F(steps, Steps)                         \
-  F(steps_of, StepsOf)                    \
-  F(account, Account)                     \
-  F(to_notify, ToNotify)                  \
-  F(name_contains, NameContains)          \
-  F(submitted_since_ms, SubmittedSinceMs) \
-  F(submitted_until_ms, SubmittedUntilMs)
 
 // Whether the job is one of those that the filter's criteria describe; ids, pages and order aside.
 bool matches(const Job& job, const JobFilter& filter);
 
 struct Join {
-  Role role = Role::kNone;
-  HostAttrs host;
-  uint64_t instance = 0;
-  uint32_t lease_ms = 0;  // set by the primary
-  bool short_leases = false;                     // the worker enforces AttemptLog::lease_ms
-  uint32_t short_lease_ms = 0, drain_after = 0;  // set by the primary: see Host
-  Index failed_reboot = 0;  // the HostReboot::order for which the reboot program failed
-  std::string reboot_error = {};
-  std::string instance_key = {}, host_key = {};  // set by the primary, from the Identity
-  uint64_t cluster_id = 0;                       // the only cluster that may accept it; 0: any
-  Index seen_index = 0;                          // that cluster has applied at least this
+  XCE_MEMBERS(Join);
 };
-#define XCE_JOIN_FIELDS(F)        \
-  F(role, Role)                   \
-  F(host, Host)                   \
-  F(instance, Instance)           \
-  F(lease_ms, LeaseMs)            \
-  F(short_leases, ShortLeases)    \
-  F(short_lease_ms, ShortLeaseMs) \
-  F(drain_after, DrainAfter)      \
-  F(failed_reboot, FailedReboot)  \
-  F(reboot_error, RebootError)    \
-  F(cluster_id, ClusterId)        \
-  F(seen_index, SeenIndex)        \
-  F(instance_key, InstanceKey)    \
-  F(host_key, HostKey)
 
 // What can be changed of a job and of a queue. A mask has a bit for each field, in this order. F:
 // fields of JobSpec, O: of its options.
@@ -167,249 +109,78 @@ template <typename Change>
 inline constexpr uint32_t kAllChanges = bit_of(Change::kEnd) - 1;
 
 struct JobControl {
-  std::vector<JobId> ids;
-  JobAction action = JobAction::kKill;
-  uint32_t signal = 0;
-  bool whole_array = false;
-  JobSpec modify;
-  uint32_t modify_mask = 0;  // of JobChange
-  SignalTo signal_to = SignalTo::kAll;
-  uint32_t attempt = 0;  // of kCheckpoint, kProgress, kConfirmHosts, kHung and kTaskFailed
-  std::string checkpoint;
-  Rare<TaskFailure> failure;  // of kTaskFailed
-  bool lend_cpus = false;     // of kSuspend
+  XCE_MEMBERS(JobControl);
 };
-// But `modify`, which is there when the mask is not 0.
-#define XCE_JOB_CONTROL_FIELDS(F) \
-  F(ids, Ids)                     \
-  F(action, Action)               \
-  F(signal, Signal)               \
-  F(whole_array, WholeArray)      \
-  F(modify_mask, ModifyMask)      \
-  F(signal_to, SignalTo)          \
-  F(attempt, Attempt)             \
-  F(checkpoint, Checkpoint)       \
-  F(failure, Failure)             \
-  F(lend_cpus, LendCpus)
 
 struct QueueControl {
-  QueueAction action = QueueAction::kCreate;
-  Queue queue;
-  uint32_t mask = 0;  // of QueueChange, for kUpdate
+  XCE_MEMBERS(QueueControl);
 };
-#define XCE_QUEUE_CONTROL_FIELDS(F) F(action, Action) F(queue, Queue) F(mask, Mask)
 
 struct HostControl {
-  HostAction action = HostAction::kDrain;
-  std::string name, reason;
-  // Only for reboots; see client.capnp.
-  std::vector<std::string> hosts = {};
-  bool all = false;
-  uint32_t at_once = 0, timeout_s = 0;
-  bool keep_scheduling = false;
-  AfterReboot after = AfterReboot::kKeep;
+  XCE_MEMBERS(HostControl);
 };
-#define XCE_HOST_CONTROL_FIELDS(F)   \
-  F(action, Action)                  \
-  F(name, Name)                      \
-  F(reason, Reason)                  \
-  F(hosts, Hosts)                    \
-  F(all, All)                        \
-  F(at_once, AtOnce)                 \
-  F(timeout_s, TimeoutS)             \
-  F(keep_scheduling, KeepScheduling) \
-  F(after, After)
 
 struct ReservationControl {
-  ReservationAction action = ReservationAction::kCreate;
-  Reservation reservation;  // of kRemove: its name
-  uint32_t mask = 0;        // of kUpdate: bits of ReservationChange
+  XCE_MEMBERS(ReservationControl);
 };
-#define XCE_RESERVATION_CONTROL_FIELDS(F) \
-  F(action, Action) F(reservation, Reservation) F(mask, Mask)
 
 // What one user may have at a time; client.capnp documents the fields. 0: no limit.
 struct Limits {
-  uint64_t jobs = 0, bytes = 0, sessions = 0, connections = 0, watches = 0, requests_per_s = 0;
+  XCE_MEMBERS(Limits);
 };
-#define XCE_LIMITS_FIELDS(F)  \
-  F(jobs, Jobs)               \
-  F(bytes, Bytes)             \
-  F(sessions, Sessions)       \
-  F(connections, Connections) \
-  F(watches, Watches)         \
-  F(requests_per_s, RequestsPerS)
 
 struct LimitUse {
-  std::string user;  // "*": all together
-  Limits limits, used;
+  XCE_MEMBERS(LimitUse);
 };
-#define XCE_LIMIT_USE_FIELDS(F) F(user, User) F(limits, Limits) F(used, Used)
 
 struct LimitControl {
-  std::string user;  // "": every user without limits of their own; "*": all users together
-  Limits limits;
-  uint32_t mask = 0;  // of the fields of Limits; 0: this user has no limits of their own any more
+  XCE_MEMBERS(LimitControl);
 };
-#define XCE_LIMIT_CONTROL_FIELDS(F) F(user, User) F(limits, Limits) F(mask, Mask)
 
 struct PolicyControl {
-  bool remove = false;
-  Policy policy;  // of a removal: its kind and names
-  bool complete = false;  // false: the record keeps the fields that are new in 0.4
-  bool reset_used = false;
-  bool with_preemption = false;  // false: the record keeps the fields that are new in 0.5
+  XCE_MEMBERS(PolicyControl);
 };
-#define XCE_POLICY_CONTROL_FIELDS(F) \
-  F(remove, Remove)                  \
-  F(policy, Policy)                  \
-  F(complete, Complete)              \
-  F(reset_used, ResetUsed)           \
-  F(with_preemption, WithPreemption)
 
 // What administrators have defined; client.capnp documents this struct and the next two.
 struct Configuration {
-  std::vector<Queue> queues;
-  std::vector<Association> associations;
-  std::vector<Qos> qos;
-  std::vector<License> licenses;
-  std::vector<LimitControl> limits;
-  std::vector<Reservation> reservations;
-  Rare<Topology> topology;
-  std::vector<Pool> pools;
-  Compatibility compatibility = Compatibility::kUnset;
-
-  XCE_DECLARE_OUT_OF_LINE(Configuration);
+  XCE_MEMBERS(Configuration);
 };
-#define XCE_CONFIGURATION_FIELDS(F) \
-  F(queues, Queues)                 \
-  F(associations, Associations)     \
-  F(qos, Qos)                       \
-  F(licenses, Licenses)             \
-  F(limits, Limits)                 \
-  F(reservations, Reservations)     \
-  F(topology, Topology)             \
-  F(pools, Pools)                   \
-  F(compatibility, Compatibility)
 
 struct ConfigPage {
-  Configuration configuration;
-  uint64_t digest = 0;
+  XCE_MEMBERS(ConfigPage);
 };
-#define XCE_CONFIG_PAGE_FIELDS(F) F(configuration, Configuration) F(digest, Digest)
 
 struct ConfigChange {  // changes everything or nothing
-  uint64_t base_digest = 0;
-  Configuration put, remove;
-  bool check_only = false;
+  XCE_MEMBERS(ConfigChange);
 };
-#define XCE_CONFIG_CHANGE_FIELDS(F) \
-  F(base_digest, BaseDigest) F(put, Put) F(remove, Remove) F(check_only, CheckOnly)
 
 struct Dispatch {
-  JobId job = 0;
-  uint32_t attempt = 0;  // the job's attempt + 1, or the same again
-  std::vector<Alloc> allocs;
-  uint32_t job_version = 0;  // Job::version as the scheduler judged it, plus 1; 0: not checked
-  Index rules_index = 0;     // the highest modify_index of the queues and policies that it knew
-  std::string queue = {};    // one of JobOptions::queues; "": the job's queue
+  XCE_MEMBERS(Dispatch);
 };
-#define XCE_DISPATCH_FIELDS(F) \
-  F(job, JobId)                \
-  F(attempt, Attempt)          \
-  F(allocs, Allocs)            \
-  F(job_version, JobVersion)   \
-  F(rules_index, RulesIndex)   \
-  F(queue, Queue)
 
 struct Eviction {
-  JobId job = 0;
-  uint32_t attempt = 0;
-  CodedText reason;
-  JobId for_job = 0;  // the waiting job that needs the room; 0: not named
+  XCE_MEMBERS(Eviction);
 };
-#define XCE_EVICTION_FIELDS(F) \
-  F(job, JobId)                \
-  F(attempt, Attempt)          \
-  F(reason, Reason)            \
-  F(for_job, ForJob)
 
 struct Dispatches {
-  uint64_t epoch = 0;
-  std::vector<Dispatch> items;
-  std::vector<Eviction> evictions;  // before the items
+  XCE_MEMBERS(Dispatches);
 };
-#define XCE_DISPATCHES_FIELDS(F) F(epoch, Epoch) F(items, Items) F(evictions, Evictions)
 
 struct PendReason {
-  JobId job = 0;
-  CodedText reason;
-  bool hopeless = false;  // the job is ended for this reason
-  Why why = Why::kNone;
-  uint32_t tasks = 0;  // of its record, from `job` on; 0: all
-  uint32_t job_version = 0;  // with `hopeless`: as in Dispatch
-  bool behind_others = false;
+  XCE_MEMBERS(PendReason);
 };
-#define XCE_PEND_REASON_FIELDS(F) \
-  F(job, JobId)                   \
-  F(reason, Reason)               \
-  F(hopeless, Hopeless)           \
-  F(why, Why)                     \
-  F(tasks, Tasks)                 \
-  F(job_version, JobVersion)      \
-  F(behind_others, BehindOthers)
 
 struct PendReasons {
-  uint64_t epoch = 0;
-  std::vector<PendReason> items;
+  XCE_MEMBERS(PendReasons);
 };
-#define XCE_PEND_REASONS_FIELDS(F) F(epoch, Epoch) F(items, Items)
 
 struct Report {  // of a worker: see client.capnp
-  uint64_t outbox_seq = 0;
-  NotifyKind kind = NotifyKind::kStart;
-  JobId job = 0;
-  uint32_t attempt = 0;
-  int32_t exit_code = 0;
-  uint32_t exit_signal = 0;
-  JobState outcome = JobState::kCompleted;
-  Usage usage;
-  CodedText message;
-  int64_t time_ms = 0;
-  std::string stdout_file, stderr_file;
-  Why why = Why::kNone;
-  Rare<OutputStart> output_start;  // of kStart
-  SiteEvent site_event = SiteEvent::kNone;
-  JobId site_job = 0;
-  Rare<GpuUsage> gpu_usage = {};  // of SiteEvent::kGpuUsage
-  bool inherited = false;         // the attempt was launched before a restore
+  XCE_MEMBERS(Report);
 };
-#define XCE_REPORT_FIELDS(F)   \
-  F(outbox_seq, OutboxSeq)     \
-  F(kind, Kind)                \
-  F(job, JobId)                \
-  F(attempt, Attempt)          \
-  F(exit_code, ExitCode)       \
-  F(exit_signal, ExitSignal)   \
-  F(outcome, Outcome)          \
-  F(usage, Usage)              \
-  F(message, Message)          \
-  F(time_ms, TimeMs)           \
-  F(stdout_file, StdoutFile)   \
-  F(stderr_file, StderrFile)   \
-  F(why, Why)                  \
-  F(site_event, SiteEvent)     \
-  F(site_job, SiteJob)         \
-  F(inherited, Inherited)      \
-  F(output_start, OutputStart) \
-  F(gpu_usage, GpuUsage)
 
 struct Notify {
-  std::string host;
-  uint64_t instance = 0;
-  std::vector<Report> items;
+  XCE_MEMBERS(Notify);
 };
-#define XCE_NOTIFY_FIELDS(F) F(host, Host) F(instance, Instance) F(items, Items)
 
 struct UpdateResvals {
   std::vector<Gres> gres;

@@ -4,29 +4,18 @@ SCHEMA is the output of `capnp compile -ocapnp`, which has one field per line. V
 of that name. Fails if a field that a supported daemon lacks does not say who needs it.
 """
 
-import re
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+
+from schema_text import Field, Schema, parse
 
 ROOTS = {
     "worker": ("JobSpec",),
     "scheduler": ("JobSpec", "Queue", "Association", "Policy", "Reservation", "Configuration"),
 }
 SUPPORTED_RELEASES = 2  # before the current one; see libxce/base/supported_daemons.h
-STRUCT = re.compile(r"^struct (\w+) .*?^\}", re.M | re.S)
-FIELD = re.compile(r'^ +(\w+) @\d+ :(?:List\()*([\w.]+)((?:"[^"]*"|[^;"])*);', re.M)
-ANNOTATION = re.compile(r'\$(\w+)(?:\("([^"]*)"\))?')
-
-
-@dataclass(frozen=True)
-class Field:
-    """A field of a struct. The type of a list is that of its items."""
-
-    name: str
-    type: str
-    annotations: dict[str, str]
 
 
 @dataclass(frozen=True)
@@ -37,20 +26,6 @@ class Place:
     version: int
 
 
-Schema = dict[str, list[Field]]
-
-
-def parse(text: str) -> Schema:
-    """Returns the fields of each struct."""
-    return {
-        struct[1]: [
-            Field(name, kind, dict(ANNOTATION.findall(rest)))
-            for name, kind, rest in FIELD.findall(struct[0])
-        ]
-        for struct in STRUCT.finditer(text)
-    }
-
-
 def version_of(release: str) -> int:
     """Returns 6 for 0.6 and 0.6.1, as ClusterVersion does."""
     major, minor = release.strip().split(".")[:2]
@@ -59,10 +34,10 @@ def version_of(release: str) -> int:
 
 def places(schema: Schema, struct: str, above: Place) -> Iterator[Place]:
     """Yields the fields in and below `struct` that have an annotation or hold no struct."""
-    for field in schema[struct]:
+    for field in schema[struct].fields:
         version = max(above.version, version_of(field.annotations.get("since", "0.0")))
         place = Place((*above.path, field), version)
-        if field.type in schema and not is_classified(field):
+        if field.type in schema and not schema[field.type].is_enum and not is_classified(field):
             yield from places(schema, field.type, place)
         else:
             yield place
@@ -85,7 +60,7 @@ def unclassified(schema: Schema, current: int) -> list[str]:
 
 def condition(path: tuple[Field, ...], of: str) -> str:
     """Returns the C++ expression for whether the field at the end of `path` is set."""
-    member = f"{of}.{re.sub('[A-Z]', lambda letter: '_' + letter[0].lower(), path[0].name)}"
+    member = f"{of}.{path[0].member}"
     if len(path) == 1:
         return f"is_set({member})"
     inner = f"in{len(path)}"

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "libxce/model/event.h"
+#include "libxce/model/members.h"
 
 namespace xce {
 
@@ -15,44 +16,16 @@ struct Gap {  // events up to this revision are lost: the consumer takes the sta
 };
 struct Wakeup {};
 struct SchedAdmin {  // to the active scheduler: a command for it
-  uint64_t query_id = 0;
-  std::string command;
+  XCE_MEMBERS(SchedAdmin);
 };
-#define XCE_SCHED_ADMIN_FIELDS(F) \
-  F(query_id, QueryId)            \
-  F(command, Command)
 
 struct OutputQuery {  // to a worker: a piece of a job's output is wanted
-  uint64_t query_id = 0;
-  JobId job = 0;
-  Stream stream = Stream::kStdout;
-  uint64_t offset = 0;
-  uint32_t limit = 0;    // bytes
-  uint32_t wait_ms = 0;  // for output that is not there yet
+  XCE_MEMBERS(OutputQuery);
 };
-#define XCE_OUTPUT_QUERY_FIELDS(F) \
-  F(query_id, QueryId)             \
-  F(job, JobId)                    \
-  F(stream, Stream)                \
-  F(offset, Offset)                \
-  F(limit, Limit)                  \
-  F(wait_ms, WaitMs)
 
 struct OutputChunk {  // the answer to either of them
-  uint64_t query_id = 0;
-  int32_t status = 0;
-  std::string data;
-  uint64_t offset = 0;
-  bool eof = false;
-  CodedText message;
+  XCE_MEMBERS(OutputChunk);
 };
-#define XCE_OUTPUT_CHUNK_FIELDS(F) \
-  F(query_id, QueryId)             \
-  F(status, Status)                \
-  F(data, Data)                    \
-  F(offset, Offset)                \
-  F(eof, Eof)                      \
-  F(message, Message)
 
 using Push = std::variant<Event, Gap, Wakeup, SchedAdmin, OutputQuery>;
 

@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "libxce/model/members.h"
+
 namespace xce {
 
 struct IndexRange {
-  uint32_t first = 0, count = 0;
-  uint32_t step = 1;
+  XCE_MEMBERS(IndexRange);
 };
-#define XCE_INDEX_RANGE_FIELDS(F) F(first, First) F(count, Count) F(step, Step)
 
 inline constexpr size_t kShownRanges = 32;  // of a record, in pushes and lists
 

@@ -6,21 +6,17 @@
 #include <string>
 #include <vector>
 
+#include "libxce/model/members.h"
+
 namespace xce {
 
 struct Rack {
-  std::string location;  // "spine1/rack7"
-  std::string hosts;     // "n[1-18]"
+  XCE_MEMBERS(Rack);
 };
-#define XCE_RACK_FIELDS(F) F(location, Location) F(hosts, Hosts)
 
 struct Topology {
-  std::vector<Rack> racks;
-  std::vector<uint32_t> block_sizes;
-
-  bool empty() const { return racks.empty() && block_sizes.empty(); }
+  XCE_MEMBERS(Topology);
 };
-#define XCE_TOPOLOGY_FIELDS(F) F(racks, Racks) F(block_sizes, BlockSizes)
 
 }  // namespace xce
 

@@ -1,11 +1,14 @@
-// Names and enumerations that all of XCE shares. PURE. The numbers are those of
+// Names and enumerations that all of XCE shares. PURE. The enumerations are generated from
 // libxce/schema/client.capnp.
 #ifndef XCE_LIBXCE_MODEL_TYPES_H_
 #define XCE_LIBXCE_MODEL_TYPES_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
+
+#include "libxce/model/enums.h"
 
 namespace xce {
 
@@ -24,153 +27,19 @@ struct ClientId {  // random, 128 bits
   friend bool operator!=(const ClientId& a, const ClientId& b) { return !(a == b); }
 };
 
-enum class Role : uint8_t { kNone, kUser, kWorker, kScheduler, kApiserver, kController };
-
-enum class JobState : uint8_t {
-  kPending,
-  kHeld,
-  kStarting,
-  kRunning,
-  kSuspended,  // alive
-  kCompleted,
-  kFailed,
-  kKilled,
-  kTimeout,
-  kLost,  // ended
-};
-inline constexpr int kJobStates = 10;
+inline constexpr int kJobStates = static_cast<int>(kEnumNames<JobState>.size());
 constexpr bool is_ended(JobState s) { return s >= JobState::kCompleted; }
 constexpr bool is_waiting(JobState s) { return s == JobState::kPending || s == JobState::kHeld; }
 constexpr bool has_hosts(JobState s) {
   return !is_ended(s) && !is_waiting(s);
 }  // holds an allocation
 
-enum class Desired : uint8_t { kRun, kSuspend, kKill };
-enum class HostState : uint8_t { kUp, kDrained, kUnreachable, kGone };
-enum class JobAction : uint8_t {
-  kKill,
-  kSuspend,
-  kResume,
-  kHold,
-  kRelease,
-  kRequeue,
-  kModify,
-  kRequeueHold,
-  kNotified,
-  kCheckpoint,
-  kProgress,
-  kConfirmHosts,
-  kHung,
-  kTaskFailed,
-};
-enum class QueueAction : uint8_t { kCreate, kUpdate, kRemove, kOpen, kClose, kStart, kStop };
-enum class HostAction : uint8_t {
-  kDrain,
-  kResume,
-  kRemove,
-  kRemoveLost,
-  kGiveUp,
-  kFenced,
-  kExpire,
-  kOverdue,
-  kTimeOut,
-  kReboot,
-  kCancelReboot,
-  kRebootOverdue,
-};
-enum class RebootPhase : uint8_t { kNone, kWaiting, kIssued, kChecking, kFailed };
-enum class AfterReboot : uint8_t { kKeep, kResume, kDrain };
-// Why the controllers stop an attempt.
-enum class StopCause : uint8_t {
-  kNone,
-  kCancelled,
-  kPreempted,
-  kRequeued,
-  kHostLost,
-  kHung,
-  kTimeLimit,
-};
-enum class ReservationAction : uint8_t { kCreate, kRemove, kUpdate };
-enum class Repetition : uint8_t { kNone, kHourly, kDaily, kWeekly, kWeekday, kWeekend };
-enum class NotifyKind : uint8_t { kStart, kFinish, kFail, kStop, kChkpt, kResumed };
-enum class SiteEvent : uint8_t { kNone, kPrologFailed, kEpilogFailed, kEpilogEnded, kGpuUsage };
-enum class DependencyKind : uint8_t {
-  kAfter,
-  kAfterOk,
-  kAfterNotOk,
-  kAfterAny,
-  kSingleton,
-  kAfterCorr,
-};
-enum class Compatibility : uint8_t { kUnset, k04, k05 };  // see compatibility.h
-enum class DeadDependency : uint8_t { kCluster, kEnd, kWait };
-enum class Stream : uint8_t { kStdout, kStderr, kUsage, kSamples };
-enum class Launch : uint8_t { kProgram, kTasks, kHold };
-enum class SignalTo : uint8_t { kAll, kScript, kSteps };
-enum class StepShare : uint8_t { kNone, kExact, kWhole };
-enum class Steps : uint8_t { kAll, kNone, kOnly };  // which rows of a list
-enum class PolicyKind : uint8_t { kAssociation, kQos, kLicense, kTopology, kPool };
-enum class InstancePhase : uint8_t { kNone, kStarting, kRunning, kDraining, kStopping };
-enum class InstanceAction : uint8_t {
-  kDrain,
-  kNotice,
-  kAdopt,
-  kForget,
-  kStart,
-  kStarted,
-  kFailed,
-  kCancel,
-  kStop,
-  kStopFailed,
-  kGone,
-  kStray,
-  kError,
-};
-
-// Why a job waits, why it ended, or why a request was refused.
-enum class Why : uint8_t {
-  kNone,
-  // it waits
-  kHeld,
-  kHeldByAdmin,
-  kRequeuedHeld,
-  kBegin,
-  kDependency,
-  kNeverDependency,
-  kResources,
-  kPriority,
-  kArrayLimit,
-  kQueueStopped,
-  kQueueLimit,
-  kAccountLimit,
-  kQosLimit,
-  kLicense,
-  kReservation,
-  kNoHost,
-  // it ended
-  kExitCode,
-  kSignal,
-  kTimeLimit,
-  kMemory,
-  kProcesses,
-  kHostLost,
-  kLaunch,
-  kPreempted,
-  // refused
-  kBadQueue,
-  kBadTime,
-  kBadNodes,
-  kBadHost,
-  kBadFeature,
-  kBadResources,
-  kBadReservation,
-  kBadDependency,
-  kBadArray,
-  kBadAccount,
-  kBadQos,
-  kDeadline,  // ended
-  kHung,  // it ended: no progress within its progress timeout
-};
+// The value's name in the schema, such as "host_lost"; "?" for an unknown value.
+template <typename Enum>
+const char* schema_name(Enum value) {
+  const auto index = static_cast<size_t>(value);
+  return index < kEnumNames<Enum>.size() ? kEnumNames<Enum>[index] : "?";
+}
 
 // "PENDING", "RUNNING", ...: the words that people see and type.
 const char* name_of(JobState state);

@@ -19,6 +19,26 @@ annotation worker @0xd94f6a1c3b8e2075 (field) :Text;
 annotation scheduler @0xb17c52e9a40d6f83 (field) :Text;
 annotation anyDaemon @0xf3a80d6b5c19e247 (field) :Void;
 
+# The C++ model is generated from the types that have $model (libxce/model/generate_model.py). A field fooBar becomes the
+# member foo_bar. A Text `x` and a Code `xCode` become one CodedText. The order in which the fields are written here is
+# that of members, JSON keys, hashes and sizes, so it never changes, although it differs from the order of their numbers.
+annotation model (struct, enum) :Void;
+annotation outOfLine (struct) :Void;  # for a large struct that many files use: see libxce/model/out_of_line.h
+annotation hasEmpty (struct) :Void;   # it gets empty(), which tells whether every member has its default
+annotation cxxName (struct, field, enumerant) :Text;
+annotation cxxType (field) :Text;
+annotation cxxDefault (field) :Text;  # of a new C++ value; the default on the wire stays
+annotation rare (field) :Void;        # usually empty, so it takes only a pointer (libxce/model/rare.h)
+annotation memberOf (field) :Text;    # it belongs to this other C++ struct
+annotation ownCodec (field) :Void;    # generic code skips the member; libxce/wire/codec.cc encodes it
+annotation noMember (field) :Void;
+
+# In JSON, a field has the name of its member, and the form that its type suggests (libxce/json/forms.h).
+annotation description (field) :Text;  # for users of REST and --json
+annotation json (field) :Text;         # values of xce::Special, such as "hidden" or "pairs object"
+annotation jsonName (field) :Text;
+annotation jsonMax (field) :UInt64;    # the largest number, or the longest text in bytes
+
 struct Request {
   seq @0 :UInt64;               # chosen by the client, unique on its connection
   clientIdHi @1 :UInt64;        # random 128-bit client id
@@ -39,14 +59,14 @@ struct Request {
 }
 
 # A person whom the apiserver has authenticated. The request is then theirs, with their rights and no more.
-struct OnBehalf {
+struct OnBehalf $model $cxxName("Person") {
   user @0 :Text;
   uid @1 :UInt32;
   gid @2 :UInt32;
-  administrator @3 :Bool;       # with the apiserver's own rights, under this name
+  administrator @3 :Bool;  # with the apiserver's own rights, under this name
 }
 
-enum Role { none @0; user @1; worker @2; scheduler @3; apiserver @4; controller @5; }
+enum Role $model { none @0; user @1; worker @2; scheduler @3; apiserver @4; controller @5; }
 
 struct Op {
   union {
@@ -117,223 +137,282 @@ struct Hello {
   load @8 :HostLoad $since("0.6");     # of a worker
 }
 
-struct JobFilter {
+struct JobFilter $model $outOfLine {
   ids @0 :List(UInt64);
-  states @1 :UInt32;     # bit mask of 1 << JobState; 0 = all
+  states @1 :UInt32 $json("states");  # bit mask of 1 << JobState; 0 = all
   user @2 :Text;
   queue @3 :Text;
-  host @4 :Text;         # allocated to this host
+  host @4 :Text;  # allocated to this host
   name @5 :Text;
   arrayId @6 :UInt64;
-  afterId @7 :UInt64;    # page: jobs with a higher id (lower, when descending)
-  limit @8 :UInt32;      # rows a page; 0 = the server's choice; bounded by the server
+  afterId @7 :UInt64;  # page: jobs with a higher id (lower, when descending)
+  limit @8 :UInt32;  # rows a page; 0 = the server's choice; bounded by the server
   descending @9 :Bool;
-  full @10 :Bool;        # with script, arguments and environment
-  sinceMs @11 :Int64;    # ended at this time or later; 0: any time, and those that have not ended
-  untilMs @12 :Int64;    # ended before this time; 0: any time, and those that have not ended
+  full @10 :Bool;  # with script, arguments and environment
+  sinceMs @11 :Int64;  # ended at this time or later; 0: any time, and those that have not ended
+  untilMs @12 :Int64;  # ended before this time; 0: any time, and those that have not ended
   steps @13 :Steps $since("0.3");
-  stepsOf @14 :List(UInt64) $since("0.3");   # the steps of these jobs alone
+  stepsOf @14 :List(UInt64) $since("0.3");  # the steps of these jobs alone
   account @15 :Text $since("0.3");
-  toNotify @16 :Bool $since("0.3");          # ended jobs whose mail or webhook is still to be sent
-  nameContains @17 :Text $since("0.5");      # part of the name, in any case
-  submittedSinceMs @18 :Int64 $since("0.5"); # submitted at this time or later; 0: any time
-  submittedUntilMs @19 :Int64 $since("0.5"); # submitted before this time; 0: any time
+  toNotify @16 :Bool $since("0.3");  # ended jobs whose mail or webhook is still to be sent
+  nameContains @17 :Text $since("0.5") $jsonMax(1024) $description("part of the job's name, in any case");
+  submittedSinceMs @18 :Int64 $since("0.5");  # submitted at this time or later; 0: any time
+  submittedUntilMs @19 :Int64 $since("0.5");  # submitted before this time; 0: any time
 }
 
-enum Steps { all @0; none @1; only @2; }   # jobs and steps, jobs alone, steps alone
+enum Steps $model { all @0; none @1; only @2; }   # jobs and steps, jobs alone, steps alone
 
-struct JobLog {
-  id @0 :UInt64;
+struct JobLog $model $cxxName("OutputRequest") {
+  id @0 :UInt64 $cxxName("job") $jsonName("id");
   stream @1 :Stream;
   offset @2 :UInt64;
-  limit @3 :UInt32;
-  waitMs @4 :UInt32;     # with nothing at offset: answer when there is, or the job has ended, at most so much later
+  limit @3 :UInt32;  # bytes
+  waitMs @4 :UInt32;  # with nothing at offset: answer when there is, or the job has ended, at most so much later
 }
-enum Stream {
+enum Stream $model {
   stdout @0;
   stderr @1;
   usage @2 $since("0.3");      # what the job uses now, as one line: cpu_ms, memory_kb, peak_memory_kb, processes
   samples @3 $since("0.3");    # what it has used over time, a line each: time_ms, cpu_ms, memory_kb, gpu_percent (-1: not known)
 }
-struct LogChunk { queryId @0 :UInt64; status @1 :Int32; data @2 :Data; offset @3 :UInt64; eof @4 :Bool; message @5 :Text; messageCode @6 :Code $since("0.5"); }
+struct LogChunk $model $cxxName("OutputChunk") {
+  queryId @0 :UInt64;
+  status @1 :Int32;
+  data @2 :Data $json("bytes");
+  offset @3 :UInt64;
+  eof @4 :Bool;
+  message @5 :Text;
+  messageCode @6 :Code $since("0.5");
+}
 
-struct DeviceId { uuid @0 :Text $public; pciAddress @1 :Text $public; }
+struct DeviceId $model {
+  uuid @0 :Text $public;
+  pciAddress @1 :Text $public;
+}
 
-struct Gres {
-  name @0 :Text $public;      # "gpu", or with a type "gpu:h100"; who asks for "gpu" gets any type
+struct Gres $model {
+  name @0 :Text $public;  # "gpu", or with a type "gpu:h100"; who asks for "gpu" gets any type
   count @1 :UInt32 $public;
-  indices @2 :List(UInt32) $public;  # of what a job holds on a host: which ones, by the host's numbers; empty: not told apart.
-                              # Of a host: the numbers of its devices; empty: 0 to count - 1
-  fractionPpm @3 :UInt32 $since("0.5") $public $scheduler("fractions of a GPU");  # with a count of 1: only this many millionths of the device; 0: all of it
-  devices @4 :List(DeviceId) $since("0.5") $public $anyDaemon;  # of what a job holds: the identities of `indices`; empty: unknown
+  # of what a job holds on a host: which ones, by the host's numbers; empty: not told apart. Of a host: the numbers of
+  # its devices; empty: 0 to count - 1
+  indices @2 :List(UInt32) $public;
+  # with a count of 1: only this many millionths of the device; 0: all of it
+  fractionPpm @3 :UInt32 $since("0.5") $public $scheduler("fractions of a GPU");
+  # of what a job holds: the identities of `indices`; empty: unknown
+  devices @4 :List(DeviceId) $since("0.5") $public $anyDaemon $rare;
 }
 
-struct Join {
+struct Join $model {
   role @0 :Role;
-  host @1 :HostAttrs;       # of a worker
-  instance @2 :UInt64;      # random per start of the daemon
-  unknown @3 :List(UInt64); # reserved
-  leaseMs @4 :UInt32;       # of a worker, set by the primary: the lease that hello gives from now on
-  shortLeases @5 :Bool $since("0.4");           # the worker enforces AttemptLog.leaseMs
-  shortLeaseMs @6 :UInt32 $since("0.4");        # set by the primary: see Host
-  drainAfter @7 :UInt32 $since("0.4");          # set by the primary: see Host
-  failedReboot @8 :UInt64 $since("0.5");        # the HostReboot.order for which the reboot program failed; 0: none
-  rebootError @9 :Text $since("0.5");           # how it failed
-  instanceKey @10 :Text $since("0.5");          # set by the primary: the Instance.key in the worker's certificate; empty: none
-  hostKey @11 :Text $since("0.5");              # set by the primary: see Instance
-  clusterId @12 :UInt64 $since("0.6");          # any other cluster refuses the join; 0: any. Not in the log
-  seenIndex @13 :UInt64 $since("0.6");          # with clusterId: so does that cluster if its log is shorter
+  host @1 :HostAttrs;  # of a worker
+  instance @2 :UInt64;  # random per start of the daemon
+  unknown @3 :List(UInt64) $noMember;  # reserved
+  leaseMs @4 :UInt32;  # of a worker, set by the primary: the lease that hello gives from now on
+  shortLeases @5 :Bool $since("0.4");  # the worker enforces AttemptLog.leaseMs
+  shortLeaseMs @6 :UInt32 $since("0.4");  # set by the primary: see Host
+  drainAfter @7 :UInt32 $since("0.4");  # set by the primary: see Host
+  failedReboot @8 :UInt64 $since("0.5");  # the HostReboot.order for which the reboot program failed; 0: none
+  rebootError @9 :Text $since("0.5");  # how it failed
+  clusterId @12 :UInt64 $since("0.6");  # any other cluster refuses the join; 0: any. Not in the log
+  seenIndex @13 :UInt64 $since("0.6");  # with clusterId: so does that cluster if its log is shorter
+  instanceKey @10 :Text $since("0.5");  # set by the primary: the Instance.key in the worker's certificate; empty: none
+  hostKey @11 :Text $since("0.5");  # set by the primary: see Instance
 }
 
-struct HostAttrs {
+struct HostAttrs $model $outOfLine {
   name @0 :Text;
   cpus @1 :UInt32;
   memoryMb @2 :UInt64;
   gres @3 :List(Gres);
   version @4 :Text;
   address @5 :Text;
-  bootId @6 :Text;
-  workerId @7 :UInt64;       # of the worker's data directory; a host's name belongs to one. 0: it has none
-  fault @8 :Text;            # why this host can start no jobs now, by its worker's own word; empty: it can
-  features @9 :List(Text) $since("0.3");   # that jobs can ask for
-  sockets @10 :UInt32 $since("0.3");       # of the machine; 0: not known
-  cores @11 :UInt32 $since("0.3");         # of a socket
-  threads @12 :UInt32 $since("0.3");       # of a core
-  enforces @13 :Enforcement $since("0.4");
+  bootId @6 :Text $json("hidden");
+  # of the worker's data directory; a host's name belongs to one. 0: it has none; proves whose name it is
+  workerId @7 :UInt64 $json("hidden");
+  # why this host can start no jobs now, by its worker's own word; empty: it can
+  fault @8 :Text $description("problem that prevents the host from starting jobs; empty if there is none");
+  features @9 :List(Text) $since("0.3");  # that jobs can ask for
+  enforces @13 :Enforcement $since("0.4") $rare
+      $description("methods that this host uses to enforce job limits; an empty value means that the worker did not "
+                   "report the method");
+  sockets @10 :UInt32 $since("0.3");  # of the machine; 0: not known
+  cores @11 :UInt32 $since("0.3");  # of a socket
+  threads @12 :UInt32 $since("0.3");  # of a core
   tmpMb @14 :UInt32 $since("0.4");  # size of /tmp in MiB; 0: unknown
-  dataDirId @15 :UInt64 $since("0.5");  # changes when the worker's data directory is lost; 0: unknown
-  hasProlog @16 :Bool $since("0.5");
-  hasEpilog @17 :Bool $since("0.5");    # its worker answers AttemptLog.completingMs with epilogEnded
-  canReboot @18 :Bool $since("0.5");    # its worker has a reboot program
-  hardware @19 :Hardware $since("0.5");
-  ownLocation @20 :Text $since("0.5");  # from the worker's settings; empty: none
+  hasProlog @16 :Bool $since("0.5") $json("hidden");
+  hasEpilog @17 :Bool $since("0.5") $json("hidden");  # its worker answers AttemptLog.completingMs with epilogEnded
+  dataDirId @15 :UInt64 $since("0.5") $json("hidden");  # changes when the worker's data directory is lost; 0: unknown
+  canReboot @18 :Bool $since("0.5") $description("whether the host's worker has a reboot program");
+  hardware @19 :Hardware $since("0.5") $rare $json("none")
+      $description("the host's devices; null if its worker does not report them");
+  ownLocation @20 :Text $since("0.5") $json("hidden");  # from the worker's settings; empty: none
 }
 
-struct GpuDevice {           # a card, or a MIG instance or partition of one
-  number @0 :UInt32;         # as in Gres.indices
-  resource @1 :Text;         # the name under which it is offered, such as "gpu:h100"; empty: it is not
+struct GpuDevice $model {  # a card, or a MIG instance or partition of one
+  number @0 :UInt32;  # as in Gres.indices
+  resource @1 :Text;  # the name under which it is offered, such as "gpu:h100"; empty: it is not
   uuid @2 :Text;
   pciAddress @3 :Text;
   model @4 :Text;
-  memoryMb @5 :UInt64;       # 0: unknown
-  numaNode @6 :Int32 = -1;   # -1: unknown
-  peers @7 :List(UInt32);    # the numbers of the host's GPUs that it reaches over NVLink or XGMI
-  fault @8 :Text;            # the evidence that it has failed, which stops its jobs; empty: none
-  warning @9 :Text $since("0.6");  # the evidence for which it gets no new jobs, while its jobs continue
+  memoryMb @5 :UInt64;  # 0: unknown
+  numaNode @6 :Int32 = -1 $description("NUMA node; -1 if unknown");
+  # the numbers of the host's GPUs that it reaches over NVLink or XGMI
+  peers @7 :List(UInt32) $description("numbers of the host's GPUs that this one is directly linked to");
+  fault @8 :Text $description("why the GPU has failed, which stops its jobs; empty if it has not");
+  warning @9 :Text $since("0.6") $description("why the GPU gets no new jobs, while its jobs continue; usually empty");
 }
-struct NetworkCard {
-  name @0 :Text;             # "mlx5_0", "eth0"
-  kind @1 :Text;             # infiniband or ethernet
+struct NetworkCard $model {
+  name @0 :Text;  # "mlx5_0", "eth0"
+  kind @1 :Text;  # infiniband or ethernet
   pciAddress @2 :Text;
-  numaNode @3 :Int32 = -1;
+  numaNode @3 :Int32 = -1 $description("NUMA node; -1 if unknown");
 }
-struct Hardware {
-  architecture @0 :Text;     # as uname -m prints it
+struct Hardware $model $hasEmpty {
+  architecture @0 :Text;  # as uname -m prints it
   gpus @1 :List(GpuDevice);
   networkCards @2 :List(NetworkCard);
-  nvlinkDomain @3 :Text;     # equal on hosts whose GPUs are connected by NVLink; empty: none
-  imexChannels @4 :UInt32;   # the driver's number of IMEX channels; 0: none
+  nvlinkDomain @3 :Text;  # equal on hosts whose GPUs are connected by NVLink; empty: none
+  imexChannels @4 :UInt32;  # the driver's number of IMEX channels; 0: none
 }
 
-struct Enforcement {         # how a host enforces each limit on its jobs; "": not reported
-  memory @0 :Text;           # cgroup, polling or off
-  processes @1 :Text;        # cgroup, polling or off
-  cpus @2 :Text;             # cpuset, quota+affinity, quota, affinity or off
-  gpus @3 :Text;             # cgroup or environment
-  tmp @4 :Text;              # private or shared
+struct Enforcement $model $hasEmpty {  # how a host enforces each limit on its jobs; "": not reported
+  memory @0 :Text $description("how memory limits are enforced: cgroup, polling or off");
+  processes @1 :Text $description("how process limits are enforced: cgroup, polling or off");
+  cpus @2 :Text $description("how CPU limits are enforced: cpuset, quota+affinity, quota, affinity or off");
+  gpus @3 :Text $description("how access to GPUs is restricted: cgroup or environment");
+  tmp @4 :Text $description("whether a job's /tmp is private or shared");
 }
 
-struct JobSpec {
-  name @0 :Text $public;
-  user @1 :Text $public;
+struct JobSpec $model $outOfLine {
+  name @0 :Text $public $jsonMax(1024);
+  user @1 :Text $public $jsonMax(63)
+      $description("user to run as; default: the caller. Only administrators can specify another user");
   uid @2 :UInt32 $public;
   gid @3 :UInt32 $public;
-  queue @4 :Text $public;
-  script @5 :Data;            # a script with a #! line; empty when args alone is the command
-  args @6 :List(Text);        # arguments of the script, or the command and its arguments
-  env @7 :List(Text);         # KEY=VALUE
-  workDir @8 :Text $public;
-  stdoutPath @9 :Text $public;  # patterns: %j job id, %A array id, %a array index, %x name, %u user
-  stderrPath @10 :Text $public;  # empty: as stdout
-  cpus @11 :UInt32 $public;   # of each task; a job that names no tasks has one a host
-  memoryMb @12 :UInt64 $public;  # a host
-  gres @13 :List(Gres) $public;  # a host
-  nodes @14 :UInt32 $public;  # hosts; 0 counts as 1
-  exclusive @15 :Bool $public;
-  timeLimitS @16 :UInt32 $public;  # 0: the queue's default
-  warnSignal @17 :UInt32 $public;  # sent warnBeforeS before the limit; 0: none
+  queue @4 :Text $public $jsonMax(255)
+      $description("queue to submit to, or several separated by commas; default: the cluster's default queue");
+  # a script with a #! line; empty when args alone is the command
+  script @5 :Data $memberOf("JobBody") $json("text") $jsonMax(1048576) $description("a script that begins with #!");
+  # arguments of the script, or the command and its arguments
+  args @6 :List(Text) $memberOf("JobBody") $description("arguments of the script");
+  env @7 :List(Text) $memberOf("JobBody") $cxxType("SharedTexts") $json("pairs")
+      $description("environment: {\"KEY\": \"VALUE\"} or [\"KEY=VALUE\"]");
+  workDir @8 :Text $public $jsonMax(4095)
+      $description("working directory, as an absolute path; default: HOME in env, or else /tmp");
+  stdinPath @26 :Text $public $rare $jsonMax(4095);
+  stdoutPath @9 :Text $public $rare $jsonMax(4095)
+      $description("file for standard output; may contain %j (job ID), %A (array ID), %a (array index), %x (job "
+                   "name) and %u (user); default xce-%j.out");
+  # empty: as stdout
+  stderrPath @10 :Text $public $rare $jsonMax(4095)
+      $description("file for standard error; default: same as stdout_path");
+  # of each task; a job that names no tasks has one a host
+  cpus @11 :UInt32 $public $cxxDefault("1") $json("fromOne")
+      $description("CPUs per task, or per host if ntasks is not set; default 1");
+  memoryMb @12 :UInt64 $public $jsonMax(0x1000000000000000) $description("memory per host, in MiB");
+  gres @13 :List(Gres) $public $rare $description("generic resources per host, such as {\"gpu\": 2}");
+  # hosts; 0 counts as 1
+  nodes @14 :UInt32 $public $cxxDefault("1") $json("fromOne") $description("number of hosts; default 1");
+  exclusive @15 :Bool $public $description("do not share the job's hosts with other jobs");
+  hold @20 :Bool $public $description("do not start the job until it is released");
+  # may be started again when its host is lost
+  requeue @21 :Bool $public $description("restart the job if its host is lost");
+  timeLimitS @16 :UInt32 $public $json("none") $description("time limit in seconds; null or 0: the queue's default");
+  # sent warnBeforeS before the limit; 0: none
+  warnSignal @17 :UInt32 $public $cxxType("uint8_t") $jsonMax(64)
+      $description("signal to send warn_before_s seconds before the time limit");
   warnBeforeS @18 :UInt32 $public;
   priority @19 :Int32 $public;
-  hold @20 :Bool $public;
-  requeue @21 :Bool $public;  # may be started again when its host is lost
-  submitKey @22 :Text;        # two submissions of one key are one job
-  array @23 :List(UInt32);    # indices; empty: no array
-  arrayLimit @24 :UInt32 $public;  # tasks that may run at once; 0: any
-  dependencies @25 :List(Dependency) $public;
-  stdinPath @26 :Text $public;
-  comment @27 :Text $public;
-  bodyHash @28 :UInt64;       # of everything but submitKey, to tell a replay from another submission of that key
-  step @29 :Step $public;     # absent: a job that the scheduler starts
-  umask @30 :UInt16 $public;  # of the job's processes, as umask(2) takes it, plus 01000; 0: 022
-  account @31 :Text $public;  # that the job is charged to
-  options @32 :JobOptions $since("0.3") $public;
-  recovery @33 :Recovery $since("0.4") $public;
+  submitKey @22 :Text $description("idempotency key: submissions with the same key create one job");
+  array @23 :List(UInt32) $rare $ownCodec;  # indices; empty: no array
+  comment @27 :Text $public $rare $jsonMax(4096);
+  account @31 :Text $public $rare;  # that the job is charged to
+  # tasks that may run at once; 0: any
+  arrayLimit @24 :UInt32 $public $description("maximum number of array tasks running at once; 0: no limit");
+  # of everything but submitKey, to tell a replay from another submission of that key
+  bodyHash @28 :UInt64 $json("hidden");
+  # of the job's processes, as umask(2) takes it, plus 01000; 0: 022
+  umask @30 :UInt16 $public $json("umask") $description("umask of the job's processes; default 022");
+  dependencies @25 :List(Dependency) $public $rare;
+  step @29 :Step $public $cxxType("std::shared_ptr<const Step>");  # absent: a job that the scheduler starts
+  options @32 :JobOptions $since("0.3") $public $rare;
+  recovery @33 :Recovery $since("0.4") $public $rare;
 }
 
 # How a job is stopped and restarted: docs/internals/attempts.md.
-struct Recovery {
-  expedite @0 :Bool $public;  # restart ahead of the queue, under a short lease; implies requeue
-  noKill @1 :Bool $public;    # keep running when a host other than the first is lost
-  retries @2 :UInt32 $public;  # restarts after a failure
-  retryOn @3 :List(UInt32) $public;  # exit codes that are retried; empty: all
-  retryDelayS @4 :UInt32 $public;  # before the first retry; doubles with each retry
-  retryMemoryPercent @5 :UInt32 $public;  # memory added for the retry after an out-of-memory kill
-  graceS @6 :UInt32 $public $worker("grace periods");  # from SIGTERM to SIGKILL; 0: the queue's, or 5
-  progressTimeoutS @7 :UInt32 $public;  # restart after this time without a checkpoint or progress report; 0: never
-  retryMemoryLimitMb @8 :UInt64 $since("0.5") $public $anyDaemon;  # set by the primary: the most memory per host that the submit filter accepted; 0: any
+struct Recovery $model $hasEmpty {
+  # restart ahead of the queue, under a short lease; implies requeue
+  expedite @0 :Bool $public $description("restart the job within seconds if one of its hosts is lost; implies requeue");
+  # keep running when a host other than the first is lost
+  noKill @1 :Bool $public
+      $description("keep the job running if one of its hosts is lost, unless that is the job's first host");
+  retries @2 :UInt32 $public $description("maximum number of times to restart the job after it fails");
+  retryOn @3 :List(UInt32) $public $description("exit codes that cause a retry; if empty, any failure causes a retry");
+  retryDelayS @4 :UInt32 $public $description("delay before the first retry, in seconds; doubles with each retry");
+  retryMemoryPercent @5 :UInt32 $public
+      $description("percentage of memory to add when the job is retried after running out of memory");
+  graceS @6 :UInt32 $public $worker("grace periods") $json("none")
+      $description("seconds between SIGTERM and SIGKILL; null or 0: the queue's setting, or 5 if the queue has none");
+  progressTimeoutS @7 :UInt32 $public $json("none")
+      $description("restart the job after this many seconds without a checkpoint or progress report; null or 0: "
+                   "never");
+  # set by the primary: the most memory per host that the submit filter accepted; 0: any
+  retryMemoryLimitMb @8 :UInt64 $since("0.5") $public $anyDaemon $json("hidden");
 }
 
 # The parallel task that failed first in an attempt.
-struct TaskFailure {
+struct TaskFailure $model $hasEmpty {
   host @0 :Text $public;
   rank @1 :UInt32 $public;
-  step @2 :UInt32 $public;    # number of its step within the job
+  step @2 :UInt32 $public $description("number of the task's step within the job");
   exitCode @3 :Int32 $public;  # 128 + signal if a signal killed it
   exitSignal @4 :UInt32 $public;
 }
 # The sizes of the output files when an attempt started. Absent: the attempt truncated them, or its worker is older than 0.5.
-struct OutputStart {
-  known @0 :Bool $public;
+struct OutputStart $model $hasEmpty {
+  known @0 :Bool $public $json("hidden");
   stdoutBytes @1 :UInt64 $public;
   stderrBytes @2 :UInt64 $public;
 }
 # Hosts on which earlier attempts failed. A retry does not start on them before untilMs.
-struct AvoidedHosts { hosts @0 :Text $public; untilMs @1 :Int64 $public; }
+struct AvoidedHosts $model $hasEmpty {
+  hosts @0 :Text $public;  # "n[1-3,7]"
+  untilMs @1 :Int64 $public $description("time after which the job may start on these hosts again");
+}
 
 # The first host and the output files of the last attempt that started before the job returned to the queue.
-struct EarlierOutput { host @0 :Text $public; stdoutFile @1 :Text $public; stderrFile @2 :Text $public; }
+struct EarlierOutput $model $hasEmpty {
+  host @0 :Text $public;
+  stdoutFile @1 :Text $public;
+  stderrFile @2 :Text $public;
+}
 
 # What a text stands for, as defined in libxce/codes. Earlier releases send only the text.
 struct Code { name @0 :Text $public; arguments @1 :List(Text) $public; }
 
 # How busy the GPUs of an attempt were, summed over all its hosts. In a Report: those of one host, in one interval.
-struct GpuUsage {
+struct GpuUsage $model $hasEmpty {
   startMs @0 :Int64 $public;  # the beginning of the first interval
   intervalS @1 :UInt32 $public;  # doubles when the lists would become too long
-  busyMs @2 :List(UInt64) $public;  # per interval: the GPUs' time multiplied by their utilization
-  measuredMs @3 :List(UInt64) $public;  # per interval: the GPUs' time for which the utilization is known
-  peakMemoryMb @4 :UInt64 $public;  # of any one GPU
-  lastBusyMs @5 :Int64 $public;  # when any GPU was last seen working; 0: never
-  warnedMs @6 :Int64 $public;  # when the job was warned about idle GPUs; 0: it has no such warning
-  idleS @7 :UInt32 $public;  # for how long the GPUs have been measured as idle
+  busyMs @2 :List(UInt64) $public $description("per interval: the GPUs' time multiplied by their utilization");
+  measuredMs @3 :List(UInt64) $public $description("per interval: the GPUs' time for which the utilization is known");
+  peakMemoryMb @4 :UInt64 $public $description("most memory in use on any one GPU");
+  # when any GPU was last seen working; 0: never
+  lastBusyMs @5 :Int64 $public $description("time at which any of the GPUs was last seen working");
+  # when the job was warned about idle GPUs; 0: it has no such warning
+  warnedMs @6 :Int64 $public $description("time of the warning about idle GPUs; null if the job has none");
+  idleS @7 :UInt32 $public $description("with such a warning: for how long all the GPUs have been idle, at least");
 }
 
 # One run of a job.
-struct Attempt {
+struct Attempt $model {
   number @0 :UInt32 $public;
-  hosts @1 :Text $public;     # "n[1-3,7]"; ends with "..." if it was cut
+  hosts @1 :Text $public
+      $description("hosts of the attempt, such as \"n[1-3,7]\"; ends with ... if the list was truncated");
   hostCount @2 :UInt32 $public;
-  cpus @3 :UInt32 $public;    # on all hosts
+  cpus @3 :UInt32 $public
+      $description("total number of CPUs on all of the attempt's hosts; the gpus and memory_mb fields are also "
+                   "totals");
   gpus @4 :UInt32 $public;
   memoryMb @5 :UInt64 $public;
   startMs @6 :Int64 $public;  # 0: it never started
@@ -342,250 +421,390 @@ struct Attempt {
   why @9 :Why $public;
   stop @10 :StopCause $public;
   reason @11 :Text $public;
+  reasonCode @20 :Code $since("0.5") $public;
   lostHost @12 :Text $public;
   exitCode @13 :Int32 $public;
   exitSignal @14 :UInt32 $public;
   steps @15 :UInt32 $public;
-  usage @16 :Usage $public;   # of the script and all steps
+  usage @16 :Usage $public $description("resource usage of the script and all steps");
   checkpointMs @17 :Int64 $public;  # its last checkpoint; 0: none
-  firstFailure @18 :TaskFailure $since("0.5") $public;
-  outputStart @19 :OutputStart $since("0.5") $public;
-  reasonCode @20 :Code $since("0.5") $public;
+  firstFailure @18 :TaskFailure $since("0.5") $public $rare $json("none") $description("task that failed first");
+  outputStart @19 :OutputStart $since("0.5") $public $rare $json("none")
+      $description("sizes of the output files when the attempt started; null if it truncated them, or if they are "
+                   "unknown");
+  placedMs @22 :Int64 $since("0.5") $public $json("hidden");  # when it was given its hosts; 0: not known
   suspendedMs @21 :UInt64 $since("0.5") $public;  # see AttemptLog
-  placedMs @22 :Int64 $since("0.5") $public;  # when it was given its hosts; 0: not known
-  devices @23 :List(DeviceId) $since("0.5") $public;  # its GPUs, in the order of its hosts; shorter than `gpus` if it was cut
-  gpuUsage @24 :GpuUsage $since("0.5") $public;
+  # its GPUs, in the order of its hosts; shorter than `gpus` if it was cut
+  devices @23 :List(DeviceId) $since("0.5") $public $rare
+      $description("the attempt's GPUs; has fewer entries than gpus if it was truncated");
+  gpuUsage @24 :GpuUsage $since("0.5") $public $rare $json("none")
+      $description("use of the attempt's GPUs on all its hosts");
 }
-enum StopCause { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
+enum StopCause $model { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
 
 # A job's earlier attempts, and the details of its current one. A step has only checkpoint, leaseMs, stop and lostHost.
-struct AttemptLog {
-  earlier @0 :List(Attempt) $public;  # the most recent ones, oldest first
-  firstStartMs @1 :Int64 $public;  # of all earlier attempts, including those no longer listed
-  usefulMs @2 :UInt64 $public;  # their run time up to their last checkpoints
-  earlierCpuMs @3 :UInt64 $public;  # their CPU time
-  retried @4 :UInt32 $public;  # retries used
-  checkpoint @5 :Text;
-  checkpointAttempt @6 :UInt32 $public;
+struct AttemptLog $model $hasEmpty $outOfLine {
+  earlier @0 :List(Attempt) $public $json("hidden");  # the most recent ones, oldest first
+  firstStartMs @1 :Int64 $public $json("hidden");  # of all earlier attempts, including those no longer listed
+  usefulMs @2 :UInt64 $public $json("hidden");  # their run time up to their last checkpoints
+  earlierCpuMs @3 :UInt64 $public $json("hidden");  # their CPU time
+  retried @4 :UInt32 $public $description("number of retries used so far");
+  checkpoint @5 :Text $description("path most recently recorded with xce checkpoint");
+  checkpointAttempt @6 :UInt32 $public $json("hidden");
   checkpointMs @7 :Int64 $public;
-  keptHosts @8 :Text $public;  # of a waiting expedited job: the healthy hosts of its last attempt
-  # The current attempt:
-  progressMs @9 :Int64 $public;  # its last checkpoint or progress report
-  leaseMs @10 :UInt32 $public;  # its short lease; 0: none
-  stop @11 :StopCause $public;  # why the controllers stop it
-  lostHost @12 :Text $public;  # the first host that it lost
-  unfenced @13 :Bool $public;  # processes may remain on an unreachable host
-  outcome @14 :JobState $public;  # of the script, while the job waits for its other hosts; pending: the script has not ended
-  outcomeWhy @15 :Why $public;
-  outcomeReason @16 :Text $public;
-  outcomeMs @17 :Int64 $public;
-  unconfirmed @18 :Bool $public;  # the script failed, and not all hosts have sent a heartbeat since
-  usageHasSteps @19 :Bool $public;  # Job.usage includes steps; before 0.4 it had only the script's
-  scriptUsage @20 :Usage $public;  # of the script alone, once it has ended; only with usageHasSteps
-  firstFailure @21 :TaskFailure $since("0.5") $public;
-  outputStart @22 :OutputStart $since("0.5") $public;
-  avoided @23 :AvoidedHosts $since("0.5") $public;  # of a job that waits for a retry
-  expeditedMs @24 :UInt64 $since("0.5") $public;  # how long it has held hosts since it last waited for its turn in the queue
-  predecessor @25 :UInt64 $since("0.5") $public;  # the job whose unfenced run it waits or waited for; 0: none
+  keptHosts @8 :Text $public $json("hidden");  # of a waiting expedited job: the healthy hosts of its last attempt
+  # The current attempt, except avoided, expeditedMs, behindJob, adminTimeLimit, predecessor and earlierOutput:
+  progressMs @9 :Int64 $public $description("time of the current attempt's last checkpoint or progress report");
+  leaseMs @10 :UInt32 $public $json("hidden");  # its short lease; 0: none
+  stop @11 :StopCause $public $description("why the controllers stopped, or are stopping, the current attempt");
+  lostHost @12 :Text $public $description("first host that was lost during the current attempt");
+  unfenced @13 :Bool $public $json("hidden");  # processes may remain on an unreachable host
+  # of the script, while the job waits for its other hosts; pending: the script has not ended
+  outcome @14 :JobState $public $json("hidden");
+  outcomeWhy @15 :Why $public $json("hidden");
+  outcomeReason @16 :Text $public $json("hidden");
   outcomeReasonCode @26 :Code $since("0.5") $public;
-  suspendedMs @27 :UInt64 $since("0.5") $public;  # the length of the attempt's finished pauses, which its time limit and its bill omit
-  pausedAtMs @28 :Int64 $since("0.5") $public;  # when an administrator suspended it; 0: it is not paused
-  resumedAtMs @29 :Int64 $since("0.5") $public;  # when an administrator's suspension was last lifted
-  lentAtMs @30 :Int64 $since("0.5") $public;  # when it last began to lend CPUs
-  lentCpus @31 :List(UInt32) $since("0.5") $public;  # per allocation, the CPUs that other jobs may use; empty: none
-  behindJob @32 :UInt64 $since("0.5") $public;  # it waits as if it had been submitted just after this job; 0: by its own ID
-  adminTimeLimit @33 :Bool $since("0.5") $public;  # an administrator chose its time limit, so its queue's maximum does not delay it
-  completingMs @34 :Int64 $since("0.5") $public;  # since when it only waits for epilogs; 0: it does not
-  gpuUsage @35 :GpuUsage $since("0.5") $public;
-  earlierOutput @36 :EarlierOutput $since("0.6") $public;
-  restoredMs @37 :Int64 $since("0.6") $public;  # when the attempt was restored from a backup; 0: it was not
-  restoredSignals @38 :UInt16 $since("0.6") $public;  # Job.signals in that backup
+  outcomeMs @17 :Int64 $public $json("hidden");
+  unconfirmed @18 :Bool $public $json("hidden");  # the script failed, and not all hosts have sent a heartbeat since
+  usageHasSteps @19 :Bool $public $json("hidden");  # Job.usage includes steps; before 0.4 it had only the script's
+  scriptUsage @20 :Usage $public $json("hidden");  # of the script alone, once it has ended; only with usageHasSteps
+  firstFailure @21 :TaskFailure $since("0.5") $public $rare $json("none")
+      $description("task that failed first in the current attempt");
+  outputStart @22 :OutputStart $since("0.5") $public $rare $json("hidden");
+  # the length of the attempt's finished pauses, which its time limit and its bill omit
+  suspendedMs @27 :UInt64 $since("0.5") $public
+      $description("length of the current attempt's finished suspensions by an administrator");
+  # when an administrator suspended it; 0: it is not paused
+  pausedAtMs @28 :Int64 $since("0.5") $public $jsonName("suspend_ms")
+      $description("time at which an administrator's current suspension began");
+  resumedAtMs @29 :Int64 $since("0.5") $public $json("hidden");  # when an administrator's suspension was last lifted
+  lentAtMs @30 :Int64 $since("0.5") $public $json("hidden");  # when it last began to lend CPUs
+  # per allocation, the CPUs that other jobs may use; empty: none
+  lentCpus @31 :List(UInt32) $since("0.5") $public $json("hidden");
+  completingMs @34 :Int64 $since("0.5") $public $json("hidden");  # since when it only waits for epilogs; 0: it does not
+  avoided @23 :AvoidedHosts $since("0.5") $public $rare $json("none")
+      $description("hosts that a waiting retry avoids because attempts failed there");
+  # how long it has held hosts since it last waited for its turn in the queue
+  expeditedMs @24 :UInt64 $since("0.5") $public $json("hidden");
+  # it waits as if it had been submitted just after this job; 0: by its own ID
+  behindJob @32 :UInt64 $since("0.5") $public $json("hidden");
+  # an administrator chose its time limit, so its queue's maximum does not delay it
+  adminTimeLimit @33 :Bool $since("0.5") $public $json("hidden");
+  # when the attempt was restored from a backup; 0: it was not
+  restoredMs @37 :Int64 $since("0.6") $public $json("hidden");
+  restoredSignals @38 :UInt16 $since("0.6") $public $json("hidden");  # Job.signals in that backup
+  # the job whose unfenced run it waits or waited for; 0: none
+  predecessor @25 :UInt64 $since("0.5") $public $json("hidden");
+  gpuUsage @35 :GpuUsage $since("0.5") $public $rare $json("none")
+      $description("use of the current attempt's GPUs on all its hosts");
+  earlierOutput @36 :EarlierOutput $since("0.6") $public $rare $json("none")
+      $description("first host and output files of the last attempt that started before the job returned to the "
+                   "queue");
 }
 
 # What few jobs ask for.
-struct JobOptions {
-  tasks @0 :UInt32 $public;   # processes that start together, over all hosts; 0: one a host
-  tasksPerHost @1 :UInt32 $public;  # most on one host; 0: any
-  maxNodes @2 :UInt32 $public;  # most hosts; 0: of a job without tasks `nodes`, else any
-  memoryPerCpuMb @3 :UInt32 $public;  # MiB, instead of memoryMb; 0: see there
-  allMemory @4 :Bool $public;  # of each host, instead of memoryMb
-  taskGres @5 :List(Gres) $public;  # of each task, beside `gres`, which is of each host
-  features @6 :Text $public;  # of its hosts: "intel&(ib|opa)"; "[rack1|rack2]": of all of them the same one
-  wantedHosts @7 :Text $public;  # "n[1-3,7]": these must be among its hosts
-  refusedHosts @8 :Text $public;  # these must not
-  licenses @9 :List(Gres) $public;  # of the whole cluster
+struct JobOptions $model $hasEmpty $outOfLine {
+  # processes that start together, over all hosts; 0: one a host
+  tasks @0 :UInt32 $public $jsonName("ntasks") $jsonMax(1000000)
+      $description("total number of parallel tasks; 0: one per host");
+  # most on one host; 0: any
+  tasksPerHost @1 :UInt32 $public $description("maximum number of tasks per host; 0: no limit");
+  # most hosts; 0: of a job without tasks `nodes`, else any
+  maxNodes @2 :UInt32 $public
+      $description("maximum number of hosts. 0 means no maximum if ntasks is set. If ntasks is not set, 0 means the "
+                   "same value as the nodes field");
+  # MiB, instead of memoryMb; 0: see there
+  memoryPerCpuMb @3 :UInt32 $public $description("memory per CPU in MiB, instead of memory_mb");
+  allMemory @4 :Bool $public $description("request all memory of each host, instead of memory_mb");
+  # of each task, beside `gres`, which is of each host
+  taskGres @5 :List(Gres) $public $description("generic resources per task");
+  # of its hosts: "intel&(ib|opa)"; "[rack1|rack2]": of all of them the same one
+  features @6 :Text $public $jsonMax(4096) $description("required host features, such as \"intel&(ib|opa)\"");
+  wantedHosts @7 :Text $public $jsonMax(4096) $description("hosts that must be included, such as \"n[1-3,7]\"");
+  refusedHosts @8 :Text $public $jsonMax(4096) $description("hosts to exclude");  # these must not
+  # of the whole cluster
+  licenses @9 :List(Gres) $public $description("licenses that the job needs, such as {\"matlab\": 1}");
   qos @10 :Text $public;
-  reservation @11 :Text $public;  # starts only in what this one keeps
-  beginMs @12 :Int64 $public;  # not before this time, since the epoch; 0: at once
-  spread @13 :Bool $public;   # over many hosts instead of few
-  launch @14 :Launch $public;
-  warnTo @15 :SignalTo $public;  # who gets warnSignal
-  append @16 :Bool $public;   # to its output files, which are emptied else
-  anyDependency @17 :Bool $public;  # one of its dependencies is enough
-  deadDependency @18 :DeadDependency $public;
-  neverAgain @19 :Bool $public;  # nobody can requeue it
-  mustFit @20 :Bool $public;  # refuse it if no hosts of the cluster could ever run it
-  slurm @21 :Bool $public;    # its processes find SLURM_... variables, too
-  command @22 :Text;          # what a person typed, for lists
-  mail @23 :Text $public;     # addresses, with commas between them, that are told of its end
-  webhook @24 :Text;          # URL, or the name of one, that is called at its end
-  notifyFailureOnly @25 :Bool $public;  # neither of them when it has completed
-  calendar @26 :Text $public;  # as in a crontab, "0 3 * * 1-5": it starts then, and its end makes the job for the next time
-  adminComment @27 :Text $since("0.4") $public;  # only administrators and the site's submit filter can set it
-  deadlineMs @28 :Int64 $since("0.4") $public;  # the job is cancelled once it can no longer finish by this time; 0: none
-  minTimeS @29 :UInt32 $since("0.4") $public;  # the time limit may be lowered to this value to meet the deadline or the queue's maximum
-  minCpus @30 :UInt32 $since("0.4") $public;  # minimum number of CPUs per host
-  tasksPerSocket @31 :UInt32 $since("0.4") $public;  # maximum number of tasks per socket; 0: no limit
-  minTmpMb @32 :UInt32 $since("0.4") $public;  # minimum size of /tmp on each host, in MiB
-  minSockets @33 :UInt32 $since("0.4") $public;  # minimum number of sockets per host
-  minCores @34 :UInt32 $since("0.4") $public;  # minimum number of cores per socket
-  minThreads @35 :UInt32 $since("0.4") $public;  # minimum number of threads per core
-  preferredFeatures @36 :Text $since("0.4") $public;  # used instead of `features` if such hosts are available
-  contiguous @37 :Bool $since("0.4") $public;  # the names of the hosts must be numbered consecutively
-  fillHosts @38 :Bool $since("0.4") $public;  # fill the first hosts with tasks instead of spreading the tasks evenly
-  wholeHosts @39 :Bool $since("0.4") $public;  # an exclusive job also gets all generic resources, and memory for all CPUs
-  resourceLimits @40 :Text $since("0.4") $public;  # soft limits of its processes, such as STACK=8388608,CORE=unlimited
-  loginEnvironment @41 :Bool $since("0.4") $public $worker("login environments");  # add the variables that the user's login shell sets on the host
-  createOutputDirs @42 :Bool $since("0.4") $public;  # create missing directories of the output files
-  containerImage @43 :Text $since("0.4") $worker("containers");  # run in this image: a path on the host, or [REGISTRY#]IMAGE[:TAG]
-  containerName @44 :Text $since("0.4") $worker("containers");  # keep the container on the host under this name, or use the one kept there
-  containerMounts @45 :List(Text) $since("0.4");  # SOURCE[:TARGET[:FLAGS]]
-  containerWorkdir @46 :Text $since("0.4");  # working directory inside the container
-  containerEnv @47 :List(Text) $since("0.4");  # variables for which the job's value overrides the image's
-  containerMountHome @48 :Bool $since("0.4") $public;  # mount the user's home directory
-  containerReadonly @49 :Bool $since("0.4") $public;  # the container's file system is read-only
-  containerRemapRoot @50 :Bool $since("0.4") $public;  # the user appears as root inside the container
-  sheetColumns @51 :List(Text) $since("0.5") $worker("sample sheets and rank variables");  # variables of a sample sheet, whose rows are in env: see libxce/sheet/sheet_rows.h
-  rankVariables @52 :Bool $since("0.5") $public $worker("sample sheets and rank variables");  # also set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT
-  maxRacks @53 :UInt32 $since("0.5") $public $scheduler("options about racks and segments");  # maximum number of racks (leaf switches); 0: any
-  maxRacksWaitS @54 :UInt32 $since("0.5") $public $scheduler("options about racks and segments");  # maxRacks no longer applies after the job has waited this long; 0: it always applies
-  segment @55 :UInt32 $since("0.5") $public $scheduler("options about racks and segments");  # the hosts form groups of this size, each within one rack; 0: none
-  spreadSegments @56 :Bool $since("0.5") $public $scheduler("options about racks and segments");  # each segment is in a rack of its own
-  consolidateSegments @57 :Bool $since("0.5") $public $scheduler("options about racks and segments");  # all segments are in the smallest level of groups that can hold them
-  exclusiveRacks @58 :Bool $since("0.5") $public $scheduler("options about racks and segments");  # no other job runs in the job's racks
-  queues @59 :List(Text) $since("0.5") $public $scheduler("jobs with several queues");  # it starts in whichever of these has room; includes JobSpec.queue. Empty: only that
-  outputColumns @60 :Bool $since("0.6") $public $worker("columns of a sample sheet in output file names");  # %{NAME} in stdoutPath and stderrPath is the task's cell of that column of the sheet
+  reservation @11 :Text $public $description("reservation to run in");  # starts only in what this one keeps
+  # not before this time, since the epoch; 0: at once
+  beginMs @12 :Int64 $public $json("none") $description("earliest start time; null: immediately");
+  # over many hosts instead of few
+  spread @13 :Bool $public $description("spread the tasks over as many hosts as possible");
+  launch @14 :Launch $public
+      $description("how to launch the job: \"program\" runs it once on the first host, \"tasks\" runs it once per "
+                   "task, and \"hold\" only allocates resources");
+  warnTo @15 :SignalTo $public $description("which processes receive warn_signal");  # who gets warnSignal
+  # to its output files, which are emptied else
+  append @16 :Bool $public $jsonName("append_output")
+      $description("append to the output files instead of truncating them");
+  # one of its dependencies is enough
+  anyDependency @17 :Bool $public
+      $description("start the job when any dependency is met, instead of waiting for all of them");
+  deadDependency @18 :DeadDependency $public $description("what to do when a dependency can never be met");
+  neverAgain @19 :Bool $public $description("forbid requeueing");  # nobody can requeue it
+  # refuse it if no hosts of the cluster could ever run it
+  mustFit @20 :Bool $public $description("reject the job at submission if the cluster's hosts could never run it");
+  # its processes find SLURM_... variables, too
+  slurm @21 :Bool $public $jsonName("slurm_variables") $description("also set the SLURM_* environment variables");
+  # what a person typed, for lists
+  command @22 :Text $jsonName("command_line") $jsonMax(4096) $description("command line that submitted the job");
+  # addresses, with commas between them, that are told of its end
+  mail @23 :Text $public $jsonMax(1024)
+      $description("email addresses to notify when the job ends, separated by commas");
+  # URL, or the name of one, that is called at its end
+  webhook @24 :Text $jsonMax(1024) $description("URL or name of a webhook to call when the job ends");
+  # neither of them when it has completed
+  notifyFailureOnly @25 :Bool $public $description("send mail and call the webhook only if the job fails");
+  # as in a crontab, "0 3 * * 1-5": it starts then, and its end makes the job for the next time
+  calendar @26 :Text $public $jsonMax(256)
+      $description("cron schedule on which the job repeats, such as \"0 3 * * 1-5\"");
+  # only administrators and the site's submit filter can set it
+  adminComment @27 :Text $since("0.4") $public $jsonMax(4096)
+      $description("comment set by an administrator or the site's submit filter");
+  # the job is cancelled once it can no longer finish by this time; 0: none
+  deadlineMs @28 :Int64 $since("0.4") $public $json("none")
+      $description("deadline for the job to finish; the job is cancelled as soon as it cannot meet the deadline. "
+                   "Null means no deadline");
+  minTimeS @29 :UInt32 $since("0.4") $public
+      $description("shortest acceptable time limit, in seconds; the job's time limit may be lowered this far to meet "
+                   "its deadline or the queue's maximum");
+  minCpus @30 :UInt32 $since("0.4") $public $description("minimum number of CPUs per host");
+  tasksPerSocket @31 :UInt32 $since("0.4") $public $description("maximum number of tasks per socket; 0: no limit");
+  minTmpMb @32 :UInt32 $since("0.4") $public $description("minimum size of /tmp on each host, in MiB");
+  minSockets @33 :UInt32 $since("0.4") $public $description("minimum number of sockets per host");
+  minCores @34 :UInt32 $since("0.4") $public $description("minimum number of cores per socket");
+  minThreads @35 :UInt32 $since("0.4") $public $description("minimum number of threads per core");
+  # used instead of `features` if such hosts are available
+  preferredFeatures @36 :Text $since("0.4") $public $jsonMax(4096)
+      $description("preferred host features. If hosts with these features are available, the job uses those hosts "
+                   "and the features field is ignored");
+  contiguous @37 :Bool $since("0.4") $public $description("use only hosts whose names are numbered consecutively");
+  fillHosts @38 :Bool $since("0.4") $public
+      $description("fill each host with tasks before using the next, instead of spreading tasks evenly");
+  wholeHosts @39 :Bool $since("0.4") $public
+      $description("if exclusive is set, also allocate all of each host's generic resources; memory_per_cpu_mb then "
+                   "applies to every CPU of the host");
+  resourceLimits @40 :Text $since("0.4") $public $jsonMax(4096)
+      $description("soft resource limits of the job's processes, such as STACK=8388608,CORE=unlimited");
+  loginEnvironment @41 :Bool $since("0.4") $public $worker("login environments")
+      $description("add the variables that the user's login shell sets on the host");
+  createOutputDirs @42 :Bool $since("0.4") $public
+      $description("create missing directories of the output files; default: true if their paths have any");
+  containerImage @43 :Text $since("0.4") $worker("containers") $jsonMax(4095)
+      $description("container image to run in: a path on the host, or [REGISTRY#]IMAGE[:TAG]");
+  # keep the container on the host under this name, or use the one kept there
+  containerName @44 :Text $since("0.4") $worker("containers")
+      $description("name under which the container is kept on the host; an existing container with this name is "
+                   "reused");
+  # SOURCE[:TARGET[:FLAGS]]
+  containerMounts @45 :List(Text) $since("0.4") $description("bind mounts, each SOURCE[:TARGET[:ro]]");
+  containerWorkdir @46 :Text $since("0.4") $jsonMax(4095) $description("working directory inside the container");
+  # variables for which the job's value overrides the image's
+  containerEnv @47 :List(Text) $since("0.4")
+      $description("names of environment variables to take from the job even if the container image also sets them");
+  containerMountHome @48 :Bool $since("0.4") $public $description("mount the user's home directory in the container");
+  containerReadonly @49 :Bool $since("0.4") $public $description("make the container's file system read-only");
+  containerRemapRoot @50 :Bool $since("0.4") $public $description("make the user appear as root inside the container");
+  # variables of a sample sheet, whose rows are in env: see libxce/sheet/sheet_rows.h
+  sheetColumns @51 :List(Text) $since("0.5") $worker("sample sheets and rank variables")
+      $description("variables that the job's sample sheet sets; derived from the sheet field of the submission");
+  rankVariables @52 :Bool $since("0.5") $public $worker("sample sheets and rank variables")
+      $description("also set RANK, LOCAL_RANK, WORLD_SIZE, LOCAL_WORLD_SIZE, MASTER_ADDR and MASTER_PORT");
+  # maximum number of racks (leaf switches); 0: any
+  maxRacks @53 :UInt32 $since("0.5") $public $scheduler("options about racks and segments")
+      $description("maximum number of racks that the job's hosts may be in; 0: no limit");
+  maxRacksWaitS @54 :UInt32 $since("0.5") $public $scheduler("options about racks and segments")
+      $description("max_racks no longer applies after the job has waited this many seconds; 0: it always applies");
+  segment @55 :UInt32 $since("0.5") $public $scheduler("options about racks and segments")
+      $description("divide the hosts into groups of this size, each within one rack");
+  spreadSegments @56 :Bool $since("0.5") $public $scheduler("options about racks and segments")
+      $description("put each segment into a rack of its own");
+  # all segments are in the smallest level of groups that can hold them
+  consolidateSegments @57 :Bool $since("0.5") $public $scheduler("options about racks and segments")
+      $description("keep all segments within the smallest group of racks");
+  exclusiveRacks @58 :Bool $since("0.5") $public $scheduler("options about racks and segments")
+      $description("do not share the job's racks with other jobs");
+  # it starts in whichever of these has room; includes JobSpec.queue. Empty: only that
+  queues @59 :List(Text) $since("0.5") $public $scheduler("jobs with several queues")
+      $description("queues in which the job may start; it starts in whichever has room");
+  outputColumns @60 :Bool $since("0.6") $public $worker("columns of a sample sheet in output file names")
+      $description("%{NAME} in the names of the output files is replaced by the task's cell in that column of the "
+                   "sample sheet; derived from the submission");
 }
-enum Launch {
+enum Launch $model {
   program @0;                 # script or args, once, on the first host
   tasks @1;                   # args, as all tasks of its hosts
   hold @2;                    # nothing: it holds its hosts for a command elsewhere
 }
-enum SignalTo { all @0; script @1; steps @2; }
-enum DeadDependency {         # a dependency can never be met
+enum SignalTo $model { all @0; script @1; steps @2; }
+enum DeadDependency $model {         # a dependency can never be met
   cluster @0;                 # as the scheduler is set
   end @1;                     # end the job
   wait @2;                    # for ever
 }
 
 # A command that runs inside the allocation of a running job: a job of its own that is started at once and ends with that job.
-struct Step {
-  jobId @0 :UInt64 $public;   # whose allocation; 0: no step
-  hosts @1 :List(Text) $public;  # of a request: where, one step a host; "*": on each of the job's; empty: on its first.
-                              # Of a job: all hosts of the job that it belongs to
-  attempt @2 :UInt32 $public;  # of that job; this and the next two are the controllers' to fill in
-  arrayId @3 :UInt64 $public;  # that job's array and index
-  arrayIndex @4 :UInt32 $public;
-  number @5 :UInt32 $since("0.3") $public;  # of this step among the job's: the 2 of 17.2. The controllers' to fill in
-  tasks @6 :List(UInt32) $since("0.3") $public;  # on each of `hosts`, in their order; of a job 0 on those that the step leaves out.
-                                            # Empty: one, on the record's own host
-  share @7 :StepShare $since("0.3") $public;
-  cyclic @8 :Bool $since("0.3") $public;    # ranks are dealt round the hosts, one at a time
-  gpus @9 :List(UInt32) $since("0.4") $public;  # number of GPUs on each host, ordered like `tasks`; empty: all GPUs of the job, shared
-  gpuType @10 :Text $since("0.4") $public;  # type of these GPUs, such as h100; empty: any
-  memoryMb @11 :List(UInt32) $since("0.4") $public;  # memory that it reserves on each host, in MiB, ordered like `tasks`; empty: none
-  movable @12 :Bool $since("0.4") $public;  # while it waits, it may be moved to other hosts of the job that have room
-  ownEnvironment @13 :Bool $since("0.4") $public;  # its environment replaces that of the job instead of adding to it
+struct Step $model {
+  # whose allocation; 0: no step
+  jobId @0 :UInt64 $public $cxxName("job") $json("none") $jsonName("step_of")
+      $description("run as a step of this running job, sharing its resources; null: not a step");
+  # of a request: where, one step a host; "*": on each of the job's; empty: on its first. Of a job: all hosts of the job
+  # that it belongs to
+  hosts @1 :List(Text) $public $jsonName("step_hosts")
+      $description("hosts to run the step on. They must be allocated to the parent job (step_of). Use \"*\" for all "
+                   "of that job's hosts. By default, the step runs on that job's first host");
+  attempt @2 :UInt32 $public $json("hidden");  # of that job; this and the next two are the controllers' to fill in
+  arrayId @3 :UInt64 $public $json("hidden");  # that job's array and index
+  arrayIndex @4 :UInt32 $public $json("hidden");
+  # of this step among the job's: the 2 of 17.2. The controllers' to fill in
+  number @5 :UInt32 $since("0.3") $public $jsonName("step_number") $description("number of the step within its job");
+  # on each of `hosts`, in their order; of a job 0 on those that the step leaves out. Empty: one, on the record's own
+  # host
+  tasks @6 :List(UInt32) $since("0.3") $public $jsonName("step_tasks")
+      $description("number of tasks on each of step_hosts; default: one each");
+  share @7 :StepShare $since("0.3") $public $jsonName("step_share")
+      $description("which of the job's CPUs the step reserves. With \"none\", the step shares CPUs with other steps. "
+                   "With \"exact\", it waits for and reserves the CPUs that it needs. With \"whole\", it waits for "
+                   "and reserves all of the job's CPUs");
+  # ranks are dealt round the hosts, one at a time
+  cyclic @8 :Bool $since("0.3") $public $jsonName("step_cyclic") $description("assign ranks to hosts round-robin");
+  gpus @9 :List(UInt32) $since("0.4") $public $jsonName("step_gpus")
+      $description("number of GPUs on each host, in the same order as step_tasks; if empty, the step shares all of "
+                   "the job's GPUs");
+  gpuType @10 :Text $since("0.4") $public $jsonName("step_gpu_type")
+      $description("type of the step's GPUs, such as h100; empty: any");
+  memoryMb @11 :List(UInt32) $since("0.4") $public $jsonName("step_memory_mb")
+      $description("memory in MiB that the step reserves on each host, listed in the same order as step_tasks; if "
+                   "empty, no memory is reserved");
+  movable @12 :Bool $since("0.4") $public $jsonName("step_movable")
+      $description("allow a waiting step to move to other hosts of the job that have free resources");
+  # its environment replaces that of the job instead of adding to it
+  ownEnvironment @13 :Bool $since("0.4") $public $jsonName("step_own_environment")
+      $description("if true, the step gets only the variables in env; otherwise they are added to the job's "
+                   "environment");
   # Instead of hosts, and of tasks, gpus and memoryMb, in larger jobs (libxce/model/packed_step.h). The controllers' to fill in
-  packedHosts @14 :Text $since("0.5") $public $anyDaemon;
-  packedCounts @15 :Text $since("0.5") $public $anyDaemon;
+  packedHosts @14 :Text $since("0.5") $public $anyDaemon $rare $json("hidden");
+  packedCounts @15 :Text $since("0.5") $public $anyDaemon $rare $json("hidden");
 }
-enum StepShare {              # of the job's processors on its host
+enum StepShare $model {              # of the job's processors on its host
   none @0;                    # it shares them with all other steps, and starts at once
   exact @1;                   # as many as its tasks ask for, for itself: it waits until they are free
   whole @2;                   # all of them: it waits until no other step has a share
 }
 
-struct Dependency {
-  kind @0 :DependencyKind $public;
-  jobId @1 :UInt64 $public;
+struct Dependency $model {
+  kind @0 :DependencyKind $public $cxxDefault("afterAny") $description("condition under which the dependency is met");
+  jobId @1 :UInt64 $public $cxxName("job") $json("none") $jsonName("job_id")
+      $description("job to wait for; null for singleton");
   delayS @2 :UInt32 $since("0.3") $public;  # seconds later
-  oneTask @3 :Bool $since("0.4") $public;   # if jobId is the first task of an array: that task only, not the whole array
+  oneTask @3 :Bool $since("0.4") $public
+      $description("if job_id refers to a job array, wait only for the array's first task");
 }
-enum DependencyKind {
+enum DependencyKind $model {
   after @0; afterOk @1; afterNotOk @2; afterAny @3; singleton @4;
   afterCorr @5 $since("0.3");               # each task of an array after the task of the same index, if that one went well
 }
 
-enum JobState {
+enum JobState $model {
   pending @0; held @1; starting @2; running @3; suspended @4;
   completed @5; failed @6; killed @7; timeout @8; lost @9;
 }
-enum Desired { run @0; suspend @1; kill @2; }
+enum Desired $model { run @0; suspend @1; kill @2; }
 
-struct Alloc {
+struct Alloc $model {
   host @0 :Text $public;
   cpus @1 :UInt32 $public;
   memoryMb @2 :UInt64 $public;
   gres @3 :List(Gres) $public;
-  tasks @4 :UInt32 $since("0.3") $public;   # 0: one
-  imexChannel @5 :UInt32 $since("0.5") $public;  # the job's own channel in /dev/nvidia-caps-imex-channels; 0: none
-  location @6 :Text $since("0.5") $public;  # of the host, when the job was placed
+  tasks @4 :UInt32 $since("0.3") $public;  # 0: one
+  # the job's own channel in /dev/nvidia-caps-imex-channels; 0: none
+  imexChannel @5 :UInt32 $since("0.5") $public $json("none")
+      $description("the job's IMEX channel; null if it has none");
+  location @6 :Text $since("0.5") $public $rare;  # of the host, when the job was placed
 }
 
-struct Usage { cpuMs @0 :UInt64 $public; peakMemoryKb @1 :UInt64 $public; wallMs @2 :UInt64 $public; }
+struct Usage $model $hasEmpty {
+  cpuMs @0 :UInt64 $public;
+  peakMemoryKb @1 :UInt64 $public;
+  wallMs @2 :UInt64 $public;
+}
 
-struct Job {
+struct Job $model $outOfLine {
   id @0 :UInt64 $public;
-  arrayId @1 :UInt64 $public;  # id of the array's first task; 0: no array
-  arrayIndex @2 :UInt32 $public;
-  spec @3 :JobSpec $public;  # script, args and env only where asked for
+  arrayId @1 :UInt64 $public $json("none")
+      $description("ID of the array's first task; null if the job is not in an array");
+  arrayIndex @2 :UInt32 $public $json("mayBeNull");
+  spec @3 :JobSpec $public $ownCodec;  # script, args and env only where asked for
   state @4 :JobState $public;
-  desired @5 :Desired $public;  # what its owner wants of a running job
+  # what its owner wants of a running job
+  desired @5 :Desired $public $description("requested state: run, suspend or kill");
+  adminHold @24 :Bool $public
+      $description("whether an administrator has held the job, so that its owner cannot release it");
+  killSignal @18 :UInt32 $public $cxxType("uint8_t")
+      $description("signal used to kill the job; 0 means SIGTERM followed by SIGKILL");
   attempt @6 :UInt32 $public;  # number of its newest dispatch; 0: never dispatched
-  allocs @7 :List(Alloc) $public;
-  reason @8 :Text $public;   # why it is pending, or how it ended, in words
+  # attempts of which a start was reported (more than one only for requeued jobs)
+  starts @17 :UInt32 $public $cxxType("uint16_t");
+  allocs @7 :List(Alloc) $public $cxxType("Allocation") $jsonName("allocations")
+      $description("resources allocated on each host");
+  # why it is pending, or how it ended, in words
+  reason @8 :Text $public $description("explanation of the job's state");
+  reasonCode @38 :Code $since("0.5") $public;
   submitMs @9 :Int64 $public;  # wall clock of the primary, milliseconds since the epoch; so are all times
+  eligibleMs @16 :Int64 $public;
   startMs @10 :Int64 $public;
   endMs @11 :Int64 $public;
-  exitCode @12 :Int32 $public;  # of an ended job; 128 + signal when a signal ended it
-  exitSignal @13 :UInt32 $public;
-  usage @14 :Usage $public;
-  modifyIndex @15 :UInt64 $public;  # log index of its newest change
-  eligibleMs @16 :Int64 $public;
-  starts @17 :UInt32 $public;  # attempts of which a start was reported (more than one only for requeued jobs)
-  killSignal @18 :UInt32 $public;
-  stdoutFile @19 :Text $public;  # as opened by the worker
-  stderrFile @20 :Text $public;
-  estimatedStartMs @21 :Int64 $public;  # of a pending job, by the scheduler's newest plan; 0: unknown. Not replicated: the primary adds it
-  tasks @22 :UInt32 $public;  # more than 1: this record stands for so many tasks of an array, with the ids from `id` on, that wait
-                             # or ended without having started. It replaces what was known of these ids
-  indices @23 :List(IndexRange) $public;  # of those tasks, in the order of their ids; pushes and lists carry the first few ranges
-  adminHold @24 :Bool $public;  # held by an administrator: its owner cannot release it
-  why @25 :Why $since("0.3") $public;       # it waits, or ended as it did. Of a running job held, ...: when it waits again
-  endedBy @26 :UInt32 $since("0.3") $public;  # uid of who killed it, and one more; 0: nobody did
-  signals @27 :UInt32 $since("0.3") $public;  # so many were sent to this attempt; the last one and its receiver:
-  signal @28 :UInt32 $since("0.3") $public;
-  signalTo @29 :SignalTo $since("0.3") $public;
-  steps @30 :UInt32 $since("0.3") $public;  # so many have been made in it: the next one's number
-  attempts @31 :AttemptLog $since("0.4") $public;
-  version @32 :UInt32 $since("0.5") $public;  # rises with each change that invalidates a scheduler's decision about it
-  userHold @33 :Bool $since("0.5") $public;  # held until its owner releases it; of a running job: once it waits again
-  adminSuspend @34 :Bool $since("0.5") $public;  # suspended by an administrator
-  adminKill @35 :Bool $since("0.5") $public;  # killed by an administrator: its owner cannot requeue it
-  awaitsEarlierRun @36 :Bool $since("0.5") $public;  # HELD until the steps of its last attempt, or an unfenced predecessor, have ended
-  placedMs @37 :Int64 $since("0.5") $public;  # when its newest attempt was given hosts; 0: not known
-  reasonCode @38 :Code $since("0.5") $public;
-  compatibility @39 :Compatibility $since("0.6") $public;  # the cluster's when it was submitted; unset: before 0.6
-  slurmRules @40 :Bool $since("0.6") $public;  # it follows Slurm where that differs from 0.4
-  behindOthers @41 :Bool $since("0.6") $public;  # with Why.resources: Slurm's reason is Priority
+  exitCode @12 :Int32 $public $json("mayBeNull")
+      $description("exit code, or 128 plus the signal number if a signal killed the job; null if the job has not "
+                   "ended or never ran");
+  exitSignal @13 :UInt32 $public $cxxType("uint8_t") $json("mayBeNull");
+  usage @14 :Usage $public $rare;
+  stdoutFile @19 :Text $public $rare;  # as opened by the worker
+  stderrFile @20 :Text $public $rare;  # as opened by the worker
+  modifyIndex @15 :UInt64 $public $description("number that increases when the job changes (a Raft log index)");
+  # of a pending job, by the scheduler's newest plan; 0: unknown. Not replicated: the primary adds it
+  estimatedStartMs @21 :Int64 $public $description("estimated start time of a pending job; null if unknown");
+  # more than 1: this record stands for so many tasks of an array, with the ids from `id` on, that wait or ended without
+  # having started. It replaces what was known of these ids
+  tasks @22 :UInt32 $public $cxxDefault("1") $ownCodec;
+  # of those tasks, in the order of their ids; pushes and lists carry the first few ranges
+  indices @23 :List(IndexRange) $public $cxxType("Rare<TaskIndices>") $ownCodec;
+  # it waits, or ended as it did. Of a running job held, ...: when it waits again
+  why @25 :Why $since("0.3") $public $description("category of reason; reason_code is more specific");
+  # uid of who killed it, and one more; 0: nobody did
+  endedBy @26 :UInt32 $since("0.3") $public $json("none")
+      $description("UID of the user who killed the job, plus 1 (so root is 1); null if the job was not killed");
+  # so many were sent to this attempt; the last one and its receiver:
+  signals @27 :UInt32 $since("0.3") $public $cxxType("uint16_t")
+      $description("number of signals sent to the job since it started");
+  signal @28 :UInt32 $since("0.3") $public $cxxType("uint8_t") $description("last signal sent to the job");
+  signalTo @29 :SignalTo $since("0.3") $public;  # who gets it
+  # so many have been made in it: the next one's number
+  steps @30 :UInt32 $since("0.3") $public $description("number of steps started so far");
+  attempts @31 :AttemptLog $since("0.4") $public $rare;
+  # rises with each change that invalidates a scheduler's decision about it
+  version @32 :UInt32 $since("0.5") $public $json("hidden");
+  # held until its owner releases it; of a running job: once it waits again
+  userHold @33 :Bool $since("0.5") $public $description("whether the job is held until its owner releases it");
+  adminSuspend @34 :Bool $since("0.5") $public $description("whether an administrator has suspended the job");
+  adminKill @35 :Bool $since("0.5") $public
+      $description("whether an administrator has killed the job, so that its owner cannot requeue it");
+  # HELD until the steps of its last attempt, or an unfenced predecessor, have ended
+  awaitsEarlierRun @36 :Bool $since("0.5") $public
+      $description("whether the job waits until an earlier run is known to have stopped");
+  # when its newest attempt was given hosts; 0: not known
+  placedMs @37 :Int64 $since("0.5") $public $description("time at which the current attempt was given its hosts");
+  # the cluster's when it was submitted; unset: before 0.6
+  compatibility @39 :Compatibility $since("0.6") $public $json("hidden");
+  slurmRules @40 :Bool $since("0.6") $public $json("hidden");  # it follows Slurm where that differs from 0.4
+  behindOthers @41 :Bool $since("0.6") $public $json("hidden");  # with Why.resources: Slurm's reason is Priority
 }
 
 # Which release's meaning applies where 0.4 and 0.5 disagree.
-enum Compatibility { unset @0; release04 @1; release05 @2; }
+enum Compatibility $model { unset @0; release04 @1 $cxxName("k04"); release05 @2 $cxxName("k05"); }
 
 # Why a job waits, why it ended, or why a request was refused.
-enum Why {
+enum Why $model {
   none @0;
   # it waits
   held @1; heldByAdmin @2; requeuedHeld @3; begin @4; dependency @5; neverDependency @6; resources @7; priority @8;
@@ -598,139 +817,184 @@ enum Why {
   deadline @36 $since("0.4");  # ended: it could not finish by its deadline
   hung @37 $since("0.4");   # it ended: no progress within its progress timeout
 }
-struct IndexRange { first @0 :UInt32 $public; count @1 :UInt32 $public; step @2 :UInt32 $public; }
-
-struct HostLoss { timeMs @0 :Int64; jobId @1 :UInt64; attempt @2 :UInt32; }   # the first attempt that an outage ended
-# A script or step that was ended without proof that its processes have stopped.
-struct UnfencedRun {
-  jobId @0 :UInt64;
-  attempt @1 :UInt32;
-  stepId @2 :UInt64;         # 0: the job's script
-  nameHash @3 :UInt64;       # of the job's user and name, for singleton dependencies
+struct IndexRange $model {
+  first @0 :UInt32 $public;
+  count @1 :UInt32 $public;
+  step @2 :UInt32 $public $cxxDefault("1");
 }
-enum RebootPhase {
+
+# the first attempt that an outage ended
+struct HostLoss $model {
+  timeMs @0 :Int64;
+  jobId @1 :UInt64 $cxxName("job") $jsonName("job_id");
+  attempt @2 :UInt32;
+}
+# A script or step that was ended without proof that its processes have stopped.
+struct UnfencedRun $model {
+  jobId @0 :UInt64 $cxxName("job");
+  attempt @1 :UInt32;
+  stepId @2 :UInt64 $cxxName("step");  # 0: the job's script
+  nameHash @3 :UInt64;  # of the job's user and name, for singleton dependencies
+}
+enum RebootPhase $model {
   none @0;
   waiting @1;                # for the host's jobs to end, or for its turn
   issued @2;                 # its worker has the order, and may be silent
   checking @3;               # it has booted, but its worker still reports a fault
   failed @4;                 # it stays out of service until an administrator acts
 }
-enum AfterReboot { keep @0; resume @1; drain @2; }   # what happens to Host.drained
-struct HostReboot {
+enum AfterReboot $model { keep @0; resume @1; drain @2; }   # what happens to Host.drained
+struct HostReboot $model {
   phase @0 :RebootPhase;
   reason @1 :Text;
-  user @2 :Text;             # who requested it
+  user @2 :Text;  # who requested it
   uid @3 :UInt32;
   requestedMs @4 :Int64;
   issuedMs @5 :Int64;
-  order @6 :UInt64;          # the log index at which it was issued
-  atOnce @7 :UInt32;         # this and the next three: as in HostCtrl, with the defaults filled in
-  timeoutS @8 :UInt32;
-  keepScheduling @9 :Bool;
-  after @10 :AfterReboot;
+  order @6 :UInt64 $json("hidden");  # the log index at which it was issued
+  # this and the next three: as in HostCtrl, with the defaults filled in
+  atOnce @7 :UInt32 $description("the host waits while this many hosts are rebooting or have failed to");
+  timeoutS @8 :UInt32 $description("seconds after issued_time by which the host must be healthy again");
+  keepScheduling @9 :Bool $description("whether jobs may start on the host while it waits");
+  after @10 :AfterReboot $description("whether the reboot keeps an earlier drain, ends it, or drains the host");
   failure @11 :Text;
   failureCode @12 :Code;
 }
-enum HostState { up @0; drained @1; unreachable @2; gone @3; }
-struct CompletingJob {
-  jobId @0 :UInt64;
-  cpus @1 :UInt32;           # that it holds on this host
-  awaited @2 :Bool;          # it waits for this host's epilog
+enum HostState $model { up @0; drained @1; unreachable @2; gone @3; }
+struct CompletingJob $model {
+  jobId @0 :UInt64 $cxxName("job");
+  cpus @1 :UInt32;  # that it holds on this host
+  awaited @2 :Bool;  # it waits for this host's epilog
 }
 # What a whole machine is using, whether for jobs or not, as its worker last measured it.
-struct HostLoad {
-  cpuPercent @0 :UInt32;        # of all its CPUs together
-  usedMemoryMb @1 :UInt64;      # without the caches that the kernel can drop
-  totalMemoryMb @2 :UInt64;     # 0: nothing was measured
+struct HostLoad $model {
+  cpuPercent @0 :UInt32 $description("busy share of all the machine's CPUs, from 0 to 100");
+  usedMemoryMb @1 :UInt64 $description("memory in use, in MiB, without caches that the kernel can drop");
+  # 0: nothing was measured
+  totalMemoryMb @2 :UInt64 $description("the machine's memory in MiB, including what jobs cannot request");
 }
 
-struct Host {
+struct Host $model $outOfLine {
   attrs @0 :HostAttrs;
   state @1 :HostState;
+  drained @11 :Bool $description("whether an administrator has stopped new jobs from starting on this host");
   drainReason @2 :Text;
+  drainReasonCode @18 :Code $since("0.5");
   usedCpus @3 :UInt32;
   usedMemoryMb @4 :UInt64;
-  runningJobs @5 :UInt32;
-  joinedMs @6 :Int64;
-  outboxApplied @7 :UInt64;
-  instance @8 :UInt64;
-  modifyIndex @9 :UInt64;
   usedGres @10 :List(Gres);
-  drained @11 :Bool;
-  leaseMs @12 :UInt32;       # its jobs with requeue may run so long after a hello of its worker; 0: for ever
-  shortLeaseMs @13 :UInt32 $since("0.4");       # lease of expedited attempts; 0: not supported
-  drainAfter @14 :UInt32 $since("0.4");         # number of losses in 24 hours that drains it; 0: never
-  unreachableMs @15 :Int64 $since("0.4");       # when it became unreachable; 0: it is reachable
-  losses @16 :List(HostLoss) $since("0.4");     # recent outages that ended an attempt, oldest first
-  unfenced @17 :List(UnfencedRun) $since("0.5");  # what the controllers have given up there, and may still be running
-  drainReasonCode @18 :Code $since("0.5");
-  drainedBy @19 :Text $since("0.5");            # who caused drainReason; empty: it is automatic
+  runningJobs @5 :UInt32;  # jobs that hold an allocation here
+  joinedMs @6 :Int64;
+  instance @8 :UInt64 $json("hidden");  # random per start of its worker daemon
+  outboxApplied @7 :UInt64 $json("hidden");  # reports up to here are applied
+  # its jobs with requeue may run so long after a hello of its worker; 0: for ever
+  leaseMs @12 :UInt32
+      $description("if this host loses contact with the primary controller, requeueable jobs keep running for this "
+                   "many milliseconds; 0: no limit");
+  modifyIndex @9 :UInt64;
+  shortLeaseMs @13 :UInt32 $since("0.4")
+      $description("if this host loses contact with the primary controller, jobs with the expedite option keep "
+                   "running for this many milliseconds; 0: the host does not support expedite");
+  drainAfter @14 :UInt32 $since("0.4")
+      $description("the host is drained after this many outages within 24 hours; 0: never");
+  unreachableMs @15 :Int64 $since("0.4");  # when it became unreachable; 0: it is reachable
+  # recent outages that ended an attempt, oldest first
+  losses @16 :List(HostLoss) $since("0.4") $description("recent outages of this host that interrupted a job");
+  completing @23 :List(CompletingJob) $since("0.5") $json("hidden");  # those of runningJobs that only wait for epilogs
+  # what the controllers have given up there, and may still be running
+  unfenced @17 :List(UnfencedRun) $since("0.5") $json("hidden");
+  drainedBy @19 :Text $since("0.5") $description("user who took the host out of service; empty for an automatic drain");
   drainedByUid @20 :UInt32 $since("0.5");
-  drainedMs @21 :Int64 $since("0.5");           # when; 0: in service, or drained before 0.5
-  reboot @22 :HostReboot $since("0.5");
-  completing @23 :List(CompletingJob) $since("0.5");  # those of runningJobs that only wait for epilogs
-  location @24 :Text $since("0.5");  # "spine1/rack7", whose last part is the rack: from attrs.ownLocation, Topology or the NVLink domain
-  instanceOfPool @25 :Instance $since("0.5");  # absent: no pool has started it
-  load @26 :HostLoad $since("0.6");  # absent: unknown. Not replicated: the primary adds it to workerList
+  drainedMs @21 :Int64 $since("0.5")
+      $description("when the host was taken out of service; null if unknown or in service");
+  reboot @22 :HostReboot $since("0.5") $rare $json("none")
+      $description("planned reboot of this host; null if there is none");
+  # "spine1/rack7", whose last part is the rack: from attrs.ownLocation, Topology or the NVLink domain
+  location @24 :Text $since("0.5") $description("place in the network, such as spine1/rack7; empty if unknown");
+  # absent: no pool has started it
+  instanceOfPool @25 :Instance $since("0.5") $rare $json("none")
+      $description("null unless a pool has started or adopted this host. While the phase is starting or stopping, "
+                   "the host's state is GONE, which is then not an outage");
+  # absent: unknown. Not replicated: the primary adds it to workerList
+  load @26 :HostLoad $since("0.6") $rare $json("none")
+      $description("what the whole machine is using, measured by its worker every few seconds; null in events, and "
+                   "if the worker is unreachable or does not report it");
 }
 
 # Hosts that a provider starts and stops: docs/internals/pools.md.
-struct Pool {
+struct Pool $model {
   name @0 :Text;
-  provider @1 :Text;            # the name of an installed provider, or an absolute path
-  settings @2 :List(Text);      # KEY=VALUE, for the provider
-  hosts @3 :Text;               # the names of its hosts; empty: NAME-[1-maxHosts]
-  cpus @4 :UInt32;              # of each host, as are the next three
-  memoryMb @5 :UInt64;
-  gres @6 :List(Gres);
-  features @7 :List(Text);
-  minHosts @8 :UInt32;
-  maxHosts @9 :UInt32;          # includes those that are starting or stopping
-  spares @10 :UInt32;           # idle hosts that are kept ready
-  idleS @11 :UInt32;            # a host is stopped after it has been idle this long; 0: default, as for the next three
-  joinTimeoutS @12 :UInt32;     # a host that has not joined, or is unreachable, for this long is stopped
-  providerTimeoutS @13 :UInt32; # for one call of the provider
-  listDelayS @14 :UInt32;       # the longest time after a start for which the provider's list may omit an instance
-  priceMicros @15 :UInt64;      # per host and hour, in millionths of the site's currency
-  status @16 :PoolStatus;       # maintained by the controllers; ignored in a change
+  provider @1 :Text $description("name of an installed provider, or the absolute path of a program");
+  # KEY=VALUE, for the provider
+  settings @2 :List(Text) $json("pairs object")
+      $description("settings for the provider, such as {\"region\": \"eu-west-1\"}");
+  hosts @3 :Text $description("names of its hosts, such as \"gpu[1-8]\"; empty: NAME-1 to NAME-max_hosts");
+  cpus @4 :UInt32 $description("CPUs per host");  # of each host, as are the next three
+  memoryMb @5 :UInt64 $description("memory per host, in MiB");
+  gres @6 :List(Gres) $description("generic resources per host, such as {\"gpu\": 8}");
+  features @7 :List(Text) $description("features of each host");
+  minHosts @8 :UInt32 $description("number of hosts that run even without work");
+  maxHosts @9 :UInt32 $description("maximum number of hosts, including those that are starting or stopping");
+  spares @10 :UInt32 $description("number of idle hosts that are kept ready");
+  # a host is stopped after it has been idle this long; 0: default, as for the next three
+  idleS @11 :UInt32 $json("none") $description("stop a host that has been idle for this many seconds; null or 0: 600");
+  joinTimeoutS @12 :UInt32 $json("none")
+      $description("stop a host that has not joined, or is unreachable, for this many seconds; null or 0: 600");
+  providerTimeoutS @13 :UInt32 $json("none") $description("seconds for one call of the provider; null or 0: 60");
+  # the longest time after a start for which the provider's list may omit an instance
+  listDelayS @14 :UInt32 $json("none")
+      $description("seconds for which the provider's list may omit a new instance; null or 0: 60");
+  # per host and hour, in millionths of the site's currency
+  priceMicros @15 :UInt64 $json("micros") $jsonName("price")
+      $description("price per host and hour, with at most six decimal places");
+  status @16 :PoolStatus $json("readOnly") $description("maintained by the controllers; ignored in a request");
 }
-struct PoolStatus {
-  id @0 :UInt64;                # distinguishes the pool from all others, also in other clusters
-  hosts @1 :UInt32;             # in any phase
-  billedHosts @2 :UInt32;       # those with an Instance.startedMs
-  countedMs @3 :Int64;          # the next two are the totals up to this time
-  hostMs @4 :UInt64;
-  costMicros @5 :UInt64;
-  started @6 :UInt64;           # instances that the provider has confirmed
-  failures @7 :UInt32;          # rounds of failed starts since a host last joined
-  retryMs @8 :Int64;            # no host is started before this time
-  error @9 :Text;               # the latest failure; empty: none since the last success
+struct PoolStatus $model {
+  # distinguishes the pool from all others, also in other clusters
+  id @0 :UInt64 $json("digits") $description("ID of the pool: a 64-bit number, written as a decimal string");
+  hosts @1 :UInt32 $description("number of hosts in any phase");
+  # those with an Instance.startedMs
+  billedHosts @2 :UInt32 $description("number of hosts whose start is confirmed; these cost money");
+  # the next two are the totals up to this time
+  countedMs @3 :Int64 $description("time up to which host_ms and cost are counted");
+  hostMs @4 :UInt64 $description("total time of all hosts since the pool was added, in milliseconds");
+  costMicros @5 :UInt64 $json("micros") $jsonName("cost") $description("total cost since the pool was added");
+  # instances that the provider has confirmed
+  started @6 :UInt64 $description("number of hosts started or adopted since the pool was added");
+  failures @7 :UInt32 $description("rounds of failed starts since a host last joined");
+  retryMs @8 :Int64 $description("end of the latest back-off; no host is started before this time");
+  error @9 :Text $description("latest failure; empty if there was none since the last success");
   errorCode @10 :Code;
-  failedHosts @11 :List(Text);  # names whose last start failed, oldest first; they are tried last
+  failedHosts @11 :List(Text) $description("hosts whose last start failed, oldest first; they are tried last");
 }
 # A starting or stopping host has the state `gone`, so that earlier releases give it no work.
-enum InstancePhase {
+enum InstancePhase $model {
   none @0;
   starting @1;                  # the provider may have been asked for it, and its worker has not joined
   running @2;
   draining @3;                  # it is stopped as soon as its jobs have ended
   stopping @4;                  # until the provider confirms that it is gone
 }
-struct Instance {
-  phase @0 :InstancePhase;
-  pool @1 :Text;
-  key @2 :Text;                 # never used twice; the provider labels the instance with it
-  providerId @3 :Text;          # the provider's own name for it
-  requestedMs @4 :Int64;
-  startedMs @5 :Int64;          # when the provider or the worker confirmed the start; 0: neither has
-  idleMs @6 :Int64;             # since when it has had no job; 0: it has one, or has not joined
-  forJob @7 :UInt64;            # the multi-host job for which it was started; 0: none, or it has run a job since
-  hostKey @8 :Text;             # digest of the key with which it first joined; "-": with its own certificate; empty: it has not
-  noticed @9 :Bool;             # it is draining because of a spot or maintenance notice
-  reason @10 :Text;             # why it is draining or stopping
+struct Instance $model {
+  phase @0 :InstancePhase $description("starting, running, draining (stops when its jobs have ended) or stopping");
+  pool @1 :Text $description("name of the pool");
+  # never used twice; the provider labels the instance with it
+  key @2 :Text $description("identifies this start of the host; it is never used again");
+  providerId @3 :Text $description("the provider's name for the instance; empty if it is unknown");
+  requestedMs @4 :Int64 $description("when the pool decided to start the host");
+  # when the provider or the worker confirmed the start; 0: neither has
+  startedMs @5 :Int64 $description("when the start was confirmed and the cost began; null until then");
+  idleMs @6 :Int64 $description("since when the host has had no job; null if it has one or has not joined");
+  # the multi-host job for which it was started; 0: none, or it has run a job since
+  forJob @7 :UInt64 $json("none") $description("multi-host job for which the host was started; null if none");
+  # digest of the key with which it first joined; "-": with its own certificate; empty: it has not
+  hostKey @8 :Text $json("hidden");
+  # it is draining because of a spot or maintenance notice
+  noticed @9 :Bool $description("whether the host has a spot or maintenance notice");
+  reason @10 :Text $description("why the host is draining or stopping");
   reasonCode @11 :Code;
 }
-enum InstanceAction {
+enum InstanceAction $model {
   # Of administrators and the active scheduler. A worker may send a notice about its own host.
   drain @0;                     # stop the host as soon as its jobs have ended
   notice @1;                    # the host is about to go away: drain it, and warn its jobs. It need not be in a pool
@@ -748,59 +1012,91 @@ enum InstanceAction {
   stray @11;                    # the provider lists an instance of this pool that the log lacks
   error @12;                    # a call of the pool's provider has failed; without a reason: it works again
 }
-struct InstanceChange {
+struct InstanceChange $model {
   action @0 :InstanceAction;
   host @1 :Text;
-  pool @2 :Text;                # of start, adopt, stray and error
-  key @3 :Text;                 # of the scheduler's changes
-  providerId @4 :Text;          # of started and stray
-  forJob @5 :UInt64;            # of start
-  providerHash @6 :UInt64;      # of start and stray: of the provider's settings that the scheduler knows
-  reason @7 :Text;
+  pool @2 :Text;  # of start, adopt, stray and error
+  key @3 :Text $json("hidden");  # of the scheduler's changes; only the scheduler sends these
+  providerId @4 :Text $json("hidden");  # of started and stray
+  forJob @5 :UInt64 $json("hidden");  # of start
+  providerHash @6 :UInt64 $json("hidden");  # of start and stray: of the provider's settings that the scheduler knows
+  reason @7 :Text $jsonMax(1024);
   reasonCode @8 :Code;
 }
 # The scheduler gets the body `dispatched`, with one status per item. Others send one item and the epoch 0.
-struct PoolCtrl { epoch @0 :UInt64; items @1 :List(InstanceChange); }
-
-struct Queue {
-  name @0 :Text;
-  priority @1 :Int32;
-  defaultTimeS @2 :UInt32;   # 0: none
-  maxTimeS @3 :UInt32;       # 0: any
-  open @4 :Bool;             # takes submissions
-  active @5 :Bool;           # its jobs are started
-  pending @6 :UInt32;
-  running @7 :UInt32;
-  modifyIndex @8 :UInt64;
-  maxRunningPerUser @9 :UInt32;
-  isDefault @10 :Bool;
-  maxRunning @11 :UInt32;
-  allowedUsers @12 :List(Text);     # with allowedGroups: who may submit to it; both empty: everybody
-  allowedGroups @13 :List(Text);
-  maxPendingPerUser @14 :UInt32;    # waiting jobs; more submissions are refused; 0: any
-  maxCpusPerUser @15 :UInt32;       # that a user's running jobs of this queue hold; 0: any
-  preemptible @16 :Bool;            # its running jobs may be requeued for jobs of queues of higher priority
-  hosts @17 :Text $since("0.3");                       # "n[1-3,7]": where its jobs run; "": anywhere
-  defaultMemoryPerCpuMb @18 :UInt32 $since("0.3");     # of jobs that ask for no memory; 0: none
-  maxNodes @19 :UInt32 $since("0.3");                  # of a job; 0: any
-  allowedAccounts @20 :List(Text) $since("0.3");       # none: all
-  allowedQos @21 :List(Text) $since("0.3");
-  deniedAccounts @22 :List(Text) $since("0.4");        # these accounts and their sub-accounts may not submit to it
-  deniedQos @23 :List(Text) $since("0.4");
-  allowSubAccounts @24 :Bool $since("0.4");            # allowedAccounts includes their sub-accounts
-  billingWeights @25 :Text $since("0.4");              # "cpu=1,mem=0.25G,gres/gpu=8"; "": billing is the number of CPUs
-  limitsQos @26 :Text $since("0.4");                   # the limits and budgets of this QOS apply to all its jobs
-  requeue @27 :Bool $since("0.4");              # its batch jobs get `requeue`, unless they have neverAgain
-  graceS @28 :UInt32 $since("0.4");             # default of Recovery.graceS
-  idleGpuWarnS @29 :UInt32 $since("0.5") $anyDaemon;  # a job is warned when all its GPUs have been idle this long; 0: never
-  idleGpuEndS @30 :UInt32 $since("0.5") $anyDaemon;  # it is ended then; 0: never
-  minRunS @31 :UInt32 $since("0.5") $scheduler("minimum run times");  # its jobs cannot be preempted before they have run this long
-  priorityFactor @32 :UInt32 $since("0.5") $scheduler("a queue's priority factor");  # for weighted priorities, as Slurm's PriorityJobFactor
+struct PoolCtrl $model $cxxName("PoolControl") {
+  epoch @0 :UInt64;
+  items @1 :List(InstanceChange);
 }
 
-struct User { name @0 :Text; pending @1 :UInt32; running @2 :UInt32; finished @3 :UInt64; cpuMs @4 :UInt64; }
+struct Queue $model $outOfLine {
+  name @0 :Text;
+  priority @1 :Int32;
+  defaultTimeS @2 :UInt32 $json("none") $description("default time limit of a job, in seconds; null or 0: none");
+  # 0: any
+  maxTimeS @3 :UInt32 $json("none") $description("maximum time limit of a job, in seconds; null or 0: no limit");
+  maxRunning @11 :UInt32 $json("none") $description("maximum number of running jobs; null or 0: no limit");
+  maxRunningPerUser @9 :UInt32 $json("none")
+      $description("maximum number of running jobs per user; null or 0: no limit");
+  open @4 :Bool $cxxDefault("true") $description("whether the queue accepts submissions");  # takes submissions
+  active @5 :Bool $cxxDefault("true") $description("whether the queue starts jobs");
+  isDefault @10 :Bool $jsonName("default") $description("whether this is the default queue");
+  pending @6 :UInt32 $cxxType("uint64_t");  # tasks of arrays count each
+  running @7 :UInt32;
+  modifyIndex @8 :UInt64;
+  allowedUsers @12 :List(Text)
+      $description("users who may submit, in addition to allowed_groups; if both are empty, everyone may");
+  allowedGroups @13 :List(Text);
+  # waiting jobs; more submissions are refused; 0: any
+  maxPendingPerUser @14 :UInt32 $json("none")
+      $description("maximum number of pending jobs per user; null or 0: no limit");
+  # that a user's running jobs of this queue hold; 0: any
+  maxCpusPerUser @15 :UInt32 $json("none") $description("maximum number of CPUs in use per user; null or 0: no limit");
+  preemptible @16 :Bool $description("whether jobs in higher-priority queues can preempt this queue's running jobs");
+  hosts @17 :Text $since("0.3")
+      $description("hosts on which the queue's jobs run, such as \"n[1-3,7]\"; empty: all hosts");
+  # of jobs that ask for no memory; 0: none
+  defaultMemoryPerCpuMb @18 :UInt32 $since("0.3") $json("none")
+      $description("default memory per CPU, in MiB; null or 0: none");
+  maxNodes @19 :UInt32 $since("0.3") $json("none") $description("maximum number of hosts per job; null or 0: no limit");
+  # none: all
+  allowedAccounts @20 :List(Text) $since("0.3") $description("accounts that may submit to the queue; empty: all");
+  allowedQos @21 :List(Text) $since("0.3") $description("QOS names that the queue's jobs may use; empty: all");
+  deniedAccounts @22 :List(Text) $since("0.4")
+      $description("these accounts and their sub-accounts may not submit to the queue");
+  deniedQos @23 :List(Text) $since("0.4");
+  allowSubAccounts @24 :Bool $since("0.4")
+      $description("whether allowed_accounts also includes the sub-accounts of the listed accounts");
+  limitsQos @26 :Text $since("0.4") $description("QOS whose limits and budgets apply to all jobs in the queue");
+  billingWeights @25 :Text $since("0.4")
+      $description("weight of each resource for billing, such as \"cpu=1,mem=0.25G,gres/gpu=8\"; if empty, only CPUs "
+                   "are billed");
+  requeue @27 :Bool $since("0.4")
+      $description("make the queue's batch jobs requeueable, unless a job forbids requeueing with never_again");
+  graceS @28 :UInt32 $since("0.4") $json("none")
+      $description("default time between SIGTERM and SIGKILL for the queue's jobs, in seconds; null or 0 means 5");
+  idleGpuWarnS @29 :UInt32 $since("0.5") $anyDaemon $json("none")
+      $description("warn a job whose GPUs have all been idle for this many seconds; null or 0: never");
+  # it is ended then; 0: never
+  idleGpuEndS @30 :UInt32 $since("0.5") $anyDaemon $json("none")
+      $description("end a job whose GPUs have all been idle for this many seconds; null or 0: never");
+  # its jobs cannot be preempted before they have run this long
+  minRunS @31 :UInt32 $since("0.5") $scheduler("minimum run times")
+      $description("seconds that a job runs before it can be preempted");
+  # for weighted priorities, as Slurm's PriorityJobFactor
+  priorityFactor @32 :UInt32 $since("0.5") $scheduler("a queue's priority factor")
+      $description("the queue's part in weighted priorities");
+}
 
-enum JobAction {
+struct User $model {
+  name @0 :Text;
+  pending @1 :UInt32 $cxxType("uint64_t");
+  running @2 :UInt32;
+  finished @3 :UInt64;
+  cpuMs @4 :UInt64;
+}
+
+enum JobAction $model {
   kill @0; suspend @1; resume @2; hold @3; release @4; requeue @5; modify @6;
   requeueHold @7 $since("0.3");             # requeue, and wait until released
   notified @8 $since("0.3");                # of a scheduler: it sends mail and webhook now; with modify.comment: that has failed
@@ -810,30 +1106,33 @@ enum JobAction {
   hung @12 $since("0.4");                   # from the primary: the progress timeout has passed
   taskFailed @13 $since("0.5");             # store JobCtrl.failure, unless the attempt has one already
 }
-struct JobCtrl {
+struct JobCtrl $model $cxxName("JobControl") {
   ids @0 :List(UInt64);
   action @1 :JobAction;
-  signal @2 :UInt32;         # of kill; 0: the usual sequence TERM, then KILL
-  wholeArray @3 :Bool;       # ids name arrays
-  modify @4 :JobSpec;        # of modify: the fields of modifyMask
-  modifyMask @5 :UInt32;     # XCE_JOB_CHANGES in libxce/model/command.h: 1 priority, 2 timeLimitS, 4 name, 8 queue, ...
+  signal @2 :UInt32;  # of kill; 0: the usual sequence TERM, then KILL
+  wholeArray @3 :Bool;  # ids name arrays
+  modify @4 :JobSpec $ownCodec;  # of modify: the fields of modifyMask
+  # XCE_JOB_CHANGES in libxce/model/command.h: 1 priority, 2 timeLimitS, 4 name, 8 queue, ...; follows from what is
+  # given
+  modifyMask @5 :UInt32 $json("hidden");
   signalTo @6 :SignalTo $since("0.3");
-  attempt @7 :UInt32 $since("0.4");             # of checkpoint, progress, confirmHosts and hung
-  checkpoint @8 :Text $since("0.4");            # of checkpoint: the path
-  failure @9 :TaskFailure $since("0.5");        # of taskFailed, which also needs attempt
-  lendCpus @10 :Bool $since("0.5");             # of an administrator's suspend: other jobs may use the job's CPUs
+  attempt @7 :UInt32 $since("0.4");  # of checkpoint, progress, confirmHosts and hung
+  checkpoint @8 :Text $since("0.4");  # of checkpoint: the path
+  failure @9 :TaskFailure $since("0.5") $rare $json("hidden");  # of taskFailed, which also needs attempt
+  lendCpus @10 :Bool $since("0.5") $json("hidden");  # of an administrator's suspend: other jobs may use the job's CPUs
 }
 
-enum QueueAction { create @0; update @1; remove @2; open @3; close @4; start @5; stop @6; }
-struct QueueCtrl {
+enum QueueAction $model { create @0; update @1; remove @2; open @3; close @4; start @5; stop @6; }
+struct QueueCtrl $model $cxxName("QueueControl") {
   action @0 :QueueAction;
   queue @1 :Queue;
-  mask @2 :UInt32;   # of update, what to change: 1 priority, 2 defaultTimeS, 4 maxTimeS, 8 maxRunning, 16 maxRunningPerUser,
-                     # 32 isDefault, 64 allowedUsers, 128 allowedGroups, 256 maxPendingPerUser, 512 maxCpusPerUser,
-                     # 1024 preemptible, and so on by XCE_QUEUE_CHANGES in libxce/model/command.h; 0: the first six
+  # of update, what to change: 1 priority, 2 defaultTimeS, 4 maxTimeS, 8 maxRunning, 16 maxRunningPerUser, 32 isDefault,
+  # 64 allowedUsers, 128 allowedGroups, 256 maxPendingPerUser, 512 maxCpusPerUser, 1024 preemptible, and so on by
+  # XCE_QUEUE_CHANGES in libxce/model/command.h; 0: the first six
+  mask @2 :UInt32;
 }
 
-enum HostAction {
+enum HostAction $model {
   drain @0; resume @1; remove @2;
   removeLost @3;       # of an unreachable host: its jobs end as LOST, those with requeue wait again
   giveUp @4;           # the primary's own: the leases of an unreachable host have run out, it is GONE
@@ -845,7 +1144,7 @@ enum HostAction {
   cancelReboot @10 $since("0.5");
   rebootOverdue @11 $since("0.5");   # from the primary: a rebooting host has not returned in time
 }
-struct HostCtrl {
+struct HostCtrl $model $cxxName("HostControl") {
   action @0 :HostAction;
   name @1 :Text;
   reason @2 :Text;
@@ -853,307 +1152,401 @@ struct HostCtrl {
   hosts @3 :List(Text) $since("0.5");
   all @4 :Bool $since("0.5");
   # Of reboot:
-  atOnce @5 :UInt32 $since("0.5");           # a host waits while this many are rebooting or have failed to; 0: default
-  timeoutS @6 :UInt32 $since("0.5");         # from the order until the host must be healthy again; 0: default
-  keepScheduling @7 :Bool $since("0.5");     # jobs may start on a host while it waits
+  atOnce @5 :UInt32 $since("0.5");  # a host waits while this many are rebooting or have failed to; 0: default
+  timeoutS @6 :UInt32 $since("0.5");  # from the order until the host must be healthy again; 0: default
+  keepScheduling @7 :Bool $since("0.5");  # jobs may start on a host while it waits
   after @8 :AfterReboot $since("0.5");
 }
 
 # Hosts, or cpus of them, that are kept for some users and queues for a time. Jobs of others start there only when they end before
 # it begins, by their time limits.
-struct Reservation {
+struct Reservation $model {
   name @0 :Text;
   hosts @1 :List(Text);
-  cpus @2 :UInt32;           # of each of the hosts; 0: the whole host
-  startMs @3 :Int64;         # milliseconds since the epoch
-  endMs @4 :Int64;           # it is removed then
-  users @5 :List(Text);      # for whom it is; with queues: any of both
+  # of each of the hosts; 0: the whole host
+  cpus @2 :UInt32 $json("none") $description("CPUs reserved per host; null: whole hosts");
+  startMs @3 :Int64;  # milliseconds since the epoch
+  endMs @4 :Int64;  # it is removed then
+  # for whom it is; with queues: any of both
+  users @5 :List(Text) $description("users who may use the reservation, in addition to the listed queues and accounts");
   queues @6 :List(Text);
   comment @7 :Text;
   modifyIndex @8 :UInt64;
-  accounts @9 :List(Text) $since("0.3");    # as users and queues
-  deniedUsers @10 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");
-  deniedAccounts @11 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");
-  allHosts @12 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");         # instead of hosts; includes those that join later
-  maintenance @13 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");      # may overlap others, and admits only jobs that name it
-  overlap @14 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");          # may overlap others
-  repeat @15 :Repetition $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts");     # startMs and endMs then describe the first occurrence
-  utcOffsetS @16 :Int32 $since("0.5") $anyDaemon;      # decides on which day of the week an occurrence starts
-  compatibility @17 :Compatibility $since("0.6") $anyDaemon;  # the cluster's when it was made; set by the controllers
+  accounts @9 :List(Text) $since("0.3") $description("accounts that may use the reservation");  # as users and queues
+  deniedUsers @10 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
+      $description("users who may not use the reservation");
+  deniedAccounts @11 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
+      $description("accounts that may not use it, with their sub-accounts");
+  allHosts @12 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
+      $description("reserve all hosts, also those that join later; a request must then leave hosts empty");
+  maintenance @13 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
+      $description("may overlap other reservations, and admits only jobs that name it");
+  overlap @14 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
+      $description("may overlap other reservations");
+  repeat @15 :Repetition $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
+      $description("how it repeats; start_time and end_time describe the first occurrence");
+  # decides on which day of the week an occurrence starts
+  utcOffsetS @16 :Int32 $since("0.5") $anyDaemon
+      $description("offset from UTC that decides which days are weekdays, in seconds");
+  # the cluster's when it was made; set by the controllers
+  compatibility @17 :Compatibility $since("0.6") $anyDaemon $json("hidden");
 }
-enum Repetition { none @0; hourly @1; daily @2; weekly @3; weekday @4; weekend @5; }
-enum ReservationAction { create @0; remove @1; update @2 $since("0.5"); }
-struct ReservationCtrl {
+enum Repetition $model { none @0; hourly @1; daily @2; weekly @3; weekday @4; weekend @5; }
+enum ReservationAction $model { create @0; remove @1; update @2 $since("0.5"); }
+struct ReservationCtrl $model $cxxName("ReservationControl") {
   action @0 :ReservationAction;
-  reservation @1 :Reservation;    # of remove: its name. Of update: a modifyIndex other than 0 must be the current one
-  mask @2 :UInt32 $since("0.5");  # of update: bits in the order of XCE_RESERVATION_CHANGES
+  reservation @1 :Reservation;  # of remove: its name. Of update: a modifyIndex other than 0 must be the current one
+  # of update: bits in the order of XCE_RESERVATION_CHANGES; follows from what is given
+  mask @2 :UInt32 $since("0.5") $json("hidden");
 }
 
 # What one user may have at a time. 0: no limit.
-struct Limits {
-  jobs @0 :UInt64;           # records of jobs that wait or run; the waiting tasks of an array are one
-  bytes @1 :UInt64;          # that his jobs take: scripts, environments, all fields
-  sessions @2 :UInt64;       # client programs whose answers are remembered
+struct Limits $model {
+  # records of jobs that wait or run; the waiting tasks of an array are one
+  jobs @0 :UInt64 $description("number of pending and running jobs; all pending tasks of an array count as one job");
+  # that his jobs take: scripts, environments, all fields
+  bytes @1 :UInt64
+      $description("total size in bytes of the pending and running job records, including scripts and environments");
+  # client programs whose answers are remembered
+  sessions @2 :UInt64
+      $description("number of client sessions and idempotency keys that the controllers remember in order to answer "
+                   "retried requests");
   connections @3 :UInt64;
-  watches @4 :UInt64;        # jobs of which his connections are told
+  watches @4 :UInt64 $description("number of watched jobs");  # jobs of which his connections are told
   requestsPerS @5 :UInt64;
 }
-struct LimitCtrl {
-  user @0 :Text;             # "": every user without limits of their own; "*": all users together
+struct LimitCtrl $model $cxxName("LimitControl") {
+  user @0 :Text;  # "": every user without limits of their own; "*": all users together
   limits @1 :Limits;
-  mask @2 :UInt32;           # which of them to set, by their order: 1 jobs, 2 bytes, ...; 0: this user has no limits of their own any more
+  # which of them to set, by their order: 1 jobs, 2 bytes, ...; 0: this user has no limits of their own any more
+  mask @2 :UInt32;
 }
-struct LimitUse { user @0 :Text; limits @1 :Limits; used @2 :Limits; }
+struct LimitUse $model {
+  user @0 :Text;  # "*": all together
+  limits @1 :Limits;
+  used @2 :Limits;
+}
 
 # What a holder (an account, a user of it, a QOS, a user with a QOS) may have at a time. 0: any.
-struct Quota {
-  maxRunning @0 :UInt32;     # jobs
-  maxPending @1 :UInt32;     # jobs that wait; more submissions are refused
-  maxCpus @2 :UInt32;
-  maxGpus @3 :UInt32;
-  maxNodes @4 :UInt32;       # of one job
-  maxTimeS @5 :UInt32;       # of one job
-  maxSubmitted @6 :UInt32 $since("0.4");   # jobs that wait or run; more submissions are refused
-  maxJobCpus @7 :UInt32 $since("0.4");     # per job
-  maxJobGpus @8 :UInt32 $since("0.4");     # per job
-  zeroLimits @9 :UInt32 $since("0.4");     # bit 1 << n: in field @n, 0 allows nothing instead of anything
-  maxHosts @10 :UInt32 $since("0.4");      # of the running jobs; a host counts once per job
-  maxMemoryMb @11 :UInt32 $since("0.4");   # of the running jobs
-  maxJobMemoryMb @12 :UInt32 $since("0.4");   # per job
+struct Quota $model {
+  maxRunning @0 :UInt32 $json("none") $description("maximum number of running jobs; null or 0: no limit");
+  # jobs that wait; more submissions are refused
+  maxPending @1 :UInt32 $json("none") $description("maximum number of pending jobs; null or 0: no limit");
+  maxCpus @2 :UInt32 $json("none")
+      $description("maximum number of CPUs for all running jobs together; null or 0: no limit");
+  maxGpus @3 :UInt32 $json("none")
+      $description("maximum number of GPUs for all running jobs together; null or 0: no limit");
+  maxNodes @4 :UInt32 $json("none") $description("maximum number of hosts per job; null or 0: no limit");  # of one job
+  # of one job
+  maxTimeS @5 :UInt32 $json("none") $description("maximum time limit per job, in seconds; null or 0: no limit");
+  # jobs that wait or run; more submissions are refused
+  maxSubmitted @6 :UInt32 $since("0.4") $json("none")
+      $description("maximum number of pending and running jobs; null or 0: no limit");
+  maxJobCpus @7 :UInt32 $since("0.4") $json("none") $description("maximum number of CPUs per job; null or 0: no limit");
+  maxJobGpus @8 :UInt32 $since("0.4") $json("none") $description("maximum number of GPUs per job; null or 0: no limit");
+  # bit 1 << n: in field @n, 0 allows nothing instead of anything
+  zeroLimits @9 :UInt32 $since("0.4")
+      $description("bit mask with one bit per limit. If a limit's bit is set, a value of 0 means \"none allowed\" "
+                   "instead of \"no limit\". The bits are in field order, starting with max_running as bit 0");
+  # of the running jobs; a host counts once per job
+  maxHosts @10 :UInt32 $since("0.4") $json("none")
+      $description("maximum number of hosts for all running jobs together; null or 0: no limit");
+  maxMemoryMb @11 :UInt32 $since("0.4") $json("none")
+      $description("maximum memory for all running jobs together, in MiB; null or 0: no limit");
+  maxJobMemoryMb @12 :UInt32 $since("0.4") $json("none")
+      $description("maximum memory per job, in MiB; null or 0: no limit");
 }
 # A limit on a resource multiplied by time. Resources: cpu, mem (MiB), node, gres/gpu, billing, wall (1 per job).
-struct TimeBudget { resource @0 :Text; minutes @1 :UInt64; }
+struct TimeBudget $model {
+  resource @0 :Text $description("resource that the budget limits: cpu, mem, node, billing, gres/gpu or wall");
+  minutes @1 :UInt64;
+}
 # A resource multiplied by time, summed over the attempts that have ended.
-struct TimeUsed { resource @0 :Text; seconds @1 :UInt64; }
+struct TimeUsed $model {
+  resource @0 :Text;
+  seconds @1 :UInt64;
+}
 # An account, or a user in an account.
-struct Association {
+struct Association $model {
   account @0 :Text;
-  user @1 :Text;             # "": the account itself
-  parent @2 :Text;           # of an account: the one that it is a part of
-  shares @3 :UInt32;         # of what its parent has, beside its siblings'; 0 counts as 1
-  isDefault @4 :Bool;        # of a user: of jobs that name no account
+  user @1 :Text $description("user name; empty if this entry describes the account itself");
+  parent @2 :Text $description("parent account");  # of an account: the one that it is a part of
+  # of what its parent has, beside its siblings'; 0 counts as 1
+  shares @3 :UInt32 $description("fair-share weight relative to other accounts with the same parent");
+  # of a user: of jobs that name no account
+  isDefault @4 :Bool $jsonName("default") $description("whether this is the user's default account");
   quota @5 :Quota;
-  qos @6 :List(Text);        # that its jobs may name; the first is the default. Empty: all, and none by default
-  defaultQos @7 :Text $since("0.4");              # takes precedence over the first of `qos`; inherited
-  userDefaults @8 :Quota $since("0.4");           # of an account: limits of each user in and below it, unless set further down
-  queues @9 :List(Text) $since("0.4");            # of a user: the only queues for this account; empty: all
-  budgets @10 :List(TimeBudget) $since("0.4");    # includes sub-accounts
-  used @11 :List(TimeUsed) $since("0.4");         # maintained by the controllers; ignored in a change
+  qos @6 :List(Text)
+      $description("QOS names that jobs of this account or user may use, with the default listed first; if empty, "
+                   "any QOS is allowed");
+  # takes precedence over the first of `qos`; inherited
+  defaultQos @7 :Text $since("0.4")
+      $description("default QOS; if unset, the first entry of the qos list is used. Sub-accounts and users inherit "
+                   "this setting");
+  # of an account: limits of each user in and below it, unless set further down
+  userDefaults @8 :Quota $since("0.4") $description("for an account: default limits for each of its users");
+  queues @9 :List(Text) $since("0.4")
+      $description("queues in which this user may use the account; empty: all queues. Applies only to user entries");
+  budgets @10 :List(TimeBudget) $since("0.4");  # includes sub-accounts
+  # maintained by the controllers; ignored in a change
+  used @11 :List(TimeUsed) $since("0.4")
+      $description("resource usage, such as CPU time, accumulated by finished job attempts; read-only");
   description @12 :Text $since("0.4");
   organization @13 :Text $since("0.4");
-  guaranteedCpus @14 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs");  # of an account: its jobs may preempt borrowers to get this many
-  guaranteedGpus @15 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs");
-  parentShares @16 :Bool $since("0.5") $scheduler("using the fair share of the parent account");  # for fair share it counts as a part of its parent, as Slurm's Fairshare=parent
+  guaranteedCpus @14 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs")
+      $description("for an account: its jobs may preempt other accounts' jobs to get this many CPUs");
+  guaranteedGpus @15 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs")
+      $description("for an account: its jobs may preempt other accounts' jobs to get this many GPUs");
+  # for fair share it counts as a part of its parent, as Slurm's Fairshare=parent
+  parentShares @16 :Bool $since("0.5") $scheduler("using the fair share of the parent account")
+      $description("use the parent account's fair share instead of own shares");
 }
-struct Qos {
+struct Qos $model {
   name @0 :Text;
   priority @1 :Int32;
-  all @2 :Quota;             # of all its jobs together
+  all @2 :Quota;  # of all its jobs together
   eachUser @3 :Quota;
   budgets @4 :List(TimeBudget) $since("0.4");
-  used @5 :List(TimeUsed) $since("0.4");          # maintained by the controllers; ignored in a change
+  # maintained by the controllers; ignored in a change
+  used @5 :List(TimeUsed) $since("0.4")
+      $description("resource usage, such as CPU time, accumulated by finished job attempts; read-only");
   description @6 :Text $since("0.4");
-  preempts @7 :List(Text) $since("0.5") $scheduler("preemption by QOS");  # its jobs may preempt the jobs of these QOS
-  minRunS @8 :UInt32 $since("0.5") $scheduler("minimum run times");  # its jobs cannot be preempted before they have run this long
+  preempts @7 :List(Text) $since("0.5") $scheduler("preemption by QOS")
+      $description("names of the QOS whose jobs the jobs of this QOS may preempt");
+  # its jobs cannot be preempted before they have run this long
+  minRunS @8 :UInt32 $since("0.5") $scheduler("minimum run times")
+      $description("seconds that a job of this QOS runs before it can be preempted");
 }
-struct License {
+struct License $model {
   name @0 :Text;
   total @1 :UInt32;
-  elsewhere @2 :UInt32;      # of them in use outside this cluster
-  used @3 :UInt32;           # by running jobs. Not kept: the answers have it
+  elsewhere @2 :UInt32 $description("number of these licenses in use outside this cluster");
+  used @3 :UInt32;  # by running jobs. Not kept: the answers have it
 }
-struct Rack { location @0 :Text; hosts @1 :Text; }   # "spine1/rack7", "n[1-18]"
-struct Topology {            # a cluster has at most one; it may name hosts that have not joined
+struct Rack $model {
+  location @0 :Text;  # "spine1/rack7"
+  hosts @1 :Text;  # "n[1-18]"
+}
+struct Topology $model $hasEmpty {  # a cluster has at most one; it may name hosts that have not joined
   racks @0 :List(Rack) $anyDaemon;
-  blockSizes @1 :List(UInt32) $scheduler("block sizes");   # as Slurm's BlockSizes: racks are blocks, and jobs wait for the fewest. Empty: best effort
+  # as Slurm's BlockSizes: racks are blocks, and jobs wait for the fewest. Empty: best effort
+  blockSizes @1 :List(UInt32) $scheduler("block sizes");
 }
-enum PolicyKind { association @0; qos @1; license @2; topology @3 $since("0.5"); pool @4 $since("0.5"); }
-struct Policy {              # one of these
+enum PolicyKind $model { association @0; qos @1; license @2; topology @3 $since("0.5"); pool @4 $since("0.5"); }
+struct Policy $model $outOfLine {  # one of these
   kind @0 :PolicyKind;
   association @1 :Association;
   qos @2 :Qos;
   license @3 :License;
-  modifyIndex @4 :UInt64;    # of a change: refused when the record has changed since this one; 0: changed in any case
-  topology @5 :Topology $since("0.5");
-  pool @6 :Pool $since("0.5") $scheduler("pools");
+  modifyIndex @4 :UInt64;  # of a change: refused when the record has changed since this one; 0: changed in any case
+  topology @5 :Topology $since("0.5") $rare;
+  pool @6 :Pool $since("0.5") $scheduler("pools") $rare;
 }
-struct PolicyCtrl {
-  remove @0 :Bool;                    # else the record is made, or takes the place of the one there
-  policy @1 :Policy;
-  complete @2 :Bool $since("0.4");    # the sender knows the fields of 0.4; otherwise the record keeps their values
-  resetUsed @3 :Bool $since("0.4");   # clears `used`, also in the sub-accounts and users of an account
+struct PolicyCtrl $model $cxxName("PolicyControl") {
+  remove @0 :Bool;  # else the record is made, or takes the place of the one there
+  policy @1 :Policy;  # of a removal: its kind and names
+  complete @2 :Bool $since("0.4");  # the sender knows the fields of 0.4; otherwise the record keeps their values
+  resetUsed @3 :Bool $since("0.4");  # clears `used`, also in the sub-accounts and users of an account
   withPreemption @4 :Bool $since("0.5");  # the sender knows the fields of 0.5; otherwise the record keeps their values
 }
 
 # What administrators have defined. Counters, usage and modifyIndex are not part of it.
-struct Configuration {
+struct Configuration $model $outOfLine {
   queues @0 :List(Queue);
   associations @1 :List(Association);
   qos @2 :List(Qos);
   licenses @3 :List(License);
-  limits @4 :List(LimitCtrl);         # the mask names what differs from the built-in or inherited limits
+  limits @4 :List(LimitCtrl);  # the mask names what differs from the built-in or inherited limits
   reservations @5 :List(Reservation);
-  topology @6 :Topology $since("0.5");
+  topology @6 :Topology $since("0.5") $rare $json("none");
   pools @7 :List(Pool) $since("0.5") $scheduler("pools");
-  compatibility @8 :Compatibility $since("0.6") $anyDaemon;  # unset: unchanged. It cannot be removed
+  # unset: unchanged. It cannot be removed
+  compatibility @8 :Compatibility $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
 }
-struct ConfigPage {
+struct ConfigPage $model {
   configuration @0 :Configuration;
-  digest @1 :UInt64;                  # of the whole configuration, not only of this page; never 0
+  digest @1 :UInt64;  # of the whole configuration, not only of this page; never 0
 }
 # Changes everything or nothing. A refusal has `affected` as its body: the position of the record at fault in `put`, counted
 # from 1 through its lists in their order, or 0.
-struct ConfigChange {
-  baseDigest @0 :UInt64;              # refused unless the configuration still has this digest; 0: any
-  put @1 :Configuration;              # records to create or replace
-  remove @2 :Configuration;           # records to remove; only their names count
-  checkOnly @3 :Bool;                 # gives the same result, but changes nothing
+struct ConfigChange $model {
+  baseDigest @0 :UInt64;  # refused unless the configuration still has this digest; 0: any
+  put @1 :Configuration;  # records to create or replace
+  remove @2 :Configuration;  # records to remove; only their names count
+  checkOnly @3 :Bool;  # gives the same result, but changes nothing
 }
 
 # Sums over the unfinished jobs that have the same first four fields. Steps do not count. Several pages may have a row
 # with the same four fields.
-struct WorkloadRow {
+struct WorkloadRow $model {
   queue @0 :Text;
   account @1 :Text;
-  waiting @2 :Bool;                   # pending or held; false: they hold allocations
-  why @3 :Why;                        # of waiting jobs
-  jobs @4 :UInt64;                    # each task of an array counts
-  cpus @5 :UInt64;                    # allocated, as are the next two
+  waiting @2 :Bool;  # pending or held; false: they hold allocations
+  why @3 :Why;  # of waiting jobs
+  jobs @4 :UInt64;  # each task of an array counts
+  cpus @5 :UInt64;  # allocated, as are the next two
   gpus @6 :UInt64;
   memoryMb @7 :UInt64;
-  oldestMs @8 :Int64;                 # of waiting jobs: the earliest time at which one of them began to wait
+  oldestMs @8 :Int64;  # of waiting jobs: the earliest time at which one of them began to wait
 }
 # How long jobs waited until they were dispatched: a histogram that only grows while WorkloadPage.epoch stays the same.
-struct StartWaits {
+struct StartWaits $model {
   queue @0 :Text;
   account @1 :Text;
-  counts @2 :List(UInt64);            # one per WorkloadPage.waitBoundsS, then one for longer waits; not cumulative
+  counts @2 :List(UInt64);  # one per WorkloadPage.waitBoundsS, then one for longer waits; not cumulative
   sumMs @3 :UInt64;
 }
-struct WorkloadPage {
+struct WorkloadPage $model {
   rows @0 :List(WorkloadRow);
-  startWaits @1 :List(StartWaits);    # on the first page only, as are the next two
+  startWaits @1 :List(StartWaits);  # on the first page only, as are the next two
   waitBoundsS @2 :List(UInt32);
-  epoch @3 :UInt64;                   # changes with the primary, because startWaits is not replicated
+  epoch @3 :UInt64;  # changes with the primary, because startWaits is not replicated
 }
 
 # Usage within [sinceMs, untilMs), including that of running attempts.
-struct LedgerQuery {
-  sinceMs @0 :Int64;                  # 0: from the beginning
-  untilMs @1 :Int64;                  # 0: until now
-  user @2 :Text;                      # "": all
-  queue @3 :Text;                     # "": all
-  halfLifeS @4 :UInt32;               # for fair share: `used` decays, and omits usage before a reset; 0: the exact sums
-  corrections @5 :Bool $since("0.6"); # list the corrections that were made in the period, instead of rows
+struct LedgerQuery $model {
+  sinceMs @0 :Int64;  # 0: from the beginning
+  untilMs @1 :Int64;  # 0: until now
+  user @2 :Text;  # "": all
+  queue @3 :Text;  # "": all
+  halfLifeS @4 :UInt32;  # for fair share: `used` decays, and omits usage before a reset; 0: the exact sums
+  corrections @5 :Bool $since("0.6");  # list the corrections that were made in the period, instead of rows
 }
-struct UsageChange { resource @0 :Text; seconds @1 :Int64; }   # a resource as in LedgerRow; negative: a credit
+# a resource as in LedgerRow; negative: a credit
+struct UsageChange $model {
+  resource @0 :Text;
+  seconds @1 :Int64;
+}
 # An administrator's change to the usage of one user in one account and queue.
-struct LedgerCorrection {
-  account @0 :Text;                   # "": jobs without an account
+struct LedgerCorrection $model {
+  account @0 :Text;  # "": jobs without an account
   user @1 :Text;
   queue @2 :Text;
-  qos @3 :Text;                       # its budgets are corrected too; "": none
-  sinceMs @4 :Int64;                  # a credit is taken from the newest usage of finished attempts within [sinceMs, untilMs)
-  untilMs @5 :Int64;                  # a charge is booked just before this time; 0: now
+  qos @3 :Text;  # its budgets are corrected too; "": none
+  sinceMs @4 :Int64;  # a credit is taken from the newest usage of finished attempts within [sinceMs, untilMs)
+  untilMs @5 :Int64;  # a charge is booked just before this time; 0: now
   changes @6 :List(UsageChange);
   reason @7 :Text;
-  key @8 :Text;                       # a repetition with the same key changes nothing; "": none
-  number @9 :UInt64;                  # the controllers set this field and the next two
+  key @8 :Text;  # a repetition with the same key changes nothing; "": none
+  number @9 :UInt64;  # the controllers set this field and the next two
   author @10 :Text;
   madeMs @11 :Int64;
 }
 # The usage of one user in one account and queue. Resources are those of TimeBudget, and gres/gpu:TYPE as a part of gres/gpu.
-struct LedgerRow {
-  account @0 :Text;                   # "": jobs without an account
+struct LedgerRow $model {
+  account @0 :Text;  # "": jobs without an account
   user @1 :Text;
-  queue @2 :Text;                     # "", only with halfLifeS: the usage before beganMs of this user, or of all ("") was reset
+  queue @2 :Text;  # "", only with halfLifeS: the usage before beganMs of this user, or of all ("") was reset
   used @3 :List(TimeUsed);
-  failed @4 :List(TimeUsed);          # the part of `used` after the last checkpoint of attempts that failed, timed out or were lost
-  preempted @5 :List(TimeUsed);       # the same for preempted attempts
-  jobs @6 :UInt64;                    # first attempts that were placed in the period
-  attempts @7 :UInt64;                # all attempts that were placed in the period
-  waitS @8 :UInt64;                   # the sum of their waiting times
+  # the part of `used` after the last checkpoint of attempts that failed, timed out or were lost
+  failed @4 :List(TimeUsed);
+  preempted @5 :List(TimeUsed);  # the same for preempted attempts
+  jobs @6 :UInt64;  # first attempts that were placed in the period
+  attempts @7 :UInt64;  # all attempts that were placed in the period
+  waitS @8 :UInt64;  # the sum of their waiting times
   maxWaitS @9 :UInt64;
 }
-struct LedgerPage {
-  rows @0 :List(LedgerRow);           # ordered by account, user and queue
-  sinceMs @1 :Int64;                  # the period that the rows cover: the query's, moved to boundaries that the ledger has
+struct LedgerPage $model {
+  rows @0 :List(LedgerRow);  # ordered by account, user and queue
+  sinceMs @1 :Int64;  # the period that the rows cover: the query's, moved to boundaries that the ledger has
   untilMs @2 :Int64;
-  beganMs @3 :Int64;                  # attempts that ended before this time are only in the job history; 0: there are none
+  beganMs @3 :Int64;  # attempts that ended before this time are only in the job history; 0: there are none
   nowMs @4 :Int64;
-  corrections @5 :List(LedgerCorrection) $since("0.6");   # oldest first; see LedgerQuery
+  corrections @5 :List(LedgerCorrection) $since("0.6");  # oldest first; see LedgerQuery
 }
 
 struct RunTask { jobId @0 :UInt64; args @1 :List(Text); }   # as jobSubmit of a step on the job's first host
 
-struct Dispatch {
-  jobId @0 :UInt64;
-  attempt @1 :UInt32;
+struct Dispatch $model {
+  jobId @0 :UInt64 $cxxName("job");
+  attempt @1 :UInt32;  # the job's attempt + 1, or the same again
   allocs @2 :List(Alloc);
   jobVersion @3 :UInt32 $since("0.5");  # Job.version as the scheduler judged it, plus 1; 0: not checked
-  rulesIndex @4 :UInt64 $since("0.5");  # with jobVersion: the highest modifyIndex of the queues and policies that it knew
+  # with jobVersion: the highest modifyIndex of the queues and policies that it knew
+  rulesIndex @4 :UInt64 $since("0.5");
   queue @5 :Text $since("0.5");  # one of JobOptions.queues, in which the job starts; empty: the job's queue
 }
-struct Eviction {            # a running job is stopped and waits again
-  jobId @0 :UInt64;
+struct Eviction $model {  # a running job is stopped and waits again
+  jobId @0 :UInt64 $cxxName("job");
   attempt @1 :UInt32;
   reason @2 :Text;
   reasonCode @3 :Code $since("0.5");
   forJob @4 :UInt64 $since("0.5");  # the waiting job that needs the room; 0: not named
 }
-struct Dispatches { epoch @0 :UInt64; items @1 :List(Dispatch); evictions @2 :List(Eviction); }
+struct Dispatches $model {
+  epoch @0 :UInt64;
+  items @1 :List(Dispatch);
+  evictions @2 :List(Eviction);  # before the items
+}
 # hopeless: a dependency can never be met, so the job is ended (KILLED) with that reason.
-struct PendReason {
-  jobId @0 :UInt64;
+struct PendReason $model {
+  jobId @0 :UInt64 $cxxName("job");
   reason @1 :Text;
-  hopeless @2 :Bool;
-  why @3 :Why $since("0.3");
-  tasks @4 :UInt32 $since("0.3");   # so many of the record's, from jobId on; 0: all
-  jobVersion @5 :UInt32 $since("0.5");  # with hopeless: as in Dispatch
   reasonCode @6 :Code $since("0.5");
+  hopeless @2 :Bool;  # the job is ended for this reason
+  why @3 :Why $since("0.3");
+  tasks @4 :UInt32 $since("0.3");  # so many of the record's, from jobId on; 0: all
+  jobVersion @5 :UInt32 $since("0.5");  # with hopeless: as in Dispatch
   behindOthers @7 :Bool $since("0.6");  # see Job
 }
-struct PendReasons { epoch @0 :UInt64; items @1 :List(PendReason); }
-struct Estimate { jobId @0 :UInt64; startMs @1 :Int64; }   # 0: no longer known
-struct Estimates { epoch @0 :UInt64; items @1 :List(Estimate); }
+struct PendReasons $model {
+  epoch @0 :UInt64;
+  items @1 :List(PendReason);
+}
+struct Estimate $model {
+  jobId @0 :UInt64 $cxxName("job");
+  startMs @1 :Int64;  # 0: no longer known
+}
+struct Estimates $model $cxxName("EstimateList") {
+  epoch @0 :UInt64;  # of the scheduler
+  items @1 :List(Estimate);
+}
 
 enum MemberAction { add @0; remove @1; replace @2; transfer @3; }
-struct MemberCtrl { action @0 :MemberAction; nodeId @1 :UInt64; host @2 :Text; port @3 :UInt16; }
+struct MemberCtrl $model $cxxName("MemberControl") {
+  action @0 :MemberAction $cxxType("Action");
+  nodeId @1 :UInt64 $jsonName("id");
+  host @2 :Text;
+  port @3 :UInt16;
+}
 
-enum SiteEvent { none @0; prologFailed @1; epilogFailed @2; epilogEnded @3; gpuUsage @4; }
-enum NotifyKind { start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5; }
-struct Notify {
+enum SiteEvent $model { none @0; prologFailed @1; epilogFailed @2; epilogEnded @3; gpuUsage @4; }
+enum NotifyKind $model { start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5; }
+struct Notify $model {
   host @0 :Text;
   instance @1 :UInt64;
   items @2 :List(Report);
 }
-struct Report {
-  outboxSeq @0 :UInt64;      # rises by one a report of a host, over restarts; applied once, in order
+struct Report $model {
+  outboxSeq @0 :UInt64;  # rises by one a report of a host, over restarts; applied once, in order
   kind @1 :NotifyKind;
-  jobId @2 :UInt64;
+  jobId @2 :UInt64 $cxxName("job");
   attempt @3 :UInt32;
   exitCode @4 :Int32;
   exitSignal @5 :UInt32;
-  outcome @6 :JobState;      # of finish and fail
+  outcome @6 :JobState $cxxDefault("completed");  # of finish and fail
   usage @7 :Usage;
   message @8 :Text;
+  messageCode @14 :Code $since("0.5");
   timeMs @9 :Int64;
   stdoutFile @10 :Text;
   stderrFile @11 :Text;
   why @12 :Why $since("0.3");
-  outputStart @13 :OutputStart $since("0.5");   # of start
-  messageCode @14 :Code $since("0.5");
   # A report about a prolog or epilog has the kind chkpt and no jobId, so older controllers skip it.
   siteEvent @15 :SiteEvent $since("0.5");
   siteJob @16 :UInt64 $since("0.5");
-  gpuUsage @17 :GpuUsage $since("0.5");  # of the site event gpuUsage
-  inherited @18 :Bool $since("0.6");     # the attempt was launched before a restore, which may have reused its number
+  inherited @18 :Bool $since("0.6");  # the attempt was launched before a restore, which may have reused its number
+  outputStart @13 :OutputStart $since("0.5") $rare;  # of start
+  gpuUsage @17 :GpuUsage $since("0.5") $rare;  # of the site event gpuUsage
 }
 
-struct BackupRead { id @0 :UInt64; offset @1 :UInt64; }
+struct BackupRead $model $cxxName("BackupPosition") {
+  id @0 :UInt64;  # of the backup
+  offset @1 :UInt64;
+}
 
-struct Subscribe {
-  fromRevision @0 :UInt64;
+struct Subscribe $model $cxxName("Subscription") {
+  fromRevision @0 :UInt64 $cxxName("from");
   jobs @1 :List(UInt64);  # events of these jobs alone, from now on; none: all events
 }
 
@@ -1202,55 +1595,95 @@ struct Body {
   }
 }
 
-struct HelloReply {
+struct HelloReply $model {
   nodeId @0 :UInt64;
   applied @1 :UInt64;
-  outboxApplied @2 :UInt64;   # of a worker: reports up to here are applied
-  joined @3 :Bool;            # this connection has joined
+  outboxApplied @2 :UInt64;  # of a worker: reports up to here are applied
+  joined @3 :Bool;  # this connection has joined
   serverMs @4 :Int64;
   schedulerEpoch @5 :UInt64;  # of the active scheduler
   version @6 :Text;
   hostKnown @7 :Bool;
-  members @8 :List(Node);     # the controllers as of now: where else to look for a primary
-  leaseMs @9 :UInt32;         # of a joined worker: its jobs with requeue may run so long after this hello was sent
+  # the controllers as of now: where else to look for a primary
+  members @8 :List(Node) $cxxType("std::vector<HostPort>");
+  leaseMs @9 :UInt32;  # of a joined worker: its jobs with requeue may run so long after this hello was sent
   compatibility @10 :Compatibility $since("0.6");  # the cluster's; the answer is sent again when it changes
   earlierCompatibility @11 :Compatibility $since("0.6");  # of the jobs and reservations that have none
 }
-struct BackupPart {           # of the bytes of a backup; the answer to `backup` has none
-  id @0 :UInt64;              # for the next backupRead, on the same connection
-  index @1 :UInt64;           # everything up to this log index is in it
-  total @2 :UInt64;           # bytes
+struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` has none
+  id @0 :UInt64;  # for the next backupRead, on the same connection
+  index @1 :UInt64;  # everything up to this log index is in it
+  total @2 :UInt64;  # bytes
   offset @3 :UInt64;
   data @4 :Data;
-  crc @5 :UInt32;             # CRC32C of all bytes up to the end of data
+  crc @5 :UInt32;  # CRC32C of all bytes up to the end of data
 }
 struct JobPage { jobs @0 :List(Job); nextAfterId @1 :UInt64; total @2 :UInt64; }   # nextAfterId 0: last page
 # active: a scheduler may dispatch; for a worker, the controllers act on Report.siteEvent.
 # epoch: for a worker, the HostReboot.order that it must carry out now, or 0.
-struct Joined { revision @0 :UInt64; epoch @1 :UInt64; active @2 :Bool; outboxApplied @3 :UInt64; }
-struct Submitted { jobId @0 :UInt64; count @1 :UInt32; existing @2 :Bool; }
-struct Node {
-  id @0 :UInt64; host @1 :Text; port @2 :UInt16; role @3 :Text; connected @4 :Bool; matchIndex @5 :UInt64; lastContactMs @6 :Int64;
-  release @7 :Text;           # "0.2.0"; "": not known
+struct Joined $model {
+  revision @0 :UInt64;
+  epoch @1 :UInt64;
+  active @2 :Bool;
+  outboxApplied @3 :UInt64;
 }
-struct ClusterConf { nodes @0 :List(Node); heartbeatMs @1 :UInt32; electionTimeoutMs @2 :UInt32; clusterId @3 :UInt64; }
-struct ClusterStatus {
-  nodeId @0 :UInt64; role @1 :Text; leaderId @2 :UInt64; term @3 :UInt64; commit @4 :UInt64; applied @5 :UInt64; lastIndex @6 :UInt64;
-  nodes @7 :List(Node); uptimeMs @8 :Int64; jobsPending @9 :UInt64; jobsRunning @10 :UInt64; jobsFinished @11 :UInt64;
-  sessions @12 :UInt64; lastElectionMs @13 :Int64; lastElectionTookMs @14 :Int64; ready @15 :Bool; disk @16 :Text; clusterId @17 :UInt64;
-  schedulerName @18 :Text; heartbeatMs @19 :UInt32; electionTimeoutMs @20 :UInt32;
-  version @21 :Text;          # the cluster's, "0.2": see docs/internals/storage.md
-  alarms @22 :List(Alarm) $since("0.6");
-  founderId @23 :UInt64 $since("0.6");  # the ID that the cluster had before any restore
-  restoredMs @24 :Int64 $since("0.6");  # when it was last restored from a backup; 0: never
-  compatibility @25 :Compatibility $since("0.6");
+struct Submitted $model {
+  jobId @0 :UInt64 $cxxName("job");
+  count @1 :UInt32;
+  existing @2 :Bool;
 }
-struct Alarm {                # a condition that needs an administrator
-  message @0 :Text;
+struct Node $model $cxxName("NodeStatus") {
+  id @0 :UInt64;
+  host @1 :Text;
+  port @2 :UInt16;
+  role @3 :Text $description("Raft role of the controller: leader, follower, candidate, joining or unknown");
+  connected @4 :Bool;
+  matchIndex @5 :UInt64;
+  lastContactMs @6 :Int64 $cxxDefault("-1") $json("duration")
+      $description("milliseconds since the last contact with this controller; null if there was none");
+  release @7 :Text $description("release that this controller runs");  # "0.2.0"; "": not known
+}
+struct ClusterConf $model {
+  nodes @0 :List(Node);
+  heartbeatMs @1 :UInt32;
+  electionTimeoutMs @2 :UInt32;
+  clusterId @3 :UInt64;
+}
+struct ClusterStatus $model $outOfLine {
+  nodeId @0 :UInt64 $jsonName("answered_by");  # that answers
+  role @1 :Text;
+  leaderId @2 :UInt64 $json("none") $description("ID of the primary controller; null if there is no primary");
+  term @3 :UInt64;
+  commit @4 :UInt64;
+  applied @5 :UInt64;
+  lastIndex @6 :UInt64;
+  nodes @7 :List(Node);
+  uptimeMs @8 :Int64 $json("duration");
+  jobsPending @9 :UInt64;
+  jobsRunning @10 :UInt64;
+  jobsFinished @11 :UInt64;
+  sessions @12 :UInt64;
+  lastElectionMs @13 :Int64;
+  lastElectionTookMs @14 :Int64 $json("duration");
+  ready @15 :Bool;
+  disk @16 :Text;  # "ok", or what an operator should mend
+  schedulerName @18 :Text $cxxName("scheduler");  # the active one's name
+  heartbeatMs @19 :UInt32;
+  electionTimeoutMs @20 :UInt32;
+  clusterId @17 :UInt64 $json("digits") $description("ID of the cluster: a 64-bit number, written as a decimal string");
+  founderId @23 :UInt64 $since("0.6") $json("hidden");  # the ID that the cluster had before any restore
+  restoredMs @24 :Int64 $since("0.6") $json("hidden");  # when it was last restored from a backup; 0: never
+  alarms @22 :List(Alarm) $since("0.6") $description("conditions that need an administrator");
+  compatibility @25 :Compatibility $since("0.6") $description("release whose meanings apply where 0.4 and 0.5 differ");
+  # the cluster's, "0.2": see docs/internals/storage.md
+  version @21 :Text $description("cluster version; every controller must run this release or a newer one");
+}
+struct Alarm $model {  # a condition that needs an administrator
+  message @0 :Text $description("what is wrong");
   messageCode @1 :Code;
-  remedy @2 :Text;
-  controller @3 :UInt64;      # that raised it
-  more @4 :UInt32;            # further alarms of this code and controller that are not listed
+  remedy @2 :Text $description("what to do");
+  controller @3 :UInt64 $description("ID of the controller that raised the alarm");
+  more @4 :UInt32 $description("number of further alarms of this code and controller that are not listed");
 }
 
 struct Push {
@@ -1278,9 +1711,19 @@ struct Event {
     policyRemoved @16 :Policy $since("0.3");   # its kind and its names
   }
 }
-struct SchedAdmin { queryId @0 :UInt64; command @1 :Text; }
+struct SchedAdmin $model {
+  queryId @0 :UInt64;
+  command @1 :Text;
+}
 struct JobRange { first @0 :UInt64; count @1 :UInt32; }
-struct LogQuery { queryId @0 :UInt64; jobId @1 :UInt64; stream @2 :Stream; offset @3 :UInt64; limit @4 :UInt32; waitMs @5 :UInt32; }
+struct LogQuery $model $cxxName("OutputQuery") {
+  queryId @0 :UInt64;
+  jobId @1 :UInt64 $cxxName("job");
+  stream @2 :Stream;
+  offset @3 :UInt64;
+  limit @4 :UInt32;  # bytes
+  waitMs @5 :UInt32;  # for output that is not there yet
+}
 struct SchedulerInfo { epoch @0 :UInt64; clientIdHi @1 :UInt64; clientIdLo @2 :UInt64; name @3 :Text; }
 
 # From a controller to its connection: either a reply or a push.

@@ -73,11 +73,24 @@ def _generate_code_headers() -> Path:
     return _generate_once("codes", [script, *parts] if parts else [], run_generator)
 
 
+def _generate_model_headers() -> Path:
+    schema = "libxce/schema/client.capnp"
+    script = "libxce/model/generate_model.py"
+
+    def run_generator(output: Path) -> None:
+        text = output / "schema.txt"
+        text.write_text(toolbox.output_of(["capnp", "compile", "-ocapnp", schema]), "utf-8")
+        toolbox.output_of([sys.executable, "-B", script, str(text), str(output)])
+
+    sources = [script, "libxce/model/schema_text.py", schema]
+    return _generate_once("model", sources if Path(schema).exists() else [], run_generator)
+
+
 def _common_flags() -> list[str]:
     """Returns the include paths and the macros that Bazel gives the compiler."""
     pmix = toolbox.output_of(["pkg-config", "--variable=includedir", "pmix"]).strip()
     flags = ["-w", "-iquote", ".", "-iquote", str(_generate_schema_headers())]
-    flags += ["-iquote", str(_generate_code_headers())]
+    flags += ["-iquote", str(_generate_code_headers()), "-iquote", str(_generate_model_headers())]
     flags += ["-Ilibxce/include", "-isystem", pmix]
     mpi = toolbox.output_of(["pkg-config", "--variable=includedir", "mpich"]).strip()
     flags += ["-isystem", mpi]
