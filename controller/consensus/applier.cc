@@ -106,7 +106,8 @@ void Applier::apply_share() {
       stop_at(index);
       return;
     }
-    const LogEntry& entry = raft_->log().memory().at(index);
+    LogEntry expanded;
+    const LogEntry& entry = raft_->log().entry(index, &expanded);
     const uint64_t term = entry.term;
     // An entry that nobody shared a record with takes a sector of the log.
     applied_bytes_ +=
@@ -143,7 +144,9 @@ std::string Applier::describe(uint64_t index) {
   std::string out = absl::StrCat("log entry ", index);
   if (!log.has(index) || (mark_->ended() == index && mark_->times() > kMostEnds)) return out;
   mark_->begin(index);
-  absl::StrAppend(&out, " (", state_machine_->describe(strip_padding(log.at(index).data)), ")");
+  LogEntry expanded;
+  const std::string_view command = strip_padding(raft_->log().entry(index, &expanded).data);
+  absl::StrAppend(&out, " (", state_machine_->describe(command), ")");
   mark_->begin(0);
   return out;
 }

@@ -215,7 +215,7 @@ uint64_t Compaction::entries_within(uint64_t index, uint64_t entries, size_t byt
   const MemoryLog& log = env_.raft->log().memory();
   uint64_t n = 0;
   for (size_t sum = 0; n < entries && n < index && log.has(index - n); ++n) {
-    sum += entry_item_size(log.at(index - n).data.size());
+    sum += entry_item_size(log.bytes_at(index - n));
     if (sum > bytes) break;
   }
   return n;

@@ -63,6 +63,8 @@ struct Options {
   // which are in memory.
   uint64_t snapshot_trailing = 8192;
   size_t snapshot_trailing_bytes = size_t{16} << 20;
+  // Applied entries are compressed in memory, except for the newest ones of this size in all.
+  size_t plain_log_bytes = size_t{1} << 20;
   uint64_t snapshot_retry_ms = 30000;  // after one that failed
   // For tests: returns 0, or the errno to fail with.
   std::function<int(SnapshotStep)> snapshot_hook;

@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <forward_list>
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/crash_point.h"
@@ -27,7 +28,7 @@ void Raft::restore(const SnapshotMeta& snapshot, LogContents* contents) {
   const MemoryLog& log = log_.memory();
   for (uint64_t i = std::max(log.first_index(), snapshot.conf_index + 1); i <= log.last_index();
        i++)
-    if (log.at(i).type == XCE_ENTRY_CHANGE) configurations_.add(i, log.at(i).data);
+    if (log.as_stored(i).type == XCE_ENTRY_CHANGE) configurations_.add(i, log.as_stored(i).data);
 }
 
 absl::Status Raft::start(uint64_t term, uint64_t vote, const SnapshotMeta& snapshot,
@@ -40,7 +41,7 @@ absl::Status Raft::start(uint64_t term, uint64_t vote, const SnapshotMeta& snaps
   const MemoryLog& log = log_.memory();
   std::vector<xce_core_entry> entries;
   for (uint64_t i = log.first_index(); i <= log.last_index(); i++) {
-    const LogEntry& e = log.at(i);
+    const LogEntry& e = log.as_stored(i);  // nothing is compressed yet
     entries.push_back({e.term, e.type, e.data.data(), e.data.size()});
   }
   const size_t max_record = std::min(kMaxRecordBytes, LogStore::max_items(options_->segment_bytes));
@@ -173,10 +174,14 @@ void Raft::send_entries(const xce_core_message& message) {
   if (defer) deferred_until_ms_ = std::min(deferred_until_ms_, now_ms() + options_->spare_delay_ms);
   do {
     entries.clear();
+    std::forward_list<LogEntry> expanded;
     size_t bytes = 0;
     while (part.prev_log_index + entries.size() < end && entries.size() < kMaxAppendEntries) {
-      const LogEntry& e = log.at(part.prev_log_index + entries.size() + 1);
-      if (!entries.empty() && bytes + e.data.size() > kMaxAppendBytes) break;
+      const uint64_t index = part.prev_log_index + entries.size() + 1;
+      if (!entries.empty() && bytes + log.bytes_at(index) > kMaxAppendBytes) break;
+      const LogEntry& e = log.as_stored(index).expanded_bytes == 0
+                              ? log.as_stored(index)
+                              : log_.entry(index, &expanded.emplace_front());
       bytes += e.data.size() + 32;
       entries.push_back({e.term, e.type, e.data.data(), e.data.size()});
     }
@@ -343,7 +348,8 @@ void Raft::keep_alive() {
 
 void Raft::set_applied(uint64_t index) {
   applied_ = index;
-  const LogEntry& entry = log_.memory().at(index);
+  log_.on_applied(index, options_->plain_log_bytes);
+  const LogEntry& entry = log_.memory().as_stored(index);  // only commands are compressed
   if (entry.type != XCE_ENTRY_CHANGE) return;
   xce_core_update update;
   const int rv = xce_core_configuration(core(), now_ms(), index, entry.data.data(),

@@ -51,6 +51,7 @@ class Simulation {
     options.data_dir = "/data";
     options.segment_bytes = 64 << 10;
     options.snapshot_log_bytes = random.one_in(4) ? 0 : random.between(4, 60) << 10;
+    options.plain_log_bytes = 1 << 10;
     options.snapshot_trailing = random.below(30);
     options.snapshot_retry_ms = 200;
     for (int id = 1; id <= controllers + spares; ++id) {

@@ -138,6 +138,7 @@ void StateBuilder::take_job(Job job, bool requeue_wanted) {
   const JobId id = job.id;
   if (job.spec.body == nullptr) return fault(absl::StrCat("job ", id, " has no script or command"));
   if (requeue_wanted) tables.requeue_wanted.insert(id);
+  if (is_waiting(job.state)) job.reason = tables.interner.share(std::move(job.reason));
   if (job.awaits_earlier_run && job.attempts->predecessor != 0)
     tables.successors.insert({job.attempts->predecessor, id});
   if (has_hosts(job.state) && !job.spec.step) {  // what a step has is its job's

@@ -43,6 +43,7 @@ struct LogEntry {
   uint64_t term = 0;
   uint16_t type = 0;  // XCE_ENTRY_*
   std::string data;
+  size_t expanded_bytes = 0;  // only in a MemoryLog; not 0: `data` is compressed
 };
 
 // Names a data directory: made at random when it is first used.

@@ -33,8 +33,14 @@ class MemoryLog {
            : index == snapshot_index_ ? snapshot_term_
                                       : 0;
   }
-  // Only for an index that the log has.
-  const LogEntry& at(uint64_t index) const { return entries_[index - first_]; }
+  // These need an index that the log has. StoredLog::entry() also expands a compressed entry.
+  const LogEntry& as_stored(uint64_t index) const { return entries_[index - first_]; }
+  size_t bytes_at(uint64_t index) const {
+    const LogEntry& entry = as_stored(index);
+    return entry.expanded_bytes != 0 ? entry.expanded_bytes : entry.data.size();
+  }
+  void replace(uint64_t index, LogEntry entry) { std::swap(entries_[index - first_], entry); }
+
   void append(LogEntry entry) { entries_.push_back(std::move(entry)); }
   // Removes entries from `index` on.
   void truncate(uint64_t index) {

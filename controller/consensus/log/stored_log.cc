@@ -18,6 +18,26 @@ void StoredLog::open(std::unique_ptr<LogWriter> writer, size_t max_item) {
   max_item_ = max_item;
 }
 
+const LogEntry& StoredLog::entry(uint64_t index, LogEntry* expanded) const {
+  const LogEntry& stored = memory_.as_stored(index);
+  return stored.expanded_bytes == 0 ? stored : *expanded = compressor_.expand(stored);
+}
+
+void StoredLog::on_applied(uint64_t index, size_t plain_bytes) {
+  plain_bytes_ += plain_.emplace_back(index, memory_.bytes_at(index)).second;
+  for (size_t work = 0; plain_bytes_ > plain_bytes && work < EntryCompressor::kMaxBytes;) {
+    const auto [oldest, bytes] = plain_.front();
+    plain_.pop_front();
+    plain_bytes_ -= bytes;
+    work += bytes;
+    if (!memory_.has(oldest)) continue;  // a snapshot has replaced it
+    const LogEntry& stored = memory_.as_stored(oldest);
+    if (stored.type != XCE_ENTRY_COMMAND || stored.expanded_bytes != 0) continue;
+    if (auto compressed = compressor_.compress(stored))
+      memory_.replace(oldest, *std::move(compressed));
+  }
+}
+
 void StoredLog::write(uint64_t first, const xce_core_entry* entries, unsigned n, uint64_t now_ms) {
   std::string items;
   if (first <= memory_.last_index()) {

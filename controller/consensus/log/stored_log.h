@@ -7,9 +7,11 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "controller/consensus/core/core.h"
+#include "controller/consensus/log/entry_compressor.h"
 #include "controller/consensus/log/log_writer.h"
 #include "controller/consensus/log/memory_log.h"
 
@@ -27,6 +29,12 @@ class StoredLog {
   const MemoryLog& memory() const { return memory_; }
   LogWriter* writer() const { return writer_.get(); }  // null before open() and after close()
   uint64_t stored() const { return stored_; }  // every entry up to here, as it is now, is on disk
+
+  // An entry that the log has. If it is compressed, the result is `*expanded`.
+  const LogEntry& entry(uint64_t index, LogEntry* expanded) const;
+  // Call it for each entry that is applied. Compresses the applied entries, except the newest ones
+  // of `plain_bytes` in all, which followers may yet need.
+  void on_applied(uint64_t index, size_t plain_bytes);
 
   // Puts entries from index `first` on in the place of what is there.
   void write(uint64_t first, const xce_core_entry* entries, unsigned n, uint64_t now_ms);
@@ -49,6 +57,9 @@ class StoredLog {
   };
 
   MemoryLog memory_;
+  mutable EntryCompressor compressor_;
+  std::deque<std::pair<uint64_t, size_t>> plain_;  // index and size of applied entries, oldest first
+  size_t plain_bytes_ = 0;                         // the sum of those sizes
   std::unique_ptr<LogWriter> writer_;
   size_t max_item_ = 0;
   uint64_t stored_ = 0;

@@ -50,6 +50,31 @@ class StoredLogTest : public testing::Test {
   StoredLog log_;
 };
 
+TEST_F(StoredLogTest, OlderAppliedEntriesShrinkAndReadBackTheSame) {
+  const std::string text(400, 'x');
+  const size_t bytes = pad_entry(text).size();
+  write(1, 5, /*term=*/3, text);
+  for (uint64_t index = 1; index <= 4; ++index) log_.on_applied(index, 2 * bytes);
+  for (uint64_t index = 1; index <= 5; ++index) {
+    EXPECT_EQ(log_.memory().as_stored(index).data.size() < bytes / 4, index <= 2) << index;
+    EXPECT_EQ(log_.memory().bytes_at(index), bytes);
+    LogEntry expanded;
+    const LogEntry& entry = log_.entry(index, &expanded);
+    EXPECT_EQ(strip_padding(entry.data), text);
+    EXPECT_EQ(entry.term, 3u);
+    EXPECT_EQ(entry.type, XCE_ENTRY_COMMAND);
+  }
+}
+
+TEST_F(StoredLogTest, AnEntryThatASnapshotHasReplacedIsNotCompressed) {
+  write(1, 2, /*term=*/1, std::string(400, 'x'));
+  log_.on_applied(1, 1000);
+  log_.snapshot_taken(1, 1);
+  log_.on_applied(2, 0);
+  EXPECT_EQ(log_.memory().first_index(), 2u);
+  EXPECT_NE(log_.memory().as_stored(2).expanded_bytes, 0u);
+}
+
 TEST_F(StoredLogTest, CountsAsStoredOnceTheDiskHasIt) {
   write(1, 3);
   EXPECT_EQ(log_.memory().last_index(), 3u);

@@ -103,6 +103,7 @@ class SystemRun {
     options.data_dir = "/data";
     options.segment_bytes = 64 << 10;
     options.snapshot_log_bytes = random.between(20, 200) << 10;
+    options.plain_log_bytes = 8 << 10;
     options.snapshot_retry_ms = 200;
     service::ServiceOptions service;
     service.lease_ms = setup.lease_ms;

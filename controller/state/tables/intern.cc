@@ -46,4 +46,15 @@ std::shared_ptr<const JobBody> Interner::share(std::shared_ptr<const JobBody> bo
   return body;
 }
 
+CodedText Interner::share(CodedText reason) {
+  if (reason.empty()) return reason;
+  Hash128 hash;
+  hash.add(std::string_view(reason.text()));
+  const size_t bytes = reason.text().size() + add(reason.arguments(), &hash);
+  const CodedText* const known = reasons_.find(hash.a);
+  if (known != nullptr && *known == reason) return *known;
+  reasons_.put(hash.a, reason, bytes);
+  return reason;
+}
+
 }  // namespace xce::state

@@ -51,10 +51,13 @@ class Interner {
   // The body, or an equal one that was shared lately; else at least its environment is an equal one
   // of lately, if there is such.
   std::shared_ptr<const JobBody> share(std::shared_ptr<const JobBody> body);
+  // The same for a reason: most waiting jobs have one of a few.
+  CodedText share(CodedText reason);
 
  private:
   Recent<std::shared_ptr<const JobBody>> bodies_{512, size_t{4} << 20};
   Recent<SharedTexts> envs_{512, size_t{4} << 20};
+  Recent<CodedText> reasons_{512, size_t{1} << 20};
 };
 
 }  // namespace xce::state

@@ -185,7 +185,7 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
       end_job(context, record, JobState::kKilled, context.now_ms, std::move(reason));
       continue;
     }
-    record.reason = std::move(reason);
+    record.reason = context.tables.interner.share(std::move(reason));
     context.touch(record);
   }
   return result;

@@ -214,7 +214,7 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   const bool has_dependencies = !spec.dependencies.empty();
   job.state = spec.hold ? JobState::kHeld : JobState::kPending;
   job.user_hold = spec.hold && context.tables.follows(rule::kHoldFlags);
-  if (spec.hold) job.reason = code::kHeldAtSubmission();
+  if (spec.hold) job.reason = context.tables.interner.share(code::kHeldAtSubmission());
   job.why = spec.hold ? Why::kHeld : why_waits(spec, context.now_ms);
   job.compatibility = context.tables.meanings.current;
   job.slurm_rules = job.compatibility == Compatibility::k04 && spec.options->slurm;
