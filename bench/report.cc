@@ -34,16 +34,14 @@ std::string Report::table() const {
   std::string out = absl::StrCat("\n", title_, "\n");
   for (const Row& row : rows_) {
     const bool measured = !row.unit.empty();
-    absl::StrAppendFormat(&out, "\n%-9s%-52s %s", row.met ? (*row.met ? "met" : "MISSED") : "",
-                          row.what,
+    absl::StrAppendFormat(&out, "\n%-61s %s", row.what,
                           measured ? absl::StrCat(number(row.value), " ", row.unit) : "skipped");
     if (!row.detail.empty()) absl::StrAppend(&out, "  (", row.detail, ")");
-    if (row.ratio || !row.beside.empty()) {
+    if (!row.beside_is_target && (row.ratio || !row.beside.empty())) {
       absl::StrAppendFormat(&out, "\n%61s ", "");
       if (row.ratio) absl::StrAppend(&out, number(*row.ratio), " x ");
       absl::StrAppend(&out, row.beside);
     }
-    if (!row.target.empty()) absl::StrAppendFormat(&out, "\n%61s target %s", "", row.target);
     if (!row.bound.empty())
       absl::StrAppendFormat(&out, "\n%61s %s%s", "", measured ? "bound by " : "", row.bound);
   }

@@ -110,6 +110,7 @@ void add_gap_row(Run* run, const std::string& id, const std::string& what, Sampl
   row.met = !samples.us.empty() && (p50_ms <= 0 || p50 <= p50_ms) && p99 <= p99_ms;
   row.ratio = p99 / p99_ms;
   row.beside = "the target for p99";
+  row.beside_is_target = true;
   run->report.add(std::move(row));
 }
 

@@ -92,6 +92,7 @@ class Scale {
       row.met = value <= most;
       row.ratio = value / most;
       row.beside = "the target";
+      row.beside_is_target = true;
     }
     note(StrCat(row.what, ": ", value, " ", unit, " ", detail));
     run_->report.add(std::move(row));

@@ -65,6 +65,7 @@ void listing(Run* run, Cluster* cluster, int jobs) {
                                ms(first.quantile(0.99)), rows, whole_us / 1e6);
   row.ratio = row.value / 5;
   row.beside = "the target";
+  row.beside_is_target = true;
   row.target = "<= 5 ms";
   row.met = row.value <= 5;
   row.bound = "a barrier for the read (one durable write), then encoding and decoding the rows";
@@ -101,6 +102,7 @@ void many_jobs(Run* run) {
       absl::StrFormat("%d jobs, %.0f MB in all; submitted in %.1f s", jobs, after / 1e6, took_s);
   row.ratio = row.value / 600;
   row.beside = "the target";
+  row.beside_is_target = true;
   row.target = "<= 600 bytes";
   row.met = row.value <= 600;
   row.bound = "the job's own words and its index entries; the log's newest 64 MiB until a snapshot";
