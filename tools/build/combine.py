@@ -1,12 +1,13 @@
-"""combine.py SOURCE... -- UNIT...: concatenates C++ sources into a few translation units.
+"""combine.py HEADER SOURCE... -- UNIT...: concatenates C++ sources into a few translation units.
 
 Most of a file's compile time goes into headers and template instantiations that its neighbours
-need too, so ten files compile several times faster as one unit.
+need too, so they compile several times faster as one unit.
 
 Concatenation must not change what a file means. A file therefore joins a unit only if it uses no
 name that an earlier file of that unit declared in an unnamed namespace, and macros are undefined at
 the end of the file that defines them. Declarations are recognised by clang-format's layout: they
-start in the first column. Units that are not needed stay empty.
+start in the first column. Units that are not needed stay empty. The others first include
+the precompiled HEADER, unless that argument is empty.
 
 A file also sees the headers of the files before it. If one of them declares a name that the file
 uses privately, the compiler reports the clash: rename the private one.
@@ -104,7 +105,7 @@ def partition(sources: list[Source], max_files: int = MAX_FILES_PER_UNIT) -> lis
 
 def main(arguments: list[str]) -> None:
     divider = arguments.index("--")
-    paths, outputs = arguments[:divider], arguments[divider + 1 :]
+    header, paths, outputs = arguments[0], arguments[1:divider], arguments[divider + 1 :]
     units = partition([analyse(path, Path(path).read_text("utf-8")) for path in paths])
     if len(units) > len(outputs):
         sys.exit(
@@ -113,7 +114,8 @@ def main(arguments: list[str]) -> None:
         )
     units += [[]] * (len(outputs) - len(units))
     for output, unit in zip(outputs, units, strict=True):
-        Path(output).write_text("".join(source.text for source in unit), "utf-8")
+        include = f'#include "{header}"\n' if header and unit else ""
+        Path(output).write_text(include + "".join(source.text for source in unit), "utf-8")
 
 
 if __name__ == "__main__":

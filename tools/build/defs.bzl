@@ -3,7 +3,7 @@
 Includes are written from the workspace root ("libxce/model/job.h"). Visibility is private unless said otherwise.
 """
 
-load("//tools/build:combine.bzl", "combined")
+load("//tools/build:combine.bzl", "combined", "is_combined")
 load("//tools/build:precompiled.bzl", "precompiled_for")
 load("//tools/build:pure.bzl", "pure_mark")
 
@@ -26,10 +26,17 @@ LIGHTLY_OPTIMIZED = ["-O1"]
 _ALONE = ".alone"
 _GTEST_MAIN = "//third_party/gtest:gtest_main"
 
-def _copts(srcs, copts):
+def _copts(srcs, copts, combine = True):
     # g++ refuses C++ warnings for C only with a warning, which -Werror would raise: ask for them only when no C file is there.
     has_c = any([type(s) == "string" and s.endswith(".c") for s in srcs])
-    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + copts + precompiled_for(srcs, copts).copts
+    header = precompiled_for(srcs, copts).header
+    precompiled = ["-fpch-deps"] if header else []
+    if header and not (combine and is_combined(srcs)):  # units include it themselves
+        precompiled += ["-include", header]
+    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + copts + precompiled
+
+def _srcs(name, srcs, copts, testonly):
+    return combined(name, srcs, precompiled_for(srcs, copts).header, testonly)
 
 def _deps(srcs, copts, deps):
     return deps + precompiled_for(srcs, copts).deps
@@ -38,7 +45,7 @@ def xce_cc_library(name, srcs = [], hdrs = [], deps = [], copts = [], **kwargs):
     """A cc_library with XCE's warnings as errors."""
     native.cc_library(
         name = name,
-        srcs = combined(name, srcs, kwargs.get("testonly", False)),
+        srcs = _srcs(name, srcs, copts, kwargs.get("testonly", False)),
         hdrs = hdrs,
         copts = _copts(srcs, copts),
         deps = _deps(srcs, copts, deps),
@@ -64,7 +71,7 @@ def xce_pure_library(name, srcs = [], hdrs = [], deps = [], copts = [], tags = [
     )
     native.cc_library(
         name = name,
-        srcs = combined(name, srcs, kwargs.get("testonly", False)) + separate_srcs,
+        srcs = _srcs(name, srcs, copts, kwargs.get("testonly", False)) + separate_srcs,
         hdrs = hdrs,
         copts = _copts(srcs, copts),
         tags = tags,
@@ -76,7 +83,7 @@ def xce_cc_binary(name, srcs = [], deps = [], copts = [], **kwargs):
     """A cc_binary with XCE's warnings as errors."""
     native.cc_binary(
         name = name,
-        srcs = combined(name, srcs, kwargs.get("testonly", False)),
+        srcs = _srcs(name, srcs, copts, kwargs.get("testonly", False)),
         copts = _copts(srcs, copts),
         deps = _deps(srcs, copts, deps),
         **kwargs
@@ -91,7 +98,7 @@ def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, 
     native.cc_test(
         name = name,
         size = size,
-        srcs = combined(name, srcs, testonly = True),
+        srcs = _srcs(name, srcs, copts, testonly = True),
         copts = _copts(srcs, copts),
         deps = _deps(srcs, copts, deps) + ([_GTEST_MAIN] if main else []),
         **kwargs
@@ -109,7 +116,7 @@ def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [],
         name = name + _ALONE,
         size = size,
         srcs = srcs,
-        copts = _copts(srcs, ["-O0"]),
+        copts = _copts(srcs, ["-O0"], combine = False),
         data = data,
         tags = tags + ["manual"],
         deps = _deps(srcs, ["-O0"], deps) + [_GTEST_MAIN],

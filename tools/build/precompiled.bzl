@@ -53,12 +53,12 @@ precompiled_header = rule(
 )
 
 def precompiled_for(srcs, copts):
-    """Returns the `copts` and `deps` with which these sources use a precompiled header, if one fits."""
+    """Returns the precompiled `header` that fits these sources, or "", and the `deps` that provide it."""
     name = {"": "precompiled_O2", "-O1": "precompiled_O1", "-O0": "precompiled_tests"}.get(" ".join(copts))
     suffixes = [src.rpartition(".")[2] for src in srcs]
     if not name or "cc" not in suffixes or "c" in suffixes:
-        return struct(copts = [], deps = [])
+        return struct(header = "", deps = [])
     return struct(
-        copts = ["-fpch-deps", "-include", "tools/build/%s.h" % name],
+        header = "tools/build/%s.h" % name,
         deps = ["//tools/build:" + name],
     )
