@@ -95,9 +95,8 @@ absl::Status choose_private_tmp(const Options& options, JobSettings* settings) {
                   "; use a --data-dir outside /tmp and /dev/shm");
   // The given directory may be a scratch file system that users write to, so it is left as it is.
   settings->private_tmp = absl::StrCat(options.private_tmp, "/xce-private.", options.name);
-  if (const std::string unsafe = make_data_dir(settings->private_tmp, 0700); !unsafe.empty())
-    return refuse(unsafe.substr(0, unsafe.find(';')));  // without the advice about --data-dir
-  return absl::OkStatus();
+  const std::string unsafe = make_data_dir(settings->private_tmp, 0700, "--private-tmp");
+  return unsafe.empty() ? absl::OkStatus() : refuse(unsafe);
 }
 
 const char* limit_method(bool wanted, bool by_kernel) {

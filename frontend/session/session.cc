@@ -217,7 +217,8 @@ absl::Status Session::error(const std::string& what, int rc) const {
   const std::string detail =
       last.status == rc && last.message[0] != '\0' ? last.message : xce_strerror(rc);
   const CodedText failure = client::last_failure(rc);
-  absl::StrAppend(&text, ": ", printable(readable_text(failure.with_text(detail))));
+  absl::StrAppend(&text, what.empty() ? "" : ": ",
+                  printable(readable_text(failure.with_text(detail))));
   const CodeRow* const row = find_code(failure.code());
   const bool waiting_is_useless =
       code == absl::StatusCode::kResourceExhausted && row != nullptr && row->retry == Retry::kNever;

@@ -49,7 +49,7 @@ std::string danger_on_the_way(const std::string& path) {
 
 }  // namespace
 
-std::string make_data_dir(const std::string& path, mode_t mode) {
+std::string make_data_dir(const std::string& path, mode_t mode, const std::string& option) {
   char cwd[PATH_MAX] = "";
   std::string full = path;
   if (full.empty() || full.front() != '/') {
@@ -63,7 +63,7 @@ std::string make_data_dir(const std::string& path, mode_t mode) {
     const std::string part = full.substr(0, slash);
     if (mkdir(part.c_str(), slash == std::string::npos ? mode : 0755) != 0 && errno != EEXIST)
       return refused + "cannot create " + part + ": " + strerror(errno) +
-             "; use another --data-dir";
+             "; use another " + option;
     if (slash == std::string::npos) break;
   }
   char real[PATH_MAX];
@@ -71,9 +71,8 @@ std::string make_data_dir(const std::string& path, mode_t mode) {
   std::string wrong = danger_on_the_way(full);  // a link may be another's
   if (wrong.empty()) wrong = danger_on_the_way(real);
   if (!wrong.empty())
-    return refused + wrong +
-           "; use a --data-dir that only you and root can write to, such as one in your home "
-           "directory";
+    return refused + wrong + "; use a " + option +
+           " that only you and root can write to, such as one in your home directory";
   struct stat st;
   if (stat(real, &st) != 0) return refused + strerror(errno);
   if ((st.st_mode & 0077 & ~mode) != 0 && chmod(real, st.st_mode & (0700 | mode)) != 0)

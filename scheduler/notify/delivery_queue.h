@@ -26,7 +26,6 @@ struct Delivery {
   bool mail_done = false, webhook_done = false;  // delivered, or given up
   std::string failures;                          // of those that were given up
   bool acknowledging = false;      // a write that removes it from the controllers' list was sent
-  std::string reason_before = {};  // the job's reason before the first such write
 };
 
 class DeliveryQueue {

@@ -35,6 +35,17 @@ std::optional<Job> read_job(client::Link* link, JobId id) {
   return page.jobs.empty() ? Job{} : std::move(page.jobs[0]);
 }
 
+// Whether the job's notification is still on the list. Nothing if the controllers cannot be asked.
+std::optional<bool> is_due(client::Link* link, JobId id) {
+  JobFilter filter;
+  filter.to_notify = true;
+  filter.after_id = id - 1;
+  filter.limit = 1;
+  client::JobPage page;
+  if (link->jobs(filter, &page) < 0) return std::nullopt;
+  return !page.jobs.empty() && page.jobs[0].id == id;
+}
+
 // False once the job has been requeued, even if it has ended again.
 bool is_same_end(const Job& job, const Delivery& delivery) {
   return is_ended(job.state) && job.end_ms == delivery.end_ms;
@@ -222,9 +233,12 @@ std::optional<int64_t> Notifier::acknowledge(Delivery* delivery) {
   std::optional<Job> job = read_job(link_, delivery->job);
   if (job && is_same_end(*job, *delivery)) {
     JobControl control{{delivery->job}, JobAction::kNotified};
-    // If the reason has changed, an earlier write whose answer was lost has recorded the failures.
-    if (!delivery->acknowledging) delivery->reason_before = job->reason.text();
-    if (!delivery->failures.empty() && job->reason == delivery->reason_before) {
+    // An earlier write whose answer was lost may have recorded the failures.
+    const std::optional<bool> is_first = !delivery->acknowledging || delivery->failures.empty()
+                                             ? true
+                                             : is_due(link_, delivery->job);
+    if (!is_first) return kUnreachablePauseMs;
+    if (!delivery->failures.empty() && *is_first) {
       control.modify.comment = delivery->failures;
       control.modify_mask = bit_of(JobChange::comment);
     }

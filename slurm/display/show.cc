@@ -194,10 +194,11 @@ absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question) {
+absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question,
+                                   const std::string& what) {
   constexpr size_t kLongest = (size_t{1} << 20) + 1;
   std::string answer(kLongest, '\0');
-  const auto asked = session.call("the request to the scheduler failed", [&](xcecli_ctx_t ctx) {
+  const auto asked = session.call(what, [&](xcecli_ctx_t ctx) {
     return xcecli_schedadmin(ctx, question.c_str(), answer.data(), answer.size());
   });
   if (!asked.ok()) return explain_older_scheduler(asked.status());

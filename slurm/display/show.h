@@ -43,7 +43,9 @@ absl::Status estimate_nodes(cli::Session& session, std::vector<Job>* jobs);
 absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs);
 
 // What the active scheduler answers to a question of docs/reference/c-api.md.
-absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question);
+// An error begins with `what`, unless that is empty.
+absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question,
+                                   const std::string& what = "the request to the scheduler failed");
 
 std::string user_name(uint32_t uid);  // its number, if this machine does not know it
 // Whom --user, --users, --uid and --me mean, by name.

@@ -444,10 +444,9 @@ absl::StatusOr<int> tell_start(cli::Session& session, JobSpec job) {
     if (question.contains(key) && question[key] == value) question.erase(key);
   for (const char* key : {"resource_limits", "create_output_dirs"}) question.erase(key);
   question["user"] = user_name(::getuid());
-  const absl::StatusOr<Json> answer = ask_scheduler(session, "try " + json_text(question));
+  const absl::StatusOr<Json> answer = ask_scheduler(session, "try " + json_text(question), "");
   if (absl::IsInvalidArgument(answer.status()) || absl::IsFailedPrecondition(answer.status())) {
-    const std::string text(answer.status().message());  // the scheduler has refused the job
-    const std::string why = text.substr(std::min(text.find(": ") + 2, text.size()));
+    const std::string why(answer.status().message());  // the scheduler has refused the job
     cli::write_all(
         2, absl::StrCat("allocation failure: ", shortage_words(session, job, "the job cannot run"),
                         " (", why, ")\n"));

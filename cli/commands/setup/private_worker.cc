@@ -113,9 +113,8 @@ bool has_flag(const std::vector<std::string>& flags, const std::string& name) {
 // Returns its absolute path. Jobs that run as other users must reach their scripts below it.
 absl::StatusOr<std::string> make_directory(const std::string& dir, bool has_other_users) {
   const mode_t mode = has_other_users ? 0711 : 0700;
-  if (const std::string unsafe = make_data_dir(dir, mode); !unsafe.empty())
-    return absl::FailedPreconditionError(unsafe.substr(0, unsafe.find(';')) +
-                                         "; give --run another directory");
+  if (const std::string unsafe = make_data_dir(dir, mode, "--run directory"); !unsafe.empty())
+    return absl::FailedPreconditionError(unsafe);
   std::error_code error;
   const std::string path = fs::canonical(dir, error);
   if (!error) fs::permissions(path, static_cast<fs::perms>(mode), error);
