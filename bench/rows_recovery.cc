@@ -62,8 +62,7 @@ class RecoveryTrials {
                                       hosts_, event, samples.us.size()),
                       worst_s, "s", absl::StrFormat("p50 %.2f s", samples.quantile(0.5) / 1e6),
                       "the target", worst_s / target_s, absl::StrCat("<= ", target_s, " s"),
-                      worst_s <= target_s,
-                      silent ? "the short lease" : "stopping the old attempt",
+                      worst_s <= target_s, silent ? "the short lease" : "stopping the old attempt",
                       /*beside_is_target=*/true});
     return true;
   }

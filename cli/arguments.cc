@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/synonyms.h"
-#include "frontend/text/parse.h"
+#include "libxce/text/parse.h"
 
 namespace xce::cli {
 namespace {

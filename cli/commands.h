@@ -14,10 +14,10 @@
 #include "frontend/session/exit_code.h"
 #include "frontend/session/session.h"
 #include "frontend/session/terminal.h"
-#include "frontend/text/parse.h"
-#include "frontend/text/table.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/json/json.h"
+#include "libxce/text/parse.h"
+#include "libxce/text/table.h"
 
 namespace xce::cli {
 

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
@@ -17,6 +16,7 @@
 #include "libxce/codes/pools.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/codes/site.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -15,7 +15,7 @@
 #include "controller/memory_watch.h"
 #include "controller/saved_state/saved_check.h"
 #include "controller/saved_state/state_codec.h"
-#include "controller/service/describe_entry.h"
+#include "controller/service/admin/describe_entry.h"
 #include "libxce/base/check.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/version.h"

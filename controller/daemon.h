@@ -23,8 +23,8 @@
 #include "controller/filter/submit_filter.h"
 #include "controller/history/history.h"
 #include "controller/huge_heap.h"
+#include "controller/service/admin/telemetry.h"
 #include "controller/service/service.h"
-#include "controller/service/telemetry.h"
 #include "controller/state/state.h"
 #include "controller/turn_meter.h"
 

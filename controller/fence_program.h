@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "controller/service/fencer.h"
+#include "controller/service/monitors/fencer.h"
 
 namespace xce::service {
 

@@ -1,10 +1,10 @@
 // A script for sbatch: what its #SBATCH lines ask for, up to the job that they make.
 #include <getopt.h>
 
-#include "frontend/text/script.h"
 #include "fuzz/fuzz.h"
+#include "libxce/submit/slurm/submit.h"
+#include "libxce/text/script.h"
 #include "slurm/commands.h"
-#include "slurm/submit/submit.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace xce::slurm;  // NOLINT: a test of two headers

@@ -15,7 +15,7 @@
 #include "frontend/session/terminal.h"
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
-#include "slurm/display/words.h"
+#include "libxce/submit/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

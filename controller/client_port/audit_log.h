@@ -20,7 +20,7 @@
 
 #include "absl/status/status.h"
 #include "controller/client_port/warning_limit.h"
-#include "controller/service/audit.h"
+#include "controller/service/access/audit.h"
 
 namespace xce::service {
 

@@ -1,4 +1,4 @@
-#include "controller/service/audit.h"
+#include "controller/service/access/audit.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

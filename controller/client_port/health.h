@@ -7,7 +7,7 @@
 #include <string>
 
 #include "controller/client_port/http_server.h"
-#include "controller/service/telemetry.h"
+#include "controller/service/admin/telemetry.h"
 
 namespace xce::service {
 

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "controller/service/dependency_limits.h"
-#include "controller/service/scheduler_release.h"
+#include "controller/service/writes/dependency_limits.h"
+#include "controller/service/writes/scheduler_release.h"
 #include "controller/state/compat/rules.h"
 #include "libxce/model/size.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/service/host_credentials.h"
+#include "controller/service/access/host_credentials.h"
 #include "controller/state/compat/rules.h"
 #include "libxce/codes/service.h"
 #include "libxce/net/digest.h"

@@ -17,10 +17,10 @@
 
 #include "controller/consensus/replica.h"
 #include "controller/push/hub.h"
-#include "controller/service/local_node.h"
+#include "controller/service/admin/local_node.h"
 #include "controller/service/replies.h"
 #include "controller/service/request.h"
-#include "controller/service/timekeeper.h"
+#include "controller/service/time/timekeeper.h"
 #include "controller/state/state.h"
 #include "libxce/base/version.h"
 

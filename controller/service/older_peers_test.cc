@@ -9,10 +9,10 @@
 
 #include "controller/client_port/older_client.h"
 #include "controller/client_port/wire.h"
-#include "controller/service/dependency_limits.h"
-#include "controller/service/scheduler_release.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
+#include "controller/service/writes/dependency_limits.h"
+#include "controller/service/writes/scheduler_release.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/wire/codec.h"
 #include "xce/errnox.h"

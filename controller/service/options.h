@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "controller/push/hub.h"
-#include "controller/service/fencer.h"
+#include "controller/service/monitors/fencer.h"
 #include "controller/service/request.h"
 #include "libxce/model/host_names.h"
 

@@ -1,7 +1,7 @@
 #include "controller/service/replies.h"
 
 #include "absl/strings/str_cat.h"
-#include "controller/service/cluster_identity.h"
+#include "controller/service/writes/cluster_identity.h"
 #include "libxce/base/host_port.h"
 #include "libxce/codes/service.h"
 #include "xce/errnox.h"

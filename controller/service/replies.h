@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "controller/consensus/replica.h"
+#include "controller/service/access/audit.h"
+#include "controller/service/admin/local_node.h"
 #include "controller/service/answer.h"
-#include "controller/service/audit.h"
-#include "controller/service/local_node.h"
 #include "controller/service/options.h"
 #include "controller/service/request.h"
-#include "controller/service/timekeeper.h"
+#include "controller/service/time/timekeeper.h"
 #include "controller/state/state.h"
 
 namespace xce::service {

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/service/cluster_identity.h"
-#include "controller/service/host_credentials.h"
-#include "controller/service/owner.h"
-#include "controller/service/rights.h"
-#include "controller/service/state_time.h"
+#include "controller/service/access/host_credentials.h"
+#include "controller/service/access/owner.h"
+#include "controller/service/access/rights.h"
+#include "controller/service/time/state_time.h"
+#include "controller/service/writes/cluster_identity.h"
 #include "libxce/base/check.h"
 #include "libxce/base/crash_point.h"
 #include "libxce/base/host_port.h"

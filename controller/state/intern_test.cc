@@ -24,6 +24,15 @@ TEST(Interner, EqualBodiesBecomeOne) {
   EXPECT_EQ(interner.share(first), first);
 }
 
+TEST(Interner, OnlyReasonsWithTheSameCodeAndTextBecomeOne) {
+  Interner interner;
+  const CodedText first = interner.share(CodedText("waits", "a", {"1"}));
+  const CodedText again = interner.share(CodedText("waits", "a", {"1"}));
+  EXPECT_EQ(&again.text(), &first.text());
+  EXPECT_EQ(interner.share(CodedText("waits", "b", {"1"})).code(), "b");
+  EXPECT_EQ(interner.share(CodedText("waits", "a", {"2"})).arguments().at(0), "2");
+}
+
 TEST(Interner, TextsAreNotMistakenForOneAnother) {
   Interner interner;
   auto one = std::make_shared<JobBody>();

@@ -21,7 +21,7 @@ namespace {
 constexpr int kLeaseMs = 3000;
 constexpr int kGraceMs = 1000;
 // Until a silent host's jobs are surely requeued: lease and margins
-// (controller/service/liveness.h).
+// (controller/service/monitors/liveness.h).
 constexpr milliseconds kRequeueLimit{40000};
 constexpr milliseconds kLimit{20000};
 

@@ -14,9 +14,9 @@
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/job_output.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

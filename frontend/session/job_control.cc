@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/coded_status.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

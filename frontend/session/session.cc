@@ -19,7 +19,6 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/detached.h"
 #include "libxce/base/host_port.h"
 #include "libxce/base/status_macros.h"
@@ -27,6 +26,7 @@
 #include "libxce/client/settings.h"
 #include "libxce/codes/code.h"
 #include "libxce/codes/coded_status.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -19,8 +19,8 @@
 #include "absl/status/statusor.h"
 #include "frontend/session/job_watch.h"
 #include "frontend/session/settings.h"
-#include "frontend/text/parse.h"
 #include "libxce/client/operations.h"
+#include "libxce/text/parse.h"
 
 namespace xce::cli {
 

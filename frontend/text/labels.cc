@@ -8,12 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "frontend/text/parse.h"
-#include "frontend/text/words.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/pauses.h"
+#include "libxce/text/parse.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "frontend/text/table.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
+#include "libxce/text/table.h"
 
 namespace xce::cli {
 

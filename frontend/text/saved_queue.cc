@@ -9,7 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "frontend/text/parse.h"
+#include "libxce/text/parse.h"
 
 namespace xce::cli {
 namespace {

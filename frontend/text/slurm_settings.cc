@@ -10,11 +10,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/text/parse.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
+#include "libxce/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "controller/service/testing/cost.h"
-#include "frontend/submit/options.h"
 #include "libxce/client/parse_submission.h"
-#include "slurm/submit/options.h"
+#include "libxce/submit/options.h"
+#include "libxce/submit/slurm/options.h"
 
 namespace xce::client {
 namespace {

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "frontend/submit/options.h"
 #include "libxce/calendar/time_text.h"
 #include "libxce/client/corrections.h"
 #include "libxce/client/listed_reservations.h"
@@ -27,6 +26,7 @@
 #include "libxce/json/array_description.h"
 #include "libxce/json/json.h"
 #include "libxce/json/pools.h"
+#include "libxce/submit/options.h"
 #include "libxce/wire/redaction.h"
 
 namespace xce::client {

@@ -12,7 +12,9 @@ from pathlib import Path
 from schema_text import Field, Schema, Type, capitalized, parse, snake_case
 
 NOTICE = "// Generated from libxce/schema/client.capnp by libxce/model/generate_model.py."
-NUMBERS = {f"{u}Int{bits}": f"{u.lower()}int{bits}_t" for u in ("", "U") for bits in (8, 16, 32, 64)}
+NUMBERS = {
+    f"{u}Int{bits}": f"{u.lower()}int{bits}_t" for u in ("", "U") for bits in (8, 16, 32, 64)
+}
 BUILT_IN = {"Bool": "bool", "Text": "std::string", "Data": "std::string", **NUMBERS}
 SCALAR_BYTES = {"bool": 1, **{name: int(name.strip("uint_")) // 8 for name in NUMBERS.values()}}
 POINTER_BYTES = 8
@@ -183,7 +185,9 @@ def json_rules(structs: list[Struct]) -> str:
     rows = [NOTICE]
     for struct in structs:
         for member in struct.listed:
-            words, flags, name, most = (member.field.annotations.get(a, "") for a in JSON_ANNOTATIONS)
+            words, flags, name, most = (
+                member.field.annotations.get(a, "") for a in JSON_ANNOTATIONS
+            )
             if words or flags or name or most:
                 special = " | ".join("k" + capitalized(flag) for flag in flags.split())
                 key = f"{struct.name}.{member.field.member}"

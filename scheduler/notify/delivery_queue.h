@@ -25,7 +25,7 @@ struct Delivery {
   size_t attempts = 0;
   bool mail_done = false, webhook_done = false;  // delivered, or given up
   std::string failures;                          // of those that were given up
-  bool acknowledging = false;      // a write that removes it from the controllers' list was sent
+  bool acknowledging = false;  // a write that removes it from the controllers' list was sent
 };
 
 class DeliveryQueue {

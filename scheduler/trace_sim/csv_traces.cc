@@ -7,7 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/submit/delimited_text.h"
+#include "libxce/submit/delimited_text.h"
 
 namespace xce::sched {
 namespace {

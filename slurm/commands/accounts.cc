@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/parse.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/text/parse.h"
 #include "slurm/display/format.h"
 
 namespace xce::slurm {

@@ -11,11 +11,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/format.h"
 #include "slurm/display/rows.h"
 #include "slurm/display/show.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

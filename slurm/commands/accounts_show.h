@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "libxce/model/host.h"
+#include "libxce/submit/slurm/options.h"
 #include "slurm/commands/accounts.h"
-#include "slurm/submit/options.h"
 
 namespace xce::slurm {
 

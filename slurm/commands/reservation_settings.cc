@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
-#include "slurm/submit/when.h"
+#include "libxce/submit/slurm/when.h"
+#include "libxce/text/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -19,13 +19,13 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/model/attempts.h"
+#include "libxce/submit/slurm/when.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/json.h"
 #include "slurm/display/show.h"
-#include "slurm/display/words.h"
-#include "slurm/submit/when.h"
 
 namespace xce::slurm {
 namespace {

@@ -8,11 +8,11 @@
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/commands/accounts.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/format.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -10,10 +10,10 @@
 #include "absl/strings/str_split.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/waiter.h"
-#include "frontend/text/script.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/submit/slurm/directives.h"
+#include "libxce/text/script.h"
 #include "slurm/commands.h"
-#include "slurm/submit/directives.h"
 #include "slurm/submit/submitting.h"
 
 namespace xce::slurm {

@@ -13,14 +13,14 @@
 #include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
+#include "libxce/submit/slurm/words.h"
+#include "libxce/text/words.h"
 #include "slurm/commands.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/own_task.h"
 #include "slurm/display/show.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

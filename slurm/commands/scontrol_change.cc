@@ -16,7 +16,6 @@
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/slurm_settings.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/coded_status.h"
@@ -26,6 +25,9 @@
 #include "libxce/model/compatibility.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
+#include "libxce/submit/slurm/when.h"
+#include "libxce/submit/slurm/words.h"
+#include "libxce/text/words.h"
 #include "slurm/command.h"
 #include "slurm/commands/reservation_settings.h"
 #include "slurm/commands/scontrol_reboot.h"
@@ -35,11 +37,9 @@
 #include "slurm/display/own_task.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"
-#include "slurm/display/words.h"
 #include "slurm/submit/job_update.h"
 #include "slurm/submit/stored_names.h"
 #include "slurm/submit/submitting.h"
-#include "slurm/submit/when.h"
 
 namespace xce::slurm {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "slurm/submit/options.h"
+#include "libxce/submit/slurm/options.h"
 
 namespace xce::slurm {
 

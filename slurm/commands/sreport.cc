@@ -13,10 +13,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "frontend/session/terminal.h"
+#include "libxce/submit/slurm/when.h"
 #include "slurm/commands.h"
 #include "slurm/commands/sreport_usage.h"
 #include "slurm/display/show.h"
-#include "slurm/submit/when.h"
 
 namespace xce::slurm {
 namespace {

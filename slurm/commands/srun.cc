@@ -11,15 +11,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
-#include "frontend/text/words.h"
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
+#include "libxce/submit/slurm/environment.h"
+#include "libxce/text/words.h"
 #include "slurm/commands.h"
 #include "slurm/submit/broadcast.h"
-#include "slurm/submit/environment.h"
 #include "slurm/submit/steps.h"
 #include "slurm/submit/submitting.h"
 

@@ -12,7 +12,7 @@
 #include "libxce/model/gpu_series.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/pauses.h"
-#include "slurm/display/words.h"
+#include "libxce/submit/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -9,8 +9,8 @@
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/job_queues.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/display/rows.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "frontend/text/parse.h"
 #include "libxce/model/command.h"
 #include "libxce/model/host_names.h"
+#include "libxce/text/parse.h"
 
 namespace xce::slurm {
 

@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "frontend/text/parse.h"
 #include "libxce/model/gpu_series.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
+#include "libxce/submit/slurm/words.h"
+#include "libxce/text/parse.h"
 #include "slurm/display/rows.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

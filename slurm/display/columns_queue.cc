@@ -5,8 +5,8 @@
 #include "absl/strings/str_format.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/model/job_queues.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/display/rows.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

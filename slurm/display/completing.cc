@@ -6,7 +6,7 @@
 
 #include "libxce/codes/scheduler.h"
 #include "libxce/model/compatibility.h"
-#include "slurm/display/words.h"
+#include "libxce/submit/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -6,9 +6,9 @@
 #include <numeric>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/parse.h"
-#include "frontend/text/table.h"
-#include "frontend/text/words.h"
+#include "libxce/text/parse.h"
+#include "libxce/text/table.h"
+#include "libxce/text/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -9,10 +9,10 @@
 
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/codes/pools.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/json.h"
 #include "slurm/display/records.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

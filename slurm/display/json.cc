@@ -9,9 +9,9 @@
 #include "libxce/json/json.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/reservation_words.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -14,7 +14,6 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "frontend/text/words.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/codes/code.h"
@@ -24,8 +23,9 @@
 #include "libxce/model/host_names.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
+#include "libxce/submit/slurm/words.h"
+#include "libxce/text/words.h"
 #include "slurm/display/attempt_rows.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 namespace {

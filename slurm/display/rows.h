@@ -10,8 +10,8 @@
 
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/display/format.h"
-#include "slurm/display/words.h"
 
 namespace xce::slurm {
 

@@ -1,4 +1,4 @@
-#include "slurm/display/words.h"
+#include "libxce/submit/slurm/words.h"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/job_queues.h"
-#include "slurm/display/words.h"
+#include "libxce/submit/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

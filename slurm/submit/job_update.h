@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "frontend/text/slurm_settings.h"
 #include "libxce/model/command.h"
-#include "slurm/submit/submit.h"
+#include "libxce/submit/slurm/submit.h"
 
 namespace xce::slurm {
 

@@ -14,11 +14,11 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/layout/step_layout.h"
 #include "libxce/model/host_names.h"
+#include "libxce/submit/slurm/container.h"
+#include "libxce/submit/slurm/environment.h"
+#include "libxce/submit/slurm/sizes.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/display/rows.h"
-#include "slurm/display/words.h"
-#include "slurm/submit/container.h"
-#include "slurm/submit/environment.h"
-#include "slurm/submit/sizes.h"
 
 namespace xce::slurm {
 namespace {

@@ -34,11 +34,11 @@
 #include "libxce/json/json.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/job_queues.h"
+#include "libxce/submit/slurm/sizes.h"
+#include "libxce/submit/slurm/words.h"
 #include "slurm/command.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/show.h"
-#include "slurm/display/words.h"
-#include "slurm/submit/sizes.h"
 #include "slurm/submit/stored_names.h"
 
 extern char** environ;  // POSIX

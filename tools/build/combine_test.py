@@ -16,17 +16,24 @@ class CombineTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def units(self, files, count=3):
+    def units(self, files, count=3, header=""):
         for name, text in files.items():
             (self.folder / name).write_text(text)
         outputs = [self.folder / f"unit{i}.cc" for i in range(count)]
-        combine.main([*(str(self.folder / name) for name in files), "--", *map(str, outputs)])
+        sources = [str(self.folder / name) for name in files]
+        combine.main([header, *sources, "--", *map(str, outputs)])
         return [output for output in outputs if output.read_text()]
 
     def exit_code(self, units):
         program = self.folder / "program"
         subprocess.run(["g++", "-Werror", "-o", program, *units], check=True)
         return subprocess.run([program], check=False).returncode
+
+    def test_only_units_with_code_include_the_precompiled_header(self):
+        (self.folder / "first.h").write_text("constexpr int kCode = 7;\n")
+        units = self.units({"a.cc": "int main() { return kCode; }\n"}, header="first.h")
+        self.assertEqual(len(units), 1)
+        self.assertEqual(self.exit_code(units), 7)
 
     def test_unrelated_files_share_a_unit_and_keep_their_line_numbers(self):
         units = self.units(

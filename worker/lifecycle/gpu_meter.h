@@ -3,7 +3,7 @@
 //
 // All jobs are reported together once per interval, and each when it ends. A job gets no periodic
 // report while its previous one is unconfirmed: its time adds up instead. That bounds the outbox,
-// and controller/service/idle_gpu_monitor.h relies on it.
+// and controller/service/monitors/idle_gpu_monitor.h relies on it.
 //
 // A job's idle time restarts whenever it might not be the job's own fault, or is not known: after
 // a missing sample, a suspension, or a loss of contact with the controllers.

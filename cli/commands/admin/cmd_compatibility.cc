@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/compatibility.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

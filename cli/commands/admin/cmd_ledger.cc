@@ -13,10 +13,10 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
-#include "frontend/text/words.h"
 #include "libxce/client/corrections.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/ledger.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

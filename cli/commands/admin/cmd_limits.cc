@@ -5,8 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/config/sizes.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/text/no_limit.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -73,7 +74,7 @@ absl::Status read_setting(const std::string& text, LimitControl* control) {
         "connections=N, watches=N or requests=N (the value none removes a limit)"));
   control->mask |= 1u << (field - kFields);
   const std::string value = text.substr(equals + 1);
-  if (value == "none") return absl::OkStatus();
+  if (means_no_limit(value)) return absl::OkStatus();
   uint64_t& limit = control->limits.*field->value;
   if (is_bytes(*field)) {
     ASSIGN_OR_RETURN(limit, parse_size_bytes(value));

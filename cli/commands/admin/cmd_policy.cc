@@ -14,14 +14,15 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands.h"
-#include "frontend/text/words.h"
-#include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/model/policy.h"
+#include "libxce/text/no_limit.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -106,7 +107,7 @@ void add_quota(CLI::App* app, PolicyOptions* options, const std::string& suffix,
                Quota& (*quota)(Policy& policy)) {
   for (const Limit& limit : kLimits) {
     const auto parse = [&limit](const std::string& text) -> absl::StatusOr<uint32_t> {
-      if (text == "none") return 0;
+      if (means_no_limit(text)) return 0;
       if (is_time(limit)) return parse_duration_s(text);
       return number<uint32_t>(0, UINT32_MAX)(text);
     };
@@ -141,7 +142,7 @@ absl::Status read_budget_hours(const std::string& list, std::vector<TimeBudget>*
     std::pair<std::string, std::string> pair = absl::StrSplit(part, absl::MaxSplits('=', 1));
     if (pair.first == "gpu") pair.first = "gres/gpu";
     double hours = 0;
-    const bool none = pair.second == "none";
+    const bool none = means_no_limit(pair.second);
     if (!Resources::kind_named(pair.first) ||
         !(none || (absl::SimpleAtod(pair.second, &hours) && hours >= 0 && hours <= kMaxHours)))
       return absl::InvalidArgumentError(

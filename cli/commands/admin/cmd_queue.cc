@@ -6,12 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "frontend/text/words.h"
 #include "libxce/base/flag_values.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/model/host_names.h"
+#include "libxce/text/no_limit.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -27,6 +28,15 @@ template <typename Parse>
 auto or_none(Parse parse) {
   return [parse](const std::string& text) -> decltype(parse(text)) {
     if (text == "none") return 0;
+    return parse(text);
+  };
+}
+
+// The same for a limit, which can also be "unlimited".
+template <typename Parse>
+auto or_no_limit(Parse parse) {
+  return [parse](const std::string& text) -> decltype(parse(text)) {
+    if (means_no_limit(text)) return 0;
     return parse(text);
   };
 }
@@ -178,6 +188,8 @@ void add_fields(CLI::App* app, QueueOptions* options) {
   };
   const auto time = or_none(parse_duration_s);
   const auto count = or_none(number<uint32_t>(0, UINT32_MAX));
+  const auto time_limit = or_no_limit(parse_duration_s);
+  const auto limit = or_no_limit(number<uint32_t>(0, UINT32_MAX));
   const auto names = [](const std::string& text) { return parse_names(text == "all" ? "" : text); };
   const auto hosts = [](const std::string& text) -> absl::StatusOr<std::string> {
     RETURN_IF_ERROR(HostNames::parse(text).status());
@@ -193,17 +205,17 @@ void add_fields(CLI::App* app, QueueOptions* options) {
       "jobs with a higher value start first");
   add("--priority-factor", bit_of(QueueChange::priority_factor), &queue.priority_factor, count, "N",
       "the queue's part in weighted priorities, relative to the other queues, or 'none'");
-  add("--default-time", XCE_QUEUE_DEFAULT_TIME, &queue.default_time_s, time, "TIME",
+  add("--default-time", XCE_QUEUE_DEFAULT_TIME, &queue.default_time_s, time_limit, "TIME",
       "default time limit for jobs, such as 90 (seconds), 10:00 or 2h, or 'none'");
-  add("--max-time", XCE_QUEUE_MAX_TIME, &queue.max_time_s, time, "TIME",
+  add("--max-time", XCE_QUEUE_MAX_TIME, &queue.max_time_s, time_limit, "TIME",
       "longest time limit that a job may ask for");
-  add("--max-running", XCE_QUEUE_MAX_RUNNING, &queue.max_running, count, "N",
+  add("--max-running", XCE_QUEUE_MAX_RUNNING, &queue.max_running, limit, "N",
       "maximum number of running jobs, or 'none' for no limit");
-  add("--max-running-per-user", XCE_QUEUE_MAX_RUNNING_PER_USER, &queue.max_running_per_user, count,
+  add("--max-running-per-user", XCE_QUEUE_MAX_RUNNING_PER_USER, &queue.max_running_per_user, limit,
       "N", "maximum number of running jobs per user");
-  add("--max-cpus-per-user", XCE_QUEUE_MAX_CPUS_PER_USER, &queue.max_cpus_per_user, count, "N",
+  add("--max-cpus-per-user", XCE_QUEUE_MAX_CPUS_PER_USER, &queue.max_cpus_per_user, limit, "N",
       "maximum number of CPUs in use per user");
-  add("--max-pending-per-user", XCE_QUEUE_MAX_PENDING_PER_USER, &queue.max_pending_per_user, count,
+  add("--max-pending-per-user", XCE_QUEUE_MAX_PENDING_PER_USER, &queue.max_pending_per_user, limit,
       "N", "maximum number of pending jobs per user");
   add("--allow-users", XCE_QUEUE_ALLOWED_USERS, &queue.allowed_users, names, "LIST",
       "users who may submit jobs, such as ann,bob, or 'all'");
@@ -233,7 +245,7 @@ void add_fields(CLI::App* app, QueueOptions* options) {
       "cost of each resource for billing budgets, such as cpu=1,mem=0.25G,gres/gpu=8, or 'none'");
   add("--hosts", XCE_QUEUE_HOSTS, &queue.hosts, hosts, "LIST",
       "hosts that run the queue's jobs, such as n[1-64], or 'all'");
-  add("--max-nodes", XCE_QUEUE_MAX_NODES, &queue.max_nodes, count, "N",
+  add("--max-nodes", XCE_QUEUE_MAX_NODES, &queue.max_nodes, limit, "N",
       "maximum number of hosts per job");
   add("--memory-per-cpu", XCE_QUEUE_DEFAULT_MEMORY_PER_CPU, &queue.default_memory_per_cpu_mb,
       or_none(memory), "SIZE", "default memory per CPU, such as 2G, or 'none'");

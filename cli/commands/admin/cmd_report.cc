@@ -8,12 +8,12 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
-#include "frontend/text/words.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/usage_report.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/report/csv.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

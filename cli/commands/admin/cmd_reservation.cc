@@ -7,11 +7,11 @@
 #include "absl/time/time.h"
 #include "cli/commands.h"
 #include "cli/commands/admin/maintenance_windows.h"
-#include "frontend/text/when.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/listed_reservations.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
+#include "libxce/text/when.h"
 
 namespace xce::cli {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "frontend/text/table.h"
 #include "libxce/model/host.h"
+#include "libxce/text/table.h"
 
 namespace xce::cli {
 

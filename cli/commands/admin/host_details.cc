@@ -10,9 +10,9 @@
 #include "cli/commands/jobs/job_table.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

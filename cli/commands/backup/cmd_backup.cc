@@ -13,10 +13,10 @@
 #include "absl/strings/str_format.h"
 #include "cli/commands/backup/backup_directory.h"
 #include "cli/commands/setup/daemons.h"
-#include "frontend/text/words.h"
 #include "libxce/base/crc32c.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/site_program.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -14,9 +14,9 @@
 #include "cli/commands/config/likely_mistakes.h"
 #include "cli/commands/config/plan.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "frontend/text/words.h"
 #include "libxce/base/files.h"
 #include "libxce/codes/coded_status.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/config/keys.h"
-#include "frontend/text/words.h"
 #include "libxce/configuration/records.h"
 #include "libxce/model/compatibility.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

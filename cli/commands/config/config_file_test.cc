@@ -58,6 +58,17 @@ TEST(ConfigFile, AcceptsShorthandsAndWritesOneForm) {
             "[reservations.r]\nhosts = \"n[8-10]\"\nend = 2031-01-01T00:00:00Z\n");
 }
 
+TEST(ConfigFile, OnlyALimitCanBeUnlimited) {
+  const auto file = read_config_file("f",
+                                     "[queues.q]\nmax_time = 'unlimited'\nmax_nodes = 'UNLIMITED'\n"
+                                     "[qos.a]\nmax_cpus = 'unlimited'\nbudget.cpu = 'unlimited'\n"
+                                     "[limits.each_user]\njobs = 'unlimited'\n");
+  ASSERT_TRUE(file.ok()) << file.status();
+  EXPECT_EQ(write_config_file(file->configuration).value(),
+            "[queues.q]\n\n[qos.a]\n\n[limits.each_user]\njobs = \"none\"\n");
+  EXPECT_THAT(error_of("[queues.q]\ngrace = 'unlimited'\n"), HasSubstr("f:2: grace: "));
+}
+
 TEST(ConfigFile, SizesAreNeverRounded) {
   for (const char* text :
        {"[limits.each_user]\nbytes = \"1.5M\"\n", "[limits.each_user]\nbytes = \"300K\"\n",

@@ -9,13 +9,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "frontend/text/words.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/records.h"
 #include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <cstdlib>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/parse.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/text/parse.h"
 
 namespace xce::cli {
 

@@ -18,11 +18,12 @@
 #include "absl/time/time.h"
 #include "cli/commands/config/sizes.h"
 #include "cli/commands/pool/price.h"
-#include "frontend/text/parse.h"
-#include "frontend/text/words.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
+#include "libxce/text/no_limit.h"
+#include "libxce/text/parse.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -39,6 +40,9 @@ T value_or_throw(const toml::node& node, absl::StatusOr<T> value) {
 }
 
 bool is_none(const toml::node& node) { return node.value_exact<std::string>() == "none"; }
+bool is_no_limit(const toml::node& node) {
+  return means_no_limit(node.value_exact<std::string>().value_or(""));
+}
 
 std::string read_text(const toml::node& node) {
   if (auto text = node.value_exact<std::string>()) return *std::move(text);
@@ -104,7 +108,7 @@ std::vector<TimeBudget> read_budgets(const toml::node& node) {
     if (!Resources::kind_named(resource))
       throw TomlError(*amount, absl::StrCat("unknown resource '", name,
                                             "'; use cpu, gpu, mem, node, billing or wall"));
-    if (!is_none(*amount)) budgets.push_back({resource, read_budget_minutes(*amount)});
+    if (!is_no_limit(*amount)) budgets.push_back({resource, read_budget_minutes(*amount)});
   }
   return budgets;
 }
@@ -121,7 +125,7 @@ std::string write_budgets(const std::vector<TimeBudget>& budgets) {
 }
 
 uint64_t read_user_limit(const toml::node& node, bool is_size) {
-  if (is_none(node)) return 0;
+  if (is_no_limit(node)) return 0;
   const std::string text = node.value_exact<std::string>().value_or("");
   // TOML's integers are signed, so the largest limits are strings.
   if (uint64_t large = 0; absl::SimpleAtoi(text, &large) && large > kMaxInt64) return large;
@@ -230,7 +234,7 @@ ConfigValue count_value(uint32_t* field) {
 
 ConfigValue limit_value(uint32_t* field) {
   return {count_value(field).write, [field](const toml::node& node) {
-            *field = is_none(node) ? 0 : read_number(node, 1, kMaxUint32, kOrNone);
+            *field = is_no_limit(node) ? 0 : read_number(node, 1, kMaxUint32, kOrNone);
           }};
 }
 
@@ -238,6 +242,12 @@ ConfigValue duration_value(uint32_t* seconds) {
   return {
       [seconds] { return *seconds == 0 ? "" : write_seconds(*seconds); },
       [seconds](const toml::node& node) { *seconds = is_none(node) ? 0 : read_seconds(node, 1); }};
+}
+
+ConfigValue time_limit_value(uint32_t* seconds) {
+  return {duration_value(seconds).write, [seconds](const toml::node& node) {
+            *seconds = is_no_limit(node) ? 0 : read_seconds(node, 1);
+          }};
 }
 
 ConfigValue memory_value(uint32_t* mb) {
@@ -263,7 +273,7 @@ ConfigValue quota_value(Quota* quota, QuotaField field) {
             return is_time ? write_seconds(*limit) : absl::StrCat(*limit);
           },
           [=](const toml::node& node) {
-            if (is_none(node)) return set_quota_limit(quota, field, std::nullopt);
+            if (is_no_limit(node)) return set_quota_limit(quota, field, std::nullopt);
             set_quota_limit(
                 quota, field,
                 is_time ? read_seconds(node, 0) : read_number(node, 0, kMaxUint32, kOrNone));

@@ -32,8 +32,9 @@ ConfigValue names_value(std::vector<std::string>* field);
 ConfigValue flag_value(bool* field, bool by_default = false);
 ConfigValue priority_value(int32_t* field);
 ConfigValue count_value(uint32_t* field);
-// In the next three, a field of 0 means no limit, which the file calls "none".
+// In the next four, the file calls a field of 0 "none". The first two also accept "unlimited".
 ConfigValue limit_value(uint32_t* field);
+ConfigValue time_limit_value(uint32_t* seconds);
 ConfigValue duration_value(uint32_t* seconds);
 ConfigValue memory_value(uint32_t* mb);
 ConfigValue quota_value(Quota* quota, QuotaField field);

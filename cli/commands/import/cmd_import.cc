@@ -15,9 +15,9 @@
 #include "cli/commands/import/scheduler_table.h"
 #include "cli/commands/import/slurm_import.h"
 #include "cli/commands/topology/topology_file.h"
-#include "frontend/text/words.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/import/node_shape.h"
 #include "cli/commands/import/slurm_syntax.h"
-#include "frontend/text/parse.h"
-#include "frontend/text/words.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/records.h"
+#include "libxce/text/parse.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

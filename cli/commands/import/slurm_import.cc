@@ -12,9 +12,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "cli/commands/import/slurm_syntax.h"
-#include "frontend/text/parse.h"
 #include "frontend/text/saved_queue.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/text/parse.h"
 
 namespace xce::cli {
 namespace {

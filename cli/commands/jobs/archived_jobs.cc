@@ -9,9 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/failures/failures.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/model/attempts.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -11,12 +11,12 @@
 #include "cli/suggestions.h"
 #include "frontend/session/job_control.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/site.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

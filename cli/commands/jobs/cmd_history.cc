@@ -3,9 +3,9 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/suggestions.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/when.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/text/when.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -14,13 +14,13 @@
 #include "cli/commands/jobs/job_table.h"
 #include "cli/suggestions.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/json/array_description.h"
 #include "libxce/model/job_output.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
 #include "libxce/sheet/sheet_rows.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -12,9 +12,9 @@
 #include "cli/commands/jobs/worker_output.h"
 #include "frontend/session/follower.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/job_output.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -18,9 +18,9 @@
 #include "cli/help.h"
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
-#include "frontend/submit/array_output.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/packed_step.h"
+#include "libxce/submit/array_output.h"
 
 namespace xce::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "cli/help.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/container/container_options.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -12,9 +12,9 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/submit/array_output.h"
-#include "frontend/text/table.h"
-#include "frontend/text/words.h"
 #include "libxce/failures/failures.h"
 #include "libxce/sheet/sheet_rows.h"
+#include "libxce/submit/array_output.h"
+#include "libxce/text/table.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/pauses.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "frontend/text/table.h"
 #include "libxce/model/job.h"
+#include "libxce/text/table.h"
 
 namespace xce::cli {
 

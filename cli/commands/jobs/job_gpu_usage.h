@@ -2,8 +2,8 @@
 #ifndef XCE_CLI_COMMANDS_JOBS_JOB_GPU_USAGE_H_
 #define XCE_CLI_COMMANDS_JOBS_JOB_GPU_USAGE_H_
 
-#include "frontend/text/table.h"
 #include "libxce/model/job.h"
+#include "libxce/text/table.h"
 
 namespace xce::cli {
 

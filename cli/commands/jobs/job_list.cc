@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/when.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/net/tls.h"
+#include "libxce/text/when.h"
 
 namespace xce::cli {
 namespace {

@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
 #include "libxce/model/job_queues.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "frontend/session/session.h"
-#include "frontend/text/table.h"
+#include "libxce/text/table.h"
 
 namespace xce::cli {
 

@@ -10,10 +10,10 @@
 #include "cli/commands/config/config_session.h"
 #include "cli/commands/pool/pool_options.h"
 #include "cli/commands/pool/pool_text.h"
-#include "frontend/text/words.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/pools.h"
 #include "libxce/json/pools.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

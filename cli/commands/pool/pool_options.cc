@@ -7,11 +7,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/pool/price.h"
-#include "frontend/text/parse.h"
-#include "frontend/text/words.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/text/parse.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

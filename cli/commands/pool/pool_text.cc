@@ -8,10 +8,10 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands/pool/price.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/words.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/rack_rules.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

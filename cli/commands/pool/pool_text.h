@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "frontend/text/table.h"
 #include "libxce/model/host.h"
+#include "libxce/text/table.h"
 
 namespace xce::cli {
 

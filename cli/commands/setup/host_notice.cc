@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/private_worker.h"
-#include "frontend/text/words.h"
 #include "libxce/client/context_link.h"
 #include "libxce/codes/coded_status.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -10,12 +10,12 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/topology/topology_file.h"
-#include "frontend/text/words.h"
 #include "libxce/base/files.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/configuration/topology_check.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/rack_rules.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -16,7 +16,7 @@ namespace xce::state {
 void add_gpu_usage(ApplyContext& context, const std::string& host, const Report& report);
 
 // Applies the rules of the job's queue. The report comes from the primary, which has found that
-// all of the attempt's GPUs were idle for `idle_s` (controller/service/idle_gpu_monitor.h). It is
+// all of the attempt's GPUs were idle for `idle_s` (controller/service/monitors/idle_gpu_monitor.h). It is
 // ignored unless its `last_busy_ms` is still the attempt's.
 void judge_idle_gpus(ApplyContext& context, const Report& report);
 

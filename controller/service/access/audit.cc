@@ -1,0 +1,280 @@
+#include "controller/service/access/audit.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "libxce/configuration/records.h"
+#include "xce/errnox.h"
+
+namespace xce::service {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr size_t kMaxText = 256;
+constexpr size_t kMaxIds = 100;
+
+// An object on one line. By hand, as there are thousands of lines a second.
+class Line {
+ public:
+  Line() { out_.reserve(kMaxText); }
+  void add(const char* key, const std::string& text) {
+    begin(key);
+    const std::string cut = text.size() <= kMaxText ? "" : text.substr(0, kMaxText) + "...";
+    const std::string& shown = cut.empty() ? text : cut;
+    const bool plain = std::all_of(shown.begin(), shown.end(), [](char c) {
+      return c >= ' ' && c < 0x7f && c != '"' && c != '\\';
+    });
+    if (plain)
+      absl::StrAppend(&out_, "\"", shown, "\"");
+    else
+      out_ += Json(shown).dump(-1, ' ', false, Json::error_handler_t::replace);
+  }
+  void add(const char* key, uint64_t number) {
+    begin(key);
+    absl::StrAppend(&out_, number);
+  }
+  void add(const char* key, const std::vector<JobId>& ids, size_t count) {
+    begin(key);
+    absl::StrAppend(&out_, "[", absl::StrJoin(ids.begin(), ids.begin() + count, ","), "]");
+  }
+  void add(const char* key, const std::vector<std::string>& texts) {
+    begin(key);
+    out_ += Json(texts).dump(-1, ' ', false, Json::error_handler_t::replace);
+  }
+  std::string finish() { return std::move(out_) + "}\n"; }
+
+ private:
+  void begin(const char* key) { absl::StrAppend(&out_, out_.empty() ? "{\"" : ",\"", key, "\":"); }
+  std::string out_;
+};
+
+std::string time_text(int64_t ms) {
+  // Formatting costs more than the rest of a line, and the lines of an entry share their time.
+  thread_local std::pair<int64_t, std::string> last;
+  if (last.second.empty() || last.first != ms)
+    last = {ms, absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(ms),
+                                 absl::UTCTimeZone())};
+  return last.second;
+}
+
+void add_who(const Identity& who, Line* line) {
+  line->add("role", name_of(who.role));
+  if (!who.user.empty()) {
+    line->add("user", who.user);
+    line->add("uid", who.uid);
+  }
+  if (!who.name.empty()) line->add("daemon", who.name);  // of a person: the apiserver that asks
+  if (!who.address.empty()) line->add("from", who.address);
+}
+
+void add_records(const char* key, const char* more_key, const Configuration& records, Line* line) {
+  std::vector<std::string> names;
+  uint64_t more = 0;
+  each_record(records, [&](const auto& record) {
+    if (names.size() < kMaxIds)
+      names.push_back(record_key(record).substr(0, kMaxText));
+    else
+      ++more;
+  });
+  line->add(key, names);
+  if (more != 0) line->add(more_key, more);
+}
+
+// An action that was added without its word must not end the controllers.
+template <typename Action, size_t N>
+const char* word_of(Action action, const char* const (&words)[N]) {
+  return static_cast<size_t>(action) < N ? words[static_cast<size_t>(action)] : "?";
+}
+
+// Fills what was done to what; false: it is not worth a line.
+struct Deed {
+  const Command& command;
+  const Result& result;
+  Line& line;
+
+  bool operator()(const JobSpec& spec) {
+    line.add("what", spec.step != nullptr ? "start a step" : "submit");
+    if (spec.step != nullptr) line.add("in_job", spec.step->job);
+    if (!spec.user.empty() && spec.user != command.who.user) line.add("for", spec.user);
+    if (result.status == 0) {
+      line.add("job", result.job);
+      if (result.count > 1) line.add("tasks", result.count);
+    }
+    return !result.existing;
+  }
+  bool operator()(const JobControl& control) {
+    static constexpr const char* kWords[] = {
+        "kill",     "suspend",       "resume",           "hold",   "release",
+        "requeue",  "modify",        "requeue and hold", "notify", "checkpoint",
+        "progress", "confirm hosts", "stop hung job",    "report failed task"};
+    if (control.action == JobAction::kProgress && result.status == 0) return false;  // frequent
+    line.add("what", word_of(control.action, kWords));
+    const size_t shown = std::min(control.ids.size(), kMaxIds);
+    line.add("jobs", control.ids, shown);
+    if (shown < control.ids.size()) line.add("more_jobs", control.ids.size() - shown);
+    if (control.whole_array) line.add("whole_arrays", 1);
+    if (result.status == 0) line.add("changed", result.count);
+    return true;
+  }
+  bool operator()(const QueueControl& control) {
+    static constexpr const char* kWords[] = {"create queue", "update queue", "remove queue",
+                                             "open queue",   "close queue",  "start queue",
+                                             "stop queue"};
+    line.add("what", word_of(control.action, kWords));
+    line.add("name", control.queue.name);
+    return true;
+  }
+  bool operator()(const HostControl& control) {
+    static constexpr const char* kWords[] = {
+        "drain host",    "resume host",  "remove host",         "remove lost host",
+        "give up host",  "fence host",   "expire short leases", "end overdue jobs",
+        "time out host", "reboot hosts", "cancel reboots",      "time out reboot"};
+    line.add("what", word_of(control.action, kWords));
+    line.add("name", control.all ? "*" : control.name);
+    if (!control.hosts.empty()) {
+      line.add("hosts", absl::StrJoin(control.hosts, ","));
+      line.add("host_count", control.hosts.size());
+    }
+    if (!control.reason.empty()) line.add("reason", control.reason);
+    return true;
+  }
+  bool operator()(const ReservationControl& control) {
+    line.add("what", control.action == ReservationAction::kRemove   ? "remove reservation"
+                     : control.action == ReservationAction::kUpdate ? "update reservation"
+                                                                    : "create reservation");
+    line.add("name", control.reservation.name);
+    return true;
+  }
+  bool operator()(const PolicyControl& control) {
+    line.add("what", control.remove ? "remove policy" : "set policy");
+    line.add("name", key_of(control.policy));
+    return true;
+  }
+  bool operator()(const LimitControl& control) {
+    line.add("what", "set limits");
+    line.add("of", control.user.empty() ? "every user" : control.user);
+    return true;
+  }
+  bool operator()(const ConfigChange& change) {
+    line.add("what", "apply configuration");
+    add_records("set", "more_set", change.put, &line);
+    add_records("removed", "more_removed", change.remove, &line);
+    return !change.check_only || result.status != 0;
+  }
+  bool operator()(const PoolControl& control) {
+    std::vector<std::string> changes;
+    changes.reserve(control.items.size());
+    for (const InstanceChange& change : control.items)
+      changes.push_back(absl::StrCat(name_of(change.action), " ",
+                                     change.host.empty() ? change.pool : change.host));
+    line.add("what", "change pool hosts");
+    line.add("changes", absl::StrJoin(changes, ","));
+    line.add("change_count", changes.size());
+    return true;
+  }
+  bool operator()(const LedgerCorrection& correction) {
+    std::vector<std::string> changes;
+    changes.reserve(correction.changes.size());
+    for (const UsageChange& change : correction.changes)
+      changes.push_back(absl::StrCat(change.resource, "=", change.seconds));
+    line.add("what", "correct usage");
+    line.add("account", correction.account);
+    line.add("for_user", correction.user);
+    line.add("queue", correction.queue);
+    line.add("seconds", absl::StrJoin(changes, ","));
+    line.add("reason", correction.reason);
+    return !result.existing;
+  }
+  bool operator()(const Join& join) {
+    line.add("what", "join");
+    return join.role != Role::kUser;
+  }
+  bool operator()(const HostLost& lost) {
+    line.add("what", "lose host");
+    line.add("name", lost.name);
+    return true;
+  }
+  template <typename Other>
+  bool operator()(const Other&) {
+    return false;
+  }
+};
+
+bool is_routine(const Command& command) {
+  const Op& op = command.op;
+  return std::holds_alternative<Dispatches>(op) || std::holds_alternative<PendReasons>(op) ||
+         std::holds_alternative<Notify>(op) || std::holds_alternative<UpdateResvals>(op) ||
+         std::holds_alternative<Tick>(op);
+}
+
+Line start_line(int64_t time_ms, Index index) {
+  Line line;
+  line.add("time", time_text(time_ms));
+  line.add("index", index);
+  return line;
+}
+
+}  // namespace
+
+bool may_have_lines(const Entry& entry) {
+  return !std::all_of(entry.commands.begin(), entry.commands.end(), is_routine);
+}
+
+std::string audit_line(const AuditEntry& entry, size_t i) {
+  const Command& command = entry.entry.commands[i];
+  const Result& result = (*entry.results)[i];
+  if (is_routine(command) || (result.status != 0 && result.status != E_XCE_PERM)) return "";
+  if (std::find(entry.repeated.begin(), entry.repeated.end(), i) != entry.repeated.end()) return "";
+  Line line = start_line(entry.entry.time_ms, entry.index);
+  line.add("command", i);
+  add_who(command.who, &line);
+  if (!std::visit(Deed{command, result, line}, command.op)) return "";
+  line.add("result", result.status == 0 ? "done" : "refused");
+  if (result.status != 0) line.add("why", result.message.text());
+  return line.finish();
+}
+
+std::string note_line(Index index, int64_t time_ms, const Identity& who, const std::string& what,
+                      const std::string& why, uint64_t left_out) {
+  Line line = start_line(time_ms, index);
+  add_who(who, &line);
+  line.add("what", what);
+  line.add("result", why.empty() ? "done" : "refused");
+  if (!why.empty()) line.add("why", why);
+  if (left_out != 0) line.add("left_out", left_out);
+  return line.finish();
+}
+
+std::string checkpoint_line(Index index, int64_t time_ms) {
+  Line line = start_line(time_ms, index);
+  line.add("what", "snapshot");
+  return line.finish();
+}
+
+std::string gap_line(Index from, Index to, int64_t time_ms) {
+  Line line = start_line(time_ms, to);
+  line.add("what", "gap");
+  line.add("first", from);
+  line.add("why",
+           "audit records are missing here for a range of log entries (fields `first` to `index`); "
+           "see the audit logs of the other controllers");
+  return line.finish();
+}
+
+bool position_of(const std::string& line, AuditPosition* position) {
+  const Json parsed = Json::parse(line, nullptr, false);
+  if (!parsed.is_object() || !parsed.contains("index") || !parsed["index"].is_number_unsigned())
+    return false;
+  position->index = parsed["index"].get<Index>();
+  const auto command = parsed.find("command");
+  position->command = command != parsed.end() && command->is_number_unsigned()
+                          ? command->get<size_t>()
+                          : AuditPosition::kWhole;
+  return true;
+}
+
+}  // namespace xce::service

@@ -1,0 +1,90 @@
+#include "controller/service/access/rights.h"
+
+#include <algorithm>
+
+#include "controller/state/state.h"
+#include "libxce/codes/ledger.h"
+#include "libxce/codes/pools.h"
+#include "libxce/codes/service.h"
+
+namespace xce::service {
+
+bool may_ask(Role role, OpCode ask, CodedText* why) {
+  const auto only = [&](bool allowed, code::Code<2> refusal) {
+    if (!allowed) *why = refusal(name_of(ask), name_of(role));
+    return allowed;
+  };
+  switch (ask) {
+    case OpCode::kNotify:
+    case OpCode::kUpdateResvals: return only(role == Role::kWorker, code::kOperationForWorkers);
+    case OpCode::kJobLogData:
+      return only(role == Role::kWorker || role == Role::kScheduler, code::kOperationForDaemons);
+    case OpCode::kJobDispatch:
+    case OpCode::kEstimates:
+    case OpCode::kSetPendReason:
+      return only(role == Role::kScheduler, code::kOperationForSchedulers);
+    case OpCode::kJobSubmit:
+      if (role == Role::kWorker) return true;  // the state machine accepts only its ssh steps
+      [[fallthrough]];
+    case OpCode::kQueueCtrl:
+    case OpCode::kHostCtrl:
+    case OpCode::kLimitCtrl:
+    case OpCode::kLedgerCtrl:
+    case OpCode::kConfigChange:
+    case OpCode::kReservationCtrl:
+    case OpCode::kRunTask:
+    case OpCode::kMemberCtrl:
+    case OpCode::kBackup:
+    case OpCode::kBackupRead:
+      return only(role == Role::kUser || role == Role::kApiserver, code::kOperationForUsers);
+    case OpCode::kPolicyCtrl:
+    case OpCode::kJobCtrl: return only(role != Role::kWorker, code::kOperationNotForWorkers);
+    default: return true;
+  }
+}
+
+bool may_see(const Job& job, const Identity& who) {
+  switch (who.role) {
+    case Role::kUser: return who.user == job.spec.user || state::is_privileged(who);
+    case Role::kApiserver: return true;  // for an administrator: others' requests are their own
+    case Role::kWorker:
+      return std::any_of(job.allocs.begin(), job.allocs.end(),
+                         [&](const Alloc& alloc) { return alloc.host == who.name; });
+    default: return false;
+  }
+}
+
+bool may_change(const Identity& who, const Op& op, CodedText* why) {
+  if (state::is_privileged(who)) return true;
+  if (std::holds_alternative<QueueControl>(op))
+    *why = code::kQueueChangeNeedsAdmin();
+  else if (std::holds_alternative<HostControl>(op))
+    *why = code::kHostChangeNeedsAdmin();
+  else if (std::holds_alternative<ReservationControl>(op))
+    *why = code::kReservationChangeNeedsAdmin();
+  else if (std::holds_alternative<LimitControl>(op))
+    *why = code::kLimitChangeNeedsAdmin();
+  else if (std::holds_alternative<PolicyControl>(op))
+    *why = code::kPolicyChangeNeedsAdmin();
+  else if (std::holds_alternative<ConfigChange>(op))
+    *why = code::kConfigChangeNeedsAdmin();
+  else if (std::holds_alternative<LedgerCorrection>(op))
+    *why = code::kCorrectionNeedsAdmin();
+  else if (std::holds_alternative<PoolControl>(op) && who.role != Role::kWorker)
+    *why = code::kPoolChangeDenied();
+  else
+    return true;
+  return false;
+}
+
+CodedText doubt_voucher(const Identity& who, const HostNames& login_hosts,
+                        const state::State& state) {
+  if (who.voucher == Role::kNone) return {};
+  if (who.uid == kNobodyId) return code::kRootNeedsCertificate();
+  if (who.voucher == Role::kController || login_hosts.contains(who.name) ||
+      state.runs_on(who.name, who.user, who.uid))
+    return {};
+  return code::kHostAccessReadOnly(who.name, who.user);
+}
+
+}  // namespace xce::service

@@ -1,0 +1,20 @@
+#include "controller/service/reads/earlier_output.h"
+
+#include "controller/state/compat/rules.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/service.h"
+#include "libxce/model/daemon_release.h"
+#include "libxce/model/job_output.h"
+
+namespace xce::service {
+
+CodedText earlier_output_refusal(const state::State& state, const Job& job, Stream stream) {
+  const OutputPlace place = output_place(job);
+  if (!place.is_earlier) return {};
+  const auto host = state.hosts().find(*place.host);
+  if (host == state.hosts().end() || DaemonRelease{state::kVersion06}.is_met_by(host->second.attrs))
+    return {};
+  return code::kOutputWorkerTooOld(*place.host, place.file(stream));
+}
+
+}  // namespace xce::service

@@ -1,0 +1,100 @@
+#include "controller/service/reads/read_handler.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "controller/service/access/rights.h"
+#include "controller/service/reads/earlier_output.h"
+#include "controller/service/reads/ledger_read.h"
+#include "controller/service/reads/site_reads.h"
+#include "controller/service/time/state_time.h"
+#include "libxce/codes/service.h"
+
+namespace xce::service {
+
+void ReadHandler::answer(const Request& request) {
+  if (request.ask == OpCode::kJobLog) {
+    answer_output(request);
+    return;
+  }
+  if (request.ask == OpCode::kSchedAdmin) {
+    daemons_->ask_scheduler(request);
+    return;
+  }
+  if (const auto* const filter = std::get_if<JobFilter>(&request.what);
+      filter != nullptr && filter->steps_of.size() > history::kMaxJobsWithSteps) {
+    replies_->fail(request, code::kTooManyStepOwners(history::kMaxJobsWithSteps));
+    return;
+  }
+  if (has_archive_) {
+    if (std::optional<StateRows> rows = rows_of_state(*state_, request)) {
+      answer_with_archive(request, *std::move(rows));
+      return;
+    }
+  }
+  Answer reply = replies_->answer_to(request);
+  if (request.ask == OpCode::kHello)
+    reply.body = connections_->hello_body(request);
+  else if (request.ask == OpCode::kLedger)
+    answer_ledger(*state_, time_of_state(*time_, *state_), request, &reply);
+  else if (is_site_read(request.ask))
+    answer_site_read(*state_, start_waits_, request, &reply);
+  else
+    answer_read(*state_, request, &reply);
+  if (auto* uses = std::get_if<std::vector<LimitUse>>(&reply.body)) connections_->add_usage(uses);
+  if (auto* hosts = std::get_if<std::vector<Host>>(&reply.body)) connections_->add_loads(hosts);
+  if (auto* page = std::get_if<JobPageBody>(&reply.body))
+    for (Job& job : page->jobs)
+      if (job.state == JobState::kPending) job.estimated_start_ms = estimates_.of(job.id);
+  replies_->send(std::move(reply));
+}
+
+void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
+  // The answer carries the current index: it excludes entries applied while the archive is read.
+  Answer reply = replies_->answer_to(request);
+  const auto kept = std::make_shared<StateRows>(std::move(rows));
+  const bool accepted = archive_turns_.find(
+      sender_of(*request.who), kept->query,
+      [this, request, reply, kept](absl::StatusOr<history::Page> page) mutable {
+        if (!page.ok()) {
+          replies_->fail(request, code::kHistoryReadFailed(page.status().message()));
+          return;
+        }
+        merge_history(std::move(*kept), *std::move(page), request, &reply);
+        replies_->send(std::move(reply));
+      });
+  if (!accepted) replies_->fail(request, code::kTooManyHistoryQueries());
+}
+
+void ReadHandler::answer_output(const Request& request) {
+  const JobId id = std::get<OutputRequest>(request.what).job;
+  const auto ask_worker = [this](const Request& asked, const Job& job) {
+    const Stream stream = std::get<OutputRequest>(asked.what).stream;
+    const CodedText refusal = earlier_output_refusal(*state_, job, stream);
+    if (refusal.empty() || !may_see(job, *asked.who))
+      daemons_->ask_worker(asked, job);
+    else
+      replies_->fail(asked, refusal);
+  };
+  if (const Job* job = state_->job(id)) return ask_worker(request, *job);
+  if (!has_archive_ || id == 0 || id >= state_->next_job()) {
+    replies_->fail(request, code::kJobNotFound(id));
+    return;
+  }
+  history::Query query;
+  query.filter.ids = {id};
+  const auto found = [this, request, id, ask_worker](absl::StatusOr<history::Page> page) {
+    if (!page.ok())
+      replies_->fail(request, code::kHistoryReadFailed(page.status().message()));
+    else if (page->jobs.empty())
+      replies_->fail(request, code::kJobNotInHistory(id));
+    else
+      ask_worker(request, page->jobs[0]);
+  };
+  if (!archive_turns_.find(sender_of(*request.who), std::move(query), found))
+    replies_->fail(request, code::kTooManyHistoryQueries());
+}
+
+}  // namespace xce::service

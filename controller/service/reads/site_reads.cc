@@ -1,0 +1,46 @@
+#include "controller/service/reads/site_reads.h"
+
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
+#include "libxce/codes/service.h"
+#include "libxce/model/size.h"
+
+namespace xce::service {
+namespace {
+
+void answer_configuration(const state::State& state, const Request& request, Answer* answer) {
+  ConfigPage page = state.configuration(request.after, &answer->next_after);
+  answer->bytes = static_cast<int64_t>(encoded_bytes(page.configuration));
+  answer->body = std::move(page);
+}
+
+void answer_workload(const state::State& state, const StartWaitTable& waits, const Request& request,
+                     Answer* answer) {
+  WorkloadPage page;
+  JobId after = 0, next_after = 0;
+  if (!absl::SimpleAtoi(request.after, &after)) after = 0;
+  if (request.after.empty()) waits.report(answer->term, &page);
+  page.rows = state.workload(after, &next_after);
+  if (next_after != 0) answer->next_after = absl::StrFormat("%020d", next_after);
+  answer->bytes = static_cast<int64_t>(page.rows.size() * sizeof(WorkloadRow) +
+                                       page.start_waits.size() * sizeof(StartWaits));
+  answer->body = std::move(page);
+}
+
+}  // namespace
+
+void answer_site_read(const state::State& state, const StartWaitTable& waits,
+                      const Request& request, Answer* answer) {
+  const bool configuration = request.ask == OpCode::kConfigRead;
+  if (!state::is_privileged(*request.who)) {
+    answer->refuse(configuration ? code::kConfigReadNeedsAdmin() : code::kWorkloadReadNeedsAdmin());
+  } else if (configuration) {
+    answer_configuration(state, request, answer);
+  } else {
+    answer_workload(state, waits, request, answer);
+  }
+}
+
+}  // namespace xce::service

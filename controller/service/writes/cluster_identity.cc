@@ -1,0 +1,95 @@
+#include "controller/service/writes/cluster_identity.h"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "controller/state/compat/rules.h"
+#include "controller/state/restore.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/restores.h"
+#include "libxce/codes/site.h"
+
+namespace xce::service {
+namespace {
+
+constexpr char kForeignWorkerRemedy[] =
+    "stop these controllers, then start them with their current data or restore a backup. To give "
+    "up the worker's jobs instead, remove the file cluster_id in its data directory";
+
+std::string foreign_worker_key(ConnId conn) { return absl::StrCat("foreign-worker/", conn); }
+
+// An older controller would report the ID of its data directory whenever it is the primary.
+bool has_older_controller(const consensus::Replica& replica) {
+  const std::vector<NodeStatus> nodes = replica.nodes();
+  return std::any_of(nodes.begin(), nodes.end(), [](const NodeStatus& node) {
+    return !node.release.empty() && version_of(node.release) < state::kVersion06;
+  });
+}
+
+// Whether a job of another cluster asks for a step of itself, and would get one of the job that has
+// the same ID here. Only a restored attempt can have started under another cluster ID, and only
+// under that of a cluster which led to this one.
+bool is_foreign_step(const state::State& state, const Request& request, uint64_t cluster_id) {
+  const auto* const spec = std::get_if<JobSpec>(&std::get<Op>(request.what));
+  if (spec == nullptr || !spec->step || spec->step->job != request.origin_job ||
+      request.origin_cluster_id == 0 || request.origin_cluster_id == cluster_id)
+    return false;
+  // A restore before 0.6 did not mark its attempts.
+  if (state.lineage().restored_ms == 0 && state.applied() >= state::kRestoreIndexes) return false;
+  const Job* const job = state.job(request.origin_job);
+  return job != nullptr && (job->attempts->restored_ms == 0 ||
+                            !state.lineage().may_descend_from(request.origin_cluster_id));
+}
+
+}  // namespace
+
+uint64_t public_cluster_id(const state::State& state, const consensus::Replica& replica) {
+  if (state.lineage().cluster_id != 0) return state.lineage().cluster_id;
+  // A cluster that was restored, or founded before 0.6, has the ID of its data directories.
+  if (state.applied() != 0 || has_older_controller(replica)) return replica.cluster_id();
+  const consensus::RoleInfo role = replica.role();
+  return role.role == consensus::NodeRole::kLeader && role.ready ? replica.founding_id() : 0;
+}
+
+// The snapshots of older controllers lack the ID, so every entry repeats it until they are gone.
+uint64_t cluster_id_to_propose(const state::State& state, const consensus::Replica& replica) {
+  const bool is_final = state.lineage().cluster_id != 0 && state.version() >= state::kVersion06;
+  return is_final ? 0 : public_cluster_id(state, replica);
+}
+
+CodedText foreign_write_refusal(const state::State& state, const consensus::Replica& replica,
+                                const TermJoins& term_joins, const Request& request,
+                                Alarms* alarms) {
+  const auto* const join = std::get_if<Join>(&std::get<Op>(request.what));
+  if (join == nullptr) {
+    if (request.origin_job != 0 &&
+        is_foreign_step(state, request, public_cluster_id(state, replica)))
+      return code::kOriginAttemptGivenUp(request.origin_attempt, request.origin_job);
+    // It was first sent to a cluster with a longer log, which may have applied it.
+    const bool is_from_elsewhere = request.resent && request.op_seq != 0 &&
+                                   request.session_start_index > replica.log().last_index &&
+                                   request.session_start_index > state.applied();
+    return is_from_elsewhere ? code::kSessionExpired() : CodedText();
+  }
+  if (join->cluster_id == 0 || request.who->role != Role::kWorker) return {};
+  CodedText refusal;
+  if (join->cluster_id != public_cluster_id(state, replica))
+    refusal = code::kWorkerOfOtherCluster(request.who->name);
+  else if (join->seen_index > std::max(state.applied(), replica.log().applied) ||
+           term_joins.has_seen_other_log(*join))
+    refusal = code::kWorkerKnowsNewerState(request.who->name);
+  if (refusal.empty())
+    forget_foreign_worker(request.conn, alarms);
+  else
+    alarms->raise(foreign_worker_key(request.conn), refusal, kForeignWorkerRemedy);
+  return refusal;
+}
+
+void drop_cluster_claim(Join* join) { join->cluster_id = join->seen_index = 0; }
+
+void forget_foreign_worker(ConnId conn, Alarms* alarms) { alarms->clear(foreign_worker_key(conn)); }
+
+}  // namespace xce::service

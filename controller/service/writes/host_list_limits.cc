@@ -1,0 +1,110 @@
+#include "controller/service/writes/host_list_limits.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "controller/state/tables/bounds.h"
+#include "libxce/codes/bounded_work.h"
+#include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/topology_check.h"
+#include "libxce/model/host_names.h"
+
+namespace xce::service {
+namespace {
+
+constexpr size_t kMaxSearchWork = 128;
+constexpr uint64_t kMaxVisitsPerName = 3;  // of the names that a list may have
+constexpr size_t kShownBytes = 60, kBytesPerProgress = 16 << 10;
+
+// Keeps the first refusal.
+class ListCheck {
+ public:
+  explicit ListCheck(const std::function<void()>& on_progress) : on_progress_(on_progress) {}
+
+  CodedText take() { return std::move(refusal_); }
+
+  void operator()(const JobSpec& spec) {
+    const std::string& wanted = spec.options->wanted_hosts;
+    check_expansion(wanted, check_search(wanted), state::kMaxNodes);
+    check_search(spec.options->refused_hosts);
+  }
+  void operator()(const JobControl& control) { (*this)(control.modify); }
+  void operator()(const QueueControl& control) { check_search(control.queue.hosts); }
+  void operator()(const PolicyControl& control) {
+    if (control.remove) return;
+    if (control.policy.kind == PolicyKind::kPool) check_pools({control.policy.pool});
+    if (control.policy.kind == PolicyKind::kTopology) check_racks(control.policy.topology);
+  }
+  void operator()(const ConfigChange& change) {
+    for (const Queue& queue : change.put.queues) check_search(queue.hosts);
+    check_pools(change.put.pools);
+    check_racks(change.put.topology);
+  }
+  template <typename Other>
+  void operator()(const Other& /*op*/) {}
+
+ private:
+  HostNames parse(const std::string& text, size_t most_bytes) {
+    if (text.empty() || text.size() > most_bytes || !refusal_.empty()) return {};
+    if ((parsed_bytes_ += text.size()) > kBytesPerProgress) {
+      parsed_bytes_ = 0;
+      on_progress_();
+    }
+    return HostNames::parse(text).value_or(HostNames());
+  }
+
+  // For a list that is compared with every host.
+  HostNames check_search(const std::string& text) {
+    HostNames names = parse(text, state::kMaxTextBytes);
+    if (names.search_work() <= 1 + kMaxSearchWork) return names;  // 1 for the plain names
+    refusal_ = code::kHostListTooComplex(text.substr(0, kShownBytes), kMaxSearchWork);
+    return {};
+  }
+
+  // Returns the work of expanding a list that may have `most` names.
+  uint64_t check_expansion(const std::string& text, const HostNames& names, size_t most) {
+    const uint64_t work = names.expansion_work(most + 1);
+    if (work <= kMaxVisitsPerName * most) return work;
+    refusal_ = code::kHostListTooRepetitive(text.substr(0, kShownBytes));
+    return 0;
+  }
+
+  void check_total(uint64_t work, size_t most) {
+    if (refusal_.empty() && work > kMaxVisitsPerName * most)
+      refusal_ = code::kHostListsTooLarge(kMaxVisitsPerName * most);
+  }
+
+  void check_pools(const std::vector<Pool>& pools) {
+    uint64_t work = 0;
+    for (const Pool& pool : pools) {
+      work += check_expansion(pool.hosts, parse(pool.hosts, kMaxPoolBytes), kMaxPoolHosts);
+      check_total(work, kMaxAllPoolHosts);
+    }
+  }
+
+  void check_racks(const Topology& topology) {
+    uint64_t work = 0;
+    for (const Rack& rack : topology.racks) {
+      work += check_expansion(rack.hosts, parse(rack.hosts, kMaxTopologyBytes), kMaxTopologyHosts);
+      check_total(work, kMaxTopologyHosts);
+    }
+  }
+
+  const std::function<void()>& on_progress_;
+  size_t parsed_bytes_ = 0;
+  CodedText refusal_;
+};
+
+}  // namespace
+
+CodedText host_list_refusal(const Op& op, const std::function<void()>& on_progress) {
+  ListCheck check(on_progress);
+  std::visit(check, op);
+  return check.take();
+}
+
+}  // namespace xce::service

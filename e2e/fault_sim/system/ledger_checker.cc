@@ -1,0 +1,120 @@
+#include "e2e/fault_sim/system/ledger_checker.h"
+
+#include <algorithm>
+#include <optional>
+#include <variant>
+
+#include "absl/strings/str_join.h"
+#include "libxce/accounting/budget.h"
+
+namespace xce::sim {
+
+void LedgerChecker::applied(const state::Applied& applied,
+                            const std::vector<const AttemptFacts*>& released) {
+  const int64_t steady_ms = scene_.state.now_ms() - scene_.state.ledger().head().clock_offset_ms;
+  const int64_t before_s = std::exchange(now_s_, steady_ms / 1000);
+  if (now_s_ > before_s) pass(static_cast<uint64_t>(now_s_ - before_s));
+  for (const Event& event : applied.events)
+    if (const auto* const job = std::get_if<Job>(&event); job != nullptr && !job->spec.step)
+      job_changed(*job);
+  for (const AttemptFacts* const attempt : released) note_true_time(*attempt);
+  if (complete_ && (now_s_ != before_s || !released.empty())) compare();
+}
+
+void LedgerChecker::corrected(const LedgerCorrection& correction) {
+  auto& sums = corrections_[{correction.account, correction.user, correction.queue}];
+  for (const UsageChange& change : correction.changes)
+    for (size_t i = 0; i < kResources.size(); ++i)
+      if (change.resource == kResources[i]) sums[i] += change.seconds;
+}
+
+void LedgerChecker::pass(uint64_t seconds) {
+  for (auto& [id, holding] : holdings_) {
+    if (!holding.open) continue;
+    if (holding.paused) {
+      scene_.history.jobs.at(id.first).attempts.at(id.second).uncharged += seconds * kSecond;
+      continue;
+    }
+    holding.held_s += seconds;
+    for (size_t i = 0; i < kResources.size(); ++i) holding.sum[i] += holding.now[i] * seconds;
+  }
+}
+
+void LedgerChecker::job_changed(const Job& job) {
+  const uint64_t limit_s = job.spec.time_limit_s != 0 ? job.spec.time_limit_s : UINT64_MAX;
+  for (auto it = holdings_.lower_bound({job.id, 0});
+       it != holdings_.end() && it->first.first == job.id; ++it)
+    if (std::exchange(it->second.open, false))
+      it->second.shortest_limit_s = std::min(it->second.shortest_limit_s, limit_s);
+  if (!has_hosts(job.state) || is_completing(job)) return;
+  complete_ = complete_ && job.placed_ms != 0;
+  uint64_t cpus = 0, memory_mb = 0, gpus = 0;
+  for (const Alloc& alloc : job.allocs) {
+    cpus += alloc.cpus;
+    memory_mb += alloc.memory_mb;
+    for (const Gres& gres : alloc.gres) gpus += gres.count;
+  }
+  const auto [it, fresh] = holdings_.try_emplace({job.id, job.attempt});
+  Holding& holding = it->second;
+  holding.open = true;
+  holding.paused = job.attempts->paused_at_ms != 0;
+  holding.now = {cpus, memory_mb, job.allocs.size(), gpus, 1};
+  if (!fresh) return;
+  holding.key = {job.spec.account, job.spec.user, job.spec.queue};
+  holding.shortest_limit_s = limit_s;
+}
+
+void LedgerChecker::note_true_time(const AttemptFacts& attempt) {
+  constexpr uint64_t kRounding = 1500 * kMs;  // to whole seconds, and the time to commit
+  const auto holding = holdings_.find({attempt.job, attempt.number});
+  const Execution* const script = attempt.script();
+  const Troubles& troubles = scene_.troubles;
+  const auto troubled = [&](const std::string& host) {
+    return troubles.any_on(host, attempt.placed);
+  };
+  if (holding == holdings_.end() || script == nullptr || script->alive() ||
+      troubles.any(Trouble::kClock, "", 0) ||
+      troubles.any(Trouble::kControllers, "", earlier(attempt.placed, kSecond)) ||
+      std::any_of(attempt.hosts.begin(), attempt.hosts.end(), troubled))
+    return;
+  holding->second.ran_s =
+      earlier(script->ended - script->started, attempt.uncharged + kRounding) / kSecond;
+}
+
+void LedgerChecker::compare() {
+  struct Sums {
+    Amounts least{}, most{}, charged{};
+  };
+  std::map<Key, Sums> all;
+  for (const auto& [id, holding] : holdings_) {
+    Sums& sums = all[holding.key];
+    const uint64_t least_s =
+        holding.open ? holding.held_s : std::min(holding.ran_s, holding.shortest_limit_s);
+    for (size_t i = 0; i < kResources.size(); ++i) {
+      sums.most[i] += holding.sum[i];
+      sums.least[i] += holding.now[i] * least_s;
+    }
+  }
+  std::optional<state::LedgerKey> position;
+  do {
+    const LedgerPage page =
+        state::read_ledger(scene_.state.ledger(), {}, scene_.state.now_ms(), &position);
+    for (const LedgerRow& row : page.rows) {
+      Sums& sums = all[{row.account, row.user, row.queue}];
+      for (size_t i = 0; i < kResources.size(); ++i)
+        sums.charged[i] = used_seconds(row.used, kResources[i]);
+    }
+  } while (position);
+  for (const auto& [key, seconds] : corrections_)
+    for (size_t i = 0; i < kResources.size(); ++i) all[key].charged[i] -= seconds[i];
+  // Cluster time can lag while two clocks disagree. A measured run time then exceeds the held time.
+  const bool may_lag = scene_.troubles.any(Trouble::kClock, "", 0);
+  for (const auto& [key, sums] : all)
+    for (size_t i = 0; i < kResources.size(); ++i)
+      if (sums.charged[i] < sums.least[i] || (sums.charged[i] > sums.most[i] && !may_lag))
+        scene_.findings.broken(Rule::kLedger, absl::StrJoin(key, "/"), " held ", sums.least[i],
+                               " to ", sums.most[i], " seconds of ", kResources[i],
+                               ", but without corrections the ledger has ", sums.charged[i]);
+}
+
+}  // namespace xce::sim

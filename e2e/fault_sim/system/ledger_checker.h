@@ -1,0 +1,55 @@
+// Checks the usage ledger against two accounts of its own. One adds up, second by second, what the
+// hosts had allocated. The ledger must not exceed it, and must equal it for running attempts. The
+// other is the true time for which the scripts ran, which the ledger must cover. Corrections change
+// both.
+#ifndef XCE_E2E_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_
+#define XCE_E2E_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "e2e/fault_sim/system/scene.h"
+
+namespace xce::sim {
+
+class LedgerChecker {
+ public:
+  explicit LedgerChecker(Scene* scene) : scene_(*scene) {}
+
+  // After the reference state has applied an entry, and the History has recorded it.
+  void applied(const state::Applied& applied, const std::vector<const AttemptFacts*>& released);
+  // Before that, for each correction that the entry has made.
+  void corrected(const LedgerCorrection& correction);
+
+ private:
+  static constexpr std::array kResources{"cpu", "mem", "node", "gres/gpu", "wall"};
+  using Amounts = std::array<uint64_t, kResources.size()>;
+  using Key = std::array<std::string, 3>;  // account, user, queue
+
+  struct Holding {  // of one attempt
+    Key key;
+    Amounts now{}, sum{};
+    uint64_t held_s = 0, shortest_limit_s = UINT64_MAX;
+    uint64_t ran_s = 0;  // in true time, if nothing disturbed it
+    bool open = false, paused = false;
+  };
+
+  void pass(uint64_t seconds);
+  void job_changed(const Job& job);
+  void note_true_time(const AttemptFacts& attempt);
+  void compare();
+
+  Scene& scene_;
+  std::map<std::pair<JobId, uint32_t>, Holding> holdings_;
+  std::map<Key, std::array<int64_t, kResources.size()>> corrections_;
+  int64_t now_s_ = 0;     // without the steps of the clock
+  bool complete_ = true;  // no attempt began before the ledger did
+};
+
+}  // namespace xce::sim
+
+#endif  // XCE_E2E_FAULT_SIM_SYSTEM_LEDGER_CHECKER_H_

@@ -1,0 +1,234 @@
+#include "e2e/fault_sim/system/programs.h"
+
+#include <xce/convenience.h>
+
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "e2e/fault_sim/system/gpu_checks.h"
+#include "e2e/fault_sim/system/job_maker.h"
+#include "e2e/fault_sim/system/requests.h"
+
+namespace xce::sim {
+namespace {
+
+constexpr uint64_t kSlice = kSecond;  // between two reports of progress
+constexpr uint32_t kAttemptsWithRequests = 2;
+
+class JobProgram final : public Program {
+ public:
+  JobProgram(Scene& scene, ExecutionChecks& checks, AttemptFacts& attempt, Execution& execution,
+             ComputeHost* host, Workload::Exit exit)
+      : scene_(scene),
+        checks_(checks),
+        attempt_(attempt),
+        execution_(execution),
+        host_(host),
+        exit_(std::move(exit)),
+        behaviour_(Behaviour::of(scene.setup, attempt.spec)),
+        random_(behaviour_.work * 1000 + execution.record * 31 + attempt.number),
+        process_(&scene.world, &host->clock(),
+                 {{"XCE_JOB_ID", absl::StrCat(attempt.job)},
+                  {"XCE_ATTEMPT", absl::StrCat(attempt.number)}}) {
+    execution_.hangs = behaviour_.hangs && !scene_.peace && !execution_.is_step;
+    if (!execution_.is_step && !random_.one_in(3))
+      execution_.crash = [this] { process_.spawn([this] { finish(kGpuFailedExitCode); }); };
+    process_.spawn([this] { execution_.is_step ? run_step() : run_script(); });
+  }
+  ~JobProgram() override {
+    execution_.crash = nullptr;
+    if (execution_.alive()) execution_.ended = scene_.world.now();
+    process_.end();
+  }
+
+  void signal(int number) override {
+    if (!execution_.alive()) return;
+    tell(absl::StrCat("gets signal ", number));
+    if (execution_.signalled == 0) execution_.signalled = scene_.world.now();
+    if (behaviour_.on_signal == Behaviour::OnSignal::kIgnore || std::exchange(handling_, true))
+      return;
+    process_.spawn([this, number] { handle(number); });
+  }
+
+  void set_stopped(bool stopped) override {
+    if (!execution_.alive() || execution_.stopped == stopped) return;
+    tell(stopped ? "is stopped" : "continues");
+    execution_.stopped = stopped;
+    execution_.was_stopped = true;
+    process_.set_frozen(stopped);
+    if (stopped) return checks_.stopped(attempt_, execution_);
+    checks_.continued(attempt_, execution_);
+    // A thawed script cannot know whether it has been replaced.
+    if (!execution_.is_step && !execution_.hangs)
+      process_.spawn([this] { report(behaviour_.checkpoints); });
+  }
+
+  void killed(bool power_lost) override {
+    if (!execution_.alive()) return;
+    tell(power_lost ? "loses power" : "is killed");
+    execution_.ended = scene_.world.now();
+    process_.end();
+  }
+
+ private:
+  bool over() const { return process_.ending() || !execution_.alive(); }
+
+  void tell(const std::string& what) {
+    scene_.world.tell(absl::StrCat(execution_.is_step ? "a step of " : "", attempt_.name(), " on ",
+                                   execution_.host, " ", what));
+  }
+
+  // Runs `body` as a command inside the job.
+  void command(const std::function<void(Caller&)>& body) {
+    if (over()) return;
+    UserClient client(&scene_.clients, &process_, host_->address(), identity_of(attempt_.spec.user),
+                      kCommandDeadlineMs);
+    scene_.history.clients_in_jobs[client.number()] = {attempt_.job, attempt_.number};
+    Caller caller{scene_, client, random_, attempt_.job};
+    body(caller);
+  }
+
+  void send(EventKind kind, Sender sender) {
+    if (attempt_.number > kAttemptsWithRequests || scene_.peace) return;
+    command([&](Caller& caller) { tell("sent: " + send_request(caller, kind, sender)); });
+  }
+
+  void report(bool checkpoint) {
+    command([&](Caller& caller) {
+      const std::string path = "/saved/" + secret_of(attempt_.spec.user);
+      xcecli_checkpoint(caller.client.context(), checkpoint ? path.c_str() : nullptr);
+    });
+  }
+
+  void finish(int code, int signal = 0) {
+    if (over()) return;
+    tell(signal == 0 ? absl::StrCat("exits with ", code) : absl::StrCat("dies of signal ", signal));
+    execution_.ended = scene_.world.now();
+    if (signal == 0) execution_.exit_code = code;
+    if (!execution_.is_step) scene_.on_moment(Moment::kExited, attempt_.job);
+    scene_.world.after(0, [alive = std::weak_ptr<bool>(alive_), exit = exit_, code, signal] {
+      if (!alive.expired()) exit(code, signal);
+    });
+  }
+
+  bool a_peer_died() const {
+    return std::any_of(attempt_.executions.begin(), attempt_.executions.end(),
+                       [this](const Execution& each) {
+                         return each.is_step && !scene_.hosts.at(each.host)->powered();
+                       });
+  }
+
+  // Once the faults have ended, long work is cut short to keep the run short.
+  void work(uint64_t duration) {
+    const bool reports = attempt_.spec.recovery->progress_timeout_s != 0;
+    for (uint64_t done = 0; done < duration && !over(); done += kSlice) {
+      Process::sleep(std::min(kSlice, duration - done));
+      if (execution_.is_step) continue;
+      if (behaviour_.fails_with_peer && a_peer_died()) return finish(kPeerDiedExitCode);
+      const bool checkpoint = behaviour_.checkpoints && done % (4 * kSlice) == 0;
+      // An attempt on a silent host is the likeliest to be replaced while it still runs.
+      const bool at_risk =
+          !execution_.hangs && done % (4 * kSlice) == 0 &&
+          scene_.troubles.any(Trouble::kSilent, execution_.host, scene_.world.now());
+      if (checkpoint || reports || at_risk)
+        process_.spawn([this, checkpoint] { report(checkpoint); });
+      if (scene_.peace) return;
+    }
+  }
+
+  void run_script() {
+    if (behaviour_.step != Behaviour::Step::kNone)
+      process_.spawn([this] {
+        command([&](Caller& caller) {
+          caller.write(make_step(random_, attempt_.spec.user, attempt_.job));
+        });
+      });
+    const uint64_t half = behaviour_.work / 2;
+    work(execution_.hangs ? std::min(half, kSlice) : half);
+    if (behaviour_.request) process_.spawn([this] { send(*behaviour_.request, Sender::kJob); });
+    while (execution_.hangs && !over()) Process::sleep(1000 * kSecond);
+    work(half);
+    finish(attempt_.number <= behaviour_.failing_attempts ? 1 : 0);
+  }
+
+  void run_step() {
+    work(behaviour_.step == Behaviour::Step::kForeground ? behaviour_.work / 10 * 9
+                                                         : 3 * behaviour_.work + 5 * kSecond);
+    finish(0);
+  }
+
+  void handle(int number) {
+    if (over()) return;
+    if (behaviour_.on_signal == Behaviour::OnSignal::kDie) return finish(0, number);
+    checks_.handles_signal(attempt_, execution_, number);
+    if (behaviour_.on_signal == Behaviour::OnSignal::kRequest)
+      send(behaviour_.handler_request, Sender::kSignalHandler);
+    else
+      report(/*checkpoint=*/true);
+    Process::sleep(behaviour_.save_time);
+    finish(behaviour_.on_signal == Behaviour::OnSignal::kSaveAndFail ? 1 : 0);
+  }
+
+  Scene& scene_;
+  ExecutionChecks& checks_;
+  AttemptFacts& attempt_;
+  Execution& execution_;
+  ComputeHost* const host_;
+  const Workload::Exit exit_;
+  const Behaviour behaviour_;
+  Random random_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  bool handling_ = false;
+  Process process_;
+};
+
+}  // namespace
+
+std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Exit exit) {
+  const Step* const step = job.spec.step.get();
+  const JobId id = step != nullptr ? step->job : job.id;
+  AttemptFacts& attempt =
+      scene_.history.jobs.at(id).attempts.at(step != nullptr ? step->attempt : job.attempt);
+  Execution& execution = attempt.executions.emplace_back();
+  execution.record = job.id;
+  execution.host = host->name();
+  execution.started = scene_.world.now();
+  execution.is_step = step != nullptr;
+  scene_.world.tell(absl::StrCat(step != nullptr ? absl::StrCat("step ", job.id, " of ") : "",
+                                 attempt.name(), " starts on ", host->name()));
+  checks_.started(attempt, execution);
+  check_opened_gpus(scene_, attempt, job, execution);
+  if (step == nullptr) {
+    ++scene_.report.attempts;
+    if (attempt.number > 1) ++scene_.report.restarts;
+    scene_.on_moment(Moment::kStarted, id);
+  }
+  return std::make_unique<JobProgram>(scene_, checks_, attempt, execution, host, std::move(exit));
+}
+
+uint64_t Programs::prolog(const Job& job, ComputeHost* host) {
+  Random random(job.id * 1000 + job.attempt * 100 + host->address());
+  return random.below(random.one_in(4) && !scene_.peace ? 8 * kSecond : 200 * kMs);
+}
+
+uint64_t Programs::epilog(JobId job, uint32_t attempt, ComputeHost* host) {
+  Random random(job * 2000 + uint64_t{attempt} * 100 + host->address());
+  return random.below(random.one_in(4) && !scene_.peace ? 3 * kSecond : 100 * kMs);
+}
+
+bool Programs::site_program_ended(JobId job, uint32_t attempt, ComputeHost* host, bool is_epilog) {
+  AttemptFacts& facts = scene_.history.jobs.at(job).attempts.at(attempt);
+  const bool fails = !scene_.peace && Random(scene_.world.now()).one_in(40);
+  scene_.world.tell(absl::StrCat(is_epilog ? "the epilog of " : "the prolog of ", facts.name(),
+                                 fails ? " fails on " : " ends on ", host->name()));
+  if (is_epilog)
+    facts.epilogs_owed.erase(host->name());
+  else
+    facts.epilogs_owed.insert(host->name());
+  if (fails && !is_epilog) facts.prolog_failed = true;
+  return !fails;
+}
+
+}  // namespace xce::sim
