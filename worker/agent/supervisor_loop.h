@@ -63,8 +63,8 @@ class SupervisorLoop : private Supervision::Daemon {
   // Attempts that have not ended, also of jobs whose script runs on another host, and of
   // jobs that have been posted but not yet handled.
   std::vector<Key> alive() const;
-  // Whether one of them has processes on this host, or may get some. Only the controllers can end
-  // the others.
+  // Whether one of them has processes on this host, or may get some. Only the controllers can start
+  // or end the others.
   bool has_processes() const;
   // Where the newest attempt of a job writes, if the job is known here.
   std::optional<OutputFiles> output_files(JobId job) const;
