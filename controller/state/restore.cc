@@ -54,7 +54,9 @@ class Restorer final : public StateBuilder {
       // One that was about to start may have started: no worker may take this for an order to.
       if (job.state == JobState::kStarting) {
         job.state = JobState::kRunning;
-        if (job.start_ms == 0) job.start_ms = std::max(now_ms_, job.submit_ms);
+        // Its end is this time plus the measured run time, so a late guess would be billed.
+        if (job.start_ms == 0)
+          job.start_ms = std::max(job.placed_ms != 0 ? job.placed_ms : now_ms_, job.submit_ms);
         job.starts = std::max<uint16_t>(job.starts, 1);
       }
       if (!marks_attempts_) job.spec.requeue = false;

@@ -97,6 +97,20 @@ TEST_F(RestoredAttempts, TheRetryIsHeldEvenIfTheEndIsMovedToThePresent) {
   EXPECT_EQ(job(id).state, JobState::kHeld);
 }
 
+TEST_F(RestoredAttempts, OneWhoseStartWasNotReportedEndsWhenItReallyDid) {
+  const JobId id = run(alice(), a_job()).job;
+  dispatch(plan(id, {"n1"}));
+  const int64_t placed_ms = job(id).placed_ms;
+  time_ms += 50'000;
+  step_clock(0);
+  restore_after(kHourMs);
+  Report item = report("n1", NotifyKind::kFinish, id);
+  item.time_ms = placed_ms + 60'000;
+  item.usage.wall_ms = 60'000;
+  notify("n1", {item});
+  EXPECT_EQ(job(id).end_ms, placed_ms + 60'000);
+}
+
 TEST_F(RestoredAttempts, AnOwnersHoldReplacesThatOfTheRestore) {
   const JobId id = run(alice(), a_job()).job;
   restore_after(kHourMs);

@@ -88,16 +88,13 @@ void Supervision::finish_turn() {
     daemon_->fast_hellos_changed(fast_hellos_);
   }
   commit();
-  note_stalled_launches();
+  publish_deferred_keys();
 }
 
-void Supervision::note_stalled_launches() {
-  std::set<Key> stalled;
-  if (out_of_contact_) {
-    stalled.insert(to_ask_.begin(), to_ask_.end());
-    for (const Launch& launch : deferred_) stalled.insert(launch.key);
-  }
-  if (stalled != stalled_) daemon_->exclusively([&] { stalled_.swap(stalled); });
+void Supervision::publish_deferred_keys() {
+  std::set<Key> keys;
+  for (const Launch& launch : deferred_) keys.insert(launch.key);
+  if (keys != deferred_keys_) daemon_->exclusively([&] { deferred_keys_.swap(keys); });
 }
 
 // Commits the journal, and then does what had to wait for that.

@@ -66,7 +66,7 @@ class Supervision {
   class Daemon {
    public:
     virtual ~Daemon() = default;
-    // Runs `change` while no other thread calls lifecycle(), alive(), is_stalled() or preview().
+    // Runs `change` while no other thread calls lifecycle(), alive(), is_deferred() or preview().
     virtual void exclusively(absl::FunctionRef<void()> change) = 0;
     // Whether the next input is ContactLost.
     virtual bool has_lost_contact() const = 0;
@@ -108,8 +108,8 @@ class Supervision {
   const Lifecycle& lifecycle() const { return lifecycle_; }
   // Attempts that have not ended, also of jobs whose script runs on another host.
   std::vector<Key> alive() const;
-  // Whether the attempt has not started, and cannot start until the worker has joined again.
-  bool is_stalled(Key key) const { return stalled_.count(key) != 0; }
+  // Whether its launch waits, perhaps for a join or a lease. A join drops such launches.
+  bool is_deferred(Key key) const { return deferred_keys_.count(key) != 0; }
 
  private:
   struct Track {           // what has been seen of an attempt's shepherd
@@ -153,7 +153,7 @@ class Supervision {
   void launch_deferred();
   bool cancel_launch(Key key);
   void ask_for_shepherds();
-  void note_stalled_launches();
+  void publish_deferred_keys();
   Lease lease();
   bool may_have_remains() const { return reconciling_ || lifecycle_.has_remains(); }
   bool can_confirm_leases() const;
@@ -187,12 +187,12 @@ class Supervision {
 
   std::map<Key, Track> tracks_;
   std::vector<Launch> deferred_;
-  std::vector<Key> to_ask_;     // prepared; their shepherds are requested after the commit
-  std::vector<Key> to_remove_;  // directories
-  std::set<Key> stalled_;       // changed under Daemon::exclusively()
-  std::vector<Order> unsent_;   // orders that no shepherd has taken yet
-  std::string fault_;           // as passed to the daemon
-  std::string joined_fault_;    // as the controllers know it
+  std::vector<Key> to_ask_;      // prepared; their shepherds are requested after the commit
+  std::vector<Key> to_remove_;   // directories
+  std::set<Key> deferred_keys_;  // for other threads; changed under Daemon::exclusively()
+  std::vector<Order> unsent_;    // orders that no shepherd has taken yet
+  std::string fault_;            // as passed to the daemon
+  std::string joined_fault_;     // as the controllers know it
   bool journal_failing_ = false, lease_file_failing_ = false;
   bool out_of_contact_ = false;     // from ContactLost to Reconciled
   bool reconciling_ = false;        // since a join: some jobs here may have been abandoned
