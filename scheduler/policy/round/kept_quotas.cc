@@ -74,16 +74,18 @@ void KeptQuotas::add(JobId id, const ClassKey& key, const Limit& limit) {
     too_large = too_large || exceeds_sum(quota, job, {});
   });
   if (too_large) return;
-  for (const Holder& holder : holders) kept_.emplace(holder, Kept{id, job});
+  for (const Holder& holder : holders) kept_.emplace(holder, Kept{id, job, kept_.size()});
 }
 
 JobId KeptQuotas::blocker_of(JobId id, const ClassKey& key, const std::vector<Share>& hosts) const {
   if (kept_.empty()) return 0;
   const Resources job = resources_on(view_, key, hosts);
+  const auto deferred = kept_before_.find(id);
+  const size_t ahead = deferred != kept_before_.end() ? deferred->second : kept_.size();
   JobId blocker = 0;
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     const auto kept = kept_.find(holder);
-    if (kept == kept_.end() || kept->second.job == id) return;
+    if (kept == kept_.end() || kept->second.job == id || kept->second.number >= ahead) return;
     const Use use = view_.running().of(holder);
     Resources others = kept->second.resources;
     others[Resources::kWall] += use.jobs;

@@ -52,6 +52,26 @@ TEST_F(RankingTest, TheShortestJobBackfillsFirstButDoesNotDelayTheFirst) {
   EXPECT_THAT(s.round(), IsEmpty());
 }
 
+TEST_F(RankingTest, AnOverdueJobKeepsNoQuotaFromAnEarlierJobThatBackfills) {
+  Policy single;
+  single.kind = PolicyKind::kQos;
+  single.qos.name = "single";
+  single.qos.all.max_running = 1;
+  s.put(single);
+  s.host("h1", 4);
+  job(1, 3, 100);
+  job(2, 4, 1000);
+  JobOptions options;
+  options.qos = "single";
+  job(3, 1, 10).spec.options = options;
+  job(4, 4, 1000).spec.options = options;
+  s.tell();
+  order.overdue_after_s = 1;
+  s.view.set_order(order);
+  s.now_ms += 2000;
+  EXPECT_THAT(s.round(), ElementsAre(1, 3));
+}
+
 TEST_F(RankingTest, AHigherPriorityBackfillsBeforeAShorterJob) {
   s.host("h1", 4);
   job(1, 3, 100).spec.priority = 2;

@@ -157,6 +157,7 @@ class Round {
     if (is_beyond_limits(key, &hosts)) return Outcome::kWaits;
     if (limits_.backfill == Backfill::kShortest && !walk_.is_deferred() &&
         promises_.is_behind(key, where)) {
+      kept_quotas_.defer(walk_.id());
       walk_.defer();
       return Outcome::kDeferred;
     }
