@@ -148,7 +148,7 @@ void Director::step_clock(Random& random) {
     for (size_t i = 0; i < count; ++i)
       if (i != spared) controllers_.set_clock(i, offset_ms);
     if (by_ms < 0) scene_.steps_back.push_back(scene_.world.now());
-    if (by_ms < 0 && by_ms >= -60'000) scene_.repeated_time += -by_ms * kMs;
+    if (by_ms < 0) scene_.step_back_sizes.push_back(-by_ms * kMs);
     scene_.disturb(kReconnectTime);
   };
   scene_.largest_step_ms = std::max(scene_.largest_step_ms, std::abs(step_ms));

@@ -35,8 +35,8 @@ void check_calendar(Scene& scene, const Job& job, const JobFacts& facts) {
                           ")");
 }
 
-// Whether a later command of the entry changes the queue of the job that the entry places. The state
-// then does not show the settings under which the job was placed.
+// Whether a later command of the entry changes the queue of the job that the entry places. The
+// state then does not show the settings under which the job was placed.
 bool changes_queue_afterwards(const Entry& entry, const Job& job) {
   bool changes = false;
   for (const Command& command : entry.commands) {

@@ -64,11 +64,11 @@ struct Scene {
   std::map<std::string, std::unique_ptr<ComputeHost>> hosts = {};
   Cluster* cluster = nullptr;  // that runs, or ran last
   std::vector<Outage> outages = {};
-  std::vector<uint64_t> steps_back = {};         // when the clocks were set back
-  int disasters = 0;                             // that are going on
-  uint64_t calm_from = 0;                        // when the last fault has had its effect
-  int64_t largest_step_ms = 0;                   // of the clocks so far, in either direction
-  uint64_t repeated_time = 0;                    // the sum of their steps back by a minute or less
+  std::vector<uint64_t> steps_back = {};  // when the clocks were set back
+  int disasters = 0;                      // that are going on
+  uint64_t calm_from = 0;                 // when the last fault has had its effect
+  int64_t largest_step_ms = 0;            // of the clocks so far, in either direction
+  std::vector<uint64_t> step_back_sizes = {};
   bool restored = false;                         // so far
   bool closing = false;                          // jobs are to end soon
   std::function<void()> on_next_exit = nullptr;  // of a script

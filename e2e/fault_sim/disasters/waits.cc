@@ -16,6 +16,22 @@ uint64_t time_to_settle(const Scene& scene, const Placement* placement) {
   return kReactionTime + (lost_host ? scene.plan.lease_ms * kMs + kFenceTime : 0);
 }
 
+// The sum of the steps back that a calendar waits out: those of a minute or less. A larger one
+// looks like that if time has passed which no controller could measure.
+uint64_t repeated_time(const Scene& scene) {
+  uint64_t unmeasured = 0, sum = 0;
+  for (const Outage& outage : scene.outages) {
+    const uint64_t until = std::min(outage.until, scene.world.now());
+    if (scene.restored)
+      unmeasured = std::max(unmeasured, until);  // the most that a backup can have aged
+    else if (outage.power_cut)
+      unmeasured += until - outage.from;
+  }
+  for (const uint64_t step : scene.step_back_sizes)
+    if (step <= 60 * kSecond + unmeasured) sum += step;
+  return sum;
+}
+
 bool can_never_be_met(const state::State& state, const Dependency& dependency) {
   const Job* const other = state.job(dependency.job);
   return other == nullptr || (is_ended(other->state) && other->state != JobState::kCompleted);
@@ -27,8 +43,9 @@ bool runs_in(const Cluster& cluster, const Placement& placement) {
          job->attempt == placement.number && has_hosts(job->state);
 }
 
-// A worker that has joined empty controllers cannot tell which cluster is the stale one, so it keeps
-// out of the other until its jobs have ended. Until then, that cluster has no news of the host.
+// A worker that has joined empty controllers cannot tell which cluster is the stale one, so it
+// keeps out of the other until its jobs have ended. Until then, that cluster has no news of the
+// host.
 bool has_absent_worker(Scene& scene, const Job& job) {
   if (!scene.cluster->is_genuine()) return false;
   const std::vector<std::string> hosts = job.allocs.hosts();
@@ -110,7 +127,7 @@ void Waits::check_pending(const Job& job) {
           (uint64_t{recovery.retry_delay_s} << recovery.retries) * kSecond + kReactionTime);
   else if (calendar == kEveryMinute && scene_.largest_step_ms != 0)
     holds(Rule::kDelays, waits("on the next minute"),
-          60 * kSecond + scene_.repeated_time + kReactionTime);
+          60 * kSecond + repeated_time(scene_) + kReactionTime);
 }
 
 }  // namespace xce::sim::disasters
