@@ -20,7 +20,7 @@ struct Row {
   std::string target;           // that it is to reach; empty: there is none
   std::optional<bool> met;      // unset: no target, or not measured
   std::string bound;            // what keeps it from being better
-  // `target` and `met` are only in the JSON, whose keys stay. With this, so are `beside` and `ratio`.
+  // `target` and `met` are only in the JSON. With this, so are `beside` and `ratio`.
   bool beside_is_target = false;
 };
 

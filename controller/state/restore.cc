@@ -38,7 +38,8 @@ class Restorer final : public StateBuilder {
     totals.scheduler.epoch += kRestoreEpochs + kMaxEpochsPerMs * age_ms;
     Lineage& lineage = totals.lineage;
     const uint64_t old_id = std::exchange(lineage.cluster_id, 0);  // its data directory has the new
-    if (lineage.restored_ms == 0 && from.applied >= kRestoreIndexes) lineage.former_ids.push_back(0);
+    if (lineage.restored_ms == 0 && from.applied >= kRestoreIndexes)
+      lineage.former_ids.push_back(0);
     lineage.former_ids.push_back(old_id != 0 ? old_id : how_.backup_cluster_id);
     if (lineage.founder_id == 0) lineage.founder_id = lineage.former_ids.back();
     // A restore comes after its backup and after every earlier restore, whatever the clock says.

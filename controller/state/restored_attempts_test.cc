@@ -111,6 +111,26 @@ TEST_F(RestoredAttempts, OneWhoseStartWasNotReportedEndsWhenItReallyDid) {
   EXPECT_EQ(job(id).end_ms, placed_ms + 60'000);
 }
 
+TEST_F(RestoredAttempts, OneThatWasInItsPrologIsRetriedIfItFailsAfterTheRestore) {
+  JobSpec spec = a_job();
+  Recovery recovery;
+  recovery.retries = 1;
+  spec.recovery = recovery;
+  const JobId id = run(alice(), spec).job;
+  dispatch(plan(id, {"n1"}));
+  time_ms += 50'000;
+  step_clock(0);
+  restore_after(2000);
+  time_ms += 10'000;
+  Report item = report("n1", NotifyKind::kFinish, id);
+  item.outcome = JobState::kFailed;
+  item.exit_code = 1;
+  item.time_ms = time_ms;
+  item.usage.wall_ms = 5000;
+  notify("n1", {item});
+  EXPECT_EQ(job(id).state, JobState::kPending) << job(id).reason.text();
+}
+
 TEST_F(RestoredAttempts, AnOwnersHoldReplacesThatOfTheRestore) {
   const JobId id = run(alice(), a_job()).job;
   restore_after(kHourMs);

@@ -46,7 +46,8 @@ class GenerateModelTest(unittest.TestCase):
     def test_members_follow_the_written_order_and_not_the_numbers(self):
         files = generate("""struct A $model $cxxName("JobThing") {
           timeLimitS @1 :UInt32 $cxxDefault("1"); names @0 :List(Text) $rare;
-          node @2 :Int32 = -1; why @3 :Why $cxxDefault("hostLost"); jobId @4 :UInt64 $cxxName("job");
+          node @2 :Int32 = -1; why @3 :Why $cxxDefault("hostLost");
+          jobId @4 :UInt64 $cxxName("job");
         }""")
         self.assertEqual(
             lines_of(files, "XCE_MEMBERS_OF_JobThing"),

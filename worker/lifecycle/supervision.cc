@@ -94,6 +94,7 @@ void Supervision::finish_turn() {
 void Supervision::publish_deferred_keys() {
   std::set<Key> keys;
   for (const Launch& launch : deferred_) keys.insert(launch.key);
+  if (out_of_contact_) keys.insert(to_ask_.begin(), to_ask_.end());
   if (keys != deferred_keys_) daemon_->exclusively([&] { deferred_keys_.swap(keys); });
 }
 

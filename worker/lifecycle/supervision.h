@@ -108,7 +108,7 @@ class Supervision {
   const Lifecycle& lifecycle() const { return lifecycle_; }
   // Attempts that have not ended, also of jobs whose script runs on another host.
   std::vector<Key> alive() const;
-  // Whether its launch waits, perhaps for a join or a lease. A join drops such launches.
+  // Whether its launch waits, perhaps for a join or a lease. It has no shepherd yet.
   bool is_deferred(Key key) const { return deferred_keys_.count(key) != 0; }
 
  private:

@@ -58,7 +58,7 @@ class StoredLog {
 
   MemoryLog memory_;
   mutable EntryCompressor compressor_;
-  std::deque<std::pair<uint64_t, size_t>> plain_;  // index and size of applied entries, oldest first
+  std::deque<std::pair<uint64_t, size_t>> plain_;  // index and size of the newest applied entries
   size_t plain_bytes_ = 0;                         // the sum of those sizes
   std::unique_ptr<LogWriter> writer_;
   size_t max_item_ = 0;

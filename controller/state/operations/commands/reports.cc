@@ -57,8 +57,11 @@ int64_t settle_run_time(ApplyContext& context, Job& job, const Report& report) {
   const int64_t grace_ms =
       stopped ? std::max<int64_t>(job.spec.recovery->grace_s, kDefaultGraceS) * 1000 : 0;
   const int64_t excess_ms = told_ms - job.start_ms - ran_ms;
+  // A restore dates an unreported start at the placement. A prolog may lie in between.
+  const bool start_is_guessed = is_restored(job) && job.start_ms == job.placed_ms;
   const bool fits_outage =
-      excess_ms > kSlackMs && excess_ms <= int64_t{unseen_seconds(tables, job)} * 1000 + kSlackMs;
+      excess_ms > kSlackMs &&
+      (start_is_guessed || excess_ms <= int64_t{unseen_seconds(tables, job)} * 1000 + kSlackMs);
   // A host's clock may run up to 10% fast, which must not lengthen the charge.
   if (!fits_outage && excess_ms >= -kSlackMs - ran_ms / 10 && excess_ms <= kSlackMs + grace_ms)
     return told_ms;

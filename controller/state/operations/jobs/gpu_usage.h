@@ -15,9 +15,9 @@ namespace xce::state {
 // Adds a worker's report with SiteEvent::kGpuUsage to its attempt, which may have just ended.
 void add_gpu_usage(ApplyContext& context, const std::string& host, const Report& report);
 
-// Applies the rules of the job's queue. The report comes from the primary, which has found that
-// all of the attempt's GPUs were idle for `idle_s` (controller/service/monitors/idle_gpu_monitor.h). It is
-// ignored unless its `last_busy_ms` is still the attempt's.
+// Applies the rules of the job's queue. The report comes from the primary, which has found that all
+// of the attempt's GPUs were idle for `idle_s` (controller/service/monitors/idle_gpu_monitor.h). It
+// is ignored unless its `last_busy_ms` is still the attempt's.
 void judge_idle_gpus(ApplyContext& context, const Report& report);
 
 // Whether the running script is being stopped for that, with the reason in `outcome_reason`.
