@@ -29,7 +29,9 @@ int64_t last_known_end_ms(const Tables& tables, const Job& job, int64_t script_e
     const Job& step = *jobs.find(id);
     // The steps of an earlier attempt may have their times from a clock that was ahead.
     const bool has_run = step.starts != 0 && step.spec.step->attempt == job.attempt;
-    if (!has_run && tables.follows(rule::kChargeKnownTime)) continue;
+    // A step that is lost after a cancel ends as KILLED, at a time that nobody has measured.
+    const bool is_given_up = step.state == JobState::kKilled && step.usage->wall_ms == 0;
+    if ((!has_run || is_given_up) && tables.follows(rule::kChargeKnownTime)) continue;
     if (step.state != JobState::kLost) end_ms = std::max(end_ms, step.end_ms);
   }
   return end_ms;
