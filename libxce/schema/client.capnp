@@ -548,7 +548,6 @@ struct JobOptions $model $hasEmpty $outOfLine {
   slurm @21 :Bool $public $jsonName("slurm_variables") $description("also set the SLURM_* environment variables");
   # what a person typed, for lists
   command @22 :Text $jsonName("command_line") $jsonMax(4096) $description("command line that submitted the job");
-  # addresses, with commas between them, that are told of its end
   mail @23 :Text $public $jsonMax(1024)
       $description("email addresses to notify when the job ends, separated by commas");
   # URL, or the name of one, that is called at its end
@@ -686,7 +685,7 @@ struct Step $model {
   packedHosts @14 :Text $since("0.5") $public $anyDaemon $rare $json("hidden");
   packedCounts @15 :Text $since("0.5") $public $anyDaemon $rare $json("hidden");
 }
-enum StepShare $model {              # of the job's processors on its host
+enum StepShare $model {              # of the job's CPUs on its host
   none @0;                    # it shares them with all other steps, and starts at once
   exact @1;                   # as many as its tasks ask for, for itself: it waits until they are free
   whole @2;                   # all of them: it waits until no other step has a share
@@ -747,7 +746,7 @@ struct Job $model $outOfLine {
   starts @17 :UInt32 $public $cxxType("uint16_t");
   allocs @7 :List(Alloc) $public $cxxType("Allocation") $jsonName("allocations")
       $description("resources allocated on each host");
-  # why it is pending, or how it ended, in words
+  # why it is pending, or how it ended
   reason @8 :Text $public $description("explanation of the job's state");
   reasonCode @38 :Code $since("0.5") $public;
   submitMs @9 :Int64 $public;  # wall clock of the primary, milliseconds since the epoch; so are all times
@@ -764,7 +763,7 @@ struct Job $model $outOfLine {
   modifyIndex @15 :UInt64 $public $description("number that increases when the job changes (a Raft log index)");
   # of a pending job, by the scheduler's newest plan; 0: unknown. Not replicated: the primary adds it
   estimatedStartMs @21 :Int64 $public $description("estimated start time of a pending job; null if unknown");
-  # more than 1: this record stands for so many tasks of an array, with the ids from `id` on, that wait or ended without
+  # more than 1: this record stands for this many tasks of an array, with the ids from `id` on, that wait or ended without
   # having started. It replaces what was known of these ids
   tasks @22 :UInt32 $public $cxxDefault("1") $ownCodec;
   # of those tasks, in the order of their ids; pushes and lists carry the first few ranges
@@ -774,12 +773,12 @@ struct Job $model $outOfLine {
   # uid of who killed it, and one more; 0: nobody did
   endedBy @26 :UInt32 $since("0.3") $public $json("none")
       $description("UID of the user who killed the job, plus 1 (so root is 1); null if the job was not killed");
-  # so many were sent to this attempt; the last one and its receiver:
+  # counts only those sent to the current attempt
   signals @27 :UInt32 $since("0.3") $public $cxxType("uint16_t")
       $description("number of signals sent to the job since it started");
   signal @28 :UInt32 $since("0.3") $public $cxxType("uint8_t") $description("last signal sent to the job");
   signalTo @29 :SignalTo $since("0.3") $public;  # who gets it
-  # so many have been made in it: the next one's number
+  # also the number of the next step
   steps @30 :UInt32 $since("0.3") $public $description("number of steps started so far");
   attempts @31 :AttemptLog $since("0.4") $public $rare;
   # rises with each change that invalidates a scheduler's decision about it
@@ -1212,7 +1211,7 @@ struct Limits $model {
       $description("number of client sessions and idempotency keys that the controllers remember in order to answer "
                    "retried requests");
   connections @3 :UInt64;
-  watches @4 :UInt64 $description("number of watched jobs");  # jobs of which his connections are told
+  watches @4 :UInt64 $description("number of watched jobs");  # over all of the user's connections
   requestsPerS @5 :UInt64;
 }
 struct LimitCtrl $model $cxxName("LimitControl") {
@@ -1321,7 +1320,7 @@ struct License $model {
   name @0 :Text;
   total @1 :UInt32;
   elsewhere @2 :UInt32 $description("number of these licenses in use outside this cluster");
-  used @3 :UInt32;  # by running jobs. Not kept: the answers have it
+  used @3 :UInt32;  # by running jobs; set only in replies
 }
 struct Rack $model {
   location @0 :Text;  # "spine1/rack7"
@@ -1485,7 +1484,7 @@ struct PendReason $model {
   reasonCode @6 :Code $since("0.5");
   hopeless @2 :Bool;  # the job is ended for this reason
   why @3 :Why $since("0.3");
-  tasks @4 :UInt32 $since("0.3");  # so many of the record's, from jobId on; 0: all
+  tasks @4 :UInt32 $since("0.3");  # the number of the record's tasks, from jobId on; 0: all
   jobVersion @5 :UInt32 $since("0.5");  # with hopeless: as in Dispatch
   behindOthers @7 :Bool $since("0.6");  # see Job
 }
@@ -1666,7 +1665,7 @@ struct ClusterStatus $model $outOfLine {
   lastElectionMs @13 :Int64;
   lastElectionTookMs @14 :Int64 $json("duration");
   ready @15 :Bool;
-  disk @16 :Text;  # "ok", or what an operator should mend
+  disk @16 :Text;  # "ok", or what an operator should fix
   schedulerName @18 :Text $cxxName("scheduler");  # the active one's name
   heartbeatMs @19 :UInt32;
   electionTimeoutMs @20 :UInt32;
