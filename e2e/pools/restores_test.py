@@ -179,6 +179,7 @@ class ForeignClusterTest(DisasterCase):
             self.submit("true", "--hold")
         worker.send_signal(signal.SIGCONT)
         self.await_alarm("worker_knows_newer_state")
+        wait_for("the worker reads the refusal", lambda: "older state" in self.cluster.log("w2"))
         self.copy_disk("grown")  # the worker also keeps out in the next term
         self.await_alarm("worker_knows_newer_state")
         self.assertTrue(self.is_alive())

@@ -68,6 +68,7 @@ int ClusterGuard::check(const xce_hello_t& hello, const std::function<bool()>& h
   const bool is_own_id = own_.cluster_id == hello.cluster_id;
   if (hello.cluster_id != found_.cluster_id)
     found_ = is_own_id ? own_ : Membership{hello.cluster_id};
+  found_connection_ = link_->generation();
   found_.index = hello.applied;
   found_.reports = hello.outbox_applied;
   if (const int status = read_lineage(); status < 0) return status;
@@ -125,13 +126,12 @@ int ClusterGuard::read_host_record(HostRecord* record) {
 }
 
 void ClusterGuard::examine_own_cluster() {
-  const uint64_t connection = link_->generation();
   const bool is_outdated =
       relation_to_same_id(own_, found_, found_.reports != 0 || keeps_out()) != Relation::kOwn ||
-      (copy_ && is_grown_copy(own_, *copy_, found_, connection));
+      (copy_ && is_grown_copy(own_, *copy_, found_, found_connection_));
   if (is_outdated) {
     save();  // so that the worker also keeps out after a restart
-    copy_ = OutdatedCopy{found_, connection};
+    copy_ = OutdatedCopy{found_, found_connection_};
   }
   relation_ = is_outdated ? Relation::kOutdated : Relation::kOwn;
 }
@@ -202,6 +202,9 @@ void ClusterGuard::joined() {
 void ClusterGuard::refused_as_newer() {
   if (keeps_out()) return;
   save();
+  // A later primary of this copy cannot recognize it. On another connection, the last hello may
+  // have come from the current controllers.
+  if (link_->generation() == found_connection_) copy_ = OutdatedCopy{found_, found_connection_};
   log_change(std::exchange(relation_, Relation::kOutdated));
 }
 

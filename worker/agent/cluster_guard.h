@@ -74,6 +74,7 @@ class ClusterGuard {
   Membership own_, found_;
   const uint64_t id_at_start_;
   std::string saved_;
+  uint64_t found_connection_ = 0;      // on which the last hello was answered
   uint64_t joined_id_ = 0;             // of the cluster that this process has last joined
   uint64_t stranger_id_ = 0;           // of a cluster that was found not to know this worker
   bool stranger_awaits_jobs_ = false;  // it is joined once the running jobs have ended

@@ -1,0 +1,57 @@
+#include "worker/agent/cluster_guard.h"
+
+#include <gtest/gtest.h>
+
+#include "worker/agent/fake_link.h"
+
+namespace xce::worker {
+namespace {
+
+// The worker has seen index 100 of its cluster. Its last hello came before its first report.
+class ClusterGuardTest : public ::testing::Test {
+ protected:
+  ClusterGuardTest() {
+    hello(100, 0);
+    guard_.joined();
+  }
+
+  void hello(Index applied, uint64_t reports) {
+    xce_hello_t answer = {};
+    answer.cluster_id = cluster_.cluster_id;
+    answer.applied = applied;
+    answer.outbox_applied = reports;
+    EXPECT_EQ(guard_.check(answer, [] { return true; }), 0);
+  }
+  void reconnect() { link_.reconnect(false); }
+
+  FakeCluster cluster_;
+  FakeLink link_{&cluster_, "w1"};
+  ClusterGuard guard_{{}, {}, &link_};
+};
+
+TEST_F(ClusterGuardTest, RemembersTheRefusalOfAGrownCopyUntilTheCurrentStateReturns) {
+  reconnect();
+  hello(120, 0);
+  ASSERT_FALSE(guard_.keeps_out());
+  guard_.refused_as_newer();
+  hello(120, 0);
+  EXPECT_TRUE(guard_.keeps_out());
+  reconnect();
+  hello(121, 0);
+  EXPECT_TRUE(guard_.keeps_out()) << "in the copy's next term";
+  reconnect();
+  hello(130, 1);
+  EXPECT_FALSE(guard_.keeps_out());
+}
+
+TEST_F(ClusterGuardTest, DoesNotMistakeTheCurrentStateForTheCopyThatRefusedTheJoin) {
+  hello(120, 0);
+  reconnect();
+  guard_.refused_as_newer();
+  reconnect();
+  hello(121, 0);
+  EXPECT_FALSE(guard_.keeps_out());
+}
+
+}  // namespace
+}  // namespace xce::worker
