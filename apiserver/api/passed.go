@@ -66,6 +66,7 @@ func (s *Server) learn(registry huma.Registry) {
 		panic(err) // this program and its libxce are built together
 	}
 	for name, schema := range s.schemas {
+		acceptUnlimited(schema)
 		schema.PrecomputeMessages()
 		registry.Map()[name] = schema
 	}

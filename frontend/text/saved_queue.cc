@@ -9,21 +9,11 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "libxce/settings/settings.h"
 #include "libxce/text/parse.h"
 
 namespace xce::cli {
 namespace {
-
-constexpr std::pair<const char*, uint32_t Queue::*> kSavedCounts[] = {
-    {"MaxRunning", &Queue::max_running},
-    {"MaxRunningPerUser", &Queue::max_running_per_user},
-    {"MaxPendingPerUser", &Queue::max_pending_per_user},
-    {"MaxCPUsPerUser", &Queue::max_cpus_per_user},
-    {"MinRunSeconds", &Queue::min_run_s},
-    {"IdleGpuWarnSeconds", &Queue::idle_gpu_warn_s},
-    {"IdleGpuEndSeconds", &Queue::idle_gpu_end_s}};
-constexpr std::pair<const char*, bool Queue::*> kSavedFlags[] = {
-    {"AllowSubAccounts", &Queue::allow_sub_accounts}, {"Requeue", &Queue::requeue}};
 
 // " KEY=VALUE", or "" without a value.
 std::string saved_setting(const char* key, const std::string& value) {
@@ -52,13 +42,14 @@ bool is_root_only(const Queue& queue) {
   return queue.allowed_users == std::vector<std::string>{"root"} && queue.allowed_groups.empty();
 }
 
-std::string comment_line(const Queue& queue, bool job_requeue) {
+std::string comment_line(Queue queue, bool job_requeue) {
   std::string line = kSavedQueueComment + queue.name;
   if (!is_root_only(queue)) line += saved_names("AllowUsers", queue.allowed_users);
   if (queue.allow_sub_accounts == queue.allowed_accounts.empty())  // not what the import assumes
     line += saved_setting("AllowSubAccounts", saved_flag(queue.allow_sub_accounts));
-  for (const auto& [key, field] : kSavedCounts)
-    line += saved_setting(key, saved_count(queue.*field));
+  for (const RecordSetting& setting : settings_of(&queue))
+    if (*setting.saved_key != '\0' && setting.type != SettingType::kYesNo)
+      line += saved_setting(setting.saved_key, saved_count(*setting.value<uint32_t>()));
   if (queue.requeue != job_requeue) line += saved_setting("Requeue", saved_flag(queue.requeue));
   return line + "\n";
 }
@@ -94,12 +85,12 @@ absl::Status take_saved_setting(const Setting& setting, Queue* to) {
     to->allowed_users = split_commas(setting.value);
     return absl::OkStatus();
   }
-  for (const auto& [key, field] : kSavedCounts)
-    if (same_word(setting.key, key) && absl::SimpleAtoi(setting.value, &(to->*field)))
+  for (const RecordSetting& known : settings_of(to)) {
+    if (*known.saved_key == '\0' || !same_word(setting.key, known.saved_key)) continue;
+    if (known.type == SettingType::kYesNo ? absl::SimpleAtob(setting.value, known.value<bool>())
+                                          : absl::SimpleAtoi(setting.value, known.value<uint32_t>()))
       return absl::OkStatus();
-  for (const auto& [key, field] : kSavedFlags)
-    if (same_word(setting.key, key) && absl::SimpleAtob(setting.value, &(to->*field)))
-      return absl::OkStatus();
+  }
   return absl::InvalidArgumentError("invalid setting in the #XCE comment");
 }
 

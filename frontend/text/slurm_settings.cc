@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstring>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -10,10 +10,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/host_names.h"
+#include "libxce/settings/settings.h"
 #include "libxce/text/parse.h"
 
 namespace xce::cli {
@@ -53,12 +55,12 @@ absl::Status read_names(Text value, std::vector<std::string>* to) {
   return absl::OkStatus();
 }
 
+// A key that the table of settings lacks, or whose value is not read as its type suggests.
 template <typename T>
 struct Key {
   const char* key;
   absl::Status (*read)(Text value, T* to);  // null: there is no such thing
   const char* instead = "";
-  uint32_t change = 0;  // of QueueChange
 };
 
 // For a restriction that XCE lacks: accepts only the values that restrict nothing.
@@ -74,30 +76,51 @@ absl::Status unenforced_above_0(Text value, T* to) {
 }
 
 // The key with this name, or the shortest one with this beginning if all others begin with that.
-template <typename T, size_t n>
-const Key<T>* find_key(const Key<T> (&keys)[n], Text name) {
+std::string full_key(const std::vector<std::string>& keys, Text name) {
   constexpr size_t kLeastLetters = 3;
-  const Key<T>* found = nullptr;
-  for (const Key<T>& key : keys) {
-    if (same_word(key.key, name)) return &key;
-    if (name.size() >= kLeastLetters && absl::StartsWithIgnoreCase(key.key, name) &&
-        (found == nullptr || std::strlen(key.key) < std::strlen(found->key)))
-      found = &key;
+  std::string found;
+  for (Text key : keys) {
+    if (same_word(key, name)) return key;
+    if (name.size() >= kLeastLetters && absl::StartsWithIgnoreCase(key, name) &&
+        (found.empty() || key.size() < found.size()))
+      found = key;
   }
-  for (const Key<T>& key : keys)
-    if (found != nullptr && absl::StartsWithIgnoreCase(key.key, name) &&
-        !absl::StartsWithIgnoreCase(key.key, found->key))
-      return nullptr;
+  for (Text key : keys)
+    if (absl::StartsWithIgnoreCase(key, name) && !absl::StartsWithIgnoreCase(key, found)) return "";
   return found;
 }
 
+absl::Status read_by_type(const RecordSetting& setting, Text value);
+
+// `settings` are those of the record in `to`.
 template <typename T, size_t n>
-absl::Status take(const Key<T> (&keys)[n], const Setting& setting, T* to, uint32_t* mask) {
-  const Key<T>* const key = find_key(keys, setting.key);
-  if (key == nullptr) return absl::FailedPreconditionError("unknown setting");
-  if (key->read == nullptr) return absl::UnimplementedError(key->instead);
-  RETURN_IF_ERROR(key->read(setting.value, to));
-  if (mask != nullptr) *mask |= key->change;
+absl::Status take(const Key<T> (&own_keys)[n], const RecordSettings& settings,
+                  const Setting& setting, T* to, uint32_t* mask) {
+  static const auto* const rows = [&settings] {  // the table is the same for every record
+    auto* const by_key = new std::map<std::string, size_t>;
+    for (size_t i = 0; i < settings.size(); ++i)
+      for (const auto key : absl::StrSplit(settings[i].slurm_keys, ' ', absl::SkipEmpty()))
+        by_key->emplace(key, i);
+    return by_key;
+  }();
+  static const auto* const names = [&own_keys] {
+    auto* const all = new std::vector<std::string>;
+    for (const auto& [key, row] : *rows) all->push_back(key);
+    for (const Key<T>& own : own_keys) all->push_back(own.key);
+    return all;
+  }();
+  const std::string name = full_key(*names, setting.key);
+  if (name.empty()) return absl::FailedPreconditionError("unknown setting");
+  const auto row = rows->find(name);
+  const Key<T>* const own = std::find_if(own_keys, own_keys + n,
+                                         [&name](const Key<T>& key) { return name == key.key; });
+  if (own == own_keys + n)
+    RETURN_IF_ERROR(read_by_type(settings[row->second], setting.value));
+  else if (own->read == nullptr)
+    return absl::UnimplementedError(own->instead);
+  else
+    RETURN_IF_ERROR(own->read(setting.value, to));
+  if (mask != nullptr && row != rows->end()) *mask |= settings[row->second].change;
   return absl::OkStatus();
 }
 
@@ -136,16 +159,6 @@ absl::Status read_queue_limit(Text value, QueueSettings* to) {
   return absl::FailedPreconditionError("a queue cannot have a limit of 0; use State=INACTIVE");
 }
 
-template <std::vector<std::string> Queue::*list>
-absl::Status read_queue_names(Text value, QueueSettings* to) {
-  return read_names(value, &(to->queue.*list));
-}
-template <std::vector<std::string> Queue::*list>
-absl::Status read_denied_names(Text value, QueueSettings* to) {
-  to->queue.*list = split_commas(value);
-  return same_word(value, "ALL") ? wrong(value) : absl::OkStatus();
-}
-
 absl::Status read_allowed_accounts(Text value, QueueSettings* to) {
   RETURN_IF_ERROR(read_names(value, &to->queue.allowed_accounts));
   to->queue.allow_sub_accounts = !to->queue.allowed_accounts.empty();
@@ -168,16 +181,6 @@ absl::Status read_root_only(Text value, QueueSettings* to) {
   return absl::OkStatus();
 }
 
-absl::Status read_tier(Text value, QueueSettings* to) {
-  return absl::SimpleAtoi(value, &to->queue.priority) ? absl::OkStatus() : wrong(value);
-}
-
-absl::Status read_weights(Text value, QueueSettings* to) {
-  const absl::Status status = BillingWeights::parse(value).status();
-  if (status.ok()) to->queue.billing_weights = value;
-  return status;
-}
-
 absl::Status read_limits_qos(Text value, QueueSettings* to) {
   to->queue.limits_qos = same_word(value, "N/A") ? "" : value;
   return absl::OkStatus();
@@ -188,51 +191,17 @@ absl::Status read_min_nodes(Text value, QueueSettings* to) {
 }
 
 constexpr Key<QueueSettings> kPartition[] = {
-    {"AllowAccounts", read_allowed_accounts, "", bit_of(QueueChange::allowed_accounts)},
-    {"AllowGroups", read_groups, "", bit_of(QueueChange::allowed_groups)},
-    {"AllowQos", read_queue_names<&Queue::allowed_qos>, "", bit_of(QueueChange::allowed_qos)},
-    {"DenyAccounts", read_denied_names<&Queue::denied_accounts>, "",
-     bit_of(QueueChange::denied_accounts)},
-    {"DenyQos", read_denied_names<&Queue::denied_qos>, "", bit_of(QueueChange::denied_qos)},
-    {"Default",
-     [](Text value, QueueSettings* to) { return read_yes(value, &to->queue.is_default); }, "",
-     bit_of(QueueChange::is_default)},
-    {"DefaultTime",
-     [](Text value, QueueSettings* to) { return read_time(value, &to->queue.default_time_s); }, "",
-     bit_of(QueueChange::default_time_s)},
-    {"DefMemPerCPU",
-     [](Text value, QueueSettings* to) {
-       return read_count(value, &to->queue.default_memory_per_cpu_mb);
-     },
-     "", bit_of(QueueChange::default_memory_per_cpu_mb)},
+    {"AllowAccounts", read_allowed_accounts},
+    {"AllowGroups", read_groups},
     {"GraceTime",
-     [](Text value, QueueSettings* to) { return read_count(value, &to->queue.grace_s); }, "",
-     bit_of(QueueChange::grace_s)},
-    {"MaxNodes", read_queue_limit<&Queue::max_nodes, read_count>, "",
-     bit_of(QueueChange::max_nodes)},
-    {"MaxTime", read_queue_limit<&Queue::max_time_s, read_time>, "",
-     bit_of(QueueChange::max_time_s)},
-    {"Nodes", read_hosts, "", bit_of(QueueChange::hosts)},
-    {"PreemptMode", read_preemption, "", bit_of(QueueChange::preemptible)},
-    {"Priority", read_tier, "", bit_of(QueueChange::priority)},
-    {"PriorityJobFactor",
-     [](Text value, QueueSettings* to) { return read_count(value, &to->queue.priority_factor); },
-     "", bit_of(QueueChange::priority_factor)},
-    {"PriorityTier", read_tier, "", bit_of(QueueChange::priority)},
-    {"QOS", read_limits_qos, "", bit_of(QueueChange::limits_qos)},
-    {"RootOnly", read_root_only, "", bit_of(QueueChange::allowed_users)},
+     [](Text value, QueueSettings* to) { return read_count(value, &to->queue.grace_s); }},
+    {"MaxNodes", read_queue_limit<&Queue::max_nodes, read_count>},
+    {"MaxTime", read_queue_limit<&Queue::max_time_s, read_time>},
+    {"Nodes", read_hosts},
+    {"PreemptMode", read_preemption},
+    {"QOS", read_limits_qos},
+    {"RootOnly", read_root_only},
     {"State", read_state},
-    {"TRESBillingWeights", read_weights, "", bit_of(QueueChange::billing_weights)},
-    // Slurm's partitions have none of the next three.
-    {"PreemptExemptTime",
-     [](Text value, QueueSettings* to) { return read_time(value, &to->queue.min_run_s); }, "",
-     bit_of(QueueChange::min_run_s)},
-    {"IdleGpuWarnTime",
-     [](Text value, QueueSettings* to) { return read_time(value, &to->queue.idle_gpu_warn_s); }, "",
-     bit_of(QueueChange::idle_gpu_warn_s)},
-    {"IdleGpuEndTime",
-     [](Text value, QueueSettings* to) { return read_time(value, &to->queue.idle_gpu_end_s); }, "",
-     bit_of(QueueChange::idle_gpu_end_s)},
     {"AllocNodes", unenforced<QueueSettings>},
     {"MaxCPUsPerNode", unenforced_above_0<QueueSettings>},
     {"MaxCPUsPerSocket", unenforced_above_0<QueueSettings>},
@@ -291,6 +260,34 @@ absl::Status read_limit(Text value, QuotaField field, Quota* to) {
   return absl::OkStatus();
 }
 
+absl::Status read_by_type(const RecordSetting& setting, Text value) {
+  using Type = SettingType;
+  switch (setting.type) {
+    case Type::kBillingWeights:
+      RETURN_IF_ERROR(BillingWeights::parse(value).status());
+      [[fallthrough]];
+    case Type::kText: *setting.value<std::string>() = value; return absl::OkStatus();
+    case Type::kAllowedNames: return read_names(value, setting.value<std::vector<std::string>>());
+    case Type::kOptionalNames:
+      *setting.value<std::vector<std::string>>() = split_commas(value);
+      return same_word(value, "ALL") ? wrong(value) : absl::OkStatus();
+    case Type::kYesNo:
+    case Type::kMark: return read_yes(value, setting.value<bool>());
+    case Type::kInteger:
+      return absl::SimpleAtoi(value, setting.value<int32_t>()) ? absl::OkStatus() : wrong(value);
+    case Type::kOptionalCount:
+    case Type::kMemory: return read_count(value, setting.value<uint32_t>());
+    case Type::kTimeLimit:
+    case Type::kDuration: return read_time(value, setting.value<uint32_t>());
+    case Type::kQuota:
+    case Type::kTimeQuota: {
+      const QuotaLimit limit = std::get<QuotaLimit>(setting.field);
+      return read_limit(value, limit.field, limit.quota);
+    }
+    default: return absl::InternalError("this key needs a reader of its own");
+  }
+}
+
 // Calls take(name, value) for each part of "cpu=100,gres/gpu=4", and returns the first error.
 template <typename Take>
 absl::Status each_resource(Text list, const Take& take) {
@@ -340,27 +337,15 @@ Quota* max_quota(Association* of) { return of->user.empty() ? &of->user_defaults
 Quota* group_quota(Qos* of) { return &of->all; }
 Quota* max_quota(Qos* of) { return &of->all; }
 
-template <typename T, QuotaField field>
-absl::Status group_limit(Text value, T* to) {
-  return read_limit(value, field, group_quota(to));
-}
-template <typename T, QuotaField field>
-absl::Status max_limit(Text value, T* to) {
-  return read_limit(value, field, max_quota(to));
-}
 // `xce account` and older releases set these for the whole account.
-template <typename T, QuotaField field>
-absl::Status job_limit(Text value, T* to) {
+template <QuotaField field>
+absl::Status job_limit(Text value, Association* to) {
   set_quota_limit(group_quota(to), field, std::nullopt);
   return read_limit(value, field, max_quota(to));
 }
 template <typename T>
 absl::Status job_amounts(Text value, T* to) {
   return read_amounts(value, kJobResourceLimits, max_quota(to));
-}
-template <QuotaField field>
-absl::Status user_limit(Text value, Qos* to) {
-  return read_limit(value, field, &to->each_user);
 }
 absl::Status user_amounts(Text value, Qos* to) {
   return read_amounts(value, kGroupResourceLimits, &to->each_user);
@@ -370,14 +355,6 @@ constexpr char kNoAge[] = "XCE does not limit which jobs gain priority with thei
 
 // clang-format off
 #define XCE_QUOTA_KEYS(T)                                                                          \
-  {"Description", [](Text value, T* to) { return to->description = value, absl::OkStatus(); }},    \
-  {"GrpJobs", group_limit<T, &Quota::max_running>},                                                \
-  {"GrpSubmit", group_limit<T, &Quota::max_submitted>},                                            \
-  {"GrpSubmitJobs", group_limit<T, &Quota::max_submitted>},                                        \
-  {"GrpCPUs", group_limit<T, &Quota::max_cpus>},                                                   \
-  {"GrpCPU", group_limit<T, &Quota::max_cpus>},                                                    \
-  {"GrpMemory", group_limit<T, &Quota::max_memory_mb>},                                            \
-  {"GrpNodes", group_limit<T, &Quota::max_hosts>},                                                 \
   {"GrpTRES",                                                                                      \
    [](Text value, T* to) { return read_amounts(value, kGroupResourceLimits, group_quota(to)); }},  \
   {"GrpTRESMins", [](Text value, T* to) { return read_budgets(value, &to->budgets); }},            \
@@ -385,12 +362,6 @@ constexpr char kNoAge[] = "XCE does not limit which jobs gain priority with thei
   {"GrpWall", [](Text value, T* to) { return read_wall_budget(value, &to->budgets); }},            \
   {"MaxTRES", job_amounts<T>},                                                                     \
   {"MaxTRESPerJob", job_amounts<T>},                                                               \
-  {"MaxCPUs", job_limit<T, &Quota::max_job_cpus>},                                                 \
-  {"MaxCPUsPerJob", job_limit<T, &Quota::max_job_cpus>},                                           \
-  {"MaxNodes", job_limit<T, &Quota::max_nodes>},                                                   \
-  {"MaxNodesPerJob", job_limit<T, &Quota::max_nodes>},                                             \
-  {"MaxWall", job_limit<T, &Quota::max_time_s>},                                                   \
-  {"MaxWallDurationPerJob", job_limit<T, &Quota::max_time_s>},                                     \
   {"GrpCPURunMins", unenforced<T>},                                                                \
   {"GrpTRESRunMins", unenforced<T>},                                                               \
   {"MaxCPUMinsPerJob", unenforced<T>},                                                             \
@@ -467,21 +438,28 @@ void put_default_first(const InheritedQos& inherited, Association* of) {
   }
 }
 
+// A user's Max limits are the user's own.
+RecordSettings slurm_settings_of(Association* of) {
+  RecordSettings settings = settings_of(of);
+  for (RecordSetting& setting : settings)
+    if (setting.is_per_user) std::get<QuotaLimit>(setting.field).quota = max_quota(of);
+  return settings;
+}
+
 constexpr Key<Association> kAccount[] = {
     XCE_QUOTA_KEYS(Association),
     {"Fairshare", read_shares},
     {"Shares", read_shares},
     {"GuaranteedTRES", read_guarantees},  // not in Slurm
     {"Parent", read_parent},
-    {"Partition", [](Text value, Association* to) { return read_names(value, &to->queues); }},
-    {"Partitions", [](Text value, Association* to) { return read_names(value, &to->queues); }},
     {"DefaultQOS", read_default_qos},
     {"DefaultAccount", read_default_account},
-    {"MaxJobs", max_limit<Association, &Quota::max_running>},
-    {"MaxSubmitJobs", max_limit<Association, &Quota::max_submitted>},
-    {"MaxSubmit", max_limit<Association, &Quota::max_submitted>},
-    {"Organization",
-     [](Text value, Association* to) { return to->organization = value, absl::OkStatus(); }},
+    {"MaxCPUs", job_limit<&Quota::max_job_cpus>},
+    {"MaxCPUsPerJob", job_limit<&Quota::max_job_cpus>},
+    {"MaxNodes", job_limit<&Quota::max_nodes>},
+    {"MaxNodesPerJob", job_limit<&Quota::max_nodes>},
+    {"MaxWall", job_limit<&Quota::max_time_s>},
+    {"MaxWallDurationPerJob", job_limit<&Quota::max_time_s>},
     {"AdminLevel", nullptr,
      "the administrators are root and anyone with an admin token or certificate"},
     {"Comment", nullptr, "use Description"},
@@ -530,24 +508,8 @@ absl::Status read_qos_preempt_mode(Text value, Qos* /*to*/) {
 
 constexpr Key<Qos> kQos[] = {
     XCE_QUOTA_KEYS(Qos),
-    {"Priority",
-     [](Text value, Qos* to) {
-       return absl::SimpleAtoi(value, &to->priority) ? absl::OkStatus() : wrong(value);
-     }},
     {"Flags", read_qos_flags},
     {"UsageFactor", read_usage_factor},
-    {"MaxJobs", user_limit<&Quota::max_running>},
-    {"MaxJobsPerUser", user_limit<&Quota::max_running>},
-    {"MaxJobsPU", user_limit<&Quota::max_running>},
-    {"MaxSubmit", user_limit<&Quota::max_submitted>},
-    {"MaxSubmitJobs", user_limit<&Quota::max_submitted>},
-    {"MaxSubmitJobsPerUser", user_limit<&Quota::max_submitted>},
-    {"MaxSubmitJobsPU", user_limit<&Quota::max_submitted>},
-    {"MaxSubmitPU", user_limit<&Quota::max_submitted>},
-    {"MaxCPUsPerUser", user_limit<&Quota::max_cpus>},
-    {"MaxCPUsPU", user_limit<&Quota::max_cpus>},
-    {"MaxNodesPerUser", user_limit<&Quota::max_hosts>},
-    {"MaxNodesPU", user_limit<&Quota::max_hosts>},
     {"MaxTRESPerUser", user_amounts},
     {"MaxTRESPU", user_amounts},
     {"LimitFactor", unenforced<Qos>},
@@ -565,7 +527,6 @@ constexpr Key<Qos> kQos[] = {
     {"MaxJobsAccruePerAccount", nullptr, kNoAge},
     {"MaxJobsAccruePerUser", nullptr, kNoAge},
     {"Preempt", [](Text value, Qos* to) { return read_preempted(value, '\0', to); }},
-    {"PreemptExemptTime", [](Text value, Qos* to) { return read_time(value, &to->min_run_s); }},
     {"PreemptMode", read_qos_preempt_mode},
 };
 #undef XCE_QUOTA_KEYS
@@ -591,7 +552,7 @@ absl::StatusOr<uint32_t> parse_slurm_time(const std::string& text) {
 }
 
 absl::Status take_setting(const Setting& setting, QueueSettings* to) {
-  return take(kPartition, setting, to, &to->mask);
+  return take(kPartition, settings_of(&to->queue), setting, to, &to->mask);
 }
 absl::Status take_setting(const Setting& setting, Association* to, const InheritedQos& inherited) {
   const size_t sign = setting.key.find_first_of("+-");
@@ -599,14 +560,14 @@ absl::Status take_setting(const Setting& setting, Association* to, const Inherit
   const bool list = same_word(key, "QOS") || same_word(key, "QosLevel");
   RETURN_IF_ERROR(
       list ? read_qos(setting.value, sign == key.npos ? '\0' : setting.key[sign], inherited, to)
-           : take(kAccount, setting, to, nullptr));
+           : take(kAccount, slurm_settings_of(to), setting, to, nullptr));
   if (list || !to->default_qos.empty()) put_default_first(inherited, to);
   return absl::OkStatus();
 }
 absl::Status take_setting(const Setting& setting, Qos* to) {
   if (same_word(setting.key, "Preempt+") || same_word(setting.key, "Preempt-"))
     return read_preempted(setting.value, setting.key.back(), to);
-  return take(kQos, setting, to, nullptr);
+  return take(kQos, settings_of(to), setting, to, nullptr);
 }
 
 }  // namespace xce::cli

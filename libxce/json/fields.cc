@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/json/forms.h"
+#include "libxce/settings/setting_syntax.h"
 #include "xce/config.h"
 
 namespace xce {
@@ -117,6 +118,10 @@ JsonField json_field(const char* type, const char* member, bool is_int64) {
     field.most = rule.most;
     field.words = rule.words;
   }
+  if (const SettingType* const setting = setting_type_of(key)) {
+    field.words += syntax_of(*setting).in_json;
+    if (is_limit(*setting)) field.special |= kLimit;
+  }
   if (is_int64 && !field.is(kDuration) && absl::EndsWith(field.name, "_ms")) {
     field.special |= kMoment;
     field.name = absl::StrCat(absl::StripSuffix(field.name, "_ms"), "_time");
@@ -142,13 +147,16 @@ uint64_t read_number(const JsonField& field, const JsonRequest& from, int64_t le
   if (field.is(kStates)) return read_states(field, from);
   if (field.is(kUmask)) return read_umask(field, from);
   if (field.is(kMicros)) return read_micros(field, from);
+  if (field.is(kLimit) && says_no_limit(from)) return 0;
   if (field.is(kFromOne)) least = 1;
   if (field.most != 0) most = field.most;
   const bool fits = from.is_number_unsigned()
                         ? from.get<uint64_t>() <= most &&
                               (least <= 0 || from.get<uint64_t>() >= static_cast<uint64_t>(least))
                         : from.is_number_integer() && from.get<int64_t>() >= least;
-  if (!fits) refuse(field, absl::StrCat("must be a whole number from ", least, " to ", most));
+  if (!fits)
+    refuse(field, absl::StrCat("must be a whole number from ", least, " to ", most,
+                               field.is(kLimit) ? ", or \"unlimited\"" : ""));
   return from.get<uint64_t>();
 }
 
@@ -159,6 +167,7 @@ Json describe_number(const JsonField& field, int64_t least, uint64_t most) {
   Json out = {{"type", "integer"}};
   if (least == 0 || field.is(kFromOne)) out["minimum"] = field.is(kFromOne) ? 1 : 0;
   if (field.most != 0 || most <= UINT32_MAX) out["maximum"] = field.most != 0 ? field.most : most;
+  if (field.is(kLimit)) out["format"] = "limit";
   if (field.is(kNone | kMayBeNull | kDuration)) out["nullable"] = true;
   return out;
 }

@@ -43,13 +43,14 @@ enum Special : unsigned {
   kObject = 4096,  // with kPairs: written as an object
   kMicros = 8192,  // millionths, as a decimal number
   kReadOnly = 16384,  // a request may have it, so that an answer can be sent back; it is ignored
+  kLimit = 32768,     // a request may say "unlimited" for 0
 };
 
 struct JsonField {
   std::string name;
   unsigned special = 0;
   uint64_t most = 0;       // largest number, longest text in bytes; 0: what its type holds
-  const char* words = "";  // for readers of the schema
+  std::string words = "";  // for readers of the schema
 
   bool is(unsigned what) const { return (special & what) != 0; }
 };
@@ -347,6 +348,10 @@ struct JsonForm<std::vector<Gres>> {
   }
 };
 
+bool says_no_limit(const JsonRequest& value);
+// "unlimited" also holds against a bit in zero_limits that was read before.
+void clear_zero_limits(const JsonRequest& from, Quota* to);
+
 template <typename T>
 struct JsonForm<T, std::enable_if_t<is_listed<T>::value>> {
   static Json write(const JsonField& field, const T& value) {
@@ -361,6 +366,7 @@ struct JsonForm<T, std::enable_if_t<is_listed<T>::value>> {
     JsonReader in(from, field.name);
     in.read_fields(to);
     in.finish();
+    if constexpr (std::is_same_v<T, Quota>) clear_zero_limits(from, to);
   }
   static Json schema(const JsonField& field) {
     Json properties = Json::object();
@@ -446,7 +452,7 @@ void describe_fields(Json* properties) {
       describe_fields<Value>(properties);
     } else {
       Json schema = JsonForm<Value>::schema(field);
-      if (*field.words != '\0') schema["description"] = field.words;
+      if (!field.words.empty()) schema["description"] = field.words;
       append(properties, field.name, std::move(schema));
       if constexpr (std::is_same_v<Value, CodedText>) describe_code(field.name, properties);
     }

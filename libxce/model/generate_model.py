@@ -195,6 +195,17 @@ def json_rules(structs: list[Struct]) -> str:
     return "\n".join([*rows, ""])
 
 
+def descriptions_header(structs: list[Struct]) -> str:
+    """Returns a macro for each description."""
+    lines = [
+        f'#define XCE_DESCRIPTION_{struct.name}_{member.field.member} "{text}"'
+        for struct in structs
+        for member in struct.members
+        if (text := member.field.annotations.get("description"))
+    ]
+    return header("libxce/model/descriptions.h", *lines)
+
+
 def files(schema: Schema) -> dict[str, str]:
     """Returns the contents of each file by its path."""
     structs = list(structs_of(schema))
@@ -202,6 +213,7 @@ def files(schema: Schema) -> dict[str, str]:
         "libxce/model/enums.h": enums_header(schema),
         "libxce/model/members.h": members_header(structs),
         "libxce/model/members.cc": members_source(structs),
+        "libxce/model/descriptions.h": descriptions_header(structs),
         "libxce/model/json_rules.inc": json_rules(structs),
     }
 

@@ -34,7 +34,7 @@ annotation ownCodec (field) :Void;    # generic code skips the member; libxce/wi
 annotation noMember (field) :Void;
 
 # In JSON, a field has the name of its member, and the form that its type suggests (libxce/json/forms.h).
-annotation description (field) :Text;  # for users of REST and --json
+annotation description (field) :Text;  # for users of REST and --json; also the help of a setting (libxce/settings)
 annotation json (field) :Text;         # values of xce::Special, such as "hidden" or "pairs object"
 annotation jsonName (field) :Text;
 annotation jsonMax (field) :UInt64;    # the largest number, or the longest text in bytes
@@ -923,29 +923,33 @@ struct Host $model $outOfLine {
 # Hosts that a provider starts and stops: docs/internals/pools.md.
 struct Pool $model {
   name @0 :Text;
-  provider @1 :Text $description("name of an installed provider, or the absolute path of a program");
+  provider @1 :Text
+      $description("program that starts and stops the hosts: scripts, ipmi, ec2, slurm, another installed provider,"
+                   " or an absolute path");
   # KEY=VALUE, for the provider
   settings @2 :List(Text) $json("pairs object")
-      $description("settings for the provider, such as {\"region\": \"eu-west-1\"}");
-  hosts @3 :Text $description("names of its hosts, such as \"gpu[1-8]\"; empty: NAME-1 to NAME-max_hosts");
+      $description("settings for the provider, which all users can read");
+  hosts @3 :Text $description("names of the hosts instead of NAME-1 to NAME-MAX");
   cpus @4 :UInt32 $description("CPUs per host");  # of each host, as are the next three
-  memoryMb @5 :UInt64 $description("memory per host, in MiB");
-  gres @6 :List(Gres) $description("generic resources per host, such as {\"gpu\": 8}");
+  memoryMb @5 :UInt64 $description("memory per host");
+  gres @6 :List(Gres) $description("generic resources per host");
   features @7 :List(Text) $description("features of each host");
   minHosts @8 :UInt32 $description("number of hosts that run even without work");
   maxHosts @9 :UInt32 $description("maximum number of hosts, including those that are starting or stopping");
   spares @10 :UInt32 $description("number of idle hosts that are kept ready");
   # a host is stopped after it has been idle this long; 0: default, as for the next three
-  idleS @11 :UInt32 $json("none") $description("stop a host that has been idle for this many seconds; null or 0: 600");
+  idleS @11 :UInt32 $json("none")
+      $description("stop a host that has been idle this long (default: 10 minutes)");
   joinTimeoutS @12 :UInt32 $json("none")
-      $description("stop a host that has not joined, or is unreachable, for this many seconds; null or 0: 600");
-  providerTimeoutS @13 :UInt32 $json("none") $description("seconds for one call of the provider; null or 0: 60");
+      $description("stop a host that has not joined, or is unreachable, for this long (default: 10 minutes)");
+  providerTimeoutS @13 :UInt32 $json("none")
+      $description("time limit of one call of the provider (default: 1 minute)");
   # the longest time after a start for which the provider's list may omit an instance
   listDelayS @14 :UInt32 $json("none")
-      $description("seconds for which the provider's list may omit a new instance; null or 0: 60");
+      $description("longest time until the provider lists an instance that it has started (default: 1 minute)");
   # per host and hour, in millionths of the site's currency
   priceMicros @15 :UInt64 $json("micros") $jsonName("price")
-      $description("price per host and hour, with at most six decimal places");
+      $description("price per host and hour, with at most six decimal places; cheaper pools are used first");
   status @16 :PoolStatus $json("readOnly") $description("maintained by the controllers; ignored in a request");
 }
 struct PoolStatus $model {
@@ -1030,13 +1034,13 @@ struct PoolCtrl $model $cxxName("PoolControl") {
 
 struct Queue $model $outOfLine {
   name @0 :Text;
-  priority @1 :Int32;
-  defaultTimeS @2 :UInt32 $json("none") $description("default time limit of a job, in seconds; null or 0: none");
+  priority @1 :Int32 $description("jobs in a queue with a higher value start first");
+  defaultTimeS @2 :UInt32 $json("none") $description("default time limit of a job");
   # 0: any
-  maxTimeS @3 :UInt32 $json("none") $description("maximum time limit of a job, in seconds; null or 0: no limit");
-  maxRunning @11 :UInt32 $json("none") $description("maximum number of running jobs; null or 0: no limit");
+  maxTimeS @3 :UInt32 $json("none") $description("longest time limit that a job may ask for");
+  maxRunning @11 :UInt32 $json("none") $description("maximum number of running jobs");
   maxRunningPerUser @9 :UInt32 $json("none")
-      $description("maximum number of running jobs per user; null or 0: no limit");
+      $description("maximum number of running jobs per user");
   open @4 :Bool $cxxDefault("true") $description("whether the queue accepts submissions");  # takes submissions
   active @5 :Bool $cxxDefault("true") $description("whether the queue starts jobs");
   isDefault @10 :Bool $jsonName("default") $description("whether this is the default queue");
@@ -1044,47 +1048,48 @@ struct Queue $model $outOfLine {
   running @7 :UInt32;
   modifyIndex @8 :UInt64;
   allowedUsers @12 :List(Text)
-      $description("users who may submit, in addition to allowed_groups; if both are empty, everyone may");
-  allowedGroups @13 :List(Text);
+      $description("users who may submit, in addition to the allowed groups");
+  allowedGroups @13 :List(Text)
+      $description("groups whose members may submit, in addition to the allowed users");
   # waiting jobs; more submissions are refused; 0: any
   maxPendingPerUser @14 :UInt32 $json("none")
-      $description("maximum number of pending jobs per user; null or 0: no limit");
+      $description("maximum number of pending jobs per user");
   # that a user's running jobs of this queue hold; 0: any
-  maxCpusPerUser @15 :UInt32 $json("none") $description("maximum number of CPUs in use per user; null or 0: no limit");
-  preemptible @16 :Bool $description("whether jobs in higher-priority queues can preempt this queue's running jobs");
-  hosts @17 :Text $since("0.3")
-      $description("hosts on which the queue's jobs run, such as \"n[1-3,7]\"; empty: all hosts");
+  maxCpusPerUser @15 :UInt32 $json("none") $description("maximum number of CPUs in use per user");
+  preemptible @16 :Bool
+      $description("whether running jobs are requeued when a higher-priority queue needs their hosts");
+  hosts @17 :Text $since("0.3") $description("hosts that run the queue's jobs");
   # of jobs that ask for no memory; 0: none
   defaultMemoryPerCpuMb @18 :UInt32 $since("0.3") $json("none")
-      $description("default memory per CPU, in MiB; null or 0: none");
-  maxNodes @19 :UInt32 $since("0.3") $json("none") $description("maximum number of hosts per job; null or 0: no limit");
+      $description("default memory per CPU");
+  maxNodes @19 :UInt32 $since("0.3") $json("none") $description("maximum number of hosts per job");
   # none: all
-  allowedAccounts @20 :List(Text) $since("0.3") $description("accounts that may submit to the queue; empty: all");
-  allowedQos @21 :List(Text) $since("0.3") $description("QOS names that the queue's jobs may use; empty: all");
+  allowedAccounts @20 :List(Text) $since("0.3") $description("accounts that may use the queue");
+  allowedQos @21 :List(Text) $since("0.3") $description("QOS that the queue's jobs may use");
   deniedAccounts @22 :List(Text) $since("0.4")
-      $description("these accounts and their sub-accounts may not submit to the queue");
-  deniedQos @23 :List(Text) $since("0.4");
+      $description("accounts that may not use the queue, with their sub-accounts");
+  deniedQos @23 :List(Text) $since("0.4") $description("QOS that the queue's jobs may not use");
   allowSubAccounts @24 :Bool $since("0.4")
-      $description("whether allowed_accounts also includes the sub-accounts of the listed accounts");
+      $description("whether the allowed accounts include their sub-accounts");
   limitsQos @26 :Text $since("0.4") $description("QOS whose limits and budgets apply to all jobs in the queue");
   billingWeights @25 :Text $since("0.4")
-      $description("weight of each resource for billing, such as \"cpu=1,mem=0.25G,gres/gpu=8\"; if empty, only CPUs "
-                   "are billed");
+      $description("cost of each resource for billing, such as cpu=1,mem=0.25G,gres/gpu=8; by default only CPUs are"
+                   " billed");
   requeue @27 :Bool $since("0.4")
-      $description("make the queue's batch jobs requeueable, unless a job forbids requeueing with never_again");
+      $description("whether batch jobs are requeued when a host is lost, unless they forbid it");
   graceS @28 :UInt32 $since("0.4") $json("none")
-      $description("default time between SIGTERM and SIGKILL for the queue's jobs, in seconds; null or 0 means 5");
+      $description("time between SIGTERM and SIGKILL (default: 5 seconds); a job may ask for less, but not more");
   idleGpuWarnS @29 :UInt32 $since("0.5") $anyDaemon $json("none")
-      $description("warn a job whose GPUs have all been idle for this many seconds; null or 0: never");
+      $description("warn a job when all its GPUs have been idle this long");
   # it is ended then; 0: never
   idleGpuEndS @30 :UInt32 $since("0.5") $anyDaemon $json("none")
-      $description("end a job whose GPUs have all been idle for this many seconds; null or 0: never");
+      $description("end a job when all its GPUs have been idle this long");
   # its jobs cannot be preempted before they have run this long
   minRunS @31 :UInt32 $since("0.5") $scheduler("minimum run times")
-      $description("seconds that a job runs before it can be preempted");
+      $description("do not preempt a job before it has run this long");
   # for weighted priorities, as Slurm's PriorityJobFactor
   priorityFactor @32 :UInt32 $since("0.5") $scheduler("a queue's priority factor")
-      $description("the queue's part in weighted priorities");
+      $description("the queue's part in weighted priorities, relative to the other queues");
 }
 
 struct User $model {
@@ -1161,29 +1166,29 @@ struct HostCtrl $model $cxxName("HostControl") {
 # it begins, by their time limits.
 struct Reservation $model {
   name @0 :Text;
-  hosts @1 :List(Text);
+  hosts @1 :List(Text) $description("hosts to reserve");
   # of each of the hosts; 0: the whole host
-  cpus @2 :UInt32 $json("none") $description("CPUs reserved per host; null: whole hosts");
-  startMs @3 :Int64;  # milliseconds since the epoch
-  endMs @4 :Int64;  # it is removed then
+  cpus @2 :UInt32 $json("none") $description("CPUs to reserve per host instead of whole hosts");
+  startMs @3 :Int64 $description("start of the first occurrence");  # milliseconds since the epoch
+  endMs @4 :Int64 $description("end of the first occurrence");  # it is removed then
   # for whom it is; with queues: any of both
   users @5 :List(Text) $description("users who may use the reservation, in addition to the listed queues and accounts");
-  queues @6 :List(Text);
-  comment @7 :Text;
+  queues @6 :List(Text) $description("queues whose jobs may use the reservation");
+  comment @7 :Text $description("a note to keep with the reservation");
   modifyIndex @8 :UInt64;
-  accounts @9 :List(Text) $since("0.3") $description("accounts that may use the reservation");  # as users and queues
+  accounts @9 :List(Text) $since("0.3") $description("accounts whose jobs may use the reservation");  # as users and queues
   deniedUsers @10 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
       $description("users who may not use the reservation");
   deniedAccounts @11 :List(Text) $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
       $description("accounts that may not use it, with their sub-accounts");
   allHosts @12 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
-      $description("reserve all hosts, also those that join later; a request must then leave hosts empty");
+      $description("reserve all hosts, including those that join later, instead of a list");
   maintenance @13 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
       $description("may overlap other reservations, and admits only jobs that name it");
   overlap @14 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
       $description("may overlap other reservations");
   repeat @15 :Repetition $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
-      $description("how it repeats; start_time and end_time describe the first occurrence");
+      $description("how it repeats: none, hourly, daily, weekly, weekday or weekend");
   # decides on which day of the week an occurrence starts
   utcOffsetS @16 :Int32 $since("0.5") $anyDaemon
       $description("offset from UTC that decides which days are weekdays, in seconds");
@@ -1202,17 +1207,17 @@ struct ReservationCtrl $model $cxxName("ReservationControl") {
 # What one user may have at a time. 0: no limit.
 struct Limits $model {
   # records of jobs that wait or run; the waiting tasks of an array are one
-  jobs @0 :UInt64 $description("number of pending and running jobs; all pending tasks of an array count as one job");
+  jobs @0 :UInt64 $json("limit") $description("number of pending and running jobs; all pending tasks of an array count as one job");
   # that his jobs take: scripts, environments, all fields
-  bytes @1 :UInt64
+  bytes @1 :UInt64 $json("limit")
       $description("total size in bytes of the pending and running job records, including scripts and environments");
   # client programs whose answers are remembered
-  sessions @2 :UInt64
+  sessions @2 :UInt64 $json("limit")
       $description("number of client sessions and idempotency keys that the controllers remember in order to answer "
                    "retried requests");
-  connections @3 :UInt64;
-  watches @4 :UInt64 $description("number of watched jobs");  # over all of the user's connections
-  requestsPerS @5 :UInt64;
+  connections @3 :UInt64 $json("limit");
+  watches @4 :UInt64 $json("limit") $description("number of watched jobs");  # over all of the user's connections
+  requestsPerS @5 :UInt64 $json("limit");
 }
 struct LimitCtrl $model $cxxName("LimitControl") {
   user @0 :Text;  # "": every user without limits of their own; "*": all users together
@@ -1228,32 +1233,29 @@ struct LimitUse $model {
 
 # What a holder (an account, a user of it, a QOS, a user with a QOS) may have at a time. 0: any.
 struct Quota $model {
-  maxRunning @0 :UInt32 $json("none") $description("maximum number of running jobs; null or 0: no limit");
+  maxRunning @0 :UInt32 $json("none") $description("maximum number of running jobs");
   # jobs that wait; more submissions are refused
-  maxPending @1 :UInt32 $json("none") $description("maximum number of pending jobs; null or 0: no limit");
-  maxCpus @2 :UInt32 $json("none")
-      $description("maximum number of CPUs for all running jobs together; null or 0: no limit");
-  maxGpus @3 :UInt32 $json("none")
-      $description("maximum number of GPUs for all running jobs together; null or 0: no limit");
-  maxNodes @4 :UInt32 $json("none") $description("maximum number of hosts per job; null or 0: no limit");  # of one job
+  maxPending @1 :UInt32 $json("none") $description("maximum number of pending jobs");
+  maxCpus @2 :UInt32 $json("none") $description("maximum number of CPUs in use");
+  maxGpus @3 :UInt32 $json("none") $description("maximum number of GPUs in use");
+  maxNodes @4 :UInt32 $json("none") $description("maximum number of hosts per job");  # of one job
   # of one job
-  maxTimeS @5 :UInt32 $json("none") $description("maximum time limit per job, in seconds; null or 0: no limit");
+  maxTimeS @5 :UInt32 $json("none") $description("longest time limit per job");
   # jobs that wait or run; more submissions are refused
   maxSubmitted @6 :UInt32 $since("0.4") $json("none")
-      $description("maximum number of pending and running jobs; null or 0: no limit");
-  maxJobCpus @7 :UInt32 $since("0.4") $json("none") $description("maximum number of CPUs per job; null or 0: no limit");
-  maxJobGpus @8 :UInt32 $since("0.4") $json("none") $description("maximum number of GPUs per job; null or 0: no limit");
+      $description("maximum number of pending and running jobs");
+  maxJobCpus @7 :UInt32 $since("0.4") $json("none") $description("maximum number of CPUs per job");
+  maxJobGpus @8 :UInt32 $since("0.4") $json("none") $description("maximum number of GPUs per job");
   # bit 1 << n: in field @n, 0 allows nothing instead of anything
   zeroLimits @9 :UInt32 $since("0.4")
       $description("bit mask with one bit per limit. If a limit's bit is set, a value of 0 means \"none allowed\" "
                    "instead of \"no limit\". The bits are in field order, starting with max_running as bit 0");
   # of the running jobs; a host counts once per job
   maxHosts @10 :UInt32 $since("0.4") $json("none")
-      $description("maximum number of hosts for all running jobs together; null or 0: no limit");
-  maxMemoryMb @11 :UInt32 $since("0.4") $json("none")
-      $description("maximum memory for all running jobs together, in MiB; null or 0: no limit");
+      $description("maximum number of hosts for all running jobs together");
+  maxMemoryMb @11 :UInt32 $since("0.4") $json("none") $description("maximum memory in use, in MiB");
   maxJobMemoryMb @12 :UInt32 $since("0.4") $json("none")
-      $description("maximum memory per job, in MiB; null or 0: no limit");
+      $description("maximum memory per job, in MiB");
 }
 # A limit on a resource multiplied by time. Resources: cpu, mem (MiB), node, gres/gpu, billing, wall (1 per job).
 struct TimeBudget $model {
@@ -1275,50 +1277,47 @@ struct Association $model {
   # of a user: of jobs that name no account
   isDefault @4 :Bool $jsonName("default") $description("whether this is the user's default account");
   quota @5 :Quota;
-  qos @6 :List(Text)
-      $description("QOS names that jobs of this account or user may use, with the default listed first; if empty, "
-                   "any QOS is allowed");
+  qos @6 :List(Text) $description("QOS that the jobs may use, with the default first");
   # takes precedence over the first of `qos`; inherited
   defaultQos @7 :Text $since("0.4")
-      $description("default QOS; if unset, the first entry of the qos list is used. Sub-accounts and users inherit "
-                   "this setting");
+      $description("default QOS instead of the first allowed one, which sub-accounts and users inherit");
   # of an account: limits of each user in and below it, unless set further down
   userDefaults @8 :Quota $since("0.4") $description("for an account: default limits for each of its users");
   queues @9 :List(Text) $since("0.4")
-      $description("queues in which this user may use the account; empty: all queues. Applies only to user entries");
-  budgets @10 :List(TimeBudget) $since("0.4");  # includes sub-accounts
+      $description("for a user: the queues in which this account may be used");
+  budgets @10 :List(TimeBudget) $since("0.4") $description("budgets of resource time");  # includes sub-accounts
   # maintained by the controllers; ignored in a change
   used @11 :List(TimeUsed) $since("0.4")
       $description("resource usage, such as CPU time, accumulated by finished job attempts; read-only");
-  description @12 :Text $since("0.4");
-  organization @13 :Text $since("0.4");
+  description @12 :Text $since("0.4") $description("a note to keep with the account or user");
+  organization @13 :Text $since("0.4") $description("the organization to which it belongs");
   guaranteedCpus @14 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs")
       $description("for an account: its jobs may preempt other accounts' jobs to get this many CPUs");
   guaranteedGpus @15 :UInt32 $since("0.5") $scheduler("guaranteed CPUs or GPUs")
       $description("for an account: its jobs may preempt other accounts' jobs to get this many GPUs");
   # for fair share it counts as a part of its parent, as Slurm's Fairshare=parent
   parentShares @16 :Bool $since("0.5") $scheduler("using the fair share of the parent account")
-      $description("use the parent account's fair share instead of own shares");
+      $description("whether it uses the parent account's fair share instead of its own shares");
 }
 struct Qos $model {
   name @0 :Text;
-  priority @1 :Int32;
+  priority @1 :Int32 $description("jobs with a higher value start first");
   all @2 :Quota;  # of all its jobs together
   eachUser @3 :Quota;
-  budgets @4 :List(TimeBudget) $since("0.4");
+  budgets @4 :List(TimeBudget) $since("0.4") $description("budgets of resource time");
   # maintained by the controllers; ignored in a change
   used @5 :List(TimeUsed) $since("0.4")
       $description("resource usage, such as CPU time, accumulated by finished job attempts; read-only");
-  description @6 :Text $since("0.4");
+  description @6 :Text $since("0.4") $description("a note to keep with the QOS");
   preempts @7 :List(Text) $since("0.5") $scheduler("preemption by QOS")
-      $description("names of the QOS whose jobs the jobs of this QOS may preempt");
+      $description("QOS whose running jobs the jobs of this QOS may preempt");
   # its jobs cannot be preempted before they have run this long
   minRunS @8 :UInt32 $since("0.5") $scheduler("minimum run times")
-      $description("seconds that a job of this QOS runs before it can be preempted");
+      $description("do not preempt a job of this QOS before it has run this long");
 }
 struct License $model {
   name @0 :Text;
-  total @1 :UInt32;
+  total @1 :UInt32 $description("total number of licenses");
   elsewhere @2 :UInt32 $description("number of these licenses in use outside this cluster");
   used @3 :UInt32;  # by running jobs; set only in replies
 }

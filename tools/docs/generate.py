@@ -10,6 +10,7 @@ import http.client
 import json
 import os
 import re
+import subprocess
 import sys
 from http import HTTPStatus
 from pathlib import Path
@@ -103,10 +104,12 @@ def served_sections() -> dict[str, str]:
 def sections() -> dict[str, str]:
     os.environ["HOME"] = "~"  # it appears in a default
     headers = sorted(Path("libxce/include/xce").glob("*.h"))
+    keys = subprocess.check_output([cluster.BUILT / "cli/xce", "config", "keys", "--json"])
     return {
         "commands": reference.commands(helps("cli/xce")),
         "flags": reference.settings(helps(*DAEMONS)),
         "functions": reference.functions({f"xce/{h.name}": h.read_text() for h in headers}),
+        "records": reference.record_settings(json.loads(keys)),
         **served_sections(),
     }
 

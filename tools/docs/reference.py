@@ -98,6 +98,20 @@ def settings(helps: Mapping[str, str]) -> str:
     )
 
 
+def record_settings(keys: Json) -> str:
+    """Returns a table for each kind of record in the output of `xce config keys --json`."""
+
+    def cells(row: Json) -> Sequence[str]:
+        option = row["option"] and f"`{row['option']}`"
+        return f"`{row['key']}`", row["value"], option, f"`{row['json']}`", row["meaning"]
+
+    header = ("Key", "Value", "Option", "JSON", "Meaning")
+    return "\n".join(
+        f"## `{table['table']}`\n\n{_table(header, map(cells, table['keys']))}"
+        for table in keys["tables"]
+    )
+
+
 def _type(schema: Json) -> str:
     if "$ref" in schema:
         return str(schema["$ref"]).rpartition("/")[2]

@@ -1,19 +1,16 @@
 // xce account, qos and license: what jobs are charged to, and what these may have.
 #include <cmath>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "cli/commands.h"
+#include "cli/commands/settings/add_settings.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
@@ -21,7 +18,6 @@
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/model/policy.h"
-#include "libxce/text/no_limit.h"
 #include "libxce/text/words.h"
 
 namespace xce::cli {
@@ -29,8 +25,8 @@ namespace {
 
 struct PolicyOptions {
   std::string name;
-  std::vector<std::string> users;                      // of an account: they are meant, not it
-  std::vector<std::function<void(Policy*)>> settings;  // what is given, to be set
+  std::vector<std::string> users;  // of an account: they are meant, not it
+  GivenOptions given;
   bool quiet = false, reset_usage = false;
 };
 
@@ -42,7 +38,7 @@ struct Kind {
   const char* examples;
   std::vector<Column> (*columns)();
   std::vector<Cell> (*row)(const Policy& policy);
-  void (*add_options)(CLI::App* app, PolicyOptions* options);
+  void (*add_options)(CLI::App* app, GivenOptions* given);
 };
 
 enum Verb { kAdd, kModify, kRemove };
@@ -60,66 +56,21 @@ CodedText unknown_policy(const Policy& policy) {
                          : code::kShownAssociationNotFound(of.account, of.user);
 }
 
-// An option for what `member` gives of a record.
-template <typename Member, typename Parse>
-void add_setting(CLI::App* app, PolicyOptions* options, const std::string& name,
-                 const Member& member, const Parse& parse, const char* type,
-                 const std::string& help) {
-  const auto read = [=](const std::string& text) {
-    const auto value = parse(text);
-    if (!value.ok()) throw CLI::ValidationError(name, std::string(value.status().message()));
-    options->settings.push_back(
-        [member, value = *value](Policy* policy) { member(*policy) = value; });
-  };
-  app->add_option_function<std::string>(name, read, help)->type_name(type);
-}
-
 // ---- quotas
 
 struct Limit {
-  const char* name;
   uint32_t Quota::*value;
-  const char* help;
   const char* words;  // after the number, in lists
 };
 constexpr Limit kLimits[] = {
-    {"--max-running", &Quota::max_running, "maximum number of running jobs", "running"},
-    {"--max-pending", &Quota::max_pending, "maximum number of pending jobs", "pending"},
-    {"--max-cpus", &Quota::max_cpus, "maximum number of CPUs in use", "cpus"},
-    {"--max-gpus", &Quota::max_gpus, "maximum number of GPUs in use", "gpus"},
-    {"--max-nodes", &Quota::max_nodes, "maximum number of hosts per job; for all jobs, see --max-hosts",
-     "hosts per job"},
-    {"--max-time", &Quota::max_time_s, "maximum time limit per job, such as 8h", "per job"},
-    {"--max-submitted", &Quota::max_submitted, "maximum number of pending and running jobs",
-     "submitted"},
-    {"--max-hosts", &Quota::max_hosts,
-     "maximum number of hosts that all jobs use together; for one job, see --max-nodes", "hosts"},
-    {"--max-memory-mb", &Quota::max_memory_mb, "maximum memory in use, in MiB", "MiB"},
-    {"--max-job-cpus", &Quota::max_job_cpus, "maximum number of CPUs per job", "cpus per job"},
-    {"--max-job-gpus", &Quota::max_job_gpus, "maximum number of GPUs per job", "gpus per job"},
-    {"--max-job-memory-mb", &Quota::max_job_memory_mb, "maximum memory per job, in MiB",
-     "MiB per job"},
+    {&Quota::max_running, "running"},       {&Quota::max_pending, "pending"},
+    {&Quota::max_cpus, "cpus"},             {&Quota::max_gpus, "gpus"},
+    {&Quota::max_nodes, "hosts per job"},   {&Quota::max_time_s, "per job"},
+    {&Quota::max_submitted, "submitted"},   {&Quota::max_hosts, "hosts"},
+    {&Quota::max_memory_mb, "MiB"},         {&Quota::max_job_cpus, "cpus per job"},
+    {&Quota::max_job_gpus, "gpus per job"}, {&Quota::max_job_memory_mb, "MiB per job"},
 };
 bool is_time(const Limit& limit) { return limit.value == &Quota::max_time_s; }
-
-// suffix: "-per-user", of the same limits for each user.
-void add_quota(CLI::App* app, PolicyOptions* options, const std::string& suffix,
-               Quota& (*quota)(Policy& policy)) {
-  for (const Limit& limit : kLimits) {
-    const auto parse = [&limit](const std::string& text) -> absl::StatusOr<uint32_t> {
-      if (means_no_limit(text)) return 0;
-      if (is_time(limit)) return parse_duration_s(text);
-      return number<uint32_t>(0, UINT32_MAX)(text);
-    };
-    const auto member = [quota, value = limit.value](Policy& policy) -> uint32_t& {
-      quota(policy).zero_limits &= ~zero_bit(value);  // here 0 means no limit
-      return quota(policy).*value;
-    };
-    add_setting(
-        app, options, limit.name + suffix, member, parse, is_time(limit) ? "TIME" : "N",
-        absl::StrCat(limit.help, suffix.empty() ? "" : ", per user", " ('none': no limit)"));
-  }
-}
 
 std::string quota_words(const Quota& quota) {
   std::vector<std::string> parts;
@@ -134,45 +85,6 @@ std::string quota_words(const Quota& quota) {
 }
 
 // ---- budgets
-
-// "cpu=10000,gres/gpu=none", in hours.
-absl::Status read_budget_hours(const std::string& list, std::vector<TimeBudget>* budgets) {
-  constexpr double kMaxHours = 1e15;
-  for (const std::string& part : split_commas(list)) {
-    std::pair<std::string, std::string> pair = absl::StrSplit(part, absl::MaxSplits('=', 1));
-    if (pair.first == "gpu") pair.first = "gres/gpu";
-    double hours = 0;
-    const bool none = means_no_limit(pair.second);
-    if (!Resources::kind_named(pair.first) ||
-        !(none || (absl::SimpleAtod(pair.second, &hours) && hours >= 0 && hours <= kMaxHours)))
-      return absl::InvalidArgumentError(
-          absl::StrCat("invalid budget '", part,
-                       "'; expected RESOURCE=HOURS or RESOURCE=none, where RESOURCE is ",
-                       "cpu, gpu, mem, node, billing or wall"));
-    set_budget(pair.first, none ? std::nullopt : std::optional<uint64_t>(std::llround(hours * 60)),
-               budgets);
-  }
-  return absl::OkStatus();
-}
-
-void add_budget_options(CLI::App* app, PolicyOptions* options) {
-  const auto read = [options](const std::string& list) {
-    std::vector<TimeBudget> trial;
-    if (const absl::Status status = read_budget_hours(list, &trial); !status.ok())
-      throw CLI::ValidationError("--budget", std::string(status.message()));
-    options->settings.push_back([list](Policy* policy) {
-      const bool qos = policy->kind == PolicyKind::kQos;
-      read_budget_hours(list, qos ? &policy->qos.budgets : &policy->association.budgets)
-          .IgnoreError();
-    });
-  };
-  app->add_option_function<std::string>(
-         "--budget", read,
-         "budgets in hours, such as cpu=10000,gpu=500; cpu=none removes the CPU budget")
-      ->type_name("LIST");
-  app->add_flag("--reset-usage", options->reset_usage,
-                "reset the used hours of each budget to zero");
-}
 
 // Appends budgets and further limits to the words for a quota.
 std::string with_budgets(const std::string& quota, const Policy& policy) {
@@ -200,89 +112,14 @@ std::string with_budgets(const std::string& quota, const Policy& policy) {
 
 // ---- the three kinds
 
-void add_account_options(CLI::App* app, PolicyOptions* options) {
-  const auto names = [](const std::string& text) { return parse_names(text == "all" ? "" : text); };
-  const auto parent = [](const std::string& text) -> absl::StatusOr<std::string> {
-    return text == "none" ? "" : text;
-  };
-  add_setting(
-      app, options, "--parent",
-      [](Policy& policy) -> std::string& { return policy.association.parent; }, parent, "ACCOUNT",
-      "parent account, or none");
-  const auto shares = [](const std::string& text) -> absl::StatusOr<std::pair<uint32_t, bool>> {
-    if (text == "parent") return std::pair(0U, true);
-    ASSIGN_OR_RETURN(const uint32_t count, number<uint32_t>(1, UINT32_MAX)(text));
-    return std::pair(count, false);
-  };
-  add_setting(
-      app, options, "--shares",
-      [](Policy& policy) {
-        return std::tie(policy.association.shares, policy.association.parent_shares);
-      },
-      shares, "N",
-      "fair-share weight relative to other accounts with the same parent, or 'parent' to use the "
-      "parent's fair share");
-  const auto amount = [](const std::string& text) {
-    return number<uint32_t>(0, UINT32_MAX)(text == "none" ? "0" : text);
-  };
-  add_setting(
-      app, options, "--guaranteed-cpus",
-      [](Policy& policy) -> uint32_t& { return policy.association.guaranteed_cpus; }, amount, "N",
-      "the account's jobs may preempt other accounts' jobs to get this many CPUs, or 'none'");
-  add_setting(
-      app, options, "--guaranteed-gpus",
-      [](Policy& policy) -> uint32_t& { return policy.association.guaranteed_gpus; }, amount, "N",
-      "the same for GPUs");
-  add_setting(
-      app, options, "--qos",
-      [](Policy& policy) -> std::vector<std::string>& {
-        policy.association.default_qos.clear();  // the first one takes its place
-        return policy.association.qos;
-      },
-      names, "LIST",
-      "QOS names that the account's jobs may use, or 'all'; the first name is the default");
-  add_quota(app, options, "", [](Policy& policy) -> Quota& { return policy.association.quota; });
-  add_budget_options(app, options);
-  app->add_flag_callback(
-      "--default",
-      [options] {
-        options->settings.push_back([](Policy* policy) { policy->association.is_default = true; });
-      },
-      "make this the user's default account");
-}
-
-void add_qos_options(CLI::App* app, PolicyOptions* options) {
-  constexpr int64_t kMax = INT32_MAX;
-  add_setting(
-      app, options, "--priority", [](Policy& policy) -> int32_t& { return policy.qos.priority; },
-      number<int32_t>(-kMax, kMax), "N", "jobs with a higher value start first");
-  add_setting(
-      app, options, "--preempts",
-      [](Policy& policy) -> std::vector<std::string>& { return policy.qos.preempts; },
-      [](const std::string& text) { return parse_names(text == "none" ? "" : text); }, "LIST",
-      "QOS whose running jobs the jobs of this QOS may preempt, or 'none'");
-  add_setting(
-      app, options, "--min-run-time",
-      [](Policy& policy) -> uint32_t& { return policy.qos.min_run_s; },
-      [](const std::string& text) -> absl::StatusOr<uint32_t> {
-        if (text == "none") return 0;
-        return parse_duration_s(text);
-      },
-      "TIME", "do not preempt a job of this QOS before it has run this long, or 'none'");
-  add_quota(app, options, "", [](Policy& policy) -> Quota& { return policy.qos.all; });
-  add_quota(app, options, "-per-user",
-            [](Policy& policy) -> Quota& { return policy.qos.each_user; });
-  add_budget_options(app, options);
-}
-
-void add_license_options(CLI::App* app, PolicyOptions* options) {
-  add_setting(
-      app, options, "--total", [](Policy& policy) -> uint32_t& { return policy.license.total; },
-      number<uint32_t>(0, UINT32_MAX), "N", "total number of licenses");
-  add_setting(
-      app, options, "--elsewhere",
-      [](Policy& policy) -> uint32_t& { return policy.license.elsewhere; },
-      number<uint32_t>(0, UINT32_MAX), "N", "number of these licenses in use outside this cluster");
+absl::Status apply_policy_options(const GivenOptions& given, Policy* policy) {
+  if (policy->kind == PolicyKind::kQos)
+    return apply_options(given, settings_of(&policy->qos)).status();
+  if (policy->kind == PolicyKind::kLicense)
+    return apply_options(given, settings_of(&policy->license)).status();
+  // The first name takes its place.
+  if (has_option(given, "--qos")) policy->association.default_qos.clear();
+  return apply_options(given, settings_of(&policy->association)).status();
 }
 
 constexpr Kind kKinds[] = {
@@ -307,7 +144,7 @@ constexpr Kind kKinds[] = {
                of.qos.empty() ? "all" : absl::StrJoin(of.qos, ","),
                with_budgets(quota_words(of.quota), policy)};
      },
-     add_account_options},
+     add_settings<Association>},
     {PolicyKind::kQos, "qos", "qos", "manage qualities of service: show, add, modify, remove",
      "  xce qos add urgent --priority 100 --max-running-per-user 2 --max-time 1h\n"
      "  xce account modify physics --qos normal,urgent",
@@ -320,7 +157,7 @@ constexpr Kind kKinds[] = {
        return {qos.name, absl::StrCat(qos.priority), with_budgets(quota_words(qos.all), policy),
                quota_words(qos.each_user)};
      },
-     add_qos_options},
+     add_settings<Qos>},
     {PolicyKind::kLicense, "license", "licenses", "manage licenses: show, add, modify, remove",
      "  xce license add matlab --total 10\n"
      "  xce submit --license matlab:2 job.sh",
@@ -335,7 +172,7 @@ constexpr Kind kKinds[] = {
        return {license.name, absl::StrCat(license.total), absl::StrCat(license.used),
                absl::StrCat(license.elsewhere)};
      },
-     add_license_options},
+     add_settings<License>},
 };
 
 // ---- commands
@@ -358,7 +195,7 @@ const std::string& name_of(const Policy& policy) {
 
 absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb verb,
                                const PolicyOptions& options) {
-  if (verb == kModify && options.settings.empty() && !options.reset_usage)
+  if (verb == kModify && options.given.empty() && !options.reset_usage)
     return absl::InvalidArgumentError(
         absl::StrCat("nothing to change; see 'xce ", kind.name, " modify --help'"));
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
@@ -385,7 +222,7 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
                        Policy policy = record(name);
                        const std::string key = key_of(policy);
                        if (verb == kModify) policy = there[key];  // with its modify_index
-                       for (const auto& set : options.settings) set(&policy);
+                       apply_policy_options(options.given, &policy).IgnoreError();  // checked when read
                        return {PolicyControl{verb == kRemove, policy, /*complete=*/true,
                                              options.reset_usage, /*with_preemption=*/true},
                                absl::StrCat(kVerbs[verb][0], " ", key),
@@ -442,7 +279,10 @@ void register_policies(Registry* registry) {
         add_parsed(command.app, "--user", &options.users, parse_names,
                    "apply the command to these users in the account, not to the account itself",
                    "LIST");
-      if (verb != kRemove) kind.add_options(command.app, &options);
+      if (verb != kRemove) kind.add_options(command.app, &options.given);
+      if (verb != kRemove && kind.kind != PolicyKind::kLicense)
+        command.app->add_flag("--reset-usage", options.reset_usage,
+                              "reset the used hours of each budget to zero");
       command.app->add_flag("--quiet", options.quiet, "print nothing");
     }
   }

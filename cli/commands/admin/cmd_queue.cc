@@ -1,17 +1,12 @@
 // xce queues, xce queue add|modify|remove|open|close|start|stop|show: the queues and who may do
 // what in them.
-#include <algorithm>
-#include <limits>
-
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "libxce/base/flag_values.h"
+#include "cli/commands/settings/add_settings.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/coded_status.h"
-#include "libxce/model/host_names.h"
-#include "libxce/text/no_limit.h"
 #include "libxce/text/words.h"
 
 namespace xce::cli {
@@ -19,27 +14,9 @@ namespace {
 
 struct QueueOptions {
   std::vector<std::string> names;
-  QueueControl control{QueueAction::kCreate, {}, 0};  // but for the name
+  GivenOptions given;
   bool quiet = false;
 };
-
-// "none", for 0, or what `parse` makes of a text.
-template <typename Parse>
-auto or_none(Parse parse) {
-  return [parse](const std::string& text) -> decltype(parse(text)) {
-    if (text == "none") return 0;
-    return parse(text);
-  };
-}
-
-// The same for a limit, which can also be "unlimited".
-template <typename Parse>
-auto or_no_limit(Parse parse) {
-  return [parse](const std::string& text) -> decltype(parse(text)) {
-    if (means_no_limit(text)) return 0;
-    return parse(text);
-  };
-}
 
 struct Verb {
   const char* name;
@@ -70,14 +47,14 @@ absl::StatusOr<int> change_queues(const Context& context, const QueueOptions& op
 }
 
 absl::StatusOr<int> run_add(const Context& context, const QueueOptions& options) {
-  QueueControl control = options.control;
-  control.mask = 0;
+  QueueControl control{QueueAction::kCreate, {}, 0};
+  RETURN_IF_ERROR(apply_options(options.given, settings_of(&control.queue)).status());
   return change_queues(context, options, kAdd, control);
 }
 
 absl::StatusOr<int> run_modify(const Context& context, const QueueOptions& options) {
-  QueueControl control = options.control;
-  control.action = QueueAction::kUpdate;
+  QueueControl control{QueueAction::kUpdate, {}, 0};
+  ASSIGN_OR_RETURN(control.mask, apply_options(options.given, settings_of(&control.queue)));
   if (control.mask == 0)
     return absl::InvalidArgumentError("nothing to change; see 'xce queue modify --help'");
   return change_queues(context, options, kModify, control);
@@ -175,102 +152,8 @@ absl::StatusOr<int> run_show(const Context& context, const std::string& name) {
 }
 
 void add_fields(CLI::App* app, QueueOptions* options) {
-  constexpr int64_t kMax = std::numeric_limits<int32_t>::max();
-  Queue& queue = options->control.queue;
-  // An option for a field, which has that bit in the mask.
-  const auto add = [&](const char* names, uint32_t bit, auto* field, const auto& parse,
-                       const char* type, const char* help) {
-    const auto read = [=](const std::string& text) {
-      options->control.mask |= bit;
-      return parse(text);
-    };
-    return add_parsed(app, names, field, read, help, type);
-  };
-  const auto time = or_none(parse_duration_s);
-  const auto count = or_none(number<uint32_t>(0, UINT32_MAX));
-  const auto time_limit = or_no_limit(parse_duration_s);
-  const auto limit = or_no_limit(number<uint32_t>(0, UINT32_MAX));
-  const auto names = [](const std::string& text) { return parse_names(text == "all" ? "" : text); };
-  const auto hosts = [](const std::string& text) -> absl::StatusOr<std::string> {
-    RETURN_IF_ERROR(HostNames::parse(text).status());
-    return text == "all" ? "" : text;
-  };
-  const auto memory = [](const std::string& text) -> absl::StatusOr<uint32_t> {
-    ASSIGN_OR_RETURN(const uint64_t mb, parse_memory_mb(text));
-    return static_cast<uint32_t>(std::min<uint64_t>(mb, UINT32_MAX));
-  };
-  const auto yes = [](const std::string& text) -> absl::StatusOr<bool> { return text == "yes"; };
   app->add_option("NAME", options->names, "the queue")->required()->expected(1);
-  add("-p,--priority", XCE_QUEUE_PRIORITY, &queue.priority, number<int32_t>(-kMax, kMax), "N",
-      "jobs with a higher value start first");
-  add("--priority-factor", bit_of(QueueChange::priority_factor), &queue.priority_factor, count, "N",
-      "the queue's part in weighted priorities, relative to the other queues, or 'none'");
-  add("--default-time", XCE_QUEUE_DEFAULT_TIME, &queue.default_time_s, time_limit, "TIME",
-      "default time limit for jobs, such as 90 (seconds), 10:00 or 2h, or 'none'");
-  add("--max-time", XCE_QUEUE_MAX_TIME, &queue.max_time_s, time_limit, "TIME",
-      "longest time limit that a job may ask for");
-  add("--max-running", XCE_QUEUE_MAX_RUNNING, &queue.max_running, limit, "N",
-      "maximum number of running jobs, or 'none' for no limit");
-  add("--max-running-per-user", XCE_QUEUE_MAX_RUNNING_PER_USER, &queue.max_running_per_user, limit,
-      "N", "maximum number of running jobs per user");
-  add("--max-cpus-per-user", XCE_QUEUE_MAX_CPUS_PER_USER, &queue.max_cpus_per_user, limit, "N",
-      "maximum number of CPUs in use per user");
-  add("--max-pending-per-user", XCE_QUEUE_MAX_PENDING_PER_USER, &queue.max_pending_per_user, limit,
-      "N", "maximum number of pending jobs per user");
-  add("--allow-users", XCE_QUEUE_ALLOWED_USERS, &queue.allowed_users, names, "LIST",
-      "users who may submit jobs, such as ann,bob, or 'all'");
-  add("--allow-groups", XCE_QUEUE_ALLOWED_GROUPS, &queue.allowed_groups, names, "LIST",
-      "groups whose members may submit jobs, such as physics,staff, or 'all'");
-  add("--allow-accounts", XCE_QUEUE_ALLOWED_ACCOUNTS, &queue.allowed_accounts, names, "LIST",
-      "accounts that may use the queue, such as physics,lab, or 'all'");
-  add("--allow-qos", XCE_QUEUE_ALLOWED_QOS, &queue.allowed_qos, names, "LIST",
-      "QOS names allowed in the queue, or 'all'");
-  add("--allow-sub-accounts", bit_of(QueueChange::allow_sub_accounts), &queue.allow_sub_accounts,
-      yes, "yes|no", "whether --allow-accounts includes sub-accounts")
-      ->check(one_of({"yes", "no"}).description(""));
-  const auto denied = [](const std::string& text) {
-    return parse_names(text == "none" ? "" : text);
-  };
-  const auto word = [](const std::string& text) -> absl::StatusOr<std::string> {
-    return text == "none" ? "" : text;
-  };
-  add("--deny-accounts", bit_of(QueueChange::denied_accounts), &queue.denied_accounts, denied,
-      "LIST", "accounts that may not use the queue (includes their sub-accounts), or 'none'");
-  add("--deny-qos", bit_of(QueueChange::denied_qos), &queue.denied_qos, denied, "LIST",
-      "QOS names not allowed in the queue, or 'none'");
-  add("--limits-qos", bit_of(QueueChange::limits_qos), &queue.limits_qos, word, "QOS",
-      "QOS whose limits and budgets apply to all jobs in the queue, or 'none'");
-  add("--billing-weights", bit_of(QueueChange::billing_weights), &queue.billing_weights, word,
-      "LIST",
-      "cost of each resource for billing budgets, such as cpu=1,mem=0.25G,gres/gpu=8, or 'none'");
-  add("--hosts", XCE_QUEUE_HOSTS, &queue.hosts, hosts, "LIST",
-      "hosts that run the queue's jobs, such as n[1-64], or 'all'");
-  add("--max-nodes", XCE_QUEUE_MAX_NODES, &queue.max_nodes, limit, "N",
-      "maximum number of hosts per job");
-  add("--memory-per-cpu", XCE_QUEUE_DEFAULT_MEMORY_PER_CPU, &queue.default_memory_per_cpu_mb,
-      or_none(memory), "SIZE", "default memory per CPU, such as 2G, or 'none'");
-  add("--preemptible", XCE_QUEUE_PREEMPTIBLE, &queue.preemptible, yes, "yes|no",
-      "requeue this queue's running jobs when a higher-priority queue needs their hosts")
-      ->check(one_of({"yes", "no"}).description(""));
-  add("--min-run-time", bit_of(QueueChange::min_run_s), &queue.min_run_s, time, "TIME",
-      "do not preempt a job before it has run this long, or 'none'");
-  add("--idle-gpu-warn", bit_of(QueueChange::idle_gpu_warn_s), &queue.idle_gpu_warn_s, time, "TIME",
-      "warn a job when all its GPUs have been idle this long, or 'none'");
-  add("--idle-gpu-end", bit_of(QueueChange::idle_gpu_end_s), &queue.idle_gpu_end_s, time, "TIME",
-      "end a job when all its GPUs have been idle this long, or 'none'");
-  add("--requeue", bit_of(QueueChange::requeue), &queue.requeue, yes, "yes|no",
-      "requeue batch jobs by default when one of their hosts is lost")
-      ->check(one_of({"yes", "no"}).description(""));
-  add("--grace", bit_of(QueueChange::grace_s), &queue.grace_s, time, "TIME",
-      "time between SIGTERM and SIGKILL when a job is stopped; a job may request less, but not "
-      "more ('none': use the default of 5 s)");
-  app->add_flag_callback(
-      "--default",
-      [options] {
-        options->control.queue.is_default = true;
-        options->control.mask |= XCE_QUEUE_DEFAULT;
-      },
-      "make this the default queue");
+  add_settings<Queue>(app, &options->given);
   app->add_flag("--quiet", options->quiet, "print nothing");
 }
 

@@ -7,9 +7,9 @@
 #include "absl/time/time.h"
 #include "cli/commands.h"
 #include "cli/commands/admin/maintenance_windows.h"
+#include "cli/commands/settings/add_settings.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/listed_reservations.h"
-#include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
 #include "libxce/text/when.h"
 
@@ -17,21 +17,19 @@ namespace xce::cli {
 namespace {
 
 struct ReservationOptions {
-  Reservation reservation;  // but for its window
+  std::string name;
+  GivenOptions given;
   std::string start, end, duration;
-  uint32_t mask = 0;  // the settings that were given
   bool quiet = false;
 };
 
-absl::StatusOr<std::vector<std::string>> parse_hosts(const std::string& text) {
-  constexpr size_t kMost = 10001;  // more than a reservation may have
-  ASSIGN_OR_RETURN(const HostNames names, HostNames::parse(text));
-  return names.expand(kMost);
-}
-
-absl::StatusOr<Repetition> parse_repetition(const std::string& text) {
-  if (const auto repeat = repetition_named(text)) return *repeat;
-  return absl::InvalidArgumentError(absl::StrCat("expected ", kRepetitionNames));
+// The settings that were given, but for the window.
+absl::StatusOr<ReservationControl> given_settings(const ReservationOptions& options,
+                                                  ReservationAction action) {
+  ReservationControl control{action, {}};
+  control.reservation.name = options.name;
+  ASSIGN_OR_RETURN(control.mask, apply_options(options.given, settings_of(&control.reservation)));
+  return control;
 }
 
 // A new start alone keeps the length.
@@ -49,14 +47,15 @@ absl::Status read_window(const ReservationOptions& options, int64_t now_ms, Rese
     ASSIGN_OR_RETURN(const auto duration_s, parse_duration_s(options.duration));
     to->end_ms = to->start_ms + int64_t{duration_s} * 1000;
   }
-  const bool sets_days = !options.start.empty() || options.reservation.repeat != Repetition::kNone;
+  const bool sets_days = !options.start.empty() || has_option(options.given, "--repeat");
   if (sets_days && Timetable(*to).depends_on_weekday())
     to->utc_offset_s = absl::LocalTimeZone().At(absl::FromUnixMillis(to->start_ms)).offset;
   return absl::OkStatus();
 }
 
 absl::StatusOr<int> run_create(const Context& context, const ReservationOptions& options) {
-  Reservation reservation = options.reservation;
+  ASSIGN_OR_RETURN(auto given, given_settings(options, ReservationAction::kCreate));
+  Reservation& reservation = given.reservation;
   const std::string& name = reservation.name;
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto now_ms, session->now_ms());
@@ -81,12 +80,12 @@ absl::StatusOr<int> run_create(const Context& context, const ReservationOptions&
 
 absl::StatusOr<int> run_modify_reservation(const Context& context,
                                            const ReservationOptions& options) {
-  ReservationControl control{ReservationAction::kUpdate, options.reservation, options.mask};
-  const std::string& name = options.reservation.name;
+  ASSIGN_OR_RETURN(auto control, given_settings(options, ReservationAction::kUpdate));
+  const std::string& name = options.name;
   const bool sets_times = !options.start.empty() || !options.end.empty() ||
                           !options.duration.empty() ||
-                          (options.mask & bit_of(ReservationChange::repeat)) != 0;
-  if (options.mask == 0 && !sets_times)
+                          (control.mask & bit_of(ReservationChange::repeat)) != 0;
+  if (control.mask == 0 && !sets_times)
     return absl::InvalidArgumentError("specify at least one setting to change");
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   if (sets_times) {
@@ -179,22 +178,7 @@ absl::StatusOr<int> run_list(const Context& context, const std::string& name) {
 }
 
 void add_reservation_options(CLI::App* app, ReservationOptions* options) {
-  using Field = ReservationChange;
-  Reservation& what = options->reservation;
-  const auto sets = [options](Field field, CLI::Option* option) {
-    option->each([options, field](const std::string&) { options->mask |= bit_of(field); });
-  };
-  const auto names = [&](Field field, const char* flag, std::vector<std::string>* list,
-                         const char* help) {
-    sets(field, add_parsed(app, flag, list, parse_names, help, "LIST"));
-  };
-  app->add_option("NAME", what.name, "the reservation")->required();
-  sets(Field::hosts, add_parsed(app, "--hosts", &what.hosts, parse_hosts,
-                                "hosts to reserve, such as n[1-4],m1", "LIST"));
-  sets(Field::all_hosts, app->add_flag("--all-hosts", what.all_hosts,
-                                       "reserve all hosts, including those that join later"));
-  sets(Field::cpus, add_parsed(app, "--cpus", &what.cpus, number<uint32_t>(0, UINT32_MAX),
-                               "CPUs to reserve per host (default or 0: whole hosts)", "N"));
+  app->add_option("NAME", options->name, "the reservation")->required();
   app->add_option("--start", options->start,
                   "start time, such as now, +2h, 14:30 or '2026-12-01 09:00'")
       ->type_name("TIME");
@@ -203,22 +187,7 @@ void add_reservation_options(CLI::App* app, ReservationOptions* options) {
   app->add_option("--duration", options->duration,
                   "length of the reservation, such as 90m, 2h or 3d (instead of --end)")
       ->type_name("TIME");
-  sets(Field::repeat,
-       add_parsed(app, "--repeat", &what.repeat, parse_repetition, kRepetitionNames, "WHEN"));
-  sets(Field::maintenance, app->add_flag("--maintenance,!--no-maintenance", what.maintenance,
-                                         "admit only jobs that name this reservation"));
-  sets(Field::overlap, app->add_flag("--overlap,!--no-overlap", what.overlap,
-                                     "allow it to overlap other reservations"));
-  names(Field::users, "--users", &what.users, "users who may use the reservation");
-  names(Field::queues, "--queues", &what.queues, "queues whose jobs may use the reservation");
-  names(Field::accounts, "--accounts", &what.accounts,
-        "accounts whose jobs may use the reservation");
-  names(Field::denied_users, "--deny-users", &what.denied_users, "users who may not use it");
-  names(Field::denied_accounts, "--deny-accounts", &what.denied_accounts,
-        "accounts whose jobs may not use it");
-  sets(Field::comment,
-       app->add_option("--comment", what.comment, "a note to keep with the reservation")
-           ->type_name("TEXT"));
+  add_settings<Reservation>(app, &options->given);
   app->add_flag("--quiet", options->quiet, "print nothing");
 }
 

@@ -13,6 +13,7 @@
 #include "cli/commands/config/config_session.h"
 #include "cli/commands/config/likely_mistakes.h"
 #include "cli/commands/config/plan.h"
+#include "cli/commands/settings/setting_reference.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/files.h"
 #include "libxce/codes/coded_status.h"
@@ -188,6 +189,10 @@ void register_config(Registry* registry) {
       ->add("export", "print the cluster's configuration (root only)",
             "  xce config export > site.toml", config.app)
       .run = run_config_export;
+  registry
+      ->add("keys", "list the keys of queues, accounts, QOS, licenses, reservations and pools",
+            "  xce config keys", config.app)
+      .run = run_config_keys;
 
   auto [diff, compared] = registry->add_with<ConfigOptions>(
       "diff", "show what applying a file would change (root only)",

@@ -168,42 +168,16 @@ std::string read_host_pattern(const toml::node& node) {
   return pattern;
 }
 
-}  // namespace
-
-std::string toml_string(std::string_view text) {
-  std::string quoted = "\"";
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') quoted += '\\';
-    quoted += absl::ascii_iscntrl(byte) ? absl::StrFormat("\\u%04X", byte) : std::string(1, c);
-  }
-  return quoted + "\"";
-}
-
-std::string toml_key(std::string_view name) {
-  const bool bare = !name.empty() && std::all_of(name.begin(), name.end(), [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '_' || c == '-';
-  });
-  return bare ? std::string(name) : toml_string(name);
-}
-
 ConfigValue text_value(std::string* field) {
   return {[field] { return field->empty() ? "" : toml_string(*field); },
           [field](const toml::node& node) { *field = read_text(node); }};
 }
 
-ConfigValue checked_text_value(std::string* field, std::string (*check)(const std::string&)) {
-  return {text_value(field).write, [field, check](const toml::node& node) {
+ConfigValue billing_weights_value(std::string* field) {
+  return {text_value(field).write, [field](const toml::node& node) {
             *field = read_text(node);
-            if (const std::string wrong = check(*field); !wrong.empty())
-              throw TomlError(node, wrong);
+            value_or_throw(node, BillingWeights::parse(*field));
           }};
-}
-
-ConfigValue names_value(std::vector<std::string>* field) {
-  const auto quote = [](std::string* out, const std::string& name) { *out += toml_string(name); };
-  return {[=] { return field->empty() ? "" : "[" + absl::StrJoin(*field, ", ", quote) + "]"; },
-          [field](const toml::node& node) { *field = read_names(node); }};
 }
 
 ConfigValue flag_value(bool* field, bool by_default) {
@@ -225,13 +199,7 @@ ConfigValue priority_value(int32_t* field) {
           }};
 }
 
-ConfigValue count_value(uint32_t* field) {
-  return {[field] { return *field == 0 ? "" : absl::StrCat(*field); },
-          [field](const toml::node& node) {
-            *field = static_cast<uint32_t>(read_number(node, 0, kMaxUint32));
-          }};
-}
-
+// In the next four, the file calls a field of 0 "none". Limits can also be "unlimited".
 ConfigValue limit_value(uint32_t* field) {
   return {count_value(field).write, [field](const toml::node& node) {
             *field = is_no_limit(node) ? 0 : read_number(node, 1, kMaxUint32, kOrNone);
@@ -265,7 +233,9 @@ ConfigValue memory_value(uint32_t* mb) {
           }};
 }
 
-ConfigValue quota_value(Quota* quota, QuotaField field) {
+ConfigValue quota_value(const QuotaLimit& of) {
+  Quota* const quota = of.quota;
+  const QuotaField field = of.field;
   const bool is_time = field == &Quota::max_time_s;
   return {[=]() -> std::string {
             const std::optional<uint32_t> limit = quota_limit(*quota, field);
@@ -285,18 +255,6 @@ ConfigValue budgets_value(std::vector<TimeBudget>* budgets) {
           [budgets](const toml::node& node) { *budgets = read_budgets(node); }};
 }
 
-ConfigValue user_limit_value(LimitControl* record, uint64_t Limits::*field, uint32_t bit) {
-  const bool is_size = field == &Limits::bytes;
-  return {[=] {
-            return (record->mask & bit) == 0 ? ""
-                                             : write_user_limit(record->limits.*field, is_size);
-          },
-          [=](const toml::node& node) {
-            record->limits.*field = read_user_limit(node, is_size);
-            record->mask |= bit;
-          }};
-}
-
 ConfigValue time_value(int64_t* ms) {
   return {[ms] { return write_time_ms(*ms); },
           [ms](const toml::node& node) { *ms = read_time_ms(node); }};
@@ -308,13 +266,6 @@ ConfigValue repetition_value(Repetition* field) {
             const std::optional<Repetition> repeat = repetition_named(read_text(node));
             if (!repeat) throw TomlError(node, absl::StrCat("expected ", kRepetitionNames));
             *field = *repeat;
-          }};
-}
-
-ConfigValue host_pattern_value(std::string* pattern) {
-  return {text_value(pattern).write, [pattern](const toml::node& node) {
-            *pattern = read_host_pattern(node);
-            if (*pattern == "all") pattern->clear();
           }};
 }
 
@@ -340,6 +291,7 @@ ConfigValue host_list_value(std::vector<std::string>* hosts) {
           }};
 }
 
+// "all" is an ordinary name here.
 ConfigValue host_names_value(std::string* pattern) {
   return {text_value(pattern).write,
           [pattern](const toml::node& node) { *pattern = read_host_pattern(node); }};
@@ -394,6 +346,7 @@ ConfigValue price_value(uint64_t* micros) {
           }};
 }
 
+// Only reads: written_keys() has an overload for a pool.
 ConfigValue provider_settings_value(std::vector<std::string>* settings) {
   return {[] { return ""; },
           [settings](const toml::node& node) {
@@ -404,6 +357,97 @@ ConfigValue provider_settings_value(std::vector<std::string>* settings) {
               settings->push_back(key + "=" + read_text(*value));
             }
           }};
+}
+
+}  // namespace
+
+std::string toml_string(std::string_view text) {
+  std::string quoted = "\"";
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (c == '"' || c == '\\') quoted += '\\';
+    quoted += absl::ascii_iscntrl(byte) ? absl::StrFormat("\\u%04X", byte) : std::string(1, c);
+  }
+  return quoted + "\"";
+}
+
+std::string toml_key(std::string_view name) {
+  const bool bare = !name.empty() && std::all_of(name.begin(), name.end(), [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '_' || c == '-';
+  });
+  return bare ? std::string(name) : toml_string(name);
+}
+
+ConfigValue names_value(std::vector<std::string>* field) {
+  const auto quote = [](std::string* out, const std::string& name) { *out += toml_string(name); };
+  return {[=] { return field->empty() ? "" : "[" + absl::StrJoin(*field, ", ", quote) + "]"; },
+          [field](const toml::node& node) { *field = read_names(node); }};
+}
+
+ConfigValue count_value(uint32_t* field, uint32_t min, uint32_t max) {
+  return {[field] { return *field == 0 ? "" : absl::StrCat(*field); },
+          [=](const toml::node& node) {
+            *field = static_cast<uint32_t>(read_number(node, min, max));
+          }};
+}
+
+ConfigValue host_pattern_value(std::string* pattern) {
+  return {text_value(pattern).write, [pattern](const toml::node& node) {
+            *pattern = read_host_pattern(node);
+            if (*pattern == "all") pattern->clear();
+          }};
+}
+
+ConfigValue user_limit_value(LimitControl* record, uint64_t Limits::*field, uint32_t bit) {
+  const bool is_size = field == &Limits::bytes;
+  return {[=] {
+            return (record->mask & bit) == 0 ? ""
+                                             : write_user_limit(record->limits.*field, is_size);
+          },
+          [=](const toml::node& node) {
+            record->limits.*field = read_user_limit(node, is_size);
+            record->mask |= bit;
+          }};
+}
+
+ConfigValue setting_value(const RecordSetting& setting) {
+  using Type = SettingType;
+  using Names = std::vector<std::string>;
+  switch (setting.type) {
+    case Type::kText:
+    case Type::kName: break;
+    case Type::kBillingWeights: return billing_weights_value(setting.value<std::string>());
+    case Type::kNames:
+    case Type::kAllowedNames:
+    case Type::kOptionalNames: return names_value(setting.value<Names>());
+    case Type::kHostPattern: return host_pattern_value(setting.value<std::string>());
+    case Type::kHostNames: return host_names_value(setting.value<std::string>());
+    case Type::kHostList: return host_list_value(setting.value<Names>());
+    case Type::kYesNo:
+    case Type::kSwitch:
+    case Type::kMark: return flag_value(setting.value<bool>(), false);
+    case Type::kOnByDefault: return flag_value(setting.value<bool>(), true);
+    case Type::kInteger: return priority_value(setting.value<int32_t>());
+    case Type::kCount:
+    case Type::kOptionalCount:
+      return count_value(setting.value<uint32_t>(), setting.min, setting.max);
+    case Type::kShares: return count_value(&setting.value<Association>()->shares);
+    case Type::kLimit: return limit_value(setting.value<uint32_t>());
+    case Type::kTimeLimit: return time_limit_value(setting.value<uint32_t>());
+    case Type::kQuota:
+    case Type::kTimeQuota: return quota_value(std::get<QuotaLimit>(setting.field));
+    case Type::kBudgets: return budgets_value(setting.value<std::vector<TimeBudget>>());
+    case Type::kDuration: return duration_value(setting.value<uint32_t>());
+    case Type::kTimeout: return timeout_value(setting.value<uint32_t>());
+    case Type::kMemory: return memory_value(setting.value<uint32_t>());
+    case Type::kHostMemory: return host_memory_value(setting.value<uint64_t>());
+    case Type::kTime: return time_value(setting.value<int64_t>());
+    case Type::kRepetition: return repetition_value(setting.value<Repetition>());
+    case Type::kGres: return gres_value(setting.value<std::vector<Gres>>());
+    case Type::kPrice: return price_value(setting.value<uint64_t>());
+    case Type::kProviderSettings: return provider_settings_value(setting.value<Names>());
+  }
+  return text_value(setting.value<std::string>());
 }
 
 }  // namespace xce::cli

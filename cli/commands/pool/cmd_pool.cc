@@ -10,6 +10,7 @@
 #include "cli/commands/config/config_session.h"
 #include "cli/commands/pool/pool_options.h"
 #include "cli/commands/pool/pool_text.h"
+#include "cli/commands/settings/add_settings.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/pools.h"
 #include "libxce/json/pools.h"
@@ -69,7 +70,7 @@ absl::StatusOr<int> show_pools(const Context& context, const std::string& name) 
 
 struct PoolFlags {
   std::string name;
-  std::vector<GivenPoolOption> given;
+  GivenOptions given;
   bool quiet = false;
 };
 
@@ -137,19 +138,20 @@ absl::StatusOr<int> run_pool_remove(const Context& context, const PoolFlags& fla
 }
 
 void add_pool_options(CLI::App* app, PoolFlags* flags, bool is_new) {
-  for (const PoolOption& option : pool_options()) {
-    const std::string name = option.name;
-    if (is_new && name == "--unset") continue;
+  add_settings<Pool>(app, &flags->given);
+  const auto add_repeatable = [&](const char* name, const char* type, const char* help) {
     const auto take = [flags, name](const CLI::results_t& texts) {
       for (const std::string& text : texts) flags->given.push_back({name, text});
       return true;
     };
-    CLI::Option* const added =
-        app->add_option(name == "--mem" ? "--mem,--memory" : name, take, option.help)
-            ->type_name(option.type);
-    if (option.repeatable) added->take_all();
-    if (is_new && (name == "--provider" || name == "--cpus")) added->required();
-  }
+    app->add_option(name, take, help)->type_name(type)->take_all();
+  };
+  add_repeatable(
+      "--set", "KEY=VALUE",
+      "a setting of the provider; repeatable. All users can read it, so do not put secrets here");
+  if (!is_new) add_repeatable("--unset", "KEY", "remove a setting of the provider; repeatable");
+  app->get_option("--provider")->required(is_new);
+  app->get_option("--cpus")->required(is_new);
 }
 
 void register_pool_definitions(Registry* registry, CLI::App* group) {
@@ -160,7 +162,7 @@ void register_pool_definitions(Registry* registry, CLI::App* group) {
     return std::pair(command.app, &flags);
   };
   const auto [add, added] = add_command(
-      "add", "add a pool (root only)",
+      "add", "add a pool (root only); without --max, it may have all of --hosts",
       "  xce pool add rack1 --provider scripts --hosts 'n[1-8]' --cpus 64 --mem 250G \\\n"
       "      --set resume_program=/etc/xce/on.sh --set suspend_program=/etc/xce/off.sh\n"
       "All users can read a pool's settings. See docs/admin/pools.md for details.",

@@ -13,7 +13,7 @@
 namespace xce::cli {
 namespace {
 
-using Options = std::vector<GivenPoolOption>;
+using Options = GivenOptions;
 using testing::ElementsAre;
 using testing::HasSubstr;
 

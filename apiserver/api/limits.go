@@ -1,0 +1,23 @@
+package api
+
+import "github.com/danielgtaylor/huma/v2"
+
+// limitFormat marks the numbers of libxce's schemas for which a request may say "unlimited".
+const limitFormat = "limit"
+
+// acceptUnlimited leaves the validation of limits to libxce. The document still calls them
+// integers, so that generated clients keep their types.
+func acceptUnlimited(schema *huma.Schema) {
+	for _, property := range schema.Properties {
+		acceptUnlimited(property)
+	}
+	if schema.Format != limitFormat {
+		return
+	}
+	var described any = schema.Type
+	if schema.Nullable {
+		described = []string{schema.Type, "null"}
+	}
+	schema.Extensions = map[string]any{"type": described}
+	schema.Type, schema.Format = "", ""
+}

@@ -1,0 +1,212 @@
+#include "cli/commands/settings/setting_options.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "cli/commands/pool/price.h"
+#include "libxce/accounting/budget.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/host_names.h"
+#include "libxce/model/reservation.h"
+#include "libxce/settings/setting_syntax.h"
+#include "libxce/text/no_limit.h"
+#include "libxce/text/parse.h"
+#include "libxce/text/words.h"
+
+namespace xce::cli {
+namespace {
+
+template <typename Field, typename Value>
+absl::Status store(absl::StatusOr<Value> value, Field* to) {
+  if (value.ok()) *to = static_cast<Field>(*std::move(value));
+  return value.ok() ? absl::OkStatus() : value.status();
+}
+
+struct ClearField {
+  template <typename Value>
+  void operator()(Value* field) const {
+    *field = Value();
+  }
+  void operator()(QuotaLimit limit) const {
+    set_quota_limit(limit.quota, limit.field, std::nullopt);
+  }
+  void operator()(Association* of) const {
+    of->shares = 0;
+    of->parent_shares = true;
+  }
+};
+
+bool is_reset_word(SettingType type, const std::string& text) {
+  if (is_limit(type)) return means_no_limit(text);
+  return !text.empty() && text == syntax_of(type).reset_word;
+}
+
+absl::StatusOr<bool> parse_yes_no(const std::string& text) {
+  if (text == "yes" || text == "no") return text == "yes";
+  return absl::InvalidArgumentError(absl::StrCat("'", printable(text), "' is not yes or no"));
+}
+
+// In a command, a limit of 0 means no limit.
+absl::Status read_quota(const RecordSetting& setting, const std::string& text) {
+  uint32_t limit = 0;
+  RETURN_IF_ERROR(setting.type == SettingType::kTimeQuota
+                      ? store(parse_duration_s(text), &limit)
+                      : store(parse_number(text, 0, UINT32_MAX), &limit));
+  const QuotaLimit to = std::get<QuotaLimit>(setting.field);
+  set_quota_limit(to.quota, to.field, limit == 0 ? std::nullopt : std::optional(limit));
+  return absl::OkStatus();
+}
+
+// "cpu=10000,gres/gpu=none", in hours. The other budgets stay.
+absl::Status read_budget_hours(const std::string& list, std::vector<TimeBudget>* budgets) {
+  constexpr double kMaxHours = 1e15;
+  for (const std::string& part : split_commas(list)) {
+    std::pair<std::string, std::string> pair = absl::StrSplit(part, absl::MaxSplits('=', 1));
+    if (pair.first == "gpu") pair.first = "gres/gpu";
+    double hours = 0;
+    const bool none = means_no_limit(pair.second);
+    const bool is_amount =
+        absl::SimpleAtod(pair.second, &hours) && hours >= 0 && hours <= kMaxHours;
+    if (!Resources::kind_named(pair.first) || (!none && !is_amount))
+      return absl::InvalidArgumentError(
+          absl::StrCat("invalid budget '", part,
+                       "'; expected RESOURCE=HOURS or RESOURCE=none, where RESOURCE is ",
+                       "cpu, gpu, mem, node, billing or wall"));
+    set_budget(pair.first, none ? std::nullopt : std::optional<uint64_t>(std::llround(hours * 60)),
+               budgets);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status read_gres(const std::string& text, std::vector<Gres>* to) {
+  ASSIGN_OR_RETURN(const auto counts, parse_gres(text));
+  to->clear();
+  for (const auto& [name, count] : counts) {
+    to->emplace_back().name = name;
+    to->back().count = count;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> parse_host_list(const std::string& text) {
+  constexpr size_t kMost = 10001;  // more than a reservation may have
+  ASSIGN_OR_RETURN(const HostNames names, HostNames::parse(text));
+  return names.expand(kMost);
+}
+
+absl::StatusOr<Repetition> parse_repetition(const std::string& text) {
+  if (const auto repeat = repetition_named(text)) return *repeat;
+  return absl::InvalidArgumentError(absl::StrCat("expected ", kRepetitionNames));
+}
+
+absl::StatusOr<uint64_t> parse_small_memory_mb(const std::string& text) {
+  ASSIGN_OR_RETURN(const uint64_t mb, parse_memory_mb(text));
+  if (mb > UINT32_MAX) return absl::InvalidArgumentError("the size must be below 4096T");
+  return mb;
+}
+
+absl::Status read_checked_text(const RecordSetting& setting, const std::string& text) {
+  if (setting.type == SettingType::kHostPattern) RETURN_IF_ERROR(HostNames::parse(text).status());
+  *setting.value<std::string>() = text;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::string option_names(const RecordSetting& setting) {
+  if (setting.own_command != nullptr) return setting.own_command;
+  if (*setting.option_names != '\0') return setting.option_names;
+  return "--" + absl::StrReplaceAll(setting.key, {{"_", "-"}});
+}
+
+std::string option_name(const RecordSetting& setting) {
+  const std::string names = option_names(setting);
+  const size_t start = setting.own_command == nullptr ? names.find("--") : 0;
+  return names.substr(start, names.find(',', start) - start);
+}
+
+std::string option_help(const RecordSetting& setting) {
+  const SettingSyntax syntax = syntax_of(setting.type);
+  std::string help = meaning_of(setting);
+  if (*syntax.example != '\0') absl::StrAppend(&help, ", such as ", syntax.example);
+  if (*syntax.reset_word != '\0') absl::StrAppend(&help, "; or '", syntax.reset_word, "'");
+  return help;
+}
+
+bool has_option(const GivenOptions& given, const std::string& name) {
+  return std::any_of(given.begin(), given.end(),
+                     [&name](const GivenOption& option) { return option.name == name; });
+}
+
+absl::Status read_option(const RecordSetting& setting, const std::string& text) {
+  using Type = SettingType;
+  if (is_reset_word(setting.type, text)) {
+    std::visit(ClearField(), setting.field);
+    return absl::OkStatus();
+  }
+  switch (setting.type) {
+    case Type::kText:
+    case Type::kName:
+    case Type::kBillingWeights:
+    case Type::kHostPattern:
+    case Type::kHostNames: return read_checked_text(setting, text);
+    case Type::kNames:
+    case Type::kAllowedNames:
+    case Type::kOptionalNames:
+      *setting.value<std::vector<std::string>>() = split_commas(text);
+      return absl::OkStatus();
+    case Type::kHostList:
+      return store(parse_host_list(text), setting.value<std::vector<std::string>>());
+    case Type::kYesNo:
+    case Type::kSwitch:
+    case Type::kMark:
+    case Type::kOnByDefault: return store(parse_yes_no(text), setting.value<bool>());
+    case Type::kInteger:
+      return store(parse_number(text, INT32_MIN, INT32_MAX), setting.value<int32_t>());
+    case Type::kCount:
+    case Type::kOptionalCount:
+    case Type::kLimit:
+      return store(parse_number(text, setting.min, setting.max), setting.value<uint32_t>());
+    case Type::kShares:
+      setting.value<Association>()->parent_shares = false;
+      return store(parse_number(text, 1, UINT32_MAX), &setting.value<Association>()->shares);
+    case Type::kTimeLimit:
+    case Type::kDuration:
+    case Type::kTimeout: return store(parse_duration_s(text), setting.value<uint32_t>());
+    case Type::kQuota:
+    case Type::kTimeQuota: return read_quota(setting, text);
+    case Type::kBudgets: return read_budget_hours(text, setting.value<std::vector<TimeBudget>>());
+    case Type::kMemory: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
+    case Type::kHostMemory: return store(parse_memory_mb(text), setting.value<uint64_t>());
+    case Type::kRepetition: return store(parse_repetition(text), setting.value<Repetition>());
+    case Type::kGres: return read_gres(text, setting.value<std::vector<Gres>>());
+    case Type::kPrice: return store(parse_price_micros(text), setting.value<uint64_t>());
+    case Type::kTime:
+    case Type::kProviderSettings: break;
+  }
+  return absl::InternalError("the command must read this setting itself");
+}
+
+absl::StatusOr<uint32_t> apply_options(const GivenOptions& given, const RecordSettings& settings) {
+  uint32_t mask = 0;
+  for (const GivenOption& option : given) {
+    const auto setting =
+        std::find_if(settings.begin(), settings.end(), [&option](const RecordSetting& one) {
+          return one.own_command == nullptr && option_name(one) == option.name;
+        });
+    if (setting == settings.end()) return absl::InvalidArgumentError("no option " + option.name);
+    if (const absl::Status status = read_option(*setting, option.text); !status.ok())
+      return absl::InvalidArgumentError(absl::StrCat(option.name, ": ", status.message()));
+    mask |= setting->change;
+  }
+  return mask;
+}
+
+}  // namespace xce::cli

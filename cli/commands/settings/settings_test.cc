@@ -1,0 +1,182 @@
+#include "libxce/settings/settings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "cli/commands/config/keys.h"
+#include "cli/commands/settings/setting_options.h"
+#include "libxce/configuration/records.h"
+#include "libxce/json/json.h"
+#include "libxce/json/settings.h"
+
+namespace xce::cli {
+namespace {
+
+// One value, as an option, in a file and in JSON.
+struct Spellings {
+  const char *option, *file, *json;
+};
+
+Spellings sample_of(SettingType type) {
+  using Type = SettingType;
+  switch (type) {
+    case Type::kText:
+    case Type::kName:
+    case Type::kHostPattern:
+    case Type::kHostNames: return {"a", R"("a")", R"("a")"};
+    case Type::kBillingWeights: return {"cpu=2", R"("cpu=2")", R"("cpu=2")"};
+    case Type::kNames:
+    case Type::kAllowedNames:
+    case Type::kOptionalNames:
+    case Type::kHostList: return {"a,b", R"(["a", "b"])", R"(["a", "b"])"};
+    case Type::kYesNo:
+    case Type::kSwitch:
+    case Type::kMark: return {"yes", "true", "true"};
+    case Type::kTimeLimit:
+    case Type::kTimeQuota:
+    case Type::kDuration:
+    case Type::kTimeout: return {"1:30", R"("90s")", "90"};
+    case Type::kBudgets:
+      return {"gpu=2", "{ gpu = 2 }", R"([{"resource": "gres/gpu", "minutes": 120}])"};
+    case Type::kMemory:
+    case Type::kHostMemory: return {"2G", R"("2G")", "2048"};
+    case Type::kRepetition: return {"daily", R"("daily")", R"("daily")"};
+    case Type::kGres: return {"gpu:8", "{ gpu = 8 }", R"({"gpu": 8})"};
+    default: return {"7", "7", "7"};
+  }
+}
+
+JsonRequest request_with(const char* fields, const std::string& key, const char* value) {
+  JsonRequest request = JsonRequest::parse(fields);
+  const size_t dot = key.find('.');
+  (dot == std::string::npos ? request[key] : request[key.substr(0, dot)][key.substr(dot + 1)]) =
+      JsonRequest::parse(value);
+  return request;
+}
+
+void read_from_json(const std::string& key, const char* value, Queue* to) {
+  *to = read_queue_control(request_with(R"({"action": "create", "name": "q"})", key, value)).queue;
+  to->name.clear();
+}
+void read_from_json(const std::string& key, const char* value, Reservation* to) {
+  *to = read_reservation_control(request_with(R"({"action": "create"})", key, value)).reservation;
+}
+Policy policy_with(const char* kind, const std::string& key, const char* value) {
+  const std::string fields = absl::StrCat(R"({"kind": ")", kind, R"("})");
+  return read_policy_control(request_with(fields.c_str(), key, value)).policy;
+}
+void read_from_json(const std::string& key, const char* value, Association* to) {
+  *to = policy_with("association", key, value).association;
+}
+void read_from_json(const std::string& key, const char* value, Qos* to) {
+  *to = policy_with("qos", key, value).qos;
+}
+void read_from_json(const std::string& key, const char* value, License* to) {
+  *to = policy_with("license", key, value).license;
+}
+void read_from_json(const std::string& key, const char* value, Pool* to) {
+  const JsonRequest request = request_with(R"({"kind": "pool", "name": "p"})", key, value);
+  *to = read_policy_control(request).policy.pool.get();
+  to->name.clear();
+}
+
+template <typename Record>
+class SettingsTest : public testing::Test {
+ protected:
+  // The hash of a record that had `before`, after each front end has read one value.
+  static std::set<uint64_t> results(size_t row, const Spellings& value, const Record& before) {
+    Record by_option = before, by_file = before, by_json;
+    const RecordSetting setting = settings_of(&by_file)[row];
+    const GivenOptions given = {{option_name(setting), value.option}};
+    EXPECT_TRUE(apply_options(given, settings_of(&by_option)).ok()) << setting.key;
+    setting_value(setting).read(*parse_toml(absl::StrCat("key = ", value.file)).get("key"));
+    read_from_json(json_key_of(setting), value.json, &by_json);
+    return {settings_hash(by_option), settings_hash(by_file), settings_hash(by_json)};
+  }
+
+  Record record_;
+  const RecordSettings settings_ = settings_of(&record_);
+};
+using RecordTypes = testing::Types<Queue, Association, Qos, License, Reservation, Pool>;
+TYPED_TEST_SUITE(SettingsTest, RecordTypes);
+
+TYPED_TEST(SettingsTest, EveryFieldThatIsASettingHasARow) {
+  std::set<std::string> members = {"name", "account", "user", "compatibility"};
+  for (const RecordSetting& setting : this->settings_) {
+    const std::string member = setting.member;
+    members.insert(*setting.quota_member != '\0' ? setting.quota_member
+                                                 : member.substr(member.find('.') + 1));
+  }
+  each_field(this->record_, [&members](const char* name, const auto& /*field*/) {
+    EXPECT_EQ(members.count(name) != 0, is_setting(name)) << name;
+  });
+}
+
+TYPED_TEST(SettingsTest, OptionFileAndJsonSetTheSameFieldAndNoOtherRowDoes) {
+  std::set<uint64_t> seen = {settings_hash(TypeParam())};
+  for (size_t row = 0; row < this->settings_.size(); ++row) {
+    const RecordSetting& setting = this->settings_[row];
+    if (setting.own_command != nullptr) continue;
+    const std::set<uint64_t> hashes = this->results(row, sample_of(setting.type), {});
+    EXPECT_EQ(hashes.size(), 1) << setting.key;
+    EXPECT_TRUE(seen.insert(*hashes.begin()).second) << setting.key;
+  }
+}
+
+TYPED_TEST(SettingsTest, UnlimitedRemovesEveryLimit) {
+  for (size_t row = 0; row < this->settings_.size(); ++row) {
+    TypeParam limited;
+    const RecordSetting setting = settings_of(&limited)[row];
+    const std::string key = setting.key;
+    if (!absl::StartsWith(key, "max_") && key != "default_time") continue;
+    ASSERT_TRUE(read_option(setting, "7").ok());
+    EXPECT_THAT(this->results(row, {"UNLIMITED", R"("unlimited")", R"("unlimited")"}, limited),
+                testing::ElementsAre(settings_hash(TypeParam())))
+        << key;
+  }
+}
+
+TEST(Settings, EveryLimitOfAQuotaAndEveryBitOfAMaskHasARow) {
+  const auto mask_of = [](auto record) {
+    uint32_t mask = 0;
+    for (const RecordSetting& setting : settings_of(&record)) {
+      const QuotaLimit* const limit = std::get_if<QuotaLimit>(&setting.field);
+      mask |= limit != nullptr ? zero_bit(limit->field) : setting.change;
+    }
+    return mask;
+  };
+  EXPECT_EQ(mask_of(Queue()), kAllChanges<QueueChange>);
+  EXPECT_EQ(mask_of(Reservation()), kAllChanges<ReservationChange>);
+  EXPECT_EQ(mask_of(Qos()) | zero_bit(&Quota::zero_limits), (1U << std::size(kQuotaFields)) - 1);
+}
+
+TEST(Settings, ZeroKeepsItsMeaningInEachFrontEnd) {
+  Qos qos;
+  const RecordSettings settings = settings_of(&qos);
+  for (const ConfigKey& key : keys_of(&qos))
+    if (key.name == "max_cpus") key.value.read(*parse_toml("key = 0").get("key"));
+  EXPECT_EQ(quota_limit(qos.all, &Quota::max_cpus), 0U);
+  ASSERT_TRUE(apply_options({{"--max-cpus", "0"}}, settings).ok());
+  EXPECT_EQ(quota_limit(qos.all, &Quota::max_cpus), std::nullopt);
+
+  const Quota answered =
+      policy_with("qos", "all", R"({"max_running": "unlimited", "zero_limits": 3})").qos.all;
+  EXPECT_EQ(quota_limit(answered, &Quota::max_running), std::nullopt);
+  EXPECT_EQ(quota_limit(answered, &Quota::max_pending), 0U);
+}
+
+TEST(Settings, OnlyALimitCanBeUnlimited) {
+  Queue queue;
+  Pool pool;
+  EXPECT_FALSE(apply_options({{"--grace", "unlimited"}}, settings_of(&queue)).ok());
+  EXPECT_THROW(read_from_json("grace_s", R"("unlimited")", &queue), BadRequest);
+  EXPECT_FALSE(apply_options({{"--max", "none"}}, settings_of(&pool)).ok()) << "it would be 0";
+}
+
+}  // namespace
+}  // namespace xce::cli
