@@ -146,7 +146,7 @@ export async function refreshArray(id) {
         onkeydown: moveInGrid,
       },
       cells.map((cell) => {
-        const words = `task ${cell.index}${sheet ? ` (${sheet.nameOf(cell.index)})` : ""}: ${cell.state.toLowerCase()}${cell.job.exit_code ? `, exit code ${cell.job.exit_code}` : ""}`;
+        const words = `task ${cell.index}${sheet ? ` (${sheet.nameOf(cell.index)})` : ""}: ${cell.state.toLowerCase()}${cell.job.end_time && cell.job.explanation ? `, ${cell.job.explanation}` : ""}`;
         return make("a", {
           key: cell.id,
           "data-key": cell.id,

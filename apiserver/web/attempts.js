@@ -1,7 +1,7 @@
 // The timeline of a job, and the table of its attempts.
 import { make } from "./dom.js";
 import { badge, dateTime, table } from "./parts.js";
-import { causeOf, kindOf, span } from "./words.js";
+import { kindOf, span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 /** @typedef {{ kind: string, words: string, from: number, to: number }} Period */
@@ -38,7 +38,8 @@ function periodsOf(job, now) {
   for (const one of attempts) {
     waitUntil("waiting", "pending", at(one.start_time));
     const outcome = one.end_time ? one.state.toLowerCase() : "running",
-      cause = (one !== attempts.at(-1) || !ended) && causeOf(one) ? `: ${causeOf(one)}` : "";
+      explained = one.end_time && (one !== attempts.at(-1) || !ended) && one.explanation,
+      cause = explained ? `: ${one.explanation}` : "";
     time = at(one.end_time) || now;
     periods.push({
       kind: one.end_time ? kindOf(one.state).replace("waiting", "failed") : "running",
@@ -87,7 +88,7 @@ export function attemptTable(job) {
   const rows = startedAttempts(job).map((one) => [
     one.number,
     badge(one.state),
-    causeOf(one),
+    one.explanation,
     String(one.hosts),
     dateTime(one.start_time),
     span((at(one.end_time) || Date.now()) - at(one.start_time)),

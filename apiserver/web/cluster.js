@@ -82,8 +82,7 @@ export const outageOf = (host) =>
 function rebootOf(host) {
   if (!host.drained && host.drain_reason && host.drain_reason !== host.fault)
     return host.drain_reason;
-  const phases = { waiting: "reboot requested", issued: "reboot issued", checking: "rebooted" };
-  return host.reboot && (phases[host.reboot.phase] ?? host.reboot.failure);
+  return host.reboot && (host.reboot.failure || `reboot ${host.reboot.phase}`);
 }
 
 // What is wrong with a host; "": nothing.

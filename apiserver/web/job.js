@@ -13,7 +13,7 @@ import { figure, round } from "./plot.js";
 import { resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
-import { ago, asks, count, firstFailure, kindOf, memory, queuesOf, span, story } from "./words.js";
+import { ago, asks, count, kindOf, memory, queuesOf, span, story } from "./words.js";
 
 const STEPS = 1000;
 
@@ -188,7 +188,6 @@ const details = (job) =>
     ["Priority", job.priority],
     ["Account", job.account],
     ["Exit code", job.exit_code],
-    ["Failed first", job.state !== "COMPLETED" && job.first_failure && firstFailure(job.first_failure)],
     ["Command", !job.script && commandLine(job.args || [])],
     ["Container image", job.container_image],
     ["Checkpoint", job.checkpoint],

@@ -24,7 +24,7 @@ type row struct {
 	User         string         `json:"user"`
 	Queue        string         `json:"queue"`
 	State        string         `json:"state"`
-	Reason       string         `json:"reason"`
+	Reason       string         `json:"explanation"`
 	ExitCode     *int           `json:"exit_code"`
 	Submit       *time.Time     `json:"submit_time"`
 	Eligible     *time.Time     `json:"eligible_time"`

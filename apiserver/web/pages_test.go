@@ -50,8 +50,8 @@ func withTraining(state string) (*mock, *row) {
 		MemoryMB: 65536, TimeLimit: ptr(86400), Script: "#!/bin/sh\nsrun train '<img src=x>'\n", Steps: 1, Allocations: []any{held("node02"), held("node06")},
 		Usage: map[string]int{"cpu_ms": 4 * 1200000, "peak_memory_kb": 4 << 20, "wall_ms": 1200000}, LostTime: 600000, UsefulShare: 0.8,
 		Attempts: []any{
-			object{"number": 1, "hosts": "node[02,04]", "start_time": ago(50), "end_time": ago(22), "state": "LOST", "reason": "host node04 was lost"},
-			object{"number": 2, "hosts": "node[02,06]", "start_time": ago(20), "end_time": end, "state": state, "reason": ""}}})
+			object{"number": 1, "hosts": "node[02,04]", "start_time": ago(50), "end_time": ago(22), "state": "LOST", "explanation": "host node04 was lost"},
+			object{"number": 2, "hosts": "node[02,06]", "start_time": ago(20), "end_time": end, "state": state, "explanation": ""}}})
 	job.Attempt = 2
 	for i, host := range job.Hosts {
 		m.add(row{Name: "rank", User: "ann", State: state, StepOf: job.ID, Submit: ago(19), Start: ago(19), End: end, Hosts: []string{host},
@@ -79,11 +79,11 @@ func TestAJobShowsAttemptsStepsUsagePerHostAndAdvice(t *testing.T) {
 
 func TestEveryRestartHasACauseThatAPhoneShows(t *testing.T) {
 	cluster, job := withTraining("COMPLETED")
-	failed := func(number, code, signal int) object {
-		return object{"number": number, "hosts": "node02", "start_time": job.Submit, "end_time": job.Start, "state": "FAILED", "reason": "",
-			"exit_code": code, "exit_signal": signal}
+	failed := func(number int, explanation string) object {
+		return object{"number": number, "hosts": "node02", "start_time": job.Submit, "end_time": job.Start, "state": "FAILED",
+			"explanation": explanation}
 	}
-	job.Attempts = []any{failed(1, 75, 0), failed(2, 139, 11)}
+	job.Attempts = []any{failed(1, "exit code 75"), failed(2, "killed by signal 11")}
 	job.State, job.Start, job.End = "PENDING", nil, nil
 	p := browse(t, cluster, "?job=525", 390, 900)
 	p.shows(".life", "attempt 1 failed: exit code 75")

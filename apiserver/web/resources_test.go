@@ -24,7 +24,7 @@ func (p *page) fill(name, text string) {
 func TestAPreemptedJobShowsTheCauseAndItsOutput(t *testing.T) {
 	cluster, job := withTraining("RUNNING")
 	job.Attempts = []any{object{"number": 1, "hosts": "node02", "start_time": job.Submit, "end_time": job.Start,
-		"state": "KILLED", "reason": "", "stop": "preempted", "exit_code": 143, "exit_signal": 15}}
+		"state": "KILLED", "explanation": "preempted", "exit_code": 143, "exit_signal": 15}}
 	job.State, job.Attempt, job.Eligible, job.Start, job.Hosts = "PENDING", 1, job.Start, nil, []string{}
 	p := browse(t, cluster, "?job=525", 1400, 900)
 	p.shows("#attempts-table", "preempted")

@@ -1,7 +1,7 @@
 // Turns jobs, reservations and outages into periods on hosts, for the timeline. Pure.
 import { occurrenceOf } from "./occurrence.js";
 import { outageOf, wrongWith } from "./cluster.js";
-import { causeOf, kindOf } from "./words.js";
+import { kindOf } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 /** @typedef {{ from: number, now: number, to: number }} Span Times in ms since the epoch. */
@@ -66,7 +66,7 @@ export function jobsByHost(jobs, span) {
       const period = {
         kind: ended ? kindOf(attempt.state).replace("waiting", "failed") : "running",
         name: nameOf(job),
-        text: [job.user, attempt.state.toLowerCase(), causeOf(attempt)].filter(Boolean).join(", "),
+        text: [job.user, attempt.state.toLowerCase(), attempt.explanation].filter(Boolean).join(", "),
         from,
         to: ended || Math.max(span.now, limitOf(job, from)),
         job: job.id,
@@ -92,7 +92,7 @@ export function planByHost(starts, jobs, span) {
     const period = {
       kind: "waiting",
       name: `${job?.name || "job"} ${id}`,
-      text: [job?.user, "planned", job?.reason].filter(Boolean).join(", "),
+      text: [job?.user, "planned", job?.explanation].filter(Boolean).join(", "),
       from: Math.max(span.now, Date.parse(start_time)),
       to: Date.parse(end_time),
       job: id,
@@ -108,7 +108,7 @@ export const plannedStarts = (jobs, span) =>
     .filter((job) => job.state === "PENDING" && job.estimated_start_time)
     .map((job) => {
       const from = Math.max(span.now, Date.parse(job.estimated_start_time)),
-        text = [job.user, job.reason].filter(Boolean).join(", ");
+        text = [job.user, job.explanation].filter(Boolean).join(", ");
       return {
         kind: "waiting",
         name: nameOf(job),

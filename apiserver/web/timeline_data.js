@@ -14,7 +14,7 @@ const KEPT_MS = 15000,
   CHANGES_KEPT_MS = 60000, // the server looks at the hosts once per minute
   CHANGES_AT_ONCE = 4;
 const FIELDS = (
-  "id name user state reason stop hosts attempts array_id array_index indices exit_code exit_signal " +
+  "id name user state explanation hosts attempts array_id array_index indices " +
   "start_time end_time estimated_start_time time_limit_s suspended_ms tasks"
 ).split(" ");
 

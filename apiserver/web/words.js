@@ -56,36 +56,14 @@ export function asks(job) {
   return parts.join(", ");
 }
 
-// The task that failed first in an attempt.
-export const firstFailure = ({ rank, host, exit_code }) =>
-  `rank ${rank} on ${host}, with exit code ${exit_code}`;
-
-// Why an attempt or a job ended, in the cluster's words; empty if it completed or still runs.
-export function causeOf(one) {
-  if (!one.end_time) return "";
-  if (one.first_failure && one.state === "FAILED")
-    return `first to fail: ${firstFailure(one.first_failure)}${one.reason && `; ${one.reason}`}`;
-  if (one.reason || one.state === "COMPLETED") return one.reason;
-  if (one.stop && one.stop !== "none") return one.stop;
-  if (one.exit_signal) return `killed by signal ${one.exit_signal}`;
-  return one.exit_code ? `exit code ${one.exit_code}` : "";
-}
-
-// Where a job runs, why it waits, or how it ended.
+// The server's explanation of a job, with its hosts or its estimated start.
 export function story(job) {
-  const kind = kindOf(job.state),
-    on = job.hosts.length > 3 ? count(job.hosts.length, "host") : job.hosts.join(", ");
-  if (kind === "running") return [on && `on ${on}`, job.reason].filter(Boolean).join(" – ");
-  if (kind === "waiting") {
-    const wait = job.estimated_start_time ? -since(job.estimated_start_time) : NaN; // an estimate is no promise
-    return [
-      job.reason || (job.state === "HELD" ? "held" : "waiting for the scheduler"),
-      !Number.isNaN(wait) && `may start ${wait < 1000 ? "soon" : `in about ${span(wait)}`}`,
-    ]
-      .filter(Boolean)
-      .join("; ");
-  }
-  return job.reason || [causeOf(job), on && `on ${on}`].filter(Boolean).join(" ");
+  const on = job.hosts.length > 3 ? count(job.hosts.length, "host") : job.hosts.join(", "),
+    wait = job.estimated_start_time ? -since(job.estimated_start_time) : NaN, // an estimate is no promise
+    start = !Number.isNaN(wait) && `may start ${wait < 1000 ? "soon" : `in about ${span(wait)}`}`;
+  return [job.explanation, kindOf(job.state) === "waiting" ? start : on && `on ${on}`]
+    .filter(Boolean)
+    .join("; ");
 }
 
 // A job's queue, or all queues in which it waits.

@@ -3,11 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/model/gpu_fractions.h"
@@ -67,22 +64,6 @@ const char* host_state_word(const Host& host) {
   if (host.instance_of_pool->starting()) return "STARTING";
   if (host.instance_of_pool->stopping()) return "STOPPING";
   return host.reboot->issued() ? "REBOOTING" : name_of(host.state);
-}
-
-std::string readable_text(const CodedText& message) {
-  const CodeRow* const row = find_code(message.code());
-  if (row == nullptr) return message.text();
-  std::vector<std::pair<std::string, std::string>> replacements;
-  for (const std::string_view name : argument_names(*row)) {
-    const std::string value(argument_of(message, name));
-    uint64_t seconds = 0;
-    const bool is_duration = name == "seconds" || absl::EndsWith(std::string(name), "_s");
-    if (!is_duration || !absl::SimpleAtoi(value, &seconds)) continue;
-    if (seconds < (seconds % 60 == 0 ? 120 : 600)) continue;
-    for (const char* unit : {" s", " seconds"})  // the longest match wins
-      replacements.emplace_back(absl::StrCat(" ", value, unit), " " + typed_duration(seconds));
-  }
-  return absl::StrReplaceAll(message.text(), replacements);
 }
 
 std::string indices_of(const Job& job) {

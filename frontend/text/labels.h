@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "libxce/failures/explanation.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 #include "libxce/text/table.h"
@@ -29,10 +30,6 @@ inline bool is_unstarted(const Host& host) {
 }
 // "UP", "REBOOTING" or "STARTING".
 const char* host_state_word(const Host& host);
-
-// The text of a reason or a refusal, with its long durations as users type them: "1d" for
-// "86400 s". The cluster cannot reword those texts, because older releases count their length.
-std::string readable_text(const CodedText& message);
 
 // "17" or "17[3]"; "17[2-499]" of waiting tasks that are one row.
 std::string id_of(const Job& job);

@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/requests.h"
+#include "libxce/failures/explanation.h"
 #include "libxce/json/json.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/gpu_fractions.h"
@@ -385,10 +386,14 @@ constexpr bool has_gpu_fraction = std::is_same_v<T, JobSpec> || std::is_same_v<T
 void read_gpu_fraction(const JsonRequest& from, JobSpec* to);
 
 template <typename T>
+constexpr bool has_explanation = std::is_same_v<T, Job> || std::is_same_v<T, Attempt>;
+
+template <typename T>
 void write_fields(const T& from, Json* to) {
   each_json_field(from, [&](const JsonField& field, const auto& member) {
     write_member(field, plain(member), to);
   });
+  if constexpr (has_explanation<T>) append(to, "explanation", explanation_of(from));
   if constexpr (has_gpu_fraction<T>) {
     const uint32_t ppm = fraction_ppm_in(from.gres);
     append(to, "gpu_fraction", ppm == 0 ? Json() : Json(to_fraction(ppm)));
@@ -457,6 +462,10 @@ void describe_fields(Json* properties) {
       if constexpr (std::is_same_v<Value, CodedText>) describe_code(field.name, properties);
     }
   });
+  if constexpr (has_explanation<T>)
+    append(properties, "explanation",
+           {{"type", "string"},
+            {"description", "why it waits or how it ended, for people; the wording may change"}});
   if constexpr (has_gpu_fraction<T>)
     append(properties, "gpu_fraction",
            {{"type", "number"},

@@ -37,23 +37,6 @@ std::string retry_words(const Recovery& recovery) {
   return words;
 }
 
-// "rank 5 on n2 (step 0), with exit code 1"
-std::string failure_words(const TaskFailure& failure) {
-  return absl::StrCat("rank ", failure.rank, " on ", printable(failure.host), " (step ",
-                      failure.step, "), with exit code ",
-                      exit_code_words(failure.exit_code, failure.exit_signal));
-}
-
-std::string cause_words(const Attempt& attempt) {
-  if (!is_ended(attempt.state) || attempt.state == JobState::kCompleted) return "";
-  if (!attempt.first_failure.empty() && attempt.state == JobState::kFailed)
-    return absl::StrCat("first to fail: ", failure_words(attempt.first_failure),
-                        attempt.reason.empty() ? "" : "; ", attempt.reason.text());
-  if (!attempt.reason.empty()) return readable_text(attempt.reason);
-  if (attempt.stop != StopCause::kNone) return name_of(attempt.stop);
-  return "exit " + exit_code_words(attempt.exit_code, attempt.exit_signal);
-}
-
 std::string span_words(int64_t start_ms, int64_t end_ms, int64_t now_ms, int64_t pause_s) {
   if (start_ms == 0) return "-";
   const int64_t span_ms = (end_ms != 0 ? end_ms : now_ms) - start_ms;
@@ -114,7 +97,7 @@ void add_recovery_options(const JobSpec& spec, Sheet* sheet) {
 void add_first_failure(const Job& job, Sheet* sheet) {
   const AttemptLog& log = job.attempts;
   if (!log.first_failure.empty() && job.state != JobState::kCompleted)
-    sheet->line("Failed first", failure_words(log.first_failure));
+    sheet->line("Failed first", first_failure_text(log.first_failure));
   if (!log.avoided.empty() && is_waiting(job.state))
     sheet->line("Avoids", absl::StrCat(printable(log.avoided->hosts), " until ",
                                        local_time(log.avoided->until_ms),
@@ -151,7 +134,7 @@ std::string attempts_table(const Job& job, int64_t now_ms) {
                     is_ended(attempt.state) ? static_cast<int64_t>(attempt.suspended_ms / 1000)
                                             : paused_s(job, now_ms)),
          is_ended(attempt.state) ? long_duration(static_cast<int64_t>(attempt.usage.cpu_ms)) : "-",
-         attempt.hosts, cause_words(attempt)});
+         attempt.hosts, explanation_of(attempt)});
   return "\n" + table.render(terminal_width(), use_colour());
 }
 

@@ -1,0 +1,26 @@
+// Why a job waits, and how a job or an attempt ended, in words. The commands and, through JSON, the
+// dashboard show these texts. PURE.
+#ifndef XCE_LIBXCE_FAILURES_EXPLANATION_H_
+#define XCE_LIBXCE_FAILURES_EXPLANATION_H_
+
+#include <string>
+
+#include "libxce/model/job.h"
+
+namespace xce {
+
+// The text of a reason or a refusal, with its long durations as users type them: "1d" for
+// "86400 s". The cluster cannot reword those texts, because older releases count their length.
+std::string readable_text(const CodedText& message);
+
+// "rank 5 on n2 (step 0), with exit code 1"
+std::string first_failure_text(const TaskFailure& failure);
+
+// "" for an attempt that has completed or still runs.
+std::string explanation_of(const Attempt& attempt);
+// "" for a job that has completed or runs, unless it has a reason.
+std::string explanation_of(const Job& job);
+
+}  // namespace xce
+
+#endif  // XCE_LIBXCE_FAILURES_EXPLANATION_H_
