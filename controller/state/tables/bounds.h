@@ -20,6 +20,7 @@ inline constexpr size_t kMaxKeptToNotify = 1000;
 inline constexpr uint32_t kMaxLostStarts = 10;   // a job that was lost so often is not requeued
 inline constexpr size_t kMaxReasonBytes = 1024;  // of a job, a host; longer ones are cut
 
+inline constexpr size_t kMaxHosts = 100'000;
 inline constexpr size_t kMaxArrayTasks = 100000;
 inline constexpr uint32_t kMaxNodes = 10000;
 inline constexpr uint32_t kMaxTasks = 1'000'000;

@@ -141,13 +141,6 @@ Result stop_for_user(ApplyContext& context, Host& host, const Identity& who) {
 
 }  // namespace
 
-size_t jobs_there(const ApplyContext& context, const std::string& host) {
-  size_t n = 0;
-  for (const JobId id : context.tables.jobs.of_host(host))
-    n += has_hosts(context.tables.jobs.at(id).state);
-  return n;
-}
-
 Result join_host(ApplyContext& context, const Join& join) {
   const std::string& name = join.host.name;
   if (name.empty()) return refuse(code::kHostNameEmpty());

@@ -22,11 +22,7 @@ namespace xce::state {
 
 struct ApplyContext;
 
-inline constexpr size_t kMaxHosts = 100'000;
 inline constexpr size_t kMaxHostBytes = size_t{64} << 10;  // of what a host says of itself
-
-// Jobs and steps that have not ended there.
-size_t jobs_there(const ApplyContext& context, const std::string& host);
 
 Result join_host(ApplyContext& context, const Join& join);
 // A lost host that is heard of again is up again.

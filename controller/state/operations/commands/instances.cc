@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "controller/state/operations/commands/hosts.h"
 #include "controller/state/operations/commands/scheduler.h"
 #include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/lost_hosts.h"

@@ -17,32 +17,15 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
 
-#include <cstddef>
 #include <cstdint>
 
+#include "controller/state/operations/jobs/queue_admission.h"
 #include "libxce/model/command.h"
 
 namespace xce::state {
 
 struct ApplyContext;
 struct Tables;
-
-enum class Route : uint8_t {
-  kSubmit,
-  kRequeue,  // of a job that has ended
-  kRelease,
-  kModify,
-  kRepeat,  // the job asks for another run: a retry, a hang, a recurring job, a requeue while it runs
-  kRestart,  // the cluster interrupted the job: a lost host, a preemption, an administrator
-};
-
-struct Admission {
-  Route route = Route::kSubmit;
-  const Identity& who;
-  size_t tasks = 1;
-  const JobSpec* before = nullptr;  // of kModify: the job's current request
-  const Job* job = nullptr;         // that was accepted earlier and waits again
-};
 
 // Checks the job, and fills in the defaults of its queue and account. After a refusal `spec` is
 // unspecified. E_XCE_PERM, E_XCE_INVALID, E_XCE_NOENT (queue) or E_XCE_BUSY, with Result.why.

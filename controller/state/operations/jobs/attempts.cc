@@ -14,9 +14,9 @@
 #include "controller/state/operations/jobs/gpu_faults.h"
 #include "controller/state/operations/jobs/gpu_usage.h"
 #include "controller/state/operations/jobs/holds.h"
-#include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/notices.h"
+#include "controller/state/operations/jobs/outages.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
@@ -36,30 +36,6 @@
 
 namespace xce::state {
 namespace {
-
-constexpr uint8_t kSigkill = 9;
-
-// Tells the steps of a job to stop, with the job's signal and cause.
-void stop_steps(ApplyContext& context, const Job& job) {
-  const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
-  for (const JobId id : steps) {
-    Job& step = context.tables.jobs.at(id);
-    if (is_waiting(step.state)) {
-      end_job(context, step, JobState::kKilled, context.now_ms, code::kStepJobEndedFirst(job.id));
-      continue;
-    }
-    const bool stopping = step.desired == Desired::kKill;
-    if (stopping && (step.kill_signal == kSigkill || job.kill_signal != kSigkill)) continue;
-    step.desired = Desired::kKill;
-    step.kill_signal = job.kill_signal;
-    step.reason = code::kStepBeingKilledWithJob(job.id);
-    edit_attempts(step, [&job](AttemptLog& log) {
-      if (log.stop == StopCause::kNone) log.stop = job.attempts->stop;
-      log.lost_host = job.attempts->lost_host;
-    });
-    context.touch(step);
-  }
-}
 
 bool grants_grace(const Job& job) {
   return job.spec.recovery->grace_s != 0 && job.desired == Desired::kKill && job.kill_signal == 0;
@@ -230,13 +206,6 @@ Result store_checkpoint(ApplyContext& context, Job& job, const std::string& path
 
 }  // namespace
 
-StopCause stop_cause(const Tables& tables, const Job& job) {
-  if (job.attempts->stop != StopCause::kNone) return job.attempts->stop;
-  if (job.desired != Desired::kKill || script_has_ended(job)) return StopCause::kNone;
-  if (job.why == Why::kPreempted) return StopCause::kPreempted;
-  return tables.requeue_wanted.contains(job.id) ? StopCause::kRequeued : StopCause::kCancelled;
-}
-
 void record_attempt(const Tables& tables, Job& job) {
   if (!tables.follows(rule::kAttempts) || job.allocs.empty()) return;
   Attempt attempt = current_attempt(job);
@@ -258,47 +227,6 @@ void record_attempt(const Tables& tables, Job& job) {
     }
     log.earlier.push_back(std::move(attempt));
   });
-}
-
-void stop_attempt(ApplyContext& context, Job& job, StopCause cause) {
-  if (!context.tables.follows(rule::kAttempts)) return;
-  edit_attempts(job, [cause](AttemptLog& log) {
-    if (cause == StopCause::kCancelled || log.stop != StopCause::kHostLost) log.stop = cause;
-    log.unconfirmed = false;
-  });
-  if (job.attempts->stop == StopCause::kHostLost) job.kill_signal = kSigkill;
-  context.touch(job);
-  if (job.spec.step) return;
-  if (job.spec.recovery->grace_s != 0) stop_steps(context, job);
-  context.unsettled.insert(job.id);
-}
-
-void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason) {
-  if (!job.spec.options->never_again) context.tables.requeue_wanted.insert(job.id);
-  if (!is_hold(job.why)) job.why = Why::kPreempted;
-  job.desired = Desired::kKill;
-  job.kill_signal = 0;
-  job.reason = reason;
-  context.touch(job);
-  stop_attempt(context, job, StopCause::kPreempted);
-}
-
-void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
-  if (script_has_ended(job) && !job.attempts->unconfirmed) return;
-  const StopCause before = stop_cause(context.tables, job);
-  if (before == StopCause::kHostLost) return;
-  edit_attempts(job, [&](AttemptLog& log) {
-    log.stop = before == StopCause::kNone ? StopCause::kHostLost : before;
-    if (before == StopCause::kNone || log.lost_host.empty()) log.lost_host = host;
-    log.unconfirmed = false;
-  });
-  context.touch(job);
-  context.unsettled.insert(job.id);
-  if (before != StopCause::kNone) return;
-  job.desired = Desired::kKill;
-  job.kill_signal = kSigkill;
-  job.reason = code::kBeingKilledHostLost(host);
-  stop_steps(context, job);
 }
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {

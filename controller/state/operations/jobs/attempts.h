@@ -1,4 +1,4 @@
-// The life of an attempt: how it is stopped, when it is over, and whether the job runs again. PURE.
+// The life of an attempt: when it is over, and whether the job runs again. PURE.
 // These rules apply from cluster version 0.4; docs/internals/attempts.md explains them.
 //
 //   running ──► stopping ──► script ended ──► over: the job ends, or waits for its next attempt
@@ -12,24 +12,14 @@
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_H_
 
 #include <cstdint>
-#include <string>
 
+#include "controller/state/operations/jobs/stopping.h"
 #include "controller/state/tables/tables.h"
 
 namespace xce::state {
 
-// Why the job's attempt is being stopped, also if an older release gave the order.
-StopCause stop_cause(const Tables& tables, const Job& job);
 // Adds the attempt that the job ended with to its earlier ones. Call it before wait_again().
 void record_attempt(const Tables& tables, Job& job);
-
-// Records why a job or step with `desired` kKill is stopped. A cancel replaces any other cause.
-// Steps of a job with a grace period are told to stop too.
-void stop_attempt(ApplyContext& context, Job& job, StopCause cause);
-// Stops a running job, with its grace period, so that it waits again.
-void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason);
-// The attempt has lost a host: everything that still runs is killed at once.
-void fail_attempt(ApplyContext& context, Job& job, const std::string& host);
 
 struct ScriptEnd {
   JobState outcome = JobState::kCompleted;

@@ -63,4 +63,11 @@ void settle_host(ApplyContext& context, Host& host) {
   host.state = stopped ? HostState::kDrained : HostState::kUp;
 }
 
+size_t jobs_there(const ApplyContext& context, const std::string& host) {
+  size_t n = 0;
+  for (const JobId id : context.tables.jobs.of_host(host))
+    n += has_hosts(context.tables.jobs.at(id).state);
+  return n;
+}
+
 }  // namespace xce::state

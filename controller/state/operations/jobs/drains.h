@@ -20,6 +20,9 @@ void undrain(ApplyContext& context, Host& host);
 // planned reboot or its worker's fault, in this order.
 void settle_host(ApplyContext& context, Host& host);
 
+// Jobs and steps that have not ended there.
+size_t jobs_there(const ApplyContext& context, const std::string& host);
+
 }  // namespace xce::state
 
 #endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_DRAINS_H_

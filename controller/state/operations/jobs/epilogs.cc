@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "controller/state/operations/jobs/attempt_log.h"
+#include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/recovery.h"
-#include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/charges.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/model/pauses.h"

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "controller/state/operations/jobs/job_shape.h"
 #include "libxce/model/command.h"
 #include "libxce/model/host.h"
 
@@ -17,9 +18,6 @@ struct Tables;
 // command's work budget is spent, the job is assumed to fit.
 inline constexpr size_t kMaxLooks = 10'000;
 
-uint32_t most_hosts(const JobSpec& spec);
-// How many of the job's tasks would find room on the host if nothing else ran there.
-uint64_t room_for_tasks(const HostAttrs& host, const JobSpec& spec);
 // Whether these are as many hosts and tasks as the job asks for.
 bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec);
 // Whether what is given on one host is enough for the tasks there.

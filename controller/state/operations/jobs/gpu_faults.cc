@@ -7,11 +7,10 @@
 #include <utility>
 
 #include "controller/state/operations/jobs/attempt_log.h"
-#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/stopping.h"
 #include "libxce/codes/devices.h"
 #include "libxce/model/gpu_devices.h"
 #include "libxce/model/gpu_fractions.h"
-#include "libxce/model/size.h"
 
 namespace xce::state {
 namespace {
@@ -24,18 +23,6 @@ size_t longest_text(const Hardware& hardware) {
   for (const NetworkCard& card : hardware.network_cards)
     longest = std::max({longest, card.name.size(), card.kind.size(), card.pci_address.size()});
   return longest;
-}
-
-// Empty unless the host has an identity for each of them.
-std::vector<DeviceId> identities_of(const Gres& gres, const Hardware& hardware) {
-  std::vector<DeviceId> ids;
-  if (!is_gpu(gres.name)) return ids;
-  for (const uint32_t number : gres.indices) {
-    const GpuDevice* const gpu = gpu_numbered(hardware, number);
-    if (gpu == nullptr || (gpu->uuid.empty() && gpu->pci_address.empty())) return {};
-    ids.push_back({gpu->uuid, gpu->pci_address});
-  }
-  return ids;
 }
 
 // The attempt ends as after a lost host, but with the GPU as its reason.
@@ -105,24 +92,6 @@ Result check_hardware(const Tables& tables, const Hardware& hardware) {
         return refuse(code::kHostGpuPeerUnknown(gpu.number, peer));
   }
   return {};
-}
-
-void identify_gpus(const Tables& tables, const Job& job, std::vector<Alloc>* allocs) {
-  if (!tables.follows(rule::kDeviceIdentities)) return;
-  bool any = false;
-  for (Alloc& alloc : *allocs) {
-    for (Gres& gres : alloc.gres) {
-      gres.devices = identities_of(gres, tables.hosts.find(alloc.host)->attrs.hardware);
-      any = any || !gres.devices.empty();
-    }
-  }
-  // Reasons are left out, because their wording differs between releases.
-  constexpr size_t kRoomForTexts = kMaxReasonBytes + 2 * kMaxTextBytes;
-  if (!any ||
-      encoded_bytes(job.spec, true) + encoded_bytes(*allocs) + kRoomForTexts <= kMaxJobBytes)
-    return;
-  for (Alloc& alloc : *allocs)
-    for (Gres& gres : alloc.gres) gres.devices.clear();
 }
 
 void on_hardware(ApplyContext& context, Host& host) {

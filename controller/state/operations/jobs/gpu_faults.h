@@ -1,9 +1,7 @@
-// Which GPUs a job has, and what their failure does to it. PURE. All of this follows
+// What the failure of its GPUs does to a job. PURE. All of this follows
 // rule::kDeviceIdentities; docs/internals/attempts.md explains it.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_FAULTS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_FAULTS_H_
-
-#include <vector>
 
 #include "controller/state/tables/tables.h"
 
@@ -11,10 +9,6 @@ namespace xce::state {
 
 // Refuses a description of devices that is too large or contradicts itself.
 Result check_hardware(const Tables& tables, const Hardware& hardware);
-
-// Fills in Gres::devices for the allocations that `job` is about to get. They stay empty if they
-// would make the job larger than kMaxJobBytes. Its GPUs are then known only by their numbers.
-void identify_gpus(const Tables& tables, const Job& job, std::vector<Alloc>* allocs);
 
 // The host has reported its devices. Stops offering the GPUs with a fault or a warning, and stops
 // the jobs of those with a fault. A job that has not started yet is left to its worker, which

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "controller/state/operations/jobs/attempt_log.h"
-#include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/stopping.h"
 #include "libxce/codes/gpu_usage.h"
 #include "libxce/model/gpu_series.h"
 #include "libxce/model/host_names.h"

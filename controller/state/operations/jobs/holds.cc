@@ -6,6 +6,7 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/reservations.h"
 #include "libxce/codes/reasons.h"
 
 namespace xce::state {
@@ -111,6 +112,24 @@ void convert_holds_of_04(ApplyContext& context) {
   }
   for (const JobState state : {JobState::kStarting, JobState::kRunning, JobState::kSuspended})
     for (const JobId id : jobs.of_state(state)) convert_running_job(context, jobs.at(id));
+}
+
+void hold_if_reservation_is_gone(ApplyContext& context, Job& job) {
+  Tables& tables = context.tables;
+  if (!tables.follows(rule::kReservationEnds) || job.spec.options->reservation.empty() ||
+      !tables.follows_slurm(job) || named_reservation(tables, job.spec) != nullptr) {
+    return;
+  }
+  JobSpec spec = job.spec;
+  JobOptions options = spec.options;
+  if (!is_held(job)) {
+    job.user_hold = true;
+    job.reason = code::kHeldReservationGone(options.reservation);
+  }
+  options.reservation.clear();
+  spec.options = std::move(options);
+  tables.jobs.set_spec(job, std::move(spec));
+  apply_holds(context, job);
 }
 
 }  // namespace xce::state

@@ -37,6 +37,9 @@ void end_waits(ApplyContext& context);
 // Derives the flags from the records of older releases. Runs once, when the version reaches 0.5.
 void convert_holds_of_04(ApplyContext& context);
 
+// If a waiting job's reservation no longer exists, removes it from the job and holds the job.
+void hold_if_reservation_is_gone(ApplyContext& context, Job& job);
+
 }  // namespace xce::state
 
 #endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_HOLDS_H_

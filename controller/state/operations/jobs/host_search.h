@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include "controller/state/operations/jobs/fitting.h"
+#include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/site/possible_hosts.h"
 #include "libxce/model/host_choice.h"
 

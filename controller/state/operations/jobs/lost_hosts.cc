@@ -34,33 +34,6 @@ std::vector<JobId> live_ids_on(const JobTable& jobs, const std::string& host) {
   return ids;
 }
 
-// At most a tenth of the hosts is drained like this, because a common cause is not their fault.
-bool may_drain_another(const HostTable& hosts) {
-  const auto& all = hosts.all();
-  const size_t drained =
-      std::count_if(all.begin(), all.end(), [](const auto& each) { return each.second.drained; });
-  return all.size() > 1 && drained < std::max<size_t>(1, all.size() / 10);
-}
-
-// Counts an outage of the host once, however many attempts it ends.
-void count_loss(ApplyContext& context, Host& host, const Job& job) {
-  std::vector<HostLoss>& losses = host.losses;
-  if (!losses.empty() && host.unreachable_ms != 0 && losses.back().time_ms >= host.unreachable_ms)
-    return;
-  losses.push_back({std::max(context.now_ms, host.unreachable_ms), job.id, job.attempt});
-  while (losses.size() > kMaxDrainAfter || losses.front().time_ms < context.now_ms - kLossWindowMs)
-    losses.erase(losses.begin());
-  context.touch(host);
-  if (host.drained || host.drain_after == 0 || losses.size() < host.drain_after ||
-      !may_drain_another(context.tables.hosts))
-    return;
-  const auto describe = [](std::string* out, const HostLoss& loss) {
-    absl::StrAppend(out, "job ", loss.job, " attempt ", loss.attempt);
-  };
-  const std::string attempts = absl::StrJoin(losses, ", ", describe);
-  drain_automatically(context, host, code::kHostLostRepeatedly(losses.size(), attempts));
-}
-
 // Frees one host's share of a job that continues, and charges it until now.
 void release_share(ApplyContext& context, Job& job, size_t place) {
   const Alloc& alloc = job.allocs[place];
@@ -251,17 +224,6 @@ void give_up_host(ApplyContext& context, Host& host, HostAction evidence) {
       drop_host(context, job, host);
   }
   fence_host(context, host);  // it is about to be removed
-}
-
-void blame_unreachable_host(ApplyContext& context, Job& job) {
-  if (job.spec.recovery->no_kill) return;
-  const auto silent = std::find_if(job.allocs.begin() + 1, job.allocs.end(), [&](const Alloc& on) {
-    return !is_reachable(context.tables, on.host);
-  });
-  if (silent == job.allocs.end()) return;
-  Host& host = *context.tables.hosts.find(silent->host);
-  count_loss(context, host, job);
-  fail_attempt(context, job, host.attrs.name);
 }
 
 void abandon_cancelled(ApplyContext& context, Job& job) {

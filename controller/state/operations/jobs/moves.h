@@ -13,6 +13,10 @@ namespace xce::state {
 void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs);  // waiting -> STARTING
 void release_hosts(ApplyContext& context, Job& job);  // gives back what it holds; the record stays
 void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason);
+// A job ended, or gave up its hosts: its steps are killed.
+void kill_steps(ApplyContext& context, const Job& job);
+// A step ended: what waited for that goes on.
+void step_ended(ApplyContext& context, Job& step);
 void wait_again(ApplyContext& context, Job& job,
                 CodedText reason);  // ended -> PENDING, a new attempt to come
 // The job's attempt is no more, and nobody knows what became of it: LOST, or PENDING for jobs that

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/reasons.h"
+#include "controller/state/operations/jobs/stopping.h"
 #include "libxce/codes/pools.h"
 
 namespace xce::state {

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/host_search.h"
+#include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/site/possible_hosts.h"
 #include "libxce/codes/racks.h"
 #include "libxce/model/host_choice.h"

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/stopping.h"
 #include "controller/state/operations/site/reservations.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/model/reservation.h"
@@ -57,24 +57,6 @@ void stop_jobs_of_ended_reservations(ApplyContext& context) {
     job.reason = code::kStoppedAtReservationEnd(named->name);
     stop_attempt(context, job, StopCause::kTimeLimit);
   }
-}
-
-void hold_if_reservation_is_gone(ApplyContext& context, Job& job) {
-  Tables& tables = context.tables;
-  if (!tables.follows(rule::kReservationEnds) || job.spec.options->reservation.empty() ||
-      !tables.follows_slurm(job) || named_reservation(tables, job.spec) != nullptr) {
-    return;
-  }
-  JobSpec spec = job.spec;
-  JobOptions options = spec.options;
-  if (!is_held(job)) {
-    job.user_hold = true;
-    job.reason = code::kHeldReservationGone(options.reservation);
-  }
-  options.reservation.clear();
-  spec.options = std::move(options);
-  tables.jobs.set_spec(job, std::move(spec));
-  apply_holds(context, job);
 }
 
 void hold_jobs_of_removed_reservations(ApplyContext& context) {

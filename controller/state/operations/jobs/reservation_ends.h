@@ -11,9 +11,7 @@ namespace xce::state {
 // end_reservations().
 void stop_jobs_of_ended_reservations(ApplyContext& context);
 
-// If a waiting job's reservation no longer exists, removes it from the job and holds the job.
-void hold_if_reservation_is_gone(ApplyContext& context, Job& job);
-// The same for all waiting jobs, if this entry has removed a reservation.
+// hold_if_reservation_is_gone() for all waiting jobs, if this entry has removed a reservation.
 void hold_jobs_of_removed_reservations(ApplyContext& context);
 
 }  // namespace xce::state

@@ -57,8 +57,10 @@ Result admit_to_one(const Tables& tables, Admission admission, const JobSpec& sp
   *settled =
       admission.route == Route::kSubmit ? only_in_queue(spec, name) : request_in(queue, spec);
   if (admission.route == Route::kRepeat || admission.route == Route::kRestart)
-    return admit_automatically(tables, admission.route, *settled, admission.job);
-  if (admission.route != Route::kModify) return admit(tables, admission, *settled);
+    return admit_to_queue(
+        tables, {admission.route, owner_identity(tables, *settled), 1, nullptr, admission.job},
+        *settled);
+  if (admission.route != Route::kModify) return admit_to_queue(tables, admission, *settled);
   JobSpec before = *admission.before;
   const bool stays = names_queue(before, name);
   if (stays) before.queue = name;
@@ -66,7 +68,7 @@ Result admit_to_one(const Tables& tables, Admission admission, const JobSpec& sp
       spec.time_limit_s > queue.max_time_s && !is_privileged(admission.who))
     return refuse(code::kTimeOverQueueLimit(name, queue.max_time_s, spec.time_limit_s));
   admission.before = &before;
-  return admit(tables, admission, *settled);
+  return admit_to_queue(tables, admission, *settled);
 }
 
 // Whether a job that is admitted to its queue can wait there without a time limit.

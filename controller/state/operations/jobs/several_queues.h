@@ -13,10 +13,12 @@
 
 #include <string>
 
-#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/queue_admission.h"
 #include "libxce/model/job.h"
 
 namespace xce::state {
+
+struct ApplyContext;
 
 // admit() for a job with JobOptions::queues. If all queues refuse it, returns the first refusal. If
 // only some do, the result is a success whose message names them.

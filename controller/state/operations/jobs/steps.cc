@@ -10,13 +10,10 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
-#include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/step_room.h"
-#include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "libxce/codes/reasons.h"
@@ -30,7 +27,6 @@ namespace xce::state {
 namespace {
 
 constexpr char kAllHosts[] = "*";
-constexpr uint32_t kSignalKill = 9;
 constexpr size_t kMaxWaitingLooks = 100;  // at steps that wait, whenever one has ended
 
 // Where the step is to run, as places among the job's hosts. *foreign: a host that is none of them.
@@ -387,56 +383,6 @@ void start_steps(ApplyContext& context, const Job& job) {
 
 void start_waiting_steps(ApplyContext& context) {
   for (const JobId id : context.freed) start_steps(context, context.tables.jobs.at(id));
-}
-
-void kill_steps(ApplyContext& context, const Job& job) {
-  if (job.attempt == 0 || context.tables.jobs.steps_of(job.id).empty()) return;  // as with most
-  const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some may end here
-  for (const JobId id : steps) {
-    Job& step = context.tables.jobs.at(id);
-    if (is_waiting(step.state)) {
-      end_job(context, step, JobState::kKilled, context.now_ms, code::kStepJobEndedFirst(job.id));
-      continue;
-    }
-    step.desired = Desired::kKill;
-    step.kill_signal = kSignalKill;
-    step.reason = code::kStepBeingKilledJobGone(job.id);
-    if (!is_reachable(context.tables, step.allocs.front().host)) note_unfenced(context, step);
-    if (job.attempts->stop != StopCause::kNone && step.attempts->stop == StopCause::kNone)
-      edit_attempts(step, [&job](AttemptLog& log) { log.stop = job.attempts->stop; });
-    context.touch(step);
-  }
-}
-
-void step_ended(ApplyContext& context, Job& step) {
-  const Job* job = context.tables.jobs.find(step.spec.step->job);
-  const bool alone =
-      job == nullptr || !has_hosts(job->state) || job->attempt != step.spec.step->attempt;
-  if (step.state == JobState::kKilled && alone && step.reason.empty())
-    step.reason = code::kStepEndedWithJob(step.spec.step->job);
-  if (!alone && context.tables.follows(rule::kStepRecords))
-    context.freed.insert(job->id);
-  else if (!alone)
-    start_steps(context, *job);
-  if (!alone && script_has_ended(*job)) context.unsettled.insert(job->id);
-  if (context.tables.follows(rule::kHoldFlags)) {
-    if (alone) context.awaited.insert(step.spec.step->job);
-    if (Host* host = step.allocs.empty() ? nullptr : context.tables.hosts.find(step.allocs[0].host))
-      fence_run(context, *host, step.id, step.attempt);
-    return;
-  }
-  if (job == nullptr || job->state != JobState::kHeld || job->reason != old_text::kWaitsForSteps ||
-      !context.tables.jobs.steps_of(job->id).empty())
-    return;
-  Job& waits = context.tables.jobs.at(job->id);
-  if (is_hold(waits.why)) {
-    waits.reason = code::kHeldAfterAttempt();
-    return context.touch(waits);
-  }
-  context.tables.jobs.set_state(waits, JobState::kPending);
-  waits.reason.clear();
-  waits.eligible_ms = context.now_ms;
-  context.touch(waits);
 }
 
 void limit_steps(ApplyContext& context, const Job& job) {

@@ -36,10 +36,6 @@ void start_steps(ApplyContext& context, const Job& job);
 // The same for each job in which a step has ended during this entry. A step on thousands of hosts
 // ends in thousands of reports, and each look at the waiting steps visits all hosts of the job.
 void start_waiting_steps(ApplyContext& context);
-// A job ended, or gave up its hosts: its steps are killed.
-void kill_steps(ApplyContext& context, const Job& job);
-// A step ended: what waited for that goes on.
-void step_ended(ApplyContext& context, Job& step);
 // The time limit of a running job was changed: no step may go on beyond it.
 void limit_steps(ApplyContext& context, const Job& job);
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "controller/state/operations/site/queues.h"
+#include "absl/algorithm/container.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/codes/rights.h"
@@ -26,7 +26,7 @@ bool has_guarantee(const Association& account) {
 bool preempts_by_qos(const PolicyTable& policies, const JobSpec& waiting, const JobSpec& victim) {
   const Qos* const qos = policies.qos(waiting.options->qos);
   const std::string& other = victim.options->qos;
-  return qos != nullptr && is_one_of(qos->preempts, other.empty() ? kNormalQos : other);
+  return qos != nullptr && absl::c_linear_search(qos->preempts, other.empty() ? kNormalQos : other);
 }
 
 bool preempts_by_guarantee(const PolicyTable& policies, const JobSpec& waiting,
@@ -107,7 +107,8 @@ CycleTest cycle_test_for(const Tables& tables, const Qos& qos) {
   return [&tables, &qos, seen = std::set<std::string_view>()](const std::string& victim) mutable {
     const Qos* const old = tables.policies.qos(qos.name);
     if (old == nullptr) return victim == qos.name;
-    return !is_one_of(old->preempts, victim) && leads_to(tables, victim, qos.name, &seen);
+    return !absl::c_linear_search(old->preempts, victim) &&
+           leads_to(tables, victim, qos.name, &seen);
   };
 }
 

@@ -1,0 +1,29 @@
+// Orders to stop an attempt. attempts.h has what follows when its script has ended. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_STOPPING_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_STOPPING_H_
+
+#include <cstdint>
+#include <string>
+
+#include "controller/state/tables/tables.h"
+
+namespace xce::state {
+
+inline constexpr uint8_t kSigkill = 9;
+
+// Why the job's attempt is being stopped, also if an older release gave the order.
+StopCause stop_cause(const Tables& tables, const Job& job);
+// Tells the steps of a job to stop, with the job's signal and cause.
+void stop_steps(ApplyContext& context, const Job& job);
+
+// Records why a job or step with `desired` kKill is stopped. A cancel replaces any other cause.
+// Steps of a job with a grace period are told to stop too.
+void stop_attempt(ApplyContext& context, Job& job, StopCause cause);
+// Stops a running job, with its grace period, so that it waits again.
+void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason);
+// The attempt has lost a host: everything that still runs is killed at once.
+void fail_attempt(ApplyContext& context, Job& job, const std::string& host);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_STOPPING_H_
