@@ -456,7 +456,7 @@ TEST_F(MembershipTest, ANodeThatWillNotDoChangesNothing) {
 TEST_F(MembershipTest, ANewMemberThatIsCutOffJoinsLaterOrIsGivenUp) {
   start(3);
   TestNode& four = cluster_->add_node();
-  TestProxy to_four(cluster_->loop(), four.port());
+  TestProxy to_four(four.port());
   ASSERT_TRUE(cluster_->start(4).ok());
   const auto answer = std::make_shared<absl::Status>(absl::UnknownError("none yet"));
   TestNode* const leader = cluster_->leader();

@@ -251,7 +251,7 @@ class TestCluster {
     for (const auto& from : nodes_)
       for (const auto& to : nodes_)
         if (from != to)
-          links_[{from->id(), to->id()}] = std::make_unique<TestProxy>(&loop_, to->port());
+          links_[{from->id(), to->id()}] = std::make_unique<TestProxy>(to->port());
   }
   // The proxy that `from` dials to reach `to`.
   TestProxy& link(NodeId from, NodeId to) { return *links_.at({from, to}); }

@@ -13,7 +13,7 @@
 #include "e2e/cluster/client.h"
 #include "e2e/cluster/network.h"
 #include "e2e/cluster/process.h"
-#include "e2e/cluster/proxy.h"
+#include "libxce/client/testing/proxy.h"
 #include "e2e/cluster/system_faults.h"
 
 namespace xce::e2e {

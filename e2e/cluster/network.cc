@@ -111,6 +111,7 @@ bool Network::set_host(int host, LinkMode mode) {
     case LinkMode::kOpen: return plug(host).ok();
     case LinkMode::kFrozen: pulled_.push_back(host); return pull(host).ok();
     case LinkMode::kCut:
+    case LinkMode::kRefusing:
       routes_.emplace_back(host, kEverybody);
       return route(host, absl::StrCat("replace unreachable ", kEverybody)).ok();
     case LinkMode::kMute:

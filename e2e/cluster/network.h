@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "e2e/cluster/process.h"
-#include "e2e/cluster/proxy.h"
+#include "libxce/client/testing/proxy.h"
 
 namespace xce::e2e {
 

@@ -1,10 +1,12 @@
-#include "e2e/cluster/proxy.h"
+#include "libxce/client/testing/proxy.h"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "e2e/cluster/process.h"
 
 namespace xce::e2e {
 namespace {
@@ -24,6 +26,7 @@ class Wire : public ::testing::Test {
     ASSERT_EQ(listen(listener_, 4), 0);
     ASSERT_EQ(getsockname(listener_, reinterpret_cast<sockaddr*>(&at), &size), 0);
     at.sin_port = htons(proxy_.add_link(1, 2, ntohs(at.sin_port)));
+    address_ = at;
     client_ = socket(AF_INET, SOCK_STREAM, 0);
     ASSERT_EQ(connect(client_, reinterpret_cast<sockaddr*>(&at), size), 0);
     server_ = accept(listener_, nullptr, nullptr);
@@ -43,6 +46,7 @@ class Wire : public ::testing::Test {
   }
 
   Proxy proxy_;
+  sockaddr_in address_{};
   int listener_ = -1, client_ = -1, server_ = -1;
 };
 
@@ -64,6 +68,21 @@ TEST_F(Wire, AMuteNodeHearsAndADeafOneIsHeard) {
   EXPECT_FALSE(passes(server_, client_, kAMoment));
   proxy_.set_link(1, 2, LinkMode::kFrozen);
   EXPECT_FALSE(passes(client_, server_, kAMoment));
+}
+
+TEST_F(Wire, ARefusingLinkEndsItsConnectionsAndKeepsItsPort) {
+  const auto connects = [this] {
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    const int status = connect(fd, reinterpret_cast<sockaddr*>(&address_), sizeof address_);
+    close(fd);
+    return status == 0;
+  };
+  proxy_.set_link(1, 2, LinkMode::kRefusing);
+  EXPECT_FALSE(connects());
+  proxy_.heal();
+  EXPECT_TRUE(connects());
+  char byte = 0;
+  EXPECT_TRUE(wait_until([&] { return recv(server_, &byte, 1, MSG_DONTWAIT) == 0; }, kSoon));
 }
 
 }  // namespace

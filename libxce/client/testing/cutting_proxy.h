@@ -7,9 +7,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
-#include <thread>
-#include <vector>
+#include <string>
+
+#include "libxce/client/testing/proxy.h"
 
 namespace xce::client {
 
@@ -17,33 +17,26 @@ class CuttingProxy {
  public:
   enum class Way { kToMaster, kToClient };
 
-  explicit CuttingProxy(uint16_t master_port);
-  ~CuttingProxy();
+  explicit CuttingProxy(uint16_t master_port) : port_(proxy_.add_link(0, 1, master_port)) {
+    proxy_.set_tap([this](uint64_t, bool answer, const std::string& bytes) {
+      (answer ? to_client_ : to_master_) += bytes.size();
+    });
+  }
 
   uint16_t port() const { return port_; }
   // From now on the connection that stands is let through `bytes` more bytes in that direction,
   // then both of its ends are closed (with 0: as soon as the next byte comes). Once.
-  void cut_after(Way way, size_t bytes);
+  void cut_after(Way way, size_t bytes) { proxy_.cut_after(way == Way::kToClient, bytes); }
   // Whether that has happened.
-  bool was_cut() const { return was_cut_; }
-  void stop_cutting() { armed_ = false; }
+  bool was_cut() const { return proxy_.was_cut(); }
+  void stop_cutting() { proxy_.stop_cutting(); }
   // Bytes relayed in that direction, ever.
   size_t relayed(Way way) const { return way == Way::kToMaster ? to_master_ : to_client_; }
 
  private:
-  void accept_all();
-  void relay(int client);
-  // Passes on what can be read; false when the connection is over.
-  bool pump(int from, int to, Way way);
-
-  const uint16_t master_port_;
-  int listener_ = -1;
-  uint16_t port_ = 0;
-  std::atomic<bool> armed_{false}, was_cut_{false}, stopping_{false};
-  std::atomic<int> way_{0};
-  std::atomic<size_t> left_{0}, to_master_{0}, to_client_{0};
-  std::mutex mu_;
-  std::vector<std::thread> threads_;
+  std::atomic<size_t> to_master_{0}, to_client_{0};
+  e2e::Proxy proxy_;
+  const uint16_t port_;
 };
 
 }  // namespace xce::client

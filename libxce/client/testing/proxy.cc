@@ -1,4 +1,4 @@
-#include "e2e/cluster/proxy.h"
+#include "libxce/client/testing/proxy.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -14,6 +14,7 @@ namespace xce::e2e {
 namespace {
 
 constexpr int kIdleMs = 1000;
+constexpr int kBacklog = 64;
 constexpr size_t kMaxQueued = 4096;  // chunks; beyond it the sender waits
 
 sockaddr_in loopback(uint16_t port) {
@@ -25,6 +26,19 @@ sockaddr_in loopback(uint16_t port) {
 }
 
 int make_socket() { return socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0); }
+
+// A socket that keeps its port while it does not listen, which needs a bind to the port's number.
+int bind_free_port(sockaddr_in* address) {
+  const int on = 1, finder = make_socket(), fd = make_socket();
+  for (const int each : {finder, fd}) setsockopt(each, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  auto* const name = reinterpret_cast<sockaddr*>(address);
+  socklen_t length = sizeof *address;
+  const bool is_bound = bind(finder, name, length) == 0 &&
+                        getsockname(finder, name, &length) == 0 && bind(fd, name, length) == 0;
+  close(finder);
+  if (!is_bound) close(fd);
+  return is_bound ? fd : -1;
+}
 
 void prepare(int fd) {
   const int on = 1;
@@ -57,11 +71,9 @@ void Proxy::change(F what) {
 uint16_t Proxy::add_link(int from, int to, uint16_t target, const std::string& host) {
   sockaddr_in there = loopback(target);
   if (inet_pton(AF_INET, host.c_str(), &there.sin_addr) != 1) return 0;
-  const int fd = make_socket();
   sockaddr_in address = loopback(0);
-  socklen_t length = sizeof address;
-  if (fd < 0 || bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
-      listen(fd, 16) != 0 || getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length) != 0) {
+  const int fd = bind_free_port(&address);
+  if (fd < 0 || listen(fd, kBacklog) != 0) {
     if (fd >= 0) close(fd);
     return 0;
   }
@@ -70,14 +82,22 @@ uint16_t Proxy::add_link(int from, int to, uint16_t target, const std::string& h
   return ntohs(address.sin_port);
 }
 
+void Proxy::set_mode(Link* link, LinkMode mode) {
+  if (link->mode == LinkMode::kRefusing) listen(link->listener, kBacklog);
+  link->mode = mode;
+  if (mode != LinkMode::kRefusing) return;
+  shutdown(link->listener, SHUT_RDWR);
+  for (Pair& pair : pairs_) pair.broken = pair.broken || pair.link == link;
+}
+
 void Proxy::set_node(int node, LinkMode mode) {
   const LinkMode to_it = mode == LinkMode::kMute   ? LinkMode::kDeaf
                          : mode == LinkMode::kDeaf ? LinkMode::kMute
                                                    : mode;
   change([&] {
     for (Link& link : links_) {
-      if (link.from == node) link.mode = mode;
-      if (link.to == node) link.mode = to_it;
+      if (link.from == node) set_mode(&link, mode);
+      if (link.to == node) set_mode(&link, to_it);
     }
   });
 }
@@ -85,7 +105,7 @@ void Proxy::set_node(int node, LinkMode mode) {
 void Proxy::set_link(int from, int to, LinkMode mode) {
   change([&] {
     for (Link& link : links_)
-      if (link.from == from && link.to == to) link.mode = mode;
+      if (link.from == from && link.to == to) set_mode(&link, mode);
   });
 }
 
@@ -97,9 +117,26 @@ void Proxy::set_tap(Tap tap) {
   change([&] { tap_ = std::move(tap); });
 }
 
+void Proxy::cut_after(bool answer, size_t bytes) {
+  change([&] {
+    cut_side_ = answer ? 1 : 0;
+    bytes_until_cut_ = bytes;
+    was_cut_ = false;
+  });
+}
+
+void Proxy::stop_cutting() {
+  change([&] { cut_side_ = -1; });
+}
+
+bool Proxy::was_cut() const {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return was_cut_;
+}
+
 void Proxy::heal() {
   change([&] {
-    for (Link& link : links_) link.mode = LinkMode::kOpen;
+    for (Link& link : links_) set_mode(&link, LinkMode::kOpen);
     delay_ = milliseconds(0);
   });
 }
@@ -185,12 +222,23 @@ void Proxy::pull(Pair* pair, int side) {
   while (to.size() < kMaxQueued) {
     const ssize_t n = recv(pair->fd[side], buffer, sizeof buffer, 0);
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) return;
-    if (n <= 0) {
+    size_t size = static_cast<size_t>(std::max<ssize_t>(n, 0));
+    const bool cuts = side == cut_side_ && size > bytes_until_cut_;
+    if (cuts) size = bytes_until_cut_;
+    if (side == cut_side_) bytes_until_cut_ -= size;
+    if (size > 0) {
+      to.push_back({Clock::now() + delay_, std::string(buffer, size)});
+      if (tap_) tap_(pair->number, side == 1, to.back().bytes);
+    }
+    if (cuts) {
+      cut_side_ = -1;
+      was_cut_ = true;
+    }
+    if (n <= 0 || cuts) {
+      push(pair, 1 - side);  // what was sent before the end
       pair->broken = true;
       return;
     }
-    to.push_back({Clock::now() + delay_, std::string(buffer, static_cast<size_t>(n))});
-    if (tap_) tap_(pair->number, side == 1, to.back().bytes);
   }
 }
 

@@ -1,12 +1,13 @@
 // TCP links that a test can cut, freeze or slow down: between each two controllers there is one for
 // each direction of dialling. One thread carries all links. I/O; the public functions may be called
 // from any thread.
-#ifndef XCE_E2E_CLUSTER_PROXY_H_
-#define XCE_E2E_CLUSTER_PROXY_H_
+#ifndef XCE_LIBXCE_CLIENT_TESTING_PROXY_H_
+#define XCE_LIBXCE_CLIENT_TESTING_PROXY_H_
 
 #include <netinet/in.h>
 #include <poll.h>
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -16,9 +17,10 @@
 #include <thread>
 #include <vector>
 
-#include "e2e/cluster/process.h"
-
 namespace xce::e2e {
+
+using Clock = std::chrono::steady_clock;
+using std::chrono::milliseconds;
 
 enum class LinkMode {
   kOpen,
@@ -26,6 +28,7 @@ enum class LinkMode {
   kFrozen,  // nothing passes and nothing ends: as when packets are dropped
   kMute,    // what the dialling side sends does not pass, what it gets does
   kDeaf,    // the other way round
+  kRefusing,  // connections end, and the port refuses new ones
 };
 
 class Proxy {
@@ -51,6 +54,11 @@ class Proxy {
   // the side that was dialled. Called on the proxy's thread; must not call the proxy.
   using Tap = std::function<void(uint64_t connection, bool answer, const std::string& bytes)>;
   void set_tap(Tap tap);
+  // Ends a connection when more than `bytes` further bytes would pass in that direction. Once.
+  void cut_after(bool answer, size_t bytes);
+  void stop_cutting();
+  // Whether the last cut_after() has ended a connection.
+  bool was_cut() const;
 
  private:
   struct Chunk {
@@ -78,6 +86,7 @@ class Proxy {
 
   template <class F>
   void change(F what);
+  void set_mode(Link* link, LinkMode mode);
   void run();
   void turn(std::vector<pollfd>* waiting, int* timeout_ms);
   void accept_on(Link* link);
@@ -85,11 +94,14 @@ class Proxy {
   void push(Pair* pair, int side);
   void drop(Pair* pair);
 
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::list<Link> links_;
   std::list<Pair> pairs_;
   milliseconds delay_{0};
   Tap tap_;
+  int cut_side_ = -1;  // whose bytes cut_after() counts; -1: nobody's
+  size_t bytes_until_cut_ = 0;
+  bool was_cut_ = false;
   uint64_t last_pair_ = 0;
   bool stopping_ = false;
   int wake_[2] = {-1, -1};
@@ -98,4 +110,4 @@ class Proxy {
 
 }  // namespace xce::e2e
 
-#endif  // XCE_E2E_CLUSTER_PROXY_H_
+#endif  // XCE_LIBXCE_CLIENT_TESTING_PROXY_H_
