@@ -66,7 +66,9 @@ export function jobsByHost(jobs, span) {
       const period = {
         kind: ended ? kindOf(attempt.state).replace("waiting", "failed") : "running",
         name: nameOf(job),
-        text: [job.user, attempt.state.toLowerCase(), attempt.explanation].filter(Boolean).join(", "),
+        text: [job.user, attempt.state.toLowerCase(), attempt.explanation]
+          .filter(Boolean)
+          .join(", "),
         from,
         to: ended || Math.max(span.now, limitOf(job, from)),
         job: job.id,

@@ -3,12 +3,16 @@
 import contextlib
 import os
 import subprocess
-import time
+import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import history
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/cluster"))
+from launcher import Launcher
+from waiting import Waiter
 
 TIMEOUT_S = 60  # of one command, and of one daemon's start
 PROGRAMS = [
@@ -46,15 +50,6 @@ class Cluster:
         )
 
 
-def _wait_until(what: str, done: Callable[[], bool], directory: Path) -> None:
-    deadline = time.monotonic() + TIMEOUT_S
-    while not done():
-        if time.monotonic() > deadline:
-            logs = "".join(f"\n{log.name}:\n{log.read_text()}" for log in directory.glob("*.log"))
-            raise TimeoutError(f"{what} did not start{logs}")
-        time.sleep(0.02)
-
-
 def _link_programs(built: Path, folder: Path) -> None:
     """Fills a folder for PATH. Daemons are run in place: they find their helpers beside them."""
     folder.mkdir()
@@ -64,15 +59,6 @@ def _link_programs(built: Path, folder: Path) -> None:
             (folder / name).symlink_to(slurm)
     for program in PROGRAMS:
         (folder / Path(program).name).symlink_to(built / program)
-
-
-def _stop(daemon: subprocess.Popen[bytes]) -> None:
-    daemon.terminate()
-    try:
-        daemon.wait(TIMEOUT_S)
-    except subprocess.TimeoutExpired:
-        daemon.kill()
-        raise
 
 
 @contextlib.contextmanager
@@ -87,35 +73,29 @@ def running(built: Path, directory: Path) -> Iterator[Cluster]:
     for release in reversed(history.COMMITS):
         history.unpack(release, directory, "examples")
     env = {"PATH": f"{directory}/bin:/usr/bin:/bin", "HOME": str(directory), "LANG": "C.UTF-8"}
-    cluster = Cluster(directory, env)
+    launcher = Launcher(directory, built, env)
+    launcher.config = None  # release 0.1 has no such flag
+    launcher.env["XCE_MASTERS"] = launcher.masters
+    cluster = Cluster(directory, launcher.env)
+
+    def with_logs(what: str) -> Exception:
+        return TimeoutError("\n".join([what, *map(launcher.log, launcher.daemons)]))
+
+    def succeeds(line: str) -> Callable[[], bool]:
+        return lambda: cluster.shell(line).returncode == 0
 
     with contextlib.ExitStack() as stack:
-
-        def start(program: str, *args: str) -> None:
-            with (directory / f"{Path(program).name}.log").open("w") as log:
-                argv = [str(built / program), *args]
-                daemon = subprocess.Popen(argv, cwd=directory, env=env, stdout=log, stderr=log)
-            stack.callback(_stop, daemon)
-
-        def serve(program: str, *args: str) -> str:
-            port = directory / f"{Path(program).name}.port"
-            start(program, "--listen", "127.0.0.1:0", "--port-file", str(port), *args)
-            _wait_until(program, lambda: port.exists() and port.stat().st_size > 0, directory)
-            return f"127.0.0.1:{int(port.read_text())}"
-
-        def succeeds(line: str) -> Callable[[], bool]:
-            return lambda: cluster.shell(line).returncode == 0
-
-        env["XCE_MASTERS"] = serve(
-            "controller/xce_controller", "--single", "--data-dir", f"{directory}/controller"
-        )
-        start("scheduler/xce_scheduler")
-        worker = ["--name", "n1", "--cpus", "4", "--memory-mb", "4096", "--gres", "gpu:2"]
+        stack.callback(launcher.close)
+        stack.callback(launcher.stop_all)
+        launcher.start_controller("c1")
+        launcher.start_scheduler("scheduler")
+        worker = ["--cpus", "4", "--memory-mb", "4096", "--gres", "gpu:2"]
         if os.geteuid() == 0 and "--jobs-as-root" in cluster.shell("xcecd --help").stdout:
             worker.append("--jobs-as-root")  # required since 0.2
-        start("worker/xcecd", "--data-dir", f"{directory}/worker", *worker)
-        env["SERVER"] = f"http://{serve('apiserver/xce_apiserver')}"
-        env["API"] = f"{env['SERVER']}/api/v1"
-        _wait_until("the worker", succeeds("xce hosts --json | grep -q UP"), directory)
-        _wait_until("the API server", succeeds("curl -f $SERVER/readyz"), directory)
+        launcher.start_worker("n1", *worker)
+        server = f"http://{launcher.start_api_server('apiserver')}"
+        launcher.env |= {"SERVER": server, "API": f"{server}/api/v1"}
+        wait_until = Waiter(TIMEOUT_S, with_logs)
+        wait_until("the worker starts", succeeds("xce hosts --json | grep -q UP"))
+        wait_until("the API server starts", succeeds("curl -f $SERVER/readyz"))
         yield cluster

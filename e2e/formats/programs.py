@@ -2,25 +2,20 @@
 
 import json
 import subprocess
-import time
-from collections.abc import Callable
+import sys
 from pathlib import Path
 from typing import Any
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/cluster"))
+from launcher import CONTROLLER, WORKER, Launcher
+from waiting import Waiter
 
 # The members of the recorded cluster. The recorder listens on these addresses in a network
 # namespace of its own; the test uses free ports and --dial.
 MEMBERS = {node: f"127.77.0.{node}:9990" for node in (1, 2, 3)}
 NOBODY = 65534
 LIMIT_S = 60
-
-
-def wait_until(condition: Callable[[], object], what: str) -> None:
-    """Polls until the condition holds. Raises TimeoutError after LIMIT_S."""
-    deadline = time.monotonic() + LIMIT_S
-    while not condition():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"still waiting for: {what}")
-        time.sleep(0.05)
+wait_until = Waiter(LIMIT_S, TimeoutError)
 
 
 def peers_flag(nodes: list[int]) -> list[str]:
@@ -33,38 +28,22 @@ class Programs:
     def __init__(self, binaries: Path, directory: Path, masters: list[str]) -> None:
         self.binaries = binaries
         self.directory = directory
-        self.env = {"PATH": "/usr/bin:/bin", "TZ": "UTC", "XCE_MASTERS": ",".join(masters)}
-        self.env["ABORT_ON_FAILED_XCE_CHECK"] = "1"
-        self.running: dict[str, subprocess.Popen[bytes]] = {}
+        env = {"PATH": "/usr/bin:/bin", "TZ": "UTC", "XCE_MASTERS": ",".join(masters)}
+        self._launcher = launcher = Launcher(directory, binaries, env)
+        self.env, self.running = launcher.env, launcher.daemons
+        self.kill, self.log = launcher.kill, launcher.log
 
     def start(self, name: str, program: str, args: list[str], crash_at: str = "") -> None:
-        env = {**self.env, "XCE_CRASH_AT": crash_at} if crash_at else self.env
-        with (self.directory / f"{name}.log").open("ab") as log:
-            self.running[name] = subprocess.Popen(
-                [self.binaries / program, "--log-format", "text", *args],
-                env=env,
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-            )
+        self._launcher.start(name, program, "--log-format", "text", *args, crash_at=crash_at)
 
     def start_controller(self, name: str, args: list[str], crash_at: str = "") -> None:
         common = ["--data-dir", str(self.directory / name), "--host-grace-ms", "600000"]
-        self.start(name, "controller/xce_controller", common + args, crash_at)
+        self.start(name, CONTROLLER, common + args, crash_at)
 
     def start_worker(self, number: int, args: list[str]) -> None:
         name = f"w{number}"
         common = ["--name", f"host{number}", "--data-dir", str(self.directory / name)]
-        self.start(name, "worker/xcecd", [*common, "--cpus", "16", "--memory-mb", "4096", *args])
-
-    def kill(self, *names: str) -> None:
-        for name in names:
-            process = self.running.pop(name)
-            process.kill()
-            process.wait()
-
-    def log(self, name: str) -> str:
-        return (self.directory / f"{name}.log").read_text(errors="replace")
+        self.start(name, WORKER, [*common, "--cpus", "16", "--memory-mb", "4096", *args])
 
     def try_xce(self, *args: str, user: int | None = None) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
@@ -88,9 +67,9 @@ class Programs:
 
     def make_primary(self, node: int) -> None:
         wait_until(
-            lambda: self.try_xce("cluster", "transfer", "--to", str(node)).returncode == 0,
             f"controller {node} as the primary",
+            lambda: self.try_xce("cluster", "transfer", "--to", str(node)).returncode == 0,
         )
 
     def wait_for_state(self, job: int | str, state: str) -> None:
-        wait_until(lambda: self.xce("job", str(job))["state"] == state, f"job {job} {state}")
+        wait_until(f"job {job} {state}", lambda: self.xce("job", str(job))["state"] == state)

@@ -96,8 +96,8 @@ class Recording(Programs):
             names = [path.stem for path in (DIRECTORY / f"c{node}/snapshots").glob("*.snap")]
             return any(int(name) >= applied for name in names)
 
-        wait_until(saved, f"a snapshot of controller {node}")
-        wait_until(lambda: not first_segment.exists(), f"a shorter log of controller {node}")
+        wait_until(f"a snapshot of controller {node}", saved)
+        wait_until(f"a shorter log of controller {node}", lambda: not first_segment.exists())
         self.kill(f"c{node}")
         self.controller(node)
 
@@ -117,7 +117,7 @@ class Recording(Programs):
         self.start("scheduler", "scheduler/xce_scheduler", ["--name", "sched1"])
         self.start_worker(1, ["--gres", "gpu:2"])
         self.start_worker(2, ["--gres", "tape:1"])
-        wait_until(lambda: len(self.xce("hosts")["hosts"]) == 2, "two hosts")
+        wait_until("two hosts", lambda: len(self.xce("hosts")["hosts"]) == 2)
 
     def define_queues(self) -> None:
         limits = ["--default-time", "10m", "--max-time", "2h", "--max-running", "50"]
@@ -189,7 +189,7 @@ class Recording(Programs):
             env=self.env,
             cwd=WORK,
         )
-        wait_until(lambda: self.try_xce("job", str(running + 1)).returncode == 0, "the step")
+        wait_until("the step", lambda: self.try_xce("job", str(running + 1)).returncode == 0)
         self.wait_for_state(running + 1, "RUNNING")
         step.kill()
         step.wait()
@@ -204,13 +204,13 @@ class Recording(Programs):
         reports = outbox.read_bytes().count(b"peak_memory_kb")
         (WORK / "end-unreported").touch()
         wait_until(
-            lambda: outbox.read_bytes().count(b"peak_memory_kb") > reports,
             f"the report of job {unreported}",
+            lambda: outbox.read_bytes().count(b"peak_memory_kb") > reports,
         )
         self.kill("w1")
         (WORK / "end-finished").touch()
         status = DIRECTORY / f"w1/jobs/{finished}.1/status"
-        wait_until(lambda: b"FAILED" in status.read_bytes(), f"the end of job {finished}")
+        wait_until(f"the end of job {finished}", lambda: b"FAILED" in status.read_bytes())
 
     def answers(self) -> str:
         commands = ["jobs --all", "history --limit 0", "hosts", "queues", "reservation list"]

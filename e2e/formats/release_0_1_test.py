@@ -119,8 +119,8 @@ class Release01Test(unittest.TestCase):
             self.cluster.make_primary(node)
             self.expect_recorded_answers()
         wait_until(
-            lambda: self.cluster.xce("cluster", "status")["version"] not in ("0.1", "0.2"),
             "the cluster's version to rise",
+            lambda: self.cluster.xce("cluster", "status")["version"] not in ("0.1", "0.2"),
         )
 
     def test_migration_continues_after_a_kill_at_each_step(self) -> None:
@@ -145,7 +145,7 @@ class Release01Test(unittest.TestCase):
         for node in MEMBERS:
             self.start(node, "--snapshot-trailing", "0")
         self.cluster.make_primary(1)
-        wait_until(lambda: "a different data directory" in self.cluster.log("c1"), "the refusal")
+        wait_until("the refusal", lambda: "a different data directory" in self.cluster.log("c1"))
         self.cluster.xce("cluster", "replace", "2")
         self.cluster.kill("c1")  # so the new controller must accept the one that 0.1 added
         self.cluster.make_primary(2)

@@ -11,10 +11,14 @@ import select
 import signal
 import socket
 import subprocess
+import sys
 import tarfile
 import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/cluster"))
+from waiting import Waiter
 
 # All limits are generous: emulation on a busy machine is a hundred times slower than hardware.
 COMMAND_TIMEOUT_S = 300
@@ -35,13 +39,7 @@ class CheckError(Exception):
     """A command failed, or the machine did not reach the expected state."""
 
 
-def wait_for(what: str, condition: Callable[[], object], seconds: int = COMMAND_TIMEOUT_S) -> None:
-    """Polls until `condition` returns a true value."""
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            raise CheckError(f"waited {seconds} s for {what}")
-        time.sleep(1)
+wait_for = Waiter(COMMAND_TIMEOUT_S, CheckError, min_pause_s=1)
 
 
 class Machine:

@@ -7,8 +7,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cluster import Cluster
-from processes import wait_for
+from cluster import Cluster, wait_for
 
 
 class BackupCase(unittest.TestCase):

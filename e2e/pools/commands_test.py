@@ -4,8 +4,8 @@
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from cluster import wait_for
 from pool_case import PoolCase
-from processes import wait_for
 
 SLURM_CONF = """\
 ResumeProgram=/bin/true

@@ -3,8 +3,8 @@
 
 import unittest
 
+from cluster import wait_for
 from pool_case import UNTIL_END, PoolCase
-from processes import wait_for
 
 
 class DemandTest(PoolCase):

@@ -7,9 +7,8 @@ import signal
 import sys
 import time
 
-from cluster import FINAL_STATES, Cluster
+from cluster import FINAL_STATES, Cluster, wait_for
 from local_pool import LocalPool
-from processes import wait_for
 
 BEGIN = time.monotonic()
 MAXIMUM, PRICE, SHORT_JOBS = 6, 98.32, 16

@@ -4,9 +4,8 @@
 import signal
 import unittest
 
-from cluster import XCE
+from cluster import XCE, wait_for
 from pool_case import UNTIL_END, PoolCase
-from processes import wait_for
 
 
 class SchedulerCrashTest(PoolCase):

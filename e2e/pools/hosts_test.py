@@ -4,8 +4,8 @@
 import shutil
 import unittest
 
+from cluster import wait_for
 from pool_case import UNTIL_END, PoolCase
-from processes import wait_for
 
 
 class HostsTest(PoolCase):

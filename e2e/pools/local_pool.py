@@ -5,8 +5,8 @@ import subprocess
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from cluster import HEARTBEAT_FLAG, XCE, Cluster
-from processes import power_off, wait_for
+from cluster import HEARTBEAT_FLAG, XCE, Cluster, wait_for
+from descendants import power_off
 
 PROVIDER = Path("examples/providers/local").absolute()
 

@@ -3,8 +3,8 @@
 
 import unittest
 
+from cluster import wait_for
 from pool_case import PoolCase
-from processes import wait_for
 
 # The first attempt runs until it is stopped. The second one ends at once.
 SCRIPT = """

@@ -4,9 +4,8 @@ import sys
 import unittest
 from typing import Any
 
-from cluster import FINAL_STATES, Cluster
+from cluster import FINAL_STATES, Cluster, wait_for
 from local_pool import LocalPool
-from processes import wait_for
 
 # A script that runs until the test calls let_jobs_end().
 UNTIL_END = "until [ -e end ]; do sleep 0.1; done"

@@ -8,9 +8,8 @@ import signal
 import unittest
 from collections.abc import Callable
 
-from cluster import Cluster
+from cluster import Cluster, wait_for
 from local_pool import LocalPool
-from processes import wait_for
 
 RUNS_UNTIL_GO = "echo $$ > pid; until [ -e go ]; do sleep 0.05; done"
 COUNTS_ATTEMPTS = "echo $XCE_ATTEMPT >> runs"

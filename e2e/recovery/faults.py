@@ -10,16 +10,18 @@ import pathlib
 import signal
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "e2e/cluster"))
+from waiting import Waiter
 
 HOSTS = ["n1", "n2", "n3", "n4"]
 CONTROLLERS = range(3)
 FINAL_STATES = {"COMPLETED", "FAILED", "KILLED", "TIMEOUT", "LOST"}
 SITE_PID = os.getppid()
-
-T = TypeVar("T")
 
 
 def run(*command: object) -> str:
@@ -31,14 +33,7 @@ def run(*command: object) -> str:
     return done.stdout
 
 
-def wait_for(what: str, ready: Callable[[], T], limit_s: float = 90) -> T:
-    """Returns the first true result of `ready`."""
-    deadline = time.monotonic() + limit_s
-    while not (result := ready()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {limit_s} s: {what}\n{run('xce', 'jobs', '--steps')}")
-        time.sleep(0.25)
-    return result
+wait_for = Waiter(90, lambda what: AssertionError(f"{what}\n{run('xce', 'jobs', '--steps')}"))
 
 
 def job(job_id: int) -> Any:

@@ -8,17 +8,16 @@ import json
 import os
 import shutil
 import subprocess
-import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from launcher import API_SERVER, CONTROLLER, SCHEDULER, WORKER, Launcher
 from releases import PROGRAMS
 from scenario import USERS, Setting, settings_file
+from waiting import Waiter
 
 TOP = Path("/mnt")
 TIMEOUT_S = 60
-_POLL_S = 0.06
 _PKI = TOP / "pki"
 _CLIENTS = TOP / "clients"  # a link to the release of the clients
 _DAEMONS = TOP / "daemons"
@@ -37,13 +36,7 @@ class Failure(Exception):
     """The cluster did not start, or did not reach a state in time."""
 
 
-def wait_until(what: str, condition: Callable[[], object]) -> None:
-    """Polls the condition. Raises Failure after TIMEOUT_S."""
-    deadline = time.monotonic() + TIMEOUT_S
-    while not condition():
-        if time.monotonic() > deadline:
-            raise Failure(f"timed out waiting until {what}")
-        time.sleep(_POLL_S)
+wait_until = Waiter(TIMEOUT_S, Failure)
 
 
 def home(user: str) -> Path:
@@ -69,16 +62,12 @@ def _link(link: Path, target: Path) -> None:
     link.symlink_to(target)
 
 
-def _tls(role: str, name: str) -> dict[str, str]:
-    stem = _PKI / f"{role}-{name}"
-    return {"tls_ca": f"{_PKI}/ca.crt", "tls_cert": f"{stem}.crt", "tls_key": f"{stem}.key"}
-
-
 class Installation:
     """Starts and restarts the daemons. Methods raise Failure."""
 
     def __init__(self, release: Path, settings: list[Setting]) -> None:
-        self._daemons: dict[str, subprocess.Popen[bytes]] = {}
+        self._launcher = Launcher(TOP, _DAEMONS, {"PATH": "/usr/bin:/bin", "TZ": "UTC"})
+        self._launcher.shared_log = TOP / "daemons.log"
         self._tokens: dict[str, str] = {}
         _link(_CLIENTS, release)
         _link(_DAEMONS, release)
@@ -100,21 +89,18 @@ class Installation:
 
     def start(self) -> None:
         """Starts the daemons one by one, so that the hosts always join in the same order."""
-        self._start("controller", "1", "xce_controller", f"--single --data-dir {TOP}/controller")
+        self._start("controller", "1", CONTROLLER, f"--single --data-dir {TOP}/controller")
         wait_until("the controller serves", self._controller_serves)
-        self._start("apiserver", "api", "xce_apiserver", "--config /etc/xce/apiserver.yaml")
+        self._launcher.start("api", API_SERVER, "--config", "/etc/xce/apiserver.yaml")
         wait_until("the API server serves", lambda: self.get("hosts"))
         for host, features in _HOSTS.items():
             self._start_worker(host, f"{_HOST_SIZE} --features {features}")
-        self._start("scheduler", "s1", "xce_scheduler", "--name s1")
+        self._start("scheduler", "s1", SCHEDULER, "--name s1")
         wait_until("the scheduler is active", lambda: self.get("cluster").get("scheduler"))
 
     def restart(self, release: Path, clients: bool) -> None:
         """Stops the daemons, but not the jobs, and starts those of a release."""
-        for daemon in reversed(self._daemons.values()):
-            daemon.terminate()
-            daemon.wait(TIMEOUT_S)
-        self._daemons.clear()
+        self._launcher.stop_all()
         for link in (_DAEMONS, _CLIENTS) if clients else (_DAEMONS,):
             _link(link, release)
         self.start()
@@ -134,31 +120,23 @@ class Installation:
             connection.close()
 
     def _check_daemons(self) -> None:
-        for name, daemon in self._daemons.items():
-            if daemon.poll() is not None:
-                raise Failure(f"{name} exited with code {daemon.returncode}")
+        for name in self._launcher.exited():
+            raise Failure(f"{name} exited with code {self._launcher.daemons[name].returncode}")
 
     def _run(self, command: str) -> str:
         return subprocess.check_output(command.split(), env=self.environment("root"), text=True)
 
     def _issue_credentials(self) -> None:
-        issue = f"xce pki issue {_PKI} --role"
-        self._run(f"xce pki init {_PKI}")
-        daemons = {"1": "controller", "s1": "scheduler", "api": "apiserver"}
-        for name, role in (daemons | dict.fromkeys(_HOSTS, "worker")).items():
-            self._run(f"{issue} {role} --name {name}")
-        _PKI.chmod(0o755)
+        self._launcher.use_tls()
         key = _PKI / "token.key"
         key.touch(0o600)
         key.write_text(os.urandom(32).hex())
-        backend = {"name": "api", **_tls("apiserver", "api")}
+        backend = {"name": "api", **self._launcher.certify("apiserver", "api")}
         Path("/etc/xce/apiserver.yaml").write_text(
             json.dumps({"auth": {"key_file": str(key)}, "backend": backend})
         )
         for user, uid in USERS.items():
-            self._run(f"{issue} user --name {user}")
-            files = _tls("user", user)
-            os.chown(files["tls_key"], uid, uid)
+            files = self._launcher.certify("user", user, uid)
             folder = home(user) / ".config/xce"
             folder.mkdir(parents=True)
             (folder / "config.toml").write_text("".join(f'{k} = "{v}"\n' for k, v in files.items()))
@@ -168,17 +146,8 @@ class Installation:
             (folder / "token").write_text(token)
 
     def _start(self, role: str, name: str, program: str, flags: str) -> None:
-        tls = {} if role == "apiserver" else _tls(role, name)
-        options = [f"--{key.replace('_', '-')}={path}" for key, path in tls.items()]
-        with (TOP / "daemons.log").open("a") as log:
-            self._daemons[f"{role} {name}"] = subprocess.Popen(
-                [_DAEMONS / program, *flags.split(), *options],
-                cwd=TOP,
-                env={"PATH": "/usr/bin:/bin", "TZ": "UTC", "ABORT_ON_FAILED_XCE_CHECK": "1"},
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-            )
+        tls = self._launcher.tls_flags(role, name)
+        self._launcher.start(f"{role} {name}", program, *flags.split(), *tls)
 
     def _controller_serves(self) -> bool:
         """New features are refused until the cluster's version is that of the controller."""
@@ -196,5 +165,5 @@ class Installation:
             return next((host["joined_time"] for host in hosts if host["name"] == name), None)
 
         before = joined_time()
-        self._start("worker", name, "xcecd", f"--name {name} --data-dir {TOP}/{name} {flags}")
+        self._start("worker", name, WORKER, f"--name {name} --data-dir {TOP}/{name} {flags}")
         wait_until(f"{name} has joined", lambda: joined_time() not in (None, before))

@@ -62,7 +62,7 @@ class Comparison:
         done = subprocess.run(
             [HERE / "sandbox.sh", sys.executable, "-B", HERE / "play.py", *paths],
             input=scenario.text_of(founding + steps),
-            env=os.environ | {"PYTHONPATH": str(HERE.parent / "upgrade")},
+            env=os.environ | {"PYTHONPATH": f"{HERE.parent}/upgrade:{HERE.parent}/cluster"},
             capture_output=True,
             text=True,
             errors="replace",

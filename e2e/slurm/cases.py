@@ -7,8 +7,12 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "e2e/cluster"))
+from waiting import Waiter
 
 # A command prints this whenever a call takes a second, as it may on a busy machine.
 SLOW_CALL_NOTICE = re.compile(r"^\w+: no primary controller yet, still trying .*\n", re.MULTILINE)
@@ -46,14 +50,7 @@ def sh(command, folder, env=None, limit_s=120, code=0):
     return SLOW_CALL_NOTICE.sub("", said)
 
 
-def wait_for(what, ready, limit_s=60):
-    """Waits until ready() is true, and returns that."""
-    end = time.monotonic() + limit_s
-    while not (found := ready()):
-        if time.monotonic() > end:
-            raise Failed(f"{what}: not within {limit_s} s")
-        time.sleep(0.2)
-    return found
+wait_for = Waiter(60, Failed)
 
 
 def jobs_in(folder, options=""):

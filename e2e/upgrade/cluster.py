@@ -4,15 +4,15 @@ import http.client
 import json
 import os
 import shutil
-import socket
 import subprocess
 import threading
 from pathlib import Path
 from typing import Any
 
 import releases
+from failure import TIMEOUT_S, Failure, wait_until
+from launcher import Launcher
 from plan import CONTROLLERS, WORKERS
-from processes import TIMEOUT_S, Failure, wait_until
 from releases import Release
 
 SNAPSHOT_TRAILING = 10
@@ -25,23 +25,21 @@ def controller_id(name: str) -> int:
     return CONTROLLERS.index(name) + 1
 
 
-def _reserve_port() -> socket.socket:
-    """While the socket is open, a daemon can listen on its port, but no connection is given it."""
-    holder = socket.socket()
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    holder.bind(("127.0.0.1", 0))
-    return holder
-
-
 class Cluster:
     """Starts and replaces the parts, and runs the installed clients. Methods raise Failure."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.release_of: dict[str, Release] = {}
-        self._daemons: dict[str, subprocess.Popen[bytes]] = {}
-        self._ports = {name: _reserve_port() for name in (*CONTROLLERS, "apiserver")}
-        self._masters = ",".join(map(self._address, CONTROLLERS))
+        self._launcher = launcher = Launcher(
+            folder, folder, {"PATH": _SYSTEM_PATH}, len(CONTROLLERS)
+        )
+        self.kill, self.exited, self.log = launcher.kill, launcher.exited, launcher.log
+        self._daemons, self._address, self._masters = (
+            launcher.daemons,
+            launcher.address,
+            launcher.masters,
+        )
         # REST requests wait while the only API server restarts, as behind a load balancer.
         self._api_in_service = threading.RLock()
 
@@ -62,20 +60,6 @@ class Cluster:
                 self._restart(name, release)
         else:
             self._restart(name, release)
-
-    def kill(self, name: str) -> None:
-        """Sends SIGKILL to a daemon."""
-        daemon = self._daemons.pop(name)
-        daemon.kill()
-        daemon.wait()
-
-    def exited(self) -> list[str]:
-        """Returns the daemons that have exited without being stopped."""
-        return [name for name, daemon in self._daemons.items() if daemon.poll() is not None]
-
-    def log(self, name: str) -> str:
-        """Returns what a daemon has logged, under all releases."""
-        return (self.folder / f"{name}.log").read_text(errors="replace")
 
     def attempt(self, *command: str) -> subprocess.CompletedProcess[str]:
         """Runs a client command, which may fail. Thread-safe."""
@@ -133,9 +117,6 @@ class Cluster:
 
         wait_until(f"{name} is the primary", is_primary)
 
-    def _address(self, name: str) -> str:
-        return f"127.0.0.1:{self._ports[name].getsockname()[1]}"
-
     def _install(self, release: Release, programs: tuple[str, ...], folder: Path) -> None:
         """Replaces programs in place, as a package does."""
         folder.mkdir(exist_ok=True)
@@ -151,43 +132,24 @@ class Cluster:
                 (folder / name).symlink_to("xce-slurm")
         self.release_of["clients"] = release
 
-    def _command(self, name: str, release: Release) -> list[str]:
-        data = ["--data-dir", str(self.folder / name)]
-        if name in CONTROLLERS:
-            peers = ",".join(f"{controller_id(c)}={self._address(c)}" for c in CONTROLLERS)
-            return [
-                *(str(release.folder / releases.CONTROLLER), "--config", os.devnull, *data),
-                *("--id", str(controller_id(name)), "--peers", peers),
-                *("--listen", self._address(name)),
-                *("--snapshot-log-bytes", str(_SNAPSHOT_LOG_BYTES)),
-                *("--snapshot-trailing", str(SNAPSHOT_TRAILING)),
-            ]
-        member = ["--peers", self._masters, "--name", name]
-        if name == "apiserver":
-            listen = ["--listen", self._address(name)]
-            return [str(release.folder / releases.API_SERVER), *member, *listen]
-        member += ["--config", os.devnull]
-        if name == "scheduler":
-            return [str(release.folder / releases.SCHEDULER), *member]
-        return [
-            *(str(self.folder / f"{name}-bin/xcecd"), *member, *data),
-            *("--cpus", "32", "--memory-mb", "32000", "--cgroup", "none"),
-            *(["--jobs-as-root"] if os.getuid() == 0 else []),
-        ]
-
     def _start(self, name: str, release: Release) -> None:
-        if name in WORKERS:
-            self._install(release, releases.WORKER, self.folder / f"{name}-bin")
         with (self.folder / f"{name}.log").open("a") as log:
-            print(f"=== release {release.version}", file=log, flush=True)
-            self._daemons[name] = subprocess.Popen(
-                self._command(name, release),
-                cwd=self.folder,
-                env={"PATH": _SYSTEM_PATH, "ABORT_ON_FAILED_XCE_CHECK": "1"},
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-            )
+            print(f"=== release {release.version}", file=log)
+        if name in CONTROLLERS:
+            flags = [
+                f"--snapshot-log-bytes={_SNAPSHOT_LOG_BYTES}",
+                f"--snapshot-trailing={SNAPSHOT_TRAILING}",
+            ]
+            self._launcher.start_controller(name, *flags, programs=release.folder)
+        elif name == "apiserver":
+            self._launcher.start_api_server(name, "--name", name, programs=release.folder)
+        elif name == "scheduler":
+            self._launcher.start_scheduler(name, programs=release.folder)
+        else:
+            self._install(release, releases.WORKER, self.folder / f"{name}-bin")
+            flags = ["--cpus=32", "--memory-mb=32000", "--cgroup=none"]
+            flags += ["--jobs-as-root"] * (os.getuid() == 0)
+            self._launcher.start_worker(name, *flags, programs=self.folder / f"{name}-bin")
         self.release_of[name] = release
 
     def _restart(self, name: str, release: Release) -> None:

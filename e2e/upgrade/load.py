@@ -7,8 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from cluster import Cluster
+from failure import Failure, wait_until
 from plan import WORKERS
-from processes import Failure, wait_until
 
 _PAUSE_S = 0.7  # between the submissions of one client
 _ARRAY_TASKS = 3

@@ -12,8 +12,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/cluster"))
+import descendants
 import plan
-import processes
 import releases
 from scenario import Upgrade
 
@@ -103,7 +104,7 @@ def main() -> int:
     except releases.Unavailable as error:
         print(f"upgrade: {error}", file=sys.stderr)
         return 2
-    processes.adopt_orphans()  # after the builds, so that Bazel's server is not adopted
+    descendants.adopt_orphans()  # after the builds, so that Bazel's server is not adopted
     parts = plan.parts_in_order(arguments.order, arguments.seed)
     passed = failed = 0
     for old in earlier:

@@ -6,10 +6,11 @@ from pathlib import Path
 import ledger
 import usage
 from cluster import SNAPSHOT_TRAILING, Cluster
+from descendants import kill_descendants
+from failure import Failure, wait_until
 from features import FEATURES, Probe, submit_probes
 from load import Job, Load
 from plan import CONTROLLERS, WORKERS
-from processes import Failure, kill_descendants, wait_until
 from releases import Release
 
 _FINAL_ROUNDS = 10  # of load under the new version, in which controllers compare their states

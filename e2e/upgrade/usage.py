@@ -3,7 +3,7 @@
 import json
 
 from cluster import Cluster
-from processes import wait_until
+from failure import wait_until
 
 _QUEUES = ("before", "across", "after")  # each gets one job with one CPU
 _SHORT_JOB = "sleep 3"

@@ -11,14 +11,17 @@ import re
 import shutil
 import subprocess
 import sys
-import time
 import unittest
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/cluster"))
+from launcher import Launcher
+from waiting import Waiter
+
 CLONE_NEWNS = 0x20000
 TIMEOUT_S = 120
+wait_until = Waiter(TIMEOUT_S, TimeoutError)
 # A command prints this whenever a call takes a second, as it may on a busy machine.
 SLOW_CALL_NOTICE = re.compile(r"^\w+: no primary controller yet, still trying .*\n", re.MULTILINE)
 UID = 61001
@@ -66,19 +69,11 @@ def data_dir(host: str) -> Path:
     return TOP / f"{host}.{os.getpid()}"
 
 
-def wait_until(what: str, done: Callable[[], object]) -> None:
-    """Polls `done` until it returns a true value."""
-    deadline = time.monotonic() + TIMEOUT_S
-    while not done():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"timed out waiting for {what}")
-        time.sleep(0.05)
-
-
 class ClusterTest(unittest.TestCase):
     """Starts a controller and a scheduler for the tests of one class."""
 
     env: dict[str, str]
+    launcher: Launcher
     controller_args: tuple[str, ...] = ()
 
     @classmethod
@@ -90,8 +85,12 @@ class ClusterTest(unittest.TestCase):
                 as_root(f"mount --bind {program} {BIN / program.name}")
         for name in ("sbatch", "srun", "salloc", "scancel"):
             (BIN / name).symlink_to("xce-slurm")
-        cls.env = {"PATH": f"{BIN}:/usr/bin:/bin", "HOME": str(HOME), "LANG": "C.UTF-8"}
-        cls.env["ABORT_ON_FAILED_XCE_CHECK"] = "1"
+        env = {"PATH": f"{BIN}:/usr/bin:/bin", "HOME": str(HOME), "LANG": "C.UTF-8"}
+        cls.launcher = Launcher(TOP, BIN, env)
+        cls.launcher.shared_log = TOP / "daemons.log"
+        cls.addClassCleanup(cls.launcher.close)
+        cls.addClassCleanup(cls.launcher.stop_all)
+        cls.env = cls.launcher.env
         cls.env["XCE_MASTERS"] = cls.serve(
             "xce_controller", "--single", f"--data-dir={TOP}/ctl", *cls.controller_args
         )
@@ -107,21 +106,16 @@ class ClusterTest(unittest.TestCase):
     @classmethod
     def start(cls, program: str, *args: str) -> subprocess.Popen[bytes]:
         """Starts a daemon, which is stopped after the last test."""
-        with (TOP / "daemons.log").open("a") as log:
-            daemon = subprocess.Popen(
-                [BIN / program, *args], cwd=TOP, env=cls.env, stdout=log, stderr=log
-            )
-        cls.addClassCleanup(daemon.wait)
-        cls.addClassCleanup(daemon.terminate)
-        return daemon
+        return cls.launcher.start(f"{program} {len(cls.launcher.daemons)}", program, *args)
 
     @classmethod
     def serve(cls, program: str, *args: str) -> str:
         """Starts a daemon on a free port and returns its address."""
+        address = cls.launcher.address(program)
         port = TOP / f"{program}.port"
-        cls.start(program, "--listen", "127.0.0.1:0", "--port-file", str(port), *args)
-        wait_until(program, lambda: port.exists() and port.read_text())
-        return f"127.0.0.1:{int(port.read_text())}"
+        cls.start(program, "--listen", address, "--port-file", str(port), *args)
+        wait_until(program, port.exists)
+        return address
 
     @classmethod
     def start_worker(cls, name: str, *args: str) -> subprocess.Popen[bytes]:

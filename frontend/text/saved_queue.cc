@@ -87,8 +87,9 @@ absl::Status take_saved_setting(const Setting& setting, Queue* to) {
   }
   for (const RecordSetting& known : settings_of(to)) {
     if (*known.saved_key == '\0' || !same_word(setting.key, known.saved_key)) continue;
-    if (known.type == SettingType::kYesNo ? absl::SimpleAtob(setting.value, known.value<bool>())
-                                          : absl::SimpleAtoi(setting.value, known.value<uint32_t>()))
+    if (known.type == SettingType::kYesNo
+            ? absl::SimpleAtob(setting.value, known.value<bool>())
+            : absl::SimpleAtoi(setting.value, known.value<uint32_t>()))
       return absl::OkStatus();
   }
   return absl::InvalidArgumentError("invalid setting in the #XCE comment");

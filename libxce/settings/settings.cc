@@ -27,8 +27,8 @@ struct SettingRow : RecordSetting {
   }
 };
 
-#define XCE_MASKED_ROW(Record, key, member, type, change)                                      \
-  (SettingRow{{key, SettingType::type, &record->member, #Record "." #member,                   \
+#define XCE_MASKED_ROW(Record, key, member, type, change)                    \
+  (SettingRow{{key, SettingType::type, &record->member, #Record "." #member, \
                XCE_DESCRIPTION_##Record##_##member, change}})
 #define XCE_ROW(Record, key, member, type) XCE_MASKED_ROW(Record, key, member, type, 0)
 #define XCE_QUEUE(key, member, type) \
@@ -45,9 +45,13 @@ struct QuotaRow {
   const char* slurm_keys[4];  // by QuotaHolder; null: none
 };
 
-#define XCE_QUOTA(key, member, ...) \
-  {key, key "_per_user", "Quota." #member, XCE_DESCRIPTION_Quota_##member, &Quota::member, __VA_ARGS__}
-#define XCE_PER_JOB(keys) {nullptr, keys, keys, nullptr}
+#define XCE_QUOTA(key, member, ...)                                                         \
+  {                                                                                         \
+    key, key "_per_user", "Quota." #member, XCE_DESCRIPTION_Quota_##member, &Quota::member, \
+        __VA_ARGS__                                                                         \
+  }
+#define XCE_PER_JOB(keys) \
+  { nullptr, keys, keys, nullptr }
 
 // Slurm's keys with a list of resources, such as GrpTRES, set several of these.
 constexpr QuotaRow kQuotaRows[] = {

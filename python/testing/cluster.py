@@ -10,23 +10,20 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/cluster"))
+from launcher import Launcher
+from waiting import Waiter
 
 ROOT = Path(__file__).absolute().parents[2]
 # Bazel starts tests in a directory that is laid out like bazel-bin.
 _DEFAULT_BUILT = Path.cwd() if "TEST_TMPDIR" in os.environ else ROOT / "bazel-bin"
 BUILT = Path(os.environ.get("XCE_BUILT") or _DEFAULT_BUILT).absolute()
 TIMEOUT_S = 120
-
-
-def wait_until(what: str, done: Callable[[], object]) -> None:
-    deadline = time.monotonic() + TIMEOUT_S
-    while not done():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"timed out waiting until {what}")
-        time.sleep(0.02)
+wait_until = Waiter(TIMEOUT_S, TimeoutError)
 
 
 def wait_for_file(path: str | Path) -> str:
@@ -51,40 +48,26 @@ class Cluster:
         self.directory = directory
         self.home = directory / "home"
         self.home.mkdir()
-        addresses = free_addresses(2 * controllers)
-        self._addresses = addresses[:controllers]
-        self.metrics_addresses = addresses[controllers:] if metrics else []
-        self._daemons: dict[str, subprocess.Popen[bytes]] = {}
-        self.env = {
+        env = {
             "HOME": str(self.home),
             "PATH": f"{BUILT}/cli:/usr/bin:/bin",
             "PYTHONDONTWRITEBYTECODE": "1",
             "PYTHONPATH": str(ROOT / "python"),
             "XCE_LIBRARY": str(BUILT / "libxce/abi/libxce.so.0"),
-            "XCE_MASTERS": ",".join(self._addresses),
         }
+        self.launcher = Launcher(directory, BUILT, env, controllers)
+        self.env = self.launcher.env
+        self.env["XCE_MASTERS"] = self.launcher.masters
+        names = self.launcher.controllers if metrics else []
+        self.metrics_addresses = [self.launcher.address(f"{name} metrics") for name in names]
 
     def start_controller(self, number: int) -> None:
-        peers = ",".join(f"{i}={address}" for i, address in enumerate(self._addresses, 1))
-        members = ["--id", str(number), "--peers", peers] if "," in peers else ["--single"]
-        flags = ["--listen", self._addresses[number - 1], "--data-dir", f"c{number}", *members]
-        if self.metrics_addresses:
-            flags += ["--metrics-listen", self.metrics_addresses[number - 1]]
-        self._start(f"c{number}", [f"{BUILT}/controller/xce_controller", *flags])
-
-    def start_scheduler(self) -> None:
-        self._start("scheduler", [f"{BUILT}/scheduler/xce_scheduler"])
-
-    def start_api_server(self, *flags: str) -> str:
-        """Returns the address at which it will listen."""
-        [address] = free_addresses(1)
-        self._start("api", [f"{BUILT}/apiserver/xce_apiserver", "--listen", address, *flags])
-        return address
+        metrics = self.metrics_addresses[number - 1 : number]
+        self.launcher.start_controller(f"c{number}", *(f"--metrics-listen={at}" for at in metrics))
 
     def start_worker(self, name: str, *flags: str, wrapper: Sequence[str] = ()) -> None:
-        command = [*wrapper, f"{BUILT}/worker/xcecd", "--name", name, *flags]
-        command += ["--data-dir", str(self.directory / name)]
-        self._start(name, command + ["--jobs-as-root"] * (os.geteuid() == 0))
+        as_root = ["--jobs-as-root"] * (os.geteuid() == 0)
+        self.launcher.start_worker(name, *flags, *as_root, wrapper=wrapper)
 
         def joined() -> bool:
             hosts = self.json("hosts")["hosts"]
@@ -93,9 +76,7 @@ class Cluster:
         wait_until(f"worker {name} has joined", joined)
 
     def kill_controller(self, number: int) -> None:
-        daemon = self._daemons.pop(f"c{number}")
-        daemon.kill()
-        daemon.wait()
+        self.launcher.kill(f"c{number}")
 
     def primary(self) -> int:
         self.xce("queues")  # waits for a primary
@@ -127,25 +108,6 @@ class Cluster:
             )
             wait_until(f"{ids} end", lambda: not self.json("jobs", "--state", "alive")["jobs"])
 
-    def stop(self) -> None:
-        for daemon in reversed(self._daemons.values()):
-            daemon.terminate()
-            try:
-                daemon.wait(TIMEOUT_S)
-            except subprocess.TimeoutExpired:
-                daemon.kill()
-
-    def _start(self, name: str, command: list[str]) -> None:
-        with (self.directory / f"{name}.log").open("a") as log:
-            self._daemons[name] = subprocess.Popen(
-                [*command, "--config", "/dev/null"],
-                cwd=self.directory,
-                env=self.env,
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-            )
-
 
 @contextlib.contextmanager
 def running(controllers: int = 1, metrics: bool = False) -> Iterator[Cluster]:
@@ -160,13 +122,14 @@ def running(controllers: int = 1, metrics: bool = False) -> Iterator[Cluster]:
             os.chdir(cluster.home)
             for number in range(1, controllers + 1):
                 cluster.start_controller(number)
-            cluster.start_scheduler()
+            cluster.launcher.start_scheduler("scheduler")
             yield cluster
         finally:
             try:
                 cluster.end_jobs()
             finally:
-                cluster.stop()
+                cluster.launcher.stop_all()
+                cluster.launcher.close()
                 os.chdir(directory_before)
                 os.environ.clear()
                 os.environ.update(before)

@@ -37,7 +37,7 @@ class ExampleTest(ProviderTest):
         write_script(self.folder / "xce", "touch booted; exec sleep 600")
         hosts = [self.instance("n1")]
         self.expect("start", hosts, "running")
-        wait_for("n1 boots", (self.folder / hosts[0]["key"] / "booted").exists, limit_s=30)
+        wait_for("n1 boots", (self.folder / hosts[0]["key"] / "booted").exists, timeout_s=30)
         self.expect("list", hosts, "running")
         wait_for("n1 stops", lambda: self.states("stop", hosts) == ["stopped"])
         self.assertNotIn("sleep 600 ", command_lines())

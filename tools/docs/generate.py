@@ -84,7 +84,7 @@ def served_sections() -> dict[str, str]:
         # Some metrics appear only with a pool, a waiting job or a refused request.
         site.xce("pool", "add", "spare", "--provider", "/bin/false", "--cpus", 1, "--max", 1)
         site.xce("submit", "--hold", "--", "true")
-        api = site.start_api_server("--rate", "5")
+        api = site.launcher.start_api_server("api", "--rate", "5")
         openapi = json.loads(fetch(api, "/openapi.json?compatibility=0.5", '"paths"'))
         cluster.wait_until(
             "the rate limit applies",

@@ -385,10 +385,9 @@ ConfigValue names_value(std::vector<std::string>* field) {
 }
 
 ConfigValue count_value(uint32_t* field, uint32_t min, uint32_t max) {
-  return {[field] { return *field == 0 ? "" : absl::StrCat(*field); },
-          [=](const toml::node& node) {
-            *field = static_cast<uint32_t>(read_number(node, min, max));
-          }};
+  return {
+      [field] { return *field == 0 ? "" : absl::StrCat(*field); },
+      [=](const toml::node& node) { *field = static_cast<uint32_t>(read_number(node, min, max)); }};
 }
 
 ConfigValue host_pattern_value(std::string* pattern) {

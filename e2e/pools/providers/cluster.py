@@ -6,7 +6,8 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from calls import command_lines, free_port, lines_of, new_folder, wait_for
+from calls import command_lines, lines_of, new_folder, wait_for
+from launcher import Launcher
 
 PREFIX = Path("/run/installed")
 XCE, XCECD = PREFIX / "bin/xce", PREFIX / "sbin/xcecd"
@@ -44,29 +45,15 @@ class ClusterTest(unittest.TestCase):
         self.folder = new_folder()
         self.folder.chmod(0o755)
         self.shared = new_folder()
-        self.pki = self.folder / "pki"
-        self.masters = f"127.0.0.1:{free_port()}"
-        subprocess.run([XCE, "pki", "init", self.pki], check=True, stdout=subprocess.DEVNULL)
-        self.pki.chmod(0o755)
+        launcher = Launcher(self.folder, PREFIX, os.environ)
+        launcher.shared_log = new_folder() / "daemons.log"
+        launcher.use_tls()
+        self.addCleanup(lambda: print(launcher.log("")))
+        self.addCleanup(launcher.close)
+        self.masters, self.certify = launcher.masters, launcher.tls_flags
         self.connection = ["--masters", self.masters, *self.certify("user", "root")]
-        own = ["--single", "--listen", self.masters, "--data-dir", self.folder / "controller"]
-        self.daemon("xce_controller", *own, *self.certify("controller", "1"))
-        own = ["--peers", self.masters, "--name", "s", *self.certify("scheduler", "s", self.user)]
-        self.daemon("xce_scheduler", *own, user=self.user)
-
-    def certify(self, role, name, owner=0):
-        """Returns the TLS flags of a new certificate."""
-        issue = [XCE, "pki", "issue", self.pki, "--role", role, "--name", name]
-        subprocess.run(issue, check=True, stdout=subprocess.DEVNULL)
-        stem = f"{self.pki}/{role}-{name}"
-        os.chown(f"{stem}.key", owner, owner)
-        return [f"--tls-ca={self.pki}/ca.crt", f"--tls-cert={stem}.crt", f"--tls-key={stem}.key"]
-
-    def daemon(self, name, *flags, user=0):
-        command = [PREFIX / "sbin" / name, "--config", "/dev/null", *flags]
-        process = subprocess.Popen(command, cwd="/", user=user, group=user)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        launcher.start_controller("c1")
+        launcher.start_scheduler("s", user=self.user)
 
     def xce(self, *arguments):
         command = [XCE, *self.connection, "--deadline=60", "--json", *arguments]

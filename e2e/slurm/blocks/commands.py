@@ -1,10 +1,14 @@
 """Runs the commands of a cluster, and waits for their effects."""
 
 import subprocess
-import time
-from collections.abc import Callable
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[3] / "e2e/cluster"))
+from waiting import Waiter
 
 PATIENCE_S = 60  # only a failure waits this long
+wait_for = Waiter(PATIENCE_S, TimeoutError)
 
 # "refused", "waits", or the number of hosts that the job gets in each block.
 Answer = str | list[int]
@@ -19,13 +23,3 @@ def output(*command: str) -> str:
     if done.returncode != 0:
         raise RuntimeError(f"{' '.join(command)} failed: {done.stderr}")
     return done.stdout.strip()
-
-
-def wait_for(what: str, probe: Callable[[], str]) -> str:
-    """Returns the probe's first result that is not empty."""
-    deadline = time.monotonic() + PATIENCE_S
-    while not (result := probe()):
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"gave up waiting for {what}")
-        time.sleep(0.02)
-    return result

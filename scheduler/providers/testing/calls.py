@@ -13,20 +13,13 @@ import time
 import unittest
 from pathlib import Path
 
+from waiting import Waiter
+
 PROGRAMS = Path("scheduler/providers").absolute()
 # A user other than root cannot enter Bazel's folders.
 COPIES = Path("/run/providers")
 _serials = itertools.count(1)
-
-
-def wait_for(what, ready, limit_s=90):
-    """Returns ready()'s first true result."""
-    end_s = time.monotonic() + limit_s
-    while not (result := ready()):
-        if time.monotonic() > end_s:
-            raise AssertionError(f"not within {limit_s} s: {what}")
-        time.sleep(0.1)
-    return result
+wait_for = Waiter(90)
 
 
 def free_port(kind=socket.SOCK_STREAM):

@@ -13,7 +13,8 @@ if [ "$1" = --inside ]; then
   mkdir -m 1777 /run/tmp
   [ ! -d /etc/xce ] || mount -t tmpfs tmpfs /etc/xce
   unset "${!XCE_@}" "${!AWS_@}" "${!SLURM_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
-  export HOME=/run/tmp TMPDIR=/run/tmp PYTHONPATH=$PWD/$here AWS_EC2_METADATA_DISABLED=true
+  export HOME=/run/tmp TMPDIR=/run/tmp PYTHONPATH=$PWD/$here:$PWD/e2e/cluster
+  export AWS_EC2_METADATA_DISABLED=true
   # This shell stays, to reap orphans.
   "${@:2}"
   exit

@@ -1,29 +1,12 @@
-"""Waits for conditions, and kills processes that this one has started, directly or not."""
+"""Finds and kills the processes that this one has started, directly or not."""
 
 import contextlib
 import ctypes
 import os
 import signal
-import time
-from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
-TIMEOUT_S = 60
-_POLL_S = 0.15
 _PR_SET_CHILD_SUBREAPER = 36
-
-T = TypeVar("T")
-
-
-def wait_for(what: str, ready: Callable[[], T]) -> T:
-    """Returns the first true result of `ready`. Raises AssertionError after TIMEOUT_S."""
-    deadline = time.monotonic() + TIMEOUT_S
-    while not (result := ready()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {TIMEOUT_S} s: {what}")
-        time.sleep(_POLL_S)
-    return result
 
 
 def adopt_orphans() -> None:
