@@ -8,8 +8,9 @@ namespace xce {
 
 SettingSyntax syntax_of(SettingType type) {
   using Type = SettingType;
-  constexpr char kNoLimit[] = R"(; no limit: null, 0, or "unlimited" in a request)";
-  constexpr char kNoTimeLimit[] = R"(, in seconds; no limit: null, 0, or "unlimited" in a request)";
+  constexpr const char* kNoLimit = R"(; no limit: null, 0, or "unlimited" in a request)";
+  constexpr const char* kNoTimeLimit =
+      R"(, in seconds; no limit: null, 0, or "unlimited" in a request)";
   switch (type) {
     case Type::kText: break;
     case Type::kName: return {"NAME", "", "none", "string", ""};

@@ -170,6 +170,18 @@ TEST(Settings, ZeroKeepsItsMeaningInEachFrontEnd) {
   EXPECT_EQ(quota_limit(answered, &Quota::max_pending), 0U);
 }
 
+TEST(Settings, HelpAndJsonAddTheirOwnSyntaxToTheSchemasDescription) {
+  Queue queue;
+  for (const RecordSetting& setting : settings_of(&queue)) {
+    if (option_name(setting) != "--max-time") continue;
+    EXPECT_EQ(option_help(setting),
+              "longest time limit that a job may ask for, such as 8h; or 'unlimited'");
+  }
+  EXPECT_EQ(json_schemas()["Queue"]["properties"]["max_time_s"]["description"],
+            "longest time limit that a job may ask for, in seconds; no limit: null, 0, or "
+            "\"unlimited\" in a request");
+}
+
 TEST(Settings, OnlyALimitCanBeUnlimited) {
   Queue queue;
   Pool pool;
