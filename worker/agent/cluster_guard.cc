@@ -75,7 +75,7 @@ int ClusterGuard::check(const xce_hello_t& hello, const std::function<bool()>& h
   if (own_.cluster_id == 0) {
     relation_ = Relation::kOwn;
   } else if (is_own_id) {
-    examine_own_cluster();
+    examine_own_cluster(has_jobs);
   } else if (const int status = examine_other_cluster(has_jobs()); status < 0) {
     return status;
   }
@@ -125,7 +125,10 @@ int ClusterGuard::read_host_record(HostRecord* record) {
   return 0;
 }
 
-void ClusterGuard::examine_own_cluster() {
+void ClusterGuard::examine_own_cluster(const std::function<bool()>& has_jobs) {
+  // Without reports, the current state can look like that copy. Only jobs are worth this risk.
+  if (copy_ && copy_has_refused_ && !has_jobs()) copy_.reset();
+  if (!copy_) copy_has_refused_ = false;
   const bool is_outdated =
       relation_to_same_id(own_, found_, found_.reports != 0 || keeps_out()) != Relation::kOwn ||
       (copy_ && is_grown_copy(own_, *copy_, found_, found_connection_));
@@ -204,7 +207,8 @@ void ClusterGuard::refused_as_newer() {
   save();
   // A later primary of this copy cannot recognize it. On another connection, the last hello may
   // have come from the current controllers.
-  if (link_->generation() == found_connection_) copy_ = OutdatedCopy{found_, found_connection_};
+  copy_has_refused_ = link_->generation() == found_connection_;
+  if (copy_has_refused_) copy_ = OutdatedCopy{found_, found_connection_};
   log_change(std::exchange(relation_, Relation::kOutdated));
 }
 

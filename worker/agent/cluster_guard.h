@@ -38,7 +38,7 @@ class ClusterGuard {
   // Gives a data directory without a cluster the one whose jobs still run on this host. 0: none.
   void inherit(uint64_t cluster_id);
   // Examines the answer to a hello, and moves to a restored cluster. Negative: a call has failed.
-  // `has_jobs` is called only for another cluster.
+  // `has_jobs` is called only for another cluster or an outdated copy.
   int check(const xce_hello_t& hello, const std::function<bool()>& has_jobs);
   // Whether the controllers of the last hello must not be joined.
   bool keeps_out() const { return relation_ > Relation::kRestored; }
@@ -64,7 +64,7 @@ class ClusterGuard {
   Membership read_file() const;
   int read_lineage();
   int examine_other_cluster(bool has_jobs);
-  void examine_own_cluster();
+  void examine_own_cluster(const std::function<bool()>& has_jobs);
   void log_change(Relation before) const;
 
   const MembershipFile file_;
@@ -80,6 +80,7 @@ class ClusterGuard {
   bool stranger_awaits_jobs_ = false;  // it is joined once the running jobs have ended
   Relation relation_ = Relation::kOwn;
   std::optional<OutdatedCopy> copy_;  // until the current state answers again
+  bool copy_has_refused_ = false;     // only its refusal of a join has shown that it is outdated
   bool is_understood_ = false;
 };
 

@@ -20,10 +20,11 @@ class ClusterGuardTest : public ::testing::Test {
     answer.cluster_id = cluster_.cluster_id;
     answer.applied = applied;
     answer.outbox_applied = reports;
-    EXPECT_EQ(guard_.check(answer, [] { return true; }), 0);
+    EXPECT_EQ(guard_.check(answer, [this] { return has_jobs_; }), 0);
   }
   void reconnect() { link_.reconnect(false); }
 
+  bool has_jobs_ = true;
   FakeCluster cluster_;
   FakeLink link_{&cluster_, "w1"};
   ClusterGuard guard_{{}, {}, &link_};
@@ -41,6 +42,18 @@ TEST_F(ClusterGuardTest, RemembersTheRefusalOfAGrownCopyUntilTheCurrentStateRetu
   EXPECT_TRUE(guard_.keeps_out()) << "in the copy's next term";
   reconnect();
   hello(130, 1);
+  EXPECT_FALSE(guard_.keeps_out());
+}
+
+TEST_F(ClusterGuardTest, AnIdleWorkerJoinsACurrentStateThatLooksLikeTheCopy) {
+  reconnect();
+  hello(120, 0);
+  guard_.refused_as_newer();
+  reconnect();
+  hello(140, 0);
+  EXPECT_TRUE(guard_.keeps_out());
+  has_jobs_ = false;
+  hello(140, 0);
   EXPECT_FALSE(guard_.keeps_out());
 }
 
