@@ -54,6 +54,15 @@ class ShellTest(unittest.TestCase):
 
 
 class MessagesTest(ShellTest):
+    def test_a_default_qos_must_be_allowed(self) -> None:
+        self.sh("xce qos add day; xce qos add night; xce account add geo --qos day")
+        self.addCleanup(self.sh, "xce account remove geo")
+        for command in ("modify geo", "add rocks --parent geo", "add geo --user bob"):
+            said = self.sh(f"xce account {command} --default-qos night", succeeds=False)
+            self.assertIn("may not use QOS night", said)
+        self.sh("xce account modify geo --default-qos night --qos day,night")
+        self.assertIn('default_qos = "night"', self.sh("xce config export"))
+
     def test_a_job_that_waits_for_its_retry_shows_its_output(self) -> None:
         job = self.submit("--retries 1 --retry-delay 1h -- sh -c 'echo a; echo no genome; exit 2'")
         self.wait_for(f"xce job {job}", "or later, to retry after a failure")

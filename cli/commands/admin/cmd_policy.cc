@@ -217,13 +217,21 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
     if (verb == kModify && there.count(key) == 0)
       return coded_status(absl::StatusCode::kNotFound, unknown_policy(record(name)));
   }
+  for (const std::string& name : names) {
+    Policy& policy = there[key_of(record(name))];  // for kModify with its modify_index
+    if (verb != kModify) policy = record(name);
+    RETURN_IF_ERROR(apply_policy_options(options.given, &policy));
+    const Association& of = policy.association;
+    if (has_option(options.given, "--default-qos") && !of.default_qos.empty() &&
+        default_qos(account_chain(there, of.account, of.user)) != of.default_qos)
+      return absl::InvalidArgumentError(
+          absl::StrCat(key_of(policy), " may not use QOS ", printable(of.default_qos),
+                       ", so it cannot be the default; add it with --qos"));
+  }
   return change_each(context, *session, users ? "users" : kind.list, names, options.quiet,
                      [&](const std::string& name) -> Change {
-                       Policy policy = record(name);
-                       const std::string key = key_of(policy);
-                       if (verb == kModify) policy = there[key];  // with its modify_index
-                       apply_policy_options(options.given, &policy).IgnoreError();  // checked when read
-                       return {PolicyControl{verb == kRemove, policy, /*complete=*/true,
+                       const std::string key = key_of(record(name));
+                       return {PolicyControl{verb == kRemove, there[key], /*complete=*/true,
                                              options.reset_usage, /*with_preemption=*/true},
                                absl::StrCat(kVerbs[verb][0], " ", key),
                                absl::StrCat(kVerbs[verb][1], " ", key)};
