@@ -82,7 +82,7 @@ export const outageOf = (host) =>
 function rebootOf(host) {
   if (!host.drained && host.drain_reason && host.drain_reason !== host.fault)
     return host.drain_reason;
-  return host.reboot && (host.reboot.failure || `reboot ${host.reboot.phase}`);
+  return host.reboot && (host.reboot.failure || `reboot: ${host.reboot.phase}`);
 }
 
 // What is wrong with a host; "": nothing.

@@ -188,6 +188,7 @@ const details = (job) =>
     ["Priority", job.priority],
     ["Account", job.account],
     ["Exit code", job.exit_code],
+    ["Failed first", job.state !== "COMPLETED" && job.first_failure?.explanation],
     ["Command", !job.script && commandLine(job.args || [])],
     ["Container image", job.container_image],
     ["Checkpoint", job.checkpoint],

@@ -31,7 +31,7 @@ std::string readable_text(const CodedText& message) {
   return absl::StrReplaceAll(message.text(), replacements);
 }
 
-std::string first_failure_text(const TaskFailure& failure) {
+std::string explanation_of(const TaskFailure& failure) {
   return absl::StrCat("rank ", failure.rank, " on ", cli::printable(failure.host), " (step ",
                       failure.step, "), with exit code ",
                       cli::exit_code_words(failure.exit_code, failure.exit_signal));
@@ -40,7 +40,7 @@ std::string first_failure_text(const TaskFailure& failure) {
 std::string explanation_of(const Attempt& attempt) {
   if (!is_ended(attempt.state) || attempt.state == JobState::kCompleted) return "";
   if (!attempt.first_failure.empty() && attempt.state == JobState::kFailed)
-    return absl::StrCat("first to fail: ", first_failure_text(attempt.first_failure),
+    return absl::StrCat("first to fail: ", explanation_of(attempt.first_failure),
                         attempt.reason.empty() ? "" : "; ", attempt.reason.text());
   if (!attempt.reason.empty()) return readable_text(attempt.reason);
   if (attempt.stop != StopCause::kNone) return name_of(attempt.stop);

@@ -14,7 +14,7 @@ namespace xce {
 std::string readable_text(const CodedText& message);
 
 // "rank 5 on n2 (step 0), with exit code 1"
-std::string first_failure_text(const TaskFailure& failure);
+std::string explanation_of(const TaskFailure& failure);
 
 // "" for an attempt that has completed or still runs.
 std::string explanation_of(const Attempt& attempt);

@@ -45,6 +45,9 @@ TEST(Explanation, NamesTheExitCodeOnlyIfNothingBetterIsKnown) {
   job.attempts = log;
   EXPECT_EQ(explanation_of(job),
             "first to fail: rank 5 on n2 (step 0), with exit code 1; out of memory");
+  job.state = JobState::kRunning;
+  EXPECT_EQ(json_of(job, false).at("first_failure").at("explanation"),
+            "rank 5 on n2 (step 0), with exit code 1");
 }
 
 TEST(Explanation, IsInTheJsonOfAJobAndOfEachAttempt) {

@@ -386,7 +386,8 @@ constexpr bool has_gpu_fraction = std::is_same_v<T, JobSpec> || std::is_same_v<T
 void read_gpu_fraction(const JsonRequest& from, JobSpec* to);
 
 template <typename T>
-constexpr bool has_explanation = std::is_same_v<T, Job> || std::is_same_v<T, Attempt>;
+constexpr bool has_explanation =
+    std::is_same_v<T, Job> || std::is_same_v<T, Attempt> || std::is_same_v<T, TaskFailure>;
 
 template <typename T>
 void write_fields(const T& from, Json* to) {
@@ -465,7 +466,7 @@ void describe_fields(Json* properties) {
   if constexpr (has_explanation<T>)
     append(properties, "explanation",
            {{"type", "string"},
-            {"description", "why it waits or how it ended, for people; the wording may change"}});
+            {"description", "why it waits or how it ended, for users; the wording may change"}});
   if constexpr (has_gpu_fraction<T>)
     append(properties, "gpu_fraction",
            {{"type", "number"},

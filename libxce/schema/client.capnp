@@ -1043,7 +1043,7 @@ struct Queue $model $outOfLine {
       $description("maximum number of running jobs per user");
   open @4 :Bool $cxxDefault("true") $description("whether the queue accepts submissions");  # takes submissions
   active @5 :Bool $cxxDefault("true") $description("whether the queue starts jobs");
-  isDefault @10 :Bool $jsonName("default") $description("whether this is the default queue");
+  isDefault @10 :Bool $jsonName("default") $description("marks the default queue");
   pending @6 :UInt32 $cxxType("uint64_t");  # tasks of arrays count each
   running @7 :UInt32;
   modifyIndex @8 :UInt64;
@@ -1073,8 +1073,7 @@ struct Queue $model $outOfLine {
       $description("whether the allowed accounts include their sub-accounts");
   limitsQos @26 :Text $since("0.4") $description("QOS whose limits and budgets apply to all jobs in the queue");
   billingWeights @25 :Text $since("0.4")
-      $description("cost of each resource for billing, such as cpu=1,mem=0.25G,gres/gpu=8; by default only CPUs are"
-                   " billed");
+      $description("cost of each resource for billing (default: only CPUs), such as cpu=1,mem=0.25G,gres/gpu=8");
   requeue @27 :Bool $since("0.4")
       $description("whether batch jobs are requeued when a host is lost, unless they forbid it");
   graceS @28 :UInt32 $since("0.4") $json("none")
@@ -1168,7 +1167,7 @@ struct Reservation $model {
   name @0 :Text;
   hosts @1 :List(Text) $description("hosts to reserve");
   # of each of the hosts; 0: the whole host
-  cpus @2 :UInt32 $json("none") $description("CPUs to reserve per host instead of whole hosts");
+  cpus @2 :UInt32 $json("none") $description("CPUs to reserve per host (default: whole hosts)");
   startMs @3 :Int64 $description("start of the first occurrence");  # milliseconds since the epoch
   endMs @4 :Int64 $description("end of the first occurrence");  # it is removed then
   # for whom it is; with queues: any of both
@@ -1184,9 +1183,9 @@ struct Reservation $model {
   allHosts @12 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
       $description("reserve all hosts, including those that join later, instead of a list");
   maintenance @13 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
-      $description("may overlap other reservations, and admits only jobs that name it");
+      $description("it may overlap other reservations, and admits only jobs that name it");
   overlap @14 :Bool $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
-      $description("may overlap other reservations");
+      $description("it may overlap other reservations");
   repeat @15 :Repetition $since("0.5") $scheduler("reservations that repeat, overlap, exclude or cover all hosts")
       $description("how it repeats: none, hourly, daily, weekly, weekday or weekend");
   # decides on which day of the week an occurrence starts
@@ -1273,9 +1272,9 @@ struct Association $model {
   user @1 :Text $description("user name; empty if this entry describes the account itself");
   parent @2 :Text $description("parent account");  # of an account: the one that it is a part of
   # of what its parent has, beside its siblings'; 0 counts as 1
-  shares @3 :UInt32 $description("fair-share weight relative to other accounts with the same parent");
+  shares @3 :UInt32 $description("fair-share weight among the accounts or users with the same parent");
   # of a user: of jobs that name no account
-  isDefault @4 :Bool $jsonName("default") $description("whether this is the user's default account");
+  isDefault @4 :Bool $jsonName("default") $description("marks the user's default account");
   quota @5 :Quota;
   qos @6 :List(Text) $description("QOS that the jobs may use, with the default first");
   # takes precedence over the first of `qos`; inherited

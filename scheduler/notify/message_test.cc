@@ -51,7 +51,7 @@ TEST(Message, OmitsFieldsThatMakeTheWebhookBodyTooLarge) {
   const std::string body = job_message(job).webhook_body;
   EXPECT_TRUE(absl::StartsWith(body, R"({"id":"xce-17-5000",)")) << body;
   EXPECT_TRUE(absl::StrContains(body, R"("state":"FAILED")")) << body;
-  EXPECT_TRUE(absl::EndsWith(body, R"("omitted":["reason"]})")) << body;
+  EXPECT_TRUE(absl::EndsWith(body, R"("omitted":["reason","explanation"]})")) << body;
 }
 
 }  // namespace

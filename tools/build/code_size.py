@@ -10,7 +10,7 @@ import subprocess
 import sys
 from collections.abc import Mapping
 
-BUDGET_BYTES = 85_000_000  # code and constants, with Debian 12's GCC on x86-64
+BUDGET_BYTES = 82_000_000  # code and constants, with Debian 12's GCC on x86-64
 _LISTED = 10
 _TARGETS = '//... - attr(tags, "\\bmanual\\b", //...)'
 

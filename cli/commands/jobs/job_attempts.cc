@@ -97,7 +97,7 @@ void add_recovery_options(const JobSpec& spec, Sheet* sheet) {
 void add_first_failure(const Job& job, Sheet* sheet) {
   const AttemptLog& log = job.attempts;
   if (!log.first_failure.empty() && job.state != JobState::kCompleted)
-    sheet->line("Failed first", first_failure_text(log.first_failure));
+    sheet->line("Failed first", explanation_of(log.first_failure));
   if (!log.avoided.empty() && is_waiting(job.state))
     sheet->line("Avoids", absl::StrCat(printable(log.avoided->hosts), " until ",
                                        local_time(log.avoided->until_ms),

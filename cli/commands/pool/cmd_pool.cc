@@ -162,7 +162,7 @@ void register_pool_definitions(Registry* registry, CLI::App* group) {
     return std::pair(command.app, &flags);
   };
   const auto [add, added] = add_command(
-      "add", "add a pool (root only); without --max, it may have all of --hosts",
+      "add", "add a pool (root only); --max defaults to the number of --hosts",
       "  xce pool add rack1 --provider scripts --hosts 'n[1-8]' --cpus 64 --mem 250G \\\n"
       "      --set resume_program=/etc/xce/on.sh --set suspend_program=/etc/xce/off.sh\n"
       "All users can read a pool's settings. See docs/admin/pools.md for details.",

@@ -25,8 +25,9 @@ namespace {
 
 template <typename Field, typename Value>
 absl::Status store(absl::StatusOr<Value> value, Field* to) {
-  if (value.ok()) *to = static_cast<Field>(*std::move(value));
-  return value.ok() ? absl::OkStatus() : value.status();
+  if (!value.ok()) return value.status();
+  *to = static_cast<Field>(*std::move(value));
+  return absl::OkStatus();
 }
 
 struct ClearField {
