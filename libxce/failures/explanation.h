@@ -1,5 +1,5 @@
-// Why a job waits, and how a job or an attempt ended, in words. The commands and, through JSON, the
-// dashboard show these texts. PURE.
+// The texts that say why a job waits, and how a job or an attempt ended. The commands show them,
+// and the dashboard gets them through JSON. PURE.
 #ifndef XCE_LIBXCE_FAILURES_EXPLANATION_H_
 #define XCE_LIBXCE_FAILURES_EXPLANATION_H_
 

@@ -15,7 +15,7 @@ void release_hosts(ApplyContext& context, Job& job);  // gives back what it hold
 void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason);
 // A job ended, or gave up its hosts: its steps are killed.
 void kill_steps(ApplyContext& context, const Job& job);
-// A step ended: what waited for that goes on.
+// Starts or releases what has waited for the end of this step.
 void step_ended(ApplyContext& context, Job& step);
 void wait_again(ApplyContext& context, Job& job,
                 CodedText reason);  // ended -> PENDING, a new attempt to come

@@ -13,11 +13,11 @@ inline constexpr uint8_t kSigkill = 9;
 
 // Why the job's attempt is being stopped, also if an older release gave the order.
 StopCause stop_cause(const Tables& tables, const Job& job);
-// Tells the steps of a job to stop, with the job's signal and cause.
+// Orders the steps of a job to stop, with the job's signal and cause.
 void stop_steps(ApplyContext& context, const Job& job);
 
 // Records why a job or step with `desired` kKill is stopped. A cancel replaces any other cause.
-// Steps of a job with a grace period are told to stop too.
+// If the job has a grace period, this also stops its steps.
 void stop_attempt(ApplyContext& context, Job& job, StopCause cause);
 // Stops a running job, with its grace period, so that it waits again.
 void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason);
