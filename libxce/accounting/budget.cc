@@ -36,7 +36,32 @@ bool counts_as(const Gres& gres, const std::string& name) {
          absl::StartsWithIgnoreCase(gres.name, name + ":");
 }
 
+struct AllocSums {
+  uint64_t cpus = 0, memory_mb = 0;
+  std::vector<Gres> gres;
+};
+
+AllocSums sums_of(const std::vector<Alloc>& allocs) {
+  AllocSums sums;
+  for (const Alloc& alloc : allocs) {
+    sums.cpus += alloc.cpus;
+    sums.memory_mb = saturating_add(sums.memory_mb, alloc.memory_mb);
+    for (const Gres& one : alloc.gres)
+      sums.gres.push_back({one.name, one.count, {}, one.fraction_ppm});
+  }
+  return sums;
+}
+
 }  // namespace
+
+uint64_t Resources::ppm(size_t kind) const {
+  return saturating_add(saturating_multiply(amounts[kind], kMillion), parts_ppm[kind]);
+}
+
+uint64_t Resources::during(size_t kind, uint64_t seconds) const {
+  return saturating_add(saturating_multiply(amounts[kind], seconds),
+                        whole_units(saturating_multiply(parts_ppm[kind], seconds)));
+}
 
 std::optional<Resources::Kind> Resources::kind_named(std::string_view name) {
   for (uint8_t kind = 0; kind < kKinds; ++kind)
@@ -102,17 +127,35 @@ Resources BillingWeights::of(uint64_t cpus, uint64_t memory_mb, uint64_t nodes,
 }
 
 Resources BillingWeights::of(const std::vector<Alloc>& allocs) const {
-  uint64_t cpus = 0, memory_mb = 0;
-  std::vector<Gres> gres;
-  for (const Alloc& alloc : allocs) {
-    cpus += alloc.cpus;
-    memory_mb = saturating_add(memory_mb, alloc.memory_mb);
-    for (const Gres& one : alloc.gres) gres.push_back({one.name, one.count, {}, one.fraction_ppm});
-  }
-  return of(cpus, memory_mb, allocs.size(), gres);
+  const AllocSums sums = sums_of(allocs);
+  return of(sums.cpus, sums.memory_mb, allocs.size(), sums.gres);
 }
 
-Resources BillingWeights::of(const JobSpec& spec) const {
+Resources BillingWeights::exactly(uint64_t cpus, uint64_t memory_mb, uint64_t nodes,
+                                  const std::vector<Gres>& gres) const {
+  if (fraction_ppm_in(gres) == 0) return of(cpus, memory_mb, nodes, gres);
+  std::vector<Gres> whole, parts;
+  for (const Gres& one : gres) (one.fraction_ppm == 0 ? whole : parts).push_back(one);
+  Resources rates = of(cpus, memory_mb, nodes, whole);
+  for (const Gres& one : parts) {
+    const uint64_t ppm = uint64_t{one.count} * one.fraction_ppm;
+    rates.parts_ppm[Resources::kGpu] += ppm;
+    for (const auto& [name, weight] : gres_)
+      if (counts_as(one, name))
+        rates.parts_ppm[Resources::kBilling] = saturating_add(
+            rates.parts_ppm[Resources::kBilling],
+            absl::Uint128Low64(std::min(absl::uint128(ppm) * weight / kWholeDevicePpm,
+                                        absl::uint128(UINT64_MAX))));
+  }
+  return rates;
+}
+
+Resources BillingWeights::exactly(const std::vector<Alloc>& allocs) const {
+  const AllocSums sums = sums_of(allocs);
+  return exactly(sums.cpus, sums.memory_mb, allocs.size(), sums.gres);
+}
+
+Resources BillingWeights::of(const JobSpec& spec, bool exact) const {
   const JobOptions& options = spec.options;
   const uint64_t nodes = std::max(spec.nodes, 1U);
   const uint64_t tasks = options.tasks != 0 ? options.tasks : nodes;
@@ -127,10 +170,10 @@ Resources BillingWeights::of(const JobSpec& spec) const {
   };
   add(spec.gres, nodes);
   add(options.task_gres, tasks);
-  return of(cpus,
-            options.memory_per_cpu_mb != 0 ? saturating_multiply(cpus, options.memory_per_cpu_mb)
-                                           : saturating_multiply(nodes, spec.memory_mb),
-            nodes, gres);
+  const uint64_t memory_mb = options.memory_per_cpu_mb != 0
+                                 ? saturating_multiply(cpus, options.memory_per_cpu_mb)
+                                 : saturating_multiply(nodes, spec.memory_mb);
+  return exact ? exactly(cpus, memory_mb, nodes, gres) : of(cpus, memory_mb, nodes, gres);
 }
 
 const std::vector<TimeBudget>& budgets_of(const Policy& policy) {
@@ -151,7 +194,7 @@ uint64_t used_seconds(const std::vector<TimeUsed>& used, std::string_view resour
 
 void add_used(const Resources& rates, uint64_t seconds, std::vector<TimeUsed>* used) {
   for (size_t kind = 0; kind < Resources::kKinds; ++kind) {
-    const uint64_t more = saturating_multiply(rates[kind], seconds);
+    const uint64_t more = rates.during(kind, seconds);
     if (more == 0) continue;
     const auto same = std::find_if(used->begin(), used->end(), [kind](const TimeUsed& one) {
       return one.resource == Resources::kNames[kind];

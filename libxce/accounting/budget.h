@@ -29,7 +29,14 @@ struct Resources {
   uint64_t& operator[](size_t kind) { return amounts[kind]; }
   uint64_t operator[](size_t kind) const { return amounts[kind]; }
 
+  // The amount with its parts, in millionths.
+  uint64_t ppm(size_t kind) const;
+  // The amount with its parts, multiplied by the time and rounded up.
+  uint64_t during(size_t kind, uint64_t seconds) const;
+
   std::array<uint64_t, kKinds> amounts{};
+  // What fractions of GPUs add to the amounts, in millionths. See BillingWeights::exactly().
+  std::array<uint64_t, kKinds> parts_ppm{};
 };
 
 inline uint64_t saturating_add(uint64_t a, uint64_t b) {
@@ -37,6 +44,11 @@ inline uint64_t saturating_add(uint64_t a, uint64_t b) {
 }
 inline uint64_t saturating_multiply(uint64_t a, uint64_t b) {
   return b != 0 && a > UINT64_MAX / b ? UINT64_MAX : a * b;
+}
+
+// Millionths as whole units, rounded up.
+inline uint64_t whole_units(uint64_t ppm) {
+  return ppm / kWholeDevicePpm + (ppm % kWholeDevicePpm != 0 ? 1 : 0);
 }
 
 // How a queue turns a job's resources into one number.
@@ -51,8 +63,12 @@ class BillingWeights {
   Resources of(uint64_t cpus, uint64_t memory_mb, uint64_t nodes,
                const std::vector<Gres>& gres) const;
   Resources of(const std::vector<Alloc>& allocs) const;
+  // The same, but fractions of GPUs and their price are in `parts_ppm`, instead of being rounded.
+  Resources exactly(uint64_t cpus, uint64_t memory_mb, uint64_t nodes,
+                    const std::vector<Gres>& gres) const;
+  Resources exactly(const std::vector<Alloc>& allocs) const;
   // The least that a job with this request gets.
-  Resources of(const JobSpec& spec) const;
+  Resources of(const JobSpec& spec, bool exact = false) const;
 
  private:
   bool given_ = false;

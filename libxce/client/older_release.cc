@@ -29,7 +29,8 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
     for (const char* name : names) dropped = wire::clear_if_newer(from, name, version) || dropped;
   };
   if (op.isPolicyCtrl())
-    drop(kImplicitComplete, op.getPolicyCtrl(), {"complete", "withPreemption"});
+    drop(kImplicitComplete, op.getPolicyCtrl(),
+         {"complete", "withPreemption", "withResourceLimits"});
   if (op.isJobCtrl()) drop(kImplicitLending, op.getJobCtrl(), {"lendCpus"});
   if (op.isJobList()) drop(kImplicitSubmitBound, op.getJobList(), {"submittedUntilMs"});
   if (op.isJobHist()) drop(kImplicitSubmitBound, op.getJobHist(), {"submittedUntilMs"});

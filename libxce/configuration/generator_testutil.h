@@ -101,9 +101,9 @@ class ConfigGenerator {
 
   static void restrict_quota(Quota* quota) {
     const Quota given = *quota;
-    quota->zero_limits = 0;
+    quota->zero_limits = quota->exact_limits = 0;
     for (const QuotaField field : kQuotaFields)
-      if (field != &Quota::zero_limits) set_quota_limit(quota, field, quota_limit(given, field));
+      if (is_limit_field(field)) set_quota_limit(quota, field, quota_limit(given, field));
   }
   static void restrict_budgets(std::vector<TimeBudget>* budgets) {
     constexpr const char* kResources[] = {"billing", "gres/gpu", "wall"};  // in the order of export
@@ -118,6 +118,11 @@ class ConfigGenerator {
     made.min_run_s %= 1'000'000;
     restrict_quota(&made.all);
     restrict_quota(&made.each_user);
+    const Quota each_account = std::exchange(made.each_account, {});
+    for (const QuotaField field : kRunningQuotaFields)
+      set_quota_limit(&made.each_account, field, quota_limit(each_account, field));
+    for (auto* const limits : {&made.max_gres, &made.max_gres_per_user, &made.max_gres_per_account})
+      if (below(2) == 0) *limits = {{"gpu:h100", static_cast<uint32_t>(1 + below(100))}};
     restrict_budgets(&made.budgets);
     return made;
   }

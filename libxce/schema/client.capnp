@@ -1231,7 +1231,7 @@ struct LimitUse $model {
 }
 
 # What a holder (an account, a user of it, a QOS, a user with a QOS) may have at a time. 0: any.
-struct Quota $model {
+struct Quota $model $hasEmpty {
   maxRunning @0 :UInt32 $json("none") $description("maximum number of running jobs");
   # jobs that wait; more submissions are refused
   maxPending @1 :UInt32 $json("none") $description("maximum number of pending jobs");
@@ -1255,6 +1255,10 @@ struct Quota $model {
   maxMemoryMb @11 :UInt32 $since("0.4") $json("none") $description("maximum memory in use, in MiB");
   maxJobMemoryMb @12 :UInt32 $since("0.4") $json("none")
       $description("maximum memory per job, in MiB");
+  # maintained by the controllers; ignored in a change
+  exactLimits @13 :UInt32 $since("0.6") $anyDaemon
+      $description("bit mask like zero_limits, of the limits that count fractions, distinct hosts and all that a job "
+                   "blocks; read-only");
 }
 # A limit on a resource multiplied by time. Resources: cpu, mem (MiB), node, gres/gpu, billing, wall (1 per job).
 struct TimeBudget $model {
@@ -1297,6 +1301,10 @@ struct Association $model {
   # for fair share it counts as a part of its parent, as Slurm's Fairshare=parent
   parentShares @16 :Bool $since("0.5") $scheduler("using the fair share of the parent account")
       $description("whether it uses the parent account's fair share instead of its own shares");
+  maxGres @17 :List(Gres) $since("0.6") $scheduler("limits on generic resources")
+      $description("maximum amounts of GPU types or other generic resources in use");
+  guaranteedGres @18 :List(Gres) $since("0.6") $scheduler("guaranteed GPU types")
+      $description("for an account: its jobs may preempt other accounts' jobs to get this many GPUs of each type");
 }
 struct Qos $model {
   name @0 :Text;
@@ -1313,6 +1321,14 @@ struct Qos $model {
   # its jobs cannot be preempted before they have run this long
   minRunS @8 :UInt32 $since("0.5") $scheduler("minimum run times")
       $description("do not preempt a job of this QOS before it has run this long");
+  eachAccount @9 :Quota $since("0.6") $scheduler("limits per account")
+      $description("limits on the running jobs of each account");
+  maxGres @10 :List(Gres) $since("0.6") $scheduler("limits on generic resources")
+      $description("maximum amounts of GPU types or other generic resources in use");
+  maxGresPerUser @11 :List(Gres) $since("0.6") $scheduler("limits on generic resources")
+      $description("for each user: maximum amounts of GPU types or other generic resources in use");
+  maxGresPerAccount @12 :List(Gres) $since("0.6") $scheduler("limits on generic resources")
+      $description("for each account: maximum amounts of GPU types or other generic resources in use");
 }
 struct License $model {
   name @0 :Text;
@@ -1345,6 +1361,7 @@ struct PolicyCtrl $model $cxxName("PolicyControl") {
   complete @2 :Bool $since("0.4");  # the sender knows the fields of 0.4; otherwise the record keeps their values
   resetUsed @3 :Bool $since("0.4");  # clears `used`, also in the sub-accounts and users of an account
   withPreemption @4 :Bool $since("0.5");  # the sender knows the fields of 0.5; otherwise the record keeps their values
+  withResourceLimits @5 :Bool $since("0.6");  # the same for the fields of 0.6
 }
 
 # What administrators have defined. Counters, usage and modifyIndex are not part of it.

@@ -56,6 +56,7 @@ bool is_limit(SettingType type) {
 
 std::string meaning_of(const RecordSetting& setting) {
   if (setting.is_per_user) return absl::StrCat("for each user: ", setting.description);
+  if (setting.is_per_account) return absl::StrCat("for each account: ", setting.description);
   return setting.description;
 }
 

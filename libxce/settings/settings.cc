@@ -4,6 +4,7 @@
 #include <map>
 #include <string_view>
 
+#include "absl/algorithm/container.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/model/descriptions.h"
 
@@ -40,15 +41,15 @@ struct SettingRow : RecordSetting {
 enum class QuotaHolder : uint8_t { kAccount, kQos, kEachUserOfAccount, kEachUserOfQos };
 
 struct QuotaRow {
-  const char *key, *per_user_key, *member, *description;
+  const char *key, *per_user_key, *per_account_key, *member, *description;
   QuotaField field;
   const char* slurm_keys[4];  // by QuotaHolder; null: none
 };
 
-#define XCE_QUOTA(key, member, ...)                                                         \
-  {                                                                                         \
-    key, key "_per_user", "Quota." #member, XCE_DESCRIPTION_Quota_##member, &Quota::member, \
-        __VA_ARGS__                                                                         \
+#define XCE_QUOTA(key, member, ...)                                                             \
+  {                                                                                             \
+    key, key "_per_user", key "_per_account", "Quota." #member, XCE_DESCRIPTION_Quota_##member, \
+        &Quota::member, __VA_ARGS__                                                             \
   }
 #define XCE_PER_JOB(keys) \
   { nullptr, keys, keys, nullptr }
@@ -85,6 +86,17 @@ void add_quota_settings(Quota* quota, const char* member, QuotaHolder holder, Re
     setting.quota_member = member;
     setting.is_per_user = is_per_user;
     if (holder == QuotaHolder::kEachUserOfAccount) setting.scope = SettingScope::kAccounts;
+    to->push_back(setting);
+  }
+}
+
+void add_limits_per_account(Quota* quota, RecordSettings* to) {
+  for (const QuotaRow& row : kQuotaRows) {
+    if (!absl::c_linear_search(kRunningQuotaFields, row.field)) continue;
+    RecordSetting setting{row.per_account_key, SettingType::kQuota, QuotaLimit{quota, row.field},
+                          row.member, row.description};
+    setting.quota_member = "each_account";
+    setting.is_per_account = true;
     to->push_back(setting);
   }
 }
@@ -160,7 +172,11 @@ RecordSettings settings_of(Association* record) {
       XCE_ROW(Association, "guaranteed_cpus", guaranteed_cpus, kOptionalCount)
           .only(SettingScope::kAccounts),
       XCE_ROW(Association, "guaranteed_gpus", guaranteed_gpus, kOptionalCount)
-          .only(SettingScope::kAccounts)};
+          .only(SettingScope::kAccounts),
+      XCE_ROW(Association, "guaranteed_gres", guaranteed_gres, kGres)
+          .range(1, UINT32_MAX)
+          .only(SettingScope::kAccounts),
+      XCE_ROW(Association, "max_gres", max_gres, kGres)};
   add_quota_settings(&record->quota, "quota", QuotaHolder::kAccount, &settings);
   add_quota_settings(&record->user_defaults, "user_defaults", QuotaHolder::kEachUserOfAccount,
                      &settings);
@@ -176,6 +192,10 @@ RecordSettings settings_of(Qos* record) {
       XCE_ROW(Qos, "min_run_time", min_run_s, kDuration).slurm("PreemptExemptTime")};
   add_quota_settings(&record->all, "all", QuotaHolder::kQos, &settings);
   add_quota_settings(&record->each_user, "each_user", QuotaHolder::kEachUserOfQos, &settings);
+  add_limits_per_account(&record->each_account, &settings);
+  settings.push_back(XCE_ROW(Qos, "max_gres", max_gres, kGres));
+  settings.push_back(XCE_ROW(Qos, "max_gres_per_user", max_gres_per_user, kGres));
+  settings.push_back(XCE_ROW(Qos, "max_gres_per_account", max_gres_per_account, kGres));
   settings.push_back(XCE_ROW(Qos, "budget", budgets, kBudgets));
   return settings;
 }
@@ -208,7 +228,7 @@ RecordSettings settings_of(Pool* record) {
           XCE_ROW(Pool, "hosts", hosts, kHostNames),
           XCE_ROW(Pool, "cpus", cpus, kCount).range(1, UINT32_MAX),
           XCE_ROW(Pool, "memory", memory_mb, kHostMemory).option("--mem,--memory"),
-          XCE_ROW(Pool, "gres", gres, kGres),
+          XCE_ROW(Pool, "gres", gres, kGres).range(1, UINT32_MAX),
           XCE_ROW(Pool, "features", features, kOptionalNames),
           XCE_ROW(Pool, "min", min_hosts, kCount).range(0, kMaxPoolHosts),
           XCE_ROW(Pool, "max", max_hosts, kCount).range(0, kMaxPoolHosts),

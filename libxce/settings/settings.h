@@ -77,8 +77,9 @@ struct RecordSetting {
   const char* saved_key = "";         // in the comment that `scontrol write config` adds
   const char* quota_member = "";      // the record's member that holds a QuotaLimit
   bool is_per_user = false;           // of a QuotaLimit
+  bool is_per_account = false;        // likewise
   SettingScope scope = SettingScope::kAll;
-  uint32_t min = 0, max = UINT32_MAX;  // of a kCount
+  uint32_t min = 0, max = UINT32_MAX;  // of a kCount, or of the counts of a kGres
 
   template <typename Value>
   Value* value() const {

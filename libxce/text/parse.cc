@@ -256,7 +256,8 @@ absl::StatusOr<NodeRange> parse_nodes(std::string_view text) {
   return NodeRange{static_cast<uint32_t>(least), static_cast<uint32_t>(most)};
 }
 
-absl::StatusOr<std::vector<std::pair<std::string, uint32_t>>> parse_gres(std::string_view text) {
+absl::StatusOr<std::vector<std::pair<std::string, uint32_t>>> parse_gres(std::string_view text,
+                                                                         uint32_t min_count) {
   const absl::Status bad = absl::InvalidArgumentError(absl::StrCat(
       "'", view(text),
       "' is not a valid resource list; examples are gpu, gpu:2 and gpu:h100:2,disk:3"));
@@ -269,7 +270,7 @@ absl::StatusOr<std::vector<std::pair<std::string, uint32_t>>> parse_gres(std::st
     if (colon != std::string::npos &&
         read_digits(part.substr(colon + 1), std::numeric_limits<uint32_t>::max(), &count))
       name.resize(colon);
-    if (name.empty() || count == 0 || name.front() == ':' || name.back() == ':' ||
+    if (name.empty() || count < min_count || name.front() == ':' || name.back() == ':' ||
         std::count(name.begin(), name.end(), ':') > 1 ||
         name.find_first_of(" \t=") != std::string::npos)
       return bad;

@@ -49,7 +49,8 @@ struct NodeRange {
 absl::StatusOr<NodeRange> parse_nodes(std::string_view text);
 
 // "gpu", "gpu:2", "gpu:h100:2,disk:3" as names and counts, each name once: "gpu:h100" is one.
-absl::StatusOr<std::vector<std::pair<std::string, uint32_t>>> parse_gres(std::string_view text);
+absl::StatusOr<std::vector<std::pair<std::string, uint32_t>>> parse_gres(std::string_view text,
+                                                                         uint32_t min_count = 1);
 
 // "TERM", "sigterm", "15" as a signal number.
 absl::StatusOr<uint32_t> parse_signal(std::string_view text);

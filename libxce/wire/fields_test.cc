@@ -75,7 +75,7 @@ TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::OutputQuery, LogQuery>();
   expect_listed<xce::Report, Report>();
   expect_listed<xce::JobFilter, JobFilter>();
-  expect_listed<xce::Policy, Policy>({"pool"});  // too deep for Filler: see below
+  expect_listed<xce::Policy, Policy>({"pool", "association", "qos"});  // too deep for Filler
   expect_listed<xce::Association, Association>();
   expect_listed<xce::Qos, Qos>();
   expect_listed<xce::JobOptions, JobOptions>();

@@ -84,6 +84,12 @@ std::string quota_words(const Quota& quota) {
   return parts.empty() ? "-" : absl::StrJoin(parts, ", ");
 }
 
+std::string gres_words(const std::vector<Gres>& amounts) {
+  return absl::StrJoin(amounts, ", ", [](std::string* out, const Gres& one) {
+    absl::StrAppend(out, one.count, " ", one.name);
+  });
+}
+
 // ---- budgets
 
 // Appends budgets and further limits to the words for a quota.
@@ -103,6 +109,16 @@ std::string with_budgets(const std::string& quota, const Policy& policy) {
     parts.push_back(absl::StrCat(policy.association.guaranteed_cpus, " cpus guaranteed"));
   if (policy.association.guaranteed_gpus != 0)
     parts.push_back(absl::StrCat(policy.association.guaranteed_gpus, " gpus guaranteed"));
+  const auto add_gres = [&parts](const std::vector<Gres>& amounts, const char* words) {
+    if (!amounts.empty()) parts.push_back(gres_words(amounts) + words);
+  };
+  add_gres(policy.association.guaranteed_gres, " guaranteed");
+  add_gres(policy.association.max_gres, "");
+  add_gres(policy.qos.max_gres, "");
+  add_gres(policy.qos.max_gres_per_user, " per user");
+  add_gres(policy.qos.max_gres_per_account, " per account");
+  if (has_limits(policy.qos.each_account))
+    parts.push_back("per account: " + quota_words(policy.qos.each_account));
   if (!policy.qos.preempts.empty())
     parts.push_back("preempts " + absl::StrJoin(policy.qos.preempts, ","));
   if (policy.qos.min_run_s != 0)
@@ -232,7 +248,8 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
                      [&](const std::string& name) -> Change {
                        const std::string key = key_of(record(name));
                        return {PolicyControl{verb == kRemove, there[key], /*complete=*/true,
-                                             options.reset_usage, /*with_preemption=*/true},
+                                             options.reset_usage, /*with_preemption=*/true,
+                                             /*with_resource_limits=*/true},
                                absl::StrCat(kVerbs[verb][0], " ", key),
                                absl::StrCat(kVerbs[verb][1], " ", key)};
                      });

@@ -310,17 +310,18 @@ ConfigValue host_memory_value(uint64_t* mb) {
           }};
 }
 
-ConfigValue gres_value(std::vector<Gres>* gres) {
+ConfigValue gres_value(std::vector<Gres>* gres, uint32_t min) {
   const auto format = [](std::string* out, const Gres& one) {
     absl::StrAppend(out, toml_key(one.name), " = ", one.count);
   };
   return {[=] { return gres->empty() ? "" : "{ " + absl::StrJoin(*gres, ", ", format) + " }"; },
-          [gres](const toml::node& node) {
+          [gres, min](const toml::node& node) {
+            if (min == 0 && is_no_limit(node)) return gres->clear();
             if (!node.is_table())
               throw TomlError(node, R"(expected a count per resource, such as { "gpu:h100" = 8 })");
             for (const auto& [name, count] : entries_of(*node.as_table())) {
               gres->emplace_back().name = name;
-              gres->back().count = static_cast<uint32_t>(read_number(*count, 1, kMaxUint32));
+              gres->back().count = static_cast<uint32_t>(read_number(*count, min, kMaxUint32));
             }
           }};
 }
@@ -442,7 +443,7 @@ ConfigValue setting_value(const RecordSetting& setting) {
     case Type::kHostMemory: return host_memory_value(setting.value<uint64_t>());
     case Type::kTime: return time_value(setting.value<int64_t>());
     case Type::kRepetition: return repetition_value(setting.value<Repetition>());
-    case Type::kGres: return gres_value(setting.value<std::vector<Gres>>());
+    case Type::kGres: return gres_value(setting.value<std::vector<Gres>>(), setting.min);
     case Type::kPrice: return price_value(setting.value<uint64_t>());
     case Type::kProviderSettings: return provider_settings_value(setting.value<Names>());
   }

@@ -36,7 +36,7 @@ Policy qos_policy(Qos qos) {
 // Lowers the limits of `quota` to those of `other`.
 void tighten(const Quota& other, Quota* quota) {
   for (const QuotaField field : kQuotaFields) {
-    if (field == &Quota::zero_limits) continue;
+    if (!is_limit_field(field)) continue;
     const std::optional<uint32_t> limit = quota_limit(other, field);
     if (limit && *limit < quota_limit(*quota, field).value_or(UINT32_MAX))
       set_quota_limit(quota, field, limit);

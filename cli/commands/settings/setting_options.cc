@@ -86,9 +86,10 @@ absl::Status read_budget_hours(const std::string& list, std::vector<TimeBudget>*
   return absl::OkStatus();
 }
 
-absl::Status read_gres(const std::string& text, std::vector<Gres>* to) {
-  ASSIGN_OR_RETURN(const auto counts, parse_gres(text));
+absl::Status read_gres(const std::string& text, uint32_t min, std::vector<Gres>* to) {
   to->clear();
+  if (min == 0 ? means_no_limit(text) : text == "none") return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto counts, parse_gres(text, min));
   for (const auto& [name, count] : counts) {
     to->emplace_back().name = name;
     to->back().count = count;
@@ -187,7 +188,7 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kMemory: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
     case Type::kHostMemory: return store(parse_memory_mb(text), setting.value<uint64_t>());
     case Type::kRepetition: return store(parse_repetition(text), setting.value<Repetition>());
-    case Type::kGres: return read_gres(text, setting.value<std::vector<Gres>>());
+    case Type::kGres: return read_gres(text, setting.min, setting.value<std::vector<Gres>>());
     case Type::kPrice: return store(parse_price_micros(text), setting.value<uint64_t>());
     case Type::kTime:
     case Type::kProviderSettings: break;

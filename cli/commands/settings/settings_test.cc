@@ -136,7 +136,8 @@ TYPED_TEST(SettingsTest, UnlimitedRemovesEveryLimit) {
     const std::string key = setting.key;
     if (!absl::StartsWith(key, "max_") && key != "default_time") continue;
     ASSERT_TRUE(read_option(setting, "7").ok());
-    EXPECT_THAT(this->results(row, {"UNLIMITED", R"("unlimited")", R"("unlimited")"}, limited),
+    const char* const in_json = setting.type == SettingType::kGres ? "{}" : R"("unlimited")";
+    EXPECT_THAT(this->results(row, {"UNLIMITED", R"("unlimited")", in_json}, limited),
                 testing::ElementsAre(settings_hash(TypeParam())))
         << key;
   }
@@ -153,7 +154,8 @@ TEST(Settings, EveryLimitOfAQuotaAndEveryBitOfAMaskHasARow) {
   };
   EXPECT_EQ(mask_of(Queue()), kAllChanges<QueueChange>);
   EXPECT_EQ(mask_of(Reservation()), kAllChanges<ReservationChange>);
-  EXPECT_EQ(mask_of(Qos()) | zero_bit(&Quota::zero_limits), (1U << std::size(kQuotaFields)) - 1);
+  EXPECT_EQ(mask_of(Qos()) | zero_bit(&Quota::zero_limits) | zero_bit(&Quota::exact_limits),
+            (1U << std::size(kQuotaFields)) - 1);
 }
 
 TEST(Settings, ZeroKeepsItsMeaningInEachFrontEnd) {

@@ -11,13 +11,11 @@
 #include "libxce/codes/bounded_work.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/topology_check.h"
-#include "libxce/model/host_names.h"
+#include "libxce/model/host_list_bounds.h"
 
 namespace xce::service {
 namespace {
 
-constexpr size_t kMaxSearchWork = 128;
-constexpr uint64_t kMaxVisitsPerName = 3;  // of the names that a list may have
 constexpr size_t kShownBytes = 60, kBytesPerProgress = 16 << 10;
 
 // Keeps the first refusal.
@@ -60,8 +58,8 @@ class ListCheck {
   // For a list that is compared with every host.
   HostNames check_search(const std::string& text) {
     HostNames names = parse(text, state::kMaxTextBytes);
-    if (names.search_work() <= 1 + kMaxSearchWork) return names;  // 1 for the plain names
-    refusal_ = code::kHostListTooComplex(text.substr(0, kShownBytes), kMaxSearchWork);
+    if (is_cheap_to_search(names)) return names;
+    refusal_ = code::kHostListTooComplex(text.substr(0, kShownBytes), kMaxHostSearchWork);
     return {};
   }
 

@@ -156,6 +156,9 @@ void WriteHandler::add(Request request) {
       request.origin_cluster_id == 0
           ? state_->job(request.origin_job) != nullptr
           : request.origin_cluster_id == public_cluster_id(*state_, *replica_);
+  if (auto* control = std::get_if<PolicyControl>(&command.op);
+      control != nullptr && state_->version() < state::kVersion06)
+    control->with_resource_limits = false;
   if (state_->version() < state::kVersion05) {
     if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
     if (auto* control = std::get_if<PolicyControl>(&command.op)) control->with_preemption = false;

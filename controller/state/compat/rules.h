@@ -182,6 +182,12 @@ inline constexpr Rule kLedgerCorrections{kVersion06};
 inline constexpr Rule kBoundedWork{kVersion06};
 // The cluster, its jobs and its reservations have a compatibility (meanings.h).
 inline constexpr Rule kCompatibility{kVersion06};
+// A job pays for what it blocks, and for fractions of GPUs. New limits count in the same way.
+inline constexpr Rule kFootprints{kVersion06};
+// Any job loses its place in the queue when it is requeued on request.
+inline constexpr Rule kRequeueIsNewWork{kVersion06};
+// A preempted job that cannot restart keeps the reason for its preemption.
+inline constexpr Rule kKeepPreemptionReason{kVersion06};
 
 }  // namespace rule
 

@@ -88,7 +88,8 @@ std::optional<size_t> LedgerCorrector::resource_named(const std::string& name) c
   if (line == ledger_.lines().end()) return std::nullopt;
   const std::vector<std::string>& types = line->second.gpu_types;
   for (size_t i = 0; i < types.size(); ++i) {
-    if (name == "gres/gpu:" + types[i]) return Resources::kKinds + i;
+    const size_t resource = Resources::kKinds + i;
+    if (!line->second.is_part(resource) && name == line->second.name_of(resource)) return resource;
   }
   return std::nullopt;
 }
@@ -106,11 +107,31 @@ LedgerSeries LedgerCorrector::finished_usage(size_t resource) const {
   return series;
 }
 
-uint64_t LedgerCorrector::creditable(size_t resource) const {
+uint64_t LedgerCorrector::finished_total(size_t resource) const {
   return total_usage(usage_parts(finished_usage(resource), period_));
 }
 
+std::optional<size_t> LedgerCorrector::part_of(size_t resource) const {
+  const auto line = ledger_.lines().find(key_);
+  return line == ledger_.lines().end() ? std::nullopt : line->second.part_of(resource);
+}
+
+uint64_t LedgerCorrector::creditable(size_t resource) const {
+  const std::optional<size_t> part = part_of(resource);
+  return saturating_add(finished_total(resource), part ? whole_units(finished_total(*part)) : 0);
+}
+
 uint64_t LedgerCorrector::credit(size_t resource, uint64_t seconds) {
+  const uint64_t whole = std::min(seconds, finished_total(resource));
+  const uint64_t since_reset = credit_column(resource, whole);
+  const std::optional<size_t> part = part_of(resource);
+  if (!part || whole == seconds) return since_reset;
+  const uint64_t ppm =
+      std::min(saturating_multiply(seconds - whole, kWholeDevicePpm), finished_total(*part));
+  return since_reset + whole_units(credit_column(*part, ppm));
+}
+
+uint64_t LedgerCorrector::credit_column(size_t resource, uint64_t seconds) {
   LedgerLine& line = ledger_.lines_.at(key_);
   const LedgerSeries finished = finished_usage(resource);
   const std::vector<UsagePart> parts = usage_parts(finished, period_);

@@ -34,6 +34,9 @@ class LedgerCorrector {
 
  private:
   LedgerSeries finished_usage(size_t resource) const;
+  uint64_t finished_total(size_t resource) const;
+  std::optional<size_t> part_of(size_t resource) const;
+  uint64_t credit_column(size_t resource, uint64_t seconds);
   LedgerTime end() const;
 
   Ledger& ledger_;

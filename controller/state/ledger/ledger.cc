@@ -16,30 +16,48 @@ constexpr size_t kMinCompacted = 4000, kMaxCompacted = 64'000;
 // A growing series merges its newest points at every eighth length.
 constexpr size_t kMergeEvery = 8, kNewestPoints = 96;
 
-size_t resource_of_gpu_type(LedgerLine& line, std::string type) {
+// No GPU type has a space in its name.
+constexpr char kPartPrefix[] = "millionths of ";
+
+size_t resource_named(LedgerLine& line, const std::string& type) {
   std::vector<std::string>& types = line.gpu_types;
-  const auto position = [&] {
-    return static_cast<size_t>(std::find(types.begin(), types.end(), type) - types.begin());
-  };
-  if (position() >= kMaxLedgerGpuTypes) type = kLedgerOther;
-  if (position() == types.size()) {
+  const size_t position = std::find(types.begin(), types.end(), type) - types.begin();
+  if (position == types.size()) {
     types.push_back(type);
     line.columns.resize(line.columns.size() + LedgerLine::kUses);
   }
-  return Resources::kKinds + position();
+  return Resources::kKinds + position;
 }
 
-LedgerRates rates_of(LedgerLine& line, const std::string& weights,
-                     const std::vector<Alloc>& allocs) {
+size_t resource_of_gpu_type(LedgerLine& line, const std::string& type) {
+  size_t before = 0;
+  for (size_t i = 0; i < line.gpu_types.size() && line.gpu_types[i] != type; ++i)
+    before += line.is_part(Resources::kKinds + i) ? 0 : 1;
+  return resource_named(line, before >= kMaxLedgerGpuTypes ? kLedgerOther : type);
+}
+
+LedgerRates rates_of(LedgerLine& line, const std::string& weights, const std::vector<Alloc>& allocs,
+                     bool counts_fractions) {
   if (allocs.empty()) return {};
-  const Resources resources = BillingWeights::parse(weights).value_or(BillingWeights()).of(allocs);
+  const BillingWeights prices = BillingWeights::parse(weights).value_or(BillingWeights());
+  const Resources resources = counts_fractions ? prices.exactly(allocs) : prices.of(allocs);
   LedgerRates rates(resources.amounts.begin(), resources.amounts.end());
+  const auto add = [&](size_t resource, uint64_t amount) {
+    rates.resize(line.resources());
+    rates[resource] += amount;
+  };
+  const auto add_part = [&](size_t resource, uint64_t ppm) {
+    if (ppm != 0) add(resource_named(line, kPartPrefix + line.name_of(resource)), ppm);
+  };
+  for (size_t kind = 0; kind < Resources::kKinds; ++kind) add_part(kind, resources.parts_ppm[kind]);
   for (const Alloc& alloc : allocs) {
     for (const Gres& gres : alloc.gres) {
       if (!absl::StartsWithIgnoreCase(gres.name, "gpu:")) continue;
       const size_t resource = resource_of_gpu_type(line, gres.name.substr(gres.name.find(':') + 1));
-      rates.resize(line.resources());
-      rates[resource] += gres.count;
+      if (counts_fractions && gres.fraction_ppm != 0)
+        add_part(resource, gres.fraction_ppm);
+      else
+        add(resource, gres.count);
     }
   }
   return rates;
@@ -50,6 +68,23 @@ LedgerTime moved(LedgerTime time, int64_t seconds) {
 }
 
 }  // namespace
+
+std::string LedgerLine::name_of(size_t resource) const {
+  return resource < Resources::kKinds ? Resources::kNames[resource]
+                                      : "gres/gpu:" + gpu_types[resource - Resources::kKinds];
+}
+
+bool LedgerLine::is_part(size_t resource) const {
+  return resource >= Resources::kKinds &&
+         absl::StartsWith(gpu_types[resource - Resources::kKinds], kPartPrefix);
+}
+
+std::optional<size_t> LedgerLine::part_of(size_t resource) const {
+  if (gpu_types.empty()) return std::nullopt;
+  const auto found = std::find(gpu_types.begin(), gpu_types.end(), kPartPrefix + name_of(resource));
+  if (found == gpu_types.end()) return std::nullopt;
+  return Resources::kKinds + static_cast<size_t>(found - gpu_types.begin());
+}
 
 int64_t LedgerMeter::seconds_until(LedgerTime time) const {
   int64_t seconds = earlier_s;
@@ -72,15 +107,17 @@ void Ledger::change(LedgerLine& line, LedgerLine::Use use, const LedgerRates& ra
 }
 
 void Ledger::start(JobId id, LedgerKey key, const std::string& weights,
-                   const std::vector<Alloc>& allocs, LedgerTime time) {
+                   const std::vector<Alloc>& allocs, LedgerTime time, bool counts_fractions) {
   if (key.account.size() + key.user.size() + key.queue.size() > kMaxLedgerKeyBytes ||
       (lines_.size() >= kMaxLedgerLines && lines_.count(key) == 0))
     key = {kLedgerOther, kLedgerOther, kLedgerOther};
   // A second meter could not be stopped, and would bill for ever.
   XCE_CHECK(meters_.count(id) == 0);
   LedgerLine& line = lines_[key];
-  LedgerMeter meter{
-      std::move(key), weights, rates_of(line, weights, allocs), {{time, LedgerMeter::kOpen}}};
+  LedgerMeter meter{std::move(key),
+                    weights,
+                    rates_of(line, weights, allocs, counts_fractions),
+                    {{time, LedgerMeter::kOpen}}};
   change(line, LedgerLine::kUsed, meter.rates, 1, time);
   meters_.emplace_hint(meters_.end(), id, std::move(meter));
 }
@@ -123,9 +160,15 @@ Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Releas
   LedgerMeter& meter = meters_.at(id);
   LedgerLine& line = lines_[meter.key];
   XCE_CHECK(line.resources() >= meter.rates.size());  // each stop cancels a start in the same line
-  LedgerRates freed = std::exchange(meter.rates, rates_of(line, meter.weights, kept));
+  const std::optional<size_t> parts = line.part_of(Resources::kGpu);
+  const bool counts_fractions = parts && *parts < meter.rates.size() && meter.rates[*parts] != 0;
+  LedgerRates freed =
+      std::exchange(meter.rates, rates_of(line, meter.weights, kept, counts_fractions));
   freed.resize(line.resources());
-  for (size_t i = 0; i < meter.rates.size(); ++i) freed[i] -= meter.rates[i];
+  for (size_t i = 0; i < meter.rates.size(); ++i) {
+    meter.rates[i] = std::min(meter.rates[i], freed[i]);  // hosts and racks may have grown
+    freed[i] -= meter.rates[i];
+  }
 
   int64_t left_s = how.seconds - meter.earlier_s;
   for (const LedgerSpan& span : meter.spans) {
@@ -143,6 +186,8 @@ Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Releas
   if (kept.empty()) meters_.erase(id);
   Resources rates;
   std::copy_n(freed.begin(), rates.amounts.size(), rates.amounts.begin());
+  for (size_t kind = 0; counts_fractions && kind < Resources::kKinds; ++kind)
+    if (const std::optional<size_t> part = line.part_of(kind)) rates.parts_ppm[kind] = freed[*part];
   return rates;
 }
 

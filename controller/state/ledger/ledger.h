@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -30,14 +31,20 @@ struct LedgerKey {
   }
 };
 
-// Resources are numbered as in Resources::Kind, followed by the line's GPU types. Snapshots depend
-// on the order of the columns.
+// Resources are numbered as in Resources::Kind, followed by the line's GPU types. What fractions of
+// GPUs add to a resource is counted in millionths, as a further type. Snapshots depend on the order
+// of the columns.
 struct LedgerLine {
   enum Counter : uint8_t { kJobs, kAttempts, kWait, kMaxWait, kCounters };
   enum Use : uint8_t { kUsed, kFailed, kPreempted, kUses };
 
   static size_t column_of(size_t resource, Use use) { return kCounters + resource * kUses + use; }
   size_t resources() const { return Resources::kKinds + gpu_types.size(); }
+  std::string name_of(size_t resource) const;  // such as "cpu" or "gres/gpu:h100"
+  // Whether this counts the millionths of another resource.
+  bool is_part(size_t resource) const;
+  // The resource that counts the millionths of this one, if the line has any.
+  std::optional<size_t> part_of(size_t resource) const;
 
   std::vector<std::string> gpu_types;
   std::vector<LedgerSeries> columns =
@@ -116,7 +123,7 @@ class Ledger {
 
   // Starts a meter for a job that has none. The functions below that take an ID require one.
   void start(JobId id, LedgerKey key, const std::string& weights, const std::vector<Alloc>& allocs,
-             LedgerTime time);
+             LedgerTime time, bool counts_fractions = false);
   void count_placement(JobId id, bool first_attempt, uint64_t wait_s);
   void pause(JobId id, LedgerTime now);
   void resume(JobId id, LedgerTime now);

@@ -43,18 +43,20 @@ std::vector<TimeUsed> used_in(const LedgerLine& line, LedgerLine::Use use, const
   const LedgerTime now = ledger_time(page.now_ms);
   LedgerSpan span{ledger_time(page.since_ms), ledger_time(page.until_ms)};
   if (half_life_s != 0) span.from = std::max(span.from, line.reset);
+  const auto seconds_of = [&](size_t resource) {
+    const LedgerSeries& series = line.columns[LedgerLine::column_of(resource, use)];
+    const uint64_t seconds = half_life_s == 0 ? usage_in(series, span)
+                                              : decayed_usage_in(series, span, now, half_life_s);
+    if (page.until_ms != page.now_ms) return seconds;
+    return saturating_add(seconds, usage_ahead(series, std::max(span.from, now + kAheadS)));
+  };
   std::vector<TimeUsed> used;
   for (size_t resource = 0; resource < line.resources(); ++resource) {
-    const LedgerSeries& series = line.columns[LedgerLine::column_of(resource, use)];
-    uint64_t seconds = half_life_s == 0 ? usage_in(series, span)
-                                        : decayed_usage_in(series, span, now, half_life_s);
-    if (page.until_ms == page.now_ms)
-      seconds = saturating_add(seconds, usage_ahead(series, std::max(span.from, now + kAheadS)));
-    if (seconds == 0) continue;
-    used.push_back({resource < Resources::kKinds
-                        ? Resources::kNames[resource]
-                        : "gres/gpu:" + line.gpu_types[resource - Resources::kKinds],
-                    seconds});
+    if (line.is_part(resource)) continue;
+    uint64_t seconds = seconds_of(resource);
+    if (const std::optional<size_t> part = line.part_of(resource))
+      seconds = saturating_add(seconds, whole_units(seconds_of(*part)));
+    if (seconds != 0) used.push_back({line.name_of(resource), seconds});
   }
   return used;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <variant>
 
 #include "absl/strings/str_join.h"
@@ -40,6 +41,37 @@ void LedgerChecker::pass(uint64_t seconds) {
   }
 }
 
+LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fractions) const {
+  std::map<std::string, Amounts> by_host;
+  const auto count = [&](const std::string& host, uint64_t cpus, uint64_t memory_mb,
+                         const std::vector<Gres>& all) {
+    uint64_t gpu_ppm = 0;
+    for (const Gres& gres : all)
+      gpu_ppm += counts_fractions && gres.fraction_ppm != 0 ? gres.fraction_ppm : gres.count * kPpm;
+    const Amounts amounts{cpus, memory_mb, 1, gpu_ppm};
+    for (size_t i = 0; i < amounts.size(); ++i)
+      by_host[host][i] = std::max(by_host[host][i], amounts[i]);
+  };
+  std::set<std::string> racks;
+  for (const Alloc& alloc : job.allocs) {
+    count(alloc.host, alloc.cpus, alloc.memory_mb, alloc.gres);
+    const auto host = scene_.state.hosts().find(alloc.host);
+    if (job.spec.options->exclusive_racks && host != scene_.state.hosts().end())
+      racks.insert(host->second.location);
+  }
+  for (const auto& [name, host] : scene_.state.hosts()) {
+    const bool is_blocked = by_host.count(name) != 0
+                                ? job.spec.exclusive || !racks.empty()
+                                : racks.count(host.location) != 0 && host.state != HostState::kGone;
+    if (is_blocked && scene_.state.version() >= kFootprintVersion)
+      count(name, host.attrs.cpus, host.attrs.memory_mb, host.attrs.gres);
+  }
+  Amounts sum{0, 0, 0, 0, 1};
+  for (const auto& [name, amounts] : by_host)
+    for (size_t i = 0; i < sum.size(); ++i) sum[i] += amounts[i];
+  return sum;
+}
+
 void LedgerChecker::job_changed(const Job& job) {
   const uint64_t limit_s = job.spec.time_limit_s != 0 ? job.spec.time_limit_s : UINT64_MAX;
   for (auto it = holdings_.lower_bound({job.id, 0});
@@ -48,17 +80,17 @@ void LedgerChecker::job_changed(const Job& job) {
       it->second.shortest_limit_s = std::min(it->second.shortest_limit_s, limit_s);
   if (!has_hosts(job.state) || is_completing(job)) return;
   complete_ = complete_ && job.placed_ms != 0;
-  uint64_t cpus = 0, memory_mb = 0, gpus = 0;
-  for (const Alloc& alloc : job.allocs) {
-    cpus += alloc.cpus;
-    memory_mb += alloc.memory_mb;
-    for (const Gres& gres : alloc.gres) gpus += gres.count;
-  }
   const auto [it, fresh] = holdings_.try_emplace({job.id, job.attempt});
   Holding& holding = it->second;
   holding.open = true;
   holding.paused = job.attempts->paused_at_ms != 0;
-  holding.now = {cpus, memory_mb, job.allocs.size(), gpus, 1};
+  // A job pays at the rates of its start, less the hosts that it has lost.
+  if (std::exchange(holding.hosts, job.allocs.size()) != job.allocs.size()) {
+    if (fresh) holding.counts_fractions = scene_.state.version() >= kFootprintVersion;
+    const Amounts blocked = blocked_by(job, holding.counts_fractions);
+    for (size_t i = 0; i < kResources.size(); ++i)
+      holding.now[i] = fresh ? blocked[i] : std::min(holding.now[i], blocked[i]);
+  }
   if (!fresh) return;
   holding.key = {job.spec.account, job.spec.user, job.spec.queue};
   holding.shortest_limit_s = limit_s;
@@ -94,6 +126,10 @@ void LedgerChecker::compare() {
       sums.most[i] += holding.sum[i];
       sums.least[i] += holding.now[i] * least_s;
     }
+  }
+  for (auto& [key, sums] : all) {
+    sums.least[kGpus] /= kPpm;
+    sums.most[kGpus] = (sums.most[kGpus] + kPpm - 1) / kPpm;
   }
   std::optional<state::LedgerKey> position;
   do {

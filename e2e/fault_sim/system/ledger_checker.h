@@ -28,6 +28,9 @@ class LedgerChecker {
  private:
   static constexpr std::array kResources{"cpu", "mem", "node", "gres/gpu", "wall"};
   using Amounts = std::array<uint64_t, kResources.size()>;
+  static constexpr size_t kGpus = 3;  // which a Holding has in millionths
+  static constexpr uint64_t kPpm = 1'000'000;
+  static constexpr ClusterVersion kFootprintVersion = 6;
   using Key = std::array<std::string, 3>;  // account, user, queue
 
   struct Holding {  // of one attempt
@@ -35,10 +38,12 @@ class LedgerChecker {
     Amounts now{}, sum{};
     uint64_t held_s = 0, shortest_limit_s = UINT64_MAX;
     uint64_t ran_s = 0;  // in true time, if nothing disturbed it
-    bool open = false, paused = false;
+    size_t hosts = 0;
+    bool open = false, paused = false, counts_fractions = false;
   };
 
   void pass(uint64_t seconds);
+  Amounts blocked_by(const Job& job, bool counts_fractions) const;
   void job_changed(const Job& job);
   void note_true_time(const AttemptFacts& attempt);
   void compare();

@@ -31,10 +31,10 @@ void begin_attempt(ApplyContext& context, Job& job) {
   });
 }
 
-void lose_place(const Tables& tables, Job& job) {
-  if (!tables.follows(rule::kRequeueToBack) || !job.spec.options->slurm ||
-      job.spec.recovery->expedite)
-    return;
+void lose_place(const Tables& tables, Job& job, bool on_request) {
+  const bool as_in_slurm = tables.follows(rule::kRequeueToBack) && job.spec.options->slurm &&
+                           !job.spec.recovery->expedite;
+  if (!as_in_slurm && !(on_request && tables.follows(rule::kRequeueIsNewWork))) return;
   edit_attempts(job, [&tables](AttemptLog& log) { log.behind_job = tables.jobs.next_id() - 1; });
 }
 

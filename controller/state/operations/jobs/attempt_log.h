@@ -23,7 +23,8 @@ Job* running_owner(Tables& tables, const Job& step);
 void begin_attempt(ApplyContext& context, Job& job);
 // Call after a requeue or a preemption. Slurm treats these as a new submission, so a job from a
 // Slurm command then waits behind all existing jobs of its priority, unless it is expedited.
-void lose_place(const Tables& tables, Job& job);
+// So does any job after a requeue that a user has requested.
+void lose_place(const Tables& tables, Job& job, bool on_request);
 // What a step takes over from its job's attempt.
 void inherit_attempt(const Job& job, Job& step);
 // Clears the fields that describe the current attempt.

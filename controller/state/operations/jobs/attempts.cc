@@ -253,6 +253,9 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   const StopCause stop = stop_cause(context.tables, job);
   if (has_failed_gpu(job))
     end = {JobState::kLost, Why::kHostLost, end.time_ms, job.attempts->outcome_reason};
+  if (stop == StopCause::kPreempted && end.outcome == JobState::kKilled &&
+      job.spec.options->never_again && context.tables.follows(rule::kKeepPreemptionReason))
+    end.reason = job.reason;
   const bool may_blame_gpu = may_hide_gpu_fault(job, end);
   const bool unconfirmed =
       stop == StopCause::kNone && (may_blame_gpu || may_hide_lost_host(job, end));
@@ -354,7 +357,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
     drop_met_dependencies(context.tables.jobs, job);
   if (restart.retry) prepare_retry(context, job, end.why);
   if (restart.retry) avoid_failed_hosts(context, job);
-  if (requested) lose_place(context.tables, job);
+  if (requested) lose_place(context.tables, job, !automatic && end.why != Why::kLaunch);
   const bool repeats = restart.retry || end.why == Why::kHung;
   admit_or_hold(context, job, repeats && !requested ? Route::kRepeat : Route::kRestart);
 }

@@ -5,12 +5,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_join.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
+#include "libxce/accounting/queue_access.h"
 #include "libxce/accounting/quota.h"
 #include "libxce/codes/site.h"
 
@@ -102,9 +101,13 @@ Result check_job_size(const QuotaHolder& holder, const Resources& asked, const J
       {&Quota::max_job_gpus, Resources::kGpu, code::kAccountJobGpuLimit, code::kQosJobGpuLimit},
       {&Quota::max_job_memory_mb, Resources::kMemory, code::kAccountJobMemoryLimit,
        code::kQosJobMemoryLimit}};
-  for (const auto& limit : kPerJob)
-    if (exceeds(quota, limit.field, asked[limit.kind]))
-      return holder.refusal(limit.of_account, limit.of_qos, quota.*limit.field, asked[limit.kind]);
+  const Resources exact = BillingWeights().of(spec, /*exact=*/true);
+  for (const auto& limit : kPerJob) {
+    const uint64_t amount =
+        is_exact(quota, limit.field) ? exact.during(limit.kind, 1) : asked[limit.kind];
+    if (exceeds(quota, limit.field, amount))
+      return holder.refusal(limit.of_account, limit.of_qos, quota.*limit.field, amount);
+  }
   return {};
 }
 
@@ -123,30 +126,9 @@ Result settle_time(const QuotaHolder& holder, bool lower, JobSpec& spec) {
 Result check_bounded(const QuotaHolder& holder, const Resources& asked, const JobSpec& spec) {
   if (holder.budgets == nullptr || spec.time_limit_s != 0) return {};
   for (const TimeBudget& budget : *holder.budgets)
-    if (const auto kind = Resources::kind_named(budget.resource); kind && asked[*kind] != 0)
+    if (const auto kind = Resources::kind_named(budget.resource); kind && asked.ppm(*kind) != 0)
       return holder.refusal(code::kAccountBudgetNeedsTimeLimit, code::kQosBudgetNeedsTimeLimit,
                             budget.resource);
-  return {};
-}
-
-Result check_queue_lists(const Queue& queue, const AccountChain& chain, const JobSpec& spec,
-                         const std::string& qos) {
-  const std::string& account = spec.account;
-  bool allowed = queue.allowed_accounts.empty() || is_one_of(queue.allowed_accounts, account);
-  std::vector<std::string> accounts = {account};
-  for (const Association* const link : chain) accounts.push_back(link->account);
-  for (const std::string& name : accounts)
-    allowed = allowed || (queue.allow_sub_accounts && is_one_of(queue.allowed_accounts, name));
-  for (const std::string& denied : queue.denied_accounts)
-    for (const std::string& name : accounts)
-      allowed = allowed && !absl::EqualsIgnoreCase(name, denied);
-  if (!allowed) return refuse(code::kQueueRejectsAccount(queue.name, account));
-  if ((!queue.allowed_qos.empty() && !is_one_of(queue.allowed_qos, qos)) ||
-      is_one_of(queue.denied_qos, qos.empty() ? kNormalQos : qos))
-    return refuse(code::kQueueRejectsQos(queue.name, qos));
-  if (!chain.empty() && !chain[0]->queues.empty() && !is_one_of(chain[0]->queues, queue.name))
-    return refuse(
-        code::kAccountRejectsQueue(spec.user, account, absl::StrJoin(chain[0]->queues, ", ")));
   return {};
 }
 
@@ -182,8 +164,9 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
   }
   const Queue& queue = tables.queues.at(spec.queue);
   if (qos.empty() && implicit_qos) qos = kNormalQos;
-  if (!administrator)
-    if (Result r = check_queue_lists(queue, chain, spec, qos); r.status) return r;
+  if (const CodedText refusal = queue_refusal(queue, chain, spec.user, account, qos);
+      !administrator && !refusal.empty())
+    return refuse(refusal);
 
   const std::vector<QuotaHolder> holders = holders_of(tables, chain, queue, spec);
   if (holders.empty()) return {};
@@ -199,8 +182,11 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
     if (Result r = check_job_size(holder, asked, spec); r.status) return r;
     if (Result r = settle_time(holder, default_time && rules_of_04, spec); r.status) return r;
   }
+  const Resources billed = BillingWeights::parse(queue.billing_weights)
+                               .value_or(BillingWeights())
+                               .of(spec, tables.follows(rule::kFootprints));
   for (const QuotaHolder& holder : holders)
-    if (Result r = check_bounded(holder, asked, spec); r.status) return r;
+    if (Result r = check_bounded(holder, billed, spec); r.status) return r;
   return {};
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/state/operations/site/footprints.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
@@ -115,8 +116,9 @@ void start_meter(Tables& tables, const Job& job, int64_t from_ms) {
   if (lines.size() >= kMaxLedgerLines / 2 && !key.account.empty() && lines.count(key) == 0 &&
       tables.policies.account(key.account) == nullptr)
     key.account = kLedgerOther;
-  tables.ledger.start(job.id, std::move(key), billing_weights_of(tables, job.spec), job.allocs,
-                      ledger_time(from_ms));
+  tables.ledger.start(job.id, std::move(key), billing_weights_of(tables, job.spec),
+                      billed_allocs(tables, job.spec, job.allocs), ledger_time(from_ms),
+                      tables.follows(rule::kFootprints));
 }
 
 void meter_attempt(Tables& tables, const Job& job, int64_t from_ms) {
@@ -198,6 +200,7 @@ void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dro
   for (const Alloc& alloc : job.allocs)
     if (alloc.host != dropped.host) kept.push_back(alloc);
   const int64_t seconds = charged_seconds(context, job, dropped.host, true, context.now_ms);
+  kept = billed_allocs(tables, job.spec, kept);
   charge_budgets(context, job, tables.ledger.release(job.id, kept, {seconds}), seconds);
 }
 

@@ -8,6 +8,7 @@
 #include "controller/state/operations/site/config_check.h"
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/operations/site/pools.h"
+#include "controller/state/operations/site/resource_limits.h"
 #include "controller/state/queries/config_read.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/codes/compatibility.h"
@@ -53,6 +54,7 @@ void store_record(ApplyContext& context, const PolicyRecord& given) {
   Policy policy = policy_with(given);
   const Policy* const old = policies.find(record_key(given));
   used_of(policy) = old == nullptr ? std::vector<TimeUsed>() : used_of(*old);
+  settle_counting(context.tables, old, &policy);
   take_over_status(context, &policy);
   context.touch(policies.put(std::move(policy), [&context] { context.count_progress(); }));
 }

@@ -10,6 +10,7 @@
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/queues.h"
+#include "controller/state/operations/site/resource_limits.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
@@ -208,6 +209,7 @@ Result check_policy(const Tables& tables, const PolicyTable& policies, const Pol
   tables.count_progress(1 + policy.association.qos.size() + policy.qos.preempts.size() +
                         policy.pool->max_hosts);
   if (Result r = check_budgets(budgets_of(policy)); r.status) return r;
+  if (Result r = check_resource_limits(policy); r.status) return r;
   if (std::max({policy.association.description.size(), policy.association.organization.size(),
                 policy.qos.description.size()}) > kMaxDescriptionBytes)
     return refuse(code::kPolicyDescriptionTooLong(kMaxDescriptionBytes));
@@ -253,6 +255,8 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   if (there != nullptr) used_of(wanted) = used_of(*there);
   if (there != nullptr && !control.complete) keep_newer_fields(*there, &wanted);
   if (there != nullptr && !control.with_preemption) keep_preemption_fields(*there, &wanted);
+  if (there != nullptr && !control.with_resource_limits) keep_resource_limits(*there, &wanted);
+  settle_counting(context.tables, there, &wanted);
   const CycleTest closes_cycle = cycle_test_for(context.tables, wanted.qos);
   if (Result r = check_policy(context.tables, policies, wanted, closes_cycle); r.status) return r;
   if (wanted.kind == PolicyKind::kAssociation && wanted.association.user.empty())

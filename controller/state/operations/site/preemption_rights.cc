@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -17,10 +18,11 @@
 namespace xce::state {
 namespace {
 
-constexpr size_t kMaxPreemptedQos = 100;
+constexpr size_t kMaxPreemptedQos = 100, kMaxGuaranteedTypes = 32;
 
 bool has_guarantee(const Association& account) {
-  return account.guaranteed_cpus != 0 || account.guaranteed_gpus != 0;
+  return account.guaranteed_cpus != 0 || account.guaranteed_gpus != 0 ||
+         !account.guaranteed_gres.empty();
 }
 
 bool preempts_by_qos(const PolicyTable& policies, const JobSpec& waiting, const JobSpec& victim) {
@@ -55,30 +57,31 @@ bool leads_to(const Tables& tables, const std::string& from, const std::string& 
 }
 
 Result check_guarantee(const PolicyTable& policies, const Association* changed,
-                       uint32_t Association::*amount, const char* resource) {
+                       const std::function<uint32_t(const Association&)>& amount,
+                       const std::string& resource) {
   const auto find = [&](const std::string& name) {
     return changed != nullptr && changed->account == name ? changed : policies.account(name);
   };
   std::map<std::string, uint64_t> passed_on;  // by the nearest account above with a guarantee
   std::map<const Association*, const Association*> guarantors;  // of accounts without a guarantee
   const auto add = [&](const Association& account) {
-    if (account.*amount == 0) return;
+    if (amount(account) == 0) return;
     std::vector<const Association*> passed;
     const Association* above = find(account.parent);
-    while (above != nullptr && above->*amount == 0) {
+    while (above != nullptr && amount(*above) == 0) {
       passed.push_back(above);
       const auto known = guarantors.find(above);
       above = known != guarantors.end() ? known->second : find(above->parent);
     }
     for (const Association* const link : passed) guarantors[link] = above;
-    if (above != nullptr) passed_on[above->account] += account.*amount;
+    if (above != nullptr) passed_on[above->account] += amount(account);
   };
   if (changed != nullptr) add(*changed);
   for (const auto& [key, policy] : policies.all())
     if (changed == nullptr || policy.association.account != changed->account)
       add(policy.association);
   for (const auto& [name, sum] : passed_on)
-    if (const uint32_t own = find(name)->*amount; sum > own)
+    if (const uint32_t own = amount(*find(name)); sum > own)
       return refuse(code::kGuaranteesOverParent(name, resource, own, sum));
   return {};
 }
@@ -132,6 +135,20 @@ Result check_guarantees(const PolicyTable& policies, const Association* changed)
   if (Result r = check_guarantee(policies, changed, &Association::guaranteed_cpus, "CPUs");
       r.status)
     return r;
+  std::set<std::string> types;
+  const auto add_types = [&types](const Association& account) {
+    for (const Gres& type : account.guaranteed_gres) types.insert(type.name);
+  };
+  if (changed != nullptr) add_types(*changed);
+  for (const auto& [key, policy] : policies.all()) add_types(policy.association);
+  if (types.size() > kMaxGuaranteedTypes)
+    return refuse(code::kTooManyGuaranteedGpuTypes(kMaxGuaranteedTypes));
+  for (const std::string& type : types) {
+    const auto amount = [&type](const Association& account) {
+      return static_cast<uint32_t>(count_of(account.guaranteed_gres, type));
+    };
+    if (Result r = check_guarantee(policies, changed, amount, type); r.status) return r;
+  }
   return check_guarantee(policies, changed, &Association::guaranteed_gpus, "GPUs");
 }
 

@@ -1,0 +1,54 @@
+#include "controller/state/operations/site/footprints.h"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "controller/state/tables/tables.h"
+#include "libxce/accounting/footprint.h"
+
+namespace xce::state {
+namespace {
+
+class StoredHosts : public HostInventory {
+ public:
+  explicit StoredHosts(const Tables& tables) : tables_(tables) {}
+
+  std::optional<Alloc> whole_host(const std::string& name) const override {
+    tables_.count_progress();
+    const Host* const host = tables_.hosts.find(name);
+    if (host == nullptr) return std::nullopt;
+    return all_of(*host);
+  }
+
+  std::vector<Alloc> whole_racks(const std::vector<Alloc>& allocs) const override {
+    std::set<std::string_view> racks;
+    for (const Alloc& alloc : allocs)
+      if (const Host* const host = tables_.hosts.find(alloc.host)) racks.insert(host->location);
+    std::vector<Alloc> hosts;
+    for (const auto& [name, host] : tables_.hosts.all()) {
+      tables_.count_progress();
+      if (host.state != HostState::kGone && racks.count(host.location) != 0)
+        hosts.push_back(all_of(host));
+    }
+    return hosts;
+  }
+
+ private:
+  static Alloc all_of(const Host& host) {
+    return {host.attrs.name, host.attrs.cpus, host.attrs.memory_mb, host.attrs.gres};
+  }
+
+  const Tables& tables_;
+};
+
+}  // namespace
+
+std::vector<Alloc> billed_allocs(const Tables& tables, const JobSpec& spec,
+                                 const std::vector<Alloc>& allocs) {
+  if (!tables.follows(rule::kFootprints)) return allocs;
+  return footprint_of(allocs, exclusivity_of(spec), StoredHosts(tables));
+}
+
+}  // namespace xce::state
