@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/pipeline/read_outlook.h"
 
 namespace xce::sched {
 
@@ -53,20 +54,19 @@ void Estimator::estimate(uint64_t epoch) {
   told_epoch_ = epoch;
   told_generation_ = generation;
   const int64_t now_ms = now_ms_();
-  Outlook outlook;
+  size_t waiting = 0;
   {
     std::lock_guard<std::mutex> lock(shared_->mutex);
-    if (shared_->view.waiting() == 0) {
-      told_.clear();  // the primary forgets jobs that do not wait
-      plan_.set({});
-      return;
-    }
-    outlook = gather_outlook(shared_->view, now_ms, options_.limits);
+    waiting = shared_->view.waiting();
   }
-  const size_t waiting = outlook.ready.size() + outlook.blocked.size();
+  if (waiting == 0) {
+    told_.clear();  // the primary forgets jobs that do not wait
+    plan_.set({});
+    return;
+  }
   std::vector<PlannedStart> planned;
   const std::vector<Estimate> starts =
-      estimate_starts(std::move(outlook), options_.limits, &planned);
+      estimate_starts(read_outlook(shared_, now_ms, options_.limits), options_.limits, &planned);
   plan_.set(std::move(planned));
   log_(XCE_LOG_DEBUG, absl::StrCat("estimated the start times of ", starts.size(), " of ", waiting,
                                    " waiting jobs in ", now_ms_() - now_ms, " ms"));

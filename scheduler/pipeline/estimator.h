@@ -1,6 +1,6 @@
 // Tells the primary when waiting jobs may start, from time to time.
 //
-// One thread of its own. The view is locked only while it is copied; the work takes at most a
+// One thread of its own. The view is locked only while a slice of it is copied; the work takes at most a
 // twentieth of the time. Only what changed noticeably is sent; after a new connection or in a new
 // epoch everything, since the primary that has it may be gone.
 #ifndef XCE_SCHEDULER_PIPELINE_ESTIMATOR_H_

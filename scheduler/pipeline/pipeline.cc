@@ -32,12 +32,23 @@ struct Apply {
   void operator()(const Other&) const {}
 };
 
+int64_t passed_ms(std::chrono::steady_clock::time_point began) {
+  return (std::chrono::steady_clock::now() - began) / std::chrono::milliseconds(1);
+}
+
+// Reasons and estimates follow the rules of the rounds.
+PipelineOptions with_one_policy(PipelineOptions options) {
+  options.reasons.backfill = options.round.backfill;
+  options.estimator.limits.round = options.round;
+  return options;
+}
+
 }  // namespace
 
 Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher::Clock now_ms,
                    LogFn log)
     : link_(link),
-      options_(options),
+      options_(with_one_policy(options)),
       now_ms_(now_ms),
       log_(log),
       ledger_(link, &shared_, options.fair_share_half_life_ms, options.session.past_jobs),
@@ -58,8 +69,8 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
       publisher_(
           link, &session_, &shared_, &decisions_, options.publisher, now_ms, [this] { replan(); },
           log),
-      estimator_(link, &session_, &shared_, options.estimator, now_ms, log),
-      questions_(link, &shared_, options.estimator.limits, now_ms, [this] { return status(); }),
+      estimator_(link, &session_, &shared_, options_.estimator, now_ms, log),
+      questions_(link, &shared_, options_.estimator.limits, now_ms, [this] { return status(); }),
       licenses_(link, &session_, &shared_, options.licenses, log),
       notifier_(
           link, [this] { return session_.active() ? session_.epoch() : 0; }, options.notifier,
@@ -241,46 +252,50 @@ void Pipeline::allocate() {
     if (!epoch) continue;
     Decision starts, evictions, reasons;
     starts.epoch = evictions.epoch = reasons.epoch = *epoch;
-    {
-      std::lock_guard<std::mutex> lock(shared_.mutex);
-      decide(&starts, &evictions, &reasons);
-    }
-    if (!starts.dispatches.empty() && !decisions_.put(std::move(starts))) return;
+    const bool is_settled = decide(&starts, &evictions);
+    const bool has_starts = !starts.dispatches.empty();
+    if (has_starts && !decisions_.put(std::move(starts))) return;
     if (!evictions.evictions.empty() && !decisions_.put(std::move(evictions))) return;
+    if (is_settled) explain(has_starts, &reasons);
     if (!reasons.reasons.empty() && !decisions_.put(std::move(reasons))) return;
   }
 }
 
-// Called with the view locked.
-void Pipeline::decide(Decision* starts, Decision* evictions, Decision* reasons) {
+// False: another round follows at once.
+bool Pipeline::decide(Decision* starts, Decision* evictions) {
+  const std::lock_guard<std::mutex> lock(shared_.mutex);
   const int64_t now = now_ms_();
   const auto began = std::chrono::steady_clock::now();
-  const auto passed_ms = [&]() -> int64_t {
-    return (std::chrono::steady_clock::now() - began) / std::chrono::milliseconds(1);
-  };
   RoundResult result = run_round(&shared_.view, now, options_.round);
-  longest_round_ms_ = std::max(longest_round_ms_.load(), passed_ms());
+  longest_round_ms_ = std::max(longest_round_ms_.load(), passed_ms(began));
   statistics_.add_round(result,
                         (std::chrono::steady_clock::now() - began) / std::chrono::microseconds(1),
                         shared_.view.waiting());
   starts->dispatches = std::move(result.dispatches);
   evictions->evictions = std::move(result.evictions);
   reasons_due_ = shared_.view.waiting() > 0;
-  if (result.more) return replan();
+  if (result.more) replan();
+  return !result.more;
+}
+
+void Pipeline::explain(bool has_starts, Decision* reasons) {
+  const int64_t now = now_ms_();
+  const auto began = std::chrono::steady_clock::now();
   if (now < quiet_since_ms_) quiet_since_ms_ = now;  // the clock was set back
-  if (!starts->dispatches.empty()) quiet_since_ms_ = now;
+  if (has_starts) quiet_since_ms_ = now;
   // Reasons yield to starts: they go when all is quiet, and otherwise rarely.
-  const bool quiet = starts->dispatches.empty() &&
+  const bool quiet = !has_starts &&
                      now >= quiet_since_ms_ + options_.reasons_every_ms / 2 &&
                      decisions_.size() == 0;
   const int64_t monotonic_ms = began.time_since_epoch() / std::chrono::milliseconds(1);
   const int64_t since = last_reasons_ms_ == 0 ? INT64_MAX : monotonic_ms - last_reasons_ms_;
   if (since < options_.reasons_every_ms || (!quiet && since < 10 * options_.reasons_every_ms))
     return;
+  const std::lock_guard<std::mutex> lock(shared_.mutex);
   reasons->reasons = collect_reasons(&shared_.view, now, options_.reasons, nullptr);
   // With thousands of hosts they take long, and starts wait for them.
   constexpr int kRestFactor = 20;
-  last_reasons_ms_ = monotonic_ms + kRestFactor * passed_ms();
+  last_reasons_ms_ = monotonic_ms + kRestFactor * passed_ms(began);
 }
 
 }  // namespace xce::sched

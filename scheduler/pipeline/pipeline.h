@@ -86,7 +86,8 @@ class Pipeline {
  private:
   void pick();
   void allocate();
-  void decide(Decision* starts, Decision* evictions, Decision* reasons);
+  bool decide(Decision* starts, Decision* evictions);
+  void explain(bool has_starts, Decision* reasons);
   void take(Index revision, Event event);
   void apply(uint64_t retake, const std::vector<std::pair<Index, Event>>& events);
   void replan();

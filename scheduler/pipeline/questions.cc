@@ -13,9 +13,7 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/json/json.h"
-#include "libxce/model/job_queues.h"
-#include "scheduler/policy/explain/reasons.h"
-#include "scheduler/policy/placement/selector.h"
+#include "scheduler/pipeline/job_questions.h"
 #include "scheduler/policy/round/order.h"
 
 namespace xce::sched {
@@ -26,7 +24,7 @@ constexpr size_t kMostRows = 4000;  // of an answer, which has at most 1 MiB
 constexpr int kRest = 4;            // times what the last answer took
 constexpr auto kLongestRest = std::chrono::milliseconds(500);
 constexpr size_t kMostShareBytes = 900 << 10;
-constexpr char kTry[] = "try ", kSharesAfter[] = "shares after ";
+constexpr char kTry[] = "try ", kWhy[] = "why ", kSharesAfter[] = "shares after ";
 
 std::string cursor_of(const ShareRow& row) {
   return json_text(Json::array({row.account, row.user}));
@@ -38,31 +36,6 @@ Json by_factor(Number age, Number size, Number fair_share, Number qos, Number qu
 }
 
 double rounded(double factor) { return std::round(factor * 1e12) / 1e12; }
-
-// What the controllers fill in when a job is submitted.
-void fill_in(const View& view, JobSpec* spec) {
-  for (const auto& [id, record] : view.queues()) {
-    const Queue& queue = record.queue;
-    if (spec->queue.empty() ? !queue.is_default : queue.name != spec->queue) continue;
-    spec->queue = queue.name;
-    JobOptions options = spec->options.get();
-    if (spec->memory_mb != 0 || options.memory_per_cpu_mb != 0 || options.all_memory) return;
-    options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
-    spec->options = std::move(options);
-    return;
-  }
-  throw BadRequest(code::kTrialQueueUnknown(spec->queue));
-}
-
-// The controllers would remove this queue from a job with several.
-void check_time_limit(SharedView* shared, const JobSpec& spec, const std::string& name) {
-  const std::lock_guard<std::mutex> lock(shared->mutex);
-  for (const auto& [id, record] : shared->view.queues()) {
-    const Queue& queue = record.queue;
-    if (queue.name == name && queue.max_time_s != 0 && spec.time_limit_s > queue.max_time_s)
-      throw BadRequest(code::kTimeOverQueueLimit(name, queue.max_time_s, spec.time_limit_s));
-  }
-}
 
 }  // namespace
 
@@ -122,7 +95,9 @@ void Questions::answer(const std::string& command, OutputChunk* reply) {
     else if (absl::StartsWith(command, kSharesAfter))
       reply->data = shares(command.substr(sizeof kSharesAfter - 1));
     else if (absl::StartsWith(command, kTry))
-      reply->data = try_job(command.substr(sizeof kTry - 1));
+      reply->data = answer_try(shared_, now_ms_(), limits_, command.substr(sizeof kTry - 1));
+    else if (absl::StartsWith(command, kWhy))
+      reply->data = answer_why(shared_, now_ms_(), limits_, command.substr(sizeof kWhy - 1));
     else
       throw BadRequest(code::kUnknownSchedulerCommand());
   } catch (const BadRequest& e) {
@@ -205,61 +180,6 @@ std::string Questions::shares(const std::string& after) {
   Json page{{"shares", std::move(out)}, {"more", i < rows.size()}};
   if (i < rows.size()) page["next"] = cursor_of(rows[i - 1]);
   return json_text(page);
-}
-
-// The answer is that of the queue in which the job would start first.
-std::string Questions::try_job(const std::string& text) {
-  JobSpec spec = read_submission(parse_request(text.c_str()));
-  split_queues(&spec);
-  if (spec.options->queues.empty()) return json_text(try_in_queue(std::move(spec)));
-  const auto start_of = [](const Json& answer) {
-    const int64_t ms = answer["start_ms"];
-    return ms == 0 ? INT64_MAX : ms;
-  };
-  Json best;
-  std::optional<BadRequest> refusal;
-  for (const std::string& queue : spec.options->queues) {
-    try {
-      check_time_limit(shared_, spec, queue);
-      Json answer = try_in_queue(only_in_queue(spec, queue));
-      if (best.is_null() || start_of(answer) < start_of(best)) best = std::move(answer);
-    } catch (const BadRequest& e) {
-      if (e.reason().is(code::kTrialQueueUnknown)) throw;
-      if (!refusal) refusal.emplace(e);
-    }
-  }
-  if (best.is_null()) throw BadRequest(refusal->reason());
-  return json_text(best);
-}
-
-Json Questions::try_in_queue(JobSpec spec) {
-  const int64_t now_ms = now_ms_();
-  Outlook outlook;
-  Json hosts = Json::array();
-  uint64_t cpus;
-  {
-    std::lock_guard<std::mutex> lock(shared_->mutex);
-    View& view = shared_->view;
-    view.set_now(now_ms);
-    fill_in(view, &spec);
-    ClassKey key = view.class_of(spec, false);
-    if (const int64_t wait_s = spec.options->max_racks_wait_s; wait_s != 0)
-      key.racks.max_racks_until_ms = now_ms + wait_s * 1000;
-    const Reason reason = explain_class(view, key, 0);
-    if (reason.why == Why::kNoHost)
-      throw BadRequest(code::kTrialJobCannotRun(reason.words.code(), reason.words));
-    const Where where = view.where(key);
-    std::vector<Share> likely = select_now(view.hosts(), key, where, now_ms);
-    if (likely.empty()) likely = select_if_idle(view.hosts(), key, where);
-    for (const Share& share : likely) hosts.push_back(share.host->name);
-    cpus = key.cpus();
-    outlook = gather_outlook(view, now_ms, limits_, &key);
-  }
-  int64_t start_ms = 0;
-  for (const Estimate& estimate : estimate_starts(std::move(outlook), limits_))
-    if (estimate.job == kFurtherJob) start_ms = std::max(estimate.start_ms, spec.options->begin_ms);
-  return Json{
-      {"start_ms", start_ms}, {"hosts", std::move(hosts)}, {"cpus", cpus}, {"queue", spec.queue}};
 }
 
 }  // namespace xce::sched

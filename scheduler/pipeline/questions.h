@@ -42,8 +42,6 @@ class Questions {
   std::string priorities();
   // The page that follows the row whose cursor is `after`; the first page if that is empty.
   std::string shares(const std::string& after);
-  std::string try_job(const std::string& text);
-  Json try_in_queue(JobSpec spec);
 
   client::Link* const link_;
   SharedView* const shared_;

@@ -151,11 +151,19 @@ TEST_F(QuestionsTest, SharesComeInPagesThatFitAReply) {
 
 TEST_F(QuestionsTest, WhenAJobWouldStart) {
   const Json would = answer(R"(try {"command": ["true"], "user": "bob", "cpus": 2})");
-  EXPECT_EQ(would["start_ms"], 1'200'000);  // after the two that wait
+  EXPECT_EQ(would["start_ms"], 1'100'000);  // fair share puts it before ann's second job
+  EXPECT_EQ(answer(R"(try {"command": ["true"], "user": "ann"})")["start_ms"], 1'200'000);
   EXPECT_EQ(would["hosts"], Json::array({"n1"}));
   EXPECT_EQ(would["cpus"], 2);
   EXPECT_EQ(would["queue"], "normal");
   EXPECT_EQ(shared_.view.waiting(), 2u);  // nothing was submitted
+}
+
+TEST_F(QuestionsTest, ADryRunNamesADependencyThatItCannotJudge) {
+  const Json why = answer(R"(why {"command": ["true"], "dependencies": [{"kind": "afterok", "job_id": 2}]})");
+  EXPECT_EQ(why["estimated_start_time"], "1970-01-01T00:20:00Z");
+  const Json unknown = answer(R"(why {"command": ["true"], "dependencies": [{"kind": "afterok", "job_id": 99}]})");
+  EXPECT_EQ(unknown["obstacles"][0]["reason_code"], "dependency_not_looked_up");
 }
 
 TEST_F(QuestionsTest, WhatIsWrongIsTold) {
@@ -163,6 +171,11 @@ TEST_F(QuestionsTest, WhatIsWrongIsTold) {
        {std::pair{"dance", "status, priorities"},
         {"try 17", "JSON"},
         {R"(try {"command": ["true"], "queue": "none"})", "no queue 'none'"},
+        {"why 99", "does not have job 99"},
+        {R"(why {"command": ["true"], "nodes": 4294967295})", "too many hosts"},
+        {R"(why {"command": ["true"], "max_nodes": 999999999, "wanted_hosts": "n[1-999999999]"})", "too many hosts"},
+        {R"(why {"command": ["true"], "features": "(("})", "features or hosts are invalid"},
+        {R"(why {"command": ["true"], "reservation": "none"})", "no reservation 'none'"},
         {R"(try {"command": ["true"], "cpus": 5})", "no host has 5 cpus"}}) {
     const OutputChunk told = ask(command);
     EXPECT_EQ(told.status, E_XCE_INVALID) << command;

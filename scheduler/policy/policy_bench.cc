@@ -13,6 +13,7 @@
 
 #include "scheduler/policy/explain/estimate.h"
 #include "scheduler/policy/policy_testutil.h"
+#include "scheduler/pools/planner.h"
 
 namespace xce::sched {
 namespace {
@@ -54,6 +55,7 @@ struct Workload {
   bool fair_share = false, preemption = false, accounts = false;
   bool gpus = false;  // 8 per host
   std::vector<uint32_t> block_sizes = {};
+  bool weights = false, guarantees = false, pool = false;
 };
 
 void basic(int i, Job* job) {
@@ -106,6 +108,11 @@ void accounts(int i, Job* job) {
   many_users(i, job);
   job->spec.account = "account" + std::to_string(i % 5000 % 200);
 }
+void accounts_without_memory(int i, Job* job) {
+  accounts(i, job);
+  job->spec.cpus = 1 + i % 2;
+  job->spec.memory_mb = 12'000 + i % 20'000;
+}
 // Fractions of a GPU, 1 to 8 GPUs, and a tenth on 2 to 32 whole hosts, some of those in segments.
 void training(int i, Job* job) {
   basic(i, job);
@@ -140,7 +147,14 @@ std::vector<Workload> workloads() {
       {"gpus", "GPU jobs on up to 32 hosts, in racks of 18", training},
       {"gpus-different", "the same, each job another kind", different_training},
       {"gpus-blocks", "the same in strict blocks", different_training},
+      {"weights", "the accounts, with priority weights", accounts, 65},
+      {"guarantees", "the accounts, each with a guarantee", accounts, 65},
+      {"everything", "the accounts, with weights, guarantees and a pool of 100 hosts", accounts, 65},
+      {"everything-memory", "the same, hosts have cpus left but no memory", accounts_without_memory},
   };
+  for (size_t i = 15; i <= 18; ++i) all[i].fair_share = all[i].accounts = true;
+  all[15].weights = all[16].guarantees = true;
+  for (size_t i = 17; i <= 18; ++i) all[i].weights = all[i].guarantees = all[i].pool = true;
   all[4].fair_share = true;
   all[5].preemption = true;
   all[6].backfill = all[7].backfill = all[9].backfill = Backfill::kConservative;
@@ -170,27 +184,59 @@ void put_hosts(const Workload& workload, int hosts, bool racks, Story* s) {
   s->put(blocks);
 }
 
+void put_pool(const Workload& workload, Story* s) {
+  Pool pool;
+  pool.name = "cloud";
+  pool.max_hosts = 100;
+  pool.cpus = workload.host_cpus;
+  pool.memory_mb = workload.host_memory_mb;
+  Policy policy;
+  policy.kind = PolicyKind::kPool;
+  policy.pool = pool;
+  s->put(policy);
+}
+
 void run(const Workload& workload, int jobs, int hosts, bool racks) {
   printf("%s: %s\n", workload.name, workload.what);
   Story s;
   if (workload.fair_share) s.view.set_fair_share(3'600'000);
+  if (workload.weights) {
+    OrderSettings order;
+    order.weights.age = order.weights.size = order.weights.fair_share = 1000;
+    s.view.set_order(order);
+  }
+  if (workload.pool) put_pool(workload, &s);
   RoundLimits limits;
   limits.backfill = workload.backfill;
   put_hosts(workload, hosts, racks, &s);
   for (int i = 0; i < (workload.accounts ? 5000 : 0); ++i) {
     const std::string account = "account" + std::to_string(i % 200);
-    if (i < 200) s.account(account, "", 1 + i % 3, Quota{1000});
+    if (i < 200) {
+      Policy policy;
+      policy.association.account = account;
+      policy.association.shares = 1 + i % 3;
+      policy.association.quota = Quota{1000};
+      policy.association.guaranteed_cpus = workload.guarantees ? hosts * workload.host_cpus / 400 : 0;
+      s.put(policy);
+    }
     s.account(account, "user" + std::to_string(i), 1, Quota{100});
   }
   for (int q = 0; q < 4; ++q) s.queue("queue" + std::to_string(q)).priority = q;
   s.queue("queue0").preemptible = workload.preemption;
   for (int i = 1; i <= jobs + hosts * (workload.gpus ? 1 : 8); ++i) workload.fill(i, &s.job(i));
-  Times hear, fill, idle, one_ends, reasons, outlook, rest;
+  Times hear, fill, idle, one_ends, reasons, outlook, rest, pools;
   size_t started = 0;
   const auto fill_hosts = [&] {
-    for (size_t n = 1; n > 0; started += n) {
+    // Every other round is not timed and has no bounds, so that the hosts fill up in few rounds.
+    RoundLimits large = limits;
+    large.max_dispatches = hosts / 4 + 1;
+    large.max_looks *= 1000;
+    for (size_t n = 1, round = 0; n > 0; started += n) {
       RoundResult result;
-      fill.take([&] { result = run_round(&s.view, s.now_ms, limits); });
+      if (round++ % 2 == 0)
+        fill.take([&] { result = run_round(&s.view, s.now_ms, limits); });
+      else
+        result = run_round(&s.view, s.now_ms, large);
       n = result.dispatches.size();
       for (const Dispatch& dispatch : result.dispatches) s.accept(dispatch);
     }
@@ -216,18 +262,27 @@ void run(const Workload& workload, int jobs, int hosts, bool racks) {
       s.round(limits);
     });
   }
+  ReasonLimits of_reasons;
+  of_reasons.backfill = limits.backfill;
   for (int i = 0; i < 20; ++i)
-    reasons.take([&] { collect_reasons(&s.view, s.now_ms += 1000, {}, nullptr); });
-  Outlook copy;
+    reasons.take([&] { collect_reasons(&s.view, s.now_ms += 1000, of_reasons, nullptr); });
+  std::optional<Outlook> copy;
   size_t estimates = 0;
-  outlook.take([&] { copy = gather_outlook(s.view, s.now_ms, {}); });
-  rest.take([&] { estimates = estimate_starts(std::move(copy), {}).size(); });
+  outlook.take([&] { copy.emplace(s.view, s.now_ms, EstimateLimits{limits}); });
+  for (bool more = true; more;) outlook.take([&] { more = copy->read(s.view); });
+  rest.take([&] { estimates = estimate_starts(*std::move(copy), {limits}).size(); });
+  for (int i = 0; workload.pool && i < 5; ++i) {
+    PlanOptions options;
+    options.round = limits;
+    pools.take([&] { plan_pools(&s.view, s.now_ms, options); });
+  }
   fill.print("a round that starts jobs");
   idle.print("a round in which nothing starts");
   one_ends.print("one job ends, and a round");
   reasons.print("a pass over the reasons");
-  outlook.print("estimates: with the view locked");
+  outlook.print("estimates: a slice with the view locked");
   rest.print("estimates: the rest");
+  if (workload.pool) pools.print("a plan for the pool");
   hear.print("the view hears of all jobs");
   printf("  %zu jobs have an estimate\n", estimates);
 }

@@ -6,6 +6,7 @@
 
 #include "libxce/configuration/pool_rules.h"
 #include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/round/schedule.h"
 #include "scheduler/pools/trial.h"
 
 namespace xce::sched {
@@ -44,8 +45,17 @@ class DemandFinder {
       for (size_t pool = 0; pool < rooms_.size(); ++pool) offer(pool, left_[pool]);
       place();
     }
-    for (const Dispatch& dispatch : trial_.placed())
+    for (const Dispatch& dispatch : trial_.placed()) {
       for (const Alloc& alloc : dispatch.allocs) claim(dispatch.job, alloc.host, awaited);
+      if (dispatch.allocs.size() == 1 || awaited->count(dispatch.job) == 0) continue;
+      Booking& booking = demand_.bookings[dispatch.job];
+      const JobRecord& job = *view_.find(dispatch.job);
+      booking.queue = job.key.queue;
+      for (size_t i = 0; job.key.racks.exclusive && i < job.footprint().size(); ++i)
+        booking.vacated.push_back(job.footprint()[i].host);
+      for (const Alloc& alloc : dispatch.allocs)
+        booking.hosts.emplace_back(alloc.host, std::max<uint32_t>(alloc.tasks, 1));
+    }
     demand_.complete = !trial_.is_full();
     if (has_wide_jobs()) serve_wide_jobs(started_for, awaited);
     return std::move(demand_);
@@ -69,8 +79,9 @@ class DemandFinder {
   bool has_wide_jobs() const {
     size_t looks = 0;
     for (const auto& [line, heads] : view_.ready().lines())
-      for (const auto& [position, cls] : heads)
-        if (needs_several_hosts(*cls->key) || ++looks == RoundLimits().max_tries) return has_work();
+      for (const auto& [position, head] : heads)
+        if (needs_several_hosts(*head.cls->key) || ++looks == RoundLimits().max_tries)
+          return has_work();
     return false;
   }
 
@@ -195,6 +206,15 @@ class DemandFinder {
     return hosts;
   }
 
+  // A promise does not cover a job for which the cluster is too small, so its hosts would be refilled.
+  void book(JobId id, const ClassKey& key, const std::vector<Share>& hosts) {
+    const auto is_new = [this](const Share& share) { return trial_.is_imagined(share.host->name); };
+    if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
+    Booking booking = booking_of(key, {hosts});
+    booking.waits_for_ends = true;
+    demand_.bookings.emplace(id, std::move(booking));
+  }
+
   // Multi-host jobs that must wait for busy hosts as well as for new ones.
   void serve_wide_jobs(const std::set<JobId>& started_for,
                        std::map<JobId, std::vector<std::string>>* awaited) {
@@ -202,8 +222,10 @@ class DemandFinder {
     for (const JobId id : started_for) {
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady) continue;
-      if (demand_.hopeful.size() >= kMaxHopefulJobs || !hosts_if_idle(job->key).empty())
-        demand_.hopeful.insert(id);
+      const bool is_judged = demand_.hopeful.size() < kMaxHopefulJobs;
+      const std::vector<Share> hosts = is_judged ? hosts_if_idle(job->key) : std::vector<Share>();
+      if (!is_judged || !hosts.empty()) demand_.hopeful.insert(id);
+      book(id, job->key, hosts);
     }
     // The other hosts cost money while they wait. A job without a limit is judged by its age.
     const auto may_be_free_soon = [this](const Share& share) {
@@ -220,6 +242,7 @@ class DemandFinder {
       if (cls == nullptr) return;
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
+      book(walk.id(), *cls->key, hosts);
       if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
       for (const Share& share : hosts) {
         choose(share.host->name, walk.id());

@@ -11,7 +11,7 @@ namespace xce::sched {
 
 Trial::Trial(View* view, int64_t now_ms, const RoundLimits& limits, size_t max_jobs)
     : view_(*view), now_ms_(now_ms), limits_(limits), max_jobs_(max_jobs) {
-  limits_.preempt = false;
+  limits_.starts_preemptors = true;
   view_.set_now(now_ms);
   view_.release_parked(now_ms);
   view_.set_trial(true);
@@ -43,6 +43,8 @@ void Trial::run() {
   for (bool more = true; more && !is_full();) {
     limits_.max_dispatches = max_jobs_ - placed_.size();
     RoundResult round = run_round(&view_, now_ms_, limits_);
+    for (Eviction& eviction : round.evictions)
+      evicted_.emplace_back(placed_.size(), std::move(eviction));
     more = round.more && !round.dispatches.empty();
     std::move(round.dispatches.begin(), round.dispatches.end(), std::back_inserter(placed_));
   }
@@ -50,6 +52,8 @@ void Trial::run() {
 
 void Trial::undo_to(size_t count) {
   for (; placed_.size() > count; placed_.pop_back()) view_.undo_trial_start();
+  for (; !evicted_.empty() && evicted_.back().first >= count; evicted_.pop_back())
+    view_.undo_eviction(evicted_.back().second.job, evicted_.back().second.attempt);
 }
 
 const std::string& Trial::location_of(const std::string& host) {

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "scheduler/policy/round/round.h"
@@ -28,9 +29,9 @@ class Trial {
   void forget(const std::string& name);
   bool is_imagined(const std::string& name) const { return imagined_.count(name) != 0; }
 
-  // Places all jobs that can start.
+  // Places all jobs that can start, or can preempt others now.
   void run();
-  // Takes back all but the first `count` placements.
+  // Takes back all but the first `count` placements, which must be where a run() began.
   void undo_to(size_t count);
   const std::vector<Dispatch>& placed() const { return placed_; }
   // Whether it has placed as many jobs as it may.
@@ -44,6 +45,7 @@ class Trial {
   RoundLimits limits_;
   const size_t max_jobs_;
   std::vector<Dispatch> placed_;
+  std::vector<std::pair<size_t, Eviction>> evicted_;  // with the placements before its round
   std::set<std::string> imagined_;
   std::map<std::string, std::string> locations_;  // from the topology, once one is needed
 };

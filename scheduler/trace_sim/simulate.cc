@@ -317,7 +317,8 @@ class Simulation {
     for (size_t place = first; place < end; ++place)
       if (place % stride == 0 && waiting_.contains(place + 1)) sampled.insert(place + 1);
     if (sampled.empty()) return;
-    for (const Estimate& each : estimate_starts(gather_outlook(view_, ms(now_s_), {}), {}))
+    const EstimateLimits limits{limits_};
+    for (const Estimate& each : estimate_starts(gather_outlook(view_, ms(now_s_), limits), limits))
       if (sampled.count(each.job) != 0)
         runs_[each.job - 1].estimated_s = (each.start_ms - kEpochMs) / 1000;
   }

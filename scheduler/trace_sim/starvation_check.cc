@@ -39,7 +39,7 @@ void StarvationCheck::observe(const absl::btree_set<JobId>& waiting, int64_t now
   const Ranking ranking(view_, now_ms);
   for (const JobId id : waiting) {
     if (watched_.size() == kMostWatched || wanted_hosts == view_.hosts().usable_hosts()) return;
-    if (ranking.is_ranked_by_size(id)) return;
+    if (ranking.is_ranked_by_size(view_.find(id)->eligible_ms)) return;
     const auto known = before.find(id);
     Watched& job = watched_[id] =
         known != before.end() ? std::move(known->second) : watch(view_.find(id)->key);
@@ -57,7 +57,7 @@ void StarvationCheck::note_start(const Dispatch& dispatch, int64_t now_ms) {
   for (const auto& [id, job] : watched_) {
     if (id >= dispatch.job) return;
     if (now_ms < job.due_ms || view_.find(id)->place != Place::kReady) continue;
-    if (Ranking(view_, now_ms).is_ranked_by_size(id)) continue;
+    if (Ranking(view_, now_ms).is_ranked_by_size(view_.find(id)->eligible_ms)) continue;
     for (const Alloc& alloc : dispatch.allocs) {
       const auto is_it = [&alloc](const HostSlot* host) { return host->name == alloc.host; };
       if (std::any_of(job.hosts.begin(), job.hosts.end(), is_it)) starved_.insert(id);

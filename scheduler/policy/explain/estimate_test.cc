@@ -38,20 +38,36 @@ TEST(Estimate, EachWaitingJobInItsTurn) {
   EXPECT_EQ(seconds(s), (Times{{2, 60}, {3, 110}, {4, 110}}));
 }
 
-// Behind the first few, hosts are one pool: the order is kept, and every job has a time.
-TEST(Estimate, ManyJobsBehindTheFirst) {
+TEST(Estimate, NoneBeyondTheHorizon) {
   Story s;
   s.host("h1", 2);
   s.host("h2", 2);
   for (JobId id = 1; id <= 20; ++id) limited(&s, id, 1, 100);
   s.tell();
   s.round();
-  EstimateLimits limits;
-  limits.exact_jobs = 3;
-  const Times times = seconds(s, limits);
+  const Times times = seconds(s);
   ASSERT_EQ(times.size(), 16u);
   for (JobId id = 5; id <= 20; ++id)
     EXPECT_EQ(times.at(id), static_cast<int64_t>((id - 1) / 4) * 100) << id;
+  limited(&s, 21, 1, 10).spec.dependencies = {{DependencyKind::kAfterAny, 1}};
+  s.tell(21);
+  EstimateLimits limits;
+  limits.max_records = 5;
+  EXPECT_EQ(seconds(s, limits), (Times{{5, 100}, {6, 100}, {7, 100}, {8, 100}, {9, 200}}));
+}
+
+TEST(Estimate, OneBacklogHidesNoOtherJob) {
+  Story s;
+  s.host("h1", 2);
+  s.queue("slow").max_running = 1;
+  for (JobId id = 1; id <= 20; ++id) limited(&s, id, 1, 1000).spec.queue = "slow";
+  limited(&s, 21, 1, 100);
+  limited(&s, 22, 1, 100);
+  s.tell();
+  s.round();
+  EstimateLimits limits;
+  limits.max_records = 2;
+  EXPECT_EQ(seconds(s, limits), (Times{{2, 1000}, {3, 2000}, {22, 100}}));
 }
 
 TEST(Estimate, WithoutTimeLimitsByWhatIsUsual) {
@@ -102,7 +118,7 @@ TEST(Estimate, ThoseThatWaitForOthers) {
   limited(&s, 6, 1, 10).spec.dependencies = {{DependencyKind::kAfterAny, 5}};
   s.tell();
   s.round();
-  EXPECT_EQ(seconds(s), (Times{{2, 100}, {3, 151}, {4, 161}}));
+  EXPECT_EQ(seconds(s), (Times{{2, 100}, {3, 150}, {4, 160}}));
 }
 
 TEST(Estimate, NoneForWhatCannotStart) {

@@ -3,6 +3,7 @@
 #include <array>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "libxce/codes/scheduler.h"
 
 namespace xce::sched {
@@ -23,20 +24,25 @@ CodedText holder_reason(const View& view, const Holder& holder, const Shared& sh
                           : per_user(view.name(holder.user), kind, name, facts...);
 }
 
+// "2", or "0.25" for a fraction.
+std::string amount_text(uint64_t ppm) {
+  if (ppm % kWholeDevicePpm == 0) return absl::StrCat(ppm / kWholeDevicePpm);
+  return absl::StrCat(static_cast<double>(ppm) / kWholeDevicePpm);
+}
+
 CodedText usage_limit_reason(const View& view, const Limit& limit) {
-  const Use use = view.running().of(limit.holder);
-  const uint64_t used = limit.of == Limit::kCpus ? use.cpus : use.gpus;
   const char* const resource = limit.of == Limit::kCpus ? "cpu" : "gpu";
-  if (used < limit.most) {
+  if (limit.used_ppm / kWholeDevicePpm < limit.most) {
     return holder_reason(view, limit.holder, code::kOverUsageLimit, code::kOverUserUsageLimit,
-                         resource, limit.most, limit.requested, used);
+                         resource, limit.most, amount_text(limit.requested_ppm),
+                         amount_text(limit.used_ppm));
   }
   return holder_reason(view, limit.holder, code::kAtUsageLimit, code::kAtUserUsageLimit, resource,
                        limit.most);
 }
 
 CodedText budget_reason(const View& view, const Limit& limit) {
-  const char* const resource = Resources::kNames[limit.resource];
+  const std::string& resource = limit.resource;
   if (limit.needed_s == 0) {
     return holder_reason(view, limit.holder, code::kTimeBudgetNeedsLimit,
                          code::kUserTimeBudgetNeedsLimit, resource);
@@ -58,8 +64,12 @@ CodedText limit_reason(const View& view, const Limit& limit) {
                : code::kWaitingForInactiveQueue(name);
   }
   const char* const kind = kHolderKinds.at(holder.kind);
-  const char* const resource = Resources::kNames[limit.resource];
-  const char* const unit = limit.resource == Resources::kMemory ? "M" : "";
+  const std::string resource = limit.of == Limit::kJobs ? "job" : limit.resource;
+  const char* const unit = resource == Resources::kNames[Resources::kMemory] ? "M" : "";
+  const std::string requested = amount_text(limit.requested_ppm);
+  if (holder.account != 0 && limit.passes_with_time())
+    return code::kOverLimitPerAccount(view.name(holder.account), name, resource, limit.most,
+                                      requested, unit);
   switch (limit.of) {
     case Limit::kJobs:
       return holder_reason(view, holder, code::kAtRunningJobLimit, code::kAtUserRunningJobLimit,
@@ -71,14 +81,24 @@ CodedText limit_reason(const View& view, const Limit& limit) {
     case Limit::kTime: return code::kOverJobTimeLimit(kind, name, limit.most);
     case Limit::kRunningHosts:
     case Limit::kMemory:
+    case Limit::kGres:
       return holder_reason(view, holder, code::kOverTotalLimit, code::kOverUserTotalLimit, resource,
-                           limit.most, limit.requested, unit);
+                           limit.most, requested, unit);
     case Limit::kJobSize:
       return holder_reason(view, holder, code::kOverJobSizeLimit, code::kOverUserJobSizeLimit,
-                           resource, limit.most, limit.requested, unit);
+                           resource, limit.most, requested, unit);
     case Limit::kBudget: return budget_reason(view, limit);
+    case Limit::kOther: break;
   }
   return {};
+}
+
+CodedText kept_limit_reason(const View& view, const Refusal& refusal) {
+  const Holder& holder = refusal.limit.holder;
+  return code::kLimitKeptForJob(refusal.job, kHolderKinds.at(holder.kind),
+                                holder.kind == Holder::kArray
+                                    ? absl::StrCat(holder.name)
+                                    : view.name(static_cast<NameId>(holder.name)));
 }
 
 }  // namespace xce::sched

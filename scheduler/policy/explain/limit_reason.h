@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "libxce/model/coded_text.h"
-#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/round/candidate.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -15,6 +15,8 @@ inline const char* plural_suffix(uint64_t count) { return count == 1 ? "" : "s";
 
 // For any limit except a reservation.
 CodedText limit_reason(const View& view, const Limit& limit);
+// For Refusal::kKeptLimit.
+CodedText kept_limit_reason(const View& view, const Refusal& refusal);
 
 }  // namespace xce::sched
 

@@ -67,6 +67,8 @@ CodedText without_pools(const View& view, const ClassKey& key, const CodedText& 
     const Amounts total = Amounts::of(shape_of(*pool, ""));
     if (pool->max_hosts == 0 && key.tasks_in(total, total, true) != 0)
       words = words.with_text(words.text() + "; " + code::kPoolIsSwitchedOff(pool->name).text());
+    if (pool->memory_mb == 0 && key.need.memory_mb != 0)
+      words = words.with_text(words.text() + "; pool " + pool->name + " has no memory setting");
   }
   if (of_hosts.is(code::kNoHostJoined)) return words;
   return of_hosts.with_text(of_hosts.text() + "; " + words.text());

@@ -16,7 +16,6 @@
 #include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/explain/rack_reason.h"
 #include "scheduler/policy/placement/selector.h"
-#include "scheduler/policy/round/kept_quotas.h"
 #include "scheduler/policy/round/round.h"
 
 namespace xce::sched {
@@ -301,40 +300,28 @@ class Pass {
   }
 
   void in_line() {
-    ClassWalk walk(view_, now_ms_);
-    KeptQuotas kept(view_, now_ms_, limits_.max_looks);
-    JobId first_in_line = 0;
-    std::map<NameId, QueueFront> fronts;
-    size_t jobs = 0, looks = 0;
-    while (jobs < limits_.max_jobs && looks < limits_.max_looks) {
-      const JobClass* cls = walk.next();
-      if (cls == nullptr) return;
-      if (cls->key->other_queue) continue;  // a job has the reason of its first queue
-      const JobId overdue = kept.blocker_of(walk.id(), *cls->key);
-      const Reason reason =
-          explain_class(view_, *cls->key, overdue != 0 ? overdue : first_in_line, &looks);
-      if (overdue == 0 && view_.is_overdue(walk.id(), now_ms_))
-        kept.add(walk.id(), *cls->key, limit_of(view_, *cls->key));
-      if (first_in_line == 0 && reason.why == Why::kResources) {
-        first_in_line = walk.id();
-        Reason first = reason;
-        first.words = with_remark(first.words, latest_start_words(view_, *cls->key, now_ms_));
-        first = with_starting_hosts(view_, first_in_line, first);
-        if (!offer(first_in_line, first, is_about_pools(first))) return;
-      }
+    RoundLimits round;
+    round.backfill = limits_.backfill;
+    round.max_looks = limits_.max_looks;
+    round.max_offers /= 4;
+    const size_t first_worded = std::exchange(view_.next_worded(), 0);
+    size_t place = 0;
+    judge_waiting(&view_, now_ms_, round, [&](const JobClass& cls, JobId id, const Refusal& refusal) {
+      if (cls.key->other_queue) return true;
       // One kind of job must not use up the room of all others.
-      const size_t most =
-          std::min<size_t>(limits_.max_jobs - jobs, std::max<size_t>(limits_.max_jobs / 4, 1));
-      const bool changes_rarely = reason.why == Why::kQueueStopped || lacks_queue_hosts(reason);
-      size_t told = 0;
-      for (const auto& [id, tasks] : cls->waiting) {
-        if (told++ == most) break;
-        const Reason own = with_starting_hosts(
-            view_, id, fronts[cls->key->queue].reason_of(*view_.find(id), reason));
-        if (id != first_in_line && !offer(id, own, changes_rarely || is_about_pools(own))) return;
+      const size_t most = std::min({limits_.max_jobs - jobs_, std::max<size_t>(limits_.max_jobs / 4, 1),
+                                    cls.waiting.size()});
+      jobs_ += most;
+      if (place++ < first_worded) {
+        pass_over(*view_.find(id));
+      } else if (!word(cls, id, refusal, most)) {
+        return false;
+      } else if (looks_ >= limits_.max_looks) {
+        view_.next_worded() = place;
+        return false;
       }
-      jobs += std::max<size_t>(told, 1);
-    }
+      return jobs_ < limits_.max_jobs;
+    });
   }
 
   void far_behind() {
@@ -355,22 +342,61 @@ class Pass {
   }
 
  private:
+  void pass_over(const JobRecord& job) {
+    fronts_[job.key.queue].reason_of(job, {job.why, {}});
+    has_first_in_line_ = has_first_in_line_ || job.why == Why::kResources;
+  }
+
+  // A job that is over a limit in one of its queues may only be waiting for hosts in another.
+  Reason in_best_queue(const JobRecord& job, const Refusal& refusal, Reason reason) {
+    if (!job.queue_keys || (refusal.rule != Refusal::kLimit && reason.why != Why::kNoHost)) return reason;
+    for (const ClassKey& key : *job.queue_keys) {
+      if (!key.other_queue || looks_ >= 2 * limits_.max_looks || limit_of(view_, key)) continue;
+      Reason other = explain_refusal(view_, key, {Refusal::kHosts}, &looks_);
+      if (other.why == Why::kResources) return other;
+    }
+    return reason;
+  }
+
+  // False: the command is full.
+  bool word(const JobClass& cls, JobId head, const Refusal& refusal, size_t most) {
+    const ClassKey& key = *cls.key;
+    const Reason reason = explain_refusal(view_, key, refusal, &looks_);
+    const bool is_first = !has_first_in_line_ && reason.why == Why::kResources;
+    if (is_first) {
+      has_first_in_line_ = true;
+      Reason first = reason;
+      if (refusal.rule == Refusal::kHosts)
+        first.words = with_remark(first.words, latest_start_words(view_, key, now_ms_));
+      first = with_starting_hosts(view_, head, first);
+      if (!offer(head, first, is_about_pools(first))) return false;
+    }
+    const bool changes_rarely = reason.why == Why::kQueueStopped || lacks_queue_hosts(reason);
+    for (const auto& [id, waiter] : cls.waiting) {
+      if (most-- == 0) break;
+      const JobRecord& job = *view_.find(id);
+      const Reason own = with_starting_hosts(
+          view_, id, fronts_[key.queue].reason_of(job, in_best_queue(job, refusal, reason)));
+      if (!(is_first && id == head) && !offer(id, own, changes_rarely || is_about_pools(own))) return false;
+    }
+    return true;
+  }
+
   View& view_;
   const int64_t now_ms_;
   const ReasonLimits& limits_;
+  std::map<NameId, QueueFront> fronts_;
+  bool has_first_in_line_ = false;
+  size_t jobs_ = 0, looks_ = 0;
   std::vector<PendReason> items_;
 };
 
-Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_line,
-                         size_t* looks) {
+Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
   const int64_t now_ms = view.now_ms();
-  if (const Limit limit = limit_of(view, key))
-    return {limit.why, limit_words(view, key, limit, now_ms)};
-  const HostSlot& licenses = view.hosts().licenses();
-  if (key.licenses() != nullptr && !licenses.fits_now(*key.licenses()))
-    return {Why::kLicense, license_words(licenses, *key.licenses())};
+  if (looks != nullptr) *looks += view.hosts().hosts().size();
   const Where where = view.where(key, looks);
-  const Survey s = survey(view.hosts(), key, where, now_ms, later(now_ms, view.duration_ms(key)));
+  const int64_t until_ms = later(now_ms, view.duration_ms(key));
+  const Survey s = survey(view.hosts(), key, where, now_ms, until_ms);
   if (s.joined == 0) return {Why::kNoHost, code::kNoHostJoined()};
   if (s.usable == 0)
     return {Why::kNoHost, code::kNoHostAcceptingJobs(s.drained, s.unreachable, away_words(s))};
@@ -405,10 +431,20 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
             code::kTasksCannotBePlaced(shape->tasks, s.capable, s.capable_tasks,
                                        plural_suffix(shape->tasks), plural_suffix(s.capable))};
   }
+  if (refusal.rule == Refusal::kRoomIsMade)
+    return {Why::kResources, with_remark(busy_words(s, key), "; other jobs are being stopped for it")};
   std::vector<Share> likely;
+  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
+    return host.excludes(need, now_ms, until_ms) == nullptr;
+  };
   if (s.free >= key.nodes || shape != nullptr)
-    likely = select_now(view.hosts(), key, where, now_ms, {}, looks);
+    likely = select_now(view.hosts(), key, where, now_ms, is_unreserved, looks);
   const bool busy = likely.empty();
+  if (!busy && refusal.job != 0) return {Why::kPriority, code::kWaitingBehindJob(refusal.job)};
+  if (busy && refusal.rule == Refusal::kMinRunTime) {
+    const std::string remark = "; it can preempt other jobs at " + utc_words(refusal.time_ms, now_ms);
+    return {Why::kResources, with_remark(busy_words(s, key), remark)};
+  }
   if (const Limit limit = busy ? limit_if_idle(view, key, where) : limit_on(view, key, &likely))
     return {limit.why, limit_words(view, key, limit, now_ms)};
   if (busy && s.kept != nullptr) return {Why::kReservation, kept_words(*s.kept, now_ms)};
@@ -418,9 +454,6 @@ Reason explain_placement(const View& view, const ClassKey& key, JobId first_in_l
     const CodedText for_racks = rack_reason(view.hosts(), key, where, now_ms);
     return {Why::kResources, for_racks.empty() ? busy_words(s, key) : for_racks};
   }
-  if (first_in_line != 0) return {Why::kPriority, code::kWaitingBehindJob(first_in_line)};
-  // Enough hosts are free, but the job's racks need some that are reserved.
-  if (bound && s.kept != nullptr) return {Why::kReservation, kept_words(*s.kept, now_ms)};
   return {};
 }
 
@@ -439,10 +472,41 @@ void mention_old_workers(const HostPool& pool, const DaemonRelease& needed, Reas
                                     " or later, which rules out ", plural(too_old, "host")));
 }
 
+// The hosts that a reason describes are those of the job's queue.
+void mention_other_queue(const View& view, const ClassKey& key, size_t* looks, Reason* reason) {
+  constexpr size_t kMostQueues = 8;
+  const auto own = view.queues().find(key.queue);
+  if (own == view.queues().end() || !own->second.hosts || lacks_queue_hosts(*reason)) return;
+  ClassKey moved = key;
+  size_t tried = 0;
+  for (const auto& [id, record] : view.queues()) {
+    if (id == key.queue || !record.queue.open) continue;
+    if (++tried > kMostQueues) return;
+    moved.queue = moved.need.owner.queue = id;
+    if (looks != nullptr) *looks += view.hosts().hosts().size();
+    if (select_if_idle(view.hosts(), moved, view.where(moved, looks)).empty()) continue;
+    reason->words = with_remark(reason->words,
+                                absl::StrCat("; this is about queue '", view.name(key.queue),
+                                             "', and queue '", record.queue.name, "' has such hosts"));
+    return;
+  }
+}
+
 }  // namespace
 
-Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line, size_t* looks) {
-  Reason reason = explain_placement(view, key, first_in_line, looks);
+Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
+  switch (refusal.rule) {
+    case Refusal::kNone: return {};
+    case Refusal::kLimit:
+      return {refusal.limit.why, limit_words(view, key, refusal.limit, view.now_ms())};
+    case Refusal::kKeptLimit: return {Why::kPriority, kept_limit_reason(view, refusal)};
+    case Refusal::kLicenses:
+      return {Why::kLicense, license_words(view.hosts().licenses(), *key.licenses())};
+    case Refusal::kKeptLicenses: return {Why::kPriority, code::kLicensesKeptForJob(refusal.job)};
+    default: break;
+  }
+  Reason reason = explain_hosts(view, key, refusal, looks);
+  if (reason.why == Why::kNoHost) mention_other_queue(view, key, looks, &reason);
   if (key.terms && key.terms->worker.version != 0 &&
       (reason.why == Why::kNoHost || reason.why == Why::kResources))
     mention_old_workers(view.hosts(), key.terms->worker, &reason);
@@ -450,12 +514,15 @@ Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
 }
 
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms) {
+  constexpr int64_t kDefaultGraceMs = 5000;  // which the ends of holds do not include
   Promise promise;
   if (!promise.make(view.hosts(), 1, key, view.where(key), now_ms, view.duration_ms(key)) ||
       promise.starts_ms() == 0) {
     return "";
   }
-  return absl::StrCat("; next in line, starts by ", utc_words(promise.starts_ms(), now_ms),
+  const HostReservation* const named = view.reservation(key);
+  if (named != nullptr && !named->times.is_active(promise.starts_ms())) return "";
+  return absl::StrCat("; next in line, starts by ", utc_words(promise.starts_ms() + kDefaultGraceMs, now_ms),
                       " at the latest");
 }
 

@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "libxce/model/command.h"
+#include "scheduler/policy/round/candidate.h"
+#include "scheduler/policy/round/round_limits.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -28,17 +30,18 @@ struct ReasonLimits {
   size_t max_jobs = 1000;      // ready jobs told in detail
   int64_t repeat_ms = 10'000;  // between words for the same reason of one job
   int64_t settle_ms = 2'000;   // a job far behind is told only when it has waited this long
-  size_t max_looks = 200'000;  // at hosts that nobody has judged yet for some kind of job
+  size_t max_looks = 150'000;  // at hosts, for the words of one pass; the next pass continues there
+  Backfill backfill = RoundLimits().backfill;
   bool end_hopeless = true;    // jobs whose dependencies can never be met are ended, unless they
                                // say otherwise themselves
   // Held and blocked jobs that one pass examines. Each costs about a microsecond.
   size_t max_unready = 10'000;
 };
 
-// Why no job of this class can start now, or kNone when one could. `first_in_line` is the job for
-// which hosts are kept (0: none). looks: see View::where.
-Reason explain_class(const View& view, const ClassKey& key, JobId first_in_line,
-                     size_t* looks = nullptr);
+// The words for the rule that refuses the jobs of this class. kNone if nothing does, or if the hosts
+// that are said to refuse them have room. looks: see View::where.
+Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& refusal,
+                       size_t* looks = nullptr);
 // For the first job in line: when it starts at the latest, as "; next in line, starts by 10:32 UTC
 // at the latest", or "" when jobs without a time limit are in its way.
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms);

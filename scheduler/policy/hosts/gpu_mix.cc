@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <cmath>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/inlined_vector.h"
 #include "libxce/model/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {
 
-constexpr size_t kMaxSizes = 32;     // bounds the time per host; the rarest size gives way
+constexpr size_t kMaxSizes = 64;     // bounds the time per host; the rarest size gives way
 constexpr double kMaxJobs = 10'000;  // all counts are halved when they reach this sum
 
 }  // namespace
@@ -20,12 +21,14 @@ struct GpuMix::Room {
   absl::InlinedVector<uint32_t, 16> rests_ppm;  // of the cards that are partly used
 };
 
-void GpuMix::learn(const Need& need) {
-  const Size seen{static_cast<uint32_t>(std::min<uint64_t>(gpus_in(need.gres), UINT32_MAX)),
-                  fraction_ppm_in(need.gres), shards_in(need.gres)};
+void GpuMix::learn(const Need& need, std::vector<std::string> types) {
+  Size seen{static_cast<uint32_t>(std::min<uint64_t>(gpus_in(need.gres), UINT32_MAX)),
+            fraction_ppm_in(need.gres), shards_in(need.gres), std::move(types)};
+  for (const Gres& gres : need.gres)
+    if (is_gpu(gres.name) && gres.name != "gpu") seen.types = {gres.name};
   auto size = std::find_if(sizes_.begin(), sizes_.end(), [&seen](const Size& each) {
     return each.gpus == seen.gpus && each.fraction_ppm == seen.fraction_ppm &&
-           each.shards == seen.shards;
+           each.shards == seen.shards && each.types == seen.types;
   });
   if (size == sizes_.end() && sizes_.size() < kMaxSizes) {
     size = sizes_.insert(size, seen);
@@ -48,7 +51,8 @@ void GpuMix::learn(const Need& need) {
   }
 }
 
-double GpuMix::value_ppm(const Room& room, uint32_t shards_per_gpu) const {
+double GpuMix::value_ppm(const Room& room, const Amounts& free) const {
+  const uint32_t shards_per_gpu = free.shards_per_gpu;
   const auto part_ppm = [shards_per_gpu](const Size& size) {
     const bool sharded = size.shards != 0 && shards_per_gpu != 0;
     return sharded ? fraction_of_shards(size.shards, shards_per_gpu) : size.fraction_ppm;
@@ -67,6 +71,11 @@ double GpuMix::value_ppm(const Room& room, uint32_t shards_per_gpu) const {
   double value = 0;
   for (const Size& size : sizes_) {
     if (size.cpus > room.cpus * size.jobs || size.memory_mb > room.memory_mb * size.jobs) continue;
+    const auto is_its_type = [&size](const Gres& gres) {
+      return absl::c_linear_search(size.types, gres.name);
+    };
+    if (!size.types.empty() && std::none_of(free.gres.begin(), free.gres.end(), is_its_type))
+      continue;
     double usable_ppm = 0;
     if (const uint32_t ppm = part_ppm(size); ppm != 0) {
       usable_ppm = static_cast<double>(room.whole_gpus) * kWholeDevicePpm;
@@ -93,7 +102,7 @@ int32_t GpuMix::loss(const Amounts& free, const Need& need) const {
     room.rests_ppm.push_back(rest_ppm);
   }
   if (room.whole_gpus == 0 && room.rests_ppm.empty()) return 0;
-  const double before_ppm = value_ppm(room, free.shards_per_gpu);
+  const double before_ppm = value_ppm(room, free);
 
   room.cpus = need.exclusive ? 0 : room.cpus - need.cpus;
   room.memory_mb = need.all_memory ? 0 : room.memory_mb - static_cast<double>(need.memory_mb);
@@ -105,7 +114,7 @@ int32_t GpuMix::loss(const Amounts& free, const Need& need) const {
     --room.whole_gpus;
     room.rests_ppm.push_back(kWholeDevicePpm - free.fraction_ppm_for(need));
   }
-  const double loss_ppm = before_ppm - value_ppm(room, free.shards_per_gpu);
+  const double loss_ppm = before_ppm - value_ppm(room, free);
   return static_cast<int32_t>(std::lround(std::min<double>(loss_ppm / 1000, INT32_MAX)));
 }
 

@@ -1,7 +1,7 @@
 // The sizes of recent GPU jobs, and what a placement takes away from future jobs like them. PURE.
 //
 // A host's value is the amount of its free GPUs that the next job could use, averaged over the
-// sizes. A job cannot use cards that have too little left for it, and nobody can use GPUs beyond
+// sizes. A job cannot use cards of another type, or with too little left for it, and nobody can use GPUs beyond
 // those for which the host has the usual CPUs and memory left. A job goes where this value falls
 // least. The idea is Fragmentation Gradient Descent (Weng et al., "Beware of Fragmentation", USENIX
 // ATC 2023). The bound by CPUs and memory is XCE's addition.
@@ -9,6 +9,7 @@
 #define XCE_SCHEDULER_POLICY_HOSTS_GPU_MIX_H_
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "scheduler/policy/hosts/need.h"
@@ -17,8 +18,10 @@ namespace xce::sched {
 
 class GpuMix {
  public:
-  // Counts a submitted job that uses GPUs. Older jobs count less and less.
-  void learn(const Need& need);
+  // Counts a submitted job that uses GPUs. Older jobs count less and less. `types` are those to
+  // which its other options restrict it.
+  void learn(const Need& need, std::vector<std::string> types = {});
+  bool empty() const { return sizes_.empty(); }
 
   // By how much the host's value falls, in thousandths of a GPU. The need must fit.
   int32_t loss(const Amounts& free, const Need& need) const;
@@ -26,10 +29,11 @@ class GpuMix {
  private:
   struct Size {
     uint32_t gpus = 0, fraction_ppm = 0, shards = 0;
+    std::vector<std::string> types;            // such as "gpu:h100"; none: any
     double jobs = 0, cpus = 0, memory_mb = 0;  // sums
   };
   struct Room;
-  double value_ppm(const Room& room, uint32_t shards_per_gpu) const;
+  double value_ppm(const Room& room, const Amounts& free) const;
 
   std::vector<Size> sizes_;
   double jobs_ = 0;

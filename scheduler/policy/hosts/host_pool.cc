@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "libxce/base/check.h"
 #include "libxce/base/hash.h"
 #include "libxce/model/gpu_fractions.h"
@@ -125,10 +127,22 @@ Where Where::only(std::function<bool(const HostSlot&)> filter) const {
   return narrower;
 }
 
-void HostPool::learn(const Need& need) {
+void HostPool::learn(const Need& need, const std::string& features) {
+  constexpr size_t kMostTypes = 8;
   if (!uses_gpus(need)) return;
-  gpu_mix_.learn(need);
+  std::vector<std::string> types;
+  for (const absl::string_view feature : absl::StrSplit(features, absl::MaxSplits('|', kMostTypes - 1), absl::SkipEmpty()))
+    types.push_back(absl::StrCat("gpu:", feature));
+  const auto is_known = [this](const std::string& type) { return gpu_types_.count(type) != 0; };
+  if (std::none_of(types.begin(), types.end(), is_known)) types.clear();
+  gpu_mix_.learn(need, std::move(types));
   gpu_jobs_seen_ = true;
+  shared_gpu_mix_.reset();
+}
+
+void HostPool::set_gpu_mix(const GpuMix& mix) {
+  gpu_mix_ = mix;
+  gpu_jobs_seen_ = !mix.empty();
   shared_gpu_mix_.reset();
 }
 
@@ -200,7 +214,7 @@ void HostPool::relist(HostSlot* slot) {
 void HostPool::fence(HostSlot* slot, JobId job, const Hold& like) {
   if (slot->holds.count(job) != 0) return;
   unlist(*slot);
-  slot->holds[job] = Hold{Alloc{slot->name}, like.ends_ms, true, like.owner, false, true};
+  slot->holds[job] = Hold{Alloc{slot->name}, like.ends_ms, true, like.owner, false, true, like.job};
   relist(slot);
 }
 
@@ -266,6 +280,24 @@ HostSlot& HostPool::slot_of(const std::string& name) {
   return slot;
 }
 
+uint32_t HostPool::kind_of(const HostAttrs& host) {
+  std::string text = absl::StrCat(host.cpus, " ", host.memory_mb, " ", host.sockets);
+  for (const Gres& gres : host.gres) absl::StrAppend(&text, " ", gres.name, "=", gres.count);
+  const auto [it, is_new] = kinds_.try_emplace(text, static_cast<uint32_t>(totals_.size()));
+  if (is_new) totals_.push_back(Amounts::of(host));
+  return it->second;
+}
+
+Host HostPool::record_of(const HostSlot& slot) const {
+  Host host;
+  host.attrs = *slot.attrs;
+  host.attrs.hardware = slot.hardware;
+  host.state = slot.state;
+  host.drained = slot.drained;
+  host.location = racks_.location_of(slot.rack);
+  return host;
+}
+
 void HostPool::put(const Host& host, uint32_t seen) {
   HostSlot& slot = slot_of(host.attrs.name);
   slot.seen = seen;
@@ -275,17 +307,24 @@ void HostPool::put(const Host& host, uint32_t seen) {
   if (moves) leave_rack(&slot);
   unlist(slot);
   slot.rack = rack;
-  slot.joined = host.state != HostState::kGone;
+  const uint32_t kind = kind_of(host.attrs);
+  const bool joined = host.state != HostState::kGone;
+  const bool is_other_kind = std::exchange(slot.kind, kind) != kind;
+  if (moves || joined != slot.joined) ++changes_;
+  slot.joined = joined;
   slot.state = host.state;
   slot.drained = host.drained;
   slot.drain_reason = host.drain_reason;
   slot.modify_index = host.modify_index;
   slot.total = Amounts::of(host.attrs);
   slot.hardware = host.attrs.hardware;
+  for (size_t i = 0; is_other_kind && i < slot.total.gres.size(); ++i)
+    if (is_gpu(slot.total.gres[i].name)) gpu_types_.insert(slot.total.gres[i].name);
   const auto chosen_by = [](const HostAttrs& a) {
-    return std::tie(a.features, a.tmp_mb, a.cpus, a.sockets, a.cores, a.threads, a.version);
+    return std::tie(a.features, a.tmp_mb, a.cpus, a.sockets, a.cores, a.threads, a.version,
+                    a.memory_mb, a.gres);
   };
-  if (slot.attrs == nullptr || chosen_by(*slot.attrs) != chosen_by(host.attrs)) {
+  if (slot.attrs == nullptr || is_other_kind || chosen_by(*slot.attrs) != chosen_by(host.attrs)) {
     slot.attrs = std::make_shared<const HostAttrs>(host.attrs);
     ++changes_;
   }
@@ -297,6 +336,7 @@ void HostPool::remove(const std::string& name) {
   auto it = hosts_.find(name);
   if (it == hosts_.end()) return;
   unlist(it->second);
+  ++changes_;
   it->second.joined = false;
   it->second.modify_index = 0;
   relist(&it->second);
@@ -368,8 +408,13 @@ void HostPool::set_licenses(std::vector<Gres> all) {
   }
 }
 
-Alloc HostPool::alloc_of(const Need& need, const HostSlot& host) {
-  const Amounts& from = need.exclusive ? host.total : host.free;
+namespace {
+
+Alloc all_of(const HostSlot& host) {
+  return {host.name, host.total.cpus, host.total.memory_mb, host.total.gres};
+}
+
+Alloc alloc_from(const Amounts& from, const Need& need, const HostSlot& host) {
   Alloc alloc;
   alloc.host = host.name;
   alloc.cpus = need.exclusive ? host.total.cpus : need.cpus;
@@ -386,9 +431,42 @@ Alloc HostPool::alloc_of(const Need& need, const HostSlot& host) {
       if (count != 0) alloc.gres.push_back({gres.name, count});
     }
   }
-  for (Gres& gres : alloc.gres) number_gpus(host, from, &gres);
   alloc.tasks = need.tasks == 1 ? 0 : need.tasks;
   return alloc;
+}
+
+}  // namespace
+
+Alloc HostPool::alloc_of(const Need& need, const HostSlot& host) {
+  const Amounts& from = need.exclusive ? host.total : host.free;
+  Alloc alloc = alloc_from(from, need, host);
+  for (Gres& gres : alloc.gres) number_gpus(host, from, &gres);
+  return alloc;
+}
+
+Alloc HostPool::likely_alloc_of(const Need& need, const HostSlot& host) {
+  if (host.fits_now(need)) return alloc_of(need, host);
+  Alloc alloc = alloc_from(host.total, need, host);
+  for (Gres& gres : alloc.gres) gres.indices.clear();
+  return alloc;
+}
+
+std::optional<Alloc> HostPool::whole_host(const std::string& name) const {
+  const auto found = hosts_.find(name);
+  if (found == hosts_.end() || found->second.attrs == nullptr) return std::nullopt;
+  return all_of(found->second);
+}
+
+std::vector<Alloc> HostPool::whole_racks(const std::vector<Alloc>& allocs) const {
+  std::set<uint32_t> racks;
+  for (const Alloc& alloc : allocs)
+    if (const auto found = hosts_.find(alloc.host); found != hosts_.end() && found->second.attrs)
+      racks.insert(found->second.rack);
+  std::vector<Alloc> all;
+  for (const uint32_t rack : racks)
+    for (const auto& [number, slot] : in_rack_.at(rack).hosts)
+      if (slot->joined) all.push_back(all_of(*slot));
+  return all;
 }
 
 }  // namespace xce::sched

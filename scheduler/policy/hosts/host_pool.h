@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/accounting/footprint.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 #include "scheduler/policy/hosts/gpu_mix.h"
@@ -25,6 +27,8 @@
 #include "scheduler/policy/hosts/racks.h"
 
 namespace xce::sched {
+
+struct JobRecord;
 
 // A job's hold on a host, with the time when it ends at the latest (0: unknown).
 struct Hold {
@@ -36,6 +40,7 @@ struct Hold {
   // Not a part of the job's allocation. The pool puts such an empty, exclusive hold on the other
   // hosts of a rack that a job has to itself, so they look busy until the job ends.
   bool fence = false;
+  const JobRecord* job = nullptr;  // null: the job is waiting
 };
 
 struct HostSlot {
@@ -49,6 +54,7 @@ struct HostSlot {
   uint32_t rack = Racks::kUnlocated;  // its number
   uint64_t gpu_state = 0;  // equal for hosts with the same GPUs and the same room; 0: it has no GPUs
   Amounts total;
+  uint32_t kind = 0;  // equal for hosts with the same total; see HostPool::total_of()
   Amounts free;
   std::map<JobId, Hold> holds;
   Rare<Hardware> hardware;
@@ -93,6 +99,7 @@ class Where {
   // The same, but only on the hosts for which `filter` is true.
   Where only(std::function<bool(const HostSlot&)> filter) const;
   bool everywhere() const { return !job_ && !queue_ && !filter_; }
+  bool is_filtered() const { return filter_ != nullptr; }
   bool allows(const HostSlot& host) const {
     return (!job_ || (*job_)[host.number] != Verdict::kRefused) && is_in_way(host) &&
            is_in_queue(host) && (!filter_ || (*filter_)(host));
@@ -138,7 +145,7 @@ struct Share {
   uint32_t tasks = 1;
 };
 
-class HostPool {
+class HostPool : public HostInventory {
  public:
   // Hosts that differ only by name are equally good for any job, and are adjacent.
   struct Listed {
@@ -156,6 +163,8 @@ class HostPool {
 
   // Takes the host's record; its holds stay.
   void put(const Host& host, uint32_t seen);
+  // A record from which put() makes the same slot in another pool.
+  Host record_of(const HostSlot& slot) const;
   // Forgets the record. Holds of jobs stay until the jobs end.
   void remove(const std::string& name);
   // Removes hosts that were not seen in this retake.
@@ -178,7 +187,10 @@ class HostPool {
   void set_block_sizes(std::vector<uint32_t> sizes) { racks_.set_block_sizes(std::move(sizes)); }
   const Racks& racks() const { return racks_; }
   // A job was submitted. Packing keeps room for jobs like the recent ones.
-  void learn(const Need& need);
+  // Features such as "a100|h100" count as a choice of GPU types, if hosts have types of these names.
+  void learn(const Need& need, const std::string& features = "");
+  const GpuMix& gpu_mix() const { return gpu_mix_; }
+  void set_gpu_mix(const GpuMix& mix);
   // Adds the racks and the mix of jobs to the hosts that a job's terms and its queue allow.
   Where where(const Demand& asks, const Judged* job, const Judged* queue) const;
 
@@ -192,6 +204,14 @@ class HostPool {
   // What a job with this need is given on this host: an exclusive one gets every cpu. It has
   // the numbers of its GPUs.
   static Alloc alloc_of(const Need& need, const HostSlot& host);
+  // The same if the host has room now. Otherwise what it would get if no job ran there, without
+  // numbers.
+  static Alloc likely_alloc_of(const Need& need, const HostSlot& host);
+
+  std::optional<Alloc> whole_host(const std::string& name) const override;
+  std::vector<Alloc> whole_racks(const std::vector<Alloc>& allocs) const override;
+  const Amounts& total_of(uint32_t kind) const { return totals_[kind]; }
+  size_t kinds() const { return totals_.size(); }
 
   // Rises when hosts come, or change in what decides whether a job may run there.
   uint64_t changes() const { return changes_; }
@@ -199,6 +219,7 @@ class HostPool {
 
  private:
   void unlist(const HostSlot& slot);
+  uint32_t kind_of(const HostAttrs& host);
   void relist(HostSlot* slot);
   HostSlot& slot_of(const std::string& name);
   void erase_if_unused(HostSlot* slot);
@@ -225,12 +246,15 @@ class HostPool {
   };
   std::map<uint32_t, RackHosts> in_rack_;
   GpuMix gpu_mix_;
+  std::set<std::string> gpu_types_;  // that any host has had
   bool gpu_jobs_seen_ = false;
   mutable std::shared_ptr<const GpuMix> shared_gpu_mix_;  // a copy; null: it is out of date
   HostSlot licenses_;
   std::map<std::string, int64_t> licenses_used_;
   uint64_t changes_ = 1;
   uint32_t numbers_ = 0;
+  std::vector<Amounts> totals_ = {Amounts()};  // by kind
+  std::map<std::string, uint32_t> kinds_;      // by a text that describes the total
   std::vector<uint32_t> free_numbers_;  // of slots that were erased
 };
 

@@ -32,6 +32,17 @@ void walk_back(const HostSlot& host, int64_t now_ms, Each each) {
 
 }  // namespace
 
+int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms) {
+  constexpr int kMostOccurrences = 64;  // repeating reservations may leave no gap
+  int64_t time_ms = now_ms;
+  for (int i = 0; i < kMostOccurrences && !host.kept.empty(); ++i) {
+    const HostReservation* const kept = host.excludes(need, time_ms, later(time_ms, duration_ms));
+    if (kept == nullptr || kept->record.cpus != 0) break;
+    time_ms = kept->times.next(time_ms).end_ms;
+  }
+  return time_ms;
+}
+
 int64_t earliest_on(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms) {
   if (!host.kept.empty()) return HostProfile(host, now_ms).earliest(need, now_ms, duration_ms);
   if (host.fits_now(need)) return now_ms;
@@ -45,6 +56,19 @@ int64_t earliest_on(const HostSlot& host, const Need& need, int64_t now_ms, int6
     return true;
   });
   return earliest_ms;
+}
+
+int64_t soonest_on(const HostSlot& host, const Need& need, int64_t now_ms) {
+  HostSlot timed = host;
+  for (const auto& [id, hold] : host.holds)
+    if (hold.ends_ms == 0) timed.holds.erase(id);
+  int64_t soonest_ms = now_ms;
+  walk_back(timed, now_ms, [&](int64_t time_ms, const Amounts& free, bool idle) {
+    if (!has_room(need, free, host.total, idle)) return false;
+    soonest_ms = time_ms;
+    return true;
+  });
+  return soonest_ms;
 }
 
 HostProfile::HostProfile(const HostSlot& host, int64_t now_ms) : host_(&host) {
@@ -63,9 +87,10 @@ bool HostProfile::fits(const Step& step, const Need& need, size_t card) const {
 
 uint32_t HostProfile::tasks_at(const Demand& asks, int64_t from_ms, int64_t duration_ms) const {
   const int64_t until_ms = later(from_ms, duration_ms);
+  const int64_t gone_ms = later(from_ms, held_ms(asks.need, duration_ms));
   uint32_t tasks = UINT32_MAX;
   for (size_t i = index_at(from_ms); i < steps_.size() && tasks > 0; ++i) {
-    if (steps_[i].from_ms >= until_ms) break;
+    if (steps_[i].from_ms >= gone_ms) break;
     tasks = std::min(tasks, asks.tasks_in(steps_[i].free, host_->total, steps_[i].idle));
   }
   if (tasks > 0 && host_->total.fraction_ppm_for(asks.need) != 0) {  // it stays on one card
@@ -116,7 +141,7 @@ int64_t HostProfile::earliest_free(const Need& need, int64_t from_ms, int64_t du
       continue;
     }
     const int64_t start_ms = std::max(from_ms, steps_[i].from_ms);
-    const int64_t until_ms = later(start_ms, duration_ms);
+    const int64_t until_ms = later(start_ms, held_ms(need, duration_ms));
     const size_t card = need.gres.empty() ? kNoCard : steps_[i].free.card_for(need);
     size_t j = i + 1;
     while (j < steps_.size() && steps_[j].from_ms < until_ms && fits(steps_[j], need, card)) ++j;

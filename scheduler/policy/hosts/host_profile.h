@@ -17,8 +17,18 @@ inline int64_t later(int64_t from_ms, int64_t duration_ms) {
   return duration_ms >= kNever - from_ms ? kNever : from_ms + duration_ms;
 }
 
+// How long a job with this time limit may hold its hosts. Reservations go by the limit alone.
+inline int64_t held_ms(const Need& need, int64_t duration_ms) {
+  return later(int64_t{need.grace_s} * 1000, duration_ms);
+}
+
+// The first time from now at which reservations of the whole host let the job start there.
+int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms);
+
 // Like HostProfile::earliest() from now, but cheaper for a single question.
 int64_t earliest_on(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms);
+// When it has room if the jobs without a time limit end now. Ignores reservations.
+int64_t soonest_on(const HostSlot& host, const Need& need, int64_t now_ms);
 
 class HostProfile {
  public:

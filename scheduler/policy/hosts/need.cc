@@ -88,6 +88,12 @@ std::vector<Gres> normal_gres(const std::vector<Gres>& asked) {
   return out;
 }
 
+bool share_a_resource(const Need& a, const Need& b) {
+  return std::find_first_of(a.gres.begin(), a.gres.end(), b.gres.begin(), b.gres.end(),
+                            [](const Gres& x, const Gres& y) { return x.name == y.name; }) !=
+         a.gres.end();
+}
+
 bool uses_gpus(const Need& need) {
   return std::any_of(need.gres.begin(), need.gres.end(),
                      [](const Gres& g) { return is_gpu(g.name) || g.name == kShard; });
@@ -274,6 +280,7 @@ Demand demand_of(const JobSpec& spec, std::optional<Shape>* shape) {
                    : more.memory_per_cpu_mb != 0 ? uint64_t{more.memory_per_cpu_mb} * need.cpus
                                                  : spec.memory_mb;
   need.exclusive = spec.exclusive;
+  need.grace_s = spec.recovery->grace_s;
   need.all_memory = more.all_memory;
   need.whole_host = spec.exclusive && more.whole_hosts;
   if (need.whole_host) need.memory_per_cpu_mb = more.memory_per_cpu_mb;
@@ -310,6 +317,7 @@ Need Demand::vacancy() const {
   nothing.cpus = 0;
   nothing.exclusive = true;
   nothing.owner = need.owner;
+  nothing.grace_s = need.grace_s;
   return nothing;
 }
 

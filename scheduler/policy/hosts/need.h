@@ -31,6 +31,7 @@ struct Need {
   uint32_t tasks = 1;  // of the job, that run there
   Owner owner;
   bool loose_shards = false;  // shards that exceed one card are only counted, as in 0.4
+  uint32_t grace_s = 0;       // for which it may keep the host beyond its time limit
 };
 
 // Sorted by name, with counts above 0. A kind counts its types: who asks for one gpu:h100 and one
@@ -38,6 +39,9 @@ struct Need {
 std::vector<Gres> normal_gres(const std::vector<Gres>& asked);
 // How many GPUs there are among what is asked for, or held.
 uint64_t gpus_in(const std::vector<Gres>& gres);
+
+// Whether both list a generic resource or a license of the same name.
+bool share_a_resource(const Need& a, const Need& b);
 
 // Whether it asks for GPUs, a fraction of one, or shards.
 bool uses_gpus(const Need& need);

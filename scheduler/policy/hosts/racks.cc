@@ -27,6 +27,7 @@ uint32_t Racks::number_of(const std::string& location) {
   const auto [it, fresh] = numbers_.try_emplace(location, static_cast<uint32_t>(counts_.size()));
   if (fresh) {
     counts_.emplace_back();
+    locations_.push_back(location);
     network_.reset();
   }
   return it->second;

@@ -43,6 +43,7 @@ class Racks {
   Racks() { number_of(""); }
 
   uint32_t number_of(const std::string& location);
+  const std::string& location_of(uint32_t rack) const { return locations_[rack]; }
   void add(const Member& host) { count(host, 1); }
   void remove(const Member& host) { count(host, -1); }
   void set_block_sizes(std::vector<uint32_t> sizes);
@@ -59,7 +60,8 @@ class Racks {
   bool is_outdated(uint32_t rack) const;
 
   std::map<std::string, uint32_t, NetworkOrder> numbers_;
-  std::vector<Counts> counts_;  // by number
+  std::vector<Counts> counts_;          // by number
+  std::vector<std::string> locations_;  // likewise
   uint32_t located_hosts_ = 0;
   std::vector<uint32_t> block_sizes_;
   // Most changes of a host leave the network as it is, so it is only compared when it is needed.

@@ -33,7 +33,18 @@ Plan::Slot first_equal(const HostPool& pool, const Demand& asks, const Where& wh
   return slot.hosts.empty() || relaxed.starts_ms < slot.starts_ms ? relaxed : slot;
 }
 
-Plan::Slot first_dealt(const HostPool& pool, const Demand& asks, const Where& where, int64_t now_ms,
+// A host that is free early may be reserved by the time the last one is free.
+bool meets_a_reservation(const Plan::Slot& slot, const Demand& asks, int64_t duration_ms) {
+  if (slot.starts_ms == kNever) return false;
+  const int64_t until_ms = later(slot.starts_ms, duration_ms);
+  const auto is_reserved = [&](const HostSlot* host, const Need& need) {
+    return host->excludes(need, slot.starts_ms, until_ms) != nullptr;
+  };
+  return std::any_of(slot.hosts.begin(), slot.hosts.end(), [&](const Share& share) { return is_reserved(share.host, asks.need); }) ||
+         std::any_of(slot.vacated.begin(), slot.vacated.end(), [&](const HostSlot* host) { return is_reserved(host, asks.vacancy()); });
+}
+
+Plan::Slot first_planned(const HostPool& pool, const Demand& asks, const Where& where, int64_t now_ms,
                        int64_t duration_ms) {
   Plan::Slot slot = Plan(pool, now_ms).find_hosts(asks, where, duration_ms, now_ms);
   if (slot.starts_ms != kNever) return slot;
@@ -49,13 +60,15 @@ Plan::Slot first_dealt(const HostPool& pool, const Demand& asks, const Where& wh
 
 bool Promise::make(const HostPool& pool, JobId job, const Demand& asks, const Where& where,
                    int64_t now_ms, int64_t duration_ms) {
-  Plan::Slot found = asks.shape() != nullptr ? first_dealt(pool, asks, where, now_ms, duration_ms)
+  Plan::Slot found = asks.shape() != nullptr ? first_planned(pool, asks, where, now_ms, duration_ms)
                                              : first_equal(pool, asks, where, now_ms, duration_ms);
+  if (asks.shape() == nullptr && meets_a_reservation(found, asks, duration_ms))
+    found = first_planned(pool, asks, where, now_ms, duration_ms);
   if (found.hosts.empty()) return false;
   if (const Need* some = asks.licenses()) {
     const HostProfile licenses(pool.licenses(), now_ms);
     const int64_t from_ms = found.starts_ms == kNever ? now_ms : found.starts_ms;
-    const int64_t free_ms = licenses.earliest(*some, from_ms, duration_ms);
+    const int64_t free_ms = licenses.earliest(*some, from_ms, held_ms(asks.need, duration_ms));
     if (free_ms == kNever) return false;
     found.starts_ms = std::max(found.starts_ms, free_ms);
     set_aside(licenses, *some, found.starts_ms);
@@ -65,6 +78,8 @@ bool Promise::make(const HostPool& pool, JobId job, const Demand& asks, const Wh
   for (const Share& share : found.hosts)
     set_aside(HostProfile(*share.host, now_ms), asks.of(share.tasks), found.starts_ms);
   for (const HostSlot* host : found.vacated) spare_[host] = Amounts();
+  unreserved_ms_ = sched::unreserved_ms({found.hosts, 0, found.vacated}, asks, now_ms, duration_ms);
+  hosts_ = std::move(found.hosts);
   return true;
 }
 
@@ -78,17 +93,21 @@ void Promise::set_aside(const HostProfile& profile, const Need& need, int64_t st
   spare_[&profile.host()] = std::move(spare);
 }
 
+bool Promise::ends_in_time(int64_t ends_ms) const {
+  return ends_ms != 0 && ends_ms <= std::max(starts_ms_, unreserved_ms_);
+}
+
 bool Promise::permits(const HostSlot& host, const Need& need, int64_t ends_ms) const {
   auto it = spare_.find(&host);
   if (it == spare_.end()) return true;
-  if (starts_ms_ != 0 && ends_ms != 0 && ends_ms <= starts_ms_) return true;
+  if (ends_in_time(ends_ms)) return true;
   return !need.exclusive && !need.all_memory && it->second.fits(need, host.free.card_for(need));
 }
 
 void Promise::use(const HostSlot& host, const Need& need, int64_t ends_ms) {
   auto it = spare_.find(&host);
   if (it == spare_.end()) return;
-  if (starts_ms_ != 0 && ends_ms != 0 && ends_ms <= starts_ms_) return;
+  if (ends_in_time(ends_ms)) return;
   it->second.take(need, host.free.card_for(need));
 }
 

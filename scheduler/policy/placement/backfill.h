@@ -33,6 +33,9 @@ class Promise {
   JobId job() const { return job_; }
   // When the job can start at the latest; 0: unknown.
   int64_t starts_ms() const { return starts_ms_; }
+  // Reservations keep the job off its hosts until then.
+  int64_t unreserved_ms() const { return unreserved_ms_; }
+  const std::vector<Share>& hosts() const { return hosts_; }
   // Whether this host is set aside. Where::only() can keep a further promise off such hosts.
   bool holds(const HostSlot& host) const { return spare_.count(&host) != 0; }
   // Whether a job may start on this host now, ending at ends_ms (0: unknown).
@@ -41,10 +44,13 @@ class Promise {
   void use(const HostSlot& host, const Need& need, int64_t ends_ms);
 
  private:
+  bool ends_in_time(int64_t ends_ms) const;
   void set_aside(const HostProfile& profile, const Need& need, int64_t starts_ms);
 
   JobId job_ = 0;
   int64_t starts_ms_ = 0;
+  int64_t unreserved_ms_ = 0;
+  std::vector<Share> hosts_;
   // A host set aside, or licences -> what it has beyond the job's need at its start.
   std::unordered_map<const HostSlot*, Amounts> spare_;  // pure: never iterated
 };

@@ -1,22 +1,35 @@
 #include "scheduler/policy/placement/plan.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
 namespace xce::sched {
+namespace {
 
-Plan::Plan(const HostPool& pool, int64_t now_ms)
-    : now_ms_(now_ms), licenses_(pool.licenses(), now_ms) {
-  for (const auto& [name, host] : pool.hosts()) {
-    if (host.usable()) profiles_.emplace_back(host, now_ms);
+// The last moments at which a job can start before the next reservations, and their ends.
+std::set<int64_t> edges_of(const std::set<const HostReservation*>& reservations, int64_t from_ms,
+                           int64_t held_ms) {
+  constexpr size_t kMostEdges = 4;
+  std::set<int64_t> times;
+  for (const HostReservation* const kept : reservations) {
+    const Occurrence next = kept->times.next(from_ms);
+    if (next.start_ms - from_ms > held_ms) times.insert(next.start_ms - held_ms);
+    if (next.end_ms > from_ms) times.insert(next.end_ms);
+    while (times.size() > kMostEdges) times.erase(std::prev(times.end()));
   }
+  return times;
 }
 
-Plan::Plan(const std::vector<HostSlot>& hosts, const HostSlot& licenses, int64_t now_ms)
-    : now_ms_(now_ms), licenses_(licenses, now_ms) {
-  profiles_.reserve(hosts.size());
-  for (const HostSlot& host : hosts) profiles_.emplace_back(host, now_ms);
+}  // namespace
+
+Plan::Plan(const HostPool& pool, int64_t now_ms)
+    : now_ms_(now_ms), places_(pool.numbers()), licenses_(pool.licenses(), now_ms) {
+  for (const auto& [name, host] : pool.hosts()) {
+    places_[host.number] = static_cast<uint32_t>(profiles_.size());
+    if (host.usable()) profiles_.emplace_back(host, now_ms);
+  }
 }
 
 template <typename MakeOffer>
@@ -39,7 +52,7 @@ Plan::Slot Plan::find(const Demand& asks, const Where& where, int64_t duration_m
   while (true) {
     Slot slot = find_hosts(asks, where, duration_ms, from_ms);
     if (slot.starts_ms == kNever || asks.licenses() == nullptr) return slot;
-    from_ms = licenses_.earliest(*asks.licenses(), slot.starts_ms, duration_ms);
+    from_ms = licenses_.earliest(*asks.licenses(), slot.starts_ms, held_ms(asks.need, duration_ms));
     if (from_ms == slot.starts_ms) return slot;
     if (from_ms == kNever) return {};
   }
@@ -99,14 +112,16 @@ Plan::Slot Plan::bisect(Slot slot, int64_t from_ms,
 }
 
 // For unequal shares: when there is room for equal shares on the fewest hosts that can do, or on
-// two or four times as many; and when all that runs has ended.
+// two or four times as many; around reservations; and when all that runs has ended.
 std::set<int64_t> Plan::times_to_try(const Demand& asks, const Where& where, int64_t duration_ms,
                                      int64_t from_ms) const {
   const Shape& shape = *asks.shape();
   uint64_t room = 0;  // on the largest host
   int64_t last_ms = from_ms;
+  std::set<const HostReservation*> reservations;
   for (const HostProfile& profile : profiles_) {
     const HostSlot& host = profile.host();
+    for (const auto& kept : host.kept) reservations.insert(kept.get());
     last_ms = std::max(last_ms, profile.last_change_ms());
     if (where.allows(host))
       room = std::max<uint64_t>(room, asks.tasks_in(host.total, host.total, true));
@@ -114,7 +129,8 @@ std::set<int64_t> Plan::times_to_try(const Demand& asks, const Where& where, int
   if (room == 0) return {};
   const uint64_t tasks = std::max(shape.tasks, shape.nodes);
   const uint64_t least = std::max<uint64_t>(shape.nodes, (tasks + room - 1) / room);
-  std::set<int64_t> times = {last_ms};
+  std::set<int64_t> times = edges_of(reservations, from_ms, held_ms(asks.need, duration_ms));
+  times.insert(last_ms);
   for (uint64_t nodes = least; nodes <= 4 * least; nodes *= 2) {
     if (nodes > std::min<uint64_t>(shape.max_nodes, profiles_.size())) break;
     const auto each = static_cast<uint32_t>((tasks + nodes - 1) / nodes);
@@ -148,14 +164,16 @@ Plan::Slot Plan::earliest_equal(const Demand& asks, const Where& where, int64_t 
   }
 }
 
-HostProfile& Plan::profile_of(const HostSlot& host) {
-  return *std::lower_bound(
-      profiles_.begin(), profiles_.end(), host.name,
-      [](const HostProfile& each, const std::string& name) { return each.host().name < name; });
+bool Plan::permits(const HostSlot& host, const Need& need, int64_t duration_ms) const {
+  return profiles_[places_[host.number]].earliest(need, now_ms_, duration_ms) == now_ms_;
+}
+
+bool Plan::permits_licenses(const Demand& asks, int64_t duration_ms) const {
+  return licenses_.earliest(*asks.licenses(), now_ms_, held_ms(asks.need, duration_ms)) == now_ms_;
 }
 
 void Plan::reserve(const Slot& slot, const Demand& asks, int64_t duration_ms) {
-  const int64_t until_ms = later(slot.starts_ms, duration_ms);
+  const int64_t until_ms = later(slot.starts_ms, held_ms(asks.need, duration_ms));
   for (const Share& share : slot.hosts)
     profile_of(*share.host).reserve(asks.of(share.tasks), slot.starts_ms, until_ms);
   for (const HostSlot* host : slot.vacated)
@@ -165,24 +183,31 @@ void Plan::reserve(const Slot& slot, const Demand& asks, int64_t duration_ms) {
   ++reservations_;
 }
 
-void Plan::drain_for(const Demand& asks, const Where& where) {
+Plan::Slot Plan::drain_for(const Demand& asks, const Where& where, int64_t duration_ms) {
   // Nobody knows when others give their licenses back.
-  if (asks.licenses() != nullptr && !licenses_.host().fits_now(*asks.licenses())) return;
-  const auto offer = [](const HostProfile& profile, const Demand& part) {
+  if (asks.licenses() != nullptr && !licenses_.host().fits_now(*asks.licenses())) return {};
+  const auto offer = [&](const HostProfile& profile, const Demand& part) {
     const HostSlot& host = profile.host();
+    const int64_t reserved_ms = unreserved_ms(host, part.need, now_ms_, duration_ms) - now_ms_;
     return Offer{&host, part.tasks_in(host.total, host.total, true), 0,
-                 int64_t{UINT32_MAX} - host.free.cpus};
+                 int64_t{UINT32_MAX} - host.free.cpus + (reserved_ms != 0 ? UINT32_MAX + reserved_ms : 0)};
   };
   Supply most_free = supply(now_ms_, offer);
   most_free.all_idle = true;
   most_free.most_hosts = 1;
   const Selection found = select_hosts(asks, where, most_free);
-  if (found.hosts.empty()) return;  // can never run: nothing is kept for it
+  if (found.hosts.empty()) return {};  // can never run: nothing is kept for it
   const Need everything = asks.vacancy();
+  int64_t from_ms = unreserved_ms(found, asks, now_ms_, duration_ms);
   for (const Share& share : found.hosts)
-    profile_of(*share.host).reserve(everything, now_ms_, kNever);
-  for (const HostSlot* host : found.vacated) profile_of(*host).reserve(everything, now_ms_, kNever);
+    from_ms = std::max(from_ms, soonest_on(*share.host, asks.of(share.tasks), now_ms_));
+  for (const HostSlot* host : found.vacated) from_ms = std::max(from_ms, soonest_on(*host, everything, now_ms_));
+  for (const Share& share : found.hosts)
+    profile_of(*share.host).reserve(everything, from_ms, kNever);
+  for (const HostSlot* host : found.vacated) profile_of(*host).reserve(everything, from_ms, kNever);
+  room_only_grows_ = room_only_grows_ && from_ms == now_ms_;
   ++reservations_;
+  return {from_ms, found.hosts, found.vacated};
 }
 
 }  // namespace xce::sched

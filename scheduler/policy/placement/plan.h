@@ -18,8 +18,6 @@ namespace xce::sched {
 class Plan {
  public:
   Plan(const HostPool& pool, int64_t now_ms);
-  // Of usable hosts, and licences. They must outlive it.
-  Plan(const std::vector<HostSlot>& hosts, const HostSlot& licenses, int64_t now_ms);
 
   struct Slot {
     int64_t starts_ms = kNever;  // kNever: no time is known at which it could start
@@ -36,8 +34,12 @@ class Plan {
   // A job is there from then on. Only with what find() answered.
   void reserve(const Slot& slot, const Demand& asks, int64_t duration_ms);
   // For a job that must wait for an unknown time: these hosts take nothing more, so that it is not
-  // starved by jobs that come later. Chosen as the ones with most cpus free.
-  void drain_for(const Demand& asks, const Where& where);
+  // starved by jobs that come later. Chosen as the ones with most cpus free. Returns them, with the
+  // time from which they are closed.
+  Slot drain_for(const Demand& asks, const Where& where, int64_t duration_ms);
+  // Whether a job can start now without delaying a planned one.
+  bool permits(const HostSlot& host, const Need& need, int64_t duration_ms) const;
+  bool permits_licenses(const Demand& asks, int64_t duration_ms) const;
   size_t reservations() const { return reservations_; }
   const std::vector<HostProfile>& profiles() const { return profiles_; }
 
@@ -49,10 +51,11 @@ class Plan {
   std::set<int64_t> times_to_try(const Demand& asks, const Where& where, int64_t duration_ms,
                                  int64_t from_ms) const;
   Slot bisect(Slot slot, int64_t from_ms, const std::function<Slot(int64_t)>& hosts_at) const;
-  HostProfile& profile_of(const HostSlot& host);
+  HostProfile& profile_of(const HostSlot& host) { return profiles_[places_[host.number]]; }
 
   const int64_t now_ms_;
   std::vector<HostProfile> profiles_;  // of the usable hosts, by name
+  std::vector<uint32_t> places_;       // in profiles_, by HostSlot::number
   HostProfile licenses_;
   size_t reservations_ = 0;
   bool room_only_grows_ = true;  // no job is planned for the future

@@ -243,6 +243,11 @@ Offer offer_now(const HostSlot& host, const Demand& asks, const Permits& permits
 
 std::vector<Share> select_now(const HostPool& pool, const Demand& asks, const Where& where,
                               int64_t now_ms, const Permits& permits, size_t* looks) {
+  return select_free(pool, asks, where, now_ms, permits, looks).hosts;
+}
+
+Selection select_free(const HostPool& pool, const Demand& asks, const Where& where, int64_t now_ms,
+                      const Permits& permits, size_t* looks) {
   size_t looked = 0;
   const auto offers = [&](const Demand& part, const Where& way, size_t best) {
     return offers_now(pool, part, way, best, permits, &looked);
@@ -251,7 +256,7 @@ std::vector<Share> select_now(const HostPool& pool, const Demand& asks, const Wh
   supply.equal_first = true;
   Selection selection = select_hosts(asks, where, supply);
   if (looks != nullptr) *looks += looked;
-  return std::move(selection.hosts);
+  return selection;
 }
 
 Supply idle_hosts(const HostPool& pool) {
@@ -265,6 +270,32 @@ Supply idle_hosts(const HostPool& pool) {
 
 std::vector<Share> select_if_idle(const HostPool& pool, const Demand& asks, const Where& where) {
   return select_hosts(asks, where, idle_hosts(pool)).hosts;
+}
+
+std::vector<Share> select_if_unreserved(const HostPool& pool, const Demand& asks,
+                                        const Where& where, int64_t now_ms, int64_t duration_ms) {
+  const auto is_reserved = [&](const HostSlot& host, const Need& need) {
+    return !host.kept.empty() && unreserved_ms(host, need, now_ms, duration_ms) != now_ms;
+  };
+  std::vector<bool> reserved_racks;
+  for (const auto& [name, host] : pool.hosts()) {
+    if (!asks.racks.exclusive) break;
+    reserved_racks.resize(std::max<size_t>(reserved_racks.size(), host.rack + 1));
+    if (host.usable() && is_reserved(host, asks.vacancy())) reserved_racks[host.rack] = true;
+  }
+  return select_if_idle(pool, asks, where.only([&](const HostSlot& host) {
+    return asks.racks.exclusive ? !reserved_racks[host.rack] : !is_reserved(host, asks.need);
+  }));
+}
+
+int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t now_ms,
+                      int64_t duration_ms) {
+  int64_t time_ms = now_ms;
+  for (const Share& share : selection.hosts)
+    time_ms = std::max(time_ms, unreserved_ms(*share.host, asks.need, now_ms, duration_ms));
+  for (const HostSlot* const host : selection.vacated)
+    time_ms = std::max(time_ms, unreserved_ms(*host, asks.vacancy(), now_ms, duration_ms));
+  return time_ms;
 }
 
 std::vector<Share> select_fewer(const Demand& asks, const Where& where, int64_t now_ms,

@@ -53,10 +53,19 @@ Offer offer_now(const HostSlot& host, const Demand& asks, const Permits& permits
 // Hosts that have room now. Adds the work that it took to `looks`, in looks at one host.
 std::vector<Share> select_now(const HostPool& pool, const Demand& asks, const Where& where,
                               int64_t now_ms, const Permits& permits = {}, size_t* looks = nullptr);
+Selection select_free(const HostPool& pool, const Demand& asks, const Where& where, int64_t now_ms,
+                      const Permits& permits, size_t* looks);
 
 // The hosts as they would be if no job ran, and the selection from them.
 Supply idle_hosts(const HostPool& pool);
 std::vector<Share> select_if_idle(const HostPool& pool, const Demand& asks, const Where& where);
+
+// The same on the hosts that no reservation keeps the job off if it starts now.
+std::vector<Share> select_if_unreserved(const HostPool& pool, const Demand& asks,
+                                        const Where& where, int64_t now_ms, int64_t duration_ms);
+// Until when reservations keep the job off one of these hosts; now_ms if none does.
+int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t now_ms,
+                      int64_t duration_ms);
 
 // At most `count` of the hosts that a job with a range of hosts was given, but at least its minimum.
 // Empty if no such part meets its rack rules.

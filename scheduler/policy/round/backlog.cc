@@ -33,14 +33,14 @@ int64_t backlog_ms(const View& view, int64_t now_ms) {
     }
   }
   for (const auto& [line, heads] : view.ready().lines()) {
-    for (const auto& [position, cls] : heads) {
-      const ClassKey& key = *cls->key;
+    for (const auto& [position, head] : heads) {
+      const ClassKey& key = *head.cls->key;
       if (key.other_queue) continue;
       const int64_t limit_ms = view.duration_ms(key);
       const auto run_ms =
           static_cast<double>(limit_ms == kNever ? view.usual_run_ms(key.user) : limit_ms);
       double time_ms = 0;
-      for (const auto& [id, tasks] : cls->waiting) time_ms += tasks * run_ms;
+      for (const auto& [id, waiter] : head.cls->waiting) time_ms += waiter.tasks * run_ms;
       cpus.add(key.cpus(), time_ms);
       gpus.add(key.gpus(), time_ms);
     }

@@ -1,122 +1,206 @@
 #include "scheduler/policy/round/class_walk.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
 namespace xce::sched {
 namespace {
 
+// With more entries, one start moves a factor of fair share too little to matter.
+constexpr size_t kMostRankedAgain = 256;
+
+bool is_sketched_later(const Sketch& a, const Sketch& b) { return b < a; }
+
 JobId head_of(const JobClass& cls) { return cls.waiting.empty() ? 0 : cls.waiting.begin()->first; }
 
 }  // namespace
 
 ClassWalk::ClassWalk(const View& view, int64_t now_ms) : view_(view), ranking_(view, now_ms) {
-  for (const auto& [line, heads] : view.ready().lines()) {
-    if (ranking_.follows_lines()) {
-      cursors_.push_back({line, Position{}});
-      advance(cursors_.size() - 1);
-      continue;
+  waiting_.reserve(view.ready().lines().size());
+  for (const auto& [line, heads] : view.ready().lines()) add_line(line, heads);
+  std::make_heap(waiting_.begin(), waiting_.end(), is_later);
+}
+
+bool ClassWalk::is_later(const Entry* a, const Entry* b) {
+  if (const int order = a->standing.compare(b->standing); order != 0) return order > 0;
+  if (a->arrival != b->arrival) return a->arrival > b->arrival;
+  const auto queue = [](const Entry* entry) {
+    return std::pair(entry->cls != nullptr && entry->cls->key->other_queue, entry->line.queue);
+  };
+  return queue(a) > queue(b);
+}
+
+void ClassWalk::add_line(const Line& line, const JobIndex::Heads& heads) {
+  Entry& entry = entries_.emplace_back();
+  entry.line = line;
+  waiting_.push_back(&entry);
+  ranking_.sketch(line, heads, /*with_sizes=*/false, &scratch_);
+  heads_ += scratch_.size();
+  if (!scratch_.empty())
+    return set_bound(&entry, *std::min_element(scratch_.begin(), scratch_.end()));
+  const auto& [position, head] = *heads.begin();
+  entry.is_cursor = true;
+  entry.cls = head.cls;
+  entry.id = head.id;
+  entry.eligible_ms = head.eligible_ms;
+  entry.arrival = position.arrival;
+  rank(&entry);
+}
+
+void ClassWalk::set_bound(Entry* line, const Sketch& first) const {
+  line->standing = ranking_.bound_of(line->line, first);
+  line->arrival = first.arrival;
+}
+
+void ClassWalk::rank(Entry* entry) {
+  const ClassKey& key = *entry->cls->key;
+  entry->standing = ranking_.standing(key, entry->id, entry->eligible_ms, &entry->claim);
+  if (entry->deferred) entry->standing.size = ranking_.length_ms(key);
+}
+
+void ClassWalk::push(Entry* entry) {
+  Heap& heap = entry->deferred ? deferred_ : waiting_;
+  heap.push_back(entry);
+  std::push_heap(heap.begin(), heap.end(), is_later);
+}
+
+void ClassWalk::push(Entry entry, JobId id, int64_t eligible_ms) {
+  entry.id = id;
+  entry.eligible_ms = eligible_ms;
+  entry.arrival = entry.cls->key->requeued.arrival(id);
+  rank(&entry);
+  push(&entries_.emplace_back(std::move(entry)));
+}
+
+// Gives the first class of the line an entry of its own, or all of them.
+void ClassWalk::open(Entry* line, bool all) {
+  if (line->rest == nullptr) {
+    const auto heads = view_.ready().lines().find(line->line);
+    if (heads == view_.ready().lines().end()) return;
+    line->rest = &sketches_.emplace_back();
+    ranking_.sketch(line->line, heads->second, /*with_sizes=*/true, line->rest);
+    if (line->rest->empty()) {  // its guarantee has been used up meanwhile
+      for (const auto& [position, head] : heads->second)
+        line->rest->push_back({0, position.negated_priority, 0, position.arrival, head});
     }
-    for (const auto& [position, cls] : heads) {
-      Turn turn;
-      turn.cls = cls;
-      push(std::move(turn), head_of(*cls));
-    }
+    std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
   }
-}
-
-Standing ClassWalk::standing_of(const Turn& turn) const {
-  Standing standing = ranking_.standing(*turn.cls->key, turn.id);
-  if (turn.deferred) standing.size = ranking_.length_ms(*turn.cls->key);
-  return standing;
-}
-
-void ClassWalk::push(Turn&& turn, JobId id) {
-  turn.id = id;
-  turn.arrival = turn.cls->key->requeued.arrival(id);
-  turn.standing = standing_of(turn);
-  (turn.deferred ? deferred_ : turns_).push(std::move(turn));
-}
-
-void ClassWalk::advance(size_t cursor) {
-  Turn turn;
-  turn.cursor = cursor;
-  turn.cls = view_.ready().next(cursors_[cursor].line, &cursors_[cursor].at);
-  if (turn.cls == nullptr) return;
-  const JobId head = head_of(*turn.cls);
-  push(std::move(turn), head);
+  std::vector<Sketch>& rest = *line->rest;
+  do {
+    std::pop_heap(rest.begin(), rest.end(), is_sketched_later);
+    Entry entry = *line;
+    entry.cls = rest.back().head.cls;
+    push(std::move(entry), rest.back().head.id, rest.back().head.eligible_ms);
+    rest.pop_back();
+  } while (all && !rest.empty());
+  if (rest.empty()) return;
+  set_bound(line, rest.front());
+  push(line);
 }
 
 // The turn is over. If its job has started, the next one of its class gets a turn.
-void ClassWalk::move_on(const Turn& turn) {
-  if (turn.follower) return;
-  if (turn.cursor != kNoCursor) return advance(turn.cursor);
-  const JobId head = head_of(*turn.cls);
-  if (head != 0 && head != turn.id) push(Turn(turn), head);
+void ClassWalk::move_on(const Entry& entry) {
+  if (entry.follower) return;
+  if (entry.is_cursor) {
+    Position at{entry.cls->key->negated_priority, entry.arrival};
+    const Head* const head = view_.ready().next(entry.line, &at);
+    if (head == nullptr) return;
+    Entry following = entry;
+    following.cls = head->cls;
+    return push(std::move(following), head->id, head->eligible_ms);
+  }
+  const JobId head = head_of(*entry.cls);
+  if (head != 0 && head != entry.id)
+    push(entry, head, entry.cls->waiting.begin()->second.eligible_ms);
 }
 
-ClassWalk::Turns* ClassWalk::next_turns() {
+void ClassWalk::rank_all_again() {
+  if (waiting_.size() > kMostRankedAgain) return;
+  for (Entry* const entry : std::exchange(waiting_, {})) {
+    if (entry->cls == nullptr) {
+      open(entry, /*all=*/true);
+    } else {
+      rank(entry);
+      push(entry);
+    }
+  }
+}
+
+ClassWalk::Heap* ClassWalk::next_heap() {
   if (deferred_.empty()) {
     resuming_ = false;
-    return turns_.empty() ? nullptr : &turns_;
+    return waiting_.empty() ? nullptr : &waiting_;
   }
-  if (turns_.empty()) return &deferred_;
-  const auto level = deferred_.top().standing.level(), other = turns_.top().standing.level();
-  return resuming_ || level < other ? &deferred_ : &turns_;
+  if (waiting_.empty()) return &deferred_;
+  return resuming_ || deferred_[0]->standing.level() < waiting_[0]->standing.level() ? &deferred_
+                                                                                     : &waiting_;
 }
 
 const JobClass* ClassWalk::next() {
+  if (std::exchange(has_risen_, false)) rank_all_again();
   // Only now: what was decided about the last job moved the heads of its line.
-  if (last_.cls != nullptr) move_on(last_);
-  last_.cls = nullptr;
-  while (Turns* const turns = next_turns()) {
-    Turn turn = turns->top();
-    turns->pop();
-    if (dropped_.count(turn.cls->key->queue) > 0) continue;
-    if (!turn.follower && head_of(*turn.cls) != turn.id) {  // it has started in another turn
-      move_on(turn);
+  if (last_ != nullptr) move_on(*std::exchange(last_, nullptr));
+  while (Heap* const heap = next_heap()) {
+    std::pop_heap(heap->begin(), heap->end(), is_later);
+    Entry* const entry = heap->back();
+    heap->pop_back();
+    if (dropped_queues_.count(entry->line.queue) != 0 ||
+        (dropped_users_.count(entry->line.member.user) != 0 && !entry->deferred))
+      continue;
+    if (entry->cls == nullptr) {
+      open(entry, /*all=*/false);
       continue;
     }
-    if (charged_) {
-      Standing standing = standing_of(turn);
-      if (turn.standing < standing) {
-        turn.standing = std::move(standing);
-        turns->push(std::move(turn));
+    // It may have started in another turn.
+    if (entry->follower ? view_.find(entry->id)->place != Place::kReady
+                        : head_of(*entry->cls) != entry->id) {
+      move_on(*entry);
+      continue;
+    }
+    if (changed_) {
+      const Standing before = entry->standing;
+      rank(entry);
+      if (before < entry->standing) {
+        push(entry);
         continue;
       }
     }
-    last_ = std::move(turn);
-    return last_.cls;
+    if (!entry->deferred) entry->turn = ++turns_;
+    last_ = entry;
+    return entry->cls;
   }
   return nullptr;
 }
 
 void ClassWalk::follow() {
-  const auto& waiting = last_.cls->waiting;
-  const auto after = waiting.upper_bound(last_.id);
-  Turn turn = last_;
-  turn.follower = true;
-  if (after != waiting.begin() && last_.id + 1 < std::prev(after)->first + std::prev(after)->second)
-    push(std::move(turn), last_.id + 1);  // of the same record
-  else if (after != waiting.end())
-    push(std::move(turn), after->first);
+  if (last_->id + 1 >= view_.find(last_->id)->end()) return follow_record();
+  Entry entry = *last_;
+  entry.follower = true;
+  push(std::move(entry), last_->id + 1, last_->eligible_ms);
 }
+
+void ClassWalk::follow_record() {
+  const auto after = last_->cls->waiting.upper_bound(last_->id);
+  if (after == last_->cls->waiting.end()) return;
+  Entry entry = *last_;
+  entry.follower = true;
+  push(std::move(entry), after->first, after->second.eligible_ms);
+}
+
+void ClassWalk::again() { push(std::exchange(last_, nullptr)); }
 
 void ClassWalk::defer() {
-  Turn turn = last_;
-  turn.cursor = kNoCursor;
-  turn.deferred = true;
-  push(std::move(turn), last_.id);
+  Entry entry = *last_;
+  entry.is_cursor = false;
+  entry.deferred = true;
+  push(std::move(entry), last_->id, last_->eligible_ms);
 }
 
-void ClassWalk::charge(const std::vector<Alloc>& allocs) {
-  ranking_.charge(*last_.cls->key, allocs);
-  charged_ = view_.usage().fair_share().on() || view_.rules().has_guarantees();
-}
-
-void ClassWalk::book() {
-  ranking_.guarantees().book(*last_.cls->key);
-  charged_ = charged_ || view_.rules().has_guarantees();
+void ClassWalk::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
+  ranking_.charge(key, allocs);
+  changed_ = view_.usage().fair_share().on() || view_.rules().has_guarantees();
+  has_risen_ = view_.usage().fair_share().on() && view_.order().weights.fair_share != 0;
 }
 
 }  // namespace xce::sched

@@ -3,11 +3,11 @@
 #define XCE_SCHEDULER_POLICY_ROUND_CLASS_WALK_H_
 
 #include <cstdint>
-#include <functional>
-#include <queue>
+#include <deque>
 #include <set>
 #include <vector>
 
+#include "scheduler/policy/round/candidate.h"
 #include "scheduler/policy/round/ranking.h"
 
 namespace xce::sched {
@@ -19,66 +19,76 @@ class ClassWalk {
   // The next class, or null at the end. Its job id() is the next in order. A job that waits in
   // several queues comes once for each.
   const JobClass* next();
-  JobId id() const { return last_.id; }
-  const Standing& standing() const { return last_.standing; }
+  JobId id() const { return last_->id; }
+  const Standing& standing() const { return last_->standing; }
+  Candidate candidate() const { return {last_->id, last_->cls->key, last_->turn, last_->claim}; }
   // Whether id() is not the first of its class, all of whose jobs wait. See follow().
-  bool is_follower() const { return last_.follower; }
+  bool is_follower() const { return last_->follower; }
   // Whether the class was put off by defer().
-  bool is_deferred() const { return last_.deferred; }
-  const Ranking& ranking() const { return ranking_; }
+  bool is_deferred() const { return last_->deferred; }
+  Ranking& ranking() { return ranking_; }
+  size_t work() const { return entries_.size() + heads_ / 8; }
 
-  // Leaves out the rest of the queue of the last class.
-  void drop_queue() { dropped_.insert(last_.cls->key->queue); }
+  // Leaves out the rest of the queue, or of the jobs of the user, of the last class.
+  void drop_queue() { dropped_queues_.insert(last_->line.queue); }
+  void drop_user() { dropped_users_.insert(last_->line.member.user); }
   // The last job does not start: the one after it in its class comes in its turn, too.
   void follow();
+  // The same, but the other tasks of its record are left out.
+  void follow_record();
+  // The last job has not been considered, and comes again if it still waits.
+  void again();
   // The last class comes again after the others of its level, and then the shortest come first.
   void defer();
   size_t deferred() const { return deferred_.size(); }
   // The deferred classes come next, without waiting for the rest of their level.
   void resume() { resuming_ = true; }
-  // The last job starts on these hosts. Call it before the view knows.
-  void charge(const std::vector<Alloc>& allocs);
-  // Room is made for the last job.
-  void book();
+  // A job of this class starts on these hosts. Call it before the view knows.
+  void charge(const ClassKey& key, const std::vector<Alloc>& allocs);
+  // What the accounts use of their guarantees has changed.
+  void note_guarantees() { changed_ = changed_ || view_.rules().has_guarantees(); }
 
  private:
-  static constexpr size_t kNoCursor = SIZE_MAX;
-  struct Turn {
+  struct Entry {
     Standing standing;
     Arrival arrival;
-    JobId id = 0;
-    const JobClass* cls = nullptr;
-    size_t cursor = kNoCursor;
-    bool follower = false, deferred = false;
-
-    friend bool operator>(const Turn& a, const Turn& b) {
-      return std::tuple_cat(a.standing.tied(),
-                            std::tie(a.arrival, a.cls->key->other_queue, a.cls->key->queue)) >
-             std::tuple_cat(b.standing.tied(),
-                            std::tie(b.arrival, b.cls->key->other_queue, b.cls->key->queue));
-    }
-  };
-  using Turns = std::priority_queue<Turn, std::vector<Turn>, std::greater<>>;
-  // Visits the classes of a line one by one, so that a round does not pay for those far behind.
-  struct Cursor {
     Line line;
-    Position at;
+    const JobClass* cls = nullptr;        // null: it represents the other classes of the line,
+    std::vector<Sketch>* rest = nullptr;  // which are in this heap once one has had its turn
+    JobId id = 0;
+    int64_t eligible_ms = 0;
+    Claim claim;
+    Turn turn = kBeforeAll;
+    // The classes of the line come one by one, so that a round does not pay for those far behind.
+    bool is_cursor = false;
+    bool follower = false, deferred = false;
   };
+  using Heap = std::vector<Entry*>;
 
-  Standing standing_of(const Turn& turn) const;
-  void push(Turn&& turn, JobId id);
-  void advance(size_t cursor);
-  void move_on(const Turn& turn);
-  Turns* next_turns();
+  static bool is_later(const Entry* a, const Entry* b);
+  void add_line(const Line& line, const JobIndex::Heads& heads);
+  void rank(Entry* entry);
+  void push(Entry* entry);
+  void push(Entry entry, JobId id, int64_t eligible_ms);
+  void set_bound(Entry* line, const Sketch& first) const;
+  void open(Entry* line, bool all);
+  void move_on(const Entry& entry);
+  void rank_all_again();
+  Heap* next_heap();
 
   const View& view_;
   Ranking ranking_;
-  bool charged_ = false;  // so standings may have changed
+  bool changed_ = false;    // so standings may have fallen
+  bool has_risen_ = false;  // and others may have risen
   bool resuming_ = false;
-  std::vector<Cursor> cursors_;
-  Turns turns_, deferred_;
-  std::set<NameId> dropped_;
-  Turn last_;
+  size_t heads_ = 0;  // that were sketched
+  Turn turns_ = kBeforeAll;
+  std::deque<Entry> entries_;
+  std::deque<std::vector<Sketch>> sketches_;
+  std::vector<Sketch> scratch_;
+  Heap waiting_, deferred_;
+  std::set<NameId> dropped_queues_, dropped_users_;
+  Entry* last_ = nullptr;
 };
 
 }  // namespace xce::sched

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "scheduler/policy/round/quotas.h"
-#include "scheduler/policy/round/round.h"
 
 namespace xce::sched {
 namespace {
@@ -127,7 +126,8 @@ std::vector<const JobRecord*> jobs_keeping_hosts(const View& view, int64_t now_m
   return jobs;
 }
 
-ExpeditedStarts::ExpeditedStarts(View* view, int64_t now_ms) : view_(*view), now_ms_(now_ms) {
+ExpeditedStarts::ExpeditedStarts(View* view, int64_t now_ms, bool starts)
+    : view_(*view), now_ms_(now_ms), starts_(starts) {
   for (const JobRecord* const job : ready_expedited(view_))
     if (!limit_of(view_, job->key)) place(*job, view_.expedited().at(job->id));
 }
@@ -138,7 +138,8 @@ ExpeditedStarts::~ExpeditedStarts() {
 
 void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   const ClassKey key = job.key;
-  const Where anywhere = view_.where(key);
+  Where anywhere = view_.where(key);
+  if (limits_depend_on_hosts(view_, key)) anywhere = within_limits(view_, key, anywhere, nullptr);
   const Need* const licenses = key.licenses();
   if (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)) return;
   const std::vector<std::string> last_hosts = last_hosts_of(expedited, anywhere);
@@ -148,7 +149,7 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
     if (still_keeps(expedited, now_ms_)) keep(job, supply.offers(key, anywhere, 0), expedited);
     return;
   }
-  if (limit_on(view_, key, &shares)) return;
+  if (!starts_ || limit_on(view_, key, &shares)) return;
   shares = in_old_ranks(std::move(shares), last_hosts, key.racks.segment);
   const JobId id = job.id;
   std::vector<Alloc> allocs;

@@ -26,7 +26,8 @@ std::vector<const JobRecord*> jobs_keeping_hosts(const View& view, int64_t now_m
 // The first part of a round. The hosts of jobs that must wait are held while this object lives.
 class ExpeditedStarts {
  public:
-  ExpeditedStarts(View* view, int64_t now_ms);
+  // Unless `starts`, it only holds hosts.
+  ExpeditedStarts(View* view, int64_t now_ms, bool starts = true);
   ExpeditedStarts(const ExpeditedStarts&) = delete;
   ExpeditedStarts& operator=(const ExpeditedStarts&) = delete;
   ~ExpeditedStarts();
@@ -40,6 +41,7 @@ class ExpeditedStarts {
 
   View& view_;
   const int64_t now_ms_;
+  const bool starts_;
   std::vector<Dispatch> dispatches_;
   std::vector<std::pair<std::string, JobId>> holds_;
 };

@@ -1,117 +1,119 @@
 #include "scheduler/policy/round/guarantees.h"
 
 #include <algorithm>
-#include <tuple>
-#include <vector>
 
 namespace xce::sched {
+namespace {
 
-Guarantees::PerResource Guarantees::largest_host(const ClassKey& key) const {
-  const Terms* const terms = key.terms && key.terms->choice ? key.terms.get() : nullptr;
-  const auto [it, is_new] = largest_hosts_.try_emplace({key.queue, terms}, PerResource{1, 1});
-  PerResource& largest = it->second;
-  if (!is_new) return largest;
-  const Where where = view_.where(key);
-  for (const auto& [name, host] : view_.hosts().hosts()) {
-    if (!(terms != nullptr ? where.allows(host) : where.is_in_queue(host))) continue;
-    largest[kCpus] = std::max<uint64_t>(largest[kCpus], host.total.cpus);
-    largest[kGpus] = std::max<uint64_t>(largest[kGpus], host.total.gres_count("gpu"));
-  }
-  return largest;
+uint64_t least_ppm(uint64_t cpus, uint64_t gpu_ppm) {
+  return gpu_ppm != 0 ? gpu_ppm : saturating_multiply(cpus, kWholeDevicePpm);
 }
 
-// A job whose size depends on its hosts counts with the most hosts, and the largest, that it may get.
-Guarantees::Size Guarantees::size_of(const ClassKey& key) const {
-  const uint64_t gpus = key.gpus();
-  Size size = gpus != 0 ? Size{kGpus, gpus} : Size{kCpus, key.cpus()};
-  uint64_t hosts = std::max(key.nodes, 1U);
-  if (const Shape* const shape = key.shape(); shape != nullptr && shape->tasks == 0) {
-    const uint64_t most = std::min<uint64_t>(shape->max_nodes, view_.hosts().hosts().size());
-    size.amount = size.amount / hosts * std::max(hosts, most);
-    hosts = std::max(hosts, most);
-  }
-  if (size.resource == kGpus ? key.need.whole_host : key.need.exclusive) {
-    const uint64_t per_host = largest_host(key)[size.resource];
-    size.amount = std::max(hosts, (size.amount + per_host - 1) / per_host) * per_host;
-  }
-  return size;
-}
+}  // namespace
 
-// Never more than it counted while it waited, or a job could lose the protection of its claim.
-Guarantees::Size Guarantees::size_of(const JobRecord& job) const {
-  Size size = size_of(job.key);
-  const Resources held = view_.rules().billing_weights(job.key.queue).of(job.held());
-  size.amount =
-      std::min(size.amount, held[size.resource == kGpus ? Resources::kGpu : Resources::kCpu]);
-  return size;
-}
-
-Guarantees::Account& Guarantees::account(NameId id) const {
-  const auto [it, is_new] = accounts_.try_emplace(id);
-  Account& account = it->second;
-  if (!is_new) return account;
-  const Association& record = *view_.rules().accounts().find({0, id});
-  account.guaranteed = {record.guaranteed_cpus, record.guaranteed_gpus};
-  std::vector<const JobRecord*> jobs;
-  for (const JobId job_id : view_.usage().jobs_under_guarantee(id))
-    if (const JobRecord* const job = view_.find(job_id); job != nullptr && !is_leaving(*job))
-      jobs.push_back(job);
-  std::sort(jobs.begin(), jobs.end(), [](const JobRecord* a, const JobRecord* b) {
-    return std::tie(a->placed_ms, a->id) < std::tie(b->placed_ms, b->id);
+const std::vector<Claim>& Guarantees::guarantors_of(NameId account) const {
+  const auto [it, is_new] = guarantors_.try_emplace(account);
+  std::vector<Claim>& claims = it->second;
+  if (!is_new) return claims;
+  view_.rules().accounts().each_up({0, account}, [&](const Member& who, const Association*) {
+    for (Claim& below : claims) ++below.depth;
+    if (view_.rules().has_guarantee(who.account)) claims.push_back({who.account, 1});
   });
-  PerResource left = account.guaranteed;
-  for (const JobRecord* const job : jobs) {
-    const auto [resource, amount] = size_of(*job);
-    account.used[resource] += amount;
-    if (amount > left[resource]) continue;
-    left[resource] -= amount;
-    account.protected_jobs.insert(job->id);
-  }
-  return account;
+  return claims;
 }
 
-Claim Guarantees::claim_of(const ClassKey& key) const {
-  Claim claim;
-  if (!view_.rules().has_guarantees()) return claim;
-  view_.rules().accounts().each_up({0, key.account}, [&](const Member& who, const Association*) {
-    if (claim.account != 0) {
-      ++claim.depth;
-    } else if (view_.rules().has_guarantee(who.account)) {
-      const Account& owner = account(who.account);
-      const auto [resource, amount] = size_of(key);
-      if (owner.used[resource] + amount <= owner.guaranteed[resource]) claim = {who.account, 1};
+uint64_t Guarantees::room_ppm(const Guarantee& guarantee) const {
+  const auto booked = booked_ppm_.find(guarantee);
+  const uint64_t used_ppm =
+      view_.usage().guaranteed_ppm(guarantee) + (booked == booked_ppm_.end() ? 0 : booked->second);
+  const uint64_t all_ppm = amount_ppm(view_.rules(), guarantee);
+  return all_ppm - std::min(all_ppm, used_ppm);
+}
+
+Claim Guarantees::claim_of(const ClassKey& key,
+                           const std::function<bool(const Guarantee&)>& is_kept) const {
+  if (!view_.rules().has_guarantees()) return {};
+  for (const Claim& claim : guarantors_of(key.account)) {
+    const Guarantee guarantee = guarantee_for(view_.rules(), claim.account, key);
+    const uint64_t room = room_ppm(guarantee);
+    if (least_ppm(key.cpus(), key.gpu_ppm()) <= room &&
+        view_.usage().sizes().waiting_ppm(key) <= room && !is_kept(guarantee))
+      return claim;
+  }
+  return {};
+}
+
+int Guarantees::Rooms::most_depth(const Head& head) const {
+  for (const Level& level : levels)
+    if (least_ppm(head.cpus, head.gpu_ppm) <= (head.gpu_ppm != 0 ? level.gpu_ppm : level.cpu_ppm))
+      return level.depth;
+  return 0;
+}
+
+Guarantees::Rooms Guarantees::rooms_of(NameId account) const {
+  Rooms rooms;
+  if (!view_.rules().has_guarantees()) return rooms;
+  for (const Claim& claim : guarantors_of(account)) {
+    const size_t types = view_.rules().accounts().find({0, claim.account})->guaranteed_gres.size();
+    Rooms::Level level{claim.depth, room_ppm({claim.account, Guarantee::kCpus})};
+    for (size_t resource = Guarantee::kGpus; resource < Guarantee::kFirstType + types; ++resource)
+      level.gpu_ppm =
+          std::max(level.gpu_ppm, room_ppm({claim.account, static_cast<uint8_t>(resource)}));
+    if (level.cpu_ppm != 0 || level.gpu_ppm != 0) rooms.levels.push_back(level);
+  }
+  return rooms;
+}
+
+bool Guarantees::awaits(const ClassKey& key, const Guarantee& guarantee) const {
+  if (guarantee_for(view_.rules(), guarantee.account, key).resource != guarantee.resource)
+    return false;
+  const uint64_t size_ppm = view_.usage().sizes().waiting_ppm(key);
+  return size_ppm <= amount_ppm(view_.rules(), guarantee) && size_ppm > room_ppm(guarantee);
+}
+
+void Guarantees::book(JobId id, const ClassKey& key) {
+  if (!view_.rules().has_guarantees() || guarantors_of(key.account).empty()) return;
+  const uint64_t size_ppm = view_.usage().sizes().waiting_ppm(key);
+  if (size_ppm == UINT64_MAX || !sizes_ppm_.emplace(id, size_ppm).second) return;
+  for (const Claim& claim : guarantors_of(key.account))
+    booked_ppm_[guarantee_for(view_.rules(), claim.account, key)] += size_ppm;
+}
+
+void Guarantees::cancel(JobId id, const ClassKey& key) {
+  const auto booked = sizes_ppm_.extract(id);
+  if (!booked) return;
+  for (const Claim& claim : guarantors_of(key.account))
+    booked_ppm_[guarantee_for(view_.rules(), claim.account, key)] -= booked.mapped();
+}
+
+std::vector<const JobRecord*> Guarantees::protected_among(
+    const std::vector<const JobRecord*>& victims, const ClassKey& by, bool is_part) const {
+  if (!view_.rules().has_guarantees()) return {};
+  std::map<Guarantee, std::vector<const JobRecord*>> counted;
+  for (const JobRecord* const victim : victims)
+    for (const Claim& claim : guarantors_of(victim->key.account))
+      counted[guarantee_for(view_.rules(), claim.account, victim->key)].push_back(victim);
+  for (auto& [guarantee, jobs] : counted) {
+    uint64_t left_ppm = view_.usage().guaranteed_ppm(guarantee), smallest_ppm = UINT64_MAX;
+    for (const JobRecord* const job : jobs) {
+      left_ppm -= std::min(left_ppm, job->guaranteed_ppm);
+      smallest_ppm = std::min(smallest_ppm, job->guaranteed_ppm);
     }
-  });
-  return claim;
-}
-
-void Guarantees::book(const ClassKey& key) {
-  if (!view_.rules().has_guarantees()) return;
-  view_.rules().accounts().each_up({0, key.account}, [&](const Member& who, const Association*) {
-    if (!view_.rules().has_guarantee(who.account)) return;
-    const auto [resource, amount] = size_of(key);
-    account(who.account).used[resource] += amount;
-  });
-}
-
-bool Guarantees::protects(const JobRecord& job, const Claim& against) const {
-  bool is_protected = false;
-  if (!view_.rules().has_guarantees()) return false;
-  view_.rules().accounts().each_up(
-      {0, job.key.account}, [&](const Member& who, const Association*) {
-        is_protected = is_protected || (view_.rules().has_guarantee(who.account) &&
-                                        account(who.account).protected_jobs.count(job.id) != 0 &&
-                                        !is_within(against.account, who.account));
-      });
-  return is_protected;
+    const uint64_t all_ppm = amount_ppm(view_.rules(), guarantee);
+    if (all_ppm == 0 || left_ppm + smallest_ppm > all_ppm) continue;
+    const bool replaces_them =
+        is_within(by.account, guarantee.account) &&
+        guarantee_for(view_.rules(), guarantee.account, by).resource == guarantee.resource &&
+        saturating_add(is_part ? 0 : left_ppm, view_.usage().sizes().waiting_ppm(by)) <= all_ppm;
+    if (!replaces_them) return std::move(jobs);
+  }
+  return {};
 }
 
 bool Guarantees::is_within(NameId account, NameId ancestor) const {
-  bool found = false;
-  view_.rules().accounts().each_up({0, account}, [&](const Member& who, const Association*) {
-    found = found || who.account == ancestor;
-  });
-  return found;
+  const std::vector<Claim>& above = guarantors_of(account);
+  return std::any_of(above.begin(), above.end(),
+                     [ancestor](const Claim& claim) { return claim.account == ancestor; });
 }
 
 }  // namespace xce::sched

@@ -1,19 +1,18 @@
 // Which jobs are within the guarantees of their accounts. PURE. Made anew for each walk.
 //
-// A job with GPUs counts against guaranteed GPUs, any other job against guaranteed CPUs. A waiting
-// job has a claim if the guarantee covers it together with all running jobs of the account. Of the
-// running jobs, the oldest that fit into the guarantee are protected, and the others borrow. A job
-// that starts on a claim therefore stays protected, and a borrower has no claim once it is preempted.
-// That is why guarantees cannot cause a cycle of preemptions.
+// A waiting job has a claim if the guarantee covers it together with all running jobs of the account
+// (view/guaranteed_sizes.h). A guarantee protects an amount: other accounts may preempt any jobs of
+// which none would have a claim afterwards. That is why guarantees cannot cause a cycle of
+// preemptions.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_GUARANTEES_H_
 #define XCE_SCHEDULER_POLICY_ROUND_GUARANTEES_H_
 
-#include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
-#include <set>
-#include <utility>
+#include <vector>
 
+#include "scheduler/policy/shares/lookup_map.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -27,33 +26,43 @@ class Guarantees {
  public:
   explicit Guarantees(const View& view) : view_(view) {}
 
-  Claim claim_of(const ClassKey& key) const;
-  // A job of this class starts, or has room made for it. Call it before the view knows of the start.
-  void book(const ClassKey& key);
-  // Whether a guarantee protects the running job from a job with this claim. Only a claim within
-  // the same account gets past it.
-  bool protects(const JobRecord& job, const Claim& against) const;
+  // Skips the guarantees for which is_kept() is true.
+  Claim claim_of(const ClassKey& key, const std::function<bool(const Guarantee&)>& is_kept) const;
+  // What is left of the guarantees of an account and those above it.
+  struct Rooms {
+    struct Level {
+      int depth = 0;
+      uint64_t cpu_ppm = 0, gpu_ppm = 0;
+    };
+    std::vector<Level> levels;
+    // Cheap, and never less than the depth of the job's claim.
+    int most_depth(const Head& head) const;
+  };
+  Rooms rooms_of(NameId account) const;
+  // Whether the guarantee would cover the job if the account ran nothing, but does not now.
+  bool awaits(const ClassKey& key, const Guarantee& guarantee) const;
+  // Room is made for the job.
+  void book(JobId id, const ClassKey& key);
+  void cancel(JobId id, const ClassKey& key);
+
+  // Of these running jobs, some that count against one guarantee and that `by` must not preempt
+  // together. Empty if it may preempt all. A job of the same account may take their place, but only
+  // if it is then within the guarantee: as a borrower it could lose that place to another account,
+  // which its victims could preempt in turn. With `is_part`, it may have further victims.
+  std::vector<const JobRecord*> protected_among(const std::vector<const JobRecord*>& victims,
+                                                const ClassKey& by, bool is_part) const;
+  // `ancestor` must have a guarantee.
   bool is_within(NameId account, NameId ancestor) const;
 
  private:
-  enum Resource : uint8_t { kCpus, kGpus };
-  using PerResource = std::array<uint64_t, 2>;
-  struct Size {
-    Resource resource;
-    uint64_t amount;
-  };
-  struct Account {
-    PerResource guaranteed{}, used{};
-    std::set<JobId> protected_jobs;
-  };
-  Size size_of(const ClassKey& key) const;
-  Size size_of(const JobRecord& job) const;
-  PerResource largest_host(const ClassKey& key) const;
-  Account& account(NameId id) const;
+  // The accounts with a guarantee, from this one upwards.
+  const std::vector<Claim>& guarantors_of(NameId account) const;
+  uint64_t room_ppm(const Guarantee& guarantee) const;
 
   const View& view_;
-  mutable std::map<NameId, Account> accounts_;  // those with a guarantee, when first needed
-  mutable std::map<std::pair<NameId, const Terms*>, PerResource> largest_hosts_;  // by queue
+  mutable LookupMap<NameId, std::vector<Claim>> guarantors_;
+  std::map<Guarantee, uint64_t> booked_ppm_;
+  std::map<JobId, uint64_t> sizes_ppm_;  // of the booked jobs
 };
 
 }  // namespace xce::sched

@@ -1,6 +1,7 @@
 #include "scheduler/policy/round/kept_quotas.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -9,93 +10,81 @@
 namespace xce::sched {
 namespace {
 
-// The limits that apply to the sum of the running jobs.
-constexpr struct {
-  QuotaField field;
-  Resources::Kind resource;
-} kSums[] = {{&Quota::max_running, Resources::kWall},
-             {&Quota::max_cpus, Resources::kCpu},
-             {&Quota::max_gpus, Resources::kGpu},
-             {&Quota::max_hosts, Resources::kNode},
-             {&Quota::max_memory_mb, Resources::kMemory}};
-
-bool limits_a_sum(const Quota& quota) {
-  return std::any_of(std::begin(kSums), std::end(kSums),
-                     [&](const auto& sum) { return quota.*sum.field != 0; });
+bool limits_a_sum(const View& view, const Holder& holder, const Quota& quota) {
+  return std::any_of(std::begin(kRunningQuotaFields), std::end(kRunningQuotaFields),
+                     [&](QuotaField field) { return quota.*field != 0; }) ||
+         !view.rules().gres_limits(holder).empty();
 }
 
-// Whether `job` exceeds a limit on a resource that it uses, when `others` are added.
-bool exceeds_sum(const Quota& quota, const Resources& job, const Resources& others) {
-  return std::any_of(std::begin(kSums), std::end(kSums), [&](const auto& sum) {
-    return job[sum.resource] != 0 &&
-           exceeds(quota, sum.field, saturating_add(job[sum.resource], others[sum.resource]));
-  });
-}
-
-// What a job gets on these hosts, which can be more than it asks for. Without hosts: the least.
-Resources resources_on(const View& view, const ClassKey& key, const std::vector<Share>& hosts) {
-  if (hosts.empty()) return view.rules().least_resources(key);
-  std::vector<Alloc> allocs;
-  allocs.reserve(hosts.size());
-  for (const Share& share : hosts)
-    allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
-  return view.rules().billing_weights(key.queue).of(allocs);
-}
-
-// Whether the end of running jobs lifts the limit.
-bool passes_with_time(const Limit& limit) {
-  return limit.why != Why::kQueueStopped && limit.why != Why::kReservation &&
-         limit.of != Limit::kHosts && limit.of != Limit::kTime && limit.of != Limit::kJobSize &&
-         limit.of != Limit::kBudget;
-}
+const Use& nothing_runs(const Holder& /*holder*/, Use* scratch) { return *scratch; }
 
 }  // namespace
 
-void KeptQuotas::add(JobId id, const ClassKey& key, const Limit& limit) {
-  if (looks_left_ == 0 || (limit && !passes_with_time(limit))) return;
+bool KeptQuotas::has_overdue_job(const Holder& holder) const {
+  const auto kept = kept_.find(holder);
+  return kept != kept_.end() && std::any_of(kept->second.begin(), kept->second.end(),
+                                            [](const Kept& one) { return one.is_overdue; });
+}
+
+void KeptQuotas::add(const Candidate& job, const Limit& limit) {
+  if (looks_left_ == 0 || (limit && !limit.passes_with_time())) return;
+  const ClassKey& key = *job.key;
   std::vector<Holder> holders;
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    if (limits_a_sum(quota) && kept_.count(holder) == 0) holders.push_back(holder);
+    if (limits_a_sum(view_, holder, quota) && !has_overdue_job(holder)) holders.push_back(holder);
   });
-  if (holders.empty() || !view_.is_overdue(id, now_ms_)) return;
+  if (holders.empty() || !view_.is_overdue(job.id, now_ms_)) return;
   const Need* const licenses = key.licenses();
   if (licenses != nullptr && !view_.hosts().licenses().could_fit(*licenses)) return;
+  const std::vector<Limit> limits = limits_of(view_, key);
+  if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return;
   looks_left_ -= std::min(looks_left_, view_.hosts().hosts().size());
+  // A job that waits for a reservation to end could not use its part until then.
   const Where where = view_.where(key);
-  std::vector<Share> hosts = select_if_idle(view_.hosts(), key, where);
+  std::vector<Share> hosts =
+      select_if_unreserved(view_.hosts(), key, where, now_ms_, view_.duration_ms(key));
   if (hosts.empty()) return;
   if (key.shape() != nullptr && key.shape()->tasks == 0) {
     std::vector<Share> fewer = select_fewer(key, where, now_ms_, hosts, key.nodes);
     if (!fewer.empty()) hosts = std::move(fewer);
   }
-  const Resources job = resources_on(view_, key, hosts);
-  bool too_large = false;
-  view_.each_holder(key, [&](const Holder&, const Quota& quota) {
-    too_large = too_large || exceeds_sum(quota, job, {});
-  });
-  if (too_large) return;
-  for (const Holder& holder : holders) kept_.emplace(holder, Kept{id, job, kept_.size()});
+  JobUse use = use_on(view_, key, hosts);
+  if (limit_for(view_, key, use, nothing_runs)) return;
+  use.reserved_s = {};
+  for (std::string& name : use.host_names) name.insert(0, "for ");  // it may get any others
+  const auto shared = std::make_shared<const JobUse>(std::move(use));
+  for (const Holder& holder : holders) kept_[holder].push_back({job.id, job.turn, shared, true});
 }
 
-JobId KeptQuotas::blocker_of(JobId id, const ClassKey& key, const std::vector<Share>& hosts) const {
-  if (kept_.empty()) return 0;
-  const Resources job = resources_on(view_, key, hosts);
-  const auto deferred = kept_before_.find(id);
-  const size_t ahead = deferred != kept_before_.end() ? deferred->second : kept_.size();
-  JobId blocker = 0;
-  view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    const auto kept = kept_.find(holder);
-    if (kept == kept_.end() || kept->second.job == id || kept->second.number >= ahead) return;
-    const Use use = view_.running().of(holder);
-    Resources others = kept->second.resources;
-    others[Resources::kWall] += use.jobs;
-    others[Resources::kCpu] += use.cpus;
-    others[Resources::kGpu] += use.gpus;
-    others[Resources::kNode] += use.hosts;
-    others[Resources::kMemory] += use.memory_mb;
-    if (exceeds_sum(quota, job, others)) blocker = kept->second.job;
+void KeptQuotas::book(const Candidate& job, JobUse use) {
+  const auto shared = std::make_shared<const JobUse>(std::move(use));
+  view_.each_holder(*job.key, [&](const Holder& holder, const Quota& quota) {
+    if (is_limited(view_, holder, quota))
+      kept_[holder].push_back({job.id, job.turn, shared, false});
   });
-  return blocker;
+}
+
+Refusal KeptQuotas::refusal_of(const Candidate& job, const std::vector<Share>& hosts) const {
+  if (kept_.empty()) return {};
+  const auto binds = [&](const Kept& kept) {
+    return kept.job != job.id && kept.turn <= job.turn &&
+           view_.find(kept.job)->place == Place::kReady;  // it may have started in another queue
+  };
+  const auto with_kept = [&](const Holder& holder, Use* scratch) -> const Use& {
+    const auto all = kept_.find(holder);
+    if (all == kept_.end()) return view_.running().of(holder);
+    *scratch = view_.running().of(holder);
+    for (const Kept& kept : all->second)
+      if (binds(kept)) scratch->add(*kept.use, true);
+    return *scratch;
+  };
+  const ClassKey& key = *job.key;
+  const JobUse use = hosts.empty() ? view_.usage().least_use(key) : use_on(view_, key, hosts);
+  const Limit limit = limit_for(view_, key, use, with_kept);
+  const auto all = limit ? kept_.find(limit.holder) : kept_.end();
+  if (all == kept_.end()) return {};
+  const auto first = std::find_if(all->second.begin(), all->second.end(), binds);
+  return first == all->second.end() ? Refusal() : Refusal{Refusal::kKeptLimit, first->job, limit};
 }
 
 }  // namespace xce::sched

@@ -1,44 +1,47 @@
-// The parts of limits that are kept for overdue jobs in one round. PURE.
+// The parts of limits that are kept in one round: for jobs that are about to get room, and for
+// overdue jobs. PURE.
 //
-// Without this, the small jobs of an account could keep it too close to its limit, for ever, for a
-// large job to start.
+// Without the latter, the small jobs of an account could keep it too close to its limit, for ever,
+// for a large job to start.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_KEPT_QUOTAS_H_
 #define XCE_SCHEDULER_POLICY_ROUND_KEPT_QUOTAS_H_
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <vector>
 
-#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/round/candidate.h"
 
 namespace xce::sched {
 
 class KeptQuotas {
  public:
-  // Stops keeping once that has cost max_looks looks at hosts.
+  // Stops keeping for overdue jobs once that has cost max_looks looks at hosts.
   KeptQuotas(const View& view, int64_t now_ms, size_t max_looks)
       : view_(view), now_ms_(now_ms), looks_left_(max_looks) {}
 
   // The job does not start, because of `limit` or for lack of room. Call it in the order of the jobs.
-  void add(JobId id, const ClassKey& key, const Limit& limit);
-  // The job is considered again after later jobs. What is kept for those does not block it.
-  void defer(JobId id) { kept_before_.emplace(id, kept_.size()); }
-  // The job whose part of a limit this later job would use, or 0. Judges by what it would get on
+  void add(const Candidate& job, const Limit& limit);
+  // The job is about to start with this use.
+  void book(const Candidate& job, JobUse use);
+  // Whether this job would use a part that is kept for an earlier one. Judges by what it would get on
   // these hosts, or without hosts by the least that it gets.
-  JobId blocker_of(JobId id, const ClassKey& key, const std::vector<Share>& hosts = {}) const;
+  Refusal refusal_of(const Candidate& job, const std::vector<Share>& hosts = {}) const;
 
  private:
   struct Kept {
     JobId job;
-    Resources resources;
-    size_t number;  // in the order of add()
+    Turn turn;
+    std::shared_ptr<const JobUse> use;
+    bool is_overdue;
   };
+  bool has_overdue_job(const Holder& holder) const;
 
   const View& view_;
   const int64_t now_ms_;
   size_t looks_left_;
-  std::map<Holder, Kept> kept_;          // for the first overdue job of each
-  std::map<JobId, size_t> kept_before_;  // the size of kept_ when each job was deferred
+  std::map<Holder, std::vector<Kept>> kept_;
 };
 
 }  // namespace xce::sched

@@ -1,11 +1,10 @@
 #include "scheduler/policy/round/order.h"
 
 #include <algorithm>
-#include <functional>
-#include <queue>
 #include <map>
-#include <tuple>
 #include <utility>
+
+#include "scheduler/policy/round/class_walk.h"
 
 namespace xce::sched {
 namespace {
@@ -82,31 +81,15 @@ class Rows {
 }  // namespace
 
 std::vector<InLine> first_in_line(const View& view, int64_t now_ms, size_t most) {
-  const Ranking ranking(view, now_ms);
-  struct Turn {
-    Standing standing;
-    Arrival arrival;
-    decltype(JobClass::waiting)::const_iterator at;
-    const JobClass* cls;
-    bool operator>(const Turn& b) const {
-      return std::tie(standing, arrival) > std::tie(b.standing, b.arrival);
-    }
-  };
-  std::priority_queue<Turn, std::vector<Turn>, std::greater<>> turns;
-  const auto push = [&](const JobClass* cls, auto at) {
-    const ClassKey& key = *cls->key;
-    turns.push({ranking.standing(key, at->first), key.requeued.arrival(at->first), at, cls});
-  };
-  for (const auto& [line, heads] : view.ready().lines())
-    for (const auto& [position, cls] : heads) push(cls, cls->waiting.begin());
+  ClassWalk walk(view, now_ms);
   std::vector<InLine> out;
-  while (!turns.empty() && out.size() < most) {
-    Turn turn = turns.top();
-    turns.pop();
-    const auto [id, tasks] = *turn.at;
-    out.push_back({id, tasks, turn.cls->key, std::move(turn.standing), {}});
-    if (view.order().weights.any()) out.back().factors = ranking.factors(*turn.cls->key, id);
-    if (++turn.at != turn.cls->waiting.end()) push(turn.cls, turn.at);
+  while (out.size() < most) {
+    const JobClass* const cls = walk.next();
+    if (cls == nullptr) break;
+    const JobId id = walk.id();
+    out.push_back({id, cls->waiting.at(id).tasks, cls->key, walk.standing(), {}});
+    if (view.order().weights.any()) out.back().factors = walk.ranking().factors(*cls->key, id);
+    walk.follow_record();
   }
   return out;
 }

@@ -1,42 +1,68 @@
-// Preemption: running jobs make room for waiting jobs that have a right to it (rights.h). PURE.
-//
-// Called after a round, so every job that still waits for hosts could not start without. Each of
-// the first such jobs claims hosts in its turn: first what is free or becomes free by evictions
-// already under way, then by further ones. A later call does not evict again for a job whose room
-// is already being freed. The victims are those that lose the least work (room.h).
+// Preemption: proposes running jobs that make room for a waiting job with a right to it (rights.h).
+// It changes nothing. The victims are those that lose the least work (room.h). PURE.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_PREEMPT_H_
 #define XCE_SCHEDULER_POLICY_ROUND_PREEMPT_H_
 
+#include <cstddef>
 #include <cstdint>
-#include <memory>
+#include <map>
+#include <optional>
+#include <set>
+#include <tuple>
 #include <vector>
 
 #include "scheduler/policy/round/rights.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/round/schedule.h"
 
 namespace xce::sched {
 
-// The evictions to ask for, already noted in the view.
-std::vector<Eviction> choose_evictions(View* view, int64_t now_ms, const RoundLimits& limits);
+struct Preemption {
+  Selection hosts;
+  std::vector<const JobRecord*> victims;  // none: the room is already being freed
+  int64_t time_ms = 0;   // from which all victims may be preempted
+  int64_t start_ms = 0;  // by which they have left
+};
 
-// The room that waiting jobs of earlier tiers can get by preemption. A preemptible job must not
-// start in it: that job would be evicted at once, and might keep the room from ever being free.
-class ClaimedRoom {
+class RoomMaker {
  public:
-  // For a job of this tier.
-  ClaimedRoom(const View& view, int64_t now_ms, const RoundLimits& limits, const Tier& tier);
-  ~ClaimedRoom();
+  // All must outlive it.
+  RoomMaker(const View& view, const PreemptionRights& rights, const Guarantees& guarantees,
+            Schedule* schedule, int64_t now_ms, const RoundLimits& limits)
+      : view_(view),
+        rights_(rights),
+        guarantees_(guarantees),
+        schedule_(*schedule),
+        now_ms_(now_ms),
+        limits_(limits) {}
 
-  const Tier& tier() const { return tier_; }
-  // Whether a job with this need fits on the host beside the claims.
-  bool permits(const HostSlot& host, const Need& need) const;
-  // The permitted job does start there.
-  void use(const HostSlot& host, const Need& need);
+  // The earliest way to start the job. `held_back` becomes true if an earlier job is in its way.
+  std::optional<Preemption> propose(const Candidate& job, const Where& where, bool* held_back);
+  // The same without further victims, on these hosts.
+  std::optional<Preemption> confirm(const Candidate& job, const Where& where, Selection hosts);
+  bool is_exhausted() const { return offers_ >= limits_.max_offers; }
+  size_t offers() const { return offers_; }
 
  private:
-  struct Rooms;
-  const Tier tier_;
-  const std::unique_ptr<Rooms> rooms_;
+  struct Obstacles {
+    Refusal::Rule refusal = Refusal::kNone;
+    bool has_refused_host = false;
+    std::set<int64_t> protected_until_ms;  // the ends of the minimum run times of possible victims
+  };
+
+  std::optional<Preemption> attempt(const Candidate& job, const Where& where, int64_t time_ms,
+                                    Obstacles* obstacles);
+  std::optional<Preemption> propose_later(const Candidate& job, const Where& where,
+                                          std::set<int64_t> times_ms);
+
+  const View& view_;
+  const PreemptionRights& rights_;
+  const Guarantees& guarantees_;
+  Schedule& schedule_;
+  const int64_t now_ms_;
+  const RoundLimits& limits_;
+  // What has found no way with the same rights: by the account, its claim, the QOS and the queue.
+  std::map<std::tuple<NameId, NameId, NameId, Precedence>, Failures> failures_;
+  size_t offers_ = 0;
 };
 
 }  // namespace xce::sched

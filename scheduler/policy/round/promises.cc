@@ -3,19 +3,12 @@
 #include <algorithm>
 
 #include "scheduler/policy/placement/selector.h"
-#include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
 namespace {
 
 // What looking at a host's whole future costs, in looks at what it has now.
 constexpr size_t kLooksOfFuture = 4;
-
-bool shares_a_license(const Need& a, const Need& b) {
-  return std::find_first_of(a.gres.begin(), a.gres.end(), b.gres.begin(), b.gres.end(),
-                            [](const Gres& x, const Gres& y) { return x.name == y.name; }) !=
-         a.gres.end();
-}
 
 }  // namespace
 
@@ -27,56 +20,74 @@ Promises::Kind Promises::kind_of(const ClassKey& key) {
   return kind;
 }
 
+// It may have started in another of its queues.
+bool Promises::waits(const Candidate& job) const {
+  const JobRecord* const record = view_.find(job.id);
+  return record != nullptr && record->place == Place::kReady;
+}
+
 bool Promises::settle(size_t* looks, size_t max_looks) {
   if (waiting_.empty()) return true;
-  for (const Waiting& job : std::exchange(waiting_, {})) {
-    const JobRecord* const record = view_.find(job.id);
-    if (record == nullptr || record->place != Place::kReady) continue;  // in another of its queues
-    if (waits_for_kept_licenses(*job.key)) continue;
-    if (!any()) {
+  for (const Waiting& waiting : std::exchange(waiting_, {})) {
+    const ClassKey& key = *waiting.job.key;
+    if (!waits(waiting.job) || keeper_of_licenses(waiting.job) != 0) continue;
+    if (promises_.empty()) {
       if (*looks >= max_looks) return false;
       *looks += view_.hosts().hosts().size();
-      make(job);
-    } else if (!is_behind(*job.key, job.where)) {
-      const size_t futures = job.key->shape() != nullptr ? view_.hosts().hosts().size()
-                                                         : open_hosts(*job.key, job.where).size();
+      make(waiting);
+    } else if (!is_behind(key, waiting.where)) {
+      const size_t futures = key.shape() != nullptr ? view_.hosts().hosts().size()
+                                                    : open_hosts(key, waiting.where).size();
       spend(view_.hosts().hosts().size() + kLooksOfFuture * futures);
-      make(job);
+      make(waiting);
     }
   }
   return true;
 }
 
-void Promises::make(const Waiting& job) {
+void Promises::make(const Waiting& waiting) {
+  const Candidate& job = waiting.job;
   const ClassKey& key = *job.key;
   // No hosts are kept for a job that its limits would not let start on them.
-  if (limit_if_idle(view_, key, job.where)) return;
+  if (limit_if_idle(view_, key, waiting.where)) return;
   const std::vector<bool>& taken = taken_[kind_of(key)];
-  const auto open = [&](const HostSlot& host) { return is_open(taken, host); };
-  Promise promise;
-  if (!promise.make(view_.hosts(), job.id, key, any() ? job.where.only(open) : job.where, now_ms_,
+  const auto open = [&](const HostSlot& host) {
+    return is_open(taken, host) &&
+           blocker_on(host, key.need, view_.latest_end_ms(key, now_ms_), job.turn) == 0;
+  };
+  Made made{job};
+  Promise& promise = made.promise;
+  if (!promise.make(view_.hosts(), job.id, key,
+                    promises_.empty() ? waiting.where : waiting.where.only(open), now_ms_,
                     view_.duration_ms(key)))
-    return keep_licenses(key, job.where);
-  const bool has_time = promise.starts_ms() != 0;
-  if (!has_time) keep_licenses(key, job.where);
-  promises_.push_back({std::move(promise), has_time ? key.licenses() : nullptr});
-  take_hosts(job, &promises_.back().promise);
+    return keep_licenses(job, waiting.where);
+  const int64_t ends_ms =
+      view_.latest_end_ms(key, std::max(promise.starts_ms(), promise.unreserved_ms()));
+  for (const Share& share : promise.hosts())
+    if (blocker_on(*share.host, key.of(share.tasks), ends_ms, job.turn) != 0) return;
+  made.is_distant = promise.unreserved_ms() > now_ms_;
+  made.has_licenses = key.licenses() != nullptr && promise.starts_ms() != 0;
+  if (promise.starts_ms() == 0) keep_licenses(job, waiting.where);
+  take_hosts(waiting.where, &promises_.emplace_back(std::move(made)));
 }
 
-void Promises::take_hosts(const Waiting& job, Promise* promise) {
-  const ClassKey& key = *job.key;
+void Promises::take_hosts(const Where& where, Made* made) {
+  const ClassKey& key = *made->job.key;
+  const Promise& promise = made->promise;
   // A job that needs particular hosts, or may wait for ever, does not keep others from a promise.
   const bool takes_all = (key.shape() == nullptr || key.shape()->wanted == 0) &&
-                         (promise->starts_ms() != 0 || !view_.is_overdue(job.id, now_ms_));
-  const int64_t from_ms = std::max(now_ms_, promise->starts_ms());
+                         !made->is_distant &&
+                         (promise.starts_ms() != 0 || !view_.is_overdue(made->job.id, now_ms_));
+  const int64_t from_ms = std::max(now_ms_, promise.starts_ms());
   const int64_t until_ms = later(from_ms, view_.duration_ms(key));
   std::vector<bool>& taken = taken_[kind_of(key)];
   taken.resize(view_.hosts().numbers());
   promised_.resize(view_.hosts().numbers());
   for (const auto& [name, host] : view_.hosts().hosts()) {
-    if (!job.where.allows(host)) continue;
-    if (promise->holds(host)) promised_[host.number] = promise;
-    if (takes_all && host.could_fit(key.need) &&
+    const bool allowed = where.allows(host);
+    if ((allowed || key.racks.exclusive) && promise.holds(host))
+      promised_[host.number].push_back(made);
+    if (allowed && takes_all && host.could_fit(key.need) &&
         (host.kept.empty() || host.excludes(key.need, from_ms, until_ms) == nullptr))
       taken[host.number] = true;
   }
@@ -84,7 +95,9 @@ void Promises::take_hosts(const Waiting& job, Promise* promise) {
 }
 
 bool Promises::is_open(const std::vector<bool>& taken, const HostSlot& host) const {
-  return promised_[host.number] == nullptr && (taken.empty() || !taken[host.number]);
+  const std::vector<Made*>& made = promised_[host.number];
+  return std::all_of(made.begin(), made.end(), [](const Made* one) { return one->is_distant; }) &&
+         (taken.empty() || !taken[host.number]);
 }
 
 const std::vector<const HostSlot*>& Promises::open_hosts(const ClassKey& key, const Where& where) {
@@ -99,7 +112,7 @@ const std::vector<const HostSlot*>& Promises::open_hosts(const ClassKey& key, co
 }
 
 bool Promises::is_behind(const ClassKey& key, const Where& where) {
-  if (!any()) return false;
+  if (promises_.empty()) return false;
   if (looks_left_ == 0) return true;
   const std::vector<const HostSlot*>& open = open_hosts(key, where);
   if (open.size() < key.nodes) return true;
@@ -115,52 +128,67 @@ bool Promises::is_behind(const ClassKey& key, const Where& where) {
   return true;
 }
 
-bool Promises::permits(const HostSlot& host, const Need& need, int64_t ends_ms) const {
-  const Promise* const promise = any() ? promised_[host.number] : nullptr;
-  return promise == nullptr || promise->permits(host, need, ends_ms);
+JobId Promises::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
+                           Turn turn) const {
+  if (promises_.empty()) return 0;
+  for (const Made* const made : promised_[host.number])
+    if (made->job.turn < turn && !made->promise.permits(host, need, ends_ms)) return made->job.id;
+  return 0;
 }
 
 void Promises::use(const ClassKey& key, const std::vector<Share>& hosts, int64_t ends_ms) {
-  if (!any()) return;
+  if (promises_.empty()) return;
   for (const Share& share : hosts)
-    if (Promise* const promise = promised_[share.host->number])
-      promise->use(*share.host, key.of(share.tasks), ends_ms);
+    for (Made* const made : promised_[share.host->number])
+      made->promise.use(*share.host, key.of(share.tasks), ends_ms);
   if (key.licenses() == nullptr) return;
   for (Made& made : promises_) made.promise.use(view_.hosts().licenses(), *key.licenses(), ends_ms);
 }
 
 // ---- licenses
 
-void Promises::keep_licenses(const ClassKey& key, const Where& where) {
+void Promises::keep_licenses(const Candidate& job, const Where& where) {
+  const ClassKey& key = *job.key;
   const Need* const licenses = key.licenses();
-  if (licenses == nullptr || looks_left_ == 0 || waits_for_kept_licenses(key) ||
+  if (licenses == nullptr || looks_left_ == 0 || keeper_of_licenses(job) != 0 ||
       !view_.hosts().licenses().could_fit(*licenses))
     return;
   spend(view_.hosts().hosts().size());
-  const std::vector<Share> hosts = select_if_idle(view_.hosts(), key, where);
-  const auto never_fits = [&](const Share& share) {
-    return share.host->excludes_repeatedly(key.need.owner);
-  };
-  if (hosts.empty() || std::any_of(hosts.begin(), hosts.end(), never_fits)) return;
-  for (const Gres& license : licenses->gres) kept_licenses_[license.name] += license.count;
+  if (!select_if_unreserved(view_.hosts(), key, where, now_ms_, view_.duration_ms(key)).empty())
+    kept_licenses_.push_back(job);
 }
 
-bool Promises::waits_for_kept_licenses(const ClassKey& key) const {
-  if (key.licenses() == nullptr) return false;
-  const std::vector<Gres>& asked = key.licenses()->gres;
-  return std::any_of(asked.begin(), asked.end(), [this](const Gres& license) {
-    const auto kept = kept_licenses_.find(license.name);
-    return kept != kept_licenses_.end() &&
-           kept->second + license.count > view_.hosts().licenses().free.gres_count(license.name);
-  });
+void Promises::book_licenses(const Candidate& job) {
+  if (job.key->licenses() != nullptr) kept_licenses_.push_back(job);
 }
 
-bool Promises::permits_licenses(const ClassKey& key, int64_t ends_ms) const {
-  if (waits_for_kept_licenses(key)) return false;
-  return std::all_of(promises_.begin(), promises_.end(), [&](const Made& made) {
-    return made.licenses == nullptr || !shares_a_license(*made.licenses, *key.licenses()) ||
-           made.promise.permits(view_.hosts().licenses(), *key.licenses(), ends_ms);
-  });
+JobId Promises::keeper_of_licenses(const Candidate& job) const {
+  if (job.key->licenses() == nullptr) return 0;
+  for (const Gres& license : job.key->licenses()->gres) {
+    uint64_t count = license.count;
+    JobId first = 0;
+    for (const Candidate& kept : kept_licenses_) {
+      if (kept.id == job.id || kept.turn > job.turn || !waits(kept)) continue;
+      for (const Gres& own : kept.key->licenses()->gres) {
+        if (own.name != license.name) continue;
+        count += own.count;
+        if (first == 0) first = kept.id;
+      }
+    }
+    if (first != 0 && count > view_.hosts().licenses().free.gres_count(license.name)) return first;
+  }
+  return 0;
+}
+
+JobId Promises::blocker_of_licenses(const Candidate& job, int64_t ends_ms) const {
+  if (const JobId keeper = keeper_of_licenses(job); keeper != 0) return keeper;
+  const Need& licenses = *job.key->licenses();
+  for (const Made& made : promises_)
+    if (made.has_licenses && made.job.turn < job.turn &&
+        share_a_resource(*made.job.key->licenses(), licenses) &&
+        !made.promise.permits(view_.hosts().licenses(), licenses, ends_ms))
+      return made.job.id;
+  return 0;
 }
 
 }  // namespace xce::sched

@@ -1,13 +1,22 @@
 #include "scheduler/policy/round/quotas.h"
 
 #include <algorithm>
+#include <map>
+#include <memory>
 #include <optional>
+#include <utility>
 
 #include "libxce/accounting/quota.h"
+#include "libxce/model/gpu_fractions.h"
 #include "scheduler/policy/placement/selector.h"
 
 namespace xce::sched {
 namespace {
+
+// Receives a limit that is exceeded, and returns whether to go on.
+using Report = std::function<bool(Limit)>;
+
+constexpr size_t kLooksOfLimits = 16;
 
 Why why_of(const Holder& holder) {
   switch (holder.kind) {
@@ -19,115 +28,195 @@ Why why_of(const Holder& holder) {
   return Why::kNone;
 }
 
-// The part of the quota that one more job with these resources would exceed.
-Limit beyond_quota(const Quota& quota, const View& view, const Holder& holder, const ClassKey& key,
-                   const Resources& job) {
-  const Use use = view.running().of(holder);
-  const uint32_t time_s = view.time_limit_s(key);
-  const struct {
+uint64_t in_ppm(uint64_t amount) { return saturating_multiply(amount, kWholeDevicePpm); }
+
+// What the jobs count against this field of the quota.
+uint64_t counted_ppm(const Quota& quota, QuotaField field, Resources::Kind resource,
+                     const Sums& sums) {
+  switch (resource) {
+    case Resources::kCpu: return in_ppm(sums.cpus);
+    case Resources::kGpu: return is_exact(quota, field) ? sums.gpu_ppm : in_ppm(sums.cards);
+    case Resources::kMemory:
+      return in_ppm(is_exact(quota, field) ? sums.blocked_memory_mb : sums.memory_mb);
+    case Resources::kNode: return in_ppm(sums.hosts);
+    default: return in_ppm(sums.jobs);
+  }
+}
+
+bool check_quota(const Quota& quota, const Holder& holder, const Use& use, const JobUse& job,
+                 const Report& report) {
+  constexpr struct {
     QuotaField field;
     Limit::Of of;
     Resources::Kind resource;
-    uint64_t held;
-  } checks[] = {{&Quota::max_running, Limit::kJobs, Resources::kWall, use.jobs},
-                {&Quota::max_cpus, Limit::kCpus, Resources::kCpu, use.cpus},
-                {&Quota::max_gpus, Limit::kGpus, Resources::kGpu, use.gpus},
-                {&Quota::max_hosts, Limit::kRunningHosts, Resources::kNode, use.hosts},
-                {&Quota::max_memory_mb, Limit::kMemory, Resources::kMemory, use.memory_mb},
-                {&Quota::max_job_cpus, Limit::kJobSize, Resources::kCpu, 0},
-                {&Quota::max_job_gpus, Limit::kJobSize, Resources::kGpu, 0},
-                {&Quota::max_job_memory_mb, Limit::kJobSize, Resources::kMemory, 0}};
-  if (exceeds(quota, &Quota::max_nodes, job[Resources::kNode]))
-    return {why_of(holder), Limit::kHosts, quota.max_nodes, holder};
-  if (exceeds(quota, &Quota::max_time_s, time_s == 0 ? UINT64_MAX : time_s))
-    return {why_of(holder), Limit::kTime, quota.max_time_s, holder};
-  for (const auto& check : checks)
-    if (job[check.resource] != 0 &&
-        exceeds(quota, check.field, saturating_add(check.held, job[check.resource])))
-      return {why_of(holder), check.of,       quota.*check.field,
-              holder,         check.resource, job[check.resource]};
-  return {};
+  } kChecks[] = {{&Quota::max_running, Limit::kJobs, Resources::kWall},
+                 {&Quota::max_cpus, Limit::kCpus, Resources::kCpu},
+                 {&Quota::max_gpus, Limit::kGpus, Resources::kGpu},
+                 {&Quota::max_hosts, Limit::kRunningHosts, Resources::kNode},
+                 {&Quota::max_memory_mb, Limit::kMemory, Resources::kMemory},
+                 {&Quota::max_job_cpus, Limit::kJobSize, Resources::kCpu},
+                 {&Quota::max_job_gpus, Limit::kJobSize, Resources::kGpu},
+                 {&Quota::max_job_memory_mb, Limit::kJobSize, Resources::kMemory}};
+  for (const auto& [field, of, resource] : kChecks) {
+    const std::optional<uint32_t> most = quota_limit(quota, field);
+    if (!most) continue;
+    const uint64_t own_ppm = counted_ppm(quota, field, resource, job);
+    const uint64_t used_ppm = of == Limit::kJobSize ? 0 : counted_ppm(quota, field, resource, use);
+    const uint64_t sum_ppm = of == Limit::kRunningHosts && is_exact(quota, field)
+                                 ? in_ppm(use.distinct_hosts_with(job))
+                                 : saturating_add(used_ppm, own_ppm);
+    if (own_ppm != 0 && sum_ppm > in_ppm(*most) &&
+        !report(
+            {why_of(holder), of, *most, holder, Resources::kNames[resource], own_ppm, used_ppm}))
+      return false;
+  }
+  return true;
 }
 
-Limit beyond_budgets(const SiteRules::Budgets& of, const View& view, const Holder& holder,
-                     const ClassKey& key, const Resources& job) {
-  const Use use = view.running().of(holder);
-  for (const TimeBudget& budget : *of.budgets) {
+bool check_gres(const std::vector<Gres>& limits, const Holder& holder, const Use& use,
+                const JobUse& job, const Report& report) {
+  return std::all_of(limits.begin(), limits.end(), [&](const Gres& limit) {
+    const uint64_t own_ppm = job.ppm_of(limit.name), used_ppm = use.ppm_of(limit.name);
+    return own_ppm == 0 || saturating_add(used_ppm, own_ppm) <= in_ppm(limit.count) ||
+           report({why_of(holder), Limit::kGres, limit.count, holder, "gres/" + limit.name, own_ppm,
+                   used_ppm});
+  });
+}
+
+bool check_budgets(const SiteRules::Budgets& of, const Holder& holder, const Use& use,
+                   const ClassKey& key, const JobUse& job, const Report& report) {
+  for (size_t i = 0; of && i < of.budgets->size(); ++i) {
+    const TimeBudget& budget = (*of.budgets)[i];
     const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource);
-    if (!kind || job[*kind] == 0) continue;
-    Limit limit{why_of(holder), Limit::kBudget, budget.minutes, holder, *kind};
+    if (!kind || job.rates.ppm(*kind) == 0) continue;
+    Limit limit{why_of(holder), Limit::kBudget, budget.minutes, holder, budget.resource};
     limit.used_s = used_seconds(*of.used, budget.resource);
     limit.reserved_s = use.reserved_s[*kind];
-    limit.needed_s = saturating_multiply(job[*kind], key.budgeted_s());
+    limit.needed_s = job.rates.during(*kind, key.budgeted_s());
     const uint64_t total_s =
         saturating_add(saturating_add(limit.used_s, limit.reserved_s), limit.needed_s);
-    if (key.time_limit_s == 0 || total_s > saturating_multiply(budget.minutes, 60)) return limit;
+    if ((key.time_limit_s == 0 || total_s > saturating_multiply(budget.minutes, 60)) &&
+        !report(std::move(limit)))
+      return false;
   }
-  return {};
+  return true;
 }
 
-// The first limit that a job exceeds. resources() is called only if there are limits.
-template <typename GetResources>
-Limit first_exceeded(const View& view, const ClassKey& key, const GetResources& resources) {
-  Limit found;
-  std::optional<Resources> job;
+// get_job() is called only if there are limits.
+template <typename GetJob>
+void check_amounts(const View& view, const ClassKey& key, const GetJob& get_job,
+                   const UseOfHolder& used, const Report& report) {
+  bool goes_on = true;
   view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    if (found) return;
-    const SiteRules::Budgets budgets = view.budgets(holder);
-    if (!has_limits(quota) && !budgets) return;
-    if (!job) job = resources();
-    found = beyond_quota(quota, view, holder, key, *job);
-    if (!found && budgets) found = beyond_budgets(budgets, view, holder, key, *job);
+    if (!goes_on || !is_limited(view, holder, quota)) return;
+    const JobUse& job = get_job();
+    // The hosts of an exclusive rack are not hosts of the job.
+    const uint64_t hosts = key.racks.exclusive ? key.nodes : job.hosts;
+    const uint32_t time_s = view.time_limit_s(key);
+    if (exceeds(quota, &Quota::max_nodes, hosts))
+      goes_on = report({why_of(holder), Limit::kHosts, quota.max_nodes, holder});
+    if (goes_on && exceeds(quota, &Quota::max_time_s, time_s == 0 ? UINT64_MAX : time_s))
+      goes_on = report({why_of(holder), Limit::kTime, quota.max_time_s, holder});
+    Use scratch;
+    const Use& use = used ? used(holder, &scratch) : view.running().of(holder);
+    goes_on = goes_on && check_quota(quota, holder, use, job, report) &&
+              check_gres(view.rules().gres_limits(holder), holder, use, job, report) &&
+              check_budgets(view.budgets(holder), holder, use, key, job, report);
   });
-  return found;
+}
+
+void check_class(const View& view, const ClassKey& key, const Report& report) {
+  if (key.limited_array != 0) {  // Slurm names this limit before any other
+    const Holder array{Holder::kArray, key.limited_array};
+    if (view.running().of(array).jobs >= key.array_limit &&
+        !report({Why::kArrayLimit, Limit::kJobs, key.array_limit, array}))
+      return;
+  }
+  const Queue* const queue = view.queue(key.queue);
+  const Holder in_queue{Holder::kQueue, key.queue};
+  if (queue != nullptr && !queue->active &&
+      !report({Why::kQueueStopped, Limit::kOther, 0, in_queue}))
+    return;
+  if (queue != nullptr && queue->max_time_s != 0 && key.time_limit_s > queue->max_time_s &&
+      !key.admin_time_limit &&
+      !report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, in_queue}))
+    return;
+  if (key.terms && !key.terms->reservation.empty()) {
+    const HostReservation* const in = view.reservation(key);
+    if ((in == nullptr || !in->times.is_active(view.now_ms()) ||
+         !is_reservation_member(*in, key.need.owner)) &&
+        !report({Why::kReservation}))
+      return;
+  }
+  std::optional<JobUse> job;
+  const auto least = [&]() -> const JobUse& {
+    return job ? *job : job.emplace(view.usage().least_use(key));
+  };
+  check_amounts(view, key, least, {}, report);
+}
+
+Report keep_first(Limit* found) {
+  return [found](Limit limit) {
+    *found = std::move(limit);
+    return false;
+  };
 }
 
 bool is_under_limits(const View& view, const ClassKey& key) {
   bool limited = false;
-  first_exceeded(view, key, [&limited] {
-    limited = true;
-    return Resources();
+  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
+    limited = limited || is_limited(view, holder, quota);
   });
   return limited;
 }
 
+// Whether the resources of a job, or their price, depend on its hosts.
+bool may_get_more(const View& view, const ClassKey& key) {
+  return key.exclusivity() != Exclusivity::kNone || key.need.all_memory || key.shape() != nullptr ||
+         !key.need.gres.empty() || view.rules().counts_hosts();
+}
+
 }  // namespace
 
-bool may_get_more(const ClassKey& key) {
-  return key.need.exclusive || key.need.all_memory || key.shape() != nullptr ||
-         !key.need.gres.empty();
+bool is_limited(const View& view, const Holder& holder, const Quota& quota) {
+  return has_limits(quota) || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
+}
+
+Limit limit_for(const View& view, const ClassKey& key, const JobUse& job, const UseOfHolder& used) {
+  Limit found;
+  const auto given = [&job]() -> const JobUse& { return job; };
+  check_amounts(view, key, given, used, keep_first(&found));
+  return found;
 }
 
 Limit limit_of(const View& view, const ClassKey& key) {
-  if (key.limited_array != 0) {  // Slurm names this limit before any other
-    const Holder array{Holder::kArray, key.limited_array};
-    if (view.running().of(array).jobs >= key.array_limit)
-      return {Why::kArrayLimit, Limit::kJobs, key.array_limit, array};
-  }
-  const Queue* queue = view.queue(key.queue);
-  if (queue != nullptr && !queue->active)
-    return {Why::kQueueStopped, Limit::kJobs, 0, {Holder::kQueue, key.queue}};
-  if (queue != nullptr && queue->max_time_s != 0 && key.time_limit_s > queue->max_time_s &&
-      !key.admin_time_limit)
-    return {Why::kQueueLimit, Limit::kTime, queue->max_time_s, {Holder::kQueue, key.queue}};
-  if (key.terms && !key.terms->reservation.empty()) {
-    const HostReservation* in = view.reservation(key);
-    if (in == nullptr || !in->times.is_active(view.now_ms()) ||
-        !is_reservation_member(*in, key.need.owner))
-      return {Why::kReservation};
-  }
-  return first_exceeded(view, key, [&] { return view.rules().least_resources(key); });
+  Limit found;
+  check_class(view, key, keep_first(&found));
+  return found;
+}
+
+std::vector<Limit> limits_of(const View& view, const ClassKey& key) {
+  std::vector<Limit> all;
+  check_class(view, key, [&all](Limit limit) {
+    all.push_back(std::move(limit));
+    return true;
+  });
+  return all;
+}
+
+JobUse use_on(const View& view, const ClassKey& key, const std::vector<Share>& hosts) {
+  std::vector<Alloc> allocs;
+  allocs.reserve(hosts.size());
+  for (const Share& share : hosts)
+    allocs.push_back(HostPool::likely_alloc_of(key.of(share.tasks), *share.host));
+  return view.usage().use_of(key, allocs);
 }
 
 Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts) {
-  if (!may_get_more(key) || hosts->empty()) return {};
+  if (!may_get_more(view, key) || hosts->empty() || !is_under_limits(view, key)) return {};
   const auto on_first = [&](size_t count) {
-    return first_exceeded(view, key, [&] {
-      std::vector<Alloc> allocs;
-      for (size_t i = 0; i < count; ++i)
-        allocs.push_back(HostPool::alloc_of(key.of((*hosts)[i].tasks), *(*hosts)[i].host));
-      return view.rules().billing_weights(key.queue).of(allocs);
-    });
+    const auto end = hosts->begin() + static_cast<std::ptrdiff_t>(count);
+    return limit_for(view, key, use_on(view, key, {hosts->begin(), end}));
   };
   const Shape* const shape = key.shape();
   if (shape != nullptr && shape->tasks == 0) {
@@ -141,9 +230,42 @@ Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts)
   return on_first(hosts->size());
 }
 
+bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
+  if (!may_get_more(view, key)) return false;
+  const bool grows = key.exclusivity() != Exclusivity::kNone || key.need.all_memory ||
+                     shards_in(key.need.gres) != 0;
+  bool depends = false;
+  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
+    const bool by_type = !key.need.gres.empty() &&
+                         (view.budgets(holder) || !view.rules().gres_limits(holder).empty());
+    // Far from the limit, any hosts will do.
+    const bool by_name =
+        is_exact(quota, &Quota::max_hosts) &&
+        view.running().of(holder).jobs_by_host.size() + key.nodes > quota.max_hosts;
+    depends = depends || by_type || by_name || (grows && is_limited(view, holder, quota));
+  });
+  return depends;
+}
+
+Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
+  const bool by_host = view.rules().counts_hosts();
+  const auto verdicts = std::make_shared<std::map<std::pair<uint32_t, uint32_t>, bool>>();
+  return where.only([&view, &key, looks, by_host, verdicts](const HostSlot& host) {
+    if (!host.could_fit(key.need)) return true;  // the selector knows that
+    const uint32_t place = by_host ? host.number : key.racks.exclusive ? host.rack : 0;
+    const auto [verdict, is_new] = verdicts->try_emplace({host.kind, place});
+    if (is_new) verdict->second = !limit_for(view, key, use_on(view, key, {{&host, 1}}));
+    if (is_new && looks != nullptr) *looks += kLooksOfLimits;
+    return verdict->second;
+  });
+}
+
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
-  if (!(key.need.exclusive || key.need.all_memory) || !is_under_limits(view, key)) return {};
-  std::vector<Share> hosts = select_if_idle(view.hosts(), key, where);
+  const bool may_need_more_hosts = key.shape() != nullptr && is_under_limits(view, key);
+  if (!may_need_more_hosts && !limits_depend_on_hosts(view, key)) return {};
+  std::vector<Share> hosts =
+      select_if_idle(view.hosts(), key, within_limits(view, key, where, nullptr));
+  if (hosts.empty()) hosts = select_if_idle(view.hosts(), key, where);
   return limit_on(view, key, &hosts);
 }
 

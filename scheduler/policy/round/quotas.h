@@ -6,6 +6,8 @@
 #define XCE_SCHEDULER_POLICY_ROUND_QUOTAS_H_
 
 #include <cstdint>
+#include <functional>
+#include <string>
 #include <vector>
 
 #include "libxce/accounting/budget.h"
@@ -17,6 +19,7 @@ namespace xce::sched {
 struct Limit {
   Why why = Why::kNone;  // none: nothing
   enum Of : uint8_t {
+    kOther,  // `why` says it all
     kJobs,
     kCpus,
     kGpus,
@@ -24,29 +27,47 @@ struct Limit {
     kTime,
     kRunningHosts,
     kMemory,
-    kJobSize,  // of `resource`
-    kBudget,   // of `resource`
-  } of = kJobs;
-  uint64_t most = 0;  // of a budget: minutes
-  Holder holder;      // whose limit it is
-  Resources::Kind resource = Resources::kCpu;
-  uint64_t requested = 0;                             // of `resource`, by this job
+    kGres,
+    kJobSize,
+    kBudget,
+  } of = kOther;
+  uint64_t most = 0;                         // of a budget: minutes
+  Holder holder;                             // whose limit it is
+  std::string resource = {};                 // as in Resources::kNames, or "gres/" and a name
+  uint64_t requested_ppm = 0, used_ppm = 0;  // of `resource`, by this job and the running ones
   uint64_t used_s = 0, reserved_s = 0, needed_s = 0;  // of a budget; needed 0: no time limit
 
   explicit operator bool() const { return why != Why::kNone; }
+  // Whether the end of running jobs lifts it.
+  bool passes_with_time() const {
+    return of != kOther && of != kHosts && of != kTime && of != kJobSize && of != kBudget;
+  }
 };
 
+// Returns what a holder uses. It may fill `scratch`, and return that.
+using UseOfHolder = std::function<const Use&(const Holder& holder, Use* scratch)>;
+
+// The first limit on amounts that the job would exceed. Without `used`, the running jobs count.
+Limit limit_for(const View& view, const ClassKey& key, const JobUse& job,
+                const UseOfHolder& used = {});
 // Judges by the least that a job of this class gets.
 Limit limit_of(const View& view, const ClassKey& key);
+// The same, but it returns every limit.
+std::vector<Limit> limits_of(const View& view, const ClassKey& key);
+bool is_limited(const View& view, const Holder& holder, const Quota& quota);
 
-// Whether the resources of a job, or their price, depend on its hosts.
-bool may_get_more(const ClassKey& key);
+// What the job would count on these hosts, which can be more than it asks for.
+JobUse use_on(const View& view, const ClassKey& key, const std::vector<Share>& hosts);
 
-// Judges by what the job would get on these hosts, which can be more than it asks for. If the job
-// accepts fewer hosts, first drops those that the limits do not cover.
+// Judges by that. If the job accepts fewer hosts, first drops those that the limits do not cover.
 Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts);
 
-// The same for a job that takes whole hosts and has to wait for them.
+// Whether the limits may let the job start on some hosts but not on others.
+bool limits_depend_on_hosts(const View& view, const ClassKey& key);
+// Leaves out the hosts on which one share of the job alone would exceed a limit. Each host that it
+// judges is added to `looks`, which may be null. The key and `looks` must outlive the result.
+Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks);
+// The limit that the job would exceed on the hosts of an idle cluster, if it depends on the hosts.
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where);
 
 }  // namespace xce::sched

@@ -1,11 +1,12 @@
 #include "scheduler/policy/round/ranking.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
+#include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/backlog.h"
+#include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
 namespace {
@@ -13,99 +14,144 @@ namespace {
 // What a start counts for its user's fair share, per unit, in the round that makes it: so that one
 // round over an empty cluster does not give all of it to one user.
 constexpr double kChargeAtStartS = 60;
-
-double part_of(double amount, double whole) {
-  return whole > 0 ? std::clamp(amount / whole, 0.0, 1.0) : 0;
-}
-
-// Everybody who has shares or has used anything.
-std::set<Member> members_of(const View& view, int64_t now_ms) {
-  std::set<Member> members;
-  view.rules().accounts().each([&](const Member& who, const Association&) {
-    if (who.user != 0) members.insert(who);
-  });
-  view.usage().fair_share().each(now_ms, [&](const Member& who, double) { members.insert(who); });
-  return members;
-}
+constexpr size_t kMostLooksForKeepers = 100'000;
 
 }  // namespace
 
-std::map<Member, double> fair_shares(const View& view, int64_t now_ms) {
-  const FairTree tree = view.fair_tree(now_ms);
-  std::vector<std::pair<FairTree::Rank, Member>> order;
-  for (const Member& who : members_of(view, now_ms)) order.emplace_back(tree.rank(who), who);
-  std::sort(order.begin(), order.end());
-  std::map<Member, double> out;
-  size_t before = 0;
-  for (size_t i = 0; i < order.size(); ++i) {
-    if (i > 0 && order[i - 1].first < order[i].first) before = i;
-    out[order[i].second] =
-        static_cast<double>(order.size() - before) / static_cast<double>(order.size());
-  }
-  return out;
+int Standing::compare(const Standing& other) const {
+  if (level() != other.level()) return level() < other.level() ? -1 : 1;
+  for (size_t i = 0; i < rank.size() && i < other.rank.size(); ++i)
+    if (rank[i] != other.rank[i]) return rank[i] < other.rank[i] ? -1 : 1;
+  if (rank.size() != other.rank.size()) return rank.size() < other.rank.size() ? -1 : 1;
+  return size == other.size ? 0 : size < other.size ? -1 : 1;
 }
 
 Ranking::Ranking(const View& view, int64_t now_ms)
     : view_(view), now_ms_(now_ms), tree_(view.fair_tree(now_ms)), guarantees_(view) {
   if (view.order().smallest_first) backlog_ms_ = backlog_ms(view, now_ms);
-  if (!view.order().weights.any()) return;
-  fair_shares_ = fair_shares(view, now_ms);
-  for (const auto& [name, host] : view.hosts().hosts()) {
-    all_cpus_ += host.total.cpus;
-    all_hosts_ += host.joined ? 1 : 0;
+  if (view.order().weights.any()) sums_.emplace(view, tree_, now_ms);
+}
+
+bool Ranking::is_ranked_by_size(int64_t eligible_ms) const {
+  return view_.order().smallest_first && now_ms_ - eligible_ms < backlog_ms_;
+}
+
+double Ranking::size_of(const ClassKey& key) const {
+  return std::max(length_ms(key), 1.0) * std::max(view_.usage().units(key), 1.0);
+}
+
+Standing Ranking::line_standing(const Line& line) const {
+  Standing standing{!line.in_reservation, 0, view_.precedence(line.queue, line.qos)};
+  if (sums_) {
+    standing.precedence = {standing.precedence.negated_queue_priority};
+  } else if (view_.usage().fair_share().on()) {
+    const auto [rank, is_new] = ranks_.try_emplace(line.member);
+    if (is_new) rank->second = tree_.rank(line.member);
+    standing.rank = rank->second;
   }
-  for (const auto& [id, qos] : view.rules().all_qos())
-    top_qos_priority_ = std::max<double>(top_qos_priority_, qos->priority);
-  for (const auto& [id, record] : view.queues())
-    top_queue_factor_ = std::max<double>(top_queue_factor_, record.queue.priority_factor);
-}
-
-bool Ranking::follows_lines() const {
-  const OrderSettings& order = view_.order();
-  return !order.smallest_first && !order.weights.any() && !view_.rules().has_guarantees();
-}
-
-bool Ranking::is_ranked_by_size(JobId id) const {
-  if (!view_.order().smallest_first) return false;
-  const JobRecord* const job = view_.find(id);
-  return job == nullptr || now_ms_ - job->eligible_ms < backlog_ms_;
-}
-
-Standing Ranking::standing(const ClassKey& key, JobId id) const {
-  Standing standing;
-  standing.tier = {-guarantees_.claim_of(key).depth, view_.precedence(key.queue, key.qos)};
-  standing.negated_priority = key.negated_priority;
-  const OrderSettings& order = view_.order();
-  if (const PriorityWeights& weights = order.weights; weights.any()) {
-    const Factors job = factors(key, id);
-    standing.tier.precedence.negated_qos_priority = 0;
-    standing.negated_priority -= static_cast<int64_t>(
-        weights.age * job.age + weights.size * job.size + weights.fair_share * job.fair_share +
-        weights.qos * job.qos + weights.queue * job.queue);
-  } else {
-    standing.rank = tree_.rank({key.user, key.account});
-  }
-  if (is_ranked_by_size(id))
-    standing.size = std::max(length_ms(key), 1.0) * std::max(view_.usage().units(key), 1U);
   return standing;
 }
 
+Standing Ranking::plain_standing(const ClassKey& key, int64_t eligible_ms) const {
+  const Line line = line_of(key);
+  Standing standing = line_standing(line);
+  standing.negated_priority = key.negated_priority;
+  if (sums_) {
+    const int64_t sum = sums_->sum(line, key, eligible_ms) - key.negated_priority;
+    standing.negated_priority = -std::min(sum, sums_->ceiling_of(line));
+    standing.size = -static_cast<double>(sum);
+  }
+  if (is_ranked_by_size(eligible_ms)) standing.size = size_of(key);
+  return standing;
+}
+
+Standing Ranking::standing(const ClassKey& key, JobId id, int64_t eligible_ms, Claim* claim) const {
+  Standing standing = plain_standing(key, eligible_ms);
+  if (!view_.rules().has_guarantees()) return standing;
+  const Claim own = guarantees_.claim_of(key, [&](const Guarantee& guarantee) {
+    const std::optional<Place>& keeper = keeper_of(guarantee);
+    return keeper && *keeper < Place(standing, key.requeued.arrival(id));
+  });
+  standing.negated_claim_depth = -own.depth;
+  if (claim != nullptr) *claim = own;
+  return standing;
+}
+
+void Ranking::sketch(const Line& line, const JobIndex::Heads& heads, bool with_sizes,
+                     std::vector<Sketch>* out) const {
+  out->clear();
+  const Guarantees::Rooms rooms = guarantees_.rooms_of(line.member.account);
+  if (rooms.levels.empty() && !sums_ && !view_.order().smallest_first) return;
+  const Factors of_line = sums_ ? sums_->line_factors(line) : Factors();
+  const int64_t ceiling = sums_ ? sums_->ceiling_of(line) : 0;
+  out->reserve(heads.size());
+  for (const auto& [position, head] : heads) {
+    Sketch one{-rooms.most_depth(head), position.negated_priority, 0, position.arrival, head};
+    if (sums_) {
+      const int64_t sum = sums_->sum(of_line, head) - position.negated_priority;
+      one.negated_priority = -std::min(sum, ceiling);
+      one.size = -static_cast<double>(sum);
+    }
+    if (is_ranked_by_size(head.eligible_ms)) one.size = with_sizes ? size_of(*head.cls->key) : 0;
+    out->push_back(one);
+  }
+}
+
+Standing Ranking::bound_of(const Line& line, const Sketch& sketch) const {
+  Standing bound = line_standing(line);
+  bound.negated_claim_depth = sketch.negated_claim_depth;
+  bound.negated_priority = sketch.negated_priority;
+  bound.size = sketch.size;
+  return bound;
+}
+
+bool Ranking::could_start_on_idle_hosts(const ClassKey& key) const {
+  const Need* const licenses = key.licenses();
+  if (looks_ > kMostLooksForKeepers || limit_of(view_, key) ||
+      (licenses != nullptr && !view_.hosts().licenses().could_fit(*licenses)))
+    return false;
+  const Where where = view_.where(key, &looks_);
+  const int64_t duration_ms = view_.duration_ms(key);
+  if (key.shape() != nullptr || where.binds_racks(key)) {
+    looks_ += view_.hosts().hosts().size();
+    return !select_if_unreserved(view_.hosts(), key, where, now_ms_, duration_ms).empty();
+  }
+  uint32_t hosts = 0;
+  for (const auto& [name, host] : view_.hosts().hosts()) {
+    ++looks_;
+    if (host.usable() && where.allows(host) && host.could_fit(key.need) &&
+        unreserved_ms(host, key.need, now_ms_, duration_ms) == now_ms_ && ++hosts == key.nodes)
+      return true;
+  }
+  return false;
+}
+
+const std::optional<Ranking::Place>& Ranking::keeper_of(const Guarantee& guarantee) const {
+  const auto [it, is_new] = keepers_.try_emplace(guarantee);
+  std::optional<Place>& keeper = it->second;
+  if (!is_new) return keeper;
+  if (lines_by_account_.empty())
+    for (const auto& [line, heads] : view_.ready().lines())
+      lines_by_account_[line.member.account].push_back(&heads);
+  const int64_t overdue_ms = now_ms_ - view_.overdue_after_ms();
+  for (const auto& [account, lines] : lines_by_account_) {
+    if (!guarantees_.is_within(account, guarantee.account)) continue;
+    for (const JobIndex::Heads* const heads : lines) {
+      for (const auto& [position, head] : *heads) {
+        if (head.eligible_ms > overdue_ms) continue;
+        const ClassKey& key = *head.cls->key;
+        if (!guarantees_.awaits(key, guarantee)) continue;
+        Place place(plain_standing(key, head.eligible_ms), position.arrival);
+        if ((!keeper || place < *keeper) && could_start_on_idle_hosts(key))
+          keeper = std::move(place);
+      }
+    }
+  }
+  return keeper;
+}
+
 Factors Ranking::factors(const ClassKey& key, JobId id) const {
-  const PriorityWeights& weights = view_.order().weights;
-  Factors factors;
-  if (const JobRecord* const job = view_.find(id))
-    factors.age = part_of(static_cast<double>(now_ms_ - job->eligible_ms),
-                          std::max(static_cast<double>(weights.max_age_s) * 1000, 1.0));
-  factors.size =
-      (part_of(key.nodes, all_hosts_) + part_of(static_cast<double>(key.cpus()), all_cpus_)) / 2;
-  if (weights.favor_small) factors.size = 1 - factors.size;
-  const auto share = fair_shares_.find({key.user, key.account});
-  factors.fair_share = share == fair_shares_.end() ? 1 : share->second;
-  if (const Qos* const qos = view_.rules().qos(key.qos))
-    factors.qos = part_of(qos->priority, top_qos_priority_);
-  if (const Queue* const queue = view_.queue(key.queue))
-    factors.queue = part_of(queue->priority_factor, top_queue_factor_);
-  return factors;
+  return sums_ ? sums_->factors(line_of(key), key, view_.find(id)->eligible_ms) : Factors();
 }
 
 double Ranking::length_ms(const ClassKey& key) const {
@@ -114,9 +160,13 @@ double Ranking::length_ms(const ClassKey& key) const {
 }
 
 void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
-  guarantees_.book(key);
-  if (view_.usage().fair_share().on())
-    tree_.charge({key.user, key.account}, kChargeAtStartS * view_.usage().units(key.queue, allocs));
+  lines_by_account_.clear();  // the start may remove a line
+  if (!view_.usage().fair_share().on()) return;
+  const Member who{key.user, key.account};
+  const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());
+  tree_.charge(who, kChargeAtStartS * view_.usage().units(key.queue, footprint));
+  if (!ranks_.empty()) ranks_ = decltype(ranks_)();  // clear() would visit every bucket again
+  if (sums_) sums_->rank_again(who);
 }
 
 }  // namespace xce::sched

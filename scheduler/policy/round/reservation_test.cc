@@ -152,7 +152,7 @@ TEST_F(ReservationTest, NobodyIsPushedOutForAJobThatMayNotStartThere) {
   job(2, 0).spec.queue = "high";
   s.tell(2);
   EXPECT_TRUE(run_round(&s.view, s.now_ms).evictions.empty());
-  job(3, 0, "bob").spec.queue = "high";
+  job(3, 100, "bob").spec.queue = "high";
   s.tell(3);
   EXPECT_EQ(run_round(&s.view, s.now_ms).evictions.size(), 1u);
 }

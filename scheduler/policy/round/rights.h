@@ -2,8 +2,7 @@
 //
 // A job may preempt the jobs of a preemptible queue of lower priority, those of a QOS that its own
 // lists unless their queue has a higher priority, and, with a claim, those outside the account of its
-// claim. No job is preempted before its minimum run time, or while a guarantee protects it. The
-// victim always waits in a later Tier than the job, so it cannot take the room back.
+// claim. No job is preempted before its minimum run time, or while a guarantee protects it.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_RIGHTS_H_
 #define XCE_SCHEDULER_POLICY_ROUND_RIGHTS_H_
 
@@ -11,38 +10,31 @@
 #include <optional>
 
 #include "libxce/codes/code.h"
-#include "scheduler/policy/round/ranking.h"
+#include "scheduler/policy/round/candidate.h"
 
 namespace xce::sched {
 
-struct Preemptor {
-  JobId id;
-  const ClassKey& key;
-  Claim claim;
-};
+// From when on the running job may be preempted.
+int64_t preemptible_ms(const View& view, const JobRecord& victim);
 
 class PreemptionRights {
  public:
   enum Right : uint8_t { kNone, kQueue, kQos, kGuarantee };
 
-  explicit PreemptionRights(const View& view);
+  PreemptionRights(const View& view, const Guarantees& guarantees);
 
   // These two are cheap, and may wrongly say yes.
-  bool can_preempt(const Preemptor& job) const;
-  bool can_be_victim(const ClassKey& key) const;
-  // Whether a job can have a right although an earlier one has none.
-  bool beyond_queues() const { return beyond_queues_; }
+  bool any() const;
+  bool can_preempt(const Candidate& job) const;
 
-  Right right_of(const Preemptor& job, const JobRecord& victim, const Guarantees& guarantees,
-                 int64_t now_ms) const;
-  CodedText reason(const Preemptor& job, Right right) const;
+  // Ignores minimum run times and the protection of guarantees.
+  Right right_of(const Candidate& job, const ClassKey& victim) const;
+  CodedText reason(const Candidate& job, Right right) const;
 
  private:
-  bool is_spared(const JobRecord& victim, int64_t now_ms) const;
-
   const View& view_;
-  const bool beyond_queues_;
-  std::optional<int32_t> lowest_queue_;  // the lowest priority of a preemptible queue
+  const Guarantees& guarantees_;
+  std::optional<int32_t> lowest_queue_;  // the lowest priority of a preemptible queue with jobs
 };
 
 }  // namespace xce::sched

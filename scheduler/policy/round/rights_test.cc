@@ -150,6 +150,19 @@ TEST_F(RightsTest, AGuaranteeProtectsJobsWithinItButNotThoseThatBorrow) {
   EXPECT_THAT(victims(), ElementsAre(2));
 }
 
+TEST_F(RightsTest, AJobReplacesProtectedJobsOfItsAccountOnlyWithinTheGuarantee) {
+  s.host("h1", 3);
+  guarantee("owner", 2);
+  qos("high", {"normal"});
+  submit(1, 2, "", "owner");
+  s.round();
+  submit(2, 3, "high", "owner");
+  EXPECT_THAT(victims(), IsEmpty());
+  s.end(2);
+  submit(3, 2, "high", "owner");
+  EXPECT_THAT(victims(), ElementsAre(1));
+}
+
 // Without new jobs, preemptions come to an end, whatever rights the jobs have against each other.
 TEST_F(RightsTest, RightsNeverFormACycle) {
   std::mt19937_64 random(1);

@@ -6,40 +6,46 @@
 
 namespace xce::sched {
 
-Room::Room(const View& view, const HostSlot& host) : host_(&host) {
-  for (const auto& [id, hold] : host.holds) {
-    const JobRecord* const job = view.find(id);
-    if (job == nullptr || !is_leaving(*job)) holds_.push_back({id, job, &hold});
+Room::Room(const HostSlot& host, const Claims& claims, JobId id, int64_t time_ms) : host_(&host) {
+  holds_.reserve(host.holds.size());
+  for (const auto& [holder, hold] : host.holds)
+    if (holder != id && !is_gone_by(hold, time_ms)) holds_.push_back({holder, &hold});
+  for (const RoomClaim& claim : claims.on(host)) {
+    if (claim.job == id || claim.from_ms > time_ms) continue;
+    claims_.push_back(&claim.need);
+    claimed_whole_ = claimed_whole_ || claim.need.exclusive;
+    for (const JobId victim : claim.victims) remove(victim);
   }
 }
 
-std::vector<Room::Candidate> Room::candidates(const LossOf& loss_of) const {
-  std::vector<Candidate> all;
+std::vector<Room::Victim> Room::candidates(const LossOf& loss_of) const {
+  std::vector<Victim> all;
   for (const Held& held : holds_) {
-    if (held.job == nullptr) continue;
-    if (const std::optional<Loss> loss = loss_of(*held.job)) all.push_back({held.id, *loss});
+    const JobRecord* const job = held.hold->job;
+    if (job == nullptr) continue;
+    if (const std::optional<Loss> loss = loss_of(*job)) all.push_back({job, *loss});
   }
   return all;
 }
 
 // Takes victims until the need fits, then spares those that turn out not to be needed.
 std::optional<Room::Eviction> Room::evict_in_order(const Need& need,
-                                                   const std::vector<Candidate>& order) const {
+                                                   const std::vector<Victim>& order) const {
   std::set<JobId> victims;
   size_t taken = 0;
   for (; !fits(need, victims); ++taken) {
     if (taken == order.size()) return std::nullopt;
-    victims.insert(order[taken].id);
+    victims.insert(order[taken].job->id);
   }
   Eviction eviction;
   while (taken > 0) {
-    const Candidate& job = order[--taken];
-    victims.erase(job.id);
+    const Victim& victim = order[--taken];
+    victims.erase(victim.job->id);
     if (fits(need, victims)) continue;
-    victims.insert(job.id);
-    eviction.lost_work += job.loss.work;
+    victims.insert(victim.job->id);
+    eviction.victims.push_back(victim.job);
+    eviction.lost_work += victim.loss.work;
   }
-  eviction.victims.assign(victims.begin(), victims.end());
   return eviction;
 }
 
@@ -48,12 +54,12 @@ std::optional<Room::Eviction> Room::evict_in_order(const Need& need,
 std::optional<Room::Eviction> Room::make_room(const Need& need, const LossOf& loss_of) const {
   if (!host_->could_fit(need)) return std::nullopt;
   if (fits(need, {})) return Eviction{};
-  std::vector<Candidate> order = candidates(loss_of);
+  std::vector<Victim> order = candidates(loss_of);
   std::optional<Eviction> best;
   for (const auto measure : {&Loss::unsaved_ms, &Loss::work}) {
-    std::sort(order.begin(), order.end(), [measure](const Candidate& a, const Candidate& b) {
-      return std::tie(a.loss.queue_priority, a.loss.*measure, a.id) <
-             std::tie(b.loss.queue_priority, b.loss.*measure, b.id);
+    std::sort(order.begin(), order.end(), [measure](const Victim& a, const Victim& b) {
+      return std::tie(a.loss.queue_priority, a.loss.*measure, b.job->id) <
+             std::tie(b.loss.queue_priority, b.loss.*measure, a.job->id);
     });
     std::optional<Eviction> found = evict_in_order(need, order);
     if (!found) break;
@@ -64,14 +70,9 @@ std::optional<Room::Eviction> Room::make_room(const Need& need, const LossOf& lo
 
 uint32_t Room::tasks(const Demand& asks, const LossOf& loss_of) const {
   std::set<JobId> victims;
-  for (const Candidate& job : candidates(loss_of)) victims.insert(job.id);
+  for (const Victim& victim : candidates(loss_of)) victims.insert(victim.job->id);
   return largest(asks.tasks_in(host_->total, host_->total, true),
                  [&](uint32_t number) { return fits(asks.of(number), victims); });
-}
-
-void Room::claim(const Need& need) {
-  claims_.push_back(need);
-  claimed_whole_ = claimed_whole_ || need.exclusive;
 }
 
 void Room::remove(JobId id) {
@@ -88,7 +89,7 @@ bool Room::fits(const Need& need, const std::set<JobId>& victims) const {
     if (need.exclusive || held.hold->exclusive) return false;
     free.take(held.hold->alloc);
   }
-  for (const Need& claim : claims_) free.take(claim);
+  for (const Need* const claim : claims_) free.take(*claim);
   return has_room(need, free, host_->total, true);
 }
 

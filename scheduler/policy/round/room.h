@@ -1,5 +1,5 @@
-// One host as it will be when the evictions under way are through, less what waiting jobs have
-// claimed of it, and the cheapest way to make more room there. PURE.
+// One host as it will be at some time, less what waiting jobs have claimed of it, and the cheapest
+// way to make more room there. PURE.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_ROOM_H_
 #define XCE_SCHEDULER_POLICY_ROUND_ROOM_H_
 
@@ -9,7 +9,7 @@
 #include <set>
 #include <vector>
 
-#include "scheduler/policy/view/view.h"
+#include "scheduler/policy/round/claims.h"
 
 namespace xce::sched {
 
@@ -25,40 +25,37 @@ class Room {
   // Returns nothing for a job that must stay.
   using LossOf = std::function<std::optional<Loss>(const JobRecord&)>;
   struct Eviction {
-    std::vector<JobId> victims;  // none: there is room already
+    std::vector<const JobRecord*> victims;  // none: there is room already
     int64_t lost_work = 0;
   };
 
-  Room(const View& view, const HostSlot& host);
+  // For the job `id`, whose own holds and claims do not count.
+  Room(const HostSlot& host, const Claims& claims, JobId id, int64_t time_ms);
 
   // What it takes to make room for the need, or nothing if there is no way.
   std::optional<Eviction> make_room(const Need& need, const LossOf& loss_of) const;
   // The number of the job's tasks for which room can be made.
   uint32_t tasks(const Demand& asks, const LossOf& loss_of) const;
-  void claim(const Need& need);
   // The job is evicted.
   void remove(JobId id);
-  bool claimed() const { return !claims_.empty(); }
-  bool fits_beside_claims(const Need& need) const { return fits(need, {}); }
+  bool fits(const Need& need) const { return fits(need, {}); }
 
  private:
   struct Held {
     JobId id;
-    const JobRecord* job;
     const Hold* hold;
   };
-  struct Candidate {
-    JobId id;
+  struct Victim {
+    const JobRecord* job;
     Loss loss;
   };
-  std::vector<Candidate> candidates(const LossOf& loss_of) const;
-  std::optional<Eviction> evict_in_order(const Need& need,
-                                         const std::vector<Candidate>& order) const;
+  std::vector<Victim> candidates(const LossOf& loss_of) const;
+  std::optional<Eviction> evict_in_order(const Need& need, const std::vector<Victim>& order) const;
   bool fits(const Need& need, const std::set<JobId>& victims) const;
 
   const HostSlot* host_;
   std::vector<Held> holds_;  // except those of jobs on their way out
-  std::vector<Need> claims_;
+  std::vector<const Need*> claims_;
   bool claimed_whole_ = false;
 };
 

@@ -1,318 +1,397 @@
 #include "scheduler/policy/round/round.h"
 
 #include <algorithm>
-#include <memory>
+#include <deque>
+#include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <utility>
 
-#include "libxce/model/gpu_fractions.h"
-#include "scheduler/policy/placement/plan.h"
-#include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/expedite.h"
-#include "scheduler/policy/round/kept_quotas.h"
 #include "scheduler/policy/round/preempt.h"
-#include "scheduler/policy/round/promises.h"
+#include "scheduler/policy/round/schedule.h"
+#include "scheduler/policy/round/user_budgets.h"
 
 namespace xce::sched {
 namespace {
 
+// What other work costs, in looks at a host.
+constexpr size_t kLooksOfTry = 8, kLooksOfEntry = 4, kLooksOfOffer = 16;
+
+bool has_free_cpus(const View& view) {
+  return view.hosts().most_free_cpus() >= std::max<uint32_t>(view.ready().least_cpus(), 1);
+}
+
 // One round's work.
 class Round {
  public:
-  Round(View* view, int64_t now_ms, const RoundLimits& limits)
-      : view_(*view), now_ms_(now_ms), limits_(limits), walk_(*view, now_ms), rights_(*view), promises_(*view, now_ms, limits.max_promise_looks), kept_quotas_(*view, now_ms, limits.max_promise_looks) {}
+  // With `each`, nothing starts or stops.
+  Round(View* view, int64_t now_ms, const RoundLimits& limits, const EachRefusal* each)
+      : view_(*view),
+        now_ms_(now_ms),
+        limits_(limits),
+        each_(each),
+        walk_(*view, now_ms),
+        guarantees_(walk_.ranking().guarantees()),
+        rights_(*view, guarantees_),
+        schedule_(*view, now_ms, limits),
+        room_maker_(*view, rights_, guarantees_, &schedule_, now_ms, limits),
+        budgets_(view->ready(), limits) {}
 
   RoundResult run() {
-    if (limits_.backfill == Backfill::kConservative && view_.ready().size() > 0 &&
-        view_.hosts().most_free_cpus() > 0) {
-      plan_ = std::make_unique<Plan>(view_.hosts(), now_ms_);
-    }
+    read_bookings();
     for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) wait_first(*job);
-    size_t failures = 0, looks_of_starts = 0, looks_of_deferred = 0;
+    size_t looks_of_starts = 0, looks_of_deferred = 0;
     const size_t few_looks = limits_.max_looks / 8;
-    while (view_.hosts().most_free_cpus() > 0 && !closed_) {
-      const bool exhausted = failures >= limits_.max_tries || looks_ >= limits_.max_looks;
-      if (result_.dispatches.size() >= limits_.max_dispatches || looks_of_starts > few_looks) {
+    while (goes_on()) {
+      if (result_.dispatches.size() >= limits_.max_dispatches || (looks_of_starts > few_looks && !limits_.starts_preemptors)) {
         result_.more = true;
         break;
       }
+      const bool exhausted = budgets_.is_exhausted();
       if (exhausted || walk_.deferred() >= limits_.max_candidates || looks_of_deferred > few_looks) {
         walk_.resume();
         looks_of_deferred = 0;
       }
-      const JobClass* cls = walk_.next();
+      const JobClass* const cls = walk_.next();
       if (cls == nullptr || (exhausted && !walk_.is_deferred())) break;
-      ++result_.tries;
-      const size_t before = looks_;
-      switch (consider(*cls)) {
-        case Outcome::kStarted: looks_of_starts += looks_ - before; break;
-        case Outcome::kDeferred: looks_of_deferred += looks_ - before; break;
-        case Outcome::kWaits:
-          ++failures;
-          if (!first_waiting_) first_waiting_ = walk_.standing().tier;
+      if (serve_bookings(walk_.candidate())) {
+        walk_.again();
+        continue;
       }
+      ++result_.tries;
+      const size_t before = schedule_.looks();
+      const Outcome outcome = consider(*cls);
+      const size_t looks = schedule_.looks() - before;
+      if (outcome == Outcome::kStarted) looks_of_starts += looks;
+      if (outcome == Outcome::kDeferred) looks_of_deferred += looks;
+      if (outcome == Outcome::kWaits && !budgets_.charge(cls->key->user, looks)) walk_.drop_user();
     }
+    result_.held_back = result_.held_back || schedule_.has_closed();
+    result_.work = schedule_.looks() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
+                   kLooksOfOffer * room_maker_.offers();
     return std::move(result_);
   }
 
  private:
   enum class Outcome : uint8_t { kStarted, kDeferred, kWaits };
 
+  bool may_preempt() const {
+    return limits_.preempt && rights_.any() && !room_maker_.is_exhausted() &&
+           preemptors_ < limits_.max_evictors && !no_more_rights_;
+  }
+
+  bool goes_on() const {
+    if (each_ != nullptr) return !is_stopped_;
+    if (!unserved_.empty()) return true;
+    return !schedule_.is_closed() && (has_free_cpus(view_) || may_preempt());
+  }
+
+  // The view's classes and records change during a round, so such a job gets a key of its own.
+  Candidate out_of_turn(JobId id, const ClassKey& key) {
+    Candidate job{id, &keys_.emplace_back(key)};
+    walk_.ranking().standing(key, id, view_.find(id)->eligible_ms, &job.claim);
+    return job;
+  }
+
+  // ---- jobs that do not wait for their turn
+
   // An expedited job that found too few hosts: no other job may delay it.
-  void wait_first(const JobRecord& job) {
-    const Where where = view_.where(job.key);
-    if (!plan_) return promises_.add(job.id, job.key, where);
-    const int64_t duration_ms = view_.duration_ms(job.key);
-    const Plan::Slot slot = plan_->find(job.key, where, duration_ms);
-    if (slot.starts_ms == kNever)
-      plan_->drain_for(job.key, where);
-    else
-      plan_->reserve(slot, job.key, duration_ms);
+  void wait_first(const JobRecord& record) {
+    const Candidate job = out_of_turn(record.id, record.key);
+    const Where where = schedule_.where_of(job);
+    if (make_room(job, where).rule != Refusal::kRoomIsMade) schedule_.promise(job, where);
   }
 
-  // Starts the job whose turn it is, or sees to what waiting for it means to others.
-  Outcome consider(const JobClass& cls) {
-    const ClassKey& key = *cls.key;
-    if (view_.keeps_hosts(walk_.id())) return Outcome::kWaits;  // it has had its turn
-    if (const Limit limit = limit_of(view_, key)) {
-      const bool all = limit.holder.kind == Holder::kQueue && limit.holder.user == 0;
-      if (limit.why == Why::kQueueStopped || (all && limit.of == Limit::kJobs)) walk_.drop_queue();
-      kept_quotas_.add(walk_.id(), key, limit);
-      return Outcome::kWaits;
-    }
-    if (kept_quotas_.blocker_of(walk_.id(), key) != 0) return Outcome::kWaits;
-    const Where where = view_.where(key, &looks_);
-    const int64_t duration_ms = view_.duration_ms(key);
-    Outcome outcome = Outcome::kWaits;
-    if (!plan_)
-      outcome = consider_promise(key, where, duration_ms);
-    else if (consider_planned(key, where, duration_ms))
-      outcome = Outcome::kStarted;
-    if (outcome == Outcome::kWaits && !walk_.is_deferred()) kept_quotas_.add(walk_.id(), key, {});
-    return outcome;
-  }
-
-  // As limit_on(), and also by what is kept for overdue jobs.
-  bool is_beyond_limits(const ClassKey& key, std::vector<Share>* hosts) const {
-    return limit_on(view_, key, hosts) || kept_quotas_.blocker_of(walk_.id(), key, *hosts) != 0;
-  }
-
-  // Whether a job may use this part of a host, or would be preempted there for a job that waits.
-  bool is_unclaimed(const ClassKey& key, const HostSlot& host, const Need& need) {
-    const Tier& tier = walk_.standing().tier;
-    if (!first_waiting_ || !(*first_waiting_ < tier) || !rights_.can_be_victim(key)) return true;
-    if (!claimed_ || claimed_->tier() < tier || tier < claimed_->tier()) {
-      looks_ += view_.hosts().hosts().size();
-      claimed_.emplace(view_, now_ms_, limits_, tier);
-    }
-    return claimed_->permits(host, need);
-  }
-
-  // The hosts that have room now. The plan or the promise may still be in the way.
-  template <typename Permits>
-  std::vector<Share> hosts_for(const ClassKey& key, const Where& where, int64_t duration_ms,
-                               const Permits& permits) {
-    if (failures_.covers(key)) return {};
-    const int64_t until_ms = later(now_ms_, duration_ms);
-    bool others_reason = false;  // room there is, but not for this one
-    const auto may_use = [&](const HostSlot& host, const Need& need) {
-      const bool may = permits(host, need) && is_unclaimed(key, host, need) &&
-                       (host.kept.empty() || host.excludes(need, now_ms_, until_ms) == nullptr);
-      others_reason = others_reason || !may;
-      return may;
-    };
-    const Need* const licenses = key.licenses();
-    if (licenses != nullptr && !(view_.hosts().licenses().fits_now(*licenses) && settle_promises() &&
-                                 promises_.permits_licenses(key, end_of(key, duration_ms))))
-      return {};
-    std::vector<Share> hosts = select_now(view_.hosts(), key, where, now_ms_, may_use, &looks_);
-    if (hosts.empty() && !others_reason) failures_.note(key, where);
-    return hosts;
-  }
-
-  // False: it is not known which job a start would delay, so the round ends.
-  bool settle_promises() {
-    closed_ = closed_ || !promises_.settle(&looks_, limits_.max_looks);
-    return !closed_;
-  }
-
-  // When a job that starts now ends at the latest; 0: unknown.
-  int64_t end_of(const ClassKey& key, int64_t duration_ms) const {
-    if (const HostReservation* named = view_.reservation(key); named && !key.outlasts_reservation)
-      return std::min(later(now_ms_, duration_ms), named->times.next(now_ms_).end_ms);
-    return duration_ms == kNever ? 0 : now_ms_ + duration_ms;
-  }
-
-  Outcome consider_promise(const ClassKey& key, const Where& where, int64_t duration_ms) {
-    const int64_t ends_ms = end_of(key, duration_ms);
-    std::vector<Share> hosts =
-        hosts_for(key, where, duration_ms, [&](const HostSlot& host, const Need& need) {
-          return settle_promises() && promises_.permits(host, need, ends_ms);
+  void read_bookings() {
+    for (auto it = view_.bookings().begin(); it != view_.bookings().end();) {
+      const auto& [id, booking] = *it++;
+      const JobRecord* const record = view_.find(id);
+      const size_t before = unserved_.size();
+      if (record != nullptr && record->place == Place::kReady && !view_.keeps_hosts(id)) {
+        record->each_key([&, id = id, queue = booking.queue](const ClassKey& key) {
+          if (key.queue == queue) unserved_.push_back(out_of_turn(id, key));
         });
-    if (hosts.empty()) {
-      if (!walk_.is_deferred()) promises_.add(walk_.id(), key, where);
-      if (limits_.backfill == Backfill::kNone && settle_promises()) closed_ = promises_.any();
-      return Outcome::kWaits;
+      }
+      if (unserved_.size() == before) drop_booking(id);
     }
-    if (is_beyond_limits(key, &hosts)) return Outcome::kWaits;
+  }
+
+  bool keeps_bookings() const { return each_ != nullptr || limits_.starts_preemptors; }
+  void drop_booking(JobId id) {
+    if (!keeps_bookings()) view_.bookings().erase(id);
+  }
+
+  // The room that was made for a job goes to that job before any that could not preempt it. True:
+  // the view has changed.
+  bool serve_bookings(const Candidate& next) {
+    const size_t starts = result_.dispatches.size();
+    const auto waits = [&](const Candidate& job) {
+      const bool is_protected =
+          job.claim.account != 0 && !guarantees_.is_within(next.key->account, job.claim.account);
+      return !is_protected && rights_.right_of(next, *job.key) != PreemptionRights::kNone;
+    };
+    const auto served = std::stable_partition(unserved_.begin(), unserved_.end(), waits);
+    if (served == unserved_.end()) return false;
+    const std::vector<Candidate> jobs(served, unserved_.end());
+    unserved_.erase(served, unserved_.end());
+    for (Candidate job : jobs) {
+      job.turn = next.turn;
+      if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
+    }
+    return result_.dispatches.size() != starts || view_.rules().has_guarantees();
+  }
+
+  void serve_booking(Candidate job) {
+    const auto booking = view_.bookings().find(job.id);
+    if (booking == view_.bookings().end() || view_.find(job.id)->place != Place::kReady) return;
+    bool all = true;
+    Selection hosts = hosts_of(view_, booking->second, &all);
+    std::optional<Preemption> way;
+    if (all && !schedule_.check_limits(job))
+      way = room_maker_.confirm(job, schedule_.where_of(job), std::move(hosts));
+    if (!way) return drop_booking(job.id);
+    job.turn = kBeforeAll;
+    if (each_ != nullptr || !(limits_.starts_preemptors || is_free(*job.key, way->hosts)))
+      return claim(job, *way);
+    // The tasks of a record start in their order, so the first one takes this task's room.
+    const JobId first = view_.find(job.id)->id;
+    if (first != job.id && !keeps_bookings() && view_.bookings().count(first) != 0) {
+      std::swap(view_.bookings()[first], booking->second);
+      result_.more = true;
+    } else {
+      drop_booking(job.id);
+    }
+    job.id = first;
+    start(job, way->hosts);
+  }
+
+  static bool is_free(const ClassKey& key, const Selection& hosts) {
+    return std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
+           std::all_of(hosts.hosts.begin(), hosts.hosts.end(),
+                       [&key](const Share& share) { return share.host->fits_now(key.of(share.tasks)); });
+  }
+
+  // ---- a job's turn
+
+  Outcome consider(const JobClass& cls) {
+    const Candidate job = walk_.candidate();
+    if (view_.keeps_hosts(job.id)) return waits(cls, {Refusal::kHosts});  // it has had its turn
+    const auto claimed = claimed_.find(job.id);
+    Refusal refusal = schedule_.check_limits(job);
+    if (refusal && claimed == claimed_.end()) return waits_for_limit(cls, job, refusal);
+    const Where where = schedule_.where_of(job);
+    if (!refusal) {
+      Fit fit = walk_.is_follower() ? Fit{{}, {Refusal::kHosts}} : fit_now(job, where);
+      if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
+      refusal = std::move(fit.refusal);
+    }
+    if (claimed != claimed_.end()) {
+      if (!walk_.is_deferred()) walk_.follow();
+      return waits(cls, clearer_of(claimed->second, refusal));
+    }
+    if (refusal.rule == Refusal::kLimit || refusal.rule == Refusal::kKeptLimit)
+      return waits_for_limit(cls, job, refusal);
+    if (walk_.is_deferred()) return waits(cls, refusal);
+    const size_t starts = result_.dispatches.size();
+    const Refusal room = make_room(job, where);
+    if (result_.dispatches.size() != starts) return Outcome::kStarted;
+    bool follows = static_cast<bool>(room);
+    if (room.rule != Refusal::kRoomIsMade) {
+      const auto booking = view_.pool_bookings().find(job.id);
+      if (!room && booking != view_.pool_bookings().end() && booking->second.queue == job.key->queue) {
+        schedule_.claim_with_pool(job, booking->second);
+        follows = true;
+      }
+      const bool is_booked = follows;
+      follows = schedule_.promise(job, where) || follows;
+      if (!is_booked) schedule_.keep_limits(job, {});
+    }
+    if (follows) walk_.follow();
+    return waits(cls, clearer_of(room, refusal));
+  }
+
+  // If free hosts are kept for another job, that says more than when this one could preempt.
+  static const Refusal& clearer_of(const Refusal& of_room, const Refusal& of_hosts) {
+    return of_room.rule == Refusal::kRoomIsMade || (of_room && of_hosts.job == 0) ? of_room : of_hosts;
+  }
+
+  // A job stays with the hosts that a pool has started for it.
+  Fit fit_now(const Candidate& job, const Where& where) {
+    const auto booking = view_.pool_bookings().find(job.id);
+    if (booking == view_.pool_bookings().end()) return schedule_.fit_now(job, where);
+    std::set<std::string> names(booking->second.vacated.begin(), booking->second.vacated.end());
+    for (const auto& [name, tasks] : booking->second.hosts) names.insert(name);
+    Fit fit = schedule_.fit_now(job, where.only([&names](const HostSlot& host) { return names.count(host.name) != 0; }));
+    return fit.refusal ? schedule_.fit_now(job, where) : fit;
+  }
+
+  Outcome waits_for_limit(const JobClass& cls, const Candidate& job, const Refusal& refusal) {
+    const Limit& limit = refusal.limit;
+    if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
+    const bool of_queue = limit.holder.kind == Holder::kQueue && limit.holder.user == 0;
+    if (each_ == nullptr && (limit.why == Why::kQueueStopped || (of_queue && limit.of == Limit::kJobs)))
+      walk_.drop_queue();
+    if (!walk_.is_deferred()) schedule_.keep_limits(job, limit);
+    return waits(cls, refusal);
+  }
+
+  Outcome waits(const JobClass& cls, const Refusal& refusal) {
+    result_.held_back = result_.held_back || refusal.job != 0;
+    if (each_ != nullptr && !walk_.is_follower()) is_stopped_ = !(*each_)(cls, walk_.id(), refusal);
+    return Outcome::kWaits;
+  }
+
+  Outcome take_turn(const JobClass& cls, const Candidate& job, const Where& where,
+                    const Selection& hosts) {
+    if (each_ != nullptr) return waits(cls, {});
     if (limits_.backfill == Backfill::kShortest && !walk_.is_deferred() &&
-        promises_.is_behind(key, where)) {
-      kept_quotas_.defer(walk_.id());
+        schedule_.is_behind(job, where)) {
       walk_.defer();
       return Outcome::kDeferred;
     }
-    promises_.use(key, hosts, ends_ms);
-    start(key, hosts);
+    start(job, hosts);
     return Outcome::kStarted;
   }
 
-  bool consider_planned(const ClassKey& key, const Where& where, int64_t duration_ms) {
-    const bool reserves =
-        plan_->reservations() - result_.dispatches.size() < limits_.max_reservations;
-    const auto anywhere = [](const HostSlot&, const Need&) { return true; };
-    // Those behind the head of their class wait with it, whatever the plan says.
-    const bool may_start =
-        !walk_.is_follower() && !hosts_for(key, where, duration_ms, anywhere).empty();
-    if (!may_start && !reserves) return false;
-    looks_ += (key.shape() == nullptr ? 1 : 3) * kLooksOfPlan * plan_->profiles().size();
-    Plan::Slot slot = plan_->find(key, where, duration_ms);
-    if (is_beyond_limits(key, &slot.hosts)) return false;
-    const auto unclaimed = [&](const Share& share) {
-      return is_unclaimed(key, *share.host, key.of(share.tasks));
-    };
-    if (slot.starts_ms == now_ms_ && may_start &&
-        std::all_of(slot.hosts.begin(), slot.hosts.end(), unclaimed)) {
-      plan_->reserve(slot, key, duration_ms);
-      start(key, slot.hosts);
-      return true;
+  // ---- changes
+
+  // Says what the job then waits for, or nothing if preemption does not help.
+  Refusal make_room(Candidate job, const Where& where) {
+    if (!may_preempt()) return {};
+    if (!rights_.can_preempt(job)) {
+      // The order begins with the guarantees, and continues with the priorities of the queues.
+      no_more_rights_ = job.turn != kBeforeAll && !view_.rules().has_preempting_qos() &&
+                        job.key->need.owner.reservation == 0;
+      return {};
     }
-    if (reserves) {
-      if (slot.starts_ms == kNever) {
-        plan_->drain_for(key, where);
-        promises_.keep_licenses(key, where);
-      } else {
-        plan_->reserve(slot, key, duration_ms);
-        walk_.follow();
-      }
+    const std::optional<Preemption> way = room_maker_.propose(job, where, &result_.held_back);
+    if (!way) return {};
+    if (way->time_ms > now_ms_ || each_ != nullptr) {
+      ++preemptors_;
+      claim(job, *way);
+      return claimed_.at(job.id);
     }
-    return false;
+    if (!way->victims.empty()) job.turn = kBeforeAll;
+    evict(job, way->victims);
+    if (limits_.starts_preemptors && view_.find(job.id)->id == job.id && !view_.keeps_hosts(job.id)) {
+      start(job, way->hosts);
+    } else {
+      if (!way->victims.empty() && !keeps_bookings())
+        view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
+      ++preemptors_;
+      claim(job, {way->hosts, {}, way->time_ms, way->start_ms});
+    }
+    result_.more = result_.more || (!way->victims.empty() && !may_preempt());
+    return {Refusal::kRoomIsMade};
   }
 
-  void start(const ClassKey& key, const std::vector<Share>& hosts) {
-    Dispatch dispatch;
-    dispatch.job = walk_.id();
-    for (const Share& share : hosts) {
-      dispatch.allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
-      if (claimed_) claimed_->use(*share.host, key.of(share.tasks));
+  void evict(const Candidate& job, const std::vector<const JobRecord*>& victims) {
+    for (const JobRecord* const victim : victims) {
+      const CodedText reason = rights_.reason(job, rights_.right_of(job, victim->key));
+      result_.evictions.push_back(Eviction{victim->id, victim->attempt, reason, job.id});
+      view_.evict_locally(victim->id, now_ms_ + limits_.eviction_ms);
     }
-    walk_.charge(dispatch.allocs);
-    if (plan_ ? plan_->reservations() > result_.dispatches.size() + 1 : promises_.any())
-      ++result_.backfilled;
-    view_.start_locally(dispatch.job, std::move(dispatch.allocs), now_ms_, key.queue);
-    result_.dispatches.push_back(*view_.find(dispatch.job)->planned);
+    walk_.note_guarantees();
   }
 
-  // What looking at a host's whole future costs, in looks at what it has now.
-  static constexpr size_t kLooksOfPlan = 4;
+  // The job has found room in another of its queues.
+  void spare_victims_of(JobId id) {
+    std::vector<Eviction>& all = result_.evictions;
+    const auto own = std::stable_partition(all.begin(), all.end(),
+                                           [id](const Eviction& each) { return each.for_job != id; });
+    for (auto it = own; it != all.end(); ++it) view_.undo_eviction(it->job, it->attempt);
+    all.erase(own, all.end());
+  }
+
+  void claim(const Candidate& job, const Preemption& way) {
+    schedule_.claim(job, way.hosts, way.time_ms, way.start_ms, way.victims);
+    guarantees_.book(job.id, *job.key);
+    walk_.note_guarantees();
+    claimed_[job.id] = {way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {},
+                        way.time_ms};
+  }
+
+  void start(const Candidate& job, const Selection& hosts) {
+    const ClassKey& key = *job.key;
+    std::vector<Alloc> allocs;
+    allocs.reserve(hosts.hosts.size());
+    for (const Share& share : hosts.hosts)
+      allocs.push_back(HostPool::likely_alloc_of(key.of(share.tasks), *share.host));
+    if (schedule_.has_waiting_jobs()) ++result_.backfilled;
+    schedule_.start(job, hosts);
+    guarantees_.cancel(job.id, key);
+    if (claimed_.erase(job.id) != 0) spare_victims_of(job.id);
+    drop_booking(job.id);
+    walk_.charge(key, allocs);
+    view_.start_locally(job.id, std::move(allocs), now_ms_, key.queue);
+    result_.dispatches.push_back(*view_.find(job.id)->planned);
+  }
 
   View& view_;
   const int64_t now_ms_;
   const RoundLimits& limits_;
+  const EachRefusal* const each_;
   ClassWalk walk_;
-  Failures failures_;
+  Guarantees& guarantees_;
   const PreemptionRights rights_;
-  Promises promises_;
-  KeptQuotas kept_quotas_;
-  std::unique_ptr<Plan> plan_;  // of conservative backfill
-  std::optional<Tier> first_waiting_;   // of the first job that could not start
-  std::optional<ClaimedRoom> claimed_;  // made when a job that can be preempted first finds room
+  Schedule schedule_;
+  RoomMaker room_maker_;
+  UserBudgets budgets_;
+  std::deque<ClassKey> keys_;
+  std::vector<Candidate> unserved_;   // the jobs of the view's bookings
+  std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
+  size_t preemptors_ = 0;             // that have got theirs in it
+  bool no_more_rights_ = false, is_stopped_ = false;
   RoundResult result_;
-  size_t looks_ = 0;
-  bool closed_ = false;  // nobody else may start
 };
 
+bool has_rights(const View& view) { return PreemptionRights(view, Guarantees(view)).any(); }
+
+bool has_work(const View& view, const RoundLimits& limits) {
+  return view.ready().size() != 0 && (has_free_cpus(view) || (limits.preempt && has_rights(view)));
+}
+
 }  // namespace
-
-// Whether there is no room for this, either.
-bool Failures::implies(const Failure& failed, const Demand& asks) {
-  const Need &a = asks.need, &b = failed.asks.need;
-  if (a.cpus < b.cpus || a.memory_mb < b.memory_mb || asks.nodes < failed.asks.nodes) return false;
-  if ((b.exclusive && !a.exclusive) || (b.all_memory && !a.all_memory)) return false;
-  if (failed.only_there && (asks.terms != failed.asks.terms || a.owner.queue != b.owner.queue))
-    return false;
-  if (failed.by_racks &&
-      (asks.nodes != failed.asks.nodes || asks.racks.tied() != failed.asks.racks.tied()))
-    return false;
-  return std::all_of(b.gres.begin(), b.gres.end(), [&a](const Gres& needed) {
-    return std::any_of(a.gres.begin(), a.gres.end(), [&](const Gres& asked) {
-      return asked.name == needed.name && asked.count >= needed.count &&
-             held_ppm(asked) >= held_ppm(needed);
-    });
-  });
-}
-
-void Failures::note(const ClassKey& key, const Where& where) {
-  const Failure failed{key, key.shape() != nullptr || !where.everywhere(), where.binds_racks(key)};
-  if (!failed.only_there && !failed.by_racks) {
-    smallest_.erase(std::remove_if(smallest_.begin(), smallest_.end(),
-                                   [&](const Failure& each) { return implies(failed, each.asks); }),
-                    smallest_.end());
-  }
-  if (smallest_.size() == kMost) smallest_.erase(smallest_.begin());
-  smallest_.push_back(failed);
-}
-
-bool Failures::covers(const ClassKey& key) const {
-  return std::any_of(smallest_.begin(), smallest_.end(),
-                     [&](const Failure& failed) { return implies(failed, key); });
-}
 
 RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
   view->set_now(now_ms);
   view->release_parked(now_ms);
+  ExpeditedStarts expedited(view, now_ms);
+  const std::vector<Dispatch> first = expedited.take_dispatches();
+  RoundLimits rest = limits;
+  rest.max_dispatches -= std::min(rest.max_dispatches, first.size());
   RoundResult result;
-  {
-    ExpeditedStarts expedited(view, now_ms);
-    const std::vector<Dispatch> first = expedited.take_dispatches();
-    RoundLimits rest = limits;
-    rest.max_dispatches -= std::min(rest.max_dispatches, first.size());
-    result = Round(view, now_ms, rest).run();
-    result.dispatches.insert(result.dispatches.begin(), first.begin(), first.end());
-  }
-  if (!result.more && limits.preempt) result.evictions = choose_evictions(view, now_ms, limits);
+  if (has_work(*view, limits)) result = Round(view, now_ms, rest, nullptr).run();
+  result.dispatches.insert(result.dispatches.begin(), first.begin(), first.end());
   return result;
 }
 
-JobId first_startable(const View& view, int64_t now_ms) {
-  if (!jobs_keeping_hosts(view, now_ms).empty()) return 0;  // free hosts may be kept
-  ClassWalk walk(view, now_ms);
-  KeptQuotas kept(view, now_ms, RoundLimits().max_promise_looks);
-  for (size_t tries = 0; tries < 100; ++tries) {
-    const JobClass* cls = walk.next();
-    if (cls == nullptr) return 0;
-    const ClassKey& key = *cls->key;
-    const Limit limit = limit_of(view, key);
-    if (!limit && kept.blocker_of(walk.id(), key) != 0) continue;
-    kept.add(walk.id(), key, limit);
-    if (limit) continue;
-    if (const Need* licenses = key.licenses(); licenses != nullptr && !view.hosts().licenses().fits_now(*licenses)) {
-      if (view.hosts().licenses().could_fit(*licenses)) return 0;  // it may keep others waiting
-      continue;
-    }
-    const int64_t until_ms = later(now_ms, view.duration_ms(key));
-    const auto permits = [&](const HostSlot& host, const Need& need) {
-      return host.excludes(need, now_ms, until_ms) == nullptr;
-    };
-    const Where where = view.where(key);
-    std::vector<Share> hosts = select_now(view.hosts(), key, where, now_ms, permits);
-    if (limit_on(view, key, &hosts) || kept.blocker_of(walk.id(), key, hosts) != 0) continue;
-    if (!hosts.empty()) return walk.id();
-    // One that waits for hosts may rightly keep those after it waiting; one that can never run does
-    // not.
-    Promise promise;
-    if (promise.make(view.hosts(), walk.id(), key, where, now_ms, view.duration_ms(key))) return 0;
-  }
-  return 0;
+size_t judge_waiting(View* view, int64_t now_ms, const RoundLimits& limits,
+                     const EachRefusal& each) {
+  view->set_now(now_ms);
+  const ExpeditedStarts expedited(view, now_ms, /*starts=*/false);
+  return Round(view, now_ms, limits, &each).run().work;
+}
+
+JobId first_startable(View& view, int64_t now_ms) {
+  // The active scheduler may keep free hosts for a job that this one knows nothing of.
+  if (!has_free_cpus(view) || (view.jobs().leaving() != 0 && has_rights(view)) ||
+      !jobs_keeping_hosts(view, now_ms).empty())
+    return 0;
+  constexpr size_t kMostTries = 100;
+  RoundLimits limits;
+  limits.backfill = Backfill::kNone;
+  limits.preempt = false;
+  JobId first = 0;
+  size_t tries = 0;
+  judge_waiting(&view, now_ms, limits, [&](const JobClass&, JobId id, const Refusal& refusal) {
+    if (!refusal) first = id;
+    const bool may_wait_for_pool = refusal.rule == Refusal::kHosts && view.rules().has_pools();
+    return first == 0 && !may_wait_for_pool && ++tries < kMostTries;
+  });
+  return first;
 }
 
 }  // namespace xce::sched

@@ -7,9 +7,9 @@
 #include <tuple>
 #include <utility>
 
-#include "absl/container/btree_map.h"
-#include "libxce/accounting/budget.h"
+#include "libxce/accounting/inheritance.h"
 #include "libxce/model/policy.h"
+#include "scheduler/policy/shares/lookup_map.h"
 #include "scheduler/policy/shares/fair_share.h"
 
 namespace xce::sched {
@@ -17,31 +17,46 @@ namespace xce::sched {
 // The tree of accounts, with users as its leaves. An account is the member {0, account}.
 class Accounts {
  public:
+  Accounts() = default;
+  Accounts(const Accounts&) = delete;
+  Accounts& operator=(const Accounts&) = delete;
+
   bool empty() const { return entries_.empty(); }
   void put(const Member& who, const Association& association, NameId parent) {
-    entries_[who] = {association, parent};
+    Entry& entry = entries_[who] = {association, parent};
+    index_[who] = &entry;
   }
-  void remove(const Member& who) { entries_.erase(who); }
+  void remove(const Member& who) {
+    index_.erase(who);
+    entries_.erase(who);
+  }
   // Null: not known.
   const Association* find(const Member& who) const {
-    const auto it = entries_.find(who);
-    return it == entries_.end() ? nullptr : &it->second.first;
+    const auto it = index_.find(who);
+    return it == index_.end() ? nullptr : &it->second->first;
   }
   // What an account is part of; 0: nothing.
   NameId parent(const Member& who) const {
-    const auto it = entries_.find(who);
-    return it == entries_.end() ? 0 : it->second.second;
+    const auto it = index_.find(who);
+    return it == index_.end() ? 0 : it->second->second;
   }
   // Calls each(member, association or null) for the member, its account, the one that this is part
   // of, and so on.
   template <typename Each>
   void each_up(Member who, Each each) const {
     for (int level = 0; level < kMostLevels && (who.user != 0 || who.account != 0); ++level) {
-      const auto it = entries_.find(who);
-      const bool known = it != entries_.end();
-      each(who, known ? &it->second.first : nullptr);
-      who = {0, who.user != 0 ? who.account : known ? it->second.second : 0};
+      const auto it = index_.find(who);
+      const bool known = it != index_.end();
+      each(who, known ? &it->second->first : nullptr);
+      who = {0, who.user != 0 ? who.account : known ? it->second->second : 0};
     }
+  }
+  AccountChain chain(const Member& who) const {
+    AccountChain links;
+    each_up(who, [&links](const Member&, const Association* link) {
+      if (link != nullptr) links.push_back(link);
+    });
+    return links;
   }
   template <typename Each>  // each(member, association)
   void each(Each each) const {
@@ -50,7 +65,9 @@ class Accounts {
 
  private:
   static constexpr int kMostLevels = 16;                      // should they form a ring
-  std::map<Member, std::pair<Association, NameId>> entries_;  // with the parent
+  using Entry = std::pair<Association, NameId>;  // with the parent
+  std::map<Member, Entry> entries_;
+  LookupMap<Member, const Entry*, MemberHash> index_;
 };
 
 // Whose running jobs are counted together: those in a queue or an account, with a QOS, of an array;
@@ -59,48 +76,10 @@ struct Holder {
   enum Kind : uint8_t { kQueue, kAccount, kQos, kArray } kind = kQueue;
   uint64_t name = 0;  // a NameId; of an array its id
   NameId user = 0;    // 0: all of them
+  NameId account = 0;  // of a QOS: only the jobs of this account
   friend bool operator<(const Holder& a, const Holder& b) {
-    return std::tie(a.kind, a.name, a.user) < std::tie(b.kind, b.name, b.user);
+    return std::tie(a.kind, a.name, a.user, a.account) < std::tie(b.kind, b.name, b.user, b.account);
   }
-};
-
-struct Use {
-  uint32_t jobs = 0;
-  uint64_t cpus = 0, gpus = 0, hosts = 0, memory_mb = 0;
-  Resources reserved_s = {};  // what the jobs cost if they run to their time limits
-};
-
-// What jobs that run hold.
-class Running {
- public:
-  void add(const Holder& holder, const Use& job) {
-    Use& use = held_[holder];
-    use.jobs += job.jobs;
-    use.cpus += job.cpus;
-    use.gpus += job.gpus;
-    use.hosts += job.hosts;
-    use.memory_mb += job.memory_mb;
-    for (size_t i = 0; i < Resources::kKinds; ++i) use.reserved_s[i] += job.reserved_s[i];
-  }
-  void subtract(const Holder& holder, const Use& job) {
-    const auto it = held_.find(holder);
-    if (it == held_.end()) return;
-    it->second.jobs -= job.jobs;
-    it->second.cpus -= job.cpus;
-    it->second.gpus -= job.gpus;
-    it->second.hosts -= job.hosts;
-    it->second.memory_mb -= job.memory_mb;
-    for (size_t i = 0; i < Resources::kKinds; ++i) it->second.reserved_s[i] -= job.reserved_s[i];
-    if (it->second.jobs == 0) held_.erase(it);
-  }
-  Use of(const Holder& holder) const {
-    const auto it = held_.find(holder);
-    return it == held_.end() ? Use{} : it->second;
-  }
-  void clear() { held_.clear(); }
-
- private:
-  absl::btree_map<Holder, Use> held_;
 };
 
 }  // namespace xce::sched

@@ -17,12 +17,13 @@ double FairShare::accrued(int64_t ms) const {
 
 double FairShare::value(const Used& used, int64_t at_ms) const {
   const int64_t passed_ms = std::max<int64_t>(at_ms - used.at_ms, 0);
-  return used.unit_s * decay(passed_ms) + static_cast<double>(used.units) * accrued(passed_ms);
+  return used.unit_s * decay(passed_ms) + static_cast<double>(used.thousandths) / 1000 * accrued(passed_ms);
 }
 
 // More (or fewer) units are held since time_ms, which may lie before what is known.
-void FairShare::change(const Member& who, int64_t units, int64_t time_ms) {
+void FairShare::change(const Member& who, double units, int64_t time_ms) {
   if (!on()) return;
+  const int64_t thousandths = std::llround(units * 1000);
   time_ms = std::max(time_ms, ledger_ms_);  // the ledger has counted the time before
   auto [it, fresh] = members_.try_emplace(who);
   Used& used = it->second;
@@ -31,9 +32,9 @@ void FairShare::change(const Member& who, int64_t units, int64_t time_ms) {
     used.unit_s = value(used, time_ms);
     used.at_ms = time_ms;
   } else {
-    used.unit_s += static_cast<double>(units) * accrued(used.at_ms - time_ms);
+    used.unit_s += static_cast<double>(thousandths) / 1000 * accrued(used.at_ms - time_ms);
   }
-  used.units += units;
+  used.thousandths += thousandths;
   // Sums of rounded numbers: what is nothing must not be a little less.
   used.unit_s = std::max(used.unit_s, 0.0);
 }
@@ -41,19 +42,19 @@ void FairShare::change(const Member& who, int64_t units, int64_t time_ms) {
 void FairShare::set_usage(const std::map<Member, double>& usage, int64_t at_ms) {
   if (!on()) return;
   ledger_ms_ = at_ms;
-  for (auto& [who, used] : members_) used = {0, at_ms, used.units};
+  for (auto& [who, used] : members_) used = {0, at_ms, used.thousandths};
   for (const auto& [who, unit_s] : usage) {
     Used& used = members_[who];
-    used = {unit_s, at_ms, used.units};
+    used = {unit_s, at_ms, used.thousandths};
   }
 }
 
-void FairShare::start(const Member& who, uint32_t units, int64_t from_ms) {
+void FairShare::start(const Member& who, double units, int64_t from_ms) {
   change(who, units, from_ms);
 }
 
-void FairShare::end(const Member& who, uint32_t units, int64_t until_ms) {
-  change(who, -static_cast<int64_t>(units), until_ms);
+void FairShare::end(const Member& who, double units, int64_t until_ms) {
+  change(who, -units, until_ms);
 }
 
 double FairShare::usage(const Member& who, int64_t now_ms) const {

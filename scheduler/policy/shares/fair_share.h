@@ -26,6 +26,11 @@ struct Member {  // a user in an account, or in none
   }
 };
 
+// For maps that are only searched. Their order must not decide anything.
+struct MemberHash {
+  size_t operator()(const Member& who) const { return size_t{who.user} * 1'000'003 + who.account; }
+};
+
 class FairShare {
  public:
   // 0: fair share is off, and everybody's usage is 0.
@@ -35,10 +40,10 @@ class FairShare {
   // Replaces all usage up to at_ms with the ledger's. Running jobs keep counting from then on.
   void set_usage(const std::map<Member, double>& usage, int64_t at_ms);
   // A job of this member holds this number of billing units since from_ms.
-  void start(const Member& who, uint32_t units, int64_t from_ms);
+  void start(const Member& who, double units, int64_t from_ms);
   // A job that was passed to start() releases its units at until_ms; pass the same units
   // as at its start. With until_ms == from_ms it is as if it had never run.
-  void end(const Member& who, uint32_t units, int64_t until_ms);
+  void end(const Member& who, double units, int64_t until_ms);
   // Decayed usage at that time (never earlier than the last change).
   double usage(const Member& who, int64_t now_ms) const;
   // The same of a user in all accounts together.
@@ -53,14 +58,14 @@ class FairShare {
   struct Used {
     double unit_s = 0;  // decayed, at at_ms
     int64_t at_ms = 0;
-    int64_t units = 0;  // held now
+    int64_t thousandths = 0;  // of the units that are held now; whole, so that they cancel out
   };
   // What is left after so long of one unit-second.
   double decay(int64_t ms) const;
   // What one unit used all that time is worth at its end.
   double accrued(int64_t ms) const;
   double value(const Used& used, int64_t at_ms) const;
-  void change(const Member& who, int64_t units, int64_t time_ms);
+  void change(const Member& who, double units, int64_t time_ms);
 
   int64_t half_life_ms_;
   int64_t ledger_ms_ = INT64_MIN;  // of the last set_usage()

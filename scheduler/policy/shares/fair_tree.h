@@ -9,8 +9,8 @@
 
 #include <cstdint>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/inlined_vector.h"
+#include "scheduler/policy/shares/lookup_map.h"
 #include "scheduler/policy/shares/accounts.h"
 #include "scheduler/policy/shares/fair_share.h"
 
@@ -35,7 +35,7 @@ class FairTree {
   const FairShare& usage_;
   const Accounts& accounts_;
   const int64_t now_ms_;
-  absl::btree_map<Member, double> used_;  // without accounts: only what was charged, by user
+  LookupMap<Member, double, MemberHash> used_;  // without accounts: only what was charged, by user
 };
 
 }  // namespace xce::sched

@@ -126,6 +126,7 @@ class EndedJobs {
   // The first id after this one from which on something else is known; at most `limit`.
   JobId next_edge(JobId id, JobId limit) const { return sched::next_edge(entries_, id, limit); }
   void erase(JobId first, JobId end);
+  const std::map<JobId, Entry>& entries() const { return entries_; }
   // While frozen nothing is forgotten (state is being taken, and stale rows of ended jobs may still
   // come).
   void set_frozen(bool frozen);

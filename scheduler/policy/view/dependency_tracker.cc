@@ -74,7 +74,17 @@ void DependencyTracker::wait_for(JobRecord* record, const Job& job) {
         dependencies.push_back(d);
     }
   }
-  const bool any = job.spec.options->any_dependency;
+  wait_for(record, std::move(dependencies), std::move(partners), job.spec.options->any_dependency);
+}
+
+void DependencyTracker::set_history(History history) {
+  ended_.set_frozen(true);  // nothing refers to the entries yet
+  for (const auto& [id, entry] : history.ended) ended_.put(id, entry.tasks, entry.fate, 0);
+  arrays_ = std::move(history.arrays);
+}
+
+void DependencyTracker::wait_for(JobRecord* record, std::vector<Dependency> dependencies,
+                                 std::vector<JobId> partners, bool any) {
   if (record->waits && same(record->waits->dependencies(), dependencies) &&
       record->waits->partners() == partners && record->waits->any() == any)
     return;

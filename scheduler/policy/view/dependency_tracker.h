@@ -30,6 +30,8 @@ class DependencyTracker {
       : jobs_(*records), listener_(*listener) {}
 
   void wait_for(JobRecord* record, const Job& job);
+  void wait_for(JobRecord* record, std::vector<Dependency> dependencies,
+                std::vector<JobId> partners, bool any);
   void wait_no_more(JobRecord* record);
   // Splits a new record where the tasks that it waits for one by one differ.
   void follow_partners(JobRecord* record);
@@ -57,6 +59,14 @@ class DependencyTracker {
   void set_array_told(JobId array_id);
   void ask_again(const std::vector<JobId>& ids) { unasked_.insert(ids.begin(), ids.end()); }
   bool has_unasked() const { return !retaking_ && !unasked_.empty(); }
+
+  // What is known of ended jobs and of arrays, for a copy of the view.
+  struct History {
+    std::map<JobId, EndedJobs::Entry> ended;
+    std::map<JobId, ArrayFate> arrays;
+  };
+  History history() const { return {ended_.entries(), arrays_}; }
+  void set_history(History history);
 
   bool is_blocked(const JobRecord& record) const;
   // Also fills `which` and `fate` with the dependency that decides.

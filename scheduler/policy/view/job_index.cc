@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "libxce/accounting/budget.h"
+#include "libxce/model/gpu_fractions.h"
+
 namespace xce::sched {
 namespace {
 
@@ -15,7 +18,8 @@ auto scalars(const ClassKey& k) {
                   k.limited_array, k.array_limit, k.need.cpus, k.need.memory_mb, k.need.exclusive,
                   k.account, k.qos, k.need.tasks, k.need.all_memory, k.need.whole_host,
                   k.need.memory_per_cpu_mb, k.admin_time_limit, k.requeued.behind_job,
-                  k.requeued.time_s, k.other_queue, k.need.loose_shards, k.outlasts_reservation);
+                  k.requeued.time_s, k.other_queue, k.need.loose_shards, k.outlasts_reservation,
+                  k.late_s);
 }
 
 Position position_of(const ClassKey& key, JobId id) {
@@ -24,7 +28,19 @@ Position position_of(const ClassKey& key, JobId id) {
 
 uint64_t terms_of(const ClassKey& k) { return k.terms ? k.terms->number : 0; }
 
+Head first_of(const JobClass& cls) {
+  const auto& [id, waiter] = *cls.waiting.begin();
+  return {&cls, id, waiter.eligible_ms, cls.key->nodes, cls.key->cpus(), cls.key->gpu_ppm()};
+}
+
 }  // namespace
+
+uint64_t ClassKey::gpu_ppm() const {
+  if (need.gres.empty()) return 0;
+  if (const uint32_t ppm = fraction_ppm_in(need.gres); ppm != 0) return uint64_t{nodes} * ppm;
+  const uint64_t whole = gpus();
+  return whole != 0 ? saturating_multiply(whole, kWholeDevicePpm) : shards_in(need.gres);
+}
 
 bool operator<(const ClassKey& a, const ClassKey& b) {
   if (scalars(a) != scalars(b)) return scalars(a) < scalars(b);
@@ -34,18 +50,19 @@ bool operator<(const ClassKey& a, const ClassKey& b) {
                                       b.need.gres.end(), less_gres);
 }
 
-void JobIndex::add(const ClassKey& key, JobId id, uint32_t tasks) {
+void JobIndex::add(const ClassKey& key, JobId id, const Waiter& waiter) {
   const auto it = classes_.try_emplace(key).first;
   JobClass& cls = it->second;
   cls.key = &it->first;
   const bool fresh = cls.waiting.empty();
   const JobId old_head = fresh ? 0 : cls.waiting.begin()->first;
-  if (!cls.waiting.emplace(id, tasks).second) return;
+  if (!cls.waiting.emplace(id, waiter).second) return;
   if (!key.other_queue) ++size_;
+  if (fresh) ++classes_by_cpus_[key.need.cpus];
   if (!fresh && old_head < id) return;
   auto& heads = heads_[line_of(key)];
   if (!fresh) heads.erase(position_of(key, old_head));
-  heads[position_of(key, id)] = &cls;
+  heads[position_of(key, id)] = first_of(cls);
 }
 
 void JobIndex::remove(const ClassKey& key, JobId id) {
@@ -59,10 +76,11 @@ void JobIndex::remove(const ClassKey& key, JobId id) {
   auto heads = heads_.find(line_of(key));
   heads->second.erase(position_of(key, id));
   if (!cls.waiting.empty()) {
-    heads->second[position_of(key, cls.waiting.begin()->first)] = &cls;
+    heads->second[position_of(key, cls.waiting.begin()->first)] = first_of(cls);
     return;
   }
   if (heads->second.empty()) heads_.erase(heads);
+  if (--classes_by_cpus_[key.need.cpus] == 0) classes_by_cpus_.erase(key.need.cpus);
   emptied_.insert(cls.key);
 }
 
@@ -71,13 +89,13 @@ void JobIndex::sweep() {
     if (const auto it = classes_.find(*key); it->second.waiting.empty()) classes_.erase(it);
 }
 
-const JobClass* JobIndex::next(const Line& line, Position* from) const {
+const Head* JobIndex::next(const Line& line, Position* from) const {
   auto heads = heads_.find(line);
   if (heads == heads_.end()) return nullptr;
   auto it = heads->second.upper_bound(*from);
   if (it == heads->second.end()) return nullptr;
   *from = it->first;
-  return it->second;
+  return &it->second;
 }
 
 }  // namespace xce::sched

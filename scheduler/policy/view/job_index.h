@@ -44,15 +44,36 @@ struct ClassKey : Demand {
   bool outlasts_reservation = false;  // it is not stopped when its reservation ends
   bool other_queue = false;       // the jobs also wait in their own queue, in another class
   Requeued requeued;
+  // If age counts: the second at which the jobs became eligible, unless that was their submission.
+  int64_t late_s = 0;
 
+  Exclusivity exclusivity() const {
+    if (racks.exclusive) return Exclusivity::kRacks;
+    return need.exclusive ? Exclusivity::kHosts : Exclusivity::kNone;
+  }
+  // The least that it gets of GPUs, in millionths. A shard counts as one millionth.
+  uint64_t gpu_ppm() const;
   // What a budget must cover: the time limit and the grace period. 0: there is no limit.
   uint64_t budgeted_s() const { return time_limit_s == 0 ? 0 : uint64_t{time_limit_s} + grace_s; }
 };
 bool operator<(const ClassKey& a, const ClassKey& b);
 
+struct Waiter {  // a record
+  uint32_t tasks = 1;
+  int64_t eligible_ms = 0;
+};
+
 struct JobClass {
   const ClassKey* key = nullptr;
-  absl::btree_map<JobId, uint32_t> waiting;  // first id of each record, and its tasks
+  absl::btree_map<JobId, Waiter> waiting;  // by the first id of each record
+};
+
+// The first job of a class. It repeats what the order of jobs needs, because a round reads all heads.
+struct Head {
+  const JobClass* cls = nullptr;
+  JobId id = 0;
+  int64_t eligible_ms = 0;
+  uint64_t nodes = 0, cpus = 0, gpu_ppm = 0;
 };
 
 // Where a walk over a queue's classes stands.
@@ -64,43 +85,44 @@ struct Position {
   }
 };
 
-// Classes that are served in the order of their heads. A line is what one QOS has in a queue; with
-// fair share, what a user has there in one account.
+// Classes that are served in the order of their heads: what a user has in one queue, QOS and account.
 struct Line {
   NameId queue = 0, qos = 0;
-  Member member;  // without fair share: nobody
+  Member member;
+  bool in_reservation = false;  // its jobs name one
   friend bool operator<(const Line& a, const Line& b) {
-    return std::tie(a.queue, a.qos, a.member) < std::tie(b.queue, b.qos, b.member);
+    return std::tie(a.queue, a.qos, a.member, a.in_reservation) <
+           std::tie(b.queue, b.qos, b.member, b.in_reservation);
   }
 };
 
+inline Line line_of(const ClassKey& key) {
+  return {key.queue, key.qos, {key.user, key.account}, key.need.owner.reservation != 0};
+}
+
 class JobIndex {
  public:
-  // A line for each member. Only while empty.
-  void set_by_member() { by_member_ = true; }
-  void add(const ClassKey& key, JobId id, uint32_t tasks);
+  void add(const ClassKey& key, JobId id, const Waiter& waiter);
   // A class that becomes empty stays valid until sweep(), so that a round can keep pointers to it.
   void remove(const ClassKey& key, JobId id);
   void sweep();
-  // The class with the first head after `from` in this line, or null. Moves `from` to that head.
+  // The first head after `from` in this line, or null. Moves `from` to that head.
   // Since a class whose head has started has its next head after it, the same call serves after a
   // start and after a refusal.
-  const JobClass* next(const Line& line, Position* from) const;
-  using Heads = std::map<Position, const JobClass*>;
+  const Head* next(const Line& line, Position* from) const;
+  using Heads = absl::btree_map<Position, Head>;
   // Lines that have waiting jobs.
   const std::map<Line, Heads>& lines() const { return heads_; }
   size_t size() const { return size_; }  // records
+  // The fewest CPUs that any of them needs on a host.
+  uint32_t least_cpus() const { return classes_by_cpus_.empty() ? UINT32_MAX : classes_by_cpus_.begin()->first; }
 
  private:
-  Line line_of(const ClassKey& key) const {
-    return Line{key.queue, key.qos, by_member_ ? Member{key.user, key.account} : Member{}};
-  }
-
   std::map<ClassKey, JobClass> classes_;
   std::map<Line, Heads> heads_;
   std::set<const ClassKey*> emptied_;
+  std::map<uint32_t, size_t> classes_by_cpus_;  // that have jobs
   size_t size_ = 0;
-  bool by_member_ = false;
 };
 
 }  // namespace xce::sched

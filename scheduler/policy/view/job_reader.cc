@@ -87,13 +87,20 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->starts = job.starts;
   record->submit_ms = job.submit_ms;
   // A begin time may have been withdrawn.
-  record->eligible_ms = std::max({std::min(record->eligible_ms, now_ms), job.submit_ms,
+  const std::vector<Attempt>& earlier = job.attempts->earlier;
+  const int64_t released_ms = earlier.empty() ? job.eligible_ms : 0;  // a restart keeps its age
+  record->eligible_ms = std::max({std::min(record->eligible_ms, now_ms), job.submit_ms, released_ms,
                                   spec.options->begin_ms, requeued_ms(job.attempts)});
   if (has_hosts(job.state)) record->placed_ms = job.placed_ms != 0 ? job.placed_ms : job.start_ms;
   record->running_ms = job.start_ms;
   record->checkpoint_ms = job.attempts->checkpoint_ms;
   record->stopping = job.desired == Desired::kKill;
   record->preempted = record->stopping && job.why == Why::kPreempted;
+  if (record->stopping && !is_evicted(*record) && record->preempted_ms < record->placed_ms)
+    record->preempted_ms = now_ms;
+  record->restarts = !spec.options->never_again;
+  record->loses_place = spec.options->slurm && !spec.recovery->expedite;
+  record->vain_preemptions = vain_preemptions(earlier);
   if (job.start_ms != 0 || !has_hosts(job.state)) record->start_ms = job.start_ms;
   record->held_s = held_seconds(job, now_ms);
   record->suspended_s = finished_pauses_s(job);
@@ -113,7 +120,9 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   const bool delays_retry = job.attempts->retried != 0 && spec.recovery->retry_delay_s != 0;
   record->delay_cause = delays_retry ? DelayCause::kRetry : DelayCause::kBeginTime;
   const int64_t restart_ms =
-      is_waiting(job.state) ? restart_time_ms(job.attempts->earlier, now_ms) : 0;
+      is_waiting(job.state) && !earlier.empty()
+          ? restart_time_ms(record->vain_preemptions, earlier.back().end_ms, now_ms)
+          : 0;
   if (restart_ms > record->retry_ms) {
     record->retry_ms = restart_ms;
     record->delay_cause = DelayCause::kPreemption;
@@ -135,10 +144,12 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
 
 void JobReader::fill_queues(JobRecord* record, const Job& job) {
   record->queue_keys.reset();
-  if (!is_waiting(job.state) || job.spec.options->queues.empty()) return;
+  if (job.spec.options->queues.empty()) return;
+  const std::string& own = is_waiting(job.state) ? job.spec.queue : job.spec.options->queues[0];
   auto keys = std::make_shared<std::vector<ClassKey>>(1, record->key);
+  keys->front().queue = keys->front().need.owner.queue = names_.intern(own);
   for (const std::string& queue : job.spec.options->queues) {
-    if (queue == job.spec.queue) continue;
+    if (queue == own) continue;
     ClassKey key = keys->front();
     key.queue = key.need.owner.queue = names_.intern(queue);
     key.other_queue = true;

@@ -20,6 +20,9 @@ class JobReader {
   // Updates a record that is in no place.
   void fill(JobRecord* record, const Job& job, int64_t now_ms);
 
+  // Keeps the terms of later jobs apart from those that another reader has made.
+  void follow_other_reader() { terms_.skip_numbers(); }
+
  private:
   void fill_queues(JobRecord* record, const Job& job);
 

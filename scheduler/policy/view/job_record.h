@@ -37,7 +37,8 @@ struct JobRecord {
   uint32_t tasks = 1;
   JobId array_id = 0;
   ClassKey key;  // in its own queue, or in the one where a planned start puts it
-  // Of a waiting job with several queues: its class in each, beginning with its own. Otherwise null.
+  // Of a job with several queues: its class in each, beginning with the one in which it waits.
+  // Otherwise null.
   std::shared_ptr<const std::vector<ClassKey>> queue_keys;
   JobState state = JobState::kPending;
   Place place = Place::kNowhere;
@@ -62,29 +63,36 @@ struct JobRecord {
   int64_t checkpoint_ms = 0;    // its last one
   int64_t spared_until_ms = 0;  // after an eviction that the controllers did not carry out
   int64_t evicted_ends_ms = 0;
+  int64_t preempted_ms = 0;      // when its grace period began
+  uint64_t guaranteed_ppm = 0;   // what it counts against guarantees while it runs
   int64_t retry_ms = 0;          // not before: its own wish, a dependency's delay or a refusal
   int64_t charged_from_ms = 0;   // fair share counts it from then on, with charged_units
-  uint32_t charged_units = 0;    // 0: it does not
+  double charged_units = 0;      // 0: it does not
   uint32_t held_s = 0;           // how long it had held its hosts when it last changed
   uint32_t suspended_s = 0;      // the length of its finished pauses
   uint32_t counted_limit_s = 0;  // in JobTable::longest_limit_s(); 0: it is not counted
   Member charged_to;
-  bool step = false;          // runs inside another job: holds and counts nothing by itself
-  bool paused = false;        // its end is unknown
-  bool in_epilog = false;     // it has ended, and is about to release its hosts
-  bool stopping = false;      // the controllers have ordered it to stop
-  bool preempted = false;     // for that reason
-  bool singleton = false;     // waits for others of its name and user
-  bool serial_tasks = false;  // and for the earlier tasks of its own array
-  bool follows_04 = false;    // see libxce/model/compatibility.h
+  bool step = false;             // runs inside another job: holds and counts nothing by itself
+  bool paused = false;           // its end is unknown
+  bool in_epilog = false;        // it has ended, and is about to release its hosts
+  bool stopping = false;         // the controllers have ordered it to stop
+  bool preempted = false;        // for that reason
+  bool singleton = false;        // waits for others of its name and user
+  bool serial_tasks = false;     // and for the earlier tasks of its own array
+  bool follows_04 = false;       // see libxce/model/compatibility.h
+  bool restarts = true;          // after a preemption
+  bool loses_place = false;      // in the queue, by a preemption
+  uint8_t vain_preemptions = 0;  // see restart_delay.h
   Index modify_index = 0;
   std::vector<Alloc> allocs;
+  Rare<std::vector<Alloc>> blocked;         // its footprint, if it is exclusive and holds hosts
   Rare<std::vector<uint32_t>> lent_cpus;    // per allocation
   std::shared_ptr<Waits> waits;             // what it waits for, while the controllers say it waits
   std::shared_ptr<const Dispatch> planned;  // decided here, not confirmed
 
   JobId end() const { return id + tasks; }
   const std::vector<Alloc>& held() const { return planned ? planned->allocs : allocs; }
+  const std::vector<Alloc>& footprint() const { return blocked.empty() ? held() : blocked.get(); }
   // Calls each(key) for every class in which it waits.
   template <typename Each>
   void each_key(Each each) const {
@@ -103,7 +111,7 @@ inline bool is_evicted(const JobRecord& job) {
 
 // Whether the running job is about to release its hosts.
 inline bool is_leaving(const JobRecord& job) {
-  return is_evicted(job) || job.preempted || job.in_epilog;
+  return is_evicted(job) || job.stopping || job.in_epilog;
 }
 
 // A waiting job that starts before all others (expedite.h).

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "libxce/base/check.h"
+#include "scheduler/policy/hosts/host_profile.h"
 
 namespace xce::sched {
 namespace {
@@ -51,6 +52,7 @@ void JobTable::each_older(JobId first, JobId end,
 
 void JobTable::put_job(const Job& job) {
   const JobId end = job.id + std::max<uint32_t>(job.tasks, 1);
+  last_id_ = std::max(last_id_, end - 1);
   if (!is_ended(job.state)) {
     each_older(
         job.id, end,
@@ -119,7 +121,7 @@ void JobTable::put_alive(const Job& job, JobId first, JobId end) {
   record.tasks = static_cast<uint32_t>(end - first);
   record.seen = seen_;
   reader_.fill(&record, job, now_ms_);
-  if (fresh && !record.step) hosts_.learn(record.key.need);
+  if (fresh && !record.step) hosts_.learn(record.key.need, job.spec.options->features);
   expedited_.erase(first);
   if (auto expedited = expedited_of(job)) expedited_.emplace(first, *std::move(expedited));
   singletons_.add(record);
@@ -205,6 +207,75 @@ void JobTable::end_retake() {
   tracker_.set_retaking(false);
 }
 
+// ---- copies
+
+void JobTable::adopt(std::deque<JobRecord> records, std::map<JobId, Expedited> expedited,
+                     JobId last_id) {
+  reader_.follow_other_reader();
+  last_id_ = last_id;
+  std::vector<std::pair<JobRecord*, std::shared_ptr<const Waits>>> adopted;
+  adopted.reserve(records.size());
+  for (JobRecord& from : records) {
+    JobRecord& record = jobs_.emplace_hint(jobs_.end(), from.id, std::move(from))->second;
+    record.place = Place::kNowhere;
+    record.counted_limit_s = 0;
+    singletons_.add(record);
+    if (auto node = expedited.extract(record.id)) expedited_.insert(std::move(node));
+    adopted.emplace_back(&record, std::move(record.waits));
+  }
+  for (const auto& [record, waits] : adopted) {
+    if (waits) tracker_.wait_for(record, waits->dependencies(), waits->partners(), waits->any());
+    place(record);
+  }
+  followed_changes_ = hosts_.changes();
+}
+
+void JobTable::rewrite(JobId id, const std::function<void(JobRecord*)>& edit) {
+  split_at(id);
+  split_at(id + 1);
+  JobRecord& record = jobs_.at(id);
+  const bool had_started = record.started();
+  tracker_.count_tasks(record, -1);
+  unplace(&record);
+  edit(&record);
+  if (!is_waiting(record.state)) {
+    tracker_.wait_no_more(&record);
+    expedited_.erase(id);
+  }
+  tracker_.count_tasks(record, 1);
+  place(&record);
+  if (record.place != Place::kHolding) usage_.uncharge(&record, now_ms_);
+  if (had_started != record.started()) tracker_.fates_changed(id, id + 1);
+  tracker_.fate_changed(record.array_id);
+  reconsider_singletons(record.name_key);
+}
+
+void JobTable::hold_back(JobId id) {
+  JobRecord& record = jobs_.at(id);
+  unplace(&record);
+  record.state = JobState::kHeld;
+  place(&record);
+}
+
+void JobTable::end(JobId id, JobState state) {
+  const JobRecord& record = jobs_.at(id);
+  if (record.start_ms != 0 && now_ms_ > record.start_ms && !record.step)
+    usage_.note_run(record.key, now_ms_ - record.start_ms);
+  const JobFate fate{true, false, true, false, state, record.array_id, record.start_ms, now_ms_};
+  put_ended(id, id + 1, fate, record.modify_index);
+}
+
+void JobTable::follow_hosts() {
+  if (in_trial_ || std::exchange(followed_changes_, hosts_.changes()) == hosts_.changes()) return;
+  for (const JobId id : std::vector<JobId>(host_dependent_.begin(), host_dependent_.end())) {
+    JobRecord& record = jobs_.at(id);
+    if (!usage_.is_outdated(record)) continue;
+    unplace(&record);
+    place(&record);
+    if (record.charged_units != 0) usage_.charge(&record, now_ms_);
+  }
+}
+
 // ---- decisions of this scheduler
 
 uint32_t JobTable::start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms,
@@ -270,6 +341,7 @@ void JobTable::evict_locally(JobId id, int64_t ends_ms) {
   unplace(&record);
   record.evicted = record.attempt;
   record.evicted_ends_ms = ends_ms;
+  record.preempted_ms = now_ms_;
   evictions_.emplace(ends_ms, id);
   place(&record);
 }
@@ -279,6 +351,7 @@ void JobTable::undo_eviction(JobId id, uint32_t attempt) {
   if (it == jobs_.end() || it->second.evicted != attempt) return;
   unplace(&it->second);
   it->second.evicted = 0;
+  if (!it->second.stopping) it->second.preempted_ms = 0;
   place(&it->second);
 }
 
@@ -334,18 +407,24 @@ void JobTable::forget_reason(JobId id) {
 
 // ---- places
 
-void JobTable::hold(const JobRecord& record) {
+int64_t JobTable::latest_end_ms(const JobRecord& record) const {
   const int64_t limit_s = rules_.time_limit_s(record.key);
-  int64_t ends_ms = limit_s > 0 && record.start_ms > 0 ? record.start_ms + limit_s * 1000 : 0;
-  if (ends_ms != 0) ends_ms = record.paused ? 0 : ends_ms + int64_t{record.suspended_s} * 1000;
-  if (is_evicted(record)) ends_ms = record.evicted_ends_ms;
+  int64_t stop_ms = limit_s > 0 && record.start_ms > 0 && !record.paused
+                        ? record.start_ms + (limit_s + record.suspended_s) * 1000
+                        : kNever;
+  if (is_evicted(record) || record.stopping) stop_ms = std::min(stop_ms, record.preempted_ms);
+  return stop_ms == kNever ? 0 : stop_ms + int64_t{record.key.grace_s} * 1000;
+}
+
+void JobTable::hold(const JobRecord& record) {
+  const int64_t ends_ms = latest_end_ms(record);
   const Need& need = record.key.need;
   const std::vector<uint32_t>& lent = record.lent_cpus.get();
   size_t place = 0;
   for (Alloc alloc : record.held()) {
     if (place < lent.size()) alloc.cpus -= std::min(alloc.cpus, lent[place++]);
     hosts_.hold(record.id, Hold{std::move(alloc), ends_ms, need.exclusive, need.owner,
-                                record.key.racks.exclusive});
+                                record.key.racks.exclusive, false, &record});
   }
   if (const Need* licenses = record.key.licenses())
     hosts_.hold(record.id, Hold{Alloc{"", 0, 0, licenses->gres}, ends_ms});
@@ -367,7 +446,9 @@ void JobTable::place(JobRecord* record) {
     singletons_.enter(*record);
     hold(*record);
     count_limit(record);
+    if (usage_.measure(record)) host_dependent_.insert(record->id);
     usage_.count(*record, 1);
+    if (is_leaving(*record)) ++leaving_;
     return;
   }
   if (record->state == JobState::kHeld) {
@@ -397,6 +478,8 @@ void JobTable::unplace(JobRecord* record) {
       for (const Alloc& alloc : record->held()) hosts_.release(alloc.host, record->id);
       if (record->key.licenses() != nullptr) hosts_.release("", record->id);
       usage_.count(*record, -1);
+      host_dependent_.erase(record->id);
+      if (is_leaving(*record)) --leaving_;
     } else {
       waiting_.leave(*record);
     }

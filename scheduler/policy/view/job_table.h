@@ -9,6 +9,7 @@
 #define XCE_SCHEDULER_POLICY_VIEW_JOB_TABLE_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <set>
@@ -53,7 +54,22 @@ class JobTable : private DependencyTracker::Listener {
   void set_reason(JobId id, Why why, uint64_t hash, int64_t now_ms);
   void forget_reason(JobId id);
 
+  // For a copy of the view, which gets no events. adopt() takes the records of another table, after
+  // their history.
+  void adopt(std::deque<JobRecord> records, std::map<JobId, Expedited> expedited, JobId last_id);
+  // Makes the job a record of its own, and changes that.
+  void rewrite(JobId id, const std::function<void(JobRecord*)>& edit);
+  void hold_back(JobId id);  // all tasks of a waiting record
+  void end(JobId id, JobState state);
+  // Counts the running jobs again whose footprints may have changed with the hosts.
+  void follow_hosts();
+  void count_again() { usage_.count_again(&jobs_); }
+
   int64_t now_ms() const { return now_ms_; }
+  JobId last_id() const { return last_id_; }
+  size_t leaving() const { return leaving_; }  // running jobs that are about to release their hosts
+  // When a running job releases its hosts at the latest; 0: unknown.
+  int64_t latest_end_ms(const JobRecord& record) const;
   // The record that represents this job, or null.
   const JobRecord* find(JobId id) const;
   const JobRecords& records() const { return jobs_; }
@@ -102,6 +118,10 @@ class JobTable : private DependencyTracker::Listener {
   std::map<uint32_t, size_t> limits_s_;            // with the number of records that have each
   std::vector<JobRecord> before_trial_starts_;
   bool in_trial_ = false;
+  std::set<JobId> host_dependent_;  // running jobs for follow_hosts()
+  uint64_t followed_changes_ = 0;   // HostPool::changes()
+  JobId last_id_ = 0;
+  size_t leaving_ = 0;
   int64_t now_ms_ = 0;
   uint64_t steps_ = 0;
   uint32_t seen_ = 1;  // the number of the retake

@@ -172,12 +172,14 @@ TEST(Records, AHundredThousandWaitingTasksCostAsMuchAsOneJob) {
   s.now_ms += 10'000;
   EXPECT_THAT(collect_reasons(&s.view, s.now_ms, {}, nullptr), SizeIs(2));
   const std::vector<Estimate> starts = estimate_starts(gather_outlook(s.view, s.now_ms, {}), {});
-  ASSERT_THAT(starts, SizeIs(2));
+  ASSERT_THAT(starts, SizeIs(1));  // the job behind the array is beyond the horizon
   EXPECT_EQ(starts[0].job, 101u);
   EXPECT_EQ(starts[0].start_ms, s.now_ms + 50'000);
+  EstimateLimits far;
+  far.max_work *= 10;
   // A thousand waves of a minute each.
-  const auto minutes = static_cast<double>(starts[1].start_ms - s.now_ms) / 60'000;
-  EXPECT_NEAR(minutes, 1000, 20);
+  EXPECT_EQ(estimate_starts(gather_outlook(s.view, s.now_ms, far), far).at(1).start_ms,
+            s.now_ms + 50'000 + 999 * 60'000);
 }
 
 // A thousand jobs wait for a thousand others each, and those change all the time.
@@ -279,8 +281,8 @@ class Overlaps {
     }
     size_t ready = 0;
     for (const auto& [line, heads] : s_.view.ready().lines())
-      for (const auto& [position, cls] : heads)
-        for (const auto& [id, tasks] : cls->waiting) ready += tasks;
+      for (const auto& [position, head] : heads)
+        for (const auto& [id, waiter] : head.cls->waiting) ready += waiter.tasks;
     ASSERT_EQ(ready + s_.view.parked(), waiting);
     ASSERT_EQ(s_.running(), running);
     ASSERT_EQ(s_.view.hosts().hosts().at("h1").free.cpus, 1000 - running);

@@ -8,6 +8,7 @@
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/model/gpu_fractions.h"
 #include "scheduler/policy/hosts/host_profile.h"
+#include "scheduler/policy/view/terms_cache.h"
 
 namespace xce::sched {
 namespace {
@@ -23,6 +24,16 @@ std::vector<NameId> with_sub_accounts(const Accounts& tree, const std::vector<Na
   });
   std::sort(all.begin(), all.end());
   return all;
+}
+
+// What decides which sums are kept of the running jobs.
+auto counting_of(const Policy& policy) {
+  uint32_t hosts = 0;  // a bit for each quota that counts distinct hosts
+  for (const Quota* const quota :
+       {&policy.association.quota, &policy.association.user_defaults, &policy.qos.all,
+        &policy.qos.each_user, &policy.qos.each_account})
+    hosts = 2 * hosts + (is_exact(*quota, &Quota::max_hosts) ? 1 : 0);
+  return std::tuple(hosts, limits_accounts(policy.qos), policy.association.guaranteed_gres);
 }
 
 }  // namespace
@@ -68,6 +79,8 @@ void SiteRules::put_policy(const Policy& policy) {
   const Pool& old_pool = known.policy.pool;
   const bool same_hosts = !old_pool.empty() && old_pool.hosts == policy.pool->hosts &&
                           old_pool.max_hosts == policy.pool->max_hosts;
+  recount_ = recount_ || counting_of(known.policy) != counting_of(policy);
+  counts_hosts_ = counts_hosts_ || std::get<0>(counting_of(policy)) != 0;
   known.policy = policy;
   switch (policy.kind) {
     case PolicyKind::kAssociation: {
@@ -76,9 +89,10 @@ void SiteRules::put_policy(const Policy& policy) {
                     names_.intern(of.parent));
       if (!of.user.empty()) break;
       const NameId account = names_.intern(of.account);
-      const bool guarantee_changed = of.guaranteed_cpus != 0 || of.guaranteed_gpus != 0
-                                         ? guaranteed_.insert(account).second
-                                         : guaranteed_.erase(account) != 0;
+      const bool guarantee_changed =
+          of.guaranteed_cpus != 0 || of.guaranteed_gpus != 0 || !of.guaranteed_gres.empty()
+              ? guaranteed_.insert(account).second
+              : guaranteed_.erase(account) != 0;
       recount_ = recount_ || moved || guarantee_changed;
       break;
     }
@@ -97,7 +111,10 @@ void SiteRules::put_policy(const Policy& policy) {
 void SiteRules::remove_policy(const Policy& policy, Index revision) {
   const std::string key = key_of(policy);
   if (retaking_) gone_[key] = revision;
-  if (policies_.erase(key) == 0) return;
+  const auto known = policies_.find(key);
+  if (known == policies_.end()) return;
+  recount_ = recount_ || counting_of(known->second.policy) != counting_of(Policy());
+  policies_.erase(known);
   switch (policy.kind) {
     case PolicyKind::kAssociation:
       accounts_.remove(
@@ -305,7 +322,27 @@ Resources SiteRules::least_resources(const ClassKey& key) const {
                      more_tasks == 0 ? 0 : saturating_multiply(more_tasks, shape->memory_mb));
   const auto gpus = static_cast<uint32_t>(std::min<uint64_t>(key.gpus(), UINT32_MAX));
   const Gres cards{"gpu", gpus, {}, fraction_ppm_in(key.need.gres)};
-  return billing_weights(key.queue).of(key.cpus(), memory_mb, nodes, {cards});
+  return billing_weights(key.queue).exactly(key.cpus(), memory_mb, nodes, {cards});
+}
+
+const std::vector<Gres>& SiteRules::gres_limits(const Holder& holder) const {
+  static const auto* const kNone = new std::vector<Gres>;
+  const auto id = static_cast<NameId>(holder.name);
+  if (holder.kind == Holder::kAccount) {
+    const Association* const of = accounts_.find({holder.user, id});
+    return of == nullptr ? *kNone : of->max_gres;
+  }
+  const Qos* const of = holder.kind == Holder::kQos ? qos(id) : nullptr;
+  if (of == nullptr) return *kNone;
+  if (holder.account != 0) return of->max_gres_per_account;
+  return holder.user != 0 ? of->max_gres_per_user : of->max_gres;
+}
+
+bool SiteRules::has_min_run_times() const {
+  return std::any_of(queues_.begin(), queues_.end(),
+                     [](const auto& entry) { return entry.second.queue.min_run_s != 0; }) ||
+         std::any_of(qos_.begin(), qos_.end(),
+                     [](const auto& entry) { return entry.second->min_run_s != 0; });
 }
 
 SiteRules::Budgets SiteRules::budgets(const Holder& holder) const {
@@ -313,11 +350,18 @@ SiteRules::Budgets SiteRules::budgets(const Holder& holder) const {
   if (holder.kind == Holder::kAccount) {
     const Association* const of = accounts_.find({holder.user, id});
     if (of != nullptr && !of->budgets.empty()) return {&of->budgets, &of->used};
-  } else if (holder.kind == Holder::kQos && holder.user == 0) {
+  } else if (holder.kind == Holder::kQos && holder.user == 0 && holder.account == 0) {
     const Qos* const of = qos(id);
     if (of != nullptr && !of->budgets.empty()) return {&of->budgets, &of->used};
   }
   return {};
+}
+
+Where where_of(const SiteRules& rules, const HostPool& hosts, const ClassKey& key, size_t* looks) {
+  const auto queue = rules.queues().find(key.queue);
+  const Terms* const of_queue = queue == rules.queues().end() ? nullptr : queue->second.hosts.get();
+  return hosts.where(key, judge_hosts(hosts, key.terms.get(), looks),
+                     judge_hosts(hosts, of_queue, looks));
 }
 
 uint32_t SiteRules::time_limit_s(const ClassKey& key) const {

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/accounting/budget.h"
 #include "libxce/accounting/quota.h"
 #include "libxce/model/host.h"
 #include "libxce/model/policy.h"
@@ -48,6 +49,10 @@ struct Precedence {
   friend bool operator<(const Precedence& a, const Precedence& b) { return a.tied() < b.tied(); }
 };
 
+inline bool limits_accounts(const Qos& qos) {
+  return has_limits(qos.each_account) || !qos.max_gres_per_account.empty();
+}
+
 class SiteRules {
  public:
   // Both must outlive it.
@@ -83,12 +88,22 @@ class SiteRules {
   }
   const Qos* qos(NameId id) const;  // null: none, or not known
   const BillingWeights& billing_weights(NameId queue) const;
-  // The least that a job of this class gets.
+  // The least that a job of this class gets, with fractions as BillingWeights::exactly() has them.
   Resources least_resources(const ClassKey& key) const;
+  // The holder's limits on generic resources.
+  const std::vector<Gres>& gres_limits(const Holder& holder) const;
+  bool counts_hosts() const { return counts_hosts_; }  // some limit may count distinct hosts
+  bool has_min_run_times() const;
+  const std::map<std::string, PolicyRecord>& policies() const { return policies_; }
+  const std::map<std::string, std::shared_ptr<HostReservation>>& reservations() const {
+    return reservations_;
+  }
   bool has_guarantees() const { return !guaranteed_.empty(); }
   bool has_guarantee(NameId account) const { return guaranteed_.count(account) != 0; }
   // Whether a QOS lists another among those that it preempts. A victim of 0 is `normal`.
   bool preempts(NameId qos, NameId victim) const;
+  // Only of a QOS that preempts.
+  const std::set<NameId>& victims_of(NameId qos) const { return preempting().at(qos).victims; }
   bool has_preempting_qos() const { return !preempting().empty(); }
   const std::map<NameId, const Qos*>& all_qos() const { return qos_; }
   struct Budgets {  // both null: the holder has none
@@ -130,6 +145,7 @@ class SiteRules {
   mutable std::map<NameId, Preempting> preempting_;
   mutable bool qos_changed_ = false;
   bool licenses_changed_ = false;
+  bool counts_hosts_ = false;
   std::set<NameId> guaranteed_;  // accounts
   Accounts accounts_;
   std::map<std::string, Index> gone_;  // reservations and policies, in this retake: older rows may
@@ -139,6 +155,9 @@ class SiteRules {
   bool retaking_ = false;
   bool recount_ = false;  // see settle()
 };
+
+// The hosts on which jobs of this class may run. Adds the cost of computing them to `looks`.
+Where where_of(const SiteRules& rules, const HostPool& hosts, const ClassKey& key, size_t* looks);
 
 template <typename Each>
 void SiteRules::each_holder(const ClassKey& key, Each each) const {
@@ -164,6 +183,8 @@ void SiteRules::each_holder(const ClassKey& key, Each each) const {
     const Qos* with = qos(name);
     each(Holder{Holder::kQos, name}, with == nullptr ? Quota{} : with->all);
     each(Holder{Holder::kQos, name, key.user}, with == nullptr ? Quota{} : with->each_user);
+    if (key.account != 0 && with != nullptr && limits_accounts(*with))
+      each(Holder{Holder::kQos, name, 0, key.account}, with->each_account);
   }
   if (key.account == 0) return;
   accounts_.each_up({key.user, key.account}, [&](const Member& who, const Association* known) {

@@ -18,6 +18,7 @@ class TermsCache {
  public:
   // Null: the job asks for nothing special.
   std::shared_ptr<const Terms> terms_of(const JobSpec& spec, std::optional<Shape> shape);
+  void skip_numbers() { last_terms_ += uint64_t{1} << 62; }
 
  private:
   std::map<std::string, std::weak_ptr<const Terms>> terms_;  // by their content

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "libxce/base/check.h"
+#include "libxce/model/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {
@@ -20,6 +21,15 @@ uint32_t capped(uint64_t units) {
   return static_cast<uint32_t>(std::min<uint64_t>(units, UINT32_MAX));
 }
 
+// A time limit that is lowered does not give back the time that has already passed.
+void reserve_time(const ClassKey& key, uint32_t held_s, JobUse* use) {
+  constexpr uint64_t kMaxReserved = uint64_t{1} << 56;  // leaves room for the sum
+  if (key.time_limit_s == 0) return;
+  const uint64_t seconds = std::max(key.budgeted_s(), uint64_t{held_s} + key.grace_s);
+  for (size_t kind = 0; kind < Resources::kKinds; ++kind)
+    use->reserved_s[kind] = std::min(use->rates.during(kind, seconds), kMaxReserved);
+}
+
 }  // namespace
 
 void Usage::put_ledger(const LedgerPage& page) {
@@ -27,11 +37,12 @@ void Usage::put_ledger(const LedgerPage& page) {
   std::set<Member> reset;
   for (const LedgerRow& row : page.rows) {
     if (row.queue.empty()) reset.insert({names_.intern(row.user), names_.intern(row.account)});
-    const uint64_t unit_s = with_gpus(
-        names_.known(row.queue), used_seconds(row.used, Resources::kNames[Resources::kBilling]),
-        used_seconds(row.used, Resources::kNames[Resources::kGpu]));
-    if (unit_s != 0)
-      usage[{names_.intern(row.user), names_.known(row.account)}] += static_cast<double>(unit_s);
+    const auto seconds = [&row](Resources::Kind kind) {
+      return static_cast<double>(used_seconds(row.used, Resources::kNames[kind]));
+    };
+    const double unit_s =
+        with_gpus(names_.known(row.queue), seconds(Resources::kBilling), seconds(Resources::kGpu));
+    if (unit_s != 0) usage[{names_.intern(row.user), names_.known(row.account)}] += unit_s;
   }
   before_ledger_.each(page.now_ms, [&](const Member& who, double unit_s) {
     if (reset.count(who) == 0 && reset.count({0, who.account}) == 0) usage[who] += unit_s;
@@ -52,48 +63,105 @@ void Usage::charge_past(const Job& job, FairShare* to) {
   const int64_t from_ms = charged_since_ms(job);
   if (job.spec.step || from_ms <= 0 || job.end_ms <= from_ms) return;
   const Member who{names_.intern(job.spec.user), names_.known(job.spec.account)};
-  const uint32_t units = this->units(names_.known(job.spec.queue), job.allocs);
+  const double units = this->units(names_.known(job.spec.queue),
+                                   footprint_of(job.allocs, exclusivity_of(job.spec), hosts_));
   to->start(who, units, from_ms);
   to->end(who, units, job.end_ms);
 }
 
+JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs,
+                     const std::vector<Alloc>& footprint, uint32_t held_s) const {
+  JobUse use;
+  use.rates = rules_.billing_weights(key.queue).exactly(footprint);
+  use.jobs = 1;
+  use.cpus = use.rates[Resources::kCpu];
+  use.gpu_ppm = use.rates.ppm(Resources::kGpu);
+  use.blocked_memory_mb = use.rates[Resources::kMemory];
+  use.hosts = footprint.size();
+  // A limit of any age counts exclusive racks.
+  for (const Alloc& alloc : key.racks.exclusive ? footprint : allocs) {
+    use.cards += gpus_in(alloc.gres);
+    use.memory_mb += alloc.memory_mb;
+  }
+  for (const Alloc& alloc : footprint) {
+    for (const Gres& gres : alloc.gres)
+      use.gres_ppm[gres.name] += uint64_t{gres.count} * held_ppm(gres);
+    if (rules_.counts_hosts()) use.host_names.push_back(alloc.host);
+  }
+  reserve_time(key, held_s, &use);
+  return use;
+}
+
+JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs) const {
+  if (key.exclusivity() == Exclusivity::kNone) return use_of(key, allocs, allocs, 0);
+  return use_of(key, allocs, footprint_of(allocs, key.exclusivity(), hosts_), 0);
+}
+
+JobUse Usage::least_use(const ClassKey& key) const {
+  JobUse use;
+  use.rates = rules_.least_resources(key);
+  use.jobs = 1;
+  use.cpus = use.rates[Resources::kCpu];
+  use.gpu_ppm = use.rates.ppm(Resources::kGpu);
+  use.cards = key.gpus();
+  use.memory_mb = use.blocked_memory_mb = use.rates[Resources::kMemory];
+  use.hosts = use.rates[Resources::kNode];
+  uint64_t typed_ppm = 0;  // a need also counts its types as their kind
+  for (auto gres = key.need.gres.rbegin(); gres != key.need.gres.rend(); ++gres) {
+    uint64_t ppm = use.hosts * gres->count * held_ppm(*gres);
+    if (gres->name.find(':') != std::string::npos)
+      typed_ppm += ppm;
+    else
+      ppm -= std::min(ppm, std::exchange(typed_ppm, 0));
+    use.gres_ppm[gres->name] = ppm;
+  }
+  reserve_time(key, 0, &use);
+  return use;
+}
+
+bool Usage::measure(JobRecord* record) const {
+  const Exclusivity exclusivity = record->key.exclusivity();
+  record->blocked = exclusivity == Exclusivity::kNone
+                        ? std::vector<Alloc>()
+                        : footprint_of(record->held(), exclusivity, hosts_);
+  bool is_known = true;
+  record->guaranteed_ppm =
+      rules_.has_guarantees() ? sizes_.running_ppm(record->key, record->footprint(), &is_known) : 0;
+  return exclusivity != Exclusivity::kNone || !is_known;
+}
+
+bool Usage::is_outdated(const JobRecord& record) const {
+  JobRecord again = record;
+  measure(&again);
+  return again.guaranteed_ppm != record.guaranteed_ppm || again.footprint() != record.footprint();
+}
+
 void Usage::count(const JobRecord& record, int by) {
-  Use use{1, 0, 0};
-  for (const Alloc& alloc : record.held()) use.gpus += gpus_in(alloc.gres);
-  const Resources rates = rules_.billing_weights(record.key.queue).of(record.held());
-  use.cpus = rates[Resources::kCpu];
-  use.hosts = rates[Resources::kNode];
-  use.memory_mb = rates[Resources::kMemory];
-  constexpr uint64_t kMaxReserved = uint64_t{1} << 56;  // leaves room for the sum
-  // A time limit that is lowered does not give back the time that has already passed.
-  const uint64_t reserved_s =
-      record.key.time_limit_s == 0
-          ? 0
-          : std::max(record.key.budgeted_s(), uint64_t{record.held_s} + record.key.grace_s);
-  for (size_t i = 0; i < Resources::kKinds; ++i)
-    use.reserved_s[i] = std::min(saturating_multiply(rates[i], reserved_s), kMaxReserved);
-  rules_.each_holder(record.key, [&](const Holder& holder, const Quota&) {
+  const JobUse use = use_of(record.key, record.held(), record.footprint(), record.held_s);
+  rules_.each_holder(record.key, [&](const Holder& holder, const Quota& quota) {
     // A sum that wraps would keep the holder's jobs pending for ever.
     XCE_CHECK(by > 0 || rules_.needs_recount() || running_.of(holder).cpus >= use.cpus);
+    const bool counts_hosts = is_exact(quota, &Quota::max_hosts);
     if (by > 0)
-      running_.add(holder, use);
+      running_.add(holder, use, counts_hosts);
     else
       running_.subtract(holder, use);
-    if (holder.kind != Holder::kAccount || holder.user != 0) return;
+    if (holder.kind != Holder::kAccount || holder.user != 0 || is_leaving(record)) return;
     const auto account = static_cast<NameId>(holder.name);
     if (!rules_.has_guarantee(account)) return;
-    if (by > 0)
-      under_guarantee_[account].insert(record.id);
-    else
-      under_guarantee_[account].erase(record.id);
+    uint64_t& sum_ppm = guaranteed_ppm_[guarantee_for(rules_, account, record.key)];
+    sum_ppm = by > 0 ? sum_ppm + record.guaranteed_ppm : sum_ppm - record.guaranteed_ppm;
   });
 }
 
-void Usage::count_again(const JobRecords& records) {
+void Usage::count_again(JobRecords* records) {
   running_.clear();
-  under_guarantee_.clear();
-  for (const auto& [id, record] : records)
-    if (record.place == Place::kHolding && !record.step) count(record, 1);
+  guaranteed_ppm_.clear();
+  for (auto& [id, record] : *records) {
+    if (record.place != Place::kHolding || record.step) continue;
+    measure(&record);
+    count(record, 1);
+  }
 }
 
 void Usage::update_charge(JobRecord* record, const Job& job, int64_t now_ms) {
@@ -114,7 +182,7 @@ void Usage::update_charge(JobRecord* record, const Job& job, int64_t now_ms) {
 
 void Usage::charge(JobRecord* record, int64_t from_ms) {
   if (!fair_share_.on() || record->step) return;
-  const uint32_t units = this->units(record->key.queue, record->held());
+  const double units = this->units(record->key.queue, record->footprint());
   if (units == record->charged_units) return;
   uncharge(record, from_ms);
   record->charged_units = units;
@@ -130,10 +198,9 @@ void Usage::uncharge(JobRecord* record, int64_t until_ms) {
   record->charged_units = 0;
 }
 
-const std::set<JobId>& Usage::jobs_under_guarantee(NameId account) const {
-  static const auto* const kNone = new std::set<JobId>;
-  const auto it = under_guarantee_.find(account);
-  return it == under_guarantee_.end() ? *kNone : it->second;
+uint64_t Usage::guaranteed_ppm(const Guarantee& guarantee) const {
+  const auto it = guaranteed_ppm_.find(guarantee);
+  return it == guaranteed_ppm_.end() ? 0 : it->second;
 }
 
 // ---- prices
@@ -150,21 +217,27 @@ uint32_t Usage::gpu_price() const {
   return gpu_price_;
 }
 
-uint64_t Usage::with_gpus(NameId queue, uint64_t billing, uint64_t gpus) const {
+double Usage::with_gpus(NameId queue, double billing, double gpus) const {
   if (gpus == 0) return billing;
   const Queue* const in = rules_.queue(queue);
   if (in != nullptr && !in->billing_weights.empty()) return billing;
-  return saturating_add(billing, saturating_multiply(gpus, gpu_price()));
+  return billing + gpus * gpu_price();
 }
 
-uint32_t Usage::units(NameId queue, const std::vector<Alloc>& allocs) const {
-  const Resources job = rules_.billing_weights(queue).of(allocs);
-  return capped(with_gpus(queue, job[Resources::kBilling], job[Resources::kGpu]));
+double Usage::units(NameId queue, const Resources& rates) const {
+  const auto amount = [&rates](Resources::Kind kind) {
+    return static_cast<double>(rates.ppm(kind)) / kWholeDevicePpm;
+  };
+  return std::min<double>(with_gpus(queue, amount(Resources::kBilling), amount(Resources::kGpu)),
+                          UINT32_MAX);
 }
 
-uint32_t Usage::units(const ClassKey& key) const {
-  const Resources job = rules_.least_resources(key);
-  return capped(with_gpus(key.queue, job[Resources::kBilling], job[Resources::kGpu]));
+double Usage::units(NameId queue, const std::vector<Alloc>& footprint) const {
+  return units(queue, rules_.billing_weights(queue).exactly(footprint));
+}
+
+double Usage::units(const ClassKey& key) const {
+  return units(key.queue, rules_.least_resources(key));
 }
 
 void Usage::reprice(JobRecords* records, int64_t now_ms) {

@@ -12,6 +12,8 @@
 
 #include "libxce/model/ledger.h"
 #include "scheduler/policy/shares/fair_share.h"
+#include "scheduler/policy/shares/running.h"
+#include "scheduler/policy/view/guaranteed_sizes.h"
 #include "scheduler/policy/view/job_record.h"
 #include "scheduler/policy/view/run_times.h"
 #include "scheduler/policy/view/site_rules.h"
@@ -22,7 +24,7 @@ class Usage {
  public:
   // All three must outlive it.
   Usage(Names* names, const SiteRules* rules, const HostPool* hosts)
-      : names_(*names), rules_(*rules), hosts_(*hosts) {}
+      : names_(*names), rules_(*rules), hosts_(*hosts), sizes_(rules, hosts) {}
 
   // Turns fair share on, with this half-life of usage.
   void set_half_life(int64_t half_life_ms) {
@@ -35,9 +37,21 @@ class Usage {
   // Counts a job that ended before the scheduler saw it.
   void put_past(const Job& job);
 
-  // Adds (1) or subtracts (-1) what the job holds, for all of its holders.
+  // Takes over what another view has learned.
+  void set_history(const FairShare& fair_share, const RunTimes& run_times) {
+    fair_share_ = fair_share;
+    run_times_ = run_times;
+  }
+
+  // What a job of this class counts against limits and budgets on these hosts, and at least.
+  JobUse use_of(const ClassKey& key, const std::vector<Alloc>& allocs) const;
+  JobUse least_use(const ClassKey& key) const;
+  // Stores the footprint of a running job in its record. True: it can change with the hosts.
+  bool measure(JobRecord* record) const;
+  bool is_outdated(const JobRecord& record) const;
+  // Adds (1) or subtracts (-1) that footprint, for all of the job's holders.
   void count(const JobRecord& record, int by);
-  void count_again(const JobRecords& records);
+  void count_again(JobRecords* records);
   // Fair share counts the job at its current price from from_ms on.
   void charge(JobRecord* record, int64_t from_ms);
   void uncharge(JobRecord* record, int64_t until_ms);
@@ -51,11 +65,13 @@ class Usage {
 
   // What fair share counts per second: the queue's billing units. In a queue without billing
   // weights, each GPU adds as much as the CPUs that the cluster's GPU hosts have per GPU.
-  uint32_t units(NameId queue, const std::vector<Alloc>& allocs) const;
+  double units(NameId queue, const std::vector<Alloc>& footprint) const;
   // The same for the least that a job of this class gets.
-  uint32_t units(const ClassKey& key) const;
-  // The running jobs of an account that has a guarantee, including those of its sub-accounts.
-  const std::set<JobId>& jobs_under_guarantee(NameId account) const;
+  double units(const ClassKey& key) const;
+  // What the running jobs of an account and its sub-accounts use of one of its guarantees. Jobs
+  // that are leaving do not count.
+  uint64_t guaranteed_ppm(const Guarantee& guarantee) const;
+  const GuaranteedSizes& sizes() const { return sizes_; }
 
   const Running& running() const { return running_; }
   const FairShare& fair_share() const { return fair_share_; }
@@ -64,13 +80,17 @@ class Usage {
  private:
   void charge_past(const Job& job, FairShare* to);
   uint32_t gpu_price() const;
-  uint64_t with_gpus(NameId queue, uint64_t billing, uint64_t gpus) const;
+  double with_gpus(NameId queue, double billing, double gpus) const;
+  double units(NameId queue, const Resources& rates) const;
+  JobUse use_of(const ClassKey& key, const std::vector<Alloc>& allocs,
+                const std::vector<Alloc>& footprint, uint32_t held_s) const;
 
   Names& names_;
   const SiteRules& rules_;
   const HostPool& hosts_;
   Running running_;
-  std::map<NameId, std::set<JobId>> under_guarantee_;
+  GuaranteedSizes sizes_;
+  std::map<Guarantee, uint64_t> guaranteed_ppm_;
   FairShare fair_share_, before_ledger_;
   RunTimes run_times_;
   mutable uint32_t gpu_price_ = 1;

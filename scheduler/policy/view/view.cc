@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "scheduler/policy/view/terms_cache.h"
-
 namespace xce::sched {
 
-void View::set_fair_share(int64_t half_life_ms) {
-  usage_.set_half_life(half_life_ms);
-  if (usage_.fair_share().on()) jobs_.waiting().set_by_member();
+void View::set_fair_share(int64_t half_life_ms) { usage_.set_half_life(half_life_ms); }
+
+void View::set_order(const OrderSettings& order) {
+  order_ = order;
+  if (ready().size() == 0) jobs_.waiting().set_by_age(order.weights.age != 0);
 }
 
 void View::begin_retake() {
@@ -48,21 +48,28 @@ void View::put_past(const Job& job) {
 
 void View::set_now(int64_t now_ms) {
   jobs_.set_now(now_ms);
-  if (rules_.settle()) usage_.count_again(jobs_.records());
+  if (rules_.settle()) jobs_.count_again();
+  jobs_.follow_hosts();
 }
 
 Where View::where(const ClassKey& key, size_t* looks) const {
-  const auto queue = rules_.queues().find(key.queue);
-  const Terms* const of_queue =
-      queue == rules_.queues().end() ? nullptr : queue->second.hosts.get();
-  return hosts_.where(key, judge_hosts(hosts_, key.terms.get(), looks),
-                      judge_hosts(hosts_, of_queue, looks));
+  return where_of(rules_, hosts_, key, looks);
+}
+
+int64_t View::overdue_after_ms() const {
+  return std::min<int64_t>(order_.overdue_after_s, jobs_.longest_limit_s()) * 1000;
 }
 
 bool View::is_overdue(JobId id, int64_t now_ms) const {
   const JobRecord* const job = find(id);
-  const int64_t after_s = std::min<int64_t>(order_.overdue_after_s, jobs_.longest_limit_s());
-  return job != nullptr && now_ms - job->eligible_ms >= after_s * 1000;
+  return job != nullptr && now_ms - job->eligible_ms >= overdue_after_ms();
+}
+
+int64_t View::latest_end_ms(const ClassKey& key, int64_t start_ms) const {
+  int64_t stop_ms = later(start_ms, duration_ms(key));
+  if (const HostReservation* named = reservation(key); named && !key.outlasts_reservation)
+    stop_ms = std::min(stop_ms, named->times.next(start_ms).end_ms);
+  return stop_ms == kNever ? 0 : stop_ms + int64_t{key.grace_s} * 1000;
 }
 
 double View::usage_of(const std::string& user, int64_t now_ms) const {

@@ -21,6 +21,7 @@
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/shares/fair_tree.h"
+#include "scheduler/policy/view/bookings.h"
 #include "scheduler/policy/view/job_table.h"
 #include "scheduler/policy/view/names.h"
 #include "scheduler/policy/view/order_settings.h"
@@ -38,7 +39,7 @@ class View {
 
   // Turns fair share on, with this half-life of usage. Call it before the first event.
   void set_fair_share(int64_t half_life_ms);
-  void set_order(const OrderSettings& order) { order_ = order; }
+  void set_order(const OrderSettings& order);
   const OrderSettings& order() const { return order_; }
 
   // ---- Events. Each is ignored if it is older than what is known.
@@ -83,7 +84,8 @@ class View {
   void roll_back(JobId id, uint32_t attempt, int64_t retry_ms) {
     jobs_.roll_back(id, attempt, retry_ms);
   }
-  // The running job is to be stopped for others. Its hosts count as free from ends_ms on.
+  // The running job is to be stopped for others. That is given up unless the controllers have
+  // confirmed it by ends_ms.
   void evict_locally(JobId id, int64_t ends_ms) { jobs_.evict_locally(id, ends_ms); }
   // The eviction was refused.
   void undo_eviction(JobId id, uint32_t attempt) { jobs_.undo_eviction(id, attempt); }
@@ -97,6 +99,9 @@ class View {
     hosts_.release(host, id);
   }
   bool keeps_hosts(JobId id) const { return keeping_.count(id) != 0; }
+  // The hosts for which jobs have been preempted, and those that pools add their hosts to.
+  Bookings& bookings() { return bookings_; }
+  Bookings& pool_bookings() { return pool_bookings_; }
   // The time of the rounds. An end whose time is not known is taken to be then.
   void set_now(int64_t now_ms);
   // Jobs whose retry time has come are ready again, and unconfirmed evictions are given up.
@@ -124,6 +129,7 @@ class View {
   const HostPool& hosts() const { return hosts_; }
   const SiteRules& rules() const { return rules_; }
   const JobTable& jobs() const { return jobs_; }
+  JobTable& jobs() { return jobs_; }
   const Usage& usage() const { return usage_; }
   Usage& usage() { return usage_; }
   DependencyTracker& tracker() { return jobs_.tracker(); }
@@ -139,6 +145,9 @@ class View {
   // Whether the job has waited as long as the longest time limit of any running or ready job, which
   // is what a single job before it could cost it, or for OrderSettings::overdue_after_s.
   bool is_overdue(JobId id, int64_t now_ms) const;
+  int64_t overdue_after_ms() const;
+  // When a job of this class that starts at that time ends at the latest; 0: unknown.
+  int64_t latest_end_ms(const ClassKey& key, int64_t start_ms) const;
 
   // ---- Shorthands for frequent questions to one part, which documents them
   int64_t now_ms() const { return jobs_.now_ms(); }
@@ -176,8 +185,12 @@ class View {
   absl::btree_set<JobId>& stale_reasons() { return jobs_.waiting().stale_reasons(); }
   JobId& next_stale_reason() { return jobs_.waiting().next_stale_reason(); }
   const absl::btree_set<JobId>& unexplained() const { return jobs_.waiting().unexplained(); }
+  // The place in line at which the next pass over the reasons begins to word them.
+  size_t& next_worded() { return next_worded_; }
 
  private:
+  friend class Snapshot;
+
   OrderSettings order_;
   Names names_;
   HostPool hosts_;
@@ -186,6 +199,8 @@ class View {
   Usage usage_{&names_, &rules_, &hosts_};
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
   std::map<JobId, uint32_t> starting_hosts_;
+  Bookings bookings_, pool_bookings_;
+  size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
   uint32_t seen_ = 1;        // the number of the retake
 };

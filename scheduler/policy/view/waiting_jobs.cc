@@ -2,9 +2,21 @@
 
 namespace xce::sched {
 
+// Within a class the lowest ID goes first, so a job that has become eligible late needs another one.
+template <typename Each>
+void WaitingJobs::each_class(const JobRecord& record, const Each& each) const {
+  if (!by_age_ || record.eligible_ms <= record.submit_ms + 1000) return record.each_key(each);
+  record.each_key([&](ClassKey key) {
+    key.late_s = record.eligible_ms / 1000;
+    each(key);
+  });
+}
+
 void WaitingJobs::enter(const JobRecord& record) {
   if (record.place == Place::kReady) {
-    record.each_key([&](const ClassKey& key) { ready_.add(key, record.id, record.tasks); });
+    each_class(record, [&](const ClassKey& key) {
+      ready_.add(key, record.id, {record.tasks, record.eligible_ms});
+    });
     if (record.reason_hash == 0) unexplained_.insert(record.id);
     return;
   }
@@ -16,7 +28,7 @@ void WaitingJobs::enter(const JobRecord& record) {
 
 void WaitingJobs::leave(const JobRecord& record) {
   if (record.place == Place::kReady) {
-    record.each_key([&](const ClassKey& key) { ready_.remove(key, record.id); });
+    each_class(record, [&](const ClassKey& key) { ready_.remove(key, record.id); });
     unexplained_.erase(record.id);
     return;
   }

@@ -14,7 +14,8 @@ namespace xce::sched {
 
 class WaitingJobs {
  public:
-  void set_by_member() { ready_.set_by_member(); }
+  // Whether jobs of different ages form different classes. Only while none is ready.
+  void set_by_age(bool by_age) { by_age_ = by_age; }
   void sweep() { ready_.sweep(); }
   // The record has entered, or is about to leave, its place.
   void enter(const JobRecord& record);
@@ -35,6 +36,10 @@ class WaitingJobs {
   const absl::btree_set<JobId>& unexplained() const { return unexplained_; }
 
  private:
+  template <typename Each>
+  void each_class(const JobRecord& record, const Each& each) const;
+
+  bool by_age_ = false;
   JobIndex ready_;
   std::set<std::pair<int64_t, JobId>> parked_;
   size_t not_ready_ = 0;

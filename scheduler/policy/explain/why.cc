@@ -1,0 +1,83 @@
+#include "scheduler/policy/explain/why.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "libxce/codes/scheduler.h"
+#include "scheduler/policy/explain/pool_reason.h"
+#include "scheduler/policy/round/round.h"
+
+namespace xce::sched {
+namespace {
+
+// What a round says to the job, by queue.
+std::map<NameId, Refusal> refusals_of(Forecast* forecast, const JobRecord& job) {
+  std::map<NameId, Refusal> refusals;
+  if (job.place != Place::kReady) return refusals;
+  const size_t queues = job.queue_keys ? job.queue_keys->size() : 1;
+  View& view = forecast->view();
+  judge_waiting(&view, view.now_ms(), forecast->limits().round,
+                [&](const JobClass& cls, JobId, const Refusal& refusal) {
+                  if (cls.waiting.contains(job.id)) refusals.emplace(cls.key->queue, refusal);
+                  return refusals.size() < queues;
+                });
+  return refusals;
+}
+
+// A round stops at the first rule that refuses a job, so the other rules are asked as well.
+std::vector<Reason> obstacles_of(Forecast* forecast, const JobRecord& job) {
+  const View& view = forecast->view();
+  std::vector<Reason> found;
+  const auto add = [&found](Reason reason) {
+    const auto is_same = [&](const Reason& other) {
+      return other.words.text() == reason.words.text();
+    };
+    if (reason.why != Why::kNone && std::none_of(found.begin(), found.end(), is_same))
+      found.push_back(std::move(reason));
+  };
+  if (job.place != Place::kReady) add(explain_unready(view, job));
+  Dependency which;
+  JobFate fate;
+  if (job.place == Place::kBlocked &&
+      view.dependencies(job, &which, &fate) == DependencyVerdict::kUnasked)
+    add({Why::kDependency, code::kDependencyNotLookedUp(which.job)});
+  add(with_starting_hosts(view, job.id, {}));
+  std::map<NameId, Refusal> refusals = refusals_of(forecast, job);
+  job.each_key([&](const ClassKey& key) {
+    const Refusal& first = refusals[key.queue];
+    add(explain_refusal(view, key, first));
+    for (Limit& limit : limits_of(view, key))
+      add(explain_refusal(view, key, {Refusal::kLimit, 0, std::move(limit)}));
+    if (key.licenses() != nullptr && !view.hosts().licenses().fits_now(*key.licenses()))
+      add(explain_refusal(view, key, {Refusal::kLicenses}));
+    if (first.rule < Refusal::kHosts) add(explain_refusal(view, key, {Refusal::kHosts}));
+  });
+  return found;
+}
+
+}  // namespace
+
+Explanation explain_job(Forecast* forecast, JobId id) {
+  const View& view = forecast->view();
+  const JobRecord& job = *view.find(id);
+  Explanation answer;
+  answer.queue = view.name(job.key.queue);
+  if (job.place == Place::kHolding) {
+    answer.start = {id, view.now_ms(), 0, {}, answer.queue};
+    for (const Alloc& alloc : job.held()) answer.start->hosts.push_back(alloc.host);
+    return answer;
+  }
+  answer.position = forecast->position_of(id);
+  if (job.place != Place::kHeld) answer.start = forecast->start_of(id, {}, kNever);
+  if (answer.start) answer.queue = answer.start->queue;
+  if (answer.start && answer.start->start_ms == view.now_ms()) return answer;
+  answer.obstacles = obstacles_of(forecast, job);
+  if (job.place == Place::kHeld) return answer;
+  answer.suggestions =
+      suggest_changes(forecast, id, answer.start ? answer.start->start_ms : kNever);
+  answer.is_complete = !forecast->is_exhausted();
+  return answer;
+}
+
+}  // namespace xce::sched

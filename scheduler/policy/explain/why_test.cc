@@ -1,0 +1,88 @@
+#include "scheduler/policy/explain/why.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/policy/policy_testutil.h"
+
+namespace xce::sched {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+// Job 1 has 3 of the 4 CPUs for an hour, and job 2 waits for all of them.
+class WhyTest : public testing::Test {
+ protected:
+  WhyTest() {
+    s.host("h1", 4);
+    s.queue("default");
+    s.job(1, 3).spec.time_limit_s = 3600;
+    s.job(2, 4).spec.time_limit_s = 3600;
+    s.tell();
+    s.round();
+  }
+  Explanation why(JobId id) {
+    s.tell();
+    EXPECT_THAT(s.round(), IsEmpty());
+    Forecast forecast(gather_outlook(s.view, s.now_ms, limits), limits);
+    return explain_job(&forecast, id);
+  }
+  static std::vector<std::string> codes_of(const Explanation& answer) {
+    std::vector<std::string> codes;
+    for (const Reason& reason : answer.obstacles) codes.push_back(reason.words.code());
+    return codes;
+  }
+  std::vector<std::string> changes_of(const Explanation& answer) const {
+    std::vector<std::string> changes;
+    for (const Suggestion& each : answer.suggestions)
+      changes.push_back(
+          absl::StrCat(each.option, " ", each.value, " in ", (each.start_ms - s.now_ms) / 1000));
+    return changes;
+  }
+
+  Story s;
+  EstimateLimits limits;
+};
+
+TEST_F(WhyTest, SuggestsTheLongestTimeLimitThatBackfills) {
+  s.job(3).spec.time_limit_s = 4 * 3600;
+  const Explanation answer = why(3);
+  EXPECT_EQ(answer.position, 2U);
+  ASSERT_TRUE(answer.start);
+  EXPECT_EQ(answer.start->start_ms, s.now_ms + 7'200'000);
+  EXPECT_THAT(answer.start->hosts, ElementsAre("h1"));
+  EXPECT_THAT(codes_of(answer), ElementsAre("waiting_behind_job"));
+  EXPECT_THAT(changes_of(answer), ElementsAre("--time 1h in 0"));
+  EXPECT_TRUE(answer.is_complete);
+}
+
+TEST_F(WhyTest, SuggestsFewerCpusAndOnlyQueuesThatAdmitTheUser) {
+  s.host("h2", 8);
+  s.queue("default").hosts = "h1";
+  s.queue("big").hosts = "h2";
+  s.queue("closed").open = false;
+  s.queue("bobs").allowed_users = {"bob"};
+  s.queue("labs").allowed_accounts = {"lab"};
+  EXPECT_THAT(changes_of(why(2)), ElementsAre("--cpus 1 in 0", "--queue big in 0"));
+}
+
+TEST_F(WhyTest, ListsEveryRuleInTheWayAndCountsPlacesByQueue) {
+  s.license("solver", 1, 1);
+  s.queue("small").max_cpus_per_user = 1;
+  s.options(3, 2, [](JobOptions& o) { o.licenses = {{"solver", 1}}; }).spec.queue = "small";
+  const Explanation answer = why(3);
+  EXPECT_EQ(answer.position, 1U);
+  EXPECT_FALSE(answer.start);
+  EXPECT_THAT(codes_of(answer),
+              ElementsAre("over_user_usage_limit", "waiting_for_licenses", "waiting_for_cpus"));
+}
+
+TEST_F(WhyTest, SaysWhenItCouldNotTryAllChanges) {
+  limits.max_work = 100;
+  EXPECT_FALSE(why(2).is_complete);
+}
+
+}  // namespace
+}  // namespace xce::sched

@@ -1,0 +1,78 @@
+#include "scheduler/policy/round/claims.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace xce::sched {
+
+bool is_gone_by(const Hold& hold, int64_t time_ms) {
+  return hold.job != nullptr &&
+         ((hold.ends_ms != 0 && hold.ends_ms <= time_ms) || is_leaving(*hold.job));
+}
+
+void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms,
+                 const std::vector<const JobRecord*>& victims) {
+  const auto claim = [&](const HostSlot& host, Need need) {
+    RoomClaim one{job.id, job.turn, std::move(need), from_ms};
+    for (const JobRecord* const victim : victims)
+      if (host.holds.count(victim->id) != 0) one.victims.push_back(victim->id);
+    claims_[host.number].push_back(std::move(one));
+    hosts_of_.emplace(job.id, host.number);
+  };
+  for (const HostSlot* const host : hosts.vacated) claim(*host, job.key->vacancy());
+  for (size_t i = 0; hosts.vacated.empty() && i < hosts.hosts.size(); ++i)
+    claim(*hosts.hosts[i].host, job.key->of(hosts.hosts[i].tasks));
+}
+
+void Claims::remove(JobId id) {
+  const auto [first, end] = hosts_of_.equal_range(id);
+  for (auto it = first; it != end; ++it) {
+    std::vector<RoomClaim>& all = claims_[it->second];
+    const auto is_own = [id](const RoomClaim& claim) { return claim.job == id; };
+    all.erase(std::remove_if(all.begin(), all.end(), is_own), all.end());
+  }
+  hosts_of_.erase(first, end);
+}
+
+const std::vector<RoomClaim>& Claims::on(const HostSlot& host) const {
+  static const auto* const kNone = new std::vector<RoomClaim>;
+  const auto found = claims_.find(host.number);
+  return found == claims_.end() ? *kNone : found->second;
+}
+
+JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
+                         const Candidate& job) const {
+  std::vector<const RoomClaim*> binding;
+  int64_t from_ms = kNever;
+  for (const RoomClaim& claim : on(host)) {
+    if (claim.job == job.id || claim.turn > job.turn || (ends_ms != 0 && ends_ms <= claim.from_ms))
+      continue;
+    if (claim.need.exclusive || need.exclusive) return claim.job;
+    binding.push_back(&claim);
+    from_ms = std::min(from_ms, claim.from_ms);
+  }
+  if (binding.empty()) return 0;
+  Amounts free = host.total;
+  for (const auto& entry : host.holds) {
+    const auto preempts_it = [&entry](const RoomClaim* claim) {
+      return std::count(claim->victims.begin(), claim->victims.end(), entry.first) != 0;
+    };
+    if (!is_gone_by(entry.second, std::max(from_ms, now_ms_)) &&
+        std::none_of(binding.begin(), binding.end(), preempts_it))
+      free.take(entry.second.alloc);
+  }
+  free.take(HostPool::alloc_of(need, host));
+  for (const RoomClaim* const claim : binding) {
+    if (!has_room(claim->need, free, host.total, false)) return claim->job;
+    free.take(claim->need);
+  }
+  return 0;
+}
+
+JobId Claims::later_blocker_on(const HostSlot& host, int64_t start_ms, int64_t ends_ms) const {
+  for (const RoomClaim& claim : on(host))
+    if (claim.from_ms > start_ms && (ends_ms == 0 || ends_ms > claim.from_ms)) return claim.job;
+  return 0;
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,51 @@
+// The parts of hosts that waiting jobs are about to get in one round, by preemption or together
+// with the hosts of a pool. PURE.
+#ifndef XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_
+#define XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/round/candidate.h"
+
+namespace xce::sched {
+
+struct RoomClaim {
+  JobId job = 0;
+  Turn turn = kBeforeAll;
+  Need need;
+  int64_t from_ms = 0;
+  std::vector<JobId> victims;  // on this host, and not yet asked to stop
+};
+
+// Whether the hold ends by that time without a further preemption.
+bool is_gone_by(const Hold& hold, int64_t time_ms);
+
+class Claims {
+ public:
+  explicit Claims(int64_t now_ms) : now_ms_(now_ms) {}
+
+  void add(const Candidate& job, const Selection& hosts, int64_t from_ms,
+           const std::vector<const JobRecord*>& victims);
+  void remove(JobId id);
+  const std::vector<RoomClaim>& on(const HostSlot& host) const;
+
+  // The job whose room another one would take if it started now and ended at ends_ms (0: unknown),
+  // or 0.
+  JobId blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
+                   const Candidate& job) const;
+  // The same for a job that gets its room from running jobs at start_ms. Claims up to that time do
+  // not block it, because it must make room beside them.
+  JobId later_blocker_on(const HostSlot& host, int64_t start_ms, int64_t ends_ms) const;
+
+ private:
+  const int64_t now_ms_;
+  std::map<uint32_t, std::vector<RoomClaim>> claims_;  // by HostSlot::number
+  std::multimap<JobId, uint32_t> hosts_of_;
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_

@@ -1,0 +1,32 @@
+// The settings and bounds of one round. PURE.
+#ifndef XCE_SCHEDULER_POLICY_ROUND_ROUND_LIMITS_H_
+#define XCE_SCHEDULER_POLICY_ROUND_ROUND_LIMITS_H_
+
+#include <cstddef>
+#include <cstdint>
+
+#include "scheduler/policy/placement/backfill.h"
+
+namespace xce::sched {
+
+struct RoundLimits {
+  size_t max_dispatches = 256;  // what one command may carry
+  // The round ends when so many kinds of jobs did not fit, or hosts were looked at so often: it
+  // costs some 50 ms then. The second half of each is shared equally among the users.
+  size_t max_tries = 10'000;
+  size_t max_looks = 400'000;
+  size_t max_promise_looks = 200'000;  // for promises after the first, and for kept limits
+  Backfill backfill = Backfill::kShortest;
+  size_t max_candidates = 1000;   // classes of which the shortest backfills first
+  size_t max_reservations = 100;  // of conservative backfill; jobs further behind have none
+  bool preempt = true;
+  // In a trial, a job starts as soon as room is made for it.
+  bool starts_preemptors = false;
+  int64_t eviction_ms = 40'000;  // until the controllers must have confirmed an eviction
+  size_t max_evictors = 64;      // waiting jobs for which room is made in one round,
+  size_t max_offers = 8'000;     // in as many looks at a host as cost some 30 ms
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_ROUND_ROUND_LIMITS_H_

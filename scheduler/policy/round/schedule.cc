@@ -1,0 +1,175 @@
+#include "scheduler/policy/round/schedule.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace xce::sched {
+
+Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits)
+    : view_(view),
+      now_ms_(now_ms),
+      limits_(limits),
+      promises_(view, now_ms, limits.max_promise_looks),
+      plan_(view, now_ms),
+      claims_(now_ms),
+      kept_quotas_(view, now_ms, limits.max_promise_looks) {}
+
+bool Schedule::settle_promises() {
+  out_of_looks_ = out_of_looks_ || !promises_.settle(&looks_, limits_.max_looks);
+  return !out_of_looks_;
+}
+
+Refusal Schedule::check_limits(const Candidate& job) const {
+  if (Limit limit = limit_of(view_, *job.key)) return {Refusal::kLimit, 0, std::move(limit)};
+  return kept_quotas_.refusal_of(job);
+}
+
+Where Schedule::where_of(const Candidate& job) {
+  const Where where = view_.where(*job.key, &looks_);
+  return limits_depend_on_hosts(view_, *job.key) ? within_limits(view_, *job.key, where, &looks_)
+                                                 : where;
+}
+
+Refusal Schedule::check_licenses(const Candidate& job, int64_t ends_ms) {
+  const Need* const licenses = job.key->licenses();
+  if (licenses == nullptr) return {};
+  if (!view_.hosts().licenses().fits_now(*licenses)) return {Refusal::kLicenses};
+  if (!settle_promises()) return {Refusal::kHosts};
+  JobId blocker = promises_.blocker_of_licenses(job, ends_ms);
+  if (blocker == 0) blocker = plan_.blocker_of_licenses(job, view_.duration_ms(*job.key));
+  return blocker == 0 ? Refusal() : Refusal{Refusal::kKeptLicenses, blocker};
+}
+
+JobId Schedule::blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
+                           const Need& need, int64_t ends_ms) const {
+  if (const JobId id = promises_.blocker_on(host, need, ends_ms, job.turn); id != 0) return id;
+  if (source.taken_ms) {
+    const JobId id = claims_.later_blocker_on(host, *source.taken_ms, ends_ms);
+    return id != 0 ? id : plan_.blocker_before(host, ends_ms);
+  }
+  const JobId id = claims_.blocker_on(host, need, ends_ms, job);
+  return id != 0 ? id : plan_.blocker_on(host, need, view_.duration_ms(*job.key));
+}
+
+Fit Schedule::fit(const Candidate& job, const Where& where, const Source& source) {
+  const ClassKey& key = *job.key;
+  const int64_t ends_ms = view_.latest_end_ms(key, source.start_ms);
+  if (Refusal refusal = check_licenses(job, ends_ms)) return {{}, std::move(refusal)};
+  const int64_t until_ms = later(source.start_ms, view_.duration_ms(key));
+  JobId blocker = 0;
+  const auto permits = [&](const HostSlot& host, const Need& need) {
+    if (!host.kept.empty() && host.excludes(need, now_ms_, until_ms) != nullptr) return false;
+    if (!settle_promises()) return false;
+    const JobId id = blocker_on(job, source, host, need, ends_ms);
+    if (blocker == 0) blocker = id;
+    return id == 0;
+  };
+  Selection found = source.select(where, std::cref(permits));
+  if (found.hosts.empty())
+    return {{}, {blocker != 0 ? Refusal::kKeptHosts : Refusal::kHosts, blocker}};
+  if (Limit limit = limit_on(view_, key, &found.hosts))
+    return {{}, {Refusal::kLimit, 0, std::move(limit)}};
+  if (Refusal refusal = kept_quotas_.refusal_of(job, found.hosts)) return {{}, std::move(refusal)};
+  // Without backfill, later jobs may still make room for themselves while an earlier one does.
+  blocker =
+      closed_by_ != 0 || source.taken_ms || job.turn == kBeforeAll ? closed_by_ : first_claim_;
+  if (blocker == job.id) blocker = next_waiting_;
+  if (blocker != 0 && blocker != job.id) return {{}, {Refusal::kKeptHosts, blocker}};
+  return {std::move(found)};
+}
+
+Fit Schedule::fit_now(const Candidate& job, const Where& where) {
+  const ClassKey& key = *job.key;
+  const auto select = [&](const Where& allowed, const Permits& permits) {
+    if (failures_.covers(key)) return Selection();
+    bool is_refused = allowed.is_filtered();  // there may be room, but not for this job
+    const auto noting = [&](const HostSlot& host, const Need& need) {
+      const bool may = permits(host, need);
+      is_refused = is_refused || !may;
+      return may;
+    };
+    Selection found = select_free(view_.hosts(), key, allowed, now_ms_, std::cref(noting), &looks_);
+    if (found.hosts.empty() && !is_refused) failures_.note(key, allowed);
+    return found;
+  };
+  return fit(job, where, {std::cref(select), std::nullopt, now_ms_});
+}
+
+void Schedule::start(const Candidate& job, const Selection& hosts) {
+  claims_.remove(job.id);
+  promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
+  plan_.use(*job.key, hosts, view_.duration_ms(*job.key));
+  if (first_claim_ == job.id) first_claim_ = 0;
+  if (closed_by_ == job.id) closed_by_ = 0;
+}
+
+void Schedule::claim(const Candidate& job, const Selection& hosts, int64_t from_ms,
+                     int64_t start_ms, const std::vector<const JobRecord*>& victims) {
+  claims_.add(job, hosts, from_ms, victims);
+  promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
+  promises_.book_licenses(job);
+  kept_quotas_.book(job, use_on(view_, *job.key, hosts.hosts));
+  if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
+}
+
+void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
+  const ClassKey& key = *job.key;
+  bool all = true;
+  const Selection hosts = hosts_of(view_, booking, &all);
+  int64_t from_ms = now_ms_;
+  for (size_t i = 0; booking.waits_for_ends && i < hosts.hosts.size(); ++i) {
+    const Share& share = hosts.hosts[i];
+    from_ms = std::max(
+        from_ms, earliest_on(*share.host, key.of(share.tasks), now_ms_, view_.duration_ms(key)));
+  }
+  claims_.add(job, hosts, from_ms == kNever ? now_ms_ : from_ms, {});
+  promises_.book_licenses(job);
+  kept_quotas_.book(job, view_.usage().least_use(key));
+}
+
+void Schedule::close_for(const Candidate& job, const Where& where) {
+  if (closed_by_ == 0 && settle_promises()) {
+    closed_by_ = promises_.first();
+    has_other_queues_ = closed_by_ != 0 && view_.find(closed_by_)->queue_keys != nullptr;
+  } else if (has_other_queues_ && next_waiting_ == 0 && job.id != closed_by_) {
+    looks_ += view_.hosts().hosts().size();
+    if (!select_if_idle(view_.hosts(), *job.key, where).empty()) next_waiting_ = job.id;
+  }
+}
+
+bool Schedule::promise(const Candidate& job, const Where& where) {
+  if (limits_.backfill != Backfill::kConservative) {
+    promises_.add(job, where);
+    if (limits_.backfill == Backfill::kNone) close_for(job, where);
+    return false;
+  }
+  if (plan_.size() >= limits_.max_reservations || limit_if_idle(view_, *job.key, where))
+    return false;
+  if (plan_.add(job, where, &looks_)) return true;
+  promises_.keep_licenses(job, where);
+  return false;
+}
+
+Selection hosts_of(const View& view, const Booking& booking, bool* all) {
+  const auto usable = [&](const std::string& name) -> const HostSlot* {
+    const auto host = view.hosts().hosts().find(name);
+    if (host != view.hosts().hosts().end() && host->second.usable()) return &host->second;
+    *all = false;
+    return nullptr;
+  };
+  Selection hosts;
+  for (const auto& [name, tasks] : booking.hosts)
+    if (const HostSlot* const host = usable(name)) hosts.hosts.push_back({host, tasks});
+  for (const std::string& name : booking.vacated)
+    if (const HostSlot* const host = usable(name)) hosts.vacated.push_back(host);
+  return hosts;
+}
+
+Booking booking_of(const ClassKey& key, const Selection& hosts) {
+  Booking booking{key.queue};
+  for (const Share& share : hosts.hosts) booking.hosts.emplace_back(share.host->name, share.tasks);
+  for (const HostSlot* const host : hosts.vacated) booking.vacated.push_back(host->name);
+  return booking;
+}
+
+}  // namespace xce::sched

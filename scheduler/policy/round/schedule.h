@@ -1,0 +1,106 @@
+// The plan of one round: the cluster as it is, and what is set aside for waiting jobs. PURE.
+//
+// fit() answers whether a job can start on given hosts at a given time, and holds every rule. Starts,
+// preemptions, the hosts of pools, reasons and estimates all ask it, and differ only in the room that
+// they offer. docs/internals/scheduler.md describes the design.
+#ifndef XCE_SCHEDULER_POLICY_ROUND_SCHEDULE_H_
+#define XCE_SCHEDULER_POLICY_ROUND_SCHEDULE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "scheduler/policy/round/claims.h"
+#include "scheduler/policy/round/conservative.h"
+#include "scheduler/policy/round/failures.h"
+#include "scheduler/policy/round/kept_quotas.h"
+#include "scheduler/policy/round/promises.h"
+#include "scheduler/policy/round/round_limits.h"
+
+namespace xce::sched {
+
+struct Fit {
+  Selection selection;  // empty if the job is refused
+  Refusal refusal;
+};
+
+// Where a job is to get its room.
+struct Source {
+  // Picks hosts of `where` for which `permits` is true.
+  std::function<Selection(const Where& where, const Permits& permits)> select;
+  // Empty: the room is free. Otherwise running jobs are asked to leave it at that time.
+  std::optional<int64_t> taken_ms;
+  int64_t start_ms = 0;  // at the latest
+};
+
+class Schedule {
+ public:
+  // All must outlive it.
+  Schedule(const View& view, int64_t now_ms, const RoundLimits& limits);
+
+  // The rules that do not depend on hosts. fit() takes a job that has passed them.
+  Refusal check_limits(const Candidate& job) const;
+  // The hosts that the job's terms, its queue and its limits allow.
+  Where where_of(const Candidate& job);
+  Fit fit(const Candidate& job, const Where& where, const Source& source);
+  // With the room that is free now.
+  Fit fit_now(const Candidate& job, const Where& where);
+
+  // The job starts. Call it before the view knows.
+  void start(const Candidate& job, const Selection& hosts);
+  // The job gets these hosts, and its licenses and limits, once its victims have left after from_ms.
+  void claim(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t start_ms,
+             const std::vector<const JobRecord*>& victims);
+  // The job also needs these hosts of the cluster, while a pool starts others for it.
+  void claim_with_pool(const Candidate& job, const Booking& booking);
+  // The job waits for hosts or licenses. True: the next job of its class should get a place too.
+  bool promise(const Candidate& job, const Where& where);
+  // The job waits, and keeps its part of the limits if it is overdue.
+  void keep_limits(const Candidate& job, const Limit& limit) { kept_quotas_.add(job, limit); }
+
+  // Whether the job cannot run without hosts on which an earlier job is first.
+  bool is_behind(const Candidate& job, const Where& where) {
+    return promises_.is_behind(*job.key, where);
+  }
+  bool has_waiting_jobs() const { return promises_.first() != 0 || plan_.size() != 0; }
+  // Whether no further job may start or preempt.
+  bool is_closed() const {
+    return (closed_by_ != 0 && (!has_other_queues_ || next_waiting_ != 0)) || out_of_looks_;
+  }
+  bool has_closed() const { return closed_by_ != 0; }
+  const Claims& claims() const { return claims_; }
+  size_t& looks() { return looks_; }
+
+ private:
+  bool settle_promises();
+  void close_for(const Candidate& job, const Where& where);
+  Refusal check_licenses(const Candidate& job, int64_t ends_ms);
+  JobId blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
+                   const Need& need, int64_t ends_ms) const;
+
+  const View& view_;
+  const int64_t now_ms_;
+  const RoundLimits& limits_;
+  Promises promises_;
+  ConservativePlan plan_;
+  Claims claims_;
+  KeptQuotas kept_quotas_;
+  Failures failures_;
+  size_t looks_ = 0;
+  bool out_of_looks_ = false;  // so it is not known which job a start would delay
+  // Without backfill: the first job that waits for hosts, and the first for which room is made.
+  JobId closed_by_ = 0, first_claim_ = 0;
+  // The former may still start in another of its queues, until a further job waits before it there.
+  bool has_other_queues_ = false;
+  JobId next_waiting_ = 0;
+};
+
+// The hosts of a booking that are usable. `all` becomes false if some are not.
+Selection hosts_of(const View& view, const Booking& booking, bool* all);
+Booking booking_of(const ClassKey& key, const Selection& hosts);
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_ROUND_SCHEDULE_H_

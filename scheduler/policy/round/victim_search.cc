@@ -1,0 +1,192 @@
+#include "scheduler/policy/round/victim_search.h"
+
+#include <algorithm>
+
+namespace xce::sched {
+namespace {
+
+constexpr size_t kMostTriesPerHost = 32, kMostTries = 256;
+constexpr size_t kMostVictimsToSpare = 16;
+
+}  // namespace
+
+bool VictimSearch::Spared::spares(const JobRecord& job) const {
+  return jobs.count(job.id) != 0 ||
+         ((all || accounts.count(job.key.account) != 0) && except.count(job.id) == 0);
+}
+
+bool VictimSearch::may_preempt(const JobRecord& victim) {
+  const ClassKey& key = victim.key;
+  const auto has_right = [&] {
+    return context_.rights.right_of(job_, key) != PreemptionRights::kNone &&
+           context_.guarantees.protected_among({&victim}, *job_.key, /*is_part=*/true).empty();
+  };
+  const auto is_typed = [](const Gres& gres) { return gres.name.find(':') != std::string::npos; };
+  if (std::any_of(key.need.gres.begin(), key.need.gres.end(), is_typed)) {
+    if (!has_right()) return false;
+  } else {
+    const auto [right, is_new] =
+        rights_.try_emplace({key.queue, key.qos, key.account, uses_gpus(key.need)});
+    if (is_new) right->second = has_right();
+    if (!right->second) return false;
+  }
+  const int64_t from_ms = preemptible_ms(context_.view, victim);
+  if (from_ms > time_ms_) protected_until_ms_.insert(from_ms);
+  return from_ms <= time_ms_;
+}
+
+Loss VictimSearch::loss_of(const JobRecord& victim) const {
+  constexpr double kMostWork = 1e14;  // leaves room for sums
+  const View& view = context_.view;
+  const Queue* const queue = view.queue(victim.key.queue);
+  const int64_t saved_ms = std::max({victim.placed_ms, victim.start_ms, victim.checkpoint_ms});
+  const int64_t unsaved_ms = std::max<int64_t>(time_ms_ - saved_ms, 0) + 1;
+  const double units = victim.charged_units != 0
+                           ? victim.charged_units
+                           : view.usage().units(victim.key.queue, victim.footprint());
+  // A victim on several hosts makes room on several, so each bears a part of the loss.
+  const size_t hosts = std::max<size_t>(std::min<size_t>(job_.key->nodes, victim.allocs.size()), 1);
+  const double work =
+      static_cast<double>(unsaved_ms) * std::max(units, 1.0) / static_cast<double>(hosts);
+  return {queue == nullptr ? 0 : queue->priority, unsaved_ms,
+          static_cast<int64_t>(std::clamp(work, 1.0, kMostWork))};
+}
+
+Room::LossOf VictimSearch::losses(const Spared& spared) {
+  return [this, &spared](const JobRecord& victim) -> std::optional<Loss> {
+    if (spared.spares(victim) || !may_preempt(victim)) return std::nullopt;
+    return loss_of(victim);
+  };
+}
+
+template <typename Attempt>
+std::optional<Victims> VictimSearch::without_protected(const Spared& spared, bool of_one_host,
+                                                       const Attempt& attempt) {
+  const auto protected_among = [&](const std::vector<const JobRecord*>& jobs) {
+    return context_.guarantees.protected_among(jobs, *job_.key, of_one_host);
+  };
+  const size_t most_tries = of_one_host ? kMostTriesPerHost : kMostTries;
+  std::vector<Spared> open = {spared};
+  std::set<Spared> seen;
+  for (size_t tries = 0; !open.empty() && tries < most_tries; ++tries) {
+    if (tries > 1 && offers_ > most_offers_) break;
+    const Spared tried = std::move(open.back());
+    open.pop_back();
+    std::optional<Victims> found = attempt(tried);
+    if (!found) continue;
+    const std::vector<const JobRecord*> too_many = protected_among(found->jobs);
+    if (too_many.empty()) return found;
+    // On a large cluster it is quickest to keep what the account can give, and spare its other jobs.
+    Spared rest = tried;
+    std::vector<const JobRecord*> kept;
+    for (const JobRecord* const job : too_many) {
+      Spared one = tried;
+      one.jobs.insert(job->id);
+      if (seen.insert(one).second) open.push_back(std::move(one));
+      rest.accounts.insert(job->key.account);
+      kept.push_back(job);
+      if (protected_among(kept).empty()) {
+        rest.except.insert(job->id);
+      } else {
+        kept.pop_back();
+        rest.jobs.insert(job->id);
+      }
+    }
+    if (seen.insert(rest).second) open.push_back(std::move(rest));
+  }
+  return std::nullopt;
+}
+
+std::optional<Victims> VictimSearch::on_host(const Room& room, const Need& need,
+                                             const Spared& spared) {
+  const auto attempt = [&](const Spared& tried) -> std::optional<Victims> {
+    std::optional<Room::Eviction> eviction = room.make_room(need, losses(tried));
+    if (!eviction) return std::nullopt;
+    return Victims{{}, std::move(eviction->victims), eviction->lost_work};
+  };
+  return without_protected(spared, /*of_one_host=*/true, attempt);
+}
+
+Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
+                             const Permits& permits) {
+  const bool gives_way = std::any_of(host.holds.begin(), host.holds.end(), [&](const auto& entry) {
+    const Hold& hold = entry.second;
+    return entry.first == job_.id || is_gone_by(hold, time_ms_) ||
+           (hold.job != nullptr && !spared.spares(*hold.job) && may_preempt(*hold.job));
+  });
+  if (!gives_way && !host.fits_now(asks.need)) return {};
+  offers_ += gives_way ? 1 : 0;
+  const Room room(host, context_.claims, job_.id, time_ms_);
+  const Shape* const shape = asks.shape();
+  if (shape == nullptr) {
+    const std::optional<Victims> found = on_host(room, asks.need, spared);
+    if (!found || !permits(host, asks.need)) return {};
+    return {&host, asks.need.tasks, 0, found->lost_work};
+  }
+  // The price is the loss per task, if the host takes as many as the job can give it.
+  const uint32_t tasks = largest(room.tasks(asks, losses(spared)), [&](uint32_t count) {
+    return on_host(room, asks.of(count), spared) && permits(host, asks.of(count));
+  });
+  if (tasks == 0) return {};
+  const uint32_t most = shape->tasks >= shape->nodes ? shape->tasks - shape->nodes + 1 : 1;
+  const uint32_t likely = std::min(tasks, most);
+  const int64_t lost_work = on_host(room, asks.of(likely), spared).value_or(Victims()).lost_work;
+  return {&host, tasks, host.free.cpus, (lost_work + likely - 1) / likely};
+}
+
+std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits& permits,
+                                              const Spared& spared) {
+  const ClassKey& key = *job_.key;
+  Supply supply =
+      each_host(context_.view.hosts(), time_ms_, [&](const HostSlot& host, const Demand& asks) {
+        return offer_of(host, asks, spared, permits);
+      });
+  supply.most_hosts = 1;
+  Victims found{select_hosts(key, where, supply)};
+  const auto make_room = [&](const HostSlot& host, const Need& need) {
+    Room room(host, context_.claims, job_.id, time_ms_);
+    for (const JobRecord* const job : found.jobs) room.remove(job->id);
+    const std::optional<Victims> more = on_host(room, need, spared);
+    if (more) found.jobs.insert(found.jobs.end(), more->jobs.begin(), more->jobs.end());
+    return more.has_value();
+  };
+  for (const HostSlot* const host : found.hosts.vacated)
+    if (!make_room(*host, key.vacancy())) return std::nullopt;
+  for (const Share& share : found.hosts.hosts)
+    if (!make_room(*share.host, key.of(share.tasks))) return std::nullopt;
+  if (found.hosts.hosts.empty()) return std::nullopt;
+  std::sort(found.jobs.begin(), found.jobs.end(),
+            [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
+  return found;
+}
+
+// Each host has only victims that it needs, but a victim may also make room on other hosts.
+Victims VictimSearch::without_needless(const Where& where, const Permits& permits, Victims found) {
+  const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
+  if (found.jobs.size() < 2 || found.jobs.size() > kMostVictimsToSpare ||
+      (job_.key->shape() == nullptr && std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
+    return found;
+  for (const JobRecord* const needless : std::vector(found.jobs)) {
+    Spared others;
+    others.all = true;
+    for (const JobRecord* const job : found.jobs) others.except.insert(job->id);
+    if (others.except.erase(needless->id) == 0) continue;
+    if (std::optional<Victims> fewer = on_hosts(where, permits, others)) found = *std::move(fewer);
+  }
+  return found;
+}
+
+std::optional<Victims> VictimSearch::run(const Where& where, const Permits& permits) {
+  const auto attempt = [&](const Spared& spared) { return on_hosts(where, permits, spared); };
+  // For equal shares, a host without victims is the cheapest anyway.
+  if (job_.key->shape() != nullptr) {
+    Spared all;
+    all.all = true;
+    if (std::optional<Victims> found = attempt(all)) return found;
+  }
+  std::optional<Victims> found = without_protected({}, /*of_one_host=*/false, attempt);
+  if (found) found = without_needless(where, permits, *std::move(found));
+  return found;
+}
+
+}  // namespace xce::sched

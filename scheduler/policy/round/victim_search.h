@@ -1,0 +1,82 @@
+// Finds hosts for one job, and the running jobs that must leave them at one time. PURE.
+//
+// Whether a guarantee protects a job depends on the other victims of its account. If the cheapest
+// victims are too many, the search spares one of them after the other, and tries again.
+#ifndef XCE_SCHEDULER_POLICY_ROUND_VICTIM_SEARCH_H_
+#define XCE_SCHEDULER_POLICY_ROUND_VICTIM_SEARCH_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "scheduler/policy/round/rights.h"
+#include "scheduler/policy/round/room.h"
+
+namespace xce::sched {
+
+struct Victims {
+  Selection hosts;
+  std::vector<const JobRecord*> jobs;  // by ID
+  int64_t lost_work = 0;
+};
+
+class VictimSearch {
+ public:
+  struct Context {
+    const View& view;
+    const PreemptionRights& rights;
+    const Guarantees& guarantees;
+    const Claims& claims;
+  };
+
+  // After `most_offers` it tries no further combinations.
+  VictimSearch(const Context& context, const Candidate& job, int64_t time_ms, size_t most_offers)
+      : context_(context), job_(job), time_ms_(time_ms), most_offers_(most_offers) {}
+
+  std::optional<Victims> run(const Where& where, const Permits& permits);
+  size_t offers() const { return offers_; }  // of hosts with possible victims
+  // When the minimum run times end that have kept it from a victim.
+  std::set<int64_t> take_protected_until_ms() { return std::move(protected_until_ms_); }
+
+ private:
+  struct Spared {
+    bool spares(const JobRecord& job) const;
+    auto tied() const { return std::tie(jobs, accounts, all, except); }
+    friend bool operator<(const Spared& a, const Spared& b) { return a.tied() < b.tied(); }
+
+    std::set<JobId> jobs;
+    std::set<NameId> accounts;
+    bool all = false;
+    std::set<JobId> except;  // from `accounts` and `all`
+  };
+
+  template <typename Attempt>
+  std::optional<Victims> without_protected(const Spared& spared, bool of_one_host,
+                                           const Attempt& attempt);
+  bool may_preempt(const JobRecord& victim);
+  Loss loss_of(const JobRecord& victim) const;
+  Room::LossOf losses(const Spared& spared);
+  std::optional<Victims> on_host(const Room& room, const Need& need, const Spared& spared);
+  Offer offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
+                 const Permits& permits);
+  std::optional<Victims> on_hosts(const Where& where, const Permits& permits, const Spared& spared);
+  Victims without_needless(const Where& where, const Permits& permits, Victims found);
+
+  const Context context_;
+  const Candidate& job_;
+  const int64_t time_ms_;
+  const size_t most_offers_;
+  size_t offers_ = 0;
+  // Whether the job has a right to jobs of a queue, QOS and account, with and without GPUs.
+  std::map<std::tuple<NameId, NameId, NameId, bool>, bool> rights_;
+  std::set<int64_t> protected_until_ms_;
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_ROUND_VICTIM_SEARCH_H_

@@ -1,0 +1,59 @@
+// The sums of the running jobs that limits and budgets apply to. PURE.
+#ifndef XCE_SCHEDULER_POLICY_SHARES_RUNNING_H_
+#define XCE_SCHEDULER_POLICY_SHARES_RUNNING_H_
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "libxce/accounting/budget.h"
+#include "scheduler/policy/shares/accounts.h"
+
+namespace xce::sched {
+
+// Of the footprints of some jobs (libxce/accounting/footprint.h).
+struct Sums {
+  // Of a generic resource with all its types, in millionths.
+  uint64_t ppm_of(std::string_view kind) const;
+
+  uint32_t jobs = 0;
+  uint64_t cpus = 0, gpu_ppm = 0, blocked_memory_mb = 0;
+  // For limits from before 0.6: a fraction is a card, and a host counts once per job.
+  uint64_t cards = 0, hosts = 0, memory_mb = 0;
+  std::array<uint64_t, Resources::kKinds> reserved_s{};  // their cost up to their time limits
+  std::map<std::string, uint64_t> gres_ppm;
+};
+
+struct JobUse : Sums {
+  Resources rates;
+  std::vector<std::string> host_names;  // empty if they are not known, or no limit needs them
+};
+
+struct Use : Sums {
+  void add(const JobUse& job, bool counts_hosts);
+  void subtract(const JobUse& job);
+  // The number of distinct hosts with the job's. If those are not known, the least possible.
+  uint64_t distinct_hosts_with(const JobUse& job) const;
+
+  std::map<std::string, uint32_t> jobs_by_host;  // only under a limit on distinct hosts
+};
+
+class Running {
+ public:
+  void add(const Holder& holder, const JobUse& job, bool counts_hosts) {
+    held_[holder].add(job, counts_hosts);
+  }
+  void subtract(const Holder& holder, const JobUse& job);
+  const Use& of(const Holder& holder) const;
+  void clear() { held_.clear(); }
+
+ private:
+  std::map<Holder, Use> held_;
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_SHARES_RUNNING_H_

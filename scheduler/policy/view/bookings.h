@@ -1,0 +1,34 @@
+// The hosts that waiting jobs are about to get. They are all that a round remembers of earlier
+// ones. A new scheduler has none, and the room then goes to the jobs in their order. PURE.
+#ifndef XCE_SCHEDULER_POLICY_VIEW_BOOKINGS_H_
+#define XCE_SCHEDULER_POLICY_VIEW_BOOKINGS_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "libxce/model/types.h"
+#include "scheduler/policy/hosts/host_reservation.h"
+
+namespace xce::sched {
+
+struct Booking {
+  NameId queue = 0;
+  std::vector<std::pair<std::string, uint32_t>> hosts;  // in the order of ranks, with their tasks
+  std::vector<std::string> vacated;                     // see Selection
+  bool waits_for_ends = false;  // of running jobs, so that others may backfill
+
+  friend bool operator==(const Booking& a, const Booking& b) {
+    return std::tie(a.queue, a.hosts, a.vacated, a.waits_for_ends) ==
+           std::tie(b.queue, b.hosts, b.vacated, b.waits_for_ends);
+  }
+};
+
+using Bookings = std::map<JobId, Booking>;
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_VIEW_BOOKINGS_H_

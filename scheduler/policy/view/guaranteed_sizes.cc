@@ -1,0 +1,135 @@
+#include "scheduler/policy/view/guaranteed_sizes.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/numeric/int128.h"
+#include "libxce/model/gpu_fractions.h"
+
+namespace xce::sched {
+namespace {
+
+uint64_t dominant_ppm(uint64_t cpus, uint64_t memory_mb, uint64_t gpu_ppm, const Amounts& total,
+                      bool in_gpus) {
+  const uint64_t all_ppm =
+      uint64_t{in_gpus ? total.gres_count("gpu") : total.cpus} * kWholeDevicePpm;
+  const auto share_ppm = [all_ppm](uint64_t part, uint64_t whole) {
+    return whole == 0 ? 0
+                      : absl::Uint128Low64(absl::uint128(all_ppm) * std::min(part, whole) / whole);
+  };
+  return std::max(
+      {share_ppm(cpus, total.cpus), share_ppm(memory_mb, total.memory_mb), in_gpus ? gpu_ppm : 0});
+}
+
+uint64_t share_ppm(const Need& need, const Amounts& total) {
+  const uint64_t part_ppm = total.fraction_ppm_for(need);
+  return dominant_ppm(
+      need.exclusive ? total.cpus : need.cpus, need.all_memory ? total.memory_mb : need.memory_mb,
+      part_ppm != 0 ? part_ppm : gpus_in(need.gres) * kWholeDevicePpm, total, uses_gpus(need));
+}
+
+}  // namespace
+
+Guarantee guarantee_for(const SiteRules& rules, NameId account, const ClassKey& key) {
+  if (!uses_gpus(key.need)) return {account, Guarantee::kCpus};
+  const std::vector<Gres>& types = rules.accounts().find({0, account})->guaranteed_gres;
+  for (size_t i = 0; i < types.size(); ++i)
+    for (const Gres& asked : key.need.gres)
+      if (asked.name == types[i].name && asked.count == gpus_in(key.need.gres))
+        return {account, static_cast<uint8_t>(Guarantee::kFirstType + i)};
+  return {account, Guarantee::kGpus};
+}
+
+uint64_t amount_ppm(const SiteRules& rules, const Guarantee& guarantee) {
+  const Association& account = *rules.accounts().find({0, guarantee.account});
+  const uint64_t amount =
+      guarantee.resource == Guarantee::kCpus ? account.guaranteed_cpus
+      : guarantee.resource == Guarantee::kGpus
+          ? account.guaranteed_gpus
+          : account.guaranteed_gres[guarantee.resource - Guarantee::kFirstType].count;
+  return amount * kWholeDevicePpm;
+}
+
+const GuaranteedSizes::Allowed& GuaranteedSizes::allowed_for(const ClassKey& key) const {
+  constexpr size_t kMostCached = 10'000;
+  const std::pair now(hosts_.changes(), rules_.index());
+  if (std::exchange(allowed_at_, now) != now || allowed_.size() > kMostCached) allowed_.clear();
+  const bool chooses = key.terms && (key.terms->choice || !key.terms->reservation.empty());
+  const auto [it, is_new] = allowed_.try_emplace({key.queue, chooses ? key.terms->number : 0});
+  Allowed& allowed = it->second;
+  if (!is_new) return allowed;
+  const Where where = where_of(rules_, hosts_, key, nullptr);
+  std::map<uint32_t, std::pair<uint64_t, uint64_t>> racks;
+  std::set<std::pair<uint32_t, uint32_t>> kinds_in_racks;
+  for (const auto& [name, host] : hosts_.hosts()) {
+    if (!host.joined) continue;
+    racks[host.rack].first += host.total.cpus;
+    racks[host.rack].second += host.total.gres_count("gpu");
+    if (!(chooses ? where.allows(host) : where.is_in_queue(host))) continue;
+    ++allowed.hosts;
+    kinds_in_racks.emplace(host.kind, host.rack);
+  }
+  for (const auto& [kind, rack] : kinds_in_racks) {
+    if (allowed.kinds.empty() || allowed.kinds.back() != kind) allowed.kinds.push_back(kind);
+    auto& [cpus, gpus] = allowed.largest_racks[kind];
+    cpus = std::max(cpus, racks[rack].first);
+    gpus = std::max(gpus, racks[rack].second);
+  }
+  return allowed;
+}
+
+// Tasks are taken to fill as few hosts as they can, unless they are to spread.
+uint64_t GuaranteedSizes::on_kind_ppm(const ClassKey& key, const Allowed& allowed,
+                                      uint32_t kind) const {
+  const Amounts& total = hosts_.total_of(kind);
+  const uint64_t room = key.tasks_in(total, total, true);
+  if (room == 0) return 0;
+  const Shape* const shape = key.shape();
+  uint64_t hosts = key.nodes, tasks = 0;
+  if (shape != nullptr) {
+    tasks = shape->tasks;
+    hosts = std::max<uint64_t>(hosts, tasks == 0 || shape->spread
+                                          ? std::min(shape->max_nodes, allowed.hosts)
+                                          : (tasks + room - 1) / room);
+  }
+  if (key.racks.exclusive) {
+    const auto [cpus, gpus] = allowed.largest_racks.at(kind);
+    const uint64_t racks = key.racks.max_racks != 0 && key.racks.max_racks_until_ms == 0
+                               ? std::min<uint64_t>(hosts, key.racks.max_racks)
+                               : hosts;
+    return std::max<uint64_t>(racks * (uses_gpus(key.need) ? gpus : cpus) * kWholeDevicePpm, 1);
+  }
+  if (tasks <= hosts) return std::max<uint64_t>(hosts * share_ppm(key.need, total), 1);
+  const auto each = static_cast<uint32_t>(tasks / hosts);
+  const uint64_t larger = tasks % hosts;
+  return std::max<uint64_t>(larger * share_ppm(key.of(each + 1), total) +
+                                (hosts - larger) * share_ppm(key.of(each), total),
+                            1);
+}
+
+uint64_t GuaranteedSizes::waiting_ppm(const ClassKey& key) const {
+  const Allowed& allowed = allowed_for(key);
+  uint64_t most_ppm = 0;
+  for (const uint32_t kind : allowed.kinds)
+    most_ppm = std::max(most_ppm, on_kind_ppm(key, allowed, kind));
+  return most_ppm == 0 ? UINT64_MAX : most_ppm;
+}
+
+uint64_t GuaranteedSizes::running_ppm(const ClassKey& key, const std::vector<Alloc>& footprint,
+                                      bool* is_known) const {
+  const bool in_gpus = uses_gpus(key.need);
+  uint64_t ppm = 0;
+  for (const Alloc& alloc : footprint) {
+    const uint64_t gpu_ppm = gres_ppm_in(alloc.gres, "gpu");
+    const auto host = hosts_.hosts().find(alloc.host);
+    if (host != hosts_.hosts().end() && host->second.attrs != nullptr) {
+      ppm += dominant_ppm(alloc.cpus, alloc.memory_mb, gpu_ppm, host->second.total, in_gpus);
+    } else {
+      *is_known = false;
+      ppm += in_gpus ? gpu_ppm : uint64_t{alloc.cpus} * kWholeDevicePpm;
+    }
+  }
+  return key.shape() == nullptr ? ppm : std::min(ppm, waiting_ppm(key));
+}
+
+}  // namespace xce::sched
