@@ -111,6 +111,21 @@ TEST(Formats, ReadsAlibabasTasksAsSpreadsheetsSaveThem) {
   EXPECT_EQ(trace.jobs.at(0).request->gres[0].fraction_ppm, 460'000U);
 }
 
+TEST(Formats, PacksAListWithoutTimesAndWithAChoiceOfModels) {
+  const Trace trace = parse_trace(
+                          "cpu_milli,memory_mib,num_gpu,gpu_milli,gpu_spec\n"
+                          "1000,1,1,1000,T4|P100|T4\n",
+                          "t")
+                          .value();
+  EXPECT_FALSE(trace.has_times);
+  const Machine machine(parse_trace_hosts("sn,cpu_milli,memory_mib,gpu,model\n"
+                                          "a,9000,9,1,T4\nb,9000,9,1,P100\nc,9000,9,2,V100\n",
+                                          "h")
+                            .value(),
+                        trace.units_per_cpu);
+  EXPECT_DOUBLE_EQ(pack(trace, machine, 1.0, 1).value().gpus, 0.5);
+}
+
 TEST(Formats, ReplaysASitesHistoryWithMoreHosts) {
   const std::string job = R"({"cpus": 4, "gres": {"gpu": 2}, "submit_time": "2027-01-01T00:00:00Z",
       "start_time": "2027-01-01T01:00:00Z", "end_time": "2027-01-01T01:01:00.250Z"})";

@@ -114,6 +114,8 @@ absl::StatusOr<std::string> sim_output(const SimFlags& flags) {
   add_copies(flags.more_hosts, &*hosts);
   if (flags.rack_size != 0) put_into_racks(flags.rack_size, &*hosts);
   const Machine machine(*std::move(hosts), trace->units_per_cpu);
+  if (!trace->has_times && flags.pack_percent == 0)
+    return absl::InvalidArgumentError("the trace has no column creation_time, so it can only be used with --pack");
   return flags.pack_percent != 0 ? packing_output(flags, *trace, machine)
                                  : replay_output(flags, *trace, machine);
 }

@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "libxce/model/host_choice.h"
 #include "libxce/submit/delimited_text.h"
 
 namespace xce::sched {
@@ -94,18 +98,31 @@ TraceJob microsoft_job(CsvRows* row) {
   return job;
 }
 
+bool has_times(const CsvRows& rows) {
+  return rows.has("creation_time") || rows.has("deletion_time");
+}
+
 TraceJob alibaba_job(CsvRows* row) {
   TraceJob job;
-  job.submit_s = row->number("creation_time");
-  const char* const start =
-      row->text("scheduled_time").empty() ? "creation_time" : "scheduled_time";
-  job.run_s = std::max<int64_t>(row->number("deletion_time") - row->number(start), 0);
+  if (has_times(*row)) {
+    job.submit_s = row->number("creation_time");
+    const char* const start =
+        row->text("scheduled_time").empty() ? "creation_time" : "scheduled_time";
+    job.run_s = std::max<int64_t>(row->number("deletion_time") - row->number(start), 0);
+  }
   auto request = std::make_shared<JobSpec>();
   request->cpus = job.cpus = std::max(row->count("cpu_milli"), 1U);
   request->memory_mb = row->number("memory_mib");
-  const std::string model = row->text("gpu_spec");
-  if (model.find('|') != std::string::npos) row->fail("a choice of GPU models is not supported");
-  Gres gpus{gpu_resource(model), row->count("num_gpu")};
+  const std::set<std::string> models =
+      absl::StrSplit(absl::AsciiStrToLower(row->text("gpu_spec")), '|', absl::SkipEmpty());
+  if (models.size() > 1) {
+    JobOptions options;
+    options.features = absl::StrJoin(models, "|");
+    if (!FeatureRule::parse(options.features).ok())
+      row->fail("gpu_spec is not a list of GPU models");
+    request->options = std::move(options);
+  }
+  Gres gpus{gpu_resource(models.size() == 1 ? *models.begin() : ""), row->count("num_gpu")};
   const uint32_t thousandths = row->count("gpu_milli", 1000);
   if (gpus.count == 1 && thousandths < 1000) gpus.fraction_ppm = thousandths * 1000;
   if (gpus.count != 0) request->gres.push_back(std::move(gpus));
@@ -119,6 +136,7 @@ absl::StatusOr<Trace> parse_csv_jobs(std::string_view text, const std::string& f
   CsvRows rows(text, file);
   const bool alibaba = rows.has("cpu_milli");
   Trace trace;
+  trace.has_times = !alibaba || has_times(rows);
   trace.units_per_cpu = alibaba ? 1000 : 1;
   while (rows.next()) {
     TraceJob job = alibaba ? alibaba_job(&rows) : microsoft_job(&rows);
@@ -144,6 +162,8 @@ absl::StatusOr<std::vector<TraceHost>> parse_csv_hosts(std::string_view text,
     host.memory_mb = rows.number("memory_mib");
     if (const uint32_t gpus = rows.count("gpu", 1024); gpus != 0) {
       host.gres.push_back({gpu_resource(rows.text("model")), gpus});
+      if (!rows.text("model").empty())
+        host.features.push_back(absl::AsciiStrToLower(rows.text("model")));
     }
   }
   if (!rows.status().ok()) return rows.status();

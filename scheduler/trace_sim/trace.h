@@ -34,6 +34,7 @@ struct Trace {
   std::vector<TraceJob> jobs;  // by submission, then as in the trace
   uint32_t cpus = 0;           // MaxProcs, or else MaxNodes; 0: unknown
   uint32_t units_per_cpu = 1;  // 1000 if the trace has parts of CPUs
+  bool has_times = true;       // false: it is only a list of requests
   size_t no_run_time = 0;      // jobs left out because their run time or CPUs are unknown
   size_t partial = 0;          // lines left out that describe a part of a job (status 2, 3 or 4)
   size_t no_estimate = 0;      // jobs whose run time is taken as the estimate
