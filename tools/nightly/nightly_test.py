@@ -61,7 +61,7 @@ class Nightly(unittest.TestCase):
     def test_a_large_budget_runs_every_part(self):
         self.assertEqual(self.soak("--minutes 1000"), 0, self.output)
         expected = {"build", "--minutes", "sim", "test", "fuzz", "mutants", "test-host"}
-        expected |= {"test-upgrade", "test-python", "bench"}
+        expected |= {"test-upgrade", "test-python", "bench", "planning"}
         if os.geteuid() == 0:
             expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
             expected |= {"test-releases", "release-diff"}

@@ -9,6 +9,7 @@ from pathlib import Path
 _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
 _DIFF_SEEDS_PER_MINUTE = 20
+_SITES_PER_MINUTE = 3000
 _SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
 _UPGRADE_FROM = ("0.4", "0.5")
@@ -83,6 +84,13 @@ def _sim(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
     line = f"./dev sim --seeds {_SIM_SEEDS_PER_DAY} --seed {seed} --minutes {minutes:g}"
     return [[Command("sim", line, each_failure=(r"\s*again: (\./dev sim .*)", "{}"))]]
+
+
+def _planning(settings: Settings, minutes: float) -> Stages:
+    seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
+    run = "./dev planning"
+    line = f"{run} {seed} {round(minutes * _SITES_PER_MINUTE)}"
+    return [[Command("planning", line, each_failure=(r"seed (\d+): .*", run + " {} 1 --trace"))]]
 
 
 def _slurm_diff(settings: Settings, minutes: float) -> Stages:
@@ -191,6 +199,7 @@ PARTS = [
     Part("soak", 2, 10, _soak),
     Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
     Part("sim", 2, 20, _sim),
+    Part("planning", 2, 7, _planning),
     Part("upgrade", 20, 8, _upgrade),
     Part("releases", 50, 0, _releases, needs=("root",)),
     Part("release-diff", 5, 20, _release_diff, needs=("root",)),

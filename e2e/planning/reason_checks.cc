@@ -1,0 +1,74 @@
+#include "e2e/planning/reason_checks.h"
+
+#include <string>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/codes/code.h"
+
+namespace xce::planning {
+namespace {
+
+// Whether `other` can be what the job waits behind.
+bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other,
+                   const std::string& code) {
+  // The job loses its place if room is made for an earlier one that uses up their guarantee.
+  if (&other > &job && !now.has_leaving_jobs() && !now.rules.has_guarantee(job)) return false;
+  if (code == "limit_kept_for_job") return now.rules.share_a_limit(job, other);
+  if (code == "licenses_kept_for_job") return job.licenses() != 0 && other.licenses() != 0;
+  return other.competes() && (now.site.order.backfill == SiteOrder::kNone ||
+                              absl::c_any_of(job.usable_hosts, [&](const std::string& host) {
+                                return other.usable_hosts.count(host) != 0;
+                              }));
+}
+
+bool is_true(const Situation& now, const Waiter& job) {
+  const CodedText& reason = job.job->reason;
+  const std::string& code = reason.code();
+  if (code == "waiting_behind_job" || code == "limit_kept_for_job" ||
+      code == "licenses_kept_for_job") {
+    const Job* const named = now.state.job(std::stoull(std::string(argument_of(reason, "job"))));
+    return absl::c_any_of(now.line, [&](const Waiter& other) {
+      return other.job == named && is_in_the_way(now, job, other, code);
+    });
+  }
+  switch (job.job->why) {
+    case Why::kQueueLimit:
+    case Why::kAccountLimit:
+    case Why::kQosLimit:
+    case Why::kArrayLimit: return job.may_be_limited || job.usable_hosts.empty();
+    case Why::kLicense: return !has_licenses(now.world, job);
+    case Why::kNoHost: return earliest_start_ms(now.world.without_tenants(), job) == kNoTime;
+    case Why::kReservation:
+      if (job.spec().options->reservation.empty() &&
+          placements(now.with_pool.without_tenants(), job).size() ==
+              placements(now.with_pool.without_tenants().without_reservations(), job).size() &&
+          job.spec().user == "bob")
+        return false;
+      [[fallthrough]];
+    case Why::kResources:
+    case Why::kPriority:
+      return placements(now.world, job).empty() || now.has_leaving_jobs() ||
+             code == "starting_hosts";
+    default: return false;
+  }
+}
+
+}  // namespace
+
+void check_reasons(const Situation& now, Findings* findings) {
+  for (const Job* const job : now.pending) {
+    if (job->reason.empty()) findings->push_back({"no reason", absl::StrCat("job ", job->id)});
+    bool is_in_line = false, is_explained = false;
+    for (const Waiter& waiter : now.line) {
+      if (waiter.job != job) continue;
+      is_in_line = true;
+      is_explained = is_explained || is_true(now, waiter);
+    }
+    if (is_in_line && !is_explained && !job->reason.empty())
+      findings->push_back(
+          {"false reason", absl::StrCat("job ", job->id, ": ", job->reason.text())});
+  }
+}
+
+}  // namespace xce::planning

@@ -1,0 +1,14 @@
+// Every waiting job has a reason, and the cause that it names is really in the way. PURE.
+#ifndef XCE_E2E_PLANNING_REASON_CHECKS_H_
+#define XCE_E2E_PLANNING_REASON_CHECKS_H_
+
+#include "e2e/planning/situation.h"
+
+namespace xce::planning {
+
+// Call it once the rounds have settled and the reasons are stored.
+void check_reasons(const Situation& now, Findings* findings);
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_PLANNING_REASON_CHECKS_H_

@@ -1,0 +1,71 @@
+// A generated site with the real state machine and the real policy. Workers and the pool's provider
+// are simulated, and never fail.
+#ifndef XCE_E2E_PLANNING_SITE_CLUSTER_H_
+#define XCE_E2E_PLANNING_SITE_CLUSTER_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "e2e/planning/situation.h"
+#include "scheduler/policy/round/round.h"
+
+namespace xce::planning {
+
+class SiteCluster {
+ public:
+  // `trace`, unless null, receives a line for each event. Both must outlive it.
+  SiteCluster(const Site* site, std::string* trace);
+
+  // Lets a tick pass: jobs end, hosts join, and jobs are submitted and released.
+  void tick();
+  void restart_scheduler();
+  // Whether jobs are still to be submitted or released.
+  bool has_arrivals() const;
+
+  // The scheduler's decisions. Each of the first two must be carried out before the next.
+  sched::RoundResult run_round();
+  bool start(const Dispatch& dispatch);  // false: the state machine has refused it
+  void evict(const std::vector<Eviction>& evictions);
+  bool run_pool();  // true: it has changed something
+  void publish_reasons();
+  std::vector<LineEntry> line();
+  std::map<JobId, int64_t> estimates();
+  double fair_share_usage(const std::string& user) const;
+
+  const state::State& state() const { return state_; }
+  int64_t now_ms() const { return now_ms_; }
+
+ private:
+  struct Run {
+    int64_t end_ms = 0;
+    JobState outcome = JobState::kCompleted;
+  };
+
+  Result apply(Role role, const std::string& name, Op op);
+  void take(const Event& event);
+  void join(const HostAttrs& host, const std::string& instance_key);
+  void report(NotifyKind kind, JobId id, JobState outcome);
+  void answer_tracker();
+  void obey_stops();
+  void end_due_jobs();
+  void submit(const SiteJob& job);
+
+  const Site& site_;
+  std::string* const trace_;
+  state::State state_;
+  std::unique_ptr<sched::View> view_;
+  sched::RoundLimits limits_;
+  Index index_ = 0;
+  int64_t now_ms_ = kBeginningMs - kTickMs;
+  std::vector<JobId> ids_;           // by place in Site::jobs; 0: it was refused
+  std::map<JobId, int64_t> run_ms_;  // by the first ID of each submission
+  std::map<JobId, Run> runs_;
+  std::map<std::string, int64_t> boots_ms_;
+};
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_PLANNING_SITE_CLUSTER_H_

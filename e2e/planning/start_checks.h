@@ -1,0 +1,21 @@
+// Which jobs start, and in which order. PURE.
+#ifndef XCE_E2E_PLANNING_START_CHECKS_H_
+#define XCE_E2E_PLANNING_START_CHECKS_H_
+
+#include "e2e/planning/situation.h"
+
+namespace xce::planning {
+
+// Once the rounds have settled, no job waits that the rules let start.
+void check_nothing_can_start(const Situation& now, Findings* findings);
+// sprio lists every eligible job, in the order of its priorities.
+void check_line(const Situation& now, Findings* findings);
+// A start breaks no limit. Call it before the start.
+void check_limits(const Situation& now, const Tenant& started, Findings* findings);
+// A start passes an earlier job only as the backfill mode allows. Call it before the start, and
+// only if the line is still that of the scheduler.
+void check_passing(const Situation& now, const Tenant& started, Findings* findings);
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_PLANNING_START_CHECKS_H_
