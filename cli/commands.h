@@ -76,6 +76,7 @@ void register_history(Registry* registry);       // history
 void register_report(Registry* registry);        // report
 void register_ledger(Registry* registry);        // ledger correct, ledger corrections
 void register_wait(Registry* registry);          // wait
+void register_why(Registry* registry);           // why
 void register_logs(Registry* registry);          // logs
 void register_control(Registry* registry);       // kill hold release suspend resume requeue modify
 void register_checkpoint(Registry* registry);    // checkpoint, progress

@@ -26,7 +26,7 @@ struct CommandTopic {
 constexpr CommandTopic kCommandTopics[] = {
     {"Try it", "up down", ""},
     {"Run", "run submit", "alloc checkpoint progress"},
-    {"Watch", "jobs job logs wait top", "history"},
+    {"Watch", "jobs job why logs wait top", "history"},
     {"Change", "kill requeue modify", "hold release suspend resume"},
     {"Look up", "hosts queues report", "codes version login"},
     {"Set up a cluster", "", "setup join pki import doctor cluster"},

@@ -139,6 +139,7 @@ constexpr CommandGroup kGroups[] = {
     {register_top, "top"},
     {register_history, "history"},
     {register_wait, "wait"},
+    {register_why, "why"},
     {register_logs, "logs"},
     {register_control, "kill hold release suspend resume requeue modify"},
     {register_checkpoint, "checkpoint progress"},

@@ -56,6 +56,8 @@ func TestRolesMayDoOnlyWhatTheyAreFor(t *testing.T) {
 		{"POST", "/api/v1/queues", `{"name": "q"}`, 401, 403, 403, 201},
 		{"POST", "/api/v1/queues/default/stop", "", 401, 403, 403, 200},
 		{"GET", "/api/v1/plan", "", 401, 200, 200, 200},
+		{"GET", "/api/v1/jobs/1/why", "", 401, 200, 200, 200},
+		{"POST", "/api/v1/submissions/dry-run", `{"command": ["true"]}`, 401, 403, 200, 200},
 		{"GET", "/api/v1/corrections", "", 401, 200, 200, 200},
 		{"POST", "/api/v1/corrections", `{"user": "ann", "queue": "q", "seconds": {}, "reason": "r"}`, 401, 403, 403, 200},
 		{"GET", "/api/v1/pools", "", 401, 200, 200, 200},

@@ -141,6 +141,7 @@ func (s *Server) registerCluster(api huma.API) {
 	})
 	s.registerRecords(api)
 	s.registerPlan(api)
+	s.registerWhy(api)
 	huma.Register(api, shows(op("list-users", http.MethodGet, "/api/v1/users", "List job counts and CPU time per user", looks), listOf("users", "User")),
 		func(ctx context.Context, _ *struct{}) (*plain, error) { return s.pass(ctx, "userlist", nil) })
 	huma.Register(api, op("transfer-primary", http.MethodPost, "/api/v1/cluster/transfer", "Transfer the primary role without interrupting clients", administers), s.transfer)

@@ -33,6 +33,7 @@ var sampleBodies = map[string]string{
 	"submit-job": `{"command": ["true"], "array": "0-1"}`, "modify-job": `{"priority": 1}`, "modify-array": `{"priority": 1}`,
 	"add-controller": `{"id": 4, "host": "d", "port": 9990}`, "create-queue": `{"name": "q"}`, "change-queue": `{"priority": 1}`, "change-limits": `{"jobs": 5}`,
 	"reboot-hosts": `{"all": true}`, "cancel-reboots": `{"hosts": ["h"]}`,
+	"dry-run-submission": `{"command": ["true"]}`,
 	"parse-submission": `{"script": "#!/bin/sh\n#XCE -c 2", "options": {"memory": "1G"}}`,
 	"put-accounts":     `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
 	"put-topology": `{"racks": [{"location": "r1", "hosts": "n[1-2]"}]}`,

@@ -183,6 +183,8 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return fakeReport(request.(*reportInput)), nil
 	case "plan":
 		return Plan{Starts: []PlannedStart{{JobID: 1, Hosts: []string{"h"}}}}, nil
+	case "why", "dryrun":
+		return Outlook{Hosts: []string{"h"}, Obstacles: []Obstacle{}, Suggestions: []Suggestion{}}, nil
 	case "correctionlist":
 		return object{"corrections": []any{whole("Correction", object{"user": request.(*correctionFilter).User})}}, nil
 	case "compatibility":

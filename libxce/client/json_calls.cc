@@ -19,6 +19,7 @@
 #include "libxce/client/report_json.h"
 #include "libxce/client/sorted_jobs.h"
 #include "libxce/client/usage_report.h"
+#include "libxce/client/why_json.h"
 #include "libxce/client/workload_json.h"
 #include "libxce/codes/cli.h"
 #include "libxce/codes/client.h"
@@ -76,6 +77,11 @@ int pool_list(JsonCall* call) {
 int scheduler_plan(JsonCall* call) {
   read_nothing(call->request);
   return call->ctx == nullptr ? 0 : read_plan(call->ctx, &call->answer);
+}
+
+int why_job_waits(JsonCall* call) {
+  const JobId id = read_id(call->request);
+  return call->ctx == nullptr ? 0 : explain_job(call->ctx, id, &call->answer);
 }
 
 int limit_list(JsonCall* call) {
@@ -281,6 +287,12 @@ int submit(JsonCall* call) {
   return 0;
 }
 
+int dry_run(JsonCall* call) {
+  std::vector<std::string> warnings;
+  const JobSpec spec = read_job_to_submit(call->request, &warnings);
+  return call->ctx == nullptr ? 0 : explain_submission(call->ctx, spec, &call->answer);
+}
+
 int change(JsonCall* call, const Op& op) {
   if (call->ctx == nullptr) return 0;
   Result result;
@@ -317,6 +329,8 @@ const struct {
     {"report", report_usage},
     {"correctionlist", correction_list},
     {"plan", scheduler_plan},
+    {"why", why_job_waits},
+    {"dryrun", dry_run},
     {"clusterstatus", cluster},
     {"compatibility", cluster_compatibility},
     {"parse_submission",

@@ -24,6 +24,15 @@ class ClientTest(ClusterTest):
         wait_until("it is in the history", lambda: self.client.jobs(history=True, name="three"))
         self.assertEqual(self.client.output(job_id), "out\n")
 
+    def test_says_why_a_job_waits(self):
+        self.addCleanup(self.cluster.end_jobs)
+        held = self.client.why(self.client.submit(["true"], hold=True))
+        self.assertEqual((held.state, held.position, len(held.obstacles)), ("HELD", None, 1))
+        outlook = self.client.dry_run(["true"], cpus=4096)
+        self.assertEqual([one.reason_code for one in outlook.obstacles], ["no_host_has_cpus"])
+        self.assertEqual([one.option for one in outlook.suggestions], ["--cpus"])
+        self.assertEqual(self.client.dry_run(["true"]).hosts, ("n1",))
+
     def test_finds_jobs_by_part_of_the_name_by_account_and_by_date(self):
         self.cluster.xce("account", "add", "lab")
         self.addCleanup(self.cluster.end_jobs)

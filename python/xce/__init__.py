@@ -7,6 +7,7 @@ from xce._errors import Error, JobFailed
 from xce._executor import Executor
 from xce._future import Job
 from xce._job_info import JobInfo, State
+from xce._outlook import Outlook
 
-__all__ = ["Client", "Error", "Executor", "Job", "JobFailed", "JobInfo", "State"]
+__all__ = ["Client", "Error", "Executor", "Job", "JobFailed", "JobInfo", "Outlook", "State"]
 __version__ = Path(__file__).with_name("VERSION").read_text().strip()

@@ -18,6 +18,7 @@ from xce import _inputs, _settings
 from xce._connection import Connection, connect, is_transient
 from xce._errors import Error
 from xce._job_info import ENDED, RUNNING, JobInfo, State, job_info
+from xce._outlook import Outlook, outlook
 from xce._watcher import Watcher
 
 _OUTPUT_WAIT_MS = 2000
@@ -56,11 +57,18 @@ class Client:
 
     def submit(self, command: _settings.Command, **settings: Any) -> int:
         """Submits a command with the settings of an Executor. Returns its job or array ID."""
-        words = _settings.command_words(command)
-        fields = _settings.merge({"command": words}, settings)
-        request = _inputs.resolve(_settings.submission(fields))
+        request = _submission(command, settings)
         request.setdefault("submit_key", uuid.uuid4().hex)
         return int(self._connection.call("jobsub", self._timeout_s, **request)["id"])
+
+    def dry_run(self, command: _settings.Command, **settings: Any) -> Outlook:
+        """Returns when the job would start, and what would be in its way. Submits nothing."""
+        request = _submission(command, settings)
+        return outlook(self._connection.call("dryrun", self._timeout_s, **request))
+
+    def why(self, job_id: int) -> Outlook:
+        """Returns why a job or one task of an array waits, and what would start it sooner."""
+        return outlook(self._connection.call("why", self._timeout_s, id=job_id))
 
     def jobs(
         self,
@@ -308,6 +316,11 @@ def _has_ended(job: JobInfo) -> bool:
 
 def _has_output(job: JobInfo) -> bool:
     return bool(job.fields["stdout_file"] or job.fields.get("earlier_output"))
+
+
+def _submission(command: _settings.Command, settings: dict[str, Any]) -> dict[str, Any]:
+    fields = _settings.merge({"command": _settings.command_words(command)}, settings)
+    return _inputs.resolve(_settings.submission(fields))
 
 
 def _close(connection: Connection, watcher: Watcher) -> None:

@@ -87,12 +87,13 @@ def job_info(row: Mapping[str, Any]) -> JobInfo:
         cpus=row.get("cpus", 0),
         memory_mb=row.get("memory_mb", 0),
         hosts=tuple(row.get("hosts") or ()),
-        submit_time=_time(row.get("submit_time")),
-        start_time=_time(row.get("start_time")),
-        end_time=_time(row.get("end_time")),
+        submit_time=parse_time(row.get("submit_time")),
+        start_time=parse_time(row.get("start_time")),
+        end_time=parse_time(row.get("end_time")),
         fields=row,
     )
 
 
-def _time(text: str | None) -> datetime.datetime | None:
+def parse_time(text: str | None) -> datetime.datetime | None:
+    """Converts a time in JSON."""
     return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")) if text else None

@@ -31,6 +31,7 @@
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/racks.h"
 #include "libxce/codes/service.h"
+#include "libxce/client/why_json.h"
 #include "libxce/json/json.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/job_queues.h"
@@ -435,16 +436,9 @@ absl::StatusOr<std::unique_ptr<cli::Allocation>> allocate(
 }
 
 absl::StatusOr<int> tell_start(cli::Session& session, JobSpec job) {
-  job.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n", {}, {}});  // any will do
-  Json question = json_of(job);
-  if (job.array.empty()) question.erase("array");
-  // An older scheduler refuses keys that it does not know, so only what matters is sent.
-  const Json defaults = json_of(JobSpec());
-  for (const auto& [key, value] : defaults.items())
-    if (question.contains(key) && question[key] == value) question.erase(key);
-  for (const char* key : {"resource_limits", "create_output_dirs"}) question.erase(key);
-  question["user"] = user_name(::getuid());
-  const absl::StatusOr<Json> answer = ask_scheduler(session, "try " + json_text(question), "");
+  job.user = user_name(::getuid());
+  const absl::StatusOr<Json> answer =
+      ask_scheduler(session, "try " + client::trial_job_text(job), "");
   if (absl::IsInvalidArgument(answer.status()) || absl::IsFailedPrecondition(answer.status())) {
     const std::string why(answer.status().message());  // the scheduler has refused the job
     cli::write_all(

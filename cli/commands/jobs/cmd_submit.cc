@@ -10,15 +10,18 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands.h"
 #include "cli/commands/jobs/dry_run.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/commands/jobs/waiting.h"
+#include "cli/commands/jobs/why_text.h"
 #include "cli/help.h"
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/why_json.h"
 #include "libxce/model/packed_step.h"
 #include "libxce/submit/array_output.h"
 
@@ -125,6 +128,35 @@ void report(const Context& context, const SubmitCommand& command, bool array,
   }
 }
 
+// A dry run also works without a cluster, so it does not wait long for one.
+absl::StatusOr<Json> outlook_of(const Context& context, Submission* job) {
+  constexpr int kDeadlineMs = 5000;
+  Connection connection = context.connection;
+  if (!connection.deadline_given) connection.deadline_ms = kDeadlineMs;
+  ASSIGN_OR_RETURN(auto session, Session::open(connection));
+  RETURN_IF_ERROR(find_awaited(*session, job));
+  ASSIGN_OR_RETURN(const auto spec, job->spec());
+  return session->read<Json>("", [&spec](xcecli_ctx_t ctx, Json* answer) {
+    return client::explain_submission(ctx, spec, answer);
+  });
+}
+
+int run_dry(const Context& context, const SubmitCommand& command, const JobSpec& spec, Submission* job) {
+  if (command.quiet && !context.json) return kOk;
+  const absl::StatusOr<Json> outlook = outlook_of(context, job);
+  if (context.json) {
+    Json json = dry_run_json(spec);
+    json["outlook"] = outlook.value_or(Json());
+    print_json(json);
+  } else {
+    print(dry_run_text(spec));
+    if (outlook.ok()) print(why_text(*outlook, "", absl::ToUnixMillis(absl::Now())));
+  }
+  if (!outlook.ok())
+    complain("cannot tell when it would start: " + std::string(outlook.status().message()));
+  return kOk;
+}
+
 absl::StatusOr<int> run_submit(const Context& context, const SubmitCommand& command) {
   Submission job;
   RETURN_IF_ERROR(prepare(context, command.options, &job));
@@ -132,13 +164,7 @@ absl::StatusOr<int> run_submit(const Context& context, const SubmitCommand& comm
   std::vector<std::string> warnings;
   warn_of_shared_output(checked, &warnings);
   for (const std::string& warning : warnings) complain(warning);
-  if (command.dry_run) {
-    if (context.json)
-      print_json(dry_run_json(checked));
-    else if (!command.quiet)
-      print(dry_run_text(checked));
-    return kOk;
-  }
+  if (command.dry_run) return run_dry(context, command, checked, &job);
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto submitted, submit(*session, &job));
   const bool array = !checked.array.empty();

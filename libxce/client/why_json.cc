@@ -1,0 +1,93 @@
+#include "libxce/client/why_json.h"
+
+#include <pwd.h>
+#include <unistd.h>
+#include <xce/errnox.h>
+
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "libxce/client/operations.h"
+#include "libxce/client/ops.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/scheduler.h"
+
+namespace xce::client {
+namespace {
+
+int ask_why(xcecli_ctx_t ctx, const std::string& subject, Json* answer) {
+  constexpr size_t kMaxAnswerBytes = size_t{1} << 20;
+  std::string text(kMaxAnswerBytes + 1, '\0');
+  const int rc = xcecli_schedadmin(ctx, ("why " + subject).c_str(), text.data(), text.size());
+  if (rc < 0 && !last_failure(rc).is(code::kUnknownSchedulerCommand)) return rc;
+  *answer = Json::parse(text.c_str(), nullptr, false);
+  return answer->contains("obstacles") ? 0 : refuse(-E_XCE_INVALID, code::kSchedulerCannotSayWhy());
+}
+
+// Only the controllers know who has held a job.
+Json without_scheduler(const Job& job, JobId id) {
+  Json obstacles = Json::array();
+  if (job.state == JobState::kHeld) {
+    const CodedText reason = job.reason.empty() ? code::kWaitingForRelease() : job.reason;
+    obstacles.push_back({{"why", name_of(job.why)}, {"reason", reason.text()}});
+    write_code("reason", reason, &obstacles.back());
+  }
+  return {{"job_id", id},
+          {"queue", job.spec.queue},
+          {"position", nullptr},
+          {"estimated_start_time", nullptr},
+          {"hosts", Json::array()},
+          {"obstacles", std::move(obstacles)},
+          {"suggestions", Json::array()},
+          {"all_changes_tried", true}};
+}
+
+std::string own_user_name() {
+  passwd entry{};
+  passwd* found = nullptr;
+  std::array<char, 16384> buffer{};
+  getpwuid_r(getuid(), &entry, buffer.data(), buffer.size(), &found);
+  return found != nullptr ? found->pw_name : std::to_string(getuid());
+}
+
+}  // namespace
+
+int explain_job(xcecli_ctx_t ctx, JobId id, Json* answer) {
+  JobPage page;
+  if (const int rc = job(ctx, id, &page); rc < 0) return rc;
+  if (page.jobs.empty()) return refuse(-E_XCE_NOENT, code::kNoSuchJob(id));
+  const Job& found = page.jobs[0];
+  if (found.state != JobState::kPending || found.spec.step) {
+    *answer = without_scheduler(found, id);
+  } else if (const int rc = ask_why(ctx, absl::StrCat(id), answer); rc < 0) {
+    return rc;
+  }
+  (*answer)["state"] = name_of(found.state);
+  return 0;
+}
+
+int explain_submission(xcecli_ctx_t ctx, const JobSpec& spec, Json* answer) {
+  const int rc = ask_why(ctx, trial_job_text(spec), answer);
+  if (rc >= 0) (*answer)["state"] = name_of(spec.hold ? JobState::kHeld : JobState::kPending);
+  return rc;
+}
+
+std::string trial_job_text(JobSpec spec) {
+  spec.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n", {}, {}});  // any will do
+  if (spec.user.empty()) spec.user = own_user_name();
+  spec.array.clear();  // the answer is that of the first task
+  spec.array_limit = 0;
+  Json question = json_of(spec);
+  // An older scheduler refuses keys that it does not know, so only what matters is sent.
+  const Json defaults = json_of(JobSpec());
+  for (const auto& [key, value] : defaults.items())
+    if (question.contains(key) && question[key] == value) question.erase(key);
+  for (const char* key :
+       {"array", "resource_limits", "create_output_dirs", "sheet_columns", "output_columns"})
+    question.erase(key);
+  return json_text(question);
+}
+
+}  // namespace xce::client
