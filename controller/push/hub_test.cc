@@ -396,8 +396,9 @@ TEST(Hub, TheRingIsBoundedInBytes) {
     return events;
   };
   HubOptions options;
-  options.ring_bytes = 15000;  // three of them
-  options.lag_bytes = 40000;   // eight
+  constexpr int64_t kEachBytes = 4200 + sizeof(Event);
+  options.ring_bytes = 3 * kEachBytes + kEachBytes / 2;
+  options.lag_bytes = 8 * kEachBytes + kEachBytes / 2;
   Hub hub(options);
   for (Index i = 1; i <= 5; ++i) hub.add(i, large(i));
   const auto resumes = [&](ConnId conn, Index from) {

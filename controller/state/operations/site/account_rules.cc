@@ -164,9 +164,10 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
   }
   const Queue& queue = tables.queues.at(spec.queue);
   if (qos.empty() && implicit_qos) qos = kNormalQos;
-  if (const CodedText refusal = queue_refusal(queue, chain, spec.user, account, qos);
-      !administrator && !refusal.empty())
-    return refuse(refusal);
+  if (!administrator) {
+    const CodedText refusal = queue_refusal(queue, chain, spec.user, account, qos);
+    if (!refusal.empty()) return refuse(refusal);
+  }
 
   const std::vector<QuotaHolder> holders = holders_of(tables, chain, queue, spec);
   if (holders.empty()) return {};
