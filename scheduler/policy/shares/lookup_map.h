@@ -7,7 +7,7 @@
 
 namespace xce::sched {
 
-template <typename Key, typename Value, typename Hash = std::hash<Key>>
+template <typename Key, typename Value, typename Hash = std::hash<Key>>  // pure: no begin()
 class LookupMap : private std::unordered_map<Key, Value, Hash> {  // pure: there is no begin()
   using Map = std::unordered_map<Key, Value, Hash>;               // pure: there is no begin()
 
