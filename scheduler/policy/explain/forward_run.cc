@@ -170,7 +170,7 @@ void ForwardRun::hold_jobs_of_past_reservations() {
   for (const JobId id : ids) view_.jobs().hold_back(id);
 }
 
-// So many ends share a round that the work suffices for all jobs that are running.
+// Groups enough ends into one round that the work covers all running jobs.
 int64_t ForwardRun::next_end_ms(size_t round_work) const {
   if (ends_.empty()) return kNever;
   const size_t skipped = std::min(ends_.size() * round_work / limits_.max_work, ends_.size() - 1);

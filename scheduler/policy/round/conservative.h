@@ -1,5 +1,5 @@
 // The places of the first jobs with conservative backfill (placement/plan.h), and which job is in
-// the way of a later one. PURE. Made anew for each round.
+// the way of a later one. PURE. Built for each round.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_CONSERVATIVE_H_
 #define XCE_SCHEDULER_POLICY_ROUND_CONSERVATIVE_H_
 

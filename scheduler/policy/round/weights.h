@@ -1,4 +1,4 @@
-// Slurm's multifactor priority (view/order_settings.h). PURE. Made anew for each walk.
+// Slurm's multifactor priority (view/order_settings.h). PURE. Built for each walk.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_WEIGHTS_H_
 #define XCE_SCHEDULER_POLICY_ROUND_WEIGHTS_H_
 
