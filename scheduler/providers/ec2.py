@@ -6,7 +6,7 @@ import shlex
 import sys
 import zlib
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, ClassVar
 
 import ec2_api
 import ec2_watch
@@ -51,12 +51,39 @@ systemctl enable --now xce-ec2-watch.service
 class Ec2(SequentialProvider):
     """One RunInstances request per instance, because each has its own token and credential."""
 
-    SETTINGS = (
-        *("region", "endpoint_url", "profile", "credentials_file", "metadata_url"),
-        *("launch_template", "launch_template_version", "image", "instance_type", "subnets"),
-        *("security_groups", "instance_profile", "key_name", "market", "max_price"),
-        *("setup_script", "prefix", "notice_before"),
-    )
+    SETTINGS: ClassVar[Mapping[str, str]] = {
+        "region": "The region, such as `eu-west-1`. Required",
+        "endpoint_url": "Address of EC2's API. Default: the region's",
+        "credentials_file": (
+            "An AWS credentials file, such as `/etc/xce/aws-credentials`. Default: the SDK's usual"
+            " sources, such as the role of the scheduler's own instance"
+        ),
+        "profile": "A profile in the credentials file",
+        "launch_template": (
+            "Name or ID of a launch template. The other settings override it, and XCE replaces its"
+            " user data"
+        ),
+        "launch_template_version": "Version of the launch template. Default: `$Default`",
+        "image": "ID of the machine image. Required without a template",
+        "instance_type": "Type of the instances. Required without a template",
+        "subnets": (
+            "Subnet IDs, separated by commas. Each call picks one at random for all its instances"
+        ),
+        "security_groups": "Security group IDs, separated by commas",
+        "instance_profile": "Name or ARN of the hosts' IAM instance profile",
+        "key_name": "Name of an SSH key pair",
+        "market": "`on-demand` or `spot`. Default: `on-demand`",
+        "max_price": "Highest spot price per hour. Default: the on-demand price",
+        "setup_script": (
+            "File of a bash script that the host runs before it joins. If it fails, the host does "
+            "not join. Together with the credential, it must fit into 16 KiB of user data"
+        ),
+        "prefix": "Where XCE is installed in the image. Default: `/usr`",
+        "metadata_url": (
+            "Address of the instance metadata service. Default: `http://169.254.169.254`"
+        ),
+        "notice_before": "How long before scheduled maintenance the host is drained. Default: 3600",
+    }
 
     def __init__(self, request: Mapping[str, Any]) -> None:
         super().__init__(request)

@@ -8,7 +8,7 @@ import re
 import shutil
 import time
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from typing import Any, ClassVar
 
 from protocol import Instance, NoAnswer, Provider, Refusal, Report, read_text, serve
 
@@ -22,10 +22,25 @@ ADDRESS = r"[\w:][\w.:-]*"
 class Ipmi(Provider):
     """Chassis power, with ipmitool. A BMC cannot store a key, so a host's name identifies it."""
 
-    SETTINGS = (
-        *("address", "address_file", "port", "interface", "cipher_suite"),
-        *("user", "password_file", "soft_timeout"),
-    )
+    SETTINGS: ClassVar[Mapping[str, str]] = {
+        "address": "Address of a host's BMC, as a pattern such as `{host}-bmc.example.org`",
+        "address_file": (
+            "Instead of `address`: a file with lines of the form `HOST ADDRESS [PORT]`. `#` begins"
+            " a comment"
+        ),
+        "port": "UDP port of the BMCs. Default: 623",
+        "interface": "`lanplus` or `lan`. Default: `lanplus`",
+        "cipher_suite": (
+            "Number of the cipher suite for `lanplus`. Set it if a BMC is slow to negotiate. "
+            "Default: negotiated"
+        ),
+        "user": "User name on the BMCs. Required",
+        "password_file": "File whose first line is the password. Required",
+        "soft_timeout": (
+            "Time between the soft power-off and the hard one. 0 skips the soft one. It must be at"
+            " least 6 less than the pool's provider timeout. Default: 40"
+        ),
+    }
 
     def __init__(self, request: Mapping[str, Any]) -> None:
         super().__init__(request)

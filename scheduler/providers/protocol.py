@@ -15,7 +15,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Mapping, Sequence
-from typing import Any, Literal
+from typing import Any, ClassVar, Literal
 
 # Time kept for printing the answer before the scheduler kills the program.
 ANSWER_MARGIN_S = 0.5
@@ -184,14 +184,15 @@ class Provider(abc.ABC):
     raise Refusal only while it has started nothing. Any other exception leaves all states unknown.
     """
 
-    SETTINGS: Sequence[str] = ()
+    # The name and description of each setting. The manual's tables are generated from these.
+    SETTINGS: ClassVar[Mapping[str, str]] = {}
 
     def __init__(self, request: Mapping[str, Any]) -> None:
         self.pool: str = request["pool"]
         self.key_prefix: str = request["key_prefix"]
         self.shape: Mapping[str, Any] = request["shape"]
         self.deadline = Deadline(request["deadline"])
-        self.settings = Settings(request["settings"], self.SETTINGS)
+        self.settings = Settings(request["settings"], list(self.SETTINGS))
 
     @abc.abstractmethod
     def start(self, instances: Sequence[Instance]) -> Sequence[Report]:

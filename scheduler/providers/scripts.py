@@ -12,7 +12,7 @@ import tempfile
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 import hostlist
 from protocol import Instance, NoAnswer, Provider, Refusal, Report, failure_of, serve
@@ -24,7 +24,18 @@ POLL_S = 0.02
 class Scripts(Provider):
     """Slurm's ResumeProgram, SuspendProgram and ResumeFailProgram."""
 
-    SETTINGS = ("resume_program", "suspend_program", "resume_fail_program", "suspend_timeout")
+    SETTINGS: ClassVar[Mapping[str, str]] = {
+        "resume_program": "Slurm's `ResumeProgram`. Required",
+        "suspend_program": "Slurm's `SuspendProgram`. Required",
+        "resume_fail_program": (
+            "Slurm's `ResumeFailProgram`. It runs before `suspend_program`, for hosts that are "
+            "stopped without having joined"
+        ),
+        "suspend_timeout": (
+            "Time from the call of `suspend_program` until a host counts as off. It must be less "
+            "than the pool's provider timeout. Default: 30"
+        ),
+    }
 
     def __init__(self, request: Mapping[str, Any]) -> None:
         super().__init__(request)

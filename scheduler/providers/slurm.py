@@ -7,7 +7,7 @@ import re
 import shlex
 import shutil
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, ClassVar
 
 from protocol import Instance, NoAnswer, Refusal, Report, SequentialProvider, State, serve
 
@@ -65,10 +65,34 @@ exit $code
 class Slurm(SequentialProvider):
     """One batch job per instance, named KEY@HOST and owned by the scheduler's user."""
 
-    SETTINGS = (
-        *("partition", "account", "qos", "time", "notice_before", "sbatch_args"),
-        *("slurm_dir", "xce", "worker_args", "work_dir", "log_dir"),
-    )
+    SETTINGS: ClassVar[Mapping[str, str]] = {
+        "time": "Time limit of an allocation, in a format of `sbatch --time`. Required",
+        "partition": "Passed to `sbatch`. Default: Slurm's",
+        "account": "Passed to `sbatch`. Default: Slurm's",
+        "qos": "Passed to `sbatch`. Default: Slurm's",
+        "sbatch_args": (
+            "Further options of the form `--NAME[=VALUE]`, quoted as in a shell. Options such as "
+            "`--array` and `--job-name` are refused. `SBATCH_*` variables have no effect"
+        ),
+        "notice_before": (
+            "How long before the time limit the host is drained. Slurm may be up to a minute "
+            "early. Default: 120"
+        ),
+        "slurm_dir": (
+            "Folder of Slurm's own commands. XCE's commands of the same names are never used. "
+            "Default: from `PATH`"
+        ),
+        "xce": "Path of `xce` on the compute nodes. Default: from `PATH`",
+        "worker_args": "Further flags for the worker, quoted as in a shell",
+        "work_dir": (
+            "Where each allocation makes its private folder, which it removes at its end. Default:"
+            " `$TMPDIR` or `/tmp`"
+        ),
+        "log_dir": (
+            "Folder for each allocation's output, as `xce-JOBID.log`. Without it, the output is "
+            "discarded"
+        ),
+    }
 
     def __init__(self, request: Mapping[str, Any]) -> None:
         super().__init__(request)

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Writes the generated parts of docs/reference/ from the built programs and the C headers.
+"""Writes the generated parts of docs/reference/ from the built programs and their sources.
 
 Run it in the root of the repository. The programs come from bazel-bin, or from XCE_BUILT.
 """
@@ -26,6 +26,7 @@ DAEMONS = (
     "worker/xcecd",
     "apiserver/xce_apiserver",
 )
+PROVIDERS = ("ec2", "ipmi", "scripts", "slurm")
 WHOAMI = "/api/v1/whoami"
 # Objects that share most of their fields with another.
 BASES = {
@@ -110,6 +111,12 @@ def sections() -> dict[str, str]:
         "flags": reference.settings(helps(*DAEMONS)),
         "functions": reference.functions({f"xce/{h.name}": h.read_text() for h in headers}),
         "records": reference.record_settings(json.loads(keys)),
+        **{
+            f"provider-{name}": reference.provider_settings(
+                Path(f"scheduler/providers/{name}.py").read_text()
+            )
+            for name in PROVIDERS
+        },
         **served_sections(),
     }
 

@@ -1,5 +1,6 @@
-"""Turns help texts, OpenAPI, C headers and metrics into Markdown for the manual. No I/O."""
+"""Turns help texts, OpenAPI, source files and metrics into Markdown for the manual. No I/O."""
 
+import ast
 import re
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -110,6 +111,16 @@ def record_settings(keys: Json) -> str:
         f"## `{table['table']}`\n\n{_table(header, map(cells, table['keys']))}"
         for table in keys["tables"]
     )
+
+
+def provider_settings(source: str) -> str:
+    """Returns a table of the `SETTINGS` in a provider's source."""
+    [described] = (
+        ast.literal_eval(node.value)
+        for node in ast.walk(ast.parse(source))
+        if isinstance(node, ast.AnnAssign) and node.value and ast.unparse(node.target) == "SETTINGS"
+    )
+    return _table(("Setting", "Meaning"), ((f"`{name}`", text) for name, text in described.items()))
 
 
 def _type(schema: Json) -> str:
