@@ -74,11 +74,8 @@ def help_text(*arguments: str) -> str:
 
 class ManualTest(unittest.TestCase):
     def test_mentions_only_what_exists(self) -> None:
-        found = [
-            (page, arguments)
-            for page in [Path("README.md"), *sorted(Path("docs").rglob("*.md"))]
-            for arguments in mentions(page.read_text())
-        ]
+        pages = [Path("README.md"), Path("e2e/requirements.md"), *Path("docs").rglob("*.md")]
+        found = [(page, each) for page in sorted(pages) for each in mentions(page.read_text())]
         self.assertGreater(len(found), 400)
         problems = [
             f"{page}: xce {arguments}: {problem}"

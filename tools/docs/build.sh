@@ -33,7 +33,7 @@ mkdir -p "$venv"
 # The pages keep their places relative to each other, so links work here and in the repository.
 mkdir "$XCE_DOCS_PAGES"
 cp -r ./*.md docs tools/docs/site.css "$XCE_DOCS_PAGES"
-cp --parents apiserver/README.md python/README.md "$XCE_DOCS_PAGES"
+cp --parents apiserver/README.md e2e/requirements.md python/README.md "$XCE_DOCS_PAGES"
 if ! log=$("$venv/bin/mkdocs" build --config-file tools/docs/mkdocs.yml 2>&1); then
   echo "$log" >&2
   exit 1

@@ -14,7 +14,9 @@ theme:
   name: readthedocs
   highlightjs: false
 extra_css: [site.css]
-not_in_nav: /*/README.md
+not_in_nav: |
+  /*/README.md
+  /e2e/requirements.md
 markdown_extensions:
   - pymdownx.superfences
   - toc: {permalink: true}

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Tables of docs/ with a last column "Shown by", against the sources: every file and every test that it names exists. In
-docs/internals/requirements.md also every number."""
+"""Tables with a last column "Shown by", against the sources: every file and every test that it names exists. In
+e2e/requirements.md also every number."""
 import glob
 import os
 import re
@@ -31,7 +31,7 @@ def check_line(where, line):
 def main():
     wrong = []
     seen = []
-    for page in sorted(glob.glob("docs/**/*.md", recursive=True)):
+    for page in ["e2e/requirements.md", *sorted(glob.glob("docs/**/*.md", recursive=True))]:
         shown = False
         for number, line in enumerate(open(page, encoding="utf-8"), 1):
             shown = line.startswith("|") and (shown or line.endswith("| Shown by |\n"))
