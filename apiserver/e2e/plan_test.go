@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -9,16 +8,7 @@ import (
 )
 
 func TestThePlanAndTheLoadSurviveAFailover(t *testing.T) {
-	c := newCluster(t)
-	c.startScheduler("scheduler")
-	c.startWorker()
-	const job = `{"command": ["sleep", "600"], "exclusive": true, "time_limit_s": 600}`
-	running := c.expect(201, "POST", "jobs", job)["id"]
-	waiting := c.expect(201, "POST", "jobs", job)["id"]
-	t.Cleanup(func() {
-		c.xce("kill", fmt.Sprint(waiting), fmt.Sprint(running))
-		c.expect(200, "GET", fmt.Sprint("jobs/", running, "?until=ended&wait=1m"), "")
-	})
+	c, _, waiting := clusterWithWaitingJob(t)
 	check := func() {
 		var starts []any
 		c.eventually(time.Minute, "only the waiting job is planned", func() bool {

@@ -9,16 +9,7 @@ import (
 )
 
 func TestWhyAndADryRunSayWhatIsInTheWay(t *testing.T) {
-	c := newCluster(t)
-	c.startScheduler("scheduler")
-	c.startWorker()
-	const job = `{"command": ["sleep", "600"], "exclusive": true, "time_limit_s": 600}`
-	running := c.expect(201, "POST", "jobs", job)["id"]
-	waiting := c.expect(201, "POST", "jobs", job)["id"]
-	t.Cleanup(func() {
-		c.xce("kill", fmt.Sprint(waiting), fmt.Sprint(running))
-		c.expect(200, "GET", fmt.Sprint("jobs/", running, "?until=ended&wait=1m"), "")
-	})
+	c, running, waiting := clusterWithWaitingJob(t)
 	var why map[string]any
 	c.eventually(time.Minute, "the second job is first in line", func() bool {
 		_, why, _ = c.do("GET", fmt.Sprint("/api/v1/jobs/", waiting, "/why"), "", "")
@@ -29,7 +20,7 @@ func TestWhyAndADryRunSayWhatIsInTheWay(t *testing.T) {
 	obstacle := why["obstacles"].([]any)[0].(map[string]any)
 	require.Equal(t, "waiting_for_idle_host", obstacle["reason_code"])
 
-	dryRun := c.expect(200, "POST", "submissions/dry-run", job)
+	dryRun := c.expect(200, "POST", "submissions/dry-run", exclusiveJob)
 	require.Nil(t, dryRun["job_id"])
 	require.Equal(t, 2.0, dryRun["position"])
 	require.Less(t, why["estimated_start_time"], dryRun["estimated_start_time"])
