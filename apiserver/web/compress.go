@@ -3,7 +3,6 @@ package web
 import (
 	"bytes"
 	"compress/gzip"
-	"io/fs"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,17 +13,13 @@ import (
 // compressed holds the scripts and style sheets in gzip's format, by name.
 var compressed = sync.OnceValue(func() map[string][]byte {
 	all := map[string][]byte{}
-	for _, pattern := range []string{"*.js", "*.css"} {
-		// The files are in the binary and the output is in memory, so nothing here can fail.
-		names, _ := fs.Glob(files, pattern)
-		for _, name := range names {
-			content, _ := files.ReadFile(name)
-			var packed bytes.Buffer
-			writer := gzip.NewWriter(&packed)
-			_, _ = writer.Write(content)
-			_ = writer.Close()
-			all[name] = packed.Bytes()
-		}
+	for name, content := range assets() {
+		// The output is in memory, so nothing here can fail.
+		var packed bytes.Buffer
+		writer := gzip.NewWriter(&packed)
+		_, _ = writer.Write(content)
+		_ = writer.Close()
+		all[name] = packed.Bytes()
 	}
 	return all
 })
