@@ -2,9 +2,10 @@
 import { get } from "./api.js";
 import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
+import { isAway, isInService, powerOf, wrongWith } from "./host_status.js";
 import { hostAddress } from "./parts.js";
 import { byRack } from "./racks.js";
-import { ago, count, gpusOf, memory, powerOf, since, span } from "./words.js";
+import { ago, count, gpusOf, memory, since, span } from "./words.js";
 
 const NAMED = 40; // so many hosts have room for their names
 const WAITS_MS = 10000,
@@ -28,9 +29,6 @@ export async function allHosts() {
   }
   return hosts;
 }
-
-// Whether new jobs can start on a host.
-export const isInService = (host) => host.state === "UP" && !host.drained && !host.fault;
 
 export function showFigures(cluster, hosts) {
   const up = hosts.filter((host) => host.state === "UP" || host.state === "DRAINED");
@@ -75,32 +73,6 @@ export function showFigures(cluster, hosts) {
   );
 }
 
-export const outageOf = (host) =>
-  powerOf(host) ?? { UNREACHABLE: "not responding", GONE: "down" }[host.state];
-
-// A recorded change has no `reboot`, but a drain reason that describes it.
-function rebootOf(host) {
-  if (!host.drained && host.drain_reason && host.drain_reason !== host.fault)
-    return host.drain_reason;
-  return host.reboot && (host.reboot.failure || `reboot: ${host.reboot.phase}`);
-}
-
-// What is wrong with a host; "": nothing.
-export function wrongWith(host) {
-  if (powerOf(host)) return "";
-  return [
-    outageOf(host),
-    host.drained && `drained${host.drain_reason ? `: ${host.drain_reason}` : ""}`,
-    rebootOf(host),
-    host.fault,
-    ...(host.hardware?.gpus || []).map(
-      (gpu) => (gpu.fault || gpu.warning) && `GPU ${gpu.number}: ${gpu.fault || gpu.warning}`,
-    ),
-  ]
-    .filter(Boolean)
-    .join("; ");
-}
-
 // The resource of which a host has the smallest share left.
 function scarcest(host) {
   const gib = (mb) => Math.round(mb / 1024);
@@ -141,12 +113,13 @@ export function showHosts(hosts, chosen) {
       `${memory(host.used_memory_mb)} of ${memory(host.memory_mb)}`,
       gpusOf(host.gres) > 0 && `${gpusOf(host.used_gres)} of ${count(gpusOf(host.gres), "GPU")}`,
       count(host.running_jobs, "job"),
+      host.reboot && `reboot ${host.reboot.phase}`,
       host.load && `CPUs ${measured(host).text}`,
     ]
       .filter(Boolean)
       .join(", ");
   const kind = (host) => {
-    if (outageOf(host)) return powerOf(host) ? "changing" : "down";
+    if (powerOf(host) || isAway(host)) return powerOf(host) ? "changing" : "down";
     if (host.drained || (host.reboot && host.state === "DRAINED")) return "drained";
     return host.fault ? "faulty" : "up";
   };
@@ -231,7 +204,7 @@ export function hostActions(host) {
   const resume = () =>
     propose(
       `Return ${host.name} to service?`,
-      make("p", {}, `This host was drained${host.drain_reason ? `: ${host.drain_reason}` : ""}.`),
+      make("p", {}, wrongWith(host)),
       "Resume",
       [{ name: host.name, path: `${path}/resume` }],
     );
@@ -321,6 +294,9 @@ export function troubles(cluster) {
     ...cluster.nodes
       .filter((node) => me && node.id !== cluster.answered_by && node.connected === false)
       .map((node) => `Controller ${node.id} at ${node.host}:${node.port} is unreachable.`),
+    ...(cluster.alarms ?? []).map(
+      ({ message, more, remedy }) => `${message}${more ? ` (and ${more} more)` : ""}: ${remedy}`,
+    ),
   ].filter(Boolean);
 }
 

@@ -42,7 +42,7 @@ func TestWhatRunsComesFirstAndAnArrayIsOneRow(t *testing.T) {
 	p.shows("#jobs", "488 pending")
 	require.Equal(t, "running,pending,finished", strings.ToLower(p.script("[...document.querySelectorAll('#jobs .part th')].map((one) => one.firstChild.data).join()")))
 	require.Equal(t, "1", p.script("[...document.querySelectorAll('#jobs .what b')].filter((one) => one.innerText === 'sweep').length"))
-	p.shows("#hosts-wrong", "node04: not responding")
+	p.shows("#hosts-wrong", "node04: unreachable")
 	p.shows("#hosts-wrong", "disk is replaced")
 	p.shows("#controllers", "unreachable for 1 min")
 	p.shows("#queues", "stopped")

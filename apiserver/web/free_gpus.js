@@ -1,6 +1,6 @@
 // The GPUs that a new job could get, by type.
-import { isInService } from "./cluster.js";
 import { byId } from "./dom.js";
+import { isInService } from "./host_status.js";
 import { showIn, table } from "./parts.js";
 import { isGpu } from "./words.js";
 

@@ -1,10 +1,11 @@
 // The page of a host: its resources, GPUs, jobs, failures and status history.
 import { get } from "./api.js";
-import { hostActions, outageOf, wrongWith } from "./cluster.js";
+import { hostActions } from "./cluster.js";
 import { make } from "./dom.js";
+import { isAway, powerOf, reasonsOf, stateOf, wrongWith } from "./host_status.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
 import { isAdmin } from "./rights.js";
-import { ago, asks, gpusOf, isGpu, LIVE, memory, powerOf, story, when } from "./words.js";
+import { ago, asks, gpusOf, isGpu, LIVE, memory, story, when } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -50,7 +51,7 @@ function gpuRows(host, jobs, complete = true) {
       for (const index of isGpu(name) ? indices : [])
         holders.set(index, [...(holders.get(index) ?? []), [job, held.gpu_fraction]]);
   }
-  const unused = outageOf(host) ? "unavailable" : complete ? "free" : "unknown";
+  const unused = isAway(host) ? "unavailable" : complete ? "free" : "unknown";
   /** @param {number} number @param {string} otherwise */
   const row = (number, otherwise) => {
     const shares = holders.get(number);
@@ -94,7 +95,7 @@ export async function refreshHost(name) {
   /** @type {Resource[]} */
   const jobs = running.jobs.filter((/** @type {Resource} */ job) => !job.step_of);
   const enforced = Object.entries(one.enforces || {}).filter(([, how]) => how);
-  const outage = outageOf(one);
+  const outage = isAway(one);
   const instance = one.instance_of_pool;
   document.title = `${name} – XCE`;
   showIn(
@@ -107,10 +108,10 @@ export async function refreshHost(name) {
       make(
         "span",
         { class: `state ${wrongWith(one) ? "failed" : outage ? "waiting" : "done"}` },
-        outage || one.state.toLowerCase(),
+        stateOf(one),
       ),
     ),
-    make("p", { class: "story" }, wrongWith({ ...one, state: "UP" }) || instance?.reason),
+    make("p", { class: "story" }, reasonsOf(one) || instance?.reason),
     isAdmin() && !powerOf(one) && hostActions(one),
     resources(one),
     table(
@@ -173,6 +174,7 @@ export async function refreshHost(name) {
       ["Limits enforced by", enforced.map(([limit, how]) => `${limit}: ${how}`).join(", ")],
       ["Drained since", one.drained_time && dateTime(one.drained_time)],
       ["Drained by", one.drained_time && (one.drained_by || "XCE, automatically")],
+      ["Reboot", [one.reboot?.phase, one.reboot?.reason].filter(Boolean).join(": ")],
       ["Worker version", one.version],
       ["Connected since", !outage && one.joined_time && dateTime(one.joined_time)],
       ["No contact since", outage && one.unreachable_time && dateTime(one.unreachable_time)],

@@ -235,9 +235,8 @@ export async function refreshJob(id) {
       ),
       make("span", { class: `state ${kindOf(job.state)}` }, job.state.toLowerCase()),
     ),
-    make("p", { class: "story" }, story(job)),
+    idleGpuWarning(job) ?? make("p", { class: "story" }, story(job)),
     planned,
-    idleGpuWarning(job),
     mayControl(job.user) && actions(
       [job.state],
       id,

@@ -1,7 +1,7 @@
 // The use of a job's GPUs on all its hosts: its mean, its chart and the warning about idle GPUs.
 import { make } from "./dom.js";
 import { figure, round } from "./plot.js";
-import { ago, count, span } from "./words.js";
+import { ago, count, story } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -38,16 +38,16 @@ export function gpuChart(job) {
   });
 }
 
-/** @param {Resource} job */
+/** The explanation of a job that was warned, highlighted. @param {Resource} job */
 export function idleGpuWarning(job) {
   const usage = job.gpu_usage;
   if (!usage?.warned_time || job.state !== "RUNNING") return null;
   return make(
     "p",
     { class: "advice", id: "idle-gpus", role: "status" },
-    make("b", {}, `This job's GPUs have been idle for at least ${span(usage.idle_s * 1000)}.`),
+    make("b", {}, story(job)),
     usage.last_busy_time
-      ? ` They were last busy ${ago(usage.last_busy_time)}.`
-      : " They have not been seen busy since it started.",
+      ? `. Its GPUs were last busy ${ago(usage.last_busy_time)}.`
+      : ". Its GPUs have not been seen busy since it started.",
   );
 }

@@ -3,6 +3,7 @@ package web
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,9 +22,13 @@ func TestAJobPageShowsGPUUsageAndWarnsAboutIdleGPUs(t *testing.T) {
 		"busy_ms":        []int{200000, 760000, 0, 640000, 0, 0},
 		"last_busy_time": cluster.now.Add(-7 * time.Minute), "warned_time": cluster.now,
 	}
+	const warning = "warning: its GPUs have been idle for more than 5m; its queue ends it after 1h"
+	record["explanation"] = warning
 	cluster.more = object{fmt.Sprint("jobs/", job.ID): record}
 	p := browse(t, cluster, fmt.Sprint("?job=", job.ID), 1280, 900)
-	p.shows("#idle-gpus", "idle for at least 6 min")
+	p.shows("#idle-gpus", warning)
+	p.shows("#idle-gpus", "last busy 7 min ago")
+	require.Equal(t, 1, strings.Count(p.text("#job"), "idle for"))
 	p.shows("#job .used", "40% busy, up to 40 GiB each")
 	p.shows("#job-details figcaption", "GPUs on all 2 hosts")
 	require.Equal(t, "GPUs on all 2 hosts: busy peaks at 95%",

@@ -118,9 +118,9 @@ func TestADeadHostHasOneStatus(t *testing.T) {
 	cluster.more = object{"hosts/node06": host, "hosts/node06/changes": object{"changes": []any{}}}
 	p := browse(t, cluster, "?view=host&host=node06", 1280, 900)
 	p.shows("#job", "No contact since")
-	require.Equal(t, "down", p.text("#job h2 .state"))
-	require.Equal(t, 1, strings.Count(p.text("#job"), "down"))
-	require.NotRegexp(t, "gone|Connected since|free", p.text("#job"))
+	require.Equal(t, "gone", p.text("#job h2 .state"))
+	require.Equal(t, 1, strings.Count(p.text("#job"), "gone"))
+	require.NotRegexp(t, "down|Connected since|free", p.text("#job"))
 }
 
 func TestOutputIsRenderedSearchedAndDownloaded(t *testing.T) {

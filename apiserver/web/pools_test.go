@@ -62,5 +62,5 @@ func TestAStartingOrStoppingHostIsNotAnOutage(t *testing.T) {
 	p.click("#hosts a[href$=node02]")
 	p.shows("#job h2 .state", "stopping")
 	require.Regexp(t, `(?s)idle.*Pool\s+gpu`, p.text("#job"))
-	require.NotRegexp(t, "down|free|Resume", p.text("#job"))
+	require.NotRegexp(t, "gone|down|free|Resume", p.text("#job"))
 }

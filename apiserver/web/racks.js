@@ -1,6 +1,6 @@
 // The map of hosts, divided into racks.
 import { make } from "./dom.js";
-import { powerOf } from "./words.js";
+import { powerOf } from "./host_status.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 

@@ -1,6 +1,6 @@
 // Turns jobs, reservations and outages into periods on hosts, for the timeline. Pure.
+import { isAway, wrongWith } from "./host_status.js";
 import { occurrenceOf } from "./occurrence.js";
-import { outageOf, wrongWith } from "./cluster.js";
 import { kindOf } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -153,9 +153,10 @@ export function reservationsByHost(reservations, span) {
  */
 export function outagesOf(host, changes, span) {
   const states = changes.map((one) => ({ from: Date.parse(one.time), text: wrongWith(one) })),
-    text = wrongWith({ ...host, hardware: null }); // a faulty GPU leaves its host in service
+    // Changes record neither of these, and a faulty GPU leaves its host in service.
+    text = wrongWith({ ...host, hardware: null, reboot: null });
   if (text !== (states.at(-1)?.text ?? "")) {
-    const since = text && (outageOf(host) ? host.unreachable_time : host.drained_time);
+    const since = text && (isAway(host) ? host.unreachable_time : host.drained_time);
     states.push({ from: Math.max(Date.parse(since) || span.now, states.at(-1)?.from ?? 0), text });
   }
   return states

@@ -31,10 +31,6 @@ export const isGpu = (name) => /^gpu($|:)/.test(name);
 export const gpusOf = (gres) =>
   Object.entries(gres || {}).reduce((sum, [name, n]) => sum + (isGpu(name) ? n : 0), 0);
 
-// A host in these phases is GONE, but has no outage.
-export const powerOf = (host) =>
-  ["starting", "stopping"].find((phase) => phase === host.instance_of_pool?.phase);
-
 // What a job asks for, in all: "2 hosts of 8 CPUs, 64 GiB, 1 GPU".
 export function asks(job) {
   const parts = [

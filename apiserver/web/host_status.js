@@ -1,0 +1,41 @@
+// A host's status, from the state and the texts that the server gives. Pure.
+
+/** @typedef {import("./parts.js").Resource} Resource A host, or one of its recorded changes. */
+
+/** A host in these phases is GONE, but has no outage. @param {Resource} host */
+export const powerOf = (host) =>
+  ["starting", "stopping"].find((phase) => phase === host.instance_of_pool?.phase);
+
+/** Whether the host's worker is not connected. @param {Resource} host */
+export const isAway = (host) => ["UNREACHABLE", "GONE"].includes(host.state);
+
+/** Whether new jobs can start on the host. @param {Resource} host */
+export const isInService = (host) => host.state === "UP" && !host.drained && !host.fault;
+
+/** The state that `xce hosts` shows, in lower case. @param {Resource} host @returns {string} */
+export const stateOf = (host) =>
+  powerOf(host) ?? (host.reboot?.phase === "issued" ? "rebooting" : host.state.toLowerCase());
+
+/** The server's reasons, each once. @param {Resource} host @returns {string} */
+export function reasonsOf(host) {
+  if (powerOf(host)) return host.instance_of_pool.reason;
+  /** @type {Resource[]} */
+  const gpus = host.hardware?.gpus ?? [];
+  const reasons = [
+    host.drain_reason,
+    host.reboot?.failure,
+    host.fault,
+    ...gpus.map(
+      (gpu) => (gpu.fault || gpu.warning) && `GPU ${gpu.number}: ${gpu.fault || gpu.warning}`,
+    ),
+  ];
+  return [...new Set(reasons.filter(Boolean))].join("; ");
+}
+
+/** The state and the reasons, or "" if nothing is wrong. @param {Resource} host @returns {string} */
+export function wrongWith(host) {
+  if (powerOf(host)) return "";
+  const states = new Set([stateOf(host), host.drained && "drained"]);
+  states.delete("up");
+  return [[...states].filter(Boolean).join(", "), reasonsOf(host)].filter(Boolean).join(": ");
+}
