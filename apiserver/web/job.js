@@ -6,9 +6,9 @@ import { attemptTable, timeline } from "./attempts.js";
 import { byId, make, show } from "./dom.js";
 import { gpuChart, idleGpuWarning } from "./job_gpus.js";
 import { stepTable, usageByHost, usageSummary } from "./job_usage.js";
+import { outlookOf } from "./outlook.js";
 import { refreshOutput } from "./output.js";
-import { badge, commandLine, dateTime, facts, hostLinks, scriptOf } from "./parts.js";
-import { readPlan } from "./plan.js";
+import { badge, commandLine, facts, hostLinks, scriptOf } from "./parts.js";
 import { figure, round } from "./plot.js";
 import { resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
@@ -16,21 +16,6 @@ import { sheetOf } from "./sheet.js";
 import { ago, asks, count, kindOf, memory, queuesOf, span, story } from "./words.js";
 
 const STEPS = 1000;
-
-async function plannedPlace(job) {
-  if (job.state !== "PENDING") return null;
-  const start = (await readPlan()).starts.find((one) => one.job_id === job.id);
-  if (!start) return null;
-  return make(
-    "p",
-    { id: "planned" },
-    "Planned on ",
-    hostLinks(start.hosts),
-    ` for ${dateTime(start.start_time)}. This may change; see the `,
-    make("a", { href: "?view=timeline" }, "timeline"),
-    ".",
-  );
-}
 
 // How the estimate of its start has moved, as the server has seen it.
 async function estimate(job) {
@@ -187,6 +172,7 @@ const details = (job) =>
     ["Step of", job.step_of > 0 && make("a", { href: `?job=${job.step_of}` }, `job ${job.step_of}`)],
     ["Priority", job.priority],
     ["Account", job.account],
+    ["QOS", job.qos],
     ["Exit code", job.exit_code],
     ["Failed first", job.state !== "COMPLETED" && job.first_failure?.explanation],
     ["Command", !job.script && commandLine(job.args || [])],
@@ -210,10 +196,10 @@ function assignedGpus(job) {
 
 export async function refreshJob(id) {
   const job = await get(`jobs/${id}`);
-  const [array, before, planned, moved, charts, page] = await Promise.all([
+  const [array, before, { planned, why }, moved, charts, page] = await Promise.all([
     wholeArray(job),
     dependencies(job),
-    plannedPlace(job),
+    outlookOf(job),
     estimate(job),
     usageCharts(job),
     job.steps ? get(`jobs?step_of=${id}&order=desc&limit=${STEPS}`) : { jobs: [] },
@@ -247,6 +233,7 @@ export async function refreshJob(id) {
       "jobs",
       resizeButton(job, job.state, "jobs", id),
     ),
+    why,
     timeline(job),
     moved,
     before,

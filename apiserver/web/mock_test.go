@@ -79,6 +79,8 @@ type mock struct {
 
 	changes []string         // the path and body of each change that was carried out
 	refused map[string]fault // the answers to changes, by path
+
+	before func(*http.Request) // is called for each request, without the lock
 }
 
 func ptr[T any](value T) *T { return &value }
@@ -231,6 +233,8 @@ func (m *mock) read(path string, q map[string][]string) any {
 			q["state"] = []string{"COMPLETED,FAILED,KILLED"}
 		}
 		return m.list(q)
+	case strings.HasSuffix(path, "/why"):
+		return fault{429, "E_XCE_BUSY", "no scheduler is connected"}
 	case parts[0] == "jobs":
 		id, _ := strconv.Atoi(parts[1])
 		for _, r := range m.rows {
@@ -357,6 +361,9 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 		Handler().ServeHTTP(w, r)
 		return
+	}
+	if m.before != nil {
+		m.before(r)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -55,6 +55,7 @@ func TestPagesWorkWithoutAScheduler(t *testing.T) {
 	p.shows("#tracks", "node06")
 	p = browse(t, cluster, fmt.Sprintf("?job=%d", waits.ID), 1400, 900)
 	p.shows("#job .story", "needs 2 hosts")
+	p.shows("#why", "no scheduler is connected")
 	require.Empty(t, p.text("#planned"))
 }
 

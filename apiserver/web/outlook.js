@@ -1,0 +1,83 @@
+// What is ahead of a pending job: where it is planned, and the answer of `xce why`.
+import { get } from "./api.js";
+import { make } from "./dom.js";
+import { keptFor } from "./lists.js";
+import { dateTime, hostLinks, table } from "./parts.js";
+import { readPlan } from "./plan.js";
+
+/** @typedef {import("./parts.js").Resource} Resource */
+
+const KEPT_MS = 10000, // each answer costs the scheduler a simulation
+  PATIENCE_MS = 1000;
+
+/** The last answer that has arrived. @type {Resource | null} */
+let latest = null;
+let wantedId = 0;
+
+const readWhy = keptFor(KEPT_MS, async (/** @type {number} */ id) => {
+  wantedId = id;
+  const why = await get(`jobs/${id}/why`).catch((error) => ({
+    job_id: id,
+    problem: error.message,
+  }));
+  if (id === wantedId) latest = why;
+});
+
+/** A slow answer does not hold up the page: a later refresh shows it. @param {number} id */
+async function whyOf(id) {
+  await Promise.race([readWhy(id), new Promise((done) => setTimeout(done, PATIENCE_MS))]);
+  return latest?.job_id === id ? latest : null;
+}
+
+/** @param {string[]} hosts @param {string} time */
+const plannedPlace = (hosts, time) =>
+  make(
+    "p",
+    { id: "planned" },
+    "Planned on ",
+    hostLinks(hosts),
+    ` for ${dateTime(time)}. This may change; see the `,
+    make("a", { href: "?view=timeline" }, "timeline"),
+    ".",
+  );
+
+/** @param {Resource} why */
+function answer(why) {
+  if (why.problem) return make("p", { class: "quiet" }, `No further details: ${why.problem}`);
+  /** @type {Record<string, Resource[]>} */
+  const { obstacles, suggestions } = why;
+  return [
+    why.position && make("p", {}, `Number ${why.position} in line in queue ${why.queue}.`),
+    obstacles.length > 0 && [
+      make("h3", {}, "In its way"),
+      make(
+        "ul",
+        {},
+        obstacles.map(({ reason }) => make("li", {}, reason)),
+      ),
+    ],
+    table(
+      "To start sooner",
+      ["Change", "Estimated start"],
+      suggestions.map((one) => [
+        make("code", {}, `${one.option} ${one.value}`),
+        dateTime(one.estimated_start_time),
+      ]),
+    ),
+    !why.all_changes_tried &&
+      make("p", { class: "quiet" }, "There was no time to try other changes."),
+  ];
+}
+
+/** Returns two parts of the job's page. @param {Resource} job */
+export async function outlookOf(job) {
+  if (job.state !== "PENDING") return {};
+  const [plan, why] = await Promise.all([readPlan(), whyOf(job.id)]);
+  // The plan is newer, but has only the first jobs in line.
+  const start = plan.starts.find((one) => one.job_id === job.id),
+    time = start?.start_time ?? why?.estimated_start_time;
+  return {
+    planned: time && plannedPlace(start?.hosts ?? why?.hosts, time),
+    why: why && make("div", { id: "why", key: "why" }, answer(why)),
+  };
+}
