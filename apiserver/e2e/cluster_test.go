@@ -135,8 +135,8 @@ func (c *cluster) startScheduler(name string, flags ...string) *exec.Cmd {
 	return scheduler
 }
 
-func (c *cluster) startWorker() {
-	flags := []string{"--peers", c.masters, "--name", "host1", "--data-dir", filepath.Join(c.dir, "worker")}
+func (c *cluster) startWorker(flags ...string) {
+	flags = append(flags, "--peers", c.masters, "--name", "host1", "--data-dir", filepath.Join(c.dir, "worker"))
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--jobs-as-root")
 	}

@@ -1,56 +1,34 @@
 // What each account's jobs hold now, against its guarantees and limits.
+import { guaranteesOf, limitsOf } from "./account_meters.js";
+import { allHosts } from "./cluster.js";
 import { make } from "./dom.js";
+import { FIELDS, Inventory } from "./footprint.js";
 import { firstPages, keptFor } from "./lists.js";
 import { level, table } from "./parts.js";
-import { count, gpusOf, LIVE, memory, WAITING } from "./words.js";
+import { count, LIVE, memory, WAITING } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
-/** @typedef {Record<string, number>} Use By the name of the limit or guarantee that it counts against. */
+/** @typedef {import("./account_meters.js").Counted} Counted */
 
 const KEPT_MS = 15000,
   PAGES = 10,
   MAX_ROWS = 200;
-/** The limits on sums: the bit of each in `zero_limits`, and its unit. @type {Record<string, [number, string]>} */
-const LIMITS = {
-  max_running: [0, "running jobs"],
-  max_pending: [1, "pending jobs"],
-  max_cpus: [2, "CPUs"],
-  max_gpus: [3, "GPUs"],
-  max_submitted: [6, "unfinished jobs"],
-  max_hosts: [10, "hosts"],
-  max_memory_mb: [11, "memory"],
-};
-const GUARANTEES = { guaranteed_cpus: "CPUs", guaranteed_gpus: "GPUs" };
 
-const readJobs = keptFor(KEPT_MS, (/** @type {boolean} */ withWaiting) => {
-  const fields = ["account", "user", "state", "tasks", "allocations"];
-  return Promise.all(
-    (withWaiting ? [LIVE, WAITING] : [LIVE]).map((states) =>
+const readJobs = keptFor(KEPT_MS, async (/** @type {boolean} */ withWaiting) => {
+  const fields = ["account", "user", "state", "tasks", ...FIELDS];
+  const [all, ...lists] = await Promise.all([
+    allHosts(),
+    ...(withWaiting ? [LIVE, WAITING] : [LIVE]).map((states) =>
       firstPages(`jobs?state=${states.join()}`, fields, PAGES),
     ),
-  );
+  ]);
+  const hosts = new Inventory(all);
+  /** @type {Counted[]} */
+  const jobs = lists
+    .flatMap((list) => list.jobs)
+    .map((job) => ({ job, footprint: LIVE.includes(job.state) ? hosts.footprintOf(job) : [] }));
+  return { hosts, jobs, more: lists.some((list) => list.more) };
 });
-
-/** @param {Resource} job @returns {Use} */
-function useOf(job) {
-  if (WAITING.includes(job.state)) return { max_pending: job.tasks, max_submitted: job.tasks };
-  /** @type {Resource[]} */
-  const held = job.allocations ?? [];
-  /** @param {(one: Resource) => number} of */
-  const sum = (of) => held.reduce((total, one) => total + of(one), 0);
-  const cpus = sum((one) => one.cpus),
-    gpus = sum((one) => gpusOf(one.gres));
-  return {
-    max_running: 1,
-    max_submitted: 1,
-    max_cpus: cpus,
-    max_gpus: gpus,
-    max_hosts: held.length,
-    max_memory_mb: sum((one) => one.memory_mb),
-    guaranteed_cpus: gpus ? 0 : cpus, // a job counts against only one guarantee
-    guaranteed_gpus: gpus,
-  };
-}
 
 /** @param {Resource[]} accounts @returns {(name: string) => Resource[]} An account and those above it. */
 function chains(accounts) {
@@ -63,13 +41,6 @@ function chains(accounts) {
     return chain;
   };
 }
-
-/** The first of these quotas that sets a limit decides it. @param {Resource[]} quotas @returns {[string, number][]} */
-const limitsOf = (quotas) =>
-  Object.entries(LIMITS).flatMap(([name, [bit]]) => {
-    const quota = quotas.find((one) => one?.[name] || (one?.zero_limits >> bit) & 1);
-    return quota ? [/** @type {[string, number]} */ ([name, quota[name] || 0])] : [];
-  });
 
 /** @param {number} used @param {number} most @param {string} unit */
 function meter(used, most, unit) {
@@ -84,37 +55,31 @@ export async function accountUse(accounts) {
   const rows = accounts
     .map((one) => {
       const defaults = one.user ? chainOf(one.account).map((above) => above.user_defaults) : [];
-      const guarantees = Object.entries(GUARANTEES).filter(([name]) => one[name] > 0);
-      return { one, guarantees, limits: limitsOf([one.quota, ...defaults]) };
+      return { one, guarantees: guaranteesOf(one), limits: limitsOf(one, defaults) };
     })
     .filter(({ guarantees, limits }) => guarantees.length + limits.length > 0);
   if (rows.length === 0) return null;
-  const lists = await readJobs(
-    rows.some(({ limits }) => limits.some(([name]) => /pending|submitted/.test(name))),
+  const { hosts, jobs, more } = await readJobs(
+    rows.some(({ limits }) => limits.some((limit) => limit.countsWaiting)),
   );
-  /** @type {Map<string, Use>} */
-  const uses = new Map(rows.map(({ one }) => [`${one.account}/${one.user}`, {}]));
-  for (const job of lists.flatMap((list) => list.jobs)) {
-    const holders = chainOf(job.account).map((one) => `${one.account}/`);
-    for (const [i, holder] of [`${job.account}/${job.user}`, ...holders].entries()) {
-      const use = uses.get(holder);
-      if (!use) continue;
-      for (const [name, n] of Object.entries(useOf(job)))
-        if (name !== "max_pending" || i <= 1) use[name] = (use[name] ?? 0) + n; // not of sub-accounts
-    }
+  /** @type {Map<string, Counted[]>} */
+  const jobsOf = new Map(rows.map(({ one }) => [`${one.account}/${one.user}`, []]));
+  for (const counted of jobs) {
+    const { account, user } = counted.job;
+    jobsOf.get(`${account}/${user}`)?.push(counted);
+    for (const above of chainOf(account)) jobsOf.get(`${above.account}/`)?.push(counted);
   }
   const cells = rows.slice(0, MAX_ROWS).map(({ one, guarantees, limits }) => {
-    const use = uses.get(`${one.account}/${one.user}`) ?? {};
+    const own = jobsOf.get(`${one.account}/${one.user}`) ?? [];
     return [
       [one.account, one.user && make("small", {}, one.user)],
-      guarantees.map(([name, unit]) => meter(use[name] ?? 0, one[name], unit)),
-      limits.map(([name, most]) => meter(use[name] ?? 0, most, LIMITS[name][1])),
+      ...[guarantees, limits].map((meters) =>
+        meters.map(({ used, most, unit }) => meter(used(own, hosts), most, unit)),
+      ),
     ];
   });
-  const counted = lists.reduce((sum, list) => sum + list.jobs.length, 0);
   const notices = [
-    lists.some((list) => list.more) &&
-      `Only ${count(counted, "job")} were counted, so the use is higher.`,
+    more && `Only ${count(jobs.length, "job")} were counted, so the use is higher.`,
     rows.length > MAX_ROWS &&
       `Only the first ${MAX_ROWS} of ${count(rows.length, "row")} are shown.`,
   ].filter(Boolean);

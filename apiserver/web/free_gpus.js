@@ -12,7 +12,8 @@ export function showFreeGpus(hosts) {
     for (const name of Object.keys(host.gres || {}).filter(isGpu)) {
       const sums = types.get(name) ?? { free: 0, all: 0, most: 0 },
         unused = Math.max(0, host.gres[name] - (host.used_gres?.[name] ?? 0)),
-        free = isInService(host) ? unused : 0;
+        // Every job needs a CPU, and an exclusive job holds all those of its hosts.
+        free = isInService(host) && host.used_cpus < host.cpus ? unused : 0;
       types.set(name, {
         free: sums.free + free,
         all: sums.all + host.gres[name],

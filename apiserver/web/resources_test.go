@@ -55,13 +55,15 @@ func TestFreeGPUsAreCountedByTypeOnHostsInService(t *testing.T) {
 	p := browse(t, cluster, "", 1400, 900)
 	p.shows("#free-gpus", "h100")
 	require.Equal(t, "no type | 7 of 8 | 4 | h100 | 9 of 32 | 7", p.text("#free-gpus td"))
+	cluster.with(func() { cluster.hosts[0]["used_cpus"] = 64 })
+	p.shows("#free-gpus", "2 of 32")
 }
 
 func TestAccountsShowTheirUseOfGuaranteesAndLimits(t *testing.T) {
 	cluster := newMock(6, 0)
-	for _, gpus := range []int{0, 2} {
-		cluster.add(row{User: "bob", Account: "optics", State: "RUNNING",
-			Allocations: []any{object{"cpus": 8, "memory_mb": 1024, "gres": object{"gpu": gpus}}}})
+	for _, gres := range []map[string]int{{}, {"gpu": 2}} {
+		cluster.add(row{User: "bob", Account: "optics", State: "RUNNING", Gres: gres,
+			Allocations: []any{object{"host": "node02", "cpus": 8, "memory_mb": 1024, "gres": gres}}})
 	}
 	cluster.add(row{User: "bob", Account: "optics", State: "PENDING", Tasks: 5})
 	cluster.more = object{"report": sampleReport(), "users": object{"users": []any{}},

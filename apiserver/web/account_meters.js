@@ -1,0 +1,107 @@
+// The guarantees and limits of accounts and users, and how much of each is in use. Pure.
+import { amountOf, gpuTypeOf, sum } from "./footprint.js";
+import { gpusOf, WAITING } from "./words.js";
+
+/** @typedef {import("./parts.js").Resource} Resource */
+/** @typedef {import("./footprint.js").Alloc} Alloc */
+/** @typedef {import("./footprint.js").Inventory} Inventory */
+/** @typedef {{ job: Resource, footprint: Alloc[] }} Counted The footprint is empty while it waits. */
+/**
+ * @typedef {object} Meter
+ * @property {string} unit
+ * @property {number} most
+ * @property {(jobs: Counted[], hosts: Inventory) => number} used
+ * @property {boolean} [countsWaiting]
+ */
+
+/** @param {Counted[]} jobs */
+const blocked = (jobs) => jobs.flatMap((one) => one.footprint);
+/** What a limit from before release 0.6 counts. @param {Counted[]} jobs @returns {Alloc[]} */
+const allocated = (jobs) =>
+  jobs.flatMap(({ job, footprint }) =>
+    job.exclusive_racks || footprint.length === 0 ? footprint : job.allocations,
+  );
+/** @param {Counted[]} jobs @param {(job: Resource) => boolean} is */
+const tasks = (jobs, is) => jobs.reduce((total, { job }) => total + (is(job) ? job.tasks : 0), 0);
+/** @param {Resource} job */
+const waits = (job) => WAITING.includes(job.state);
+
+/**
+ * The limits on sums: the bit of each in `zero_limits` and `exact_limits`, its unit and its use.
+ * @type {Record<string, [number, string, (jobs: Counted[], exact: boolean, account: string) => number]>}
+ */
+const LIMITS = {
+  max_running: [0, "running jobs", (jobs) => tasks(jobs, (job) => !waits(job))],
+  // This one does not include sub-accounts.
+  max_pending: [
+    1,
+    "pending jobs",
+    (jobs, _, account) => tasks(jobs, (job) => waits(job) && job.account === account),
+  ],
+  max_cpus: [2, "CPUs", (jobs) => sum(blocked(jobs), (one) => one.cpus)],
+  max_gpus: [
+    3,
+    "GPUs",
+    (jobs, exact) =>
+      exact
+        ? sum(blocked(jobs), (one) => amountOf(one, "gpu"))
+        : sum(allocated(jobs), (one) => gpusOf(one.gres)),
+  ],
+  max_submitted: [6, "unfinished jobs", (jobs) => tasks(jobs, () => true)],
+  max_hosts: [
+    10,
+    "hosts",
+    (jobs, exact) =>
+      exact ? new Set(blocked(jobs).map((one) => one.host)).size : blocked(jobs).length,
+  ],
+  max_memory_mb: [
+    11,
+    "memory",
+    (jobs, exact) => sum((exact ? blocked : allocated)(jobs), (one) => one.memory_mb),
+  ],
+};
+
+/**
+ * @param {Resource} holder An account or a user in it.
+ * @param {Resource[]} defaults The quotas that it inherits, nearest first.
+ * @returns {Meter[]}
+ */
+export function limitsOf(holder, defaults) {
+  /** @type {Meter[]} */
+  const meters = [];
+  for (const [name, [bit, unit, useOf]] of Object.entries(LIMITS)) {
+    const quota = [holder.quota, ...defaults].find(
+      (one) => one?.[name] || (one?.zero_limits >> bit) & 1,
+    );
+    if (!quota) continue;
+    meters.push({
+      unit,
+      most: quota[name] || 0,
+      used: (jobs) => useOf(jobs, Boolean((quota.exact_limits >> bit) & 1), holder.account),
+      countsWaiting: name === "max_pending" || name === "max_submitted",
+    });
+  }
+  for (const [unit, most] of Object.entries(holder.max_gres ?? {}))
+    meters.push({ unit, most, used: (jobs) => sum(blocked(jobs), (one) => amountOf(one, unit)) });
+  return meters;
+}
+
+/** A job counts against only one guarantee. @param {Resource} account @returns {Meter[]} */
+export function guaranteesOf(account) {
+  const types = account.guaranteed_gres ?? {};
+  /** @param {Resource} job */
+  const unitOf = (job) => {
+    const type = gpuTypeOf(job);
+    return Object.hasOwn(types, type) ? type : type ? "GPUs" : "CPUs";
+  };
+  return Object.entries({ CPUs: account.guaranteed_cpus, GPUs: account.guaranteed_gpus, ...types })
+    .filter(([, most]) => most > 0)
+    .map(([unit, most]) => ({
+      unit,
+      most,
+      used: (jobs, hosts) =>
+        sum(blocked(jobs.filter(({ job }) => unitOf(job) === unit)), (one) =>
+          hosts.dominantShare(one, unit !== "CPUs"),
+        ),
+    }));
+}
