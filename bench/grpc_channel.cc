@@ -1,3 +1,5 @@
+// etcd's Go client is not used because it takes far longer to compile, and the load generator that
+// drives both etcd and XCE is in C++.
 #include "bench/grpc_channel.h"
 
 #include <netinet/in.h>

@@ -1,3 +1,5 @@
+// spdlog's rotating sink is not used because it neither syncs its file nor removes a partly written
+// line.
 #include "controller/client_port/audit_log.h"
 
 #include <fcntl.h>

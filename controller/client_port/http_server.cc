@@ -1,3 +1,5 @@
+// cpp-httplib is not used because it serves from a pool of threads, and the handlers must run on
+// the event loop.
 #include "controller/client_port/http_server.h"
 
 #include <utility>

@@ -1,3 +1,5 @@
+// libcsv is not used because its strict mode, which finds unclosed quotes, also refuses a quote in
+// an unquoted cell, such as 5" disk.
 #include "libxce/submit/delimited_text.h"
 
 #include <iconv.h>

@@ -1,3 +1,4 @@
+// Boost.Context 1.74 is not used because it does not report its switches to ThreadSanitizer.
 #include "controller/consensus/core/coroutine.h"
 
 #include <sys/mman.h>

@@ -1,3 +1,4 @@
+// Toxiproxy is not used because it cannot pass the bytes of a connection to a test (set_tap).
 #include "libxce/client/testing/proxy.h"
 
 #include <arpa/inet.h>
