@@ -57,6 +57,15 @@ uint64_t retry_limit_mb(const Request& request) {
   return std::get<JobSpec>(std::get<Op>(request.what)).recovery->retry_memory_limit_mb;
 }
 
+TEST(Judge, AFilterThatKnowsNoPartsSeesTheLargest) {
+  JobSpec spec = job_of(0);
+  JobOptions options;
+  options.parts = {{1, 1, 16}, {2, 1, 65}};
+  spec.options = options;
+  Request submission = request_for(spec);
+  EXPECT_TRUE(judge_with(above_64_mib(R"({"reject": true})"), &submission).rejected);
+}
+
 TEST(Judge, AJobKeepsOnlyTheQueuesInWhichTheFilterTreatsItAlike) {
   const Filter filter = [](const JsonRequest& input) -> std::string {
     const std::string queue = input.at("job").at("queue");

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/site_program.h"
+#include "libxce/fit/parts.h"
 #include "libxce/json/json.h"
 #include "libxce/model/job_queues.h"
 
@@ -66,7 +67,9 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
 }  // namespace
 
 std::string submission_input(const JobSpec& spec, JobId requeue_of, bool largest_retry) {
-  Json input = {{"action", "submit"}, {"user", spec.user}, {"job", json_of(spec)}};
+  // A filter that knows nothing of parts must not see less than the job gets.
+  Json job = fit::has_parts(spec) ? json_of(fit::with_largest_part(spec)) : json_of(spec);
+  Json input = {{"action", "submit"}, {"user", spec.user}, {"job", std::move(job)}};
   if (requeue_of != 0) input["requeue_of"] = requeue_of;
   if (largest_retry) input["largest_retry"] = true;
   return json_text(input);

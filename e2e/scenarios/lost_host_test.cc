@@ -133,6 +133,27 @@ class LostHost : public ClusterTest {
   std::unique_ptr<Client> client_;
 };
 
+TEST_F(LostHost, AllPartsOfAJobRestartTogether) {
+  ASSERT_NO_FATAL_FAILURE(start_lost(1, 3));
+  ASSERT_EQ(xce({"drain", "host3"}).code, 0);
+  const std::string script = work() + "/job.sh", line = work() + "/hosts.";
+  std::ofstream(script) << "#!/bin/sh\n#XCE --part cpus=2\n#XCE --part cpus=1,memory=100M\n"
+                        << "echo $XCE_CPUS $XCE_NODELIST > " << line << "$XCE_ATTEMPT\n"
+                        << "exec sleep 600\n";
+  const Finished submitted = xce({"submit", "--requeue", "--workdir", work(), script});
+  ASSERT_EQ(submitted.code, 0) << submitted.err;
+  const auto has_written = [&](const char* attempt, const char* text) {
+    return wait_until([&] { return read_file(line + attempt) == text; }, kRequeueLimit);
+  };
+  ASSERT_TRUE(has_written("1", "2 host1,host2\n")) << xce({"job", "1"}).out;
+  EXPECT_TRUE(absl::StrContains(xce({"job", "1"}).out,
+                                "2 cpus on 1 host; and 1 cpu, 100M memory on 1 host"));
+  ASSERT_EQ(xce({"undrain", "host3"}).code, 0);
+  cluster_->links().set_node(Cluster::worker_node(1), LinkMode::kFrozen);
+  EXPECT_TRUE(has_written("2", "2 host1,host3\n")) << xce({"job", "1"}).out;
+  EXPECT_EQ(xce({"kill", "1"}).code, 0);
+}
+
 TEST_F(LostHost, APartitionedHostsJobIsFencedThereAndStartedElsewhereOnce) {
   ASSERT_NO_FATAL_FAILURE(start_lost(1));
   ASSERT_NO_FATAL_FAILURE(submit_beating_job(true));

@@ -1,4 +1,4 @@
-// What surrounds the daemons is slow, wrong or gone: the rows of the table in docs/internals/requirements.md
+// What surrounds the daemons is slow, wrong or gone: the rows of the table in e2e/requirements.md
 // that no other story shows. In each, jobs go on, and somebody who asks is told the cause.
 #include <sys/resource.h>
 

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/gpu_fractions.h"
 
 namespace xce {
@@ -156,23 +157,8 @@ Resources BillingWeights::exactly(const std::vector<Alloc>& allocs) const {
 }
 
 Resources BillingWeights::of(const JobSpec& spec, bool exact) const {
-  const JobOptions& options = spec.options;
   const uint64_t nodes = std::max(spec.nodes, 1U);
-  const uint64_t tasks = options.tasks != 0 ? options.tasks : nodes;
-  const uint64_t cpus = tasks * spec.cpus;
-  std::vector<Gres> gres;
-  const auto add = [&gres](const std::vector<Gres>& some, uint64_t times) {
-    for (const Gres& one : some)
-      gres.push_back({one.name,
-                      static_cast<uint32_t>(std::min<uint64_t>(one.count * times, UINT32_MAX)),
-                      {},
-                      one.fraction_ppm});
-  };
-  add(spec.gres, nodes);
-  add(options.task_gres, tasks);
-  const uint64_t memory_mb = options.memory_per_cpu_mb != 0
-                                 ? saturating_multiply(cpus, options.memory_per_cpu_mb)
-                                 : saturating_multiply(nodes, spec.memory_mb);
+  const auto [cpus, memory_mb, gres] = fit::totals_of(spec);
   return exact ? exactly(cpus, memory_mb, nodes, gres) : of(cpus, memory_mb, nodes, gres);
 }
 

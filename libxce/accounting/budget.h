@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "libxce/model/job.h"
 #include "libxce/model/policy.h"
+#include "libxce/model/saturating.h"
 
 namespace xce {
 
@@ -38,13 +39,6 @@ struct Resources {
   // What fractions of GPUs add to the amounts, in millionths. See BillingWeights::exactly().
   std::array<uint64_t, kKinds> parts_ppm{};
 };
-
-inline uint64_t saturating_add(uint64_t a, uint64_t b) {
-  return a > UINT64_MAX - b ? UINT64_MAX : a + b;
-}
-inline uint64_t saturating_multiply(uint64_t a, uint64_t b) {
-  return b != 0 && a > UINT64_MAX / b ? UINT64_MAX : a * b;
-}
 
 // Millionths as whole units, rounded up.
 inline uint64_t whole_units(uint64_t ppm) {

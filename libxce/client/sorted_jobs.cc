@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "libxce/codes/requests.h"
+#include "libxce/fit/parts.h"
 #include "libxce/json/json.h"
 
 namespace xce::client {
@@ -44,7 +45,7 @@ constexpr struct Key {
     {"queue", [](const Job& job) { return at(job.spec.queue); }},
     {"state", [](const Job& job) { return at(static_cast<int64_t>(job.state)); }},
     {"priority", [](const Job& job) { return at(int64_t{job.spec.priority}); }},
-    {"cpus", [](const Job& job) { return at(int64_t{job.spec.cpus} * job.spec.nodes); }},
+    {"cpus", [](const Job& job) { return at(static_cast<int64_t>(fit::totals_of(job.spec).cpus)); }},
 };
 
 struct Before {

@@ -39,6 +39,11 @@ struct Step {
   XCE_MEMBERS(Step);
 };
 
+// Some equal hosts of a job whose hosts differ. See libxce/fit/parts.h.
+struct JobPart {
+  XCE_MEMBERS(JobPart);
+};
+
 // What few jobs ask for: one field a property of client.capnp's JobOptions, which documents them.
 struct JobOptions {
   XCE_MEMBERS(JobOptions);

@@ -629,6 +629,21 @@ struct JobOptions $model $hasEmpty $outOfLine {
   outputColumns @60 :Bool $since("0.6") $public $worker("columns of a sample sheet in output file names")
       $description("%{NAME} in the names of the output files is replaced by the task's cell in that column of the "
                    "sample sheet; derived from the submission");
+  # see libxce/fit/parts.h
+  parts @61 :List(JobPart) $since("0.6") $public $scheduler("jobs with several parts")
+      $description("groups of hosts with different resources, which start together; instead of nodes, cpus, "
+                   "memory_mb, gres and features");
+}
+
+struct JobPart $model {
+  nodes @0 :UInt32 $since("0.6") $public $anyDaemon $cxxDefault("1") $json("fromOne")
+      $description("number of hosts; default 1");
+  cpus @1 :UInt32 $since("0.6") $public $anyDaemon $cxxDefault("1") $json("fromOne")
+      $description("CPUs per host; default 1");
+  memoryMb @2 :UInt64 $since("0.6") $public $anyDaemon $jsonMax(0x1000000000000000)
+      $description("memory per host, in MiB");
+  gres @3 :List(Gres) $since("0.6") $public $anyDaemon $description("generic resources per host, such as {\"gpu\": 2}");
+  features @4 :Text $since("0.6") $public $anyDaemon $jsonMax(256) $description("required host features");
 }
 enum Launch $model {
   program @0;                 # script or args, once, on the first host

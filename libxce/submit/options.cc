@@ -5,9 +5,11 @@
 #include <cstring>
 #include <functional>
 #include <limits>
+#include <set>
 #include <string_view>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -15,7 +17,9 @@
 #include "absl/time/time.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/calendar/calendar.h"
+#include "libxce/codes/parts.h"
 #include "libxce/container/container_options.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/command.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
@@ -178,6 +182,34 @@ absl::Status read_task_gpus(const std::string& text, const Draft& job) {
   return absl::OkStatus();
 }
 
+// "nodes=2,cpus=8,gpus=h100:4". Each key is read as the option of that name.
+absl::Status read_part(const std::string& text, const Draft& job) {
+  constexpr std::string_view kKeys[] = {"nodes", "cpus", "memory", "gpus", "gres", "features"};
+  JobSpec alone;
+  std::set<std::string> seen;
+  for (const std::string& item : split_commas(text)) {
+    const size_t equals = item.find('=');
+    const std::string key = item.substr(0, equals);
+    if (equals == item.npos || absl::c_find(kKeys, key) == std::end(kKeys))
+      return absl::InvalidArgumentError(absl::StrCat(
+          "'", item, "' is not KEY=VALUE with one of the keys ", absl::StrJoin(kKeys, ", ")));
+    if (!seen.insert(key).second && key != "gres")
+      return absl::InvalidArgumentError(absl::StrCat(key, " is given twice"));
+    const absl::Status read =
+        find_submit_option("--" + key)->read(item.substr(equals + 1), {&alone});
+    if (!read.ok()) return absl::InvalidArgumentError(absl::StrCat(key, ": ", read.message()));
+  }
+  if (seen.empty()) return absl::InvalidArgumentError("must not be empty");
+  if (alone.options->max_nodes != 0 || alone.options->all_memory)
+    return absl::InvalidArgumentError("a part needs a fixed number of hosts and amount of memory");
+  std::vector<JobPart> parts = job.spec->options->parts;
+  if (parts.size() == fit::kMaxParts)
+    return absl::InvalidArgumentError(code::kTooManyParts(fit::kMaxParts).text());
+  parts.push_back({alone.nodes, alone.cpus, alone.memory_mb, alone.gres, alone.options->features});
+  put(job, &JobOptions::parts, std::move(parts));
+  return absl::OkStatus();
+}
+
 absl::Status read_licenses(const std::string& text, const Draft& job) {
   if (text == "none") return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto all, parse_gres(text));
@@ -319,6 +351,9 @@ const std::vector<SubmitOption>& option_table() {
       {"-G,--gpus", "[TYPE:]N", kOwn, read_gpus,
        "GPUs per host, such as 2 or h100:2; the same as --gres gpu:2"},
       {"--gpus-per-task", "[TYPE:]N", kTasks, read_task_gpus, "GPUs per task"},
+      {"--part", "KEY=VALUE,...", kMany | kOwn, read_part,
+       "one of several groups of hosts that start together, such as nodes=2,gpus=4; the keys are "
+       "nodes, cpus, memory, gpus, gres and features"},
       {"--license", "NAME:N", kMany | kOwn, read_licenses,
        "licenses that the job needs, such as matlab:1", bit_of(JobChange::licenses)},
       {"--features", "EXPR", kOwn, value(&JobOptions::features, check_features),
@@ -602,6 +637,13 @@ absl::Status Submission::set_options(const SubmitOptions& given) {
     return absl::InvalidArgumentError("request GPUs with either --gpus or --gres, not both");
   if (given.has("--array-limit") && !given.has("--array") && !given.has("--sheet"))
     return absl::InvalidArgumentError("--array-limit requires --array or --sheet");
+  for (const char* const option : {"--nodes", "--cpus"})
+    if (given.has("--part") && given.has(option))
+      return absl::InvalidArgumentError(
+          absl::StrCat(option, " and --part cannot be used together; give it in each part"));
+  fit::count_hosts_of_parts(&spec_);
+  if (const CodedText why = fit::check_parts(spec_); !why.empty())
+    return absl::InvalidArgumentError(why.text());
   create_output_dirs(&spec_);
   return check_container(spec_.options);
 }

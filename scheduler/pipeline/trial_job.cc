@@ -9,6 +9,7 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/codes/site.h"
+#include "libxce/fit/parts.h"
 #include "libxce/json/json.h"
 #include "libxce/model/host_list_bounds.h"
 #include "libxce/model/job_queues.h"
@@ -69,7 +70,9 @@ void check_bounds(const JobSpec& spec) {
 // The controllers would remove a queue whose time limit is too short from a job with several.
 JobSpec read_trial_job(const View& view, const std::string& text) {
   JobSpec spec = read_submission(parse_request(text.c_str()));
+  fit::count_hosts_of_parts(&spec);
   check_bounds(spec);
+  if (const CodedText why = fit::check_parts(spec); !why.empty()) throw BadRequest(why);
   split_queues(&spec);
   std::vector<std::string> kept;
   for (const std::string& name : spec.options->queues) {

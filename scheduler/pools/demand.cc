@@ -201,7 +201,7 @@ class DemandFinder {
                    static_cast<int64_t>(cost)};
     });
     supply.all_idle = true;
-    std::vector<Share> hosts = select_hosts(key, view_.where(key), supply).hosts;
+    std::vector<Share> hosts = select_hosts(key, allowed_hosts(view_, key, nullptr), supply).hosts;
     if (!hosts.empty() && limit_on(view_, key, &hosts)) hosts.clear();
     return hosts;
   }

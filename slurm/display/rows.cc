@@ -17,6 +17,7 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/codes/code.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/exit_severity.h"
 #include "libxce/model/gpu_fractions.h"
@@ -265,6 +266,7 @@ uint32_t tasks_of(const Job& job) {
 uint32_t cpus_of(const Job& job) {
   const auto held = static_cast<uint32_t>(job.allocs.cpus());
   if (held != 0) return held;
+  if (fit::has_parts(job.spec)) return static_cast<uint32_t>(fit::totals_of(job.spec).cpus);
   return std::max(tasks_of(job) * std::max(job.spec.cpus, 1u),
                   nodes_of(job) * job.spec.options->min_cpus);
 }
@@ -272,6 +274,7 @@ uint32_t cpus_of(const Job& job) {
 uint64_t memory_mb_of(const Job& job) {
   const uint64_t held = job.allocs.memory_mb();
   if (held != 0) return held;
+  if (fit::has_parts(job.spec)) return fit::totals_of(job.spec).memory_mb;
   const uint64_t of_cpu = job.spec.options->memory_per_cpu_mb;
   return of_cpu != 0 ? of_cpu * cpus_of(job) : job.spec.memory_mb * nodes_of(job);
 }
@@ -289,8 +292,7 @@ std::vector<Gres> gres_of(const Job& job) {
     }
   };
   for (const Alloc& alloc : job.allocs) add(alloc.gres, 1);
-  if (job.allocs.empty()) add(job.spec.gres, nodes_of(job));
-  if (job.allocs.empty()) add(job.spec.options->task_gres, tasks_of(job));
+  if (job.allocs.empty()) add(fit::totals_of(job.spec).gres, 1);
   return all;
 }
 

@@ -4,6 +4,7 @@
 #include "cli/suggestions.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/fit/parts.h"
 #include "libxce/text/when.h"
 #include "libxce/text/words.h"
 
@@ -29,7 +30,7 @@ std::vector<Cell> row_of(const Job& job) {
           job.spec.queue,
           Cell(name_of(job.state), colour_of(job.state)),
           exit_of(job),
-          absl::StrCat(job.spec.cpus * job.spec.nodes),
+          absl::StrCat(fit::totals_of(job.spec).cpus),
           ran < 0 ? std::string("-") : clock_duration(ran),
           job.end_ms == 0 ? std::string("-") : local_time(job.end_ms, "%Y-%m-%d %H:%M"),
           place_of(job)};

@@ -15,6 +15,7 @@
 #include "cli/suggestions.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/fit/parts.h"
 #include "libxce/json/array_description.h"
 #include "libxce/model/job_output.h"
 #include "libxce/model/job_queues.h"
@@ -143,6 +144,11 @@ std::string command_of(const JobSpec& spec) {
 std::string request_words(const JobSpec& spec) {
   const JobOptions& options = spec.options;
   std::vector<std::string> parts, per_host;
+  for (const JobSpec& part : fit::parts_of(spec)) {
+    const std::string& features = part.options->features;
+    parts.push_back(request_words(part) + (features.empty() ? "" : ", with features " + features));
+  }
+  if (!parts.empty()) return absl::StrJoin(parts, "; and ");
   const std::string cpus = count_words(spec.cpus, "cpu", "cpus");
   if (options.tasks == 0)
     per_host.push_back(cpus);

@@ -11,6 +11,7 @@
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/version.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/text/words.h"
 
@@ -45,8 +46,7 @@ std::vector<JobFilter> running_first(const JobFilter& filter, bool recent, int64
 // What it holds, or asks for.
 uint64_t cpus_of(const Job& job) {
   const uint64_t held = job.allocs.cpus();
-  return held != 0 ? held
-                   : uint64_t{job.spec.cpus} * std::max(job.spec.nodes, job.spec.options->tasks);
+  return held != 0 ? held : fit::totals_of(job.spec).cpus;
 }
 
 absl::StatusOr<client::JobPage> read_page(Session& session, const JobFilter& filter, bool history) {

@@ -52,7 +52,7 @@ size_t looks_for(const state::State& state, const JobSpec& spec) {
   const size_t hosts = possible_hosts(state);
   const size_t expanded = asked.wanted_hosts.find('[') == std::string::npos ? 0 : 2 * kMostLooks;
   return (expanded + (spec.nodes > 1 ? hosts : std::min(hosts, kMostLooks))) *
-         std::max<size_t>(1, asked.queues.size()) * (1 + bytes / kTextBytesALook);
+         std::max<size_t>(1, asked.queues.size()) * (1 + asked.parts.size()) * (1 + bytes / kTextBytesALook);
 }
 
 // Even a step on one host lists all hosts of its job.

@@ -184,6 +184,8 @@ inline constexpr Rule kBoundedWork{kVersion06};
 inline constexpr Rule kCompatibility{kVersion06};
 // A job pays for what it blocks, and for fractions of GPUs. New limits count in the same way.
 inline constexpr Rule kFootprints{kVersion06};
+// Whether a job fits is decided as in the scheduler (libxce/fit/host_need.h).
+inline constexpr Rule kSharedFit{kVersion06};
 // Any job loses its place in the queue when it is requeued on request.
 inline constexpr Rule kRequeueIsNewWork{kVersion06};
 // A preempted job that cannot restart keeps the reason for its preemption.

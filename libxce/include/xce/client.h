@@ -346,9 +346,9 @@ XCE_API int xcecli_jobevict(xcecli_ctx_t ctx, uint64_t epoch, const xce_eviction
                             size_t n);
 XCE_API int xcecli_set_pend_reason(xcecli_ctx_t ctx, uint64_t epoch, const xce_pend_reason_t* items,
                                    size_t n);
-/* Asks the active scheduler. It knows one command, "status": its epoch, the jobs that wait and what
- * it has done since its start, in one line. out gets its answer, cut to len - 1 bytes.
- * -E_XCE_INVALID: another command; -E_XCE_BUSY: no scheduler is connected, or it did not answer in
+/* Sends a query, such as "status", to the active scheduler. The manual's C API reference lists the
+ * queries. out gets the answer, cut to len - 1 bytes.
+ * -E_XCE_INVALID: unknown query; -E_XCE_BUSY: no scheduler is connected, or it did not answer in
  * time. */
 XCE_API int xcecli_schedadmin(xcecli_ctx_t ctx, const char* command, char* out, size_t len);
 typedef enum {

@@ -14,8 +14,8 @@ namespace {
 
 // In looks at a host.
 constexpr size_t kLooksOfRound = 50, kLooksOfChange = 30;
-// While a job is held back and the order depends on the time, a round follows this soon. After so
-// many rounds without a change, the pauses double.
+// The order, claims and plans change with time. While that could start a job, a round follows this
+// soon. After so many rounds without a change, the pauses double.
 constexpr int64_t kReorderingMs = 10'000;
 constexpr int kEvenSteps = 64, kMostDoublings = 20;
 // Repeating reservations never stop causing rounds.
@@ -125,6 +125,7 @@ void ForwardRun::requeue(JobId id) {
   view_.jobs().rewrite(id, [this](JobRecord* job) {
     const bool in_vain = job->running_ms == 0 || is_in_vain(now_ms_ - job->running_ms);
     job->vain_preemptions = in_vain ? std::min(job->vain_preemptions + 1, int{UINT8_MAX}) : 0;
+    job->preemptions = std::min<uint8_t>(job->preemptions + 1, kManyPreemptions);
     job->retry_ms = restart_time_ms(job->vain_preemptions, now_ms_, now_ms_);
     job->state = JobState::kPending;
     job->stopping = job->preempted = job->paused = job->in_epilog = false;
@@ -155,7 +156,7 @@ void ForwardRun::end_due_jobs() {
   }
 }
 
-void ForwardRun::hold_jobs_of_past_reservations() {
+void ForwardRun::end_past_reservations() {
   const auto& reservations = view_.rules().reservations();
   const auto past =
       std::count_if(reservations.begin(), reservations.end(),
@@ -164,10 +165,19 @@ void ForwardRun::hold_jobs_of_past_reservations() {
   std::vector<JobId> ids;
   for (const auto& [id, job] : view_.jobs().records()) {
     const HostReservation* const named = view_.reservation(job.key);
-    if (job.place != Place::kHolding && named != nullptr && named->times.is_over(now_ms_))
-      ids.push_back(id);
+    if (named != nullptr && named->times.is_over(now_ms_)) ids.push_back(id);
   }
-  for (const JobId id : ids) view_.jobs().hold_back(id);
+  for (const JobId id : ids) {
+    const JobRecord& job = *view_.find(id);
+    if (job.place != Place::kHolding) {
+      view_.jobs().hold_back(id);
+    } else if (!job.key.outlasts_reservation && !is_leaving(job)) {
+      view_.jobs().rewrite(id, [this](JobRecord* stopped) {
+        stopped->stopping = true;
+        stopped->preempted_ms = now_ms_;
+      });
+    }
+  }
 }
 
 // Groups enough ends into one round that the work covers all running jobs.
@@ -193,10 +203,6 @@ int64_t ForwardRun::next_timer_ms() {
 }
 
 int64_t ForwardRun::next_reordering_ms() {
-  const OrderSettings& order = view_.order();
-  if (!order.weights.any() && !order.smallest_first && !view_.usage().fair_share().on() &&
-      !view_.rules().has_guarantees())
-    return kNever;
   const int doublings = std::max(quiet_steps_ - kEvenSteps, 0);
   return doublings > kMostDoublings ? kNever : now_ms_ + (kReorderingMs << doublings);
 }
@@ -206,7 +212,7 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
   while (now_ms_ < until_ms && work_ < limits_.max_work && view_.waiting() != 0) {
     view_.set_now(now_ms_);
     end_due_jobs();
-    hold_jobs_of_past_reservations();
+    end_past_reservations();
     const RoundResult round = run_round(&view_, now_ms_, limits_.round);
     work_ += round.work + kLooksOfRound;
     for (const Dispatch& dispatch : round.dispatches) {
@@ -219,7 +225,8 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
     if (++quiet_steps_ > kMostQuietSteps && ends_.empty()) return;
     int64_t next_ms = std::min(next_end_ms(round.work), next_timer_ms());
     // The ends matter more, and keep most of the work.
-    if (round.held_back && reordering_work < limits_.max_work / 8)
+    if ((round.held_back || view_.rules().has_guarantees()) &&
+        reordering_work < limits_.max_work / 8)
       next_ms = std::min(next_ms, next_reordering_ms());
     if (next_ms >= until_ms) return;
     const int64_t ticks = (std::max(next_ms, now_ms_ + 1) - first_ms_ - 1) / limits_.tick_ms + 1;

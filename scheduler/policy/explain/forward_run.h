@@ -46,7 +46,7 @@ class ForwardRun {
   void end_due_jobs();
   void charge_budgets(const JobRecord& job);
   void requeue(JobId id);
-  void hold_jobs_of_past_reservations();
+  void end_past_reservations();
   int64_t next_end_ms(size_t round_work) const;
   int64_t next_timer_ms();
   int64_t next_reordering_ms();

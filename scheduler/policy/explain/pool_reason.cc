@@ -38,6 +38,9 @@ size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, s
   HostAttrs host = shape_of(pool, "");
   const Amounts total = Amounts::of(host);
   if (key.tasks_in(total, total, true) == 0) return 0;
+  const auto suits = [&](const Part& part) {
+    return has_room(part.need, total, total, true) && part.choice.allows(host);
+  };
   const auto queue = view.queues().find(key.queue);
   TermsJudge of_job(key.terms.get());
   TermsJudge of_queue(queue == view.queues().end() ? nullptr : queue->second.hosts.get());
@@ -48,7 +51,9 @@ size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, s
   for (const std::string& name : view.rules().hosts_of_pool(pool.name)) {
     if (count == most) break;
     host.name = name;
-    const bool allowed = of_job.allows(host) && of_queue.allows(host);
+    const bool allowed =
+        of_job.allows(host) && of_queue.allows(host) &&
+        (key.parts() == 0 || std::any_of(key.terms->parts.begin(), key.terms->parts.end(), suits));
     if (looks != nullptr) *looks += 1 + of_job.take_work() + of_queue.take_work();
     if (!allowed) continue;
     slot.kept = view.hosts().reservations_of(name);

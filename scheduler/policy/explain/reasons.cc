@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "libxce/base/hash.h"
 #include "libxce/base/version.h"
+#include "libxce/codes/parts.h"
 #include "libxce/codes/placement.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/model/gpu_fractions.h"
@@ -391,6 +392,51 @@ class Pass {
   std::vector<PendReason> items_;
 };
 
+// Why too few usable hosts could ever run the job, or nothing.
+CodedText too_few_hosts(const View& view, const Demand& asks, const Survey& s) {
+  if (s.usable_of_queue < asks.nodes && s.capable + s.capable_but_away >= asks.nodes)
+    return code::kQueueHostsUnavailable(view.name(asks.need.owner.queue), s.usable_of_queue, s.of_queue);
+  if (s.allowed == 0)
+    return s.capable_but_away == 0
+               ? code::kNoHostMatches()
+               : code::kRequestedHostsUnavailable(s.drained, s.unreachable, away_words(s));
+  if (s.capable == 0) {
+    const char* const remark = s.capable_but_away == 0
+                                   ? ""
+                                   : "; the hosts that are large enough are drained or unreachable";
+    return with_remark(impossible_words(s, asks.need), remark);
+  }
+  if (s.capable >= asks.nodes) return {};
+  return code::kTooFewSuitableHosts(asks.nodes, need_words(asks.need), s.capable, is_or_are(s.capable));
+}
+
+struct PartReasons {
+  CodedText impossible, busy;
+};
+
+// Names the first part that lacks hosts even on its own.
+PartReasons explain_parts(const View& view, const ClassKey& key, const Where& where,
+                          int64_t until_ms, size_t* looks) {
+  PartReasons found;
+  if (key.parts() == 0) return found;
+  if (looks != nullptr) *looks += 5 * key.parts() * view.hosts().hosts().size();
+  for (uint32_t number = 0; number < key.parts(); ++number) {
+    const Demand part = key.part(number);
+    const Where of_part = where.of_part(number);
+    const Survey s = survey(view.hosts(), part, of_part, view.now_ms(), until_ms);
+    const std::string remark = absl::StrCat(" (part ", number + 1, ")");
+    if (s.allowed + s.capable_but_away == 0)
+      return {code::kNoHostSuitsPart(number + 1, need_words(part.need))};
+    if (const CodedText why = too_few_hosts(view, part, s); !why.empty())
+      return {with_remark(why, remark)};
+    if (found.busy.empty() && s.free < part.nodes)
+      found.busy = with_remark(busy_words(s, part), remark);
+  }
+  if (select_if_idle(view.hosts(), key, where).empty()) return {code::kPartsNeedMoreHosts()};
+  if (found.busy.empty()) found.busy = code::kWaitingForHostsOfParts(key.parts());
+  return found;
+}
+
 Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
   const int64_t now_ms = view.now_ms();
   if (looks != nullptr) *looks += view.hosts().hosts().size();
@@ -400,24 +446,10 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   if (s.joined == 0) return {Why::kNoHost, code::kNoHostJoined()};
   if (s.usable == 0)
     return {Why::kNoHost, code::kNoHostAcceptingJobs(s.drained, s.unreachable, away_words(s))};
-  if (s.usable_of_queue < key.nodes && s.capable + s.capable_but_away >= key.nodes) {
-    return {Why::kNoHost,
-            code::kQueueHostsUnavailable(view.name(key.queue), s.usable_of_queue, s.of_queue)};
-  }
-  if (s.allowed == 0)
-    return {Why::kNoHost, s.capable_but_away == 0 ? code::kNoHostMatches()
-                                                  : code::kRequestedHostsUnavailable(
-                                                        s.drained, s.unreachable, away_words(s))};
-  if (s.capable == 0) {
-    const char* const remark = s.capable_but_away == 0
-                                   ? ""
-                                   : "; the hosts that are large enough are drained or unreachable";
-    return {Why::kNoHost, with_remark(impossible_words(s, key.need), remark)};
-  }
-  if (s.capable < key.nodes) {
-    return {Why::kNoHost, code::kTooFewSuitableHosts(key.nodes, need_words(key.need), s.capable,
-                                                     is_or_are(s.capable))};
-  }
+  const PartReasons of_parts = explain_parts(view, key, where, until_ms, looks);
+  if (!of_parts.impossible.empty()) return {Why::kNoHost, of_parts.impossible};
+  if (CodedText why = too_few_hosts(view, key, s); !why.empty()) return {Why::kNoHost, std::move(why)};
+  const auto busy_hosts = [&] { return key.parts() == 0 ? busy_words(s, key) : of_parts.busy; };
   const Shape* const shape = key.shape();
   if (shape != nullptr && shape->wanted > shape->max_nodes)
     return {Why::kNoHost, code::kRequiredHostsExceedMaximum(shape->max_nodes)};
@@ -432,7 +464,7 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
                                        plural_suffix(shape->tasks), plural_suffix(s.capable))};
   }
   if (refusal.rule == Refusal::kRoomIsMade)
-    return {Why::kResources, with_remark(busy_words(s, key), "; other jobs are being stopped for it")};
+    return {Why::kResources, with_remark(busy_hosts(), "; other jobs are being stopped for it")};
   std::vector<Share> likely;
   const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
     return host.excludes(need, now_ms, until_ms) == nullptr;
@@ -443,7 +475,7 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   if (!busy && refusal.job != 0) return {Why::kPriority, code::kWaitingBehindJob(refusal.job)};
   if (busy && refusal.rule == Refusal::kMinRunTime) {
     const std::string remark = "; it can preempt other jobs at " + utc_words(refusal.time_ms, now_ms);
-    return {Why::kResources, with_remark(busy_words(s, key), remark)};
+    return {Why::kResources, with_remark(busy_hosts(), remark)};
   }
   if (const Limit limit = busy ? limit_if_idle(view, key, where) : limit_on(view, key, &likely))
     return {limit.why, limit_words(view, key, limit, now_ms)};
@@ -452,7 +484,7 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
     return {Why::kReservation, kept_words(*s.reserved_by, now_ms)};
   if (busy) {
     const CodedText for_racks = rack_reason(view.hosts(), key, where, now_ms);
-    return {Why::kResources, for_racks.empty() ? busy_words(s, key) : for_racks};
+    return {Why::kResources, for_racks.empty() ? busy_hosts() : for_racks};
   }
   return {};
 }

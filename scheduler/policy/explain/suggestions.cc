@@ -45,7 +45,7 @@ std::vector<Amount> amounts_of(const View& view, const ClassKey& key) {
        [](ClassKey* changed, uint32_t minutes) { changed->time_limit_s = minutes * 60; },
        minutes_text}};
   // Several options together decide the size of these jobs.
-  if (key.shape() != nullptr || key.need.tasks != 1 || key.racks.segment != 0) return amounts;
+  if (!key.has_equal_shares() || key.need.tasks != 1 || key.racks.segment != 0) return amounts;
   if (!key.terms || !key.terms->choice || key.terms->choice->wanted().empty())
     amounts.push_back(
         {"--nodes", key.nodes, [](ClassKey* changed, uint32_t nodes) { changed->nodes = nodes; }});

@@ -21,7 +21,7 @@ struct GpuMix::Room {
   absl::InlinedVector<uint32_t, 16> rests_ppm;  // of the cards that are partly used
 };
 
-void GpuMix::learn(const Need& need, std::vector<std::string> types) {
+void GpuMix::learn(const fit::HostNeed& need, std::vector<std::string> types) {
   Size seen{static_cast<uint32_t>(std::min<uint64_t>(gpus_in(need.gres), UINT32_MAX)),
             fraction_ppm_in(need.gres), shards_in(need.gres), std::move(types)};
   for (const Gres& gres : need.gres)
@@ -89,7 +89,7 @@ double GpuMix::value_ppm(const Room& room, const Amounts& free) const {
   return value / jobs_;
 }
 
-int32_t GpuMix::loss(const Amounts& free, const Need& need) const {
+int32_t GpuMix::loss(const Amounts& free, const fit::HostNeed& need) const {
   if (sizes_.empty()) return 0;
   Room room{static_cast<double>(free.cpus), static_cast<double>(free.memory_mb),
             free.gres_count("gpu")};

@@ -20,11 +20,11 @@ class GpuMix {
  public:
   // Counts a submitted job that uses GPUs. Older jobs count less and less. `types` are those to
   // which its other options restrict it.
-  void learn(const Need& need, std::vector<std::string> types = {});
+  void learn(const fit::HostNeed& need, std::vector<std::string> types = {});
   bool empty() const { return sizes_.empty(); }
 
   // By how much the host's value falls, in thousandths of a GPU. The need must fit.
-  int32_t loss(const Amounts& free, const Need& need) const;
+  int32_t loss(const Amounts& free, const fit::HostNeed& need) const;
 
  private:
   struct Size {

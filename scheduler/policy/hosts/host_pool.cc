@@ -107,7 +107,7 @@ RackRules rack_rules(const Demand& asks, uint32_t hosts, int64_t time_ms, const 
 }
 
 bool Where::binds_racks(const Demand& asks) const {
-  if (!network_) return false;
+  if (!network_ || asks.parts() != 0) return false;
   const bool several_hosts = asks.nodes > 1 || asks.shape() != nullptr;
   return asks.racks.any() || (several_hosts && !network_->block_sizes.empty());
 }
@@ -127,7 +127,20 @@ Where Where::only(std::function<bool(const HostSlot&)> filter) const {
   return narrower;
 }
 
-void HostPool::learn(const Need& need, const std::string& features) {
+Where Where::only_for_parts(PartFilter filter) const {
+  Where narrower = *this;
+  narrower.part_filter_ = std::make_shared<const PartFilter>(std::move(filter));
+  return narrower;
+}
+
+Where Where::of_part(uint32_t part) const {
+  Where one = *this;
+  one.way_ = &ways_->at(part);
+  if (!part_filter_) return one;
+  return one.only([filter = part_filter_, part](const HostSlot& host) { return (*filter)(host, part); });
+}
+
+void HostPool::learn(const fit::HostNeed& need, const std::string& features) {
   constexpr size_t kMostTypes = 8;
   if (!uses_gpus(need)) return;
   std::vector<std::string> types;

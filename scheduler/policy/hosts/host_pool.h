@@ -98,8 +98,13 @@ class Where {
 
   // The same, but only on the hosts for which `filter` is true.
   Where only(std::function<bool(const HostSlot&)> filter) const;
+  // The same for a job with parts, by a filter that of_part() applies.
+  using PartFilter = std::function<bool(const HostSlot&, uint32_t part)>;
+  Where only_for_parts(PartFilter filter) const;
+  // The hosts of one part. allows() accepts a host that any part could use.
+  Where of_part(uint32_t part) const;
   bool everywhere() const { return !job_ && !queue_ && !filter_; }
-  bool is_filtered() const { return filter_ != nullptr; }
+  bool is_filtered() const { return filter_ != nullptr || part_filter_ != nullptr; }
   bool allows(const HostSlot& host) const {
     return (!job_ || (*job_)[host.number] != Verdict::kRefused) && is_in_way(host) &&
            is_in_queue(host) && (!filter_ || (*filter_)(host));
@@ -132,6 +137,7 @@ class Where {
   std::shared_ptr<const GpuMix> gpu_mix_;
   std::shared_ptr<const std::vector<Verdict>> job_, queue_;
   std::shared_ptr<const std::function<bool(const HostSlot&)>> filter_;
+  std::shared_ptr<const PartFilter> part_filter_;
   std::shared_ptr<const std::vector<std::vector<bool>>> ways_;
   const std::vector<bool>* way_ = nullptr;  // in ways_; null: any
 };
@@ -143,7 +149,12 @@ RackRules rack_rules(const Demand& asks, uint32_t hosts, int64_t time_ms, const 
 struct Share {
   const HostSlot* host = nullptr;
   uint32_t tasks = 1;
+  uint32_t part = 0;
 };
+
+inline Need Demand::of(const Share& share) const {
+  return parts() == 0 ? of(share.tasks) : part(share.part).need;
+}
 
 class HostPool : public HostInventory {
  public:
@@ -188,7 +199,7 @@ class HostPool : public HostInventory {
   const Racks& racks() const { return racks_; }
   // A job was submitted. Packing keeps room for jobs like the recent ones.
   // Features such as "a100|h100" count as a choice of GPU types, if hosts have types of these names.
-  void learn(const Need& need, const std::string& features = "");
+  void learn(const fit::HostNeed& need, const std::string& features = "");
   const GpuMix& gpu_mix() const { return gpu_mix_; }
   void set_gpu_mix(const GpuMix& mix);
   // Adds the racks and the mix of jobs to the hosts that a job's terms and its queue allow.

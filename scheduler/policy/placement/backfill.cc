@@ -76,7 +76,7 @@ bool Promise::make(const HostPool& pool, JobId job, const Demand& asks, const Wh
   job_ = job;
   starts_ms_ = found.starts_ms == kNever ? 0 : found.starts_ms;
   for (const Share& share : found.hosts)
-    set_aside(HostProfile(*share.host, now_ms), asks.of(share.tasks), found.starts_ms);
+    set_aside(HostProfile(*share.host, now_ms), asks.of(share), found.starts_ms);
   for (const HostSlot* host : found.vacated) spare_[host] = Amounts();
   unreserved_ms_ = sched::unreserved_ms({found.hosts, 0, found.vacated}, asks, now_ms, duration_ms);
   hosts_ = std::move(found.hosts);

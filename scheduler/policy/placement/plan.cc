@@ -76,11 +76,15 @@ Plan::Slot Plan::find_hosts(const Demand& asks, const Where& where, int64_t dura
   if (asks.racks.max_racks_until_ms > from_ms) times.insert(asks.racks.max_racks_until_ms);
   where.each_way(
       [&](const Where& way) { times.merge(times_to_try(asks, way, duration_ms, from_ms)); });
+  // For a job that starts by this time, room only grows.
+  const int64_t last_ms =
+      grows_until_ms_ == kNever ? kNever : grows_until_ms_ - held_ms(asks.need, duration_ms);
+  if (last_ms > from_ms) times.insert(last_ms);
   times.erase(kNever);
   for (const int64_t time_ms : times) {
     Slot slot = hosts_at(time_ms);
     if (slot.starts_ms == kNever) continue;
-    return room_only_grows_ ? bisect(std::move(slot), from_ms, hosts_at) : slot;
+    return time_ms <= last_ms ? bisect(std::move(slot), from_ms, hosts_at) : slot;
   }
   return {};
 }
@@ -175,11 +179,11 @@ bool Plan::permits_licenses(const Demand& asks, int64_t duration_ms) const {
 void Plan::reserve(const Slot& slot, const Demand& asks, int64_t duration_ms) {
   const int64_t until_ms = later(slot.starts_ms, held_ms(asks.need, duration_ms));
   for (const Share& share : slot.hosts)
-    profile_of(*share.host).reserve(asks.of(share.tasks), slot.starts_ms, until_ms);
+    profile_of(*share.host).reserve(asks.of(share), slot.starts_ms, until_ms);
   for (const HostSlot* host : slot.vacated)
     profile_of(*host).reserve(asks.vacancy(), slot.starts_ms, until_ms);
   if (asks.licenses() != nullptr) licenses_.reserve(*asks.licenses(), slot.starts_ms, until_ms);
-  room_only_grows_ = room_only_grows_ && slot.starts_ms == now_ms_;
+  if (slot.starts_ms != now_ms_) grows_until_ms_ = std::min(grows_until_ms_, slot.starts_ms);
   ++reservations_;
 }
 
@@ -200,12 +204,12 @@ Plan::Slot Plan::drain_for(const Demand& asks, const Where& where, int64_t durat
   const Need everything = asks.vacancy();
   int64_t from_ms = unreserved_ms(found, asks, now_ms_, duration_ms);
   for (const Share& share : found.hosts)
-    from_ms = std::max(from_ms, soonest_on(*share.host, asks.of(share.tasks), now_ms_));
+    from_ms = std::max(from_ms, soonest_on(*share.host, asks.of(share), now_ms_));
   for (const HostSlot* host : found.vacated) from_ms = std::max(from_ms, soonest_on(*host, everything, now_ms_));
   for (const Share& share : found.hosts)
     profile_of(*share.host).reserve(everything, from_ms, kNever);
   for (const HostSlot* host : found.vacated) profile_of(*host).reserve(everything, from_ms, kNever);
-  room_only_grows_ = room_only_grows_ && from_ms == now_ms_;
+  if (from_ms != now_ms_) grows_until_ms_ = std::min(grows_until_ms_, from_ms);
   ++reservations_;
   return {from_ms, found.hosts, found.vacated};
 }

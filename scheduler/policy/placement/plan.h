@@ -58,7 +58,7 @@ class Plan {
   std::vector<uint32_t> places_;       // in profiles_, by HostSlot::number
   HostProfile licenses_;
   size_t reservations_ = 0;
-  bool room_only_grows_ = true;  // no job is planned for the future
+  int64_t grows_until_ms_ = kNever;  // the first start that is planned for the future
 };
 
 }  // namespace xce::sched

@@ -7,6 +7,7 @@
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/placement/in_racks.h"
 #include "scheduler/policy/placement/packing.h"
+#include "scheduler/policy/placement/parts.h"
 
 namespace xce::sched {
 namespace {
@@ -227,6 +228,7 @@ Supply each_host(const HostPool& pool, int64_t time_ms,
 }
 
 Selection select_hosts(const Demand& asks, const Where& where, const Supply& supply) {
+  if (asks.parts() != 0) return select_parts(asks, where, supply);
   Selection best;
   where.each_way([&](const Where& way) {
     if (!best.hosts.empty() && best.cost == 0) return;

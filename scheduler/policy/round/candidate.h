@@ -19,6 +19,7 @@ struct Candidate {
   const ClassKey* key = nullptr;  // valid for the round
   Turn turn = kBeforeAll;
   Claim claim;
+  int64_t eligible_ms = 0;
 };
 
 struct Refusal {

@@ -21,7 +21,7 @@ void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms,
   };
   for (const HostSlot* const host : hosts.vacated) claim(*host, job.key->vacancy());
   for (size_t i = 0; hosts.vacated.empty() && i < hosts.hosts.size(); ++i)
-    claim(*hosts.hosts[i].host, job.key->of(hosts.hosts[i].tasks));
+    claim(*hosts.hosts[i].host, job.key->of(hosts.hosts[i]));
 }
 
 void Claims::remove(JobId id) {

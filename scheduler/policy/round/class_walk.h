@@ -21,7 +21,9 @@ class ClassWalk {
   const JobClass* next();
   JobId id() const { return last_->id; }
   const Standing& standing() const { return last_->standing; }
-  Candidate candidate() const { return {last_->id, last_->cls->key, last_->turn, last_->claim}; }
+  Candidate candidate() const {
+    return {last_->id, last_->cls->key, last_->turn, last_->claim, last_->eligible_ms};
+  }
   // Whether id() is not the first of its class, all of whose jobs wait. See follow().
   bool is_follower() const { return last_->follower; }
   // Whether the class was put off by defer().

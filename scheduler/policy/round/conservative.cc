@@ -23,7 +23,8 @@ void ConservativePlan::note(JobId id, const Plan::Slot& slot) {
 bool ConservativePlan::add(const Candidate& job, const Where& where, size_t* looks) {
   const ClassKey& key = *job.key;
   if (!plan_) plan_.emplace(view_.hosts(), now_ms_);
-  *looks += (key.shape() == nullptr ? 1 : 3) * kLooksOfPlan * plan_->profiles().size();
+  *looks +=
+      (key.shape() == nullptr ? 1 + 2 * key.parts() : 3) * kLooksOfPlan * plan_->profiles().size();
   const int64_t duration_ms = view_.duration_ms(key);
   const Plan::Slot slot = plan_->find(key, where, duration_ms);
   if (slot.starts_ms == kNever) {

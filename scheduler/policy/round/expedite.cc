@@ -138,8 +138,7 @@ ExpeditedStarts::~ExpeditedStarts() {
 
 void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   const ClassKey key = job.key;
-  Where anywhere = view_.where(key);
-  if (limits_depend_on_hosts(view_, key)) anywhere = within_limits(view_, key, anywhere, nullptr);
+  const Where anywhere = allowed_hosts(view_, key, nullptr);
   const Need* const licenses = key.licenses();
   if (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)) return;
   const std::vector<std::string> last_hosts = last_hosts_of(expedited, anywhere);
@@ -155,7 +154,7 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   std::vector<Alloc> allocs;
   allocs.reserve(shares.size());
   for (const Share& share : shares)
-    allocs.push_back(HostPool::alloc_of(key.of(share.tasks), *share.host));
+    allocs.push_back(HostPool::alloc_of(key.of(share), *share.host));
   view_.start_locally(id, std::move(allocs), now_ms_);
   dispatches_.push_back(*view_.find(id)->planned);
 }

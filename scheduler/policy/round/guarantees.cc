@@ -96,6 +96,8 @@ std::vector<const JobRecord*> Guarantees::protected_among(
   for (auto& [guarantee, jobs] : counted) {
     uint64_t left_ppm = view_.usage().guaranteed_ppm(guarantee), smallest_ppm = UINT64_MAX;
     for (const JobRecord* const job : jobs) {
+      if (job->preemptions == kManyPreemptions && job->id == view_.usage().spared_job(guarantee))
+        return {job};
       left_ppm -= std::min(left_ppm, job->guaranteed_ppm);
       smallest_ppm = std::min(smallest_ppm, job->guaranteed_ppm);
     }

@@ -2,8 +2,8 @@
 //
 // A waiting job has a claim if the guarantee covers it together with all running jobs of the account
 // (view/guaranteed_sizes.h). A guarantee protects an amount: other accounts may preempt any jobs of
-// which none would have a claim afterwards. That is why guarantees cannot cause a cycle of
-// preemptions.
+// which none would have a claim afterwards. Borrowers can thus end a job's protection, so one job
+// that has often been preempted is protected by name (Usage::spared_job).
 #ifndef XCE_SCHEDULER_POLICY_ROUND_GUARANTEES_H_
 #define XCE_SCHEDULER_POLICY_ROUND_GUARANTEES_H_
 

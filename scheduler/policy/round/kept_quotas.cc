@@ -27,13 +27,15 @@ bool KeptQuotas::has_overdue_job(const Holder& holder) const {
 }
 
 void KeptQuotas::add(const Candidate& job, const Limit& limit) {
-  if (looks_left_ == 0 || (limit && !limit.passes_with_time())) return;
+  if (looks_left_ == 0 || (limit && !limit.passes_with_time()) ||
+      now_ms_ - job.eligible_ms < view_.overdue_after_ms())
+    return;
   const ClassKey& key = *job.key;
   std::vector<Holder> holders;
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     if (limits_a_sum(view_, holder, quota) && !has_overdue_job(holder)) holders.push_back(holder);
   });
-  if (holders.empty() || !view_.is_overdue(job.id, now_ms_)) return;
+  if (holders.empty()) return;
   const Need* const licenses = key.licenses();
   if (licenses != nullptr && !view_.hosts().licenses().could_fit(*licenses)) return;
   const std::vector<Limit> limits = limits_of(view_, key);

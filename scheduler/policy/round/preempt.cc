@@ -28,7 +28,10 @@ bool is_permitted(const ClassKey& key, const Selection& hosts, const Where& wher
                   const Permits& permits) {
   return std::all_of(hosts.hosts.begin(), hosts.hosts.end(),
                      [&](const Share& share) {
-                       return where.allows(*share.host) && permits(*share.host, key.of(share.tasks));
+                       const bool is_allowed = key.parts() == 0
+                                                   ? where.allows(*share.host)
+                                                   : where.of_part(share.part).allows(*share.host);
+                       return is_allowed && permits(*share.host, key.of(share));
                      }) &&
          std::all_of(hosts.vacated.begin(), hosts.vacated.end(),
                      [&](const HostSlot* host) { return permits(*host, key.vacancy()); });

@@ -14,7 +14,9 @@ constexpr size_t kLooksOfFuture = 4;
 
 Promises::Kind Promises::kind_of(const ClassKey& key) {
   Kind kind;
-  for (const Gres& gres : key.need.gres) kind.append(gres.name).push_back(',');
+  key.each_part([&kind](const fit::HostNeed& need, uint32_t /*hosts*/) {
+    for (const Gres& gres : need.gres) kind.append(gres.name).push_back(',');
+  });
   if (const Need* const licenses = key.licenses())
     for (const Gres& license : licenses->gres) kind.append(license.name).push_back(';');
   return kind;
@@ -38,7 +40,7 @@ bool Promises::settle(size_t* looks, size_t max_looks) {
     } else if (!is_behind(key, waiting.where)) {
       const size_t futures = key.shape() != nullptr ? view_.hosts().hosts().size()
                                                     : open_hosts(key, waiting.where).size();
-      spend(view_.hosts().hosts().size() + kLooksOfFuture * futures);
+      spend(view_.hosts().hosts().size() + kLooksOfFuture * futures * (1 + 2 * key.parts()));
       make(waiting);
     }
   }
@@ -64,7 +66,7 @@ void Promises::make(const Waiting& waiting) {
   const int64_t ends_ms =
       view_.latest_end_ms(key, std::max(promise.starts_ms(), promise.unreserved_ms()));
   for (const Share& share : promise.hosts())
-    if (blocker_on(*share.host, key.of(share.tasks), ends_ms, job.turn) != 0) return;
+    if (blocker_on(*share.host, key.of(share), ends_ms, job.turn) != 0) return;
   made.is_distant = promise.unreserved_ms() > now_ms_;
   made.has_licenses = key.licenses() != nullptr && promise.starts_ms() != 0;
   if (promise.starts_ms() == 0) keep_licenses(job, waiting.where);
@@ -140,7 +142,7 @@ void Promises::use(const ClassKey& key, const std::vector<Share>& hosts, int64_t
   if (promises_.empty()) return;
   for (const Share& share : hosts)
     for (Made* const made : promised_[share.host->number])
-      made->promise.use(*share.host, key.of(share.tasks), ends_ms);
+      made->promise.use(*share.host, key.of(share), ends_ms);
   if (key.licenses() == nullptr) return;
   for (Made& made : promises_) made.promise.use(view_.hosts().licenses(), *key.licenses(), ends_ms);
 }

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "libxce/accounting/quota.h"
@@ -172,8 +173,8 @@ bool is_under_limits(const View& view, const ClassKey& key) {
 
 // Whether the resources of a job, or their price, depend on its hosts.
 bool may_get_more(const View& view, const ClassKey& key) {
-  return key.exclusivity() != Exclusivity::kNone || key.need.all_memory || key.shape() != nullptr ||
-         !key.need.gres.empty() || view.rules().counts_hosts();
+  return key.exclusivity() != Exclusivity::kNone || key.need.all_memory ||
+         !key.has_equal_shares() || !key.need.gres.empty() || view.rules().counts_hosts();
 }
 
 }  // namespace
@@ -208,7 +209,7 @@ JobUse use_on(const View& view, const ClassKey& key, const std::vector<Share>& h
   std::vector<Alloc> allocs;
   allocs.reserve(hosts.size());
   for (const Share& share : hosts)
-    allocs.push_back(HostPool::likely_alloc_of(key.of(share.tasks), *share.host));
+    allocs.push_back(HostPool::likely_alloc_of(key.of(share), *share.host));
   return view.usage().use_of(key, allocs);
 }
 
@@ -230,10 +231,13 @@ Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts)
   return on_first(hosts->size());
 }
 
+namespace {
+
+// Whether the limits may let the job start on some hosts but not on others.
 bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
   if (!may_get_more(view, key)) return false;
   const bool grows = key.exclusivity() != Exclusivity::kNone || key.need.all_memory ||
-                     shards_in(key.need.gres) != 0;
+                     shards_in(key.need.gres) != 0 || key.parts() != 0;
   bool depends = false;
   view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     const bool by_type = !key.need.gres.empty() &&
@@ -249,15 +253,26 @@ bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
 
 Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
   const bool by_host = view.rules().counts_hosts();
-  const auto verdicts = std::make_shared<std::map<std::pair<uint32_t, uint32_t>, bool>>();
-  return where.only([&view, &key, looks, by_host, verdicts](const HostSlot& host) {
+  const auto verdicts =
+      std::make_shared<std::map<std::tuple<uint32_t, uint32_t, uint32_t>, bool>>();
+  const auto is_within = [&view, &key, looks, by_host, verdicts](const HostSlot& host,
+                                                                 uint32_t part) {
     if (!host.could_fit(key.need)) return true;  // the selector knows that
     const uint32_t place = by_host ? host.number : key.racks.exclusive ? host.rack : 0;
-    const auto [verdict, is_new] = verdicts->try_emplace({host.kind, place});
-    if (is_new) verdict->second = !limit_for(view, key, use_on(view, key, {{&host, 1}}));
+    const auto [verdict, is_new] = verdicts->try_emplace({host.kind, place, part});
+    if (is_new) verdict->second = !limit_for(view, key, use_on(view, key, {{&host, 1, part}}));
     if (is_new && looks != nullptr) *looks += kLooksOfLimits;
     return verdict->second;
-  });
+  };
+  if (key.parts() != 0) return where.only_for_parts(is_within);
+  return where.only([is_within](const HostSlot& host) { return is_within(host, 0); });
+}
+
+}  // namespace
+
+Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
+  const Where where = view.where(key, looks);
+  return limits_depend_on_hosts(view, key) ? within_limits(view, key, where, looks) : where;
 }
 
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {

@@ -62,11 +62,10 @@ JobUse use_on(const View& view, const ClassKey& key, const std::vector<Share>& h
 // Judges by that. If the job accepts fewer hosts, first drops those that the limits do not cover.
 Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts);
 
-// Whether the limits may let the job start on some hosts but not on others.
-bool limits_depend_on_hosts(const View& view, const ClassKey& key);
-// Leaves out the hosts on which one share of the job alone would exceed a limit. Each host that it
-// judges is added to `looks`, which may be null. The key and `looks` must outlive the result.
-Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks);
+// The hosts that the job's terms and its queue allow, without those on which one share of the job
+// alone would exceed a limit. The work is added to `looks`, which may be null. The key and `looks`
+// must outlive the result.
+Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks);
 // The limit that the job would exceed on the hosts of an idle cluster, if it depends on the hosts.
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where);
 

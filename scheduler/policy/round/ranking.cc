@@ -112,7 +112,7 @@ bool Ranking::could_start_on_idle_hosts(const ClassKey& key) const {
     return false;
   const Where where = view_.where(key, &looks_);
   const int64_t duration_ms = view_.duration_ms(key);
-  if (key.shape() != nullptr || where.binds_racks(key)) {
+  if (!key.has_equal_shares() || where.binds_racks(key)) {
     looks_ += view_.hosts().hosts().size();
     return !select_if_unreserved(view_.hosts(), key, where, now_ms_, duration_ms).empty();
   }

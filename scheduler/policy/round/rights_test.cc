@@ -61,6 +61,22 @@ class RightsTest : public testing::Test {
   std::string words;
 };
 
+TEST_F(RightsTest, AGuaranteeSparesAJobThatWasPreemptedThreeTimes) {
+  s.host("h1", 4);
+  guarantee("lab", 2);
+  guarantee("other", 2);
+  submit(1, 2, "", "lab");
+  submit(2, 2, "", "lab");
+  s.round();
+  AttemptLog log;
+  log.earlier.resize(3);
+  for (Attempt& attempt : log.earlier) attempt.stop = StopCause::kPreempted;
+  s.jobs[2].attempts = log;
+  s.tell(2);
+  submit(3, 2, "", "other");
+  EXPECT_THAT(victims(), ElementsAre(1));  // of two equal jobs, the later one goes otherwise
+}
+
 TEST_F(RightsTest, AQosPreemptsOnlyThoseThatItLists) {
   s.host("h1", 2);
   qos("low", {});

@@ -83,15 +83,16 @@ class Round {
   }
 
   bool goes_on() const {
-    if (each_ != nullptr) return !is_stopped_;
-    if (!unserved_.empty()) return true;
+    if (is_stopped_) return false;
+    if (each_ != nullptr || !unserved_.empty()) return true;
     return !schedule_.is_closed() && (has_free_cpus(view_) || may_preempt());
   }
 
   // The view's classes and records change during a round, so such a job gets a key of its own.
   Candidate out_of_turn(JobId id, const ClassKey& key) {
     Candidate job{id, &keys_.emplace_back(key)};
-    walk_.ranking().standing(key, id, view_.find(id)->eligible_ms, &job.claim);
+    job.eligible_ms = view_.find(id)->eligible_ms;
+    walk_.ranking().standing(key, id, job.eligible_ms, &job.claim);
     return job;
   }
 
@@ -147,7 +148,7 @@ class Round {
     const auto booking = view_.bookings().find(job.id);
     if (booking == view_.bookings().end() || view_.find(job.id)->place != Place::kReady) return;
     bool all = true;
-    Selection hosts = hosts_of(view_, booking->second, &all);
+    Selection hosts = hosts_of(view_, *job.key, booking->second, &all);
     std::optional<Preemption> way;
     if (all && !schedule_.check_limits(job))
       way = room_maker_.confirm(job, schedule_.where_of(job), std::move(hosts));
@@ -170,7 +171,7 @@ class Round {
   static bool is_free(const ClassKey& key, const Selection& hosts) {
     return std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
            std::all_of(hosts.hosts.begin(), hosts.hosts.end(),
-                       [&key](const Share& share) { return share.host->fits_now(key.of(share.tasks)); });
+                       [&key](const Share& share) { return share.host->fits_now(key.of(share)); });
   }
 
   // ---- a job's turn
@@ -186,6 +187,7 @@ class Round {
       Fit fit = walk_.is_follower() ? Fit{{}, {Refusal::kHosts}} : fit_now(job, where);
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       refusal = std::move(fit.refusal);
+      if (each_ != nullptr) refusal = schedule_.with_true_keeper(job, where, refusal);
     }
     if (claimed != claimed_.end()) {
       if (!walk_.is_deferred()) walk_.follow();
@@ -231,9 +233,13 @@ class Round {
     const Limit& limit = refusal.limit;
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
     const bool of_queue = limit.holder.kind == Holder::kQueue && limit.holder.user == 0;
-    if (each_ == nullptr && (limit.why == Why::kQueueStopped || (of_queue && limit.of == Limit::kJobs)))
-      walk_.drop_queue();
-    if (!walk_.is_deferred()) schedule_.keep_limits(job, limit);
+    // Only the first job of a full queue keeps limits, also while the others get their reasons.
+    if (!walk_.is_deferred() && full_queues_.count(job.key->queue) == 0)
+      schedule_.keep_limits(job, limit);
+    if (limit.why == Why::kQueueStopped || (of_queue && limit.of == Limit::kJobs)) {
+      full_queues_.insert(job.key->queue);
+      if (each_ == nullptr) walk_.drop_queue();
+    }
     return waits(cls, refusal);
   }
 
@@ -272,6 +278,12 @@ class Round {
       ++preemptors_;
       claim(job, *way);
       return claimed_.at(job.id);
+    }
+    // A start behind a waiting job may have used up that job's limit. Its promise is then void, and
+    // the next round may need no victims.
+    if (!way->victims.empty() && result_.backfilled != 0 && !limits_.starts_preemptors) {
+      result_.more = is_stopped_ = true;
+      return {Refusal::kRoomIsMade};
     }
     if (!way->victims.empty()) job.turn = kBeforeAll;
     evict(job, way->victims);
@@ -318,7 +330,7 @@ class Round {
     std::vector<Alloc> allocs;
     allocs.reserve(hosts.hosts.size());
     for (const Share& share : hosts.hosts)
-      allocs.push_back(HostPool::likely_alloc_of(key.of(share.tasks), *share.host));
+      allocs.push_back(HostPool::likely_alloc_of(key.of(share), *share.host));
     if (schedule_.has_waiting_jobs()) ++result_.backfilled;
     schedule_.start(job, hosts);
     guarantees_.cancel(job.id, key);
@@ -342,6 +354,7 @@ class Round {
   std::deque<ClassKey> keys_;
   std::vector<Candidate> unserved_;   // the jobs of the view's bookings
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
+  std::set<NameId> full_queues_;
   size_t preemptors_ = 0;             // that have got theirs in it
   bool no_more_rights_ = false, is_stopped_ = false;
   RoundResult result_;

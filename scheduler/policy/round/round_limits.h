@@ -11,8 +11,8 @@ namespace xce::sched {
 
 struct RoundLimits {
   size_t max_dispatches = 256;  // what one command may carry
-  // The round ends when so many kinds of jobs did not fit, or hosts were looked at so often: it
-  // costs some 50 ms then. The second half of each is shared equally among the users.
+  // The round ends after this number of classes that do not fit, or of host checks. The second half
+  // of each is shared equally among the users.
   size_t max_tries = 10'000;
   size_t max_looks = 400'000;
   size_t max_promise_looks = 200'000;  // for promises after the first, and for kept limits

@@ -24,11 +24,7 @@ Refusal Schedule::check_limits(const Candidate& job) const {
   return kept_quotas_.refusal_of(job);
 }
 
-Where Schedule::where_of(const Candidate& job) {
-  const Where where = view_.where(*job.key, &looks_);
-  return limits_depend_on_hosts(view_, *job.key) ? within_limits(view_, *job.key, where, &looks_)
-                                                 : where;
-}
+Where Schedule::where_of(const Candidate& job) { return allowed_hosts(view_, *job.key, &looks_); }
 
 Refusal Schedule::check_licenses(const Candidate& job, int64_t ends_ms) {
   const Need* const licenses = job.key->licenses();
@@ -95,6 +91,26 @@ Fit Schedule::fit_now(const Candidate& job, const Where& where) {
   return fit(job, where, {std::cref(select), std::nullopt, now_ms_});
 }
 
+Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Refusal refusal) {
+  const ClassKey& key = *job.key;
+  const bool needs_one_host = key.nodes == 1 && key.has_equal_shares() && !key.racks.exclusive;
+  if (refusal.rule != Refusal::kKeptHosts || needs_one_host) return refusal;
+  const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
+  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
+    return host.excludes(need, now_ms_, until_ms) == nullptr;
+  };
+  const Selection best = select_free(view_.hosts(), key, where, now_ms_, is_unreserved, &looks_);
+  if (best.hosts.empty()) return {Refusal::kHosts};
+  const auto keeper_of = [&](const HostSlot& host, const Need& need) {
+    return blocker_on(job, {}, host, need, view_.latest_end_ms(key, now_ms_));
+  };
+  for (const Share& share : best.hosts)
+    if (const JobId id = keeper_of(*share.host, key.of(share)); id != 0) return {refusal.rule, id};
+  for (const HostSlot* const host : best.vacated)
+    if (const JobId id = keeper_of(*host, key.vacancy()); id != 0) return {refusal.rule, id};
+  return refusal;
+}
+
 void Schedule::start(const Candidate& job, const Selection& hosts) {
   claims_.remove(job.id);
   promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
@@ -115,12 +131,12 @@ void Schedule::claim(const Candidate& job, const Selection& hosts, int64_t from_
 void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
   const ClassKey& key = *job.key;
   bool all = true;
-  const Selection hosts = hosts_of(view_, booking, &all);
+  const Selection hosts = hosts_of(view_, key, booking, &all);
   int64_t from_ms = now_ms_;
   for (size_t i = 0; booking.waits_for_ends && i < hosts.hosts.size(); ++i) {
     const Share& share = hosts.hosts[i];
-    from_ms = std::max(
-        from_ms, earliest_on(*share.host, key.of(share.tasks), now_ms_, view_.duration_ms(key)));
+    from_ms =
+        std::max(from_ms, earliest_on(*share.host, key.of(share), now_ms_, view_.duration_ms(key)));
   }
   claims_.add(job, hosts, from_ms == kNever ? now_ms_ : from_ms, {});
   promises_.book_licenses(job);
@@ -133,7 +149,9 @@ void Schedule::close_for(const Candidate& job, const Where& where) {
     has_other_queues_ = closed_by_ != 0 && view_.find(closed_by_)->queue_keys != nullptr;
   } else if (has_other_queues_ && next_waiting_ == 0 && job.id != closed_by_) {
     looks_ += view_.hosts().hosts().size();
-    if (!select_if_idle(view_.hosts(), *job.key, where).empty()) next_waiting_ = job.id;
+    if (!select_if_idle(view_.hosts(), *job.key, where).empty() &&
+        !limit_if_idle(view_, *job.key, where))
+      next_waiting_ = job.id;
   }
 }
 
@@ -150,7 +168,7 @@ bool Schedule::promise(const Candidate& job, const Where& where) {
   return false;
 }
 
-Selection hosts_of(const View& view, const Booking& booking, bool* all) {
+Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking, bool* all) {
   const auto usable = [&](const std::string& name) -> const HostSlot* {
     const auto host = view.hosts().hosts().find(name);
     if (host != view.hosts().hosts().end() && host->second.usable()) return &host->second;
@@ -158,8 +176,11 @@ Selection hosts_of(const View& view, const Booking& booking, bool* all) {
     return nullptr;
   };
   Selection hosts;
-  for (const auto& [name, tasks] : booking.hosts)
-    if (const HostSlot* const host = usable(name)) hosts.hosts.push_back({host, tasks});
+  for (size_t rank = 0; rank < booking.hosts.size(); ++rank) {
+    const auto& [name, tasks] = booking.hosts[rank];
+    if (const HostSlot* const host = usable(name))
+      hosts.hosts.push_back({host, tasks, key.part_of_rank(rank)});
+  }
   for (const std::string& name : booking.vacated)
     if (const HostSlot* const host = usable(name)) hosts.vacated.push_back(host);
   return hosts;

@@ -47,6 +47,9 @@ class Schedule {
   Fit fit(const Candidate& job, const Where& where, const Source& source);
   // With the room that is free now.
   Fit fit_now(const Candidate& job, const Where& where);
+  // fit_now() names the job that keeps the first refused host, which may be of no use to a job on
+  // several hosts. This looks at the hosts that the job would get otherwise.
+  Refusal with_true_keeper(const Candidate& job, const Where& where, Refusal refusal);
 
   // The job starts. Call it before the view knows.
   void start(const Candidate& job, const Selection& hosts);
@@ -98,7 +101,7 @@ class Schedule {
 };
 
 // The hosts of a booking that are usable. `all` becomes false if some are not.
-Selection hosts_of(const View& view, const Booking& booking, bool* all);
+Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking, bool* all);
 Booking booking_of(const ClassKey& key, const Selection& hosts);
 
 }  // namespace xce::sched

@@ -22,7 +22,8 @@ bool VictimSearch::may_preempt(const JobRecord& victim) {
            context_.guarantees.protected_among({&victim}, *job_.key, /*is_part=*/true).empty();
   };
   const auto is_typed = [](const Gres& gres) { return gres.name.find(':') != std::string::npos; };
-  if (std::any_of(key.need.gres.begin(), key.need.gres.end(), is_typed)) {
+  if (key.parts() != 0 || victim.preemptions == kManyPreemptions ||
+      std::any_of(key.need.gres.begin(), key.need.gres.end(), is_typed)) {
     if (!has_right()) return false;
   } else {
     const auto [right, is_new] =
@@ -153,18 +154,20 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits&
   for (const HostSlot* const host : found.hosts.vacated)
     if (!make_room(*host, key.vacancy())) return std::nullopt;
   for (const Share& share : found.hosts.hosts)
-    if (!make_room(*share.host, key.of(share.tasks))) return std::nullopt;
+    if (!make_room(*share.host, key.of(share))) return std::nullopt;
   if (found.hosts.hosts.empty()) return std::nullopt;
   std::sort(found.jobs.begin(), found.jobs.end(),
             [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
   return found;
 }
 
-// Each host has only victims that it needs, but a victim may also make room on other hosts.
+// Each host has only victims that it needs, but a victim may also make room on other hosts, and
+// other hosts may need none.
 Victims VictimSearch::without_needless(const Where& where, const Permits& permits, Victims found) {
   const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
   if (found.jobs.size() < 2 || found.jobs.size() > kMostVictimsToSpare ||
-      (job_.key->shape() == nullptr && std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
+      (job_.key->has_equal_shares() && !where.binds_racks(*job_.key) &&
+       std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
     return found;
   for (const JobRecord* const needless : std::vector(found.jobs)) {
     Spared others;
@@ -177,15 +180,26 @@ Victims VictimSearch::without_needless(const Where& where, const Permits& permit
 }
 
 std::optional<Victims> VictimSearch::run(const Where& where, const Permits& permits) {
-  const auto attempt = [&](const Spared& spared) { return on_hosts(where, permits, spared); };
+  // Fewer victims can leave more of a guarantee in use, so protection is judged last.
+  const auto attempt = [&](const Spared& spared) {
+    std::optional<Victims> found = on_hosts(where, permits, spared);
+    if (found) found = without_needless(where, permits, *std::move(found));
+    return found;
+  };
   // For equal shares, a host without victims is the cheapest anyway.
-  if (job_.key->shape() != nullptr) {
+  if (!job_.key->has_equal_shares()) {
     Spared all;
     all.all = true;
     if (std::optional<Victims> found = attempt(all)) return found;
   }
   std::optional<Victims> found = without_protected({}, /*of_one_host=*/false, attempt);
-  if (found) found = without_needless(where, permits, *std::move(found));
+  if (!found) return found;
+  // Fewer racks are not worth more victims, unless the job's rules require them.
+  if (found->jobs.size() > 1 && found->hosts.hosts.size() > 1 && where.network() != nullptr &&
+      !where.binds_racks(*job_.key)) {
+    std::optional<Victims> anywhere = run(where.without_racks(), permits);
+    if (anywhere && anywhere->jobs.size() < found->jobs.size()) return anywhere;
+  }
   return found;
 }
 

@@ -1,6 +1,7 @@
 #include "scheduler/policy/view/guaranteed_sizes.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "absl/numeric/int128.h"
@@ -21,26 +22,36 @@ uint64_t dominant_ppm(uint64_t cpus, uint64_t memory_mb, uint64_t gpu_ppm, const
       {share_ppm(cpus, total.cpus), share_ppm(memory_mb, total.memory_mb), in_gpus ? gpu_ppm : 0});
 }
 
-uint64_t share_ppm(const Need& need, const Amounts& total) {
+uint64_t share_ppm(const fit::HostNeed& need, const Amounts& total) {
   const uint64_t part_ppm = total.fraction_ppm_for(need);
   return dominant_ppm(
       need.exclusive ? total.cpus : need.cpus, need.all_memory ? total.memory_mb : need.memory_mb,
       part_ppm != 0 ? part_ppm : gpus_in(need.gres) * kWholeDevicePpm, total, uses_gpus(need));
 }
 
+uint8_t resource_for(const SiteRules& rules, NameId account, const fit::HostNeed& need) {
+  if (!uses_gpus(need)) return Guarantee::kCpus;
+  const std::vector<Gres>& types = rules.accounts().find({0, account})->guaranteed_gres;
+  for (size_t i = 0; i < types.size(); ++i)
+    for (const Gres& asked : need.gres)
+      if (asked.name == types[i].name && asked.count == gpus_in(need.gres))
+        return static_cast<uint8_t>(Guarantee::kFirstType + i);
+  return Guarantee::kGpus;
+}
+
 }  // namespace
 
 Guarantee guarantee_for(const SiteRules& rules, NameId account, const ClassKey& key) {
-  if (!uses_gpus(key.need)) return {account, Guarantee::kCpus};
-  const std::vector<Gres>& types = rules.accounts().find({0, account})->guaranteed_gres;
-  for (size_t i = 0; i < types.size(); ++i)
-    for (const Gres& asked : key.need.gres)
-      if (asked.name == types[i].name && asked.count == gpus_in(key.need.gres))
-        return {account, static_cast<uint8_t>(Guarantee::kFirstType + i)};
-  return {account, Guarantee::kGpus};
+  std::optional<uint8_t> common;
+  key.each_part([&](const fit::HostNeed& need, uint32_t /*hosts*/) {
+    const uint8_t resource = resource_for(rules, account, need);
+    common = common.value_or(resource) == resource ? resource : uint8_t{Guarantee::kNone};
+  });
+  return {account, *common};
 }
 
 uint64_t amount_ppm(const SiteRules& rules, const Guarantee& guarantee) {
+  if (guarantee.resource == Guarantee::kNone) return 0;
   const Association& account = *rules.accounts().find({0, guarantee.account});
   const uint64_t amount =
       guarantee.resource == Guarantee::kCpus ? account.guaranteed_cpus
@@ -54,7 +65,8 @@ const GuaranteedSizes::Allowed& GuaranteedSizes::allowed_for(const ClassKey& key
   constexpr size_t kMostCached = 10'000;
   const std::pair now(hosts_.changes(), rules_.index());
   if (std::exchange(allowed_at_, now) != now || allowed_.size() > kMostCached) allowed_.clear();
-  const bool chooses = key.terms && (key.terms->choice || !key.terms->reservation.empty());
+  const bool chooses =
+      key.terms && (key.terms->choice || !key.terms->reservation.empty() || key.parts() != 0);
   const auto [it, is_new] = allowed_.try_emplace({key.queue, chooses ? key.terms->number : 0});
   Allowed& allowed = it->second;
   if (!is_new) return allowed;
@@ -79,7 +91,7 @@ const GuaranteedSizes::Allowed& GuaranteedSizes::allowed_for(const ClassKey& key
 }
 
 // Tasks are taken to fill as few hosts as they can, unless they are to spread.
-uint64_t GuaranteedSizes::on_kind_ppm(const ClassKey& key, const Allowed& allowed,
+uint64_t GuaranteedSizes::on_kind_ppm(const Demand& key, const Allowed& allowed,
                                       uint32_t kind) const {
   const Amounts& total = hosts_.total_of(kind);
   const uint64_t room = key.tasks_in(total, total, true);
@@ -109,15 +121,19 @@ uint64_t GuaranteedSizes::on_kind_ppm(const ClassKey& key, const Allowed& allowe
 
 uint64_t GuaranteedSizes::waiting_ppm(const ClassKey& key) const {
   const Allowed& allowed = allowed_for(key);
-  uint64_t most_ppm = 0;
-  for (const uint32_t kind : allowed.kinds)
-    most_ppm = std::max(most_ppm, on_kind_ppm(key, allowed, kind));
-  return most_ppm == 0 ? UINT64_MAX : most_ppm;
+  const auto most_ppm = [&](const Demand& asks) {
+    uint64_t ppm = 0;
+    for (const uint32_t kind : allowed.kinds) ppm = std::max(ppm, on_kind_ppm(asks, allowed, kind));
+    return ppm == 0 ? UINT64_MAX : ppm;
+  };
+  uint64_t sum_ppm = key.parts() == 0 ? most_ppm(key) : 0;
+  for (size_t i = 0; i < key.parts(); ++i) sum_ppm = saturating_add(sum_ppm, most_ppm(key.part(i)));
+  return sum_ppm;
 }
 
 uint64_t GuaranteedSizes::running_ppm(const ClassKey& key, const std::vector<Alloc>& footprint,
                                       bool* is_known) const {
-  const bool in_gpus = uses_gpus(key.need);
+  const bool in_gpus = uses_gpus(key.need) || key.gpus() != 0;
   uint64_t ppm = 0;
   for (const Alloc& alloc : footprint) {
     const uint64_t gpu_ppm = gres_ppm_in(alloc.gres, "gpu");

@@ -17,7 +17,7 @@ namespace xce::sched {
 
 // One guaranteed resource of one account.
 struct Guarantee {
-  enum Resource : uint8_t { kCpus, kGpus, kFirstType };
+  enum Resource : uint8_t { kNone, kCpus, kGpus, kFirstType };
 
   NameId account = 0;
   uint8_t resource = kCpus;  // from kFirstType on: a place in Association::guaranteed_gres
@@ -27,7 +27,8 @@ struct Guarantee {
   }
 };
 
-// The guarantee against which jobs of this class count in an account that has one.
+// The guarantee against which jobs of this class count in an account that has one. It is kNone,
+// with an amount of 0, if the job's parts would count against different ones.
 Guarantee guarantee_for(const SiteRules& rules, NameId account, const ClassKey& key);
 uint64_t amount_ppm(const SiteRules& rules, const Guarantee& guarantee);
 
@@ -50,7 +51,7 @@ class GuaranteedSizes {
     std::map<uint32_t, std::pair<uint64_t, uint64_t>> largest_racks;  // CPUs and GPUs, by kind
   };
   const Allowed& allowed_for(const ClassKey& key) const;
-  uint64_t on_kind_ppm(const ClassKey& key, const Allowed& allowed, uint32_t kind) const;
+  uint64_t on_kind_ppm(const Demand& key, const Allowed& allowed, uint32_t kind) const;
 
   const SiteRules& rules_;
   const HostPool& hosts_;

@@ -36,7 +36,7 @@ Head first_of(const JobClass& cls) {
 }  // namespace
 
 uint64_t ClassKey::gpu_ppm() const {
-  if (need.gres.empty()) return 0;
+  if (need.gres.empty() && parts() == 0) return 0;
   if (const uint32_t ppm = fraction_ppm_in(need.gres); ppm != 0) return uint64_t{nodes} * ppm;
   const uint64_t whole = gpus();
   return whole != 0 ? saturating_multiply(whole, kWholeDevicePpm) : shards_in(need.gres);

@@ -100,6 +100,9 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
     record->preempted_ms = now_ms;
   record->restarts = !spec.options->never_again;
   record->loses_place = spec.options->slurm && !spec.recovery->expedite;
+  const auto is_preempted = [](const Attempt& each) { return each.stop == StopCause::kPreempted; };
+  record->preemptions = static_cast<uint8_t>(std::min<ptrdiff_t>(
+      std::count_if(earlier.begin(), earlier.end(), is_preempted), kManyPreemptions));
   record->vain_preemptions = vain_preemptions(earlier);
   if (job.start_ms != 0 || !has_hosts(job.state)) record->start_ms = job.start_ms;
   record->held_s = held_seconds(job, now_ms);

@@ -27,11 +27,14 @@ struct Partners {
   }
 };
 
-// A job; or tasks of an array that wait and are alike (libxce/model/job.h). A task that starts has
-// a record of its own.
 // Why a job may not start before its retry_ms.
 enum class DelayCause : uint8_t { kBeginTime, kRetry, kPreemption };
 
+// See Usage::spared_job().
+inline constexpr uint8_t kManyPreemptions = 3;
+
+// A job; or tasks of an array that wait and are alike (libxce/model/job.h). A task that starts has
+// a record of its own.
 struct JobRecord {
   JobId id = 0;
   uint32_t tasks = 1;
@@ -82,6 +85,7 @@ struct JobRecord {
   bool follows_04 = false;       // see libxce/model/compatibility.h
   bool restarts = true;          // after a preemption
   bool loses_place = false;      // in the queue, by a preemption
+  uint8_t preemptions = 0;       // of its earlier attempts, counted up to kManyPreemptions
   uint8_t vain_preemptions = 0;  // see restart_delay.h
   Index modify_index = 0;
   std::vector<Alloc> allocs;

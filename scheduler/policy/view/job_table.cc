@@ -121,7 +121,11 @@ void JobTable::put_alive(const Job& job, JobId first, JobId end) {
   record.tasks = static_cast<uint32_t>(end - first);
   record.seen = seen_;
   reader_.fill(&record, job, now_ms_);
-  if (fresh && !record.step) hosts_.learn(record.key.need, job.spec.options->features);
+  if (fresh && !record.step) {
+    record.key.each_part([&](const fit::HostNeed& need, uint32_t /*hosts*/) {
+      hosts_.learn(need, job.spec.options->features);
+    });
+  }
   expedited_.erase(first);
   if (auto expedited = expedited_of(job)) expedited_.emplace(first, *std::move(expedited));
   singletons_.add(record);
@@ -514,16 +518,6 @@ DependencyVerdict JobTable::dependencies(const JobRecord& job, Dependency* which
   *which = Dependency{DependencyKind::kSingleton, first};
   fate->known = fate->alive = true;
   return DependencyVerdict::kWaits;
-}
-
-void JobTable::each_blocked(const std::function<void(const JobRecord&)>& each) const {
-  if (waiting_.blocked() == 0) return;
-  for (const auto& [id, record] : jobs_)
-    if (record.place == Place::kBlocked) each(record);
-}
-
-void JobTable::each_parked(const std::function<void(const JobRecord&)>& each) const {
-  for (const auto& [time_ms, id] : waiting_.parked()) each(jobs_.at(id));
 }
 
 }  // namespace xce::sched

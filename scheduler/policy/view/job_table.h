@@ -75,8 +75,6 @@ class JobTable : private DependencyTracker::Listener {
   const JobRecords& records() const { return jobs_; }
   const std::map<JobId, Expedited>& expedited() const { return expedited_; }
   DependencyVerdict dependencies(const JobRecord& job, Dependency* which, JobFate* fate) const;
-  void each_blocked(const std::function<void(const JobRecord&)>& each) const;
-  void each_parked(const std::function<void(const JobRecord&)>& each) const;
   // The longest time limit of the running and ready jobs. UINT32_MAX: one of them has none.
   uint32_t longest_limit_s() const { return limits_s_.empty() ? 0 : limits_s_.rbegin()->first; }
   // How often a record was put in its place or a dependency was judged. Tests bound it.

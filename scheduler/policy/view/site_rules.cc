@@ -317,9 +317,10 @@ Resources SiteRules::least_resources(const ClassKey& key) const {
   const Shape* const shape = key.shape();
   const uint64_t nodes = std::max(key.nodes, 1U);
   const uint64_t more_tasks = shape != nullptr && shape->tasks > nodes ? shape->tasks - nodes : 0;
-  const uint64_t memory_mb =
-      saturating_add(saturating_multiply(nodes, key.need.memory_mb),
-                     more_tasks == 0 ? 0 : saturating_multiply(more_tasks, shape->memory_mb));
+  uint64_t memory_mb = more_tasks == 0 ? 0 : saturating_multiply(more_tasks, shape->memory_mb);
+  key.each_part([&memory_mb](const fit::HostNeed& need, uint32_t hosts) {
+    memory_mb = saturating_add(memory_mb, saturating_multiply(hosts, need.memory_mb));
+  });
   const auto gpus = static_cast<uint32_t>(std::min<uint64_t>(key.gpus(), UINT32_MAX));
   const Gres cards{"gpu", gpus, {}, fraction_ppm_in(key.need.gres)};
   return billing_weights(key.queue).exactly(key.cpus(), memory_mb, nodes, {cards});

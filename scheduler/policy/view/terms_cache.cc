@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/fit/parts.h"
 
 namespace xce::sched {
 namespace {
@@ -57,12 +58,45 @@ std::string words_of(const JobOptions& asked, const std::optional<Shape>& shape)
   return out;
 }
 
+void append(std::string* out, const JobSpec& part) {
+  const fit::HostNeed need = fit::host_need_of(part, 1);
+  absl::StrAppend(out, "part ", part.nodes, " ", need.cpus, " ", need.memory_mb, " ",
+                  need.memory_per_cpu_mb, " ", need.exclusive, need.all_memory, need.whole_host, " ",
+                  part.options->features, "\n");
+  append(out, need.gres);
+}
+
+Part part_of(const JobSpec& part) {
+  return {fit::host_need_of(part, 1), part.nodes, HostChoice::of(part, Queue()).value_or(HostChoice())};
+}
+
+// Narrows the hosts that the whole job may use to those of each part.
+void judge_parts(const HostPool& hosts, const std::vector<Part>& parts, Judged* judged, size_t* looks) {
+  auto ways = std::make_shared<std::vector<std::vector<bool>>>();
+  auto of_any = std::make_shared<std::vector<Verdict>>(hosts.numbers(), Verdict::kRefused);
+  for (const Part& part : parts) {
+    std::vector<bool>& way = ways->emplace_back(hosts.numbers());
+    HostJudge judge(part.choice);
+    for (const auto& [name, host] : hosts.hosts()) {
+      way[host.number] = (*judged->hosts)[host.number] != Verdict::kRefused &&
+                         has_room(part.need, host.total, host.total, true) &&
+                         judge.ways_of(*host.attrs).any();
+      if (way[host.number]) (*of_any)[host.number] = Verdict::kAllowed;
+    }
+    if (looks != nullptr) *looks += kLooksOfJudging * (hosts.hosts().size() + judge.take_work());
+  }
+  judged->hosts = std::move(of_any);
+  judged->ways = std::move(ways);
+}
+
 }  // namespace
 
 std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::optional<Shape> shape) {
   const JobOptions& asked = spec.options.get();
   const DaemonRelease worker = worker_release_for(spec);
   std::string words = words_of(asked, shape);
+  const std::vector<JobSpec> parts = fit::parts_of(spec);
+  for (const JobSpec& part : parts) append(&words, part);
   if (worker.version != 0) absl::StrAppend(&words, "worker for ", worker.options);
   if (words.empty()) return nullptr;
   std::weak_ptr<const Terms>& known = terms_[words];
@@ -78,6 +112,7 @@ std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::opti
   terms->licenses.cpus = 0;
   terms->licenses.gres = normal_gres(asked.licenses);
   terms->shape = std::move(shape);
+  std::transform(parts.begin(), parts.end(), std::back_inserter(terms->parts), part_of);
   known = terms;
   if (terms_.size() >= sweep_terms_at_) {
     for (auto it = terms_.begin(); it != terms_.end();)
@@ -89,7 +124,9 @@ std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::opti
 
 const Judged* judge_hosts(const HostPool& hosts, const Terms* terms, size_t* looks) {
   if (terms == nullptr) return nullptr;
-  if (!terms->choice && terms->reservation.empty() && terms->worker.version == 0) return nullptr;
+  if (!terms->choice && terms->reservation.empty() && terms->worker.version == 0 &&
+      terms->parts.empty())
+    return nullptr;
   Judged& judged = terms->judged;
   if (judged.when == hosts.changes()) return &judged;
   judged.when = hosts.changes();
@@ -117,6 +154,7 @@ const Judged* judge_hosts(const HostPool& hosts, const Terms* terms, size_t* loo
   }
   judged.hosts = std::move(verdicts);
   judged.ways = distinct_ways(std::move(ways));
+  if (!terms->parts.empty()) judge_parts(hosts, terms->parts, &judged, looks);
   if (looks != nullptr) {
     const size_t per_host =
         1 + choice.wanted().search_work() / kNamesPerJudging + choice.ways() / kWaysPerJudging;

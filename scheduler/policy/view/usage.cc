@@ -106,15 +106,17 @@ JobUse Usage::least_use(const ClassKey& key) const {
   use.cards = key.gpus();
   use.memory_mb = use.blocked_memory_mb = use.rates[Resources::kMemory];
   use.hosts = use.rates[Resources::kNode];
-  uint64_t typed_ppm = 0;  // a need also counts its types as their kind
-  for (auto gres = key.need.gres.rbegin(); gres != key.need.gres.rend(); ++gres) {
-    uint64_t ppm = use.hosts * gres->count * held_ppm(*gres);
-    if (gres->name.find(':') != std::string::npos)
-      typed_ppm += ppm;
-    else
-      ppm -= std::min(ppm, std::exchange(typed_ppm, 0));
-    use.gres_ppm[gres->name] = ppm;
-  }
+  key.each_part([&use](const fit::HostNeed& need, uint64_t hosts) {
+    uint64_t typed_ppm = 0;  // a need also counts its types as their kind
+    for (auto gres = need.gres.rbegin(); gres != need.gres.rend(); ++gres) {
+      uint64_t ppm = hosts * gres->count * held_ppm(*gres);
+      if (gres->name.find(':') != std::string::npos)
+        typed_ppm += ppm;
+      else
+        ppm -= std::min(ppm, std::exchange(typed_ppm, 0));
+      use.gres_ppm[gres->name] += ppm;
+    }
+  });
   reserve_time(key, 0, &use);
   return use;
 }
@@ -149,14 +151,30 @@ void Usage::count(const JobRecord& record, int by) {
     if (holder.kind != Holder::kAccount || holder.user != 0 || is_leaving(record)) return;
     const auto account = static_cast<NameId>(holder.name);
     if (!rules_.has_guarantee(account)) return;
-    uint64_t& sum_ppm = guaranteed_ppm_[guarantee_for(rules_, account, record.key)];
+    const Guarantee guarantee = guarantee_for(rules_, account, record.key);
+    uint64_t& sum_ppm = guaranteed_ppm_[guarantee];
     sum_ppm = by > 0 ? sum_ppm + record.guaranteed_ppm : sum_ppm - record.guaranteed_ppm;
+    if (record.preemptions < kManyPreemptions) return;
+    if (by > 0)
+      often_preempted_ppm_[guarantee][record.id] = record.guaranteed_ppm;
+    else
+      often_preempted_ppm_[guarantee].erase(record.id);
   });
+}
+
+JobId Usage::spared_job(const Guarantee& guarantee) const {
+  const auto jobs = often_preempted_ppm_.find(guarantee);
+  if (jobs == often_preempted_ppm_.end()) return 0;
+  const uint64_t most_ppm = amount_ppm(rules_, guarantee);
+  for (const auto& [id, ppm] : jobs->second)
+    if (most_ppm != 0 && ppm <= most_ppm) return id;
+  return 0;
 }
 
 void Usage::count_again(JobRecords* records) {
   running_.clear();
   guaranteed_ppm_.clear();
+  often_preempted_ppm_.clear();
   for (auto& [id, record] : *records) {
     if (record.place != Place::kHolding || record.step) continue;
     measure(&record);

@@ -71,6 +71,9 @@ class Usage {
   // What the running jobs of an account and its sub-accounts use of one of its guarantees. Jobs
   // that are leaving do not count.
   uint64_t guaranteed_ppm(const Guarantee& guarantee) const;
+  // Of those jobs, the first by ID that has been preempted many times and is no larger than the
+  // guarantee; or 0. No job may preempt it, which ends any cycle of preemptions.
+  JobId spared_job(const Guarantee& guarantee) const;
   const GuaranteedSizes& sizes() const { return sizes_; }
 
   const Running& running() const { return running_; }
@@ -91,6 +94,7 @@ class Usage {
   Running running_;
   GuaranteedSizes sizes_;
   std::map<Guarantee, uint64_t> guaranteed_ppm_;
+  std::map<Guarantee, std::map<JobId, uint64_t>> often_preempted_ppm_;
   FairShare fair_share_, before_ledger_;
   RunTimes run_times_;
   mutable uint32_t gpu_price_ = 1;

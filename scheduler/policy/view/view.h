@@ -173,12 +173,6 @@ class View {
   int64_t usual_run_ms(NameId user) const { return usage_.run_times().usual_ms(user); }
   bool has_blocked() const { return jobs_.waiting().blocked() > 0; }
   size_t parked() const { return jobs_.waiting().parked().size(); }
-  void each_blocked(const std::function<void(const JobRecord&)>& each) const {
-    jobs_.each_blocked(each);
-  }
-  void each_parked(const std::function<void(const JobRecord&)>& each) const {
-    jobs_.each_parked(each);
-  }
   DependencyVerdict dependencies(const JobRecord& job, Dependency* which, JobFate* fate) const {
     return jobs_.dependencies(job, which, fate);
   }

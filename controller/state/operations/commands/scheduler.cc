@@ -23,6 +23,7 @@
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/reservations.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/daemon_release.h"
 #include "xce/errnox.h"
@@ -77,13 +78,17 @@ int place_one(ApplyContext& context, const Dispatch& item) {
   const auto queue = context.tables.queues.find(job->spec.queue);
   if (queue != context.tables.queues.end() && !queue->second.active) return E_XCE_STALE;
   std::set<std::string> names;
+  const std::vector<JobSpec> parts = fit::parts_of(job->spec);
   for (const Alloc& alloc : item.allocs) {
     context.count_progress();
-    if (!names.insert(alloc.host).second || !covers(alloc, job->spec)) return E_XCE_INVALID;
+    const JobSpec& asked =
+        parts.empty() ? job->spec : parts[fit::part_of_rank(job->spec.options->parts, names.size())];
+    if (!names.insert(alloc.host).second || !covers(context.tables, alloc, asked))
+      return E_XCE_INVALID;
     if (!context.tables.follows(rule::kTypedResources) && !has_exact_resources(alloc, job->spec))
       return E_XCE_INVALID;
     if (!context.tables.hosts.fits(alloc, job->spec.exclusive, context.tables.version) ||
-        !covers_gpu_fraction(alloc, job->spec, context.tables.hosts.find(alloc.host)->attrs.gres))
+        !covers_gpu_fraction(alloc, asked, context.tables.hosts.find(alloc.host)->attrs.gres))
       return E_XCE_STALE;
     if (context.tables.follows(rule::kWorkerReleases) &&
         !worker_release_for(job->spec).is_met_by(context.tables.hosts.find(alloc.host)->attrs))

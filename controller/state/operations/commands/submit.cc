@@ -24,6 +24,7 @@
 #include "libxce/codes/service.h"
 #include "libxce/codes/steps.h"
 #include "libxce/container/container_options.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/size.h"
@@ -95,6 +96,9 @@ Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
 
 Result check_options(const Tables& tables, const JobSpec& spec) {
   const JobOptions& options = spec.options;
+  if (const CodedText why = fit::check_parts(spec); !why.empty()) return refuse(why);
+  for (const JobPart& part : options.parts)
+    if (Result r = check_gres(part.gres); r.status) return r;
   if (options.tasks > kMaxTasks) return refuse(code::kTooManyTasks(kMaxTasks, options.tasks));
   if (options.max_nodes > kMaxNodes || (options.max_nodes != 0 && options.max_nodes < spec.nodes))
     return refuse(code::kInvalidHostCountRange(spec.nodes, options.max_nodes, kMaxNodes));
@@ -273,6 +277,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
     return duplicate(*made, spec);
   if (command.filter_rejected) return refuse(code::kFilterRejected(command.filter_message));
   settle_exclusive_racks(tables, spec);
+  fit::count_hosts_of_parts(&spec);
   ClusterVersion workers_release = 0;
   if (Result r = check_resources(tables, spec, &workers_release); r.status) return r;
   if (spec.step) {

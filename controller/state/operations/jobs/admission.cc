@@ -13,6 +13,7 @@
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/size.h"
 
 namespace xce::state {
@@ -90,7 +91,7 @@ Result check_size(const Job& job) {
   if (spec.body->args.size() > kMaxTexts || spec.body->env.size() > kMaxTexts)
     return refuse(code::kTooManyArguments(kMaxTexts));
   size_t host = kAllocBytes + kMaxHostName;  // what each host that it gets adds
-  for (const Gres& gres : spec.gres)
+  for (const Gres& gres : fit::has_parts(spec) ? fit::with_largest_part(spec).gres : spec.gres)
     host += 64 + gres.name.size() + 4 * std::min(gres.count, kMaxIndexed);
   const size_t bytes =
       bytes_with_old_reason(job) + host * most_hosts(spec) + kMaxReasonBytes + 2 * kMaxTextBytes;

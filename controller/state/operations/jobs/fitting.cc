@@ -16,6 +16,7 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/pools.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/job_queues.h"
 
@@ -93,7 +94,7 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
 // Adds a pool whose hosts could take a part of the job if its maximum were not 0.
 CodedText with_stopped_pool(const Tables& tables, const JobSpec& spec, const CodedText& refusal) {
   for (const Pool* const pool : tables.policies.pools())
-    if (pool->max_hosts == 0 && room_for_tasks(shape_of(*pool, ""), spec) != 0)
+    if (pool->max_hosts == 0 && JobNeed(tables, spec).room_for_tasks(shape_of(*pool, "")) != 0)
       return extended(refusal, code::kPoolIsSwitchedOff(pool->name));
   return refusal;
 }
@@ -133,11 +134,12 @@ CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const
   for (const std::vector<Gres>* list : {&spec.gres.get(), &options.task_gres})
     for (const Gres& gres : *list)
       if (none([&](const HostAttrs* host) {
-            return count_of_kind(host->gres, gres.name) >= gres.count;
+            return fit::count_of_kind(host->gres, gres.name) >= gres.count;
           }))
         return all ? code::kUnfitGres(gres.name, gres.count)
                    : code::kUnfitEligibleGres(gres.name, gres.count);
-  if (none([&](const HostAttrs* host) { return room_for_tasks(*host, spec) != 0; }))
+  const JobNeed need(tables, spec);
+  if (none([&](const HostAttrs* host) { return need.room_for_tasks(*host) != 0; }))
     return all ? code::kUnfitResources() : code::kUnfitEligibleResources();
   if (options.tasks > spec.nodes) return code::kUnfitTasks(options.tasks);
   return code::kUnfitHostCount(spec.nodes);
@@ -157,23 +159,6 @@ bool seems_to_fit(const Tables& tables, const JobSpec& spec) {
 
 }  // namespace
 
-bool covers(const Alloc& alloc, const JobSpec& spec) {
-  const JobOptions& options = spec.options;
-  const uint64_t tasks = std::max(1U, alloc.tasks);
-  const uint64_t cpus = std::max<uint64_t>(tasks * spec.cpus, options.min_cpus);
-  const uint64_t memory_mb = options.all_memory               ? 0
-                             : options.memory_per_cpu_mb != 0 ? cpus * options.memory_per_cpu_mb
-                                                              : spec.memory_mb;
-  const auto has = [&](uint64_t times) {
-    return [&alloc, times](const Gres& gres) {
-      return count_of_kind(alloc.gres, gres.name) >= times * gres.count;
-    };
-  };
-  return alloc.cpus >= cpus && alloc.memory_mb >= memory_mb &&
-         std::all_of(spec.gres.begin(), spec.gres.end(), has(1)) &&
-         std::all_of(options.task_gres.begin(), options.task_gres.end(), has(tasks));
-}
-
 bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   if (allocs.size() < std::max(1U, spec.nodes) || allocs.size() > most_hosts(spec)) return false;
@@ -191,6 +176,11 @@ bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec) {
 bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<Alloc>& allocs) {
   const Queue& queue = queue_of(tables, spec);
   if (spec.options.empty() && queue.hosts.empty()) return true;
+  auto first = allocs.begin();
+  for (const JobSpec& part : fit::parts_of(spec)) {
+    if (!may_run_on(tables, part, {first, first + part.nodes})) return false;
+    first += part.nodes;
+  }
   const absl::StatusOr<HostChoice> choice = tables.choices.of(spec, queue);
   if (!choice.ok()) return false;
   const std::vector<std::string> wanted = choice->wanted().expand(allocs.size() + 1);
@@ -210,6 +200,8 @@ bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<All
 CodedText fit_warning(const Tables& tables, const JobSpec& spec) {
   if (spec.options->must_fit || !may_not_fit(spec)) return {};
   if (tables.hosts.all().empty() && !tables.policies.has(PolicyKind::kPool)) return {};
+  for (const JobSpec& part : fit::parts_of(spec))
+    if (CodedText warning = fit_warning(tables, part); !warning.empty()) return warning;
   for (const std::string& queue : spec.options->queues)  // one in which it fits is enough
     if (seems_to_fit(tables, only_in_queue(spec, queue))) return {};
   const absl::StatusOr<HostChoice> choice = choice_of(tables, spec);
@@ -233,6 +225,8 @@ Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit) {
                               : code::kInvalidFeatureRule(choice.status().message()));
   }
   if (!must_fit) return {};
+  for (const JobSpec& part : fit::parts_of(spec))
+    if (Result r = check_hosts(tables, part, must_fit); r.status) return r;
   if (Result r = check_fit(tables, *choice, spec); r.status) {
     r.message = with_stopped_pool(tables, spec, r.message);
     return r;

@@ -20,9 +20,8 @@ inline constexpr size_t kMaxLooks = 10'000;
 
 // Whether these are as many hosts and tasks as the job asks for.
 bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec);
-// Whether what is given on one host is enough for the tasks there.
-bool covers(const Alloc& alloc, const JobSpec& spec);
 // Whether the job may run on these hosts together: features, wanted and refused hosts, its queue's.
+// The allocations must have the job's shape.
 bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<Alloc>& allocs);
 
 // Whether what the job says of hosts can be understood; and if it must fit, whether any hosts of the

@@ -16,7 +16,7 @@ class HostSearch {
  public:
   // All three must outlive it.
   HostSearch(const Tables& tables, const HostChoice& choice, const JobSpec& spec)
-      : tables_(tables), spec_(spec), judge_(choice) {}
+      : tables_(tables), spec_(spec), need_(tables, spec), judge_(choice) {}
 
   HostJudge::Ways ways_of(const HostAttrs& host) {
     const HostJudge::Ways ways = judge_.ways_of(host);
@@ -25,17 +25,18 @@ class HostSearch {
   }
   bool allows(const HostAttrs& host) { return ways_of(host).any(); }
 
-  // See room_for_tasks().
+  // See JobNeed.
   uint64_t room_on(const HostAttrs& host) const {
     constexpr uint64_t kComparisonsPerUnit = 16;
     const uint64_t asked = spec_.gres.size() + spec_.options->task_gres.size();
     spend_on_search(tables_, asked * (1 + host.gres.size()) / kComparisonsPerUnit);
-    return room_for_tasks(host, spec_);
+    return need_.room_for_tasks(host);
   }
 
  private:
   const Tables& tables_;
   const JobSpec& spec_;
+  const JobNeed need_;
   HostJudge judge_;
 };
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "controller/state/operations/jobs/fit_0_5.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/model/host_choice.h"
 
 namespace xce::state {
 
@@ -13,34 +13,25 @@ uint32_t most_hosts(const JobSpec& spec) {
   return spec.options->tasks == 0 ? nodes : std::min(spec.options->tasks, kMaxNodes);
 }
 
-// Of any type, where none is asked for.
-uint64_t count_of_kind(const std::vector<Gres>& has, const std::string& asked) {
-  uint64_t count = 0;
-  for (const Gres& gres : has)
-    if (is_kind_of(gres.name, asked)) count += gres.count;
-  return count;
+JobNeed::JobNeed(const Tables& tables, const JobSpec& spec)
+    : spec_(spec),
+      is_shared_(tables.follows(rule::kSharedFit)),
+      first_(fit::host_need_of(spec, 1)),
+      each_(fit::task_need_of(spec)) {
+  first_.loose_shards = tables.meanings.current == Compatibility::k04;
 }
 
-uint64_t room_for_tasks(const HostAttrs& host, const JobSpec& spec) {
-  const JobOptions& options = spec.options;
-  const uint64_t cpus = std::max(1U, spec.cpus);
-  uint64_t room = host.cpus / cpus;
-  if (host.cpus < options.min_cpus ||
-      (!options.all_memory &&
-       uint64_t{options.min_cpus} * options.memory_per_cpu_mb > host.memory_mb))
-    return 0;
-  if (options.tasks_per_socket != 0)
-    room = std::min(room, uint64_t{options.tasks_per_socket} * std::max(1U, host.sockets));
-  if (!options.all_memory && options.memory_per_cpu_mb != 0)
-    room = std::min(room, host.memory_mb / (cpus * options.memory_per_cpu_mb));
-  else if (!options.all_memory && spec.memory_mb > host.memory_mb)
-    return 0;
-  for (const Gres& gres : spec.gres)
-    if (count_of_kind(host.gres, gres.name) < gres.count) return 0;
-  for (const Gres& gres : options.task_gres)
-    room = std::min(room, count_of_kind(host.gres, gres.name) / std::max(1U, gres.count));
-  if (options.tasks == 0) return std::min<uint64_t>(room, 1);
-  return options.tasks_per_host == 0 ? room : std::min<uint64_t>(room, options.tasks_per_host);
+uint64_t JobNeed::room_for_tasks(const HostAttrs& host) const {
+  if (!is_shared_) return room_for_tasks_0_5(host, spec_);
+  const fit::Amounts all =
+      first_.gres.empty() ? fit::Amounts{host.cpus, host.memory_mb, {}, std::max(host.sockets, 1U)}
+                          : fit::Amounts::of(host);
+  return fit::tasks_in(first_, each_, all, all, /*idle=*/true);
+}
+
+bool covers(const Tables& tables, const Alloc& alloc, const JobSpec& spec) {
+  if (!tables.follows(rule::kSharedFit)) return covers_0_5(alloc, spec);
+  return fit::covers(alloc, fit::host_need_of(spec, std::max(1U, alloc.tasks)));
 }
 
 }  // namespace xce::state

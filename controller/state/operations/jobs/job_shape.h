@@ -3,19 +3,33 @@
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_JOB_SHAPE_H_
 
 #include <cstdint>
-#include <string>
-#include <vector>
 
+#include "libxce/fit/host_need.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 
 namespace xce::state {
 
+struct Tables;
+
 uint32_t most_hosts(const JobSpec& spec);
-// How many resources of the asked kind there are in `has`.
-uint64_t count_of_kind(const std::vector<Gres>& has, const std::string& asked);
-// How many of the job's tasks would find room on the host if nothing else ran there.
-uint64_t room_for_tasks(const HostAttrs& host, const JobSpec& spec);
+
+// These take a job without parts, or one part of a job.
+class JobNeed {
+ public:
+  JobNeed(const Tables& tables, const JobSpec& spec);  // `spec` must outlive it
+
+  // How many of the job's tasks would find room on the host if nothing else ran there.
+  uint64_t room_for_tasks(const HostAttrs& host) const;
+
+ private:
+  const JobSpec& spec_;
+  const bool is_shared_;
+  fit::HostNeed first_;
+  const fit::TaskNeed each_;
+};
+// Whether what is given on one host is enough for the tasks there.
+bool covers(const Tables& tables, const Alloc& alloc, const JobSpec& spec);
 
 }  // namespace xce::state
 

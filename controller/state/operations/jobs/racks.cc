@@ -132,7 +132,8 @@ Result check_rack_request(const Tables& tables, const JobSpec& spec) {
 CodedText rack_shortage(const Tables& tables, const JobSpec& spec, const HostChoice& choice) {
   const JobOptions& options = spec.options;
   const std::vector<uint32_t>& sizes = tables.policies.topology().block_sizes;
-  if (spec.nodes <= 1 || (sizes.empty() && !has_rack_options(options))) return {};
+  if (spec.nodes <= 1 || !options.parts.empty() || (sizes.empty() && !has_rack_options(options)))
+    return {};
   HostSearch search(tables, choice, spec);
   HostCounts racks;
   auto rack = racks.end();  // of the previous host, which is mostly the same
@@ -172,7 +173,7 @@ bool racks_permit(const Tables& tables, const Job& job, const std::vector<Alloc>
   const RackRules rules =
       rack_rules_for(options, static_cast<uint32_t>(allocs.size()), max_racks_at(job, now_ms),
                      tables.policies.topology().block_sizes);
-  return meets(rules, locations) &&
+  return (!options.parts.empty() || meets(rules, locations)) &&
          are_racks_available(tables, locations, options.exclusive_racks) &&
          has_room_for_locations(job, allocs, locations);
 }
