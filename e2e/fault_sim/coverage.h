@@ -28,6 +28,8 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kMaxRacks, "placements of several hosts with --max-racks") \
   F(kSegments, "placements in several segments")               \
   F(kExclusiveRacks, "placements with --exclusive-racks")      \
+  F(kParts, "placements of jobs with several parts")           \
+  F(kPlanChecked, "checks of the pending jobs")                \
   F(kOtherQueue, "placements in a job's second queue")         \
   F(kQueuePreemption, "preemptions in a preemptible queue")    \
   F(kQosPreemption, "preemptions by a QOS")                    \

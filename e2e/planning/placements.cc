@@ -81,6 +81,8 @@ std::optional<Alloc> share_of(const World& world, const Request& request, const 
   if (!is_in_queue(*request.queue, host.name) || (!wanted.empty() && wanted != host.name) ||
       !is_in_named_reservation(world, request, host.name))
     return {};
+  const std::string& feature = spec.options->features;
+  if (!feature.empty() && !absl::c_linear_search(host.features, feature)) return {};
   for (const Machine& other : world.machines) {
     const bool in_rack = spec.options->exclusive_racks && other.rack == host.rack;
     if ((in_rack || &other == &host) &&
@@ -118,10 +120,46 @@ bool completes(const World& world, const JobSpec& spec, Placement* shares) {
   return more == 0;
 }
 
+// Every way to give each part hosts of its own.
+std::vector<Placement> placements_of_parts(const World& world, const Request& request,
+                                           int64_t delay_ms) {
+  const auto is_on_same_host = [](const Alloc& a, const Alloc& b) { return a.host == b.host; };
+  std::vector<Placement> all = {{}};
+  for (const Job& part : parts_alone(*request.job)) {
+    std::vector<Placement> longer;
+    for (const Placement& own : placements(world, {&part, request.queue, request.id}, delay_ms)) {
+      for (Placement before : all) {
+        if (absl::c_find_first_of(before, own, is_on_same_host) != before.end()) continue;
+        before.insert(before.end(), own.begin(), own.end());
+        longer.push_back(std::move(before));
+      }
+    }
+    all = std::move(longer);
+  }
+  return all;
+}
+
 }  // namespace
+
+std::vector<Job> parts_alone(const Job& job) {
+  std::vector<Job> all;
+  for (const JobPart& part : job.spec.options->parts) {
+    JobSpec& spec = all.emplace_back(job).spec;
+    spec.nodes = part.nodes;
+    spec.cpus = part.cpus;
+    spec.memory_mb = part.memory_mb;
+    spec.gres = part.gres;
+    JobOptions options = spec.options;
+    options.parts.clear();
+    options.features = part.features;
+    spec.options = std::move(options);
+  }
+  return all.empty() ? std::vector{job} : all;
+}
 
 Machine machine_of(const HostAttrs& host, const std::string& rack) {
   Machine machine{host.name, rack, host.cpus, 0, host.memory_mb};
+  machine.features = host.features;
   for (const Gres& gres : host.gres) {
     if (gres.name == "shard") {
       machine.has_shards = true;
@@ -163,6 +201,7 @@ World World::at(int64_t later_ms) const {
 }
 
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms) {
+  if (!request.spec().options->parts.empty()) return placements_of_parts(world, request, delay_ms);
   std::vector<Alloc> shares;
   for (const Machine& host : world.machines)
     if (std::optional<Alloc> share = share_of(world, request, host, delay_ms))

@@ -21,6 +21,7 @@ struct Machine {
   uint64_t memory_mb = 0;
   std::string gpu_type;  // of all its cards, such as "gpu:a"
   bool has_shards = false;
+  std::vector<std::string> features;
 };
 Machine machine_of(const HostAttrs& host, const std::string& rack);
 
@@ -59,6 +60,9 @@ struct World {
   // At a later time, if every job uses its time limit.
   World at(int64_t later_ms) const;
 };
+
+// Each part of a job as a job of its own; or the job itself, if it has no parts.
+std::vector<Job> parts_alone(const Job& job);
 
 // Every set of hosts on which the job could start. It ends `delay_ms` later than its time limit says.
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms = 0);

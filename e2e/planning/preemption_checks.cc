@@ -29,7 +29,6 @@ Victims candidates_of(const Situation& now, const Waiter& job) {
   return all;
 }
 
-// The first time at which preemptions could make room for the job, or kNoTime.
 int64_t room_time_ms(const Situation& now, const Waiter& job, const Victims& candidates) {
   constexpr int64_t kLongestMinRunMs = 60'000;
   const auto fits = [&](const Victims& victims) {
@@ -89,6 +88,10 @@ bool are_alike(const Job& a, const Job& b) {
 
 }  // namespace
 
+int64_t preemption_time_ms(const Situation& now, const Waiter& job) {
+  return room_time_ms(now, job, candidates_of(now, job));
+}
+
 bool PreemptionChecks::has_room_made(const Job& job) const {
   return with_room_.lower_bound(job.id) != with_room_.lower_bound(job.id + job.tasks);
 }
@@ -126,20 +129,25 @@ void PreemptionChecks::check_need(const Situation& now, const Waiter& job, const
 }
 
 void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Eviction>& evictions,
-                                    bool is_in_order) {
+                                    const std::vector<Dispatch>& starts) {
   std::map<JobId, Victims> victims;
   for (const Eviction& eviction : evictions)
     for (const Tenant& tenant : now.world.tenants)
       if (tenant.id == eviction.job) victims[eviction.for_job].push_back(&tenant);
   int64_t horizon_ms = 0;
   const Waiter* const first = now.first_for_hosts(&horizon_ms);
+  // A start changes the order by fair share, and by using up the guarantee of a job.
+  const auto is_in_order = [&](const Waiter& job) {
+    return starts.empty() || (!now.site.order.fair_share &&
+                              (!now.rules.has_guarantee(job) || now.sure_claim(job) != nullptr));
+  };
   for (const auto& [id, own] : victims) {
     const Waiter* const job = now.waiter(id);
     if (job == nullptr) return findings_.push_back({"preempts for no job", absl::StrCat(id)});
     // The round's starts can have come before or after the preemption.
     if (victims.size() == 1 && was_protected_ && is_protected(now, *job, own))
       findings_.push_back({"preempts protected jobs", absl::StrCat("job ", id)});
-    if (is_in_order && job == first && id == first->id && horizon_ms == kNoTime &&
+    if (is_in_order(*job) && job == first && id == first->id && horizon_ms == kNoTime &&
         !now.has_leaving_jobs() && job->spec().options->queues.empty())
       check_need(now, *job, own);
     preemptors_.insert(id);

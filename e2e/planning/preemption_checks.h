@@ -11,14 +11,18 @@
 
 namespace xce::planning {
 
+// The first time at which preemptions could make room for the job, or kNoTime.
+int64_t preemption_time_ms(const Situation& now, const Waiter& job);
+
 class PreemptionChecks {
  public:
   explicit PreemptionChecks(Findings* findings) : findings_(*findings) {}
 
   // Call it before the starts of the same round, which may use up a guarantee.
   void check_rights(const Situation& now, const std::vector<Eviction>& evictions);
-  // Call these two before the state changes. Unless `is_in_order`, starts have changed the line.
-  void on_evictions(const Situation& now, const std::vector<Eviction>& evictions, bool is_in_order);
+  // Call these two before the state changes. The starts of the same round have been applied.
+  void on_evictions(const Situation& now, const std::vector<Eviction>& evictions,
+                    const std::vector<Dispatch>& starts);
   void on_start(const Situation& now, const Tenant& started);
   void on_settled(const Situation& now);
   // A new scheduler does not know for whom room was made.

@@ -22,7 +22,9 @@ bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other,
                               }));
 }
 
-bool is_true(const Situation& now, const Waiter& job) {
+}  // namespace
+
+bool has_true_reason(const Situation& now, const Waiter& job) {
   const CodedText& reason = job.job->reason;
   const std::string& code = reason.code();
   if (code == "waiting_behind_job" || code == "limit_kept_for_job" ||
@@ -54,8 +56,6 @@ bool is_true(const Situation& now, const Waiter& job) {
   }
 }
 
-}  // namespace
-
 void check_reasons(const Situation& now, Findings* findings) {
   for (const Job* const job : now.pending) {
     if (job->reason.empty()) findings->push_back({"no reason", absl::StrCat("job ", job->id)});
@@ -63,7 +63,7 @@ void check_reasons(const Situation& now, Findings* findings) {
     for (const Waiter& waiter : now.line) {
       if (waiter.job != job) continue;
       is_in_line = true;
-      is_explained = is_explained || is_true(now, waiter);
+      is_explained = is_explained || has_true_reason(now, waiter);
     }
     if (is_in_line && !is_explained && !job->reason.empty())
       findings->push_back(

@@ -6,6 +6,8 @@
 
 namespace xce::planning {
 
+// The job must have a reason.
+bool has_true_reason(const Situation& now, const Waiter& job);
 // Call it once the rounds have settled and the reasons are stored.
 void check_reasons(const Situation& now, Findings* findings);
 

@@ -116,9 +116,12 @@ std::vector<Scope> Rules::scopes_of(const Request& request) const {
   add({"", Quota{spec.array_limit}}, "array ", request.job->array_id);
   if (const Policy* const policy = find("qos " + spec.options->qos)) {
     const Qos& qos = policy->qos;
+    add({"", qos.all, qos.max_gres}, "qos ", qos.name);
     add({"", qos.each_user, qos.max_gres_per_user}, "qos ", qos.name, " user ", spec.user);
     if (!spec.account.empty()) add({"", qos.each_account}, "qos ", qos.name, spec.account.get());
   }
+  if (const Policy* const own = find("account " + spec.account.get() + " user " + spec.user))
+    add({"", own->association.quota}, "account ", spec.account.get(), " user ", spec.user);
   for (const Association* const account : accounts_of(request))
     add({"", account->quota, account->max_gres, account->budgets.empty() ? nullptr : account},
         "account ", account->account);
@@ -153,31 +156,40 @@ bool Rules::has_guarantee(const Request& request) const {
 }
 
 std::string Rules::guaranteed_resource(const Request& request, const Association& account) {
-  if (request.spec().gres.empty()) return "cpu";
-  for (const Gres& type : account.guaranteed_gres)
-    if (type.name == request.spec().gres.begin()->name) return type.name;
-  return "gpu";
+  const auto resource_of = [&account](const std::vector<Gres>& gres) -> std::string {
+    if (gres.empty()) return "cpu";
+    for (const Gres& type : account.guaranteed_gres)
+      if (type.name == gres[0].name) return type.name;
+    return "gpu";
+  };
+  const std::vector<JobPart>& parts = request.spec().options->parts;
+  const std::string first = resource_of(parts.empty() ? request.spec().gres.get() : parts[0].gres);
+  for (const JobPart& part : parts)
+    if (resource_of(part.gres) != first) return "";
+  return first;
 }
 
 uint64_t Rules::guarantee_ppm(const Request& request, const Association& account) {
   const std::string resource = guaranteed_resource(request, account);
+  if (resource.empty()) return 0;
   for (const Gres& type : account.guaranteed_gres)
     if (type.name == resource) return type.count * kOne;
   return (resource == "cpu" ? account.guaranteed_cpus : account.guaranteed_gpus) * kOne;
 }
 
 uint64_t Rules::size_ppm(const World& world, const Request& request, const Placement& placement) {
+  const std::vector<JobPart>& parts = request.spec().options->parts;
+  const bool in_gpus = !(parts.empty() ? request.spec().gres.get() : parts[0].gres).empty();
   uint64_t ppm = 0;
   for (const Blocked& part : blocked_by(world, request.spec(), placement))
-    ppm += dominant_ppm(part, !request.spec().gres.empty());
+    ppm += dominant_ppm(part, in_gpus);
   return ppm;
 }
 
 namespace {
 
 // The sizes of one task, or of one host's share, on each host that could ever have it.
-std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& request) {
-  Job job = *request.job;
+std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& request, Job job) {
   JobOptions options = job.spec.options;
   options.tasks = 0;
   job.spec.options = std::move(options);
@@ -200,17 +212,25 @@ std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& requ
 }  // namespace
 
 uint64_t Rules::least_size_ppm(const World& world, const Request& request) {
-  const std::vector<uint64_t> sizes = sizes_per_host_ppm(world, request);
-  const JobSpec& spec = request.spec();
-  const uint64_t parts =
-      spec.options->exclusive_racks ? 1 : std::max(spec.nodes, spec.options->tasks);
-  return sizes.empty() ? 0 : parts * *absl::c_min_element(sizes);
+  uint64_t ppm = 0;
+  for (const Job& part : parts_alone(*request.job)) {
+    const std::vector<uint64_t> sizes = sizes_per_host_ppm(world, request, part);
+    if (sizes.empty()) return 0;
+    const JobSpec& spec = part.spec;
+    ppm += *absl::c_min_element(sizes) *
+           (spec.options->exclusive_racks ? 1 : std::max(spec.nodes, spec.options->tasks));
+  }
+  return ppm;
 }
 
 uint64_t Rules::most_size_ppm(const World& world, const Request& request) {
-  const std::vector<uint64_t> sizes = sizes_per_host_ppm(world, request);
-  const uint64_t parts = std::max(request.spec().nodes, request.spec().options->tasks);
-  return sizes.empty() ? 0 : parts * *absl::c_max_element(sizes);
+  uint64_t ppm = 0;
+  for (const Job& part : parts_alone(*request.job)) {
+    const std::vector<uint64_t> sizes = sizes_per_host_ppm(world, request, part);
+    if (sizes.empty()) return 0;
+    ppm += *absl::c_max_element(sizes) * std::max(part.spec.nodes, part.spec.options->tasks);
+  }
+  return ppm;
 }
 
 uint64_t Rules::used_ppm(const World& world, const Request& like,
@@ -249,11 +269,25 @@ int64_t Rules::preemptible_ms(const Tenant& victim) const {
   return victim.job->start_ms + min_run_s * 1000;
 }
 
+bool Rules::is_spared(const World& world, const Tenant& job, const Association& account) const {
+  const auto qualifies = [&](const Tenant& one) {
+    const auto is_preempted = [](const Attempt& run) { return run.stop == StopCause::kPreempted; };
+    return absl::c_count_if(one.job->attempts->earlier, is_preempted) >= 3 && !one.is_leaving &&
+           is_in(one, account) &&
+           guaranteed_resource(one, account) == guaranteed_resource(job, account) &&
+           size_ppm(world, one, one.placement) <= guarantee_ppm(one, account);
+  };
+  return qualifies(job) && absl::c_none_of(world.tenants, [&](const Tenant& other) {
+           return other.id < job.id && qualifies(other);
+         });
+}
+
 bool Rules::protects_any(const World& world, const Request& job, uint64_t job_ppm,
                          const std::vector<const Tenant*>& victims) const {
   for (const Tenant* const victim : victims) {
     for (const Association* const account : accounts_of(*victim)) {
       if (guarantee_ppm(*victim, *account) == 0) continue;
+      if (is_spared(world, *victim, *account)) return true;
       // What the account would use if this victim alone stayed.
       uint64_t ppm = used_ppm(world, *victim, *account);
       for (const Tenant* const other : victims)

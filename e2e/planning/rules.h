@@ -41,7 +41,7 @@ class Rules {
   std::vector<const Association*> accounts_of(const Request& request) const;
   bool is_in(const Request& request, const Association& account) const;
   bool has_guarantee(const Request& request) const;
-  // "cpu", "gpu" or a type of GPU.
+  // "cpu", "gpu" or a type of GPU; "" if its parts differ in that.
   static std::string guaranteed_resource(const Request& request, const Association& account);
   // These are in millionths of that resource.
   static uint64_t guarantee_ppm(const Request& request, const Association& account);
@@ -62,6 +62,8 @@ class Rules {
                     const std::vector<const Tenant*>& victims) const;
 
  private:
+  // Whether it is the account's first running job that has been preempted three times.
+  bool is_spared(const World& world, const Tenant& job, const Association& account) const;
   const Policy* find(const std::string& key) const;
 
   const std::map<std::string, Policy>& policies_;

@@ -16,7 +16,7 @@ constexpr int64_t kDayMs = 86'400'000;
 
 class SiteMaker {
  public:
-  explicit SiteMaker(uint64_t seed) : random_(seed) {}
+  explicit SiteMaker(uint64_t seed) : random_(seed), is_extended_(seed % 7 == 3) {}
 
   Site make() {
     add_hosts();
@@ -54,6 +54,7 @@ class SiteMaker {
       host.name = absl::StrCat("n", i);
       host.cpus = pick({2, 4, 4, 8});
       host.memory_mb = 4000;
+      if (is_extended_ && one_in(2)) host.features = {"ib"};
       if (uses_racks_) host.own_location = pick({"s/r1", "s/r2"});
       if (!uses_gpus_ || (i > 1 && one_in(4))) continue;
       const uint32_t cards = pick({1, 2, 2, 4});
@@ -103,6 +104,7 @@ class SiteMaker {
       if (qos.name == "urgent") qos.preempts = {"spot"};
       if (one_in(3)) qos.each_user = some_quota();
       if (one_in(3)) qos.each_account = some_quota();
+      if (is_extended_ && one_in(3)) qos.all = some_quota();
       qos.max_gres_per_user = some_gpu_type();
     }
   }
@@ -131,6 +133,7 @@ class SiteMaker {
         Association& member = site_.policies.emplace_back().association;
         member.account = account;
         member.user = user;
+        if (is_extended_ && one_in(5)) member.quota = some_quota();
       }
     }
   }
@@ -181,7 +184,21 @@ class SiteMaker {
     }
   }
 
+  JobPart some_part() {
+    JobPart part{pick({1U, 1U, 1U, 2U}), pick({1U, 1U, 2U, 4U})};
+    if (one_in(5)) part.memory_mb = pick({1000, 3000});
+    if (one_in(5)) part.features = "ib";
+    if (uses_gpus_ && one_in(2)) part.gres = {{pick({"gpu", "gpu", "gpu:a"}), pick({1U, 1U, 2U})}};
+    return part;
+  }
+
   void ask_for_resources(JobSpec* spec, JobOptions* options) {
+    if (is_extended_ && one_in(3)) {
+      options->parts = {some_part(), some_part()};
+      if (one_in(4)) options->parts.push_back(some_part());
+      spec->exclusive = one_in(12);
+      return;
+    }
     spec->cpus = pick({1, 1, 1, 2, 2, 4});
     if (one_in(12)) {
       options->tasks = between(2, 6);
@@ -241,6 +258,7 @@ class SiteMaker {
   }
 
   std::mt19937_64 random_;
+  const bool is_extended_;  // with parts, features and further limits
   Site site_;
   const bool uses_gpus_ = one_in(2), uses_fractions_ = one_in(2), uses_racks_ = one_in(3);
   const bool uses_queues_ = one_in(2), uses_qos_ = one_in(3), uses_limits_ = one_in(2);

@@ -76,9 +76,8 @@ class SiteRun {
         line = line_without(line, dispatch.job);
       }
       if (!round.evictions.empty()) {
-        preemptions_.on_evictions(
-            {cluster_.state(), site_, line}, round.evictions,
-            /*is_in_order=*/round.dispatches.empty() || !site_.order.fair_share);
+        preemptions_.on_evictions({cluster_.state(), site_, line}, round.evictions,
+                                  round.dispatches);
         result_.preemptions += round.evictions.size();
         cluster_.evict(round.evictions);
       }

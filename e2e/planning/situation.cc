@@ -21,7 +21,7 @@ Situation::Situation(const state::State& state, const Site& site,
 void Situation::read_jobs() {
   for (JobId id = 1; id < state.next_job(); ++id) {
     const Job* const job = state.job(id);
-    if (job == nullptr || job->id != id) continue;
+    if (job == nullptr || job->id != id || job->spec.step) continue;
     if (job->state == JobState::kPending) pending.push_back(job);
     if (!has_hosts(job->state)) continue;
     Tenant tenant{{job, &state.queues().at(job->spec.queue), id}, job->allocs};
@@ -33,7 +33,7 @@ void Situation::read_jobs() {
 
 void Situation::read_hosts() {
   for (const auto& [name, host] : state.hosts())
-    if (host.state == HostState::kUp)
+    if (host.state == HostState::kUp && !host.drained)
       world.machines.push_back(machine_of(host.attrs, host.location));
   if (const auto license = state.policies().find("license solver");
       license != state.policies().end())

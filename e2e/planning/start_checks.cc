@@ -119,21 +119,24 @@ bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
 
 }  // namespace
 
+bool must_start(const Situation& now, const Waiter& job) {
+  if (!has_licenses(now.world, job) || (job.may_be_limited && job.spec().options->tasks != 0))
+    return false;
+  for (const Placement& placement : placements(now.world, job)) {
+    if (job.may_be_limited && placement.size() > 1) break;
+    if (now.rules.broken_limit(now.world, job, placement, -10).empty() &&
+        !now.may_be_kept_from(job) && !may_delay_an_earlier_job(now, job, placement))
+      return true;
+  }
+  return false;
+}
+
 void check_nothing_can_start(const Situation& now, Findings* findings) {
   if (now.has_leaving_jobs()) return;
-  for (const Waiter& job : now.line) {
-    if (!has_licenses(now.world, job) || (job.may_be_limited && job.spec().options->tasks != 0))
-      continue;
-    for (const Placement& placement : placements(now.world, job)) {
-      if (job.may_be_limited && placement.size() > 1) break;
-      if (!now.rules.broken_limit(now.world, job, placement, -10).empty() ||
-          now.may_be_kept_from(job) || may_delay_an_earlier_job(now, job, placement))
-        continue;
-      findings->push_back({idle_kind(now, job),
-                           absl::StrCat("job ", job.id, " could start on ", placement[0].host)});
-      return;
-    }
-  }
+  for (const Waiter& job : now.line)
+    if (must_start(now, job))
+      return findings->push_back(
+          {idle_kind(now, job), absl::StrCat("job ", job.id, " could start")});
 }
 
 void check_line(const Situation& now, Findings* findings) {

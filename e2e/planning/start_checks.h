@@ -6,6 +6,8 @@
 
 namespace xce::planning {
 
+// Whether the rules let the job start in its place in the line, however the scheduler picks hosts.
+bool must_start(const Situation& now, const Waiter& job);
 // Once the rounds have settled, no job waits that the rules let start.
 void check_nothing_can_start(const Situation& now, Findings* findings);
 // sprio lists every eligible job, in the order of its priorities.

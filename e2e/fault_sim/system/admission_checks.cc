@@ -8,6 +8,7 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/compatibility.h"
 #include "libxce/model/job_queues.h"
 
@@ -153,7 +154,7 @@ void check_budget(Scene& scene, const Job& job) {
 
 // Whether only a lack of these hosts has kept the job waiting, for a while.
 bool could_use(const Scene& scene, const JobFacts& waiting, const std::vector<Alloc>& allocs) {
-  const JobSpec& spec = waiting.record.spec;
+  const JobSpec spec = fit::with_largest_part(waiting.record.spec);
   return (waiting.record.why == Why::kResources || waiting.record.why == Why::kPriority) &&
          waiting.changed + 3 * kSecond < scene.world.now() && spec.nodes <= allocs.size() &&
          spec.cpus <= allocs[0].cpus && spec.memory_mb == 0 && spec.gres.empty() &&
@@ -246,7 +247,8 @@ void check_job_count(Scene& scene, const Job& job) {
 void check_placement(Scene& scene, JobFacts& job) {
   const Job& record = job.record;
   if (!has_hosts(record.state)) return;
-  if (scene.setup.filter && !job.touched_by_admin && record.spec.memory_mb > kFilterMemoryMb)
+  if (scene.setup.filter && !job.touched_by_admin &&
+      fit::with_largest_part(record.spec).memory_mb > kFilterMemoryMb)
     scene.findings.broken(Rule::kAdmission, "job ", record.id,
                           " starts with more memory than the submit filter allows");
   if (const std::string why = exceeded_limit(scene, record); !why.empty())
@@ -258,7 +260,7 @@ void check_placement(Scene& scene, JobFacts& job) {
 
 bool is_held_by_limit(const Scene& scene, const Job& job) {
   const JobSpec& spec = job.spec;
-  const uint64_t cpus = uint64_t{spec.nodes} * spec.cpus;
+  const uint64_t cpus = fit::totals_of(spec).cpus;
   const auto any_is_full = [&](const std::vector<Scope>& scopes) {
     return std::any_of(scopes.begin(), scopes.end(), [&](const Scope& scope) {
       return !excess_in(scene, scope, 1, cpus).empty();

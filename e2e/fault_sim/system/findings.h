@@ -41,6 +41,7 @@ namespace xce::sim {
   F(kLedger, "ledger")                    \
   F(kPrecedence, "precedence")            \
   F(kPreemption, "preemption")            \
+  F(kPlan, "plan")                        \
   F(kRacks, "racks")                      \
   F(kPrivacy, "privacy")                  \
   F(kGpuUsage, "gpu-usage")               \

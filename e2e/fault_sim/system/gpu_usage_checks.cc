@@ -102,23 +102,28 @@ void GpuUsageChecks::check_idleness(const Job& job, AttemptFacts& attempt) {
 }
 
 void GpuUsageChecks::check_channel(const Job& job) {
-  const uint32_t channel = job.allocs.front().imex_channel;
-  const bool needs_one = has_domain() && job.allocs.size() > 1 && !job.spec.gres.empty();
-  const auto differs = [channel](const Alloc& alloc) { return alloc.imex_channel != channel; };
+  const uint32_t channel = job.allocs.back().imex_channel;  // a first part has no GPUs
+  const bool needs_one = has_domain() && job.allocs.size() > 1 && !job.allocs.back().gres.empty();
+  const auto differs = [channel](const Alloc& alloc) {
+    return alloc.imex_channel != (alloc.gres.empty() ? 0 : channel);
+  };
   if ((needs_one && channel == 0) || std::any_of(job.allocs.begin(), job.allocs.end(), differs))
     scene_.findings.broken(Rule::kImex, "job ", job.id, " lacks one channel for all its hosts");
   if (channel == 0) return;
   for (const auto& [name, host] : scene_.hosts)
     for (const Job* const other : scene_.state.work_on(name))
-      if (other->id != job.id && !other->spec.step && other->allocs.front().imex_channel == channel)
+      if (other->id != job.id && !other->spec.step && other->allocs.back().imex_channel == channel)
         scene_.findings.broken(Rule::kImex, "jobs ", job.id, " and ", other->id,
                                " both hold channel ", channel);
 }
 
 void GpuUsageChecks::check_step_channel(const Job& step) {
   const Job* const job = scene_.state.job(step.spec.step->job);
-  if (job != nullptr && job->attempt == step.spec.step->attempt && !job->allocs.empty() &&
-      step.allocs.front().imex_channel != job->allocs.front().imex_channel)
+  const auto differs = [&own = step.allocs.front()](const Alloc& alloc) {
+    return alloc.host == own.host && alloc.imex_channel != own.imex_channel;
+  };
+  if (job != nullptr && job->attempt == step.spec.step->attempt &&
+      std::any_of(job->allocs.begin(), job->allocs.end(), differs))
     scene_.findings.broken(Rule::kImex, "step ", step.id, " lacks the channel of job ", job->id);
 }
 

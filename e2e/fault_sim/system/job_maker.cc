@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "e2e/fault_sim/system/racks.h"
+#include "libxce/model/gpu_fractions.h"
+#include "libxce/model/rack_rules.h"
 
 namespace xce::sim {
 namespace {
@@ -57,6 +59,16 @@ void add_resources(Dice& dice, JobSpec* spec, JobOptions* options) {
     spec->cpus = 1;
     spec->gres = std::vector<Gres>{{"gpu", dice.random.one_in(4) ? 2U : 1U}};
   }
+}
+
+// The first host becomes a part with one CPU, and the others a second part.
+void split_into_parts(JobSpec* spec, JobOptions* options) {
+  if (spec->nodes < 2 || spec->recovery->expedite || fraction_ppm_in(spec->gres) != 0 ||
+      has_rack_options(*options))
+    return;
+  options->parts = {{1, 1},
+                    {spec->nodes - 1, std::exchange(spec->cpus, 1),
+                     std::exchange(spec->memory_mb, 0), std::exchange(spec->gres, {})}};
 }
 
 void add_rare_options(Dice& dice, JobSpec* spec, JobOptions* options) {
@@ -151,6 +163,7 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   }
   add_rare_options(dice, &spec, &options);
   if (setup.has(Feature::kRacks)) add_rack_options(number >> 32, spec.nodes, &options);
+  if ((number >> 16) % 3 == 0) split_into_parts(&spec, &options);
   spec.options = std::move(options);
   return spec;
 }
@@ -183,6 +196,10 @@ std::string describe(const JobSpec& spec) {
   number("memory", spec.memory_mb);
   number("gpus", spec.gres.empty() ? 0 : spec.gres.get()[0].count);
   number("gpu-millionths", spec.gres.empty() ? 0 : spec.gres.get()[0].fraction_ppm);
+  for (const JobPart& part : spec.options->parts)
+    absl::StrAppend(&text, " --part nodes=", part.nodes, ",cpus=", part.cpus,
+                    ",memory=", part.memory_mb,
+                    ",gpus=", part.gres.empty() ? 0 : part.gres[0].count);
   number("licenses", spec.options->licenses.size());
   number("time", spec.time_limit_s);
   number("grace", spec.recovery->grace_s);

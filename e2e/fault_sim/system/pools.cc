@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/fit/parts.h"
 
 namespace xce::sim {
 namespace {
@@ -59,8 +60,9 @@ uint32_t final_maximum(const Scene& scene, const PoolPlan& plan) {
 
 std::set<std::string> unusable_for(const Scene& scene, const JobSpec& spec,
                                    std::set<std::string> dead) {
+  const JobSpec largest = fit::with_largest_part(spec);
   for (const PoolPlan& plan : scene.setup.pools) {
-    const bool fits = spec.cpus <= plan.cpus && (plan.has_gpus || spec.gres.empty());
+    const bool fits = largest.cpus <= plan.cpus && (plan.has_gpus || largest.gres.empty());
     const int usable = fits ? static_cast<int>(final_maximum(scene, plan)) : 0;
     for (int number = first_pooled_host(scene, plan) + usable; number <= plan.last_host; ++number)
       dead.insert(host_named(number));

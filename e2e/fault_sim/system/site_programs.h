@@ -12,6 +12,7 @@
 #include "controller/service/request.h"
 #include "e2e/fault_sim/system/host_faults.h"
 #include "e2e/fault_sim/system/scene.h"
+#include "libxce/fit/parts.h"
 
 namespace xce::sim {
 
@@ -48,8 +49,9 @@ inline service::FilterVerdict run_submit_filter(const Scene& scene, service::Req
     const auto* const control = std::get_if<JobControl>(op);
     const JobSpec& spec = control != nullptr ? control->modify : std::get<JobSpec>(*op);
     service::FilterVerdict verdict;
-    verdict.rejected = user != kAdministrator &&
-                       (scene.banned_since.count(user) != 0 || spec.memory_mb > kFilterMemoryMb);
+    verdict.rejected =
+        user != kAdministrator && (scene.banned_since.count(user) != 0 ||
+                                   fit::with_largest_part(spec).memory_mb > kFilterMemoryMb);
     if (verdict.rejected) verdict.message = "rejected by the submit filter";
     return verdict;
   });

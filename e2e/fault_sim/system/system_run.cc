@@ -15,6 +15,7 @@
 #include "e2e/fault_sim/system/log_observer.h"
 #include "e2e/fault_sim/system/notice_checks.h"
 #include "e2e/fault_sim/system/outcome_checks.h"
+#include "e2e/fault_sim/system/plan_checks.h"
 #include "e2e/fault_sim/system/pool_checks.h"
 #include "e2e/fault_sim/system/pools.h"
 #include "e2e/fault_sim/system/programs.h"
@@ -48,6 +49,7 @@ class SystemRun {
       gpu_usage_.applied(applied);
       if (cloud_) notices_.applied(entry, applied);
       log_observer_.applied(entry, applied);
+      plan_checks_.applied(entry, applied);
       reboots_.applied(entry, applied);
       if (cloud_) pool_checks_.applied(entry, applied);
       if (cloud_) cloud_->applied(applied);
@@ -193,6 +195,7 @@ class SystemRun {
       if (world_.now() < next_check_) continue;
       next_check_ = world_.now() + kCheckEvery;
       check_deadlines(scene_);
+      plan_checks_.check_pending_jobs();
       pool_checks_.check_strays();
     }
   }
@@ -275,6 +278,7 @@ class SystemRun {
   Findings findings_{&world_, &options_, &report_};
   Scene scene_{world_, network_, clients_, plan_.setup, oracle_.model(), findings_, report_};
   LogObserver log_observer_{&scene_};
+  PlanChecks plan_checks_{&scene_};
   GpuUsageChecks gpu_usage_{&scene_};
   Programs programs_{&scene_};
   HostFaults host_faults_{&scene_};
