@@ -184,7 +184,7 @@ absl::Status read_task_gpus(const std::string& text, const Draft& job) {
 
 // "nodes=2,cpus=8,gpus=h100:4". Each key is read as the option of that name.
 absl::Status read_part(const std::string& text, const Draft& job) {
-  constexpr std::string_view kKeys[] = {"nodes", "cpus", "memory", "gpus", "gres", "features"};
+  constexpr absl::string_view kKeys[] = {"nodes", "cpus", "memory", "gpus", "gres", "features"};
   JobSpec alone;
   std::set<std::string> seen;
   for (const std::string& item : split_commas(text)) {
