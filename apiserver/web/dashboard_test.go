@@ -99,6 +99,14 @@ func TestAJobsPageTellsItsLifeAndItsOutputGrows(t *testing.T) {
 	p.picture("waits")
 }
 
+func TestAJobWithPartsShowsEachPart(t *testing.T) {
+	cluster := newMock(6, 0)
+	job := cluster.add(row{Name: "mixed", User: "ann", State: "PENDING", Parts: []object{
+		{"nodes": 1, "cpus": 2}, {"nodes": 2, "cpus": 6, "gres": object{"gpu": 2}}}})
+	p := browse(t, cluster, fmt.Sprint("?job=", job.ID), 1280, 900)
+	p.shows("#job", "2 CPUs; and 2 hosts of 6 CPUs, 2 GPUs")
+}
+
 func TestAnArrayIsAGridOfTasksThatOpen(t *testing.T) {
 	p := browse(t, newMock(6, 0), "?array=23", 1280, 900)
 	p.shows("#job", "500 tasks")

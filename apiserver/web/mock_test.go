@@ -36,6 +36,7 @@ type row struct {
 	Nodes        int            `json:"nodes"`
 	MemoryMB     int            `json:"memory_mb"`
 	Gres         map[string]int `json:"gres"`
+	Parts        []object       `json:"parts"`
 	TimeLimit    *int           `json:"time_limit_s"`
 	Priority     int            `json:"priority"`
 	Attempt      int            `json:"attempt"`

@@ -33,6 +33,7 @@ export const gpusOf = (gres) =>
 
 // What a job asks for, in all: "2 hosts of 8 CPUs, 64 GiB, 1 GPU".
 export function asks(job) {
+  if (job.parts?.length) return job.parts.map(asks).join("; and ");
   const parts = [
     job.ntasks > 1
       ? `${count(job.ntasks, "task")} of ${count(job.cpus, "CPU")}${job.nodes > 1 ? ` on ${job.nodes} hosts` : ""}`

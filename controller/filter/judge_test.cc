@@ -60,10 +60,19 @@ uint64_t retry_limit_mb(const Request& request) {
 TEST(Judge, AFilterThatKnowsNoPartsSeesTheLargest) {
   JobSpec spec = job_of(0);
   JobOptions options;
-  options.parts = {{1, 1, 16}, {2, 1, 65}};
+  options.parts = {{1, 1, 16}, {2, 1, 65, {}, "big"}};
   spec.options = options;
-  Request submission = request_for(spec);
-  EXPECT_TRUE(judge_with(above_64_mib(R"({"reject": true})"), &submission).rejected);
+  const auto is_rejected = [&spec](const Filter& filter) {
+    Request submission = request_for(spec);
+    return judge_with(filter, &submission).rejected;
+  };
+  EXPECT_TRUE(is_rejected(above_64_mib(R"({"reject": true})")));
+  EXPECT_TRUE(is_rejected([](const JsonRequest& input) {
+    return input.at("job").at("features") == "big" ? R"({"reject": true})" : "";
+  }));
+  EXPECT_TRUE(is_rejected(above_64_mib(R"({"set": {"nodes": 1}})")));
+  EXPECT_TRUE(is_rejected(above_64_mib(R"({"set": {"memory_per_cpu_mb": 1}})")));
+  EXPECT_FALSE(is_rejected(above_64_mib(R"({"set": {"memory_mb": 65, "comment": "seen"}})")));
 }
 
 TEST(Judge, AJobKeepsOnlyTheQueuesInWhichTheFilterTreatsItAlike) {

@@ -34,6 +34,21 @@ void change_job(const JsonRequest& changes, JobSpec* spec) {
   *spec = std::move(changed);
 }
 
+// A filter sees the largest part's resources as those of the job, and cannot change them through
+// these keys. Removes the keys that repeat what it saw, and returns one that does not, or null.
+const char* conflict_with_parts(const JobSpec& spec, JsonRequest* changes) {
+  const JobSpec largest = fit::with_largest_part(spec);
+  const JsonRequest shown = JsonRequest::parse(json_text(json_of(largest)));
+  for (const char* const key : {"nodes", "cpus", "memory_mb", "gres", "features"}) {
+    if (changes->contains(key) && changes->at(key) != shown.at(key)) return key;
+    changes->erase(key);
+  }
+  for (const char* const key : {"memory_per_cpu_mb", "all_memory"})
+    if (largest.memory_mb != 0 && changes->contains(key) && changes->at(key) != shown.at(key))
+      return key;
+  return nullptr;
+}
+
 // The log cannot hold a NUL byte.
 std::string message_of(const JsonRequest& text) {
   std::string message = text.get_ref<const std::string&>().substr(0, kMaxFilterMessageBytes);
@@ -60,7 +75,13 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
   auto* const spec = std::get_if<JobSpec>(op);
   if (spec == nullptr)
     throw BadRequest("the filter may reject a job modification, but may not alter it");
-  change_job(*changes, spec);
+  JsonRequest allowed = *changes;
+  if (const char* const key =
+          fit::has_parts(*spec) ? conflict_with_parts(*spec, &allowed) : nullptr)
+    return {true, false,
+            absl::StrCat("the site's submit filter would change ", key,
+                         ", which it cannot do for a job with parts; ask an administrator")};
+  change_job(allowed, spec);
   return verdict;
 }
 

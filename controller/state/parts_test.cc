@@ -56,10 +56,10 @@ TEST_F(Parts, WhatAPartCannotHaveIsRefused) {
 
 TEST_F(Parts, TheSizeOfTheWholeJobCannotBeChanged) {
   JobControl control{{c.run(alice(), with_parts({{1, 1}, {1, 2}})).job}, JobAction::kModify};
-  control.modify.nodes = control.modify.cpus = 3;
+  control.modify.nodes = control.modify.cpus = 1;
   for (const JobChange change : {JobChange::nodes, JobChange::cpus}) {
     control.modify_mask = bit_of(change);
-    EXPECT_TRUE(c.run(alice(), control).message.is(code::kRequestBelongsInParts));
+    EXPECT_TRUE(c.run(alice(), control).message.is(code::kPartsCannotBeModified));
   }
 }
 

@@ -19,7 +19,12 @@ absl::StatusOr<TaskPlaces> place_tasks(const std::vector<Alloc>& allocs, const T
   ASSIGN_OR_RETURN(const HostNames refused, HostNames::parse(need.refused_hosts));
   TaskPlaces out;
   std::vector<uint32_t> room;  // for tasks
+  // The parts of a job can differ in size.
+  const auto is_large_enough = [&need](const Alloc& alloc) { return alloc.cpus >= need.cpus; };
+  const bool skips_small_hosts =
+      wanted.empty() && !need.overlap && std::any_of(allocs.begin(), allocs.end(), is_large_enough);
   for (const Alloc& alloc : allocs) {
+    if (skips_small_hosts && !is_large_enough(alloc)) continue;
     if (refused.contains(alloc.host) || !(wanted.empty() || wanted.contains(alloc.host))) continue;
     uint32_t fit =
         need.overlap ? stream::kMaxHostTasks : std::max(1u, alloc.cpus / std::max(1u, need.cpus));

@@ -40,6 +40,13 @@ TEST(TaskLayout, OneTaskAHostUnlessMoreAreAskedFor) {
   EXPECT_EQ(placed(two, need), "n1:3");
 }
 
+TEST(TaskLayout, HostsWithTooFewCpusForOneTaskAreLeftOut) {
+  TaskNeed need;
+  need.tasks = 2;
+  need.cpus = 6;
+  EXPECT_EQ(placed(job({2, 6, 6}), need), "n2:1 n3:1");
+}
+
 TEST(TaskLayout, HostsAreWantedOrRefused) {
   const auto three = job({2, 2, 2});
   TaskNeed need;

@@ -121,12 +121,15 @@ std::vector<JobSpec> parts_of(const JobSpec& spec) {
 JobSpec with_largest_part(JobSpec spec) {
   count_hosts_of_parts(&spec);
   std::vector<Gres> most = spec.gres;
-  const std::vector<JobPart>& parts = spec.options->parts;
+  JobOptions options = spec.options;
+  const std::vector<JobPart>& parts = options.parts;
   // A longer list is refused.
   for (size_t i = 0; i < std::min(parts.size(), kMaxParts); ++i) {
     spec.cpus = std::max(spec.cpus, parts[i].cpus);
     spec.memory_mb = std::max(spec.memory_mb, parts[i].memory_mb);
     most.insert(most.end(), parts[i].gres.begin(), parts[i].gres.end());
+    if (!parts[i].features.empty())
+      options.features += (options.features.empty() ? "" : "|") + parts[i].features;
   }
   std::sort(most.begin(), most.end(), [](const Gres& a, const Gres& b) {
     return a.name != b.name ? a.name < b.name : a.count > b.count;
@@ -134,6 +137,7 @@ JobSpec with_largest_part(JobSpec spec) {
   const auto have_one_name = [](const Gres& a, const Gres& b) { return a.name == b.name; };
   most.erase(std::unique(most.begin(), most.end(), have_one_name), most.end());
   spec.gres = std::move(most);
+  spec.options = std::move(options);
   return spec;
 }
 

@@ -20,6 +20,24 @@ Job two_hosts() {
 
 StepLayout step_of(const Request& typed) { return lay_out_step(typed, typed, two_hosts()).value(); }
 
+TEST(StepLayout, AStepOfAJobWithPartsUsesTheHostsThatHaveWhatItAsksFor) {
+  Job job;
+  job.allocs = {{"n1", 1, 100}, {"n2", 8, 1000, {{"fpga", 1}, {"gpu:h100", 2}}}};
+  JobOptions options;
+  options.parts.resize(2);
+  job.spec.options = options;
+  std::vector<Request> requests(4);
+  requests[0].gpus = requests[1].gpus_per_node = std::vector{Gres{"gpu", 1}};
+  requests[2].other_gres = {{"fpga", 1}};
+  requests[3].memory = Request::kPerNode;
+  requests[3].memory_mb = 500;
+  for (const Request& typed : requests) {
+    const absl::StatusOr<StepLayout> layout = lay_out_step(typed, typed, job);
+    ASSERT_TRUE(layout.ok()) << layout.status();
+    EXPECT_EQ(layout->step.hosts, Names{"n2"});
+  }
+}
+
 TEST(CountTasks, SpreadsEvenlyAsFarAsThereIsRoom) {
   EXPECT_EQ(count_tasks({16, 16}, 8, {}), (Numbers{4, 4}));
   EXPECT_EQ(count_tasks({8, 2}, 8, {}), (Numbers{6, 2}));

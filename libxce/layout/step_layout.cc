@@ -93,15 +93,30 @@ class StepSettler {
     if (kinds.size() > 1 && typed_.asks_for_gpus()) {
       return absl::InvalidArgumentError("a step can ask for only one type of GPU");
     }
-    for (const Gres& wanted : typed_.other_gres) {
-      const std::vector<Gres>& has = job_.allocs.front().gres;
-      if (std::none_of(has.begin(), has.end(), [&wanted](const Gres& gres) {
-            return is_kind_of(gres.name, wanted.name) && gres.count >= wanted.count;
-          })) {
-        return absl::InvalidArgumentError(kTooFewGpus);
-      }
-    }
-    return absl::OkStatus();
+    const auto suits = [this](const Alloc& host) { return suits_step(host); };
+    const bool is_possible = job_.spec.options->parts.empty()
+                                 ? has_other_gres(job_.allocs.front())
+                                 : std::any_of(job_.allocs.begin(), job_.allocs.end(), suits);
+    return is_possible ? absl::OkStatus() : absl::InvalidArgumentError(kTooFewGpus);
+  }
+
+  bool has_other_gres(const Alloc& host) const {
+    return std::all_of(typed_.other_gres.begin(), typed_.other_gres.end(), [&](const Gres& wanted) {
+      return std::any_of(host.gres.begin(), host.gres.end(), [&wanted](const Gres& gres) {
+        return is_kind_of(gres.name, wanted.name) && gres.count >= wanted.count;
+      });
+    });
+  }
+
+  // In a job with parts, a step uses only the hosts that have what it asks for.
+  bool suits_step(const Alloc& host) const {
+    const bool needs_gpus = count_of(typed_.gpus) + count_of(typed_.gpus_per_task) != 0;
+    return has_other_gres(host) &&
+           gpus_on(host) >= std::max(count_of(typed_.gpus_per_node), needs_gpus ? 1U : 0U);
+  }
+  bool is_left_out(const Alloc& host) const {
+    if (job_.spec.options->parts.empty()) return false;
+    return !suits_step(host) || (host.memory_mb != 0 && host.memory_mb < typed_.memory_mb);
   }
 
   absl::Status find_candidates() {
@@ -121,7 +136,7 @@ class StepSettler {
     }
     size_t found = 0;
     for (size_t i = r_.relative.value_or(0); i < job_.allocs.size(); ++i) {
-      if (excluded.contains(job_.allocs[i].host)) continue;
+      if (excluded.contains(job_.allocs[i].host) || is_left_out(job_.allocs[i])) continue;
       hosts_.push_back(&job_.allocs[i]);
       found += named_.count(job_.allocs[i].host);
     }

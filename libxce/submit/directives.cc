@@ -66,8 +66,11 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
                                                 DirectiveForms forms) {
   ASSIGN_OR_RETURN(const Directives directives, read_directives(name, bytes, forms));
   SubmitOptions all;
+  std::vector<std::string> parts;  // of all lines; for other options, the last line counts
   for (const Directive& line : directives.lines) {
     const auto given = options_of_line(line.words);
+    if (given.ok())
+      for (std::string& part : given->texts("--part")) parts.push_back(std::move(part));
     if (given.ok()) all = merge(*given, std::move(all));
     const absl::Status status = given.ok() ? all.check_named_jobs() : given.status();
     if (!status.ok()) {
@@ -75,6 +78,7 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
           absl::StrCat(name, ":", line.line, ": ", status.message(), "; see 'xce submit --help'"));
     }
   }
+  if (!parts.empty()) all.given["--part"] = std::move(parts);
   if (warnings == nullptr) return all;
   warn_of_lines(name, directives.ignored,
                 "ignoring an #XCE line after the first command; move the line to the top of the "

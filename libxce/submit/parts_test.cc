@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/submit/directives.h"
 #include "libxce/submit/options.h"
 
 namespace xce::cli {
@@ -30,6 +31,16 @@ TEST(PartOption, ReadsEachKeyAsItsOption) {
   EXPECT_EQ(parts[1].memory_mb, 2048U);
   EXPECT_EQ(parts[1].gres, (std::vector<Gres>{{"gpu:h100", 4}, {"nic", 1}}));
   EXPECT_EQ(parts[1].features, "a|b");
+}
+
+TEST(PartOption, TheLinesOfAScriptAddUpAndTheCommandLineReplacesThem) {
+  const SubmitOptions script =
+      options_of_script("job.sh", "#!/bin/sh\n#XCE --part cpus=1\n#XCE --part cpus=2\n", nullptr)
+          .value();
+  EXPECT_EQ(script.texts("--part"), (std::vector<std::string>{"cpus=1", "cpus=2"}));
+  SubmitOptions typed;
+  ASSERT_TRUE(typed.add(*find_submit_option("--part"), "cpus=3").ok());
+  EXPECT_EQ(merge(typed, script).texts("--part"), std::vector<std::string>{"cpus=3"});
 }
 
 TEST(PartOption, RefusesWhatItCannotHonour) {

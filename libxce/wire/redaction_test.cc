@@ -89,6 +89,7 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "JobOptions.reservation",
       "JobOptions.resourceLimits",
       "JobOptions.wantedHosts",
+      "JobPart.features",
       "JobSpec.account",
       "JobSpec.comment",
       "JobSpec.name",

@@ -194,7 +194,7 @@ constexpr Field<JobRow> kFields[] = {
     field("ReqCPUFreqGov", 13, TEXT("Unknown")),
     field("ReqCPUFreqMax", 13, TEXT("Unknown")),
     field("ReqCPUFreqMin", 13, TEXT("Unknown")),
-    field("ReqCPUS", 8, TEXT(absl::StrCat(tasks_of(job) * std::max(job.spec.cpus, 1u)))),
+    field("ReqCPUS", 8, TEXT(absl::StrCat(requested_cpus(job)))),
     field("ReqMem", 10, JOB_TEXT(size_text(facts, memory_mb_of(job), 'M'))),
     field("ReqNodes", 8, TEXT(absl::StrCat(std::max(job.spec.nodes, 1u)))),
     field("ReqTRES", 10, JOB_TEXT(asked_text(row))),

@@ -220,7 +220,7 @@ Json ended_json(const JobRow& row) {
         {"task_id", job.array_id == 0 || job.tasks > 1 ? Json(nullptr) : Json(job.array_index)}}},
       {"nodes", job.allocs.empty() ? "None assigned" : hosts_text(job)},
       {"allocation_nodes", job.allocs.size()},
-      {"required", {{"CPUs", tasks_of(job) * job.spec.cpus}, {"memory", memory_mb_of(job)}}},
+      {"required", {{"CPUs", requested_cpus(job)}, {"memory", memory_mb_of(job)}}},
       {"tres",
        {{"allocated", job.allocs.empty() ? Json::array() : tres_json(job)},
         {"requested", tres_json(job)}}},

@@ -263,12 +263,15 @@ uint32_t tasks_of(const Job& job) {
   return job.spec.options->tasks != 0 ? job.spec.options->tasks : nodes_of(job);
 }
 
+uint32_t requested_cpus(const Job& job) {
+  if (fit::has_parts(job.spec)) return static_cast<uint32_t>(fit::totals_of(job.spec).cpus);
+  return tasks_of(job) * std::max(job.spec.cpus, 1u);
+}
+
 uint32_t cpus_of(const Job& job) {
   const auto held = static_cast<uint32_t>(job.allocs.cpus());
   if (held != 0) return held;
-  if (fit::has_parts(job.spec)) return static_cast<uint32_t>(fit::totals_of(job.spec).cpus);
-  return std::max(tasks_of(job) * std::max(job.spec.cpus, 1u),
-                  nodes_of(job) * job.spec.options->min_cpus);
+  return std::max(requested_cpus(job), nodes_of(job) * job.spec.options->min_cpus);
 }
 
 uint64_t memory_mb_of(const Job& job) {

@@ -60,6 +60,7 @@ std::string indices_text(const JobRow& row);
 std::string reason_text(const Job& job);
 
 uint32_t cpus_of(const Job& job);   // held, or asked for
+uint32_t requested_cpus(const Job& job);
 uint32_t nodes_of(const Job& job);  // the same
 uint32_t tasks_of(const Job& job);
 uint64_t memory_mb_of(const Job& job);      // on all hosts

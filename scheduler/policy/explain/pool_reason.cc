@@ -31,15 +31,16 @@ class TermsJudge {
   std::optional<HostJudge> judge_;
 };
 
-// How many hosts of the pool could take a part of the job, counted up to `most`. `*in_the_way`
-// receives a reservation that keeps the job off a host that would otherwise suit.
-size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, size_t most,
-                      const HostReservation** in_the_way, size_t* looks) {
+// How many hosts of the pool could take a share of the job, or of only one part, counted up to
+// `most`. `*in_the_way` receives a reservation that keeps the job off a host that would otherwise suit.
+size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, const Part* only,
+                      size_t most, const HostReservation** in_the_way, size_t* looks) {
   HostAttrs host = shape_of(pool, "");
   const Amounts total = Amounts::of(host);
   if (key.tasks_in(total, total, true) == 0) return 0;
   const auto suits = [&](const Part& part) {
-    return has_room(part.need, total, total, true) && part.choice.allows(host);
+    return (only == nullptr || only == &part) && has_room(part.need, total, total, true) &&
+           part.choice.allows(host);
   };
   const auto queue = view.queues().find(key.queue);
   TermsJudge of_job(key.terms.get());
@@ -63,6 +64,29 @@ size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, s
       ++count;
   }
   return count;
+}
+
+// Whether the job, and each of its parts, would have enough hosts if the pools started all theirs.
+bool could_have_enough_hosts(const View& view, const ClassKey& key, size_t* looks) {
+  const auto has_enough = [&](const Demand& asks, const Where& where, const Part* only) {
+    size_t hosts = 0;
+    const HostReservation* ignored = nullptr;
+    for (const Pool* const pool : view.rules().pools())
+      hosts += suitable_hosts(view, *pool, key, only, std::min(pool->max_hosts, asks.nodes),
+                              &ignored, looks);
+    for (const auto& [name, host] : view.hosts().hosts()) {
+      if (hosts >= asks.nodes) break;
+      if (looks != nullptr) ++*looks;
+      if (host.usable() && where.allows(host) && host.could_fit(asks.need) &&
+          view.pool_hosts().find(name) == nullptr)
+        ++hosts;
+    }
+    return hosts >= asks.nodes;
+  };
+  const Where where = view.where(key);
+  for (uint32_t i = 0; i < key.parts(); ++i)
+    if (!has_enough(key.part(i), where.of_part(i), &key.terms->parts[i])) return false;
+  return has_enough(key, where, nullptr);
 }
 
 // Adds to the reason that the hosts give why the pools do not help either.
@@ -89,7 +113,7 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
   size_t hosts = 0;
   for (const Pool* const pool : view.rules().pools()) {
     const size_t most = std::min(pool->max_hosts, key.nodes);
-    const size_t suitable = suitable_hosts(view, *pool, key, most, &in_the_way, looks);
+    const size_t suitable = suitable_hosts(view, *pool, key, nullptr, most, &in_the_way, looks);
     if (suitable == 0) continue;
     hosts += suitable;
     if (is_backing_off(pool->status, view.now_ms()))
@@ -97,7 +121,7 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
     else if (pool->status.hosts != 0 && pool->status.hosts + key.nodes > pool->max_hosts)
       crowded = pool;
   }
-  if (hosts == 0 || hosts + view.hosts().usable_hosts() < key.nodes) {
+  if (hosts == 0 || (reason.why == Why::kNoHost && !could_have_enough_hosts(view, key, looks))) {
     if (reason.why == Why::kResources) return reason;
     if (in_the_way != nullptr) return {Why::kReservation, kept_words(*in_the_way, view.now_ms())};
     return {reason.why, without_pools(view, key, reason.words)};

@@ -425,8 +425,10 @@ PartReasons explain_parts(const View& view, const ClassKey& key, const Where& wh
     const Where of_part = where.of_part(number);
     const Survey s = survey(view.hosts(), part, of_part, view.now_ms(), until_ms);
     const std::string remark = absl::StrCat(" (part ", number + 1, ")");
+    const std::string& features = key.terms->parts[number].features;
     if (s.allowed + s.capable_but_away == 0)
-      return {code::kNoHostSuitsPart(number + 1, need_words(part.need))};
+      return {with_remark(code::kNoHostSuitsPart(number + 1, need_words(part.need)),
+                          features.empty() ? "" : ", and the features " + features)};
     if (const CodedText why = too_few_hosts(view, part, s); !why.empty())
       return {with_remark(why, remark)};
     if (found.busy.empty() && s.free < part.nodes)

@@ -61,7 +61,8 @@ struct Judged {
 struct Part {
   fit::HostNeed need;
   uint32_t nodes = 1;
-  HostChoice choice;
+  std::string features;
+  HostChoice choice;  // by those
 };
 
 // What few jobs ask for beyond a need of so many hosts. Jobs that ask for the same share it.

@@ -65,6 +65,26 @@ TEST(Parts, TheReasonNamesThePart) {
   EXPECT_EQ(s.reason(4), "each part needs hosts of its own, and too few hosts suit them");
 }
 
+TEST(Parts, AJobWaitsForAPoolOnlyIfEachPartCouldGetHosts) {
+  Story s;
+  s.host("a", 2);
+  Pool pool;
+  pool.name = "cloud";
+  pool.max_hosts = 2;
+  pool.cpus = 4;
+  Policy policy;
+  policy.kind = PolicyKind::kPool;
+  policy.pool = pool;
+  s.put(policy);
+  submit(&s, 1, {{1, 1}, {2, 4}});
+  submit(&s, 2, {{1, 1}, {1, 9}});
+  s.job(3, 4).spec.nodes = 3;
+  s.tell(3);
+  EXPECT_EQ(s.why(1), Why::kResources);
+  EXPECT_EQ(s.why(2), Why::kNoHost);
+  EXPECT_EQ(s.why(3), Why::kNoHost);
+}
+
 TEST(Parts, LimitsApplyToTheSum) {
   Story s;
   s.host("a", 8);

@@ -122,9 +122,9 @@ void JobTable::put_alive(const Job& job, JobId first, JobId end) {
   record.seen = seen_;
   reader_.fill(&record, job, now_ms_);
   if (fresh && !record.step) {
-    record.key.each_part([&](const fit::HostNeed& need, uint32_t /*hosts*/) {
-      hosts_.learn(need, job.spec.options->features);
-    });
+    hosts_.learn(record.key.need, job.spec.options->features);
+    for (size_t i = 0; i < record.key.parts(); ++i)
+      hosts_.learn(record.key.terms->parts[i].need, record.key.terms->parts[i].features);
   }
   expedited_.erase(first);
   if (auto expedited = expedited_of(job)) expedited_.emplace(first, *std::move(expedited));

@@ -67,7 +67,8 @@ void append(std::string* out, const JobSpec& part) {
 }
 
 Part part_of(const JobSpec& part) {
-  return {fit::host_need_of(part, 1), part.nodes, HostChoice::of(part, Queue()).value_or(HostChoice())};
+  return {fit::host_need_of(part, 1), part.nodes, part.options->features,
+          HostChoice::of(part, Queue()).value_or(HostChoice())};
 }
 
 // Narrows the hosts that the whole job may use to those of each part.

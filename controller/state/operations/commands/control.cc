@@ -24,6 +24,7 @@
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/parts.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/service.h"
 #include "libxce/model/job_queues.h"
@@ -45,6 +46,9 @@ constexpr uint32_t kChanges03 = (bit_of(JobChange::max_nodes) << 1) - 1;
 constexpr uint32_t kWhileRunning = kPriority | kTimeLimit | kName | bit_of(JobChange::comment) |
                                    bit_of(JobChange::array_limit) |
                                    bit_of(JobChange::admin_comment);
+constexpr uint32_t kInParts = bit_of(JobChange::nodes) | bit_of(JobChange::max_nodes) |
+                              bit_of(JobChange::cpus) | bit_of(JobChange::memory_mb) |
+                              bit_of(JobChange::gres) | bit_of(JobChange::features);
 constexpr uint32_t kSignalKill = 9;
 constexpr size_t kMaxChecked = 500;
 constexpr size_t kMaxRefusalsTold = 3;
@@ -167,6 +171,8 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   if ((mask & kQueue) && !is_waiting(job.state)) return refused(of, code::kCannotMoveStartedJob);
   if ((mask & ~kWhileRunning) && (!is_waiting(job.state) || job.spec.step))
     return refused(of, code::kChangeNeedsWaitingJob);
+  if (!job.spec.options->parts.empty() && (mask & kInParts))
+    return refused(code::kPartsCannotBeModified(label(of)));
   const std::string& name = mask & kQueue ? to.queue : job.spec.queue;
   const auto queue = request.context.tables.queues.find(name);
   if (queue == request.context.tables.queues.end())
