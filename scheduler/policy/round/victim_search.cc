@@ -165,8 +165,9 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits&
 // other hosts may need none.
 Victims VictimSearch::without_needless(const Where& where, const Permits& permits, Victims found) {
   const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
+  const bool prefers_racks = where.network() != nullptr && found.hosts.hosts.size() > 1;
   if (found.jobs.size() < 2 || found.jobs.size() > kMostVictimsToSpare ||
-      (job_.key->has_equal_shares() && !where.binds_racks(*job_.key) &&
+      (job_.key->has_equal_shares() && !prefers_racks && !where.binds_racks(*job_.key) &&
        std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
     return found;
   for (const JobRecord* const needless : std::vector(found.jobs)) {
@@ -194,8 +195,8 @@ std::optional<Victims> VictimSearch::run(const Where& where, const Permits& perm
   }
   std::optional<Victims> found = without_protected({}, /*of_one_host=*/false, attempt);
   if (!found) return found;
-  // Fewer racks are not worth more victims, unless the job's rules require them.
-  if (found->jobs.size() > 1 && found->hosts.hosts.size() > 1 && where.network() != nullptr &&
+  // Fewer racks are not worth more victims. Too many to spare one by one may still be needless.
+  if (found->jobs.size() > kMostVictimsToSpare && where.network() != nullptr &&
       !where.binds_racks(*job_.key)) {
     std::optional<Victims> anywhere = run(where.without_racks(), permits);
     if (anywhere && anywhere->jobs.size() < found->jobs.size()) return anywhere;
