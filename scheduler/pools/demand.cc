@@ -244,10 +244,14 @@ class DemandFinder {
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
       book(walk.id(), *cls->key, hosts);
       if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
+      const size_t chosen_before = demand_.new_hosts.size();
       for (const Share& share : hosts) {
         choose(share.host->name, walk.id());
         claim(walk.id(), share.host->name, awaited);
       }
+      // Some hosts may be busy only in the trial. The next plan finds out, with the new hosts.
+      if (demand_.new_hosts.size() != chosen_before)
+        demand_.bookings.at(walk.id()).waits_for_ends = false;
       return;
     }
   }
