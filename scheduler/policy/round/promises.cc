@@ -1,6 +1,7 @@
 #include "scheduler/policy/round/promises.h"
 
 #include <algorithm>
+#include <string_view>
 
 #include "scheduler/policy/placement/selector.h"
 
@@ -14,9 +15,13 @@ constexpr size_t kLooksOfFuture = 4;
 
 Promises::Kind Promises::kind_of(const ClassKey& key) {
   Kind kind;
-  key.each_part([&kind](const fit::HostNeed& need, uint32_t /*hosts*/) {
-    for (const Gres& gres : need.gres) kind.append(gres.name).push_back(',');
+  std::vector<std::string_view> names;
+  key.each_part([&names](const fit::HostNeed& need, uint32_t /*hosts*/) {
+    for (const Gres& gres : need.gres) names.push_back(gres.name);
   });
+  std::sort(names.begin(), names.end());
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  for (const std::string_view name : names) kind.append(name).push_back(',');
   if (const Need* const licenses = key.licenses())
     for (const Gres& license : licenses->gres) kind.append(license.name).push_back(';');
   return kind;
