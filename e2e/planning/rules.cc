@@ -15,7 +15,8 @@ struct Sums {
   std::set<std::string> hosts;
   std::map<std::string, uint64_t> type_ppm, reserved_ppm_s;
 
-  void add(const World& world, const Request& request, const Placement& placement) {
+  void add(const World& world, const Request& request, const Placement& placement,
+           int64_t overrun_ms = 0) {
     ++jobs;
     for (const Blocked& part : blocked_by(world, request.spec(), placement)) {
       cpus += part.cpus;
@@ -26,7 +27,7 @@ struct Sums {
     }
     if (request.longest_ms() == kNoTime) return;
     for (const auto& [resource, ppm] : prices_ppm(world, request, placement))
-      reserved_ppm_s[resource] += ppm * (request.longest_ms() / 1000);
+      reserved_ppm_s[resource] += ppm * ((request.longest_ms() + overrun_ms) / 1000);
   }
 };
 
@@ -141,9 +142,14 @@ std::string Rules::broken_limit(const World& world, const Request& request,
     Sums job;
     job.add(world, request, placement);
     Sums all = job;
-    for (const Tenant& tenant : world.tenants)
+    for (const Tenant& tenant : world.tenants) {
+      // A job that changes after its time limit may get a new grace period.
+      const int64_t overrun_ms = world.time_ms - plus(tenant.job->placed_ms, tenant.limit_ms());
+      const bool may_overrun = slack_s < 0 && tenant.is_leaving && overrun_ms > 0;
       for (const Scope& other : scopes_of(tenant))
-        if (other.name == scope.name) all.add(world, tenant, tenant.placement);
+        if (other.name == scope.name)
+          all.add(world, tenant, tenant.placement, may_overrun ? overrun_ms : 0);
+    }
     if (breaks(scope, job, all, slack_s)) return scope.name;
   }
   return "";
