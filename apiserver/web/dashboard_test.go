@@ -104,7 +104,7 @@ func TestAJobWithPartsShowsEachPart(t *testing.T) {
 	job := cluster.add(row{Name: "mixed", User: "ann", State: "PENDING", Parts: []object{
 		{"nodes": 1, "cpus": 2}, {"nodes": 2, "cpus": 6, "gres": object{"gpu": 2}}}})
 	p := browse(t, cluster, fmt.Sprint("?job=", job.ID), 1280, 900)
-	p.shows("#job", "2 CPUs; and 2 hosts of 6 CPUs, 2 GPUs")
+	p.shows("#job-details", "2 CPUs; and 2 hosts of 6 CPUs, 2 GPUs")
 }
 
 func TestAnArrayIsAGridOfTasksThatOpen(t *testing.T) {
