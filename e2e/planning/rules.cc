@@ -169,7 +169,7 @@ std::string Rules::guaranteed_resource(const Request& request, const Association
     return "gpu";
   };
   const std::vector<JobPart>& parts = request.spec().options->parts;
-  const std::string first = resource_of(parts.empty() ? request.spec().gres.get() : parts[0].gres);
+  std::string first = resource_of(parts.empty() ? request.spec().gres.get() : parts[0].gres);
   for (const JobPart& part : parts)
     if (resource_of(part.gres) != first) return "";
   return first;
