@@ -89,8 +89,12 @@ export function limitsOf(holder, defaults) {
 /** A job counts against only one guarantee. @param {Resource} account @returns {Meter[]} */
 export function guaranteesOf(account) {
   const types = account.guaranteed_gres ?? {};
-  /** @param {Resource} job */
+  /** "" if its parts differ. @param {Resource} job @returns {string} */
   const unitOf = (job) => {
+    if (job.parts?.length) {
+      const [first, ...others] = job.parts.map(unitOf);
+      return others.every((/** @type {string} */ unit) => unit === first) ? first : "";
+    }
     const type = gpuTypeOf(job);
     return Object.hasOwn(types, type) ? type : type ? "GPUs" : "CPUs";
   };

@@ -33,7 +33,12 @@ func TestAnAccountsMetersCountWhatItsJobsBlock(t *testing.T) {
 			"max_gpus": 20, "max_hosts": 9, "max_memory_mb": 1 << 20, "exact_limits": exactLimits}})
 	}
 	add("racks", "node04", 1, object{}, object{"exclusive_racks": true})
+	withGpu, withoutGpu := object{"gres": object{"gpu": 1}}, object{"gres": object{}}
+	for _, parts := range [][]object{{withGpu, withGpu}, {withGpu, withoutGpu}} {
+		add("parts", "node02", 1, object{"gpu:h100": 1}, object{"gres": object{}, "parts": parts})
+	}
 	accounts = append(accounts,
+		object{"account": "parts", "user": "", "guaranteed_cpus": 100, "guaranteed_gpus": 8},
 		object{"account": "racks", "user": "", "quota": object{"max_cpus": 500, "max_gpus": 20}},
 		object{"account": "new", "user": "bob", "max_gres": object{"gpu:h100": 6, "gpu:a1": 0}})
 	for _, account := range accounts[:2] {
@@ -54,6 +59,7 @@ func TestAnAccountsMetersCountWhatItsJobsBlock(t *testing.T) {
 	require.ElementsMatch(t, []string{
 		"new " + guarantees + " 8.25 of 20 GPUs 3 of 9 hosts 259 GiB of 1024 GiB memory",
 		"old " + guarantees + " 5 of 20 GPUs 4 of 9 hosts 4 GiB of 1024 GiB memory",
+		"parts 0 of 100 CPUs 1 of 8 GPUs",
 		"racks 128 of 500 CPUs 8 of 20 GPUs",
 		"new bob 0 of 0 gpu:a1 5.25 of 6 gpu:h100",
 	}, rows)

@@ -6,7 +6,7 @@ import { gpusOf, isGpu } from "./words.js";
 /** @typedef {{ host: string, cpus: number, memory_mb: number, gres: Record<string, number>, gpu_fraction?: number }} Alloc */
 
 /** The fields of a job that this file reads. */
-export const FIELDS = ["allocations", "exclusive", "exclusive_racks", "gres", "task_gres"];
+export const FIELDS = ["allocations", "exclusive", "exclusive_racks", "gres", "task_gres", "parts"];
 
 /** @param {Alloc[]} allocs @param {(one: Alloc) => number} of */
 export const sum = (allocs, of) => allocs.reduce((total, one) => total + of(one), 0);
