@@ -15,7 +15,7 @@ namespace {
 // In looks at a host.
 constexpr size_t kLooksOfRound = 50, kLooksOfChange = 30;
 // The order, claims and plans change with time. While that could start a job, a round follows this
-// soon. After so many rounds without a change, the pauses double.
+// soon. After kEvenSteps rounds without a change, the pauses double.
 constexpr int64_t kReorderingMs = 10'000;
 constexpr int kEvenSteps = 64, kMostDoublings = 20;
 // Repeating reservations never stop causing rounds.
