@@ -28,7 +28,7 @@ unpack_debian_12() {
 unpack_debian_13() {
   local version=24.11.5
   packages+=(base-files bash coreutils dash findutils grep hostname iproute2 libc-bin mawk mount
-    munge python3 sed util-linux)
+    munge python3 sed slurm-wlm-jwt-plugin slurmrestd util-linux)
   unshare --mount mmdebstrap --quiet --mode=root --variant=extract --include="${packages[*]}" \
     --aptopt='Acquire::Check-Valid-Until "false"' trixie "$work/root"
   grep -qF "$version" "$work/root/usr/sbin/slurmdbd" ||
@@ -38,7 +38,7 @@ unpack_debian_13() {
 
 unpack_debian_unstable() {
   unshare --mount mmdebstrap --quiet --mode=root --variant=extract \
-    --include="slurmctld slurm-client slurm-wlm-jwt-plugin base-files coreutils dash" \
+    --include="slurmctld slurmrestd slurm-client slurm-wlm-jwt-plugin base-files coreutils dash" \
     --aptopt='Acquire::Check-Valid-Until "false"' sid "$work/root"
   grep -qF "$release." "$work"/root/usr/sbin/slurmctld* ||
     fail "Debian unstable's Slurm is no longer version $release"
