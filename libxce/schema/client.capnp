@@ -741,6 +741,8 @@ struct Usage $model $hasEmpty {
   cpuMs @0 :UInt64 $public;
   peakMemoryKb @1 :UInt64 $public;
   wallMs @2 :UInt64 $public;
+  userCpuMs @3 :UInt64 $since("0.6") $public $description("the part of cpu_ms in user mode; 0 if unknown");
+  systemCpuMs @4 :UInt64 $since("0.6") $public $description("the part of cpu_ms in the kernel; 0 if unknown");
 }
 
 struct Job $model $outOfLine {
@@ -886,6 +888,8 @@ struct HostLoad $model {
   usedMemoryMb @1 :UInt64 $description("memory in use, in MiB, without caches that the kernel can drop");
   # 0: nothing was measured
   totalMemoryMb @2 :UInt64 $description("the machine's memory in MiB, including what jobs cannot request");
+  loadAveragePercent @3 :UInt32 $since("0.6") $description("the load average over one minute, times 100");
+  bootMs @4 :Int64 $since("0.6") $description("time at which the machine booted");
 }
 
 struct Host $model $outOfLine {

@@ -40,6 +40,9 @@ struct JobRow {
   const Facts* facts;
   int worst_step = 0, worst_signal = 0;  // of a job: the exit code and signal of its worst step
   uint32_t gpus = 0;                     // of a script with a GpuUsage: those of its whole job
+  // Of a part of a heterogeneous job, which `job` then describes alone. 0: it is no such part.
+  JobId het_job_id = 0;
+  uint32_t het_offset = 0, het_size = 0;
 };
 
 // The steps of these jobs, in their order, each job before its own. records: jobs that are steps,
