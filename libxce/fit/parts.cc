@@ -1,18 +1,20 @@
 #include "libxce/fit/parts.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
 #include "libxce/codes/parts.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/host_choice.h"
+#include "libxce/model/host_list_bounds.h"
 #include "libxce/model/saturating.h"
 
 namespace xce::fit {
 namespace {
 
-constexpr size_t kMaxFeatureBytes = 256;
+constexpr size_t kMaxPartTextBytes = 256;
 
 uint32_t capped(uint64_t amount) {
   return static_cast<uint32_t>(std::min<uint64_t>(amount, UINT32_MAX));
@@ -24,21 +26,56 @@ uint32_t hosts_of(const std::vector<JobPart>& parts) {
   return capped(hosts);
 }
 
+bool names_each_host(const JobPart& part) {
+  constexpr size_t kMostNamed = 1024;  // so that 128 lists are quick to expand
+  const absl::StatusOr<HostNames> names = HostNames::parse(part.wanted_hosts);
+  const size_t most = size_t{part.nodes} + 1;
+  return names.ok() && part.nodes <= kMostNamed && is_cheap_to_search(*names) &&
+         names->expansion_work(most) <= kMaxVisitsPerName * kMostNamed &&
+         names->expand(most).size() == part.nodes;
+}
+
+// What is wrong with the part's tasks and texts, or nothing.
+std::string fault_of(const JobPart& part) {
+  if (part.tasks != 0 && part.tasks < part.nodes) return "it has fewer tasks than hosts";
+  for (const std::string* const text : {&part.name, &part.queue, &part.wanted_hosts})
+    if (text->size() > kMaxPartTextBytes || text->find('\0') != std::string::npos)
+      return "its name, queue and list of hosts must each be a text of at most " +
+             std::to_string(kMaxPartTextBytes) + " bytes";
+  if (part.queue.find(',') != std::string::npos) return "it can have only one queue";
+  if (!part.wanted_hosts.empty() && !names_each_host(part))
+    return "a list of required hosts must name exactly as many hosts as it has, at most 1024";
+  return "";
+}
+
 CodedText check_part(const JobPart& part, size_t number) {
   if (part.nodes == 0 || part.cpus == 0) return code::kPartIsEmpty(number);
-  if (fraction_ppm_in(part.gres) != 0 || shards_in(part.gres) != 0)
-    return code::kPartSharesGpu(number);
-  if (part.features.size() > kMaxFeatureBytes)
+  for (const std::vector<Gres>* const list : {&part.gres, &part.task_gres})
+    if (fraction_ppm_in(*list) != 0 || shards_in(*list) != 0) return code::kPartSharesGpu(number);
+  if (const std::string fault = fault_of(part); !fault.empty())
+    return code::kPartIsInvalid(number, fault);
+  if (part.features.size() > kMaxPartTextBytes)
     return code::kPartHasInvalidFeatures(
-        number, "they are longer than " + std::to_string(kMaxFeatureBytes) + " bytes");
+        number, "they are longer than " + std::to_string(kMaxPartTextBytes) + " bytes");
   const absl::StatusOr<FeatureRule> rule = FeatureRule::parse(part.features);
   if (!rule.ok()) return code::kPartHasInvalidFeatures(number, rule.status().message());
   if (rule->ways() != 1) return code::kPartHasInvalidFeatures(number, "a part cannot use [ ]");
   return {};
 }
 
+// The IDs of its parts and their places in the allocation must stay as they are.
+CodedText check_heterogeneous(const JobSpec& spec) {
+  if (!has_parts(spec)) return code::kInvalidHeterogeneousJob("needs parts");
+  if (!spec.array.empty()) return code::kInvalidHeterogeneousJob("cannot be an array");
+  if (spec.recovery->no_kill)
+    return code::kInvalidHeterogeneousJob("cannot keep running without a lost host (--no-kill)");
+  return {};
+}
+
 CodedText check_whole_job(const JobSpec& spec) {
   const JobOptions& options = spec.options;
+  const bool has_queue = std::any_of(options.parts.begin(), options.parts.end(),
+                                     [](const JobPart& part) { return !part.queue.empty(); });
   for (const auto& [is_set, resource] : {
            std::pair(spec.nodes != hosts_of(options.parts), "hosts"),
            {options.max_nodes != 0 && options.max_nodes != spec.nodes, "hosts"},
@@ -56,6 +93,7 @@ CodedText check_whole_job(const JobSpec& spec) {
            {!options.preferred_features.empty(), "preferred features"},
            {(options.max_racks | options.segment) != 0 || options.exclusive_racks,
             "options about racks"},
+           {has_queue && !options.queues.empty(), "both a list of queues and a queue per part"},
            {spec.recovery->expedite, "expedited restarts"},
            {spec.recovery->retry_memory_percent != 0, "more memory for retries"},
            {spec.step != nullptr, "another job around it"},
@@ -80,7 +118,37 @@ void add(const JobSpec& spec, Totals* totals) {
       totals->gres.push_back({gres.name, capped(gres.count * times), {}, gres.fraction_ppm});
 }
 
+// What the part's first host has, which has the most tasks.
+JobPart first_host_of(const JobPart& part) {
+  const uint64_t tasks = tasks_on_host(part, 0);
+  JobPart host{1, std::max(capped(tasks * part.cpus), part.min_cpus), part.memory_mb, part.gres};
+  if (part.memory_per_cpu_mb != 0) host.memory_mb = uint64_t{part.memory_per_cpu_mb} * host.cpus;
+  std::map<std::string, uint32_t> of_tasks;
+  for (const Gres& each : part.task_gres) of_tasks[each.name] = capped(tasks * each.count);
+  for (Gres& gres : host.gres) {
+    const auto same = of_tasks.extract(gres.name);
+    if (!same.empty()) gres.count = capped(uint64_t{gres.count} + same.mapped());
+  }
+  for (const auto& [name, count] : of_tasks) host.gres.push_back({name, count});
+  return host;
+}
+
+const std::string& queue_of_part(const JobPart& part, const JobSpec& spec) {
+  return part.queue.empty() ? spec.queue : part.queue;
+}
+
 }  // namespace
+
+JobPart as_part(const JobSpec& alone) {
+  const JobOptions& options = alone.options;
+  JobPart part{alone.nodes, alone.cpus, alone.memory_mb, alone.gres, options.features};
+  part.tasks = options.tasks;
+  part.memory_per_cpu_mb = options.memory_per_cpu_mb;
+  part.min_cpus = options.min_cpus;
+  part.task_gres = options.task_gres;
+  part.wanted_hosts = options.wanted_hosts;
+  return part;
+}
 
 void count_hosts_of_parts(JobSpec* spec) {
   if (has_parts(*spec) && spec->nodes <= 1) spec->nodes = hosts_of(spec->options->parts);
@@ -88,6 +156,9 @@ void count_hosts_of_parts(JobSpec* spec) {
 
 CodedText check_parts(const JobSpec& spec) {
   const std::vector<JobPart>& parts = spec.options->parts;
+  if (spec.options->heterogeneous) {
+    if (CodedText why = check_heterogeneous(spec); !why.empty()) return why;
+  }
   if (parts.empty()) return {};
   if (parts.size() > kMaxParts) return code::kTooManyParts(kMaxParts);
   for (size_t i = 0; i < parts.size(); ++i)
@@ -101,16 +172,27 @@ std::vector<JobSpec> parts_of(const JobSpec& spec) {
   JobOptions common = spec.options;
   common.parts.clear();
   common.max_nodes = 0;
+  common.heterogeneous = false;
   for (const JobPart& part : spec.options->parts) {
     JobSpec& alone = all.emplace_back(spec);
     alone.nodes = part.nodes;
     alone.cpus = part.cpus;
     alone.memory_mb = part.memory_mb;
     alone.gres = part.gres;
+    alone.queue = queue_of_part(part, spec);
+    if (!part.name.empty()) alone.name = part.name;
     JobOptions options = common;
     options.features = part.features;
-    if (part.memory_mb != 0) {
-      options.memory_per_cpu_mb = 0;
+    options.wanted_hosts = part.wanted_hosts;
+    options.min_cpus = part.min_cpus;
+    options.task_gres = part.task_gres;
+    options.tasks = part.tasks;
+    if (part.tasks != 0) {
+      options.max_nodes = part.nodes;
+      options.tasks_per_host = tasks_on_host(part, 0);
+    }
+    if (part.memory_mb != 0 || part.memory_per_cpu_mb != 0) {
+      options.memory_per_cpu_mb = part.memory_per_cpu_mb;
       options.all_memory = false;
     }
     alone.options = std::move(options);
@@ -125,9 +207,10 @@ JobSpec with_largest_part(JobSpec spec) {
   const std::vector<JobPart>& parts = options.parts;
   // A longer list is refused.
   for (size_t i = 0; i < std::min(parts.size(), kMaxParts); ++i) {
-    spec.cpus = std::max(spec.cpus, parts[i].cpus);
-    spec.memory_mb = std::max(spec.memory_mb, parts[i].memory_mb);
-    most.insert(most.end(), parts[i].gres.begin(), parts[i].gres.end());
+    const JobPart host = first_host_of(parts[i]);
+    spec.cpus = std::max(spec.cpus, host.cpus);
+    spec.memory_mb = std::max(spec.memory_mb, host.memory_mb);
+    most.insert(most.end(), host.gres.begin(), host.gres.end());
     if (!parts[i].features.empty())
       options.features += (options.features.empty() ? "" : "|") + parts[i].features;
   }
@@ -137,8 +220,62 @@ JobSpec with_largest_part(JobSpec spec) {
   const auto have_one_name = [](const Gres& a, const Gres& b) { return a.name == b.name; };
   most.erase(std::unique(most.begin(), most.end(), have_one_name), most.end());
   spec.gres = std::move(most);
+  if (options.queues.empty() && parts.size() <= kMaxParts) options.queues = queues_of_parts(spec);
   spec.options = std::move(options);
   return spec;
+}
+
+std::vector<std::string> queues_of_parts(const JobSpec& spec) {
+  const std::vector<JobPart>& parts = spec.options->parts;
+  const auto is_elsewhere = [&spec](const JobPart& part) {
+    return queue_of_part(part, spec) != spec.queue;
+  };
+  std::vector<std::string> queues;
+  if (std::none_of(parts.begin(), parts.end(), is_elsewhere)) return queues;
+  for (const JobPart& part : parts) {
+    const std::string& queue = queue_of_part(part, spec);
+    if (std::find(queues.begin(), queues.end(), queue) == queues.end()) queues.push_back(queue);
+  }
+  return queues;
+}
+
+std::vector<JobSpec> split_by_queue(const JobSpec& spec) {
+  std::vector<JobSpec> all;
+  for (const std::string& queue : queues_of_parts(spec)) {
+    JobOptions options = spec.options;
+    options.parts.clear();
+    options.max_nodes = 0;
+    for (const JobPart& part : spec.options->parts)
+      if (queue_of_part(part, spec) == queue) options.parts.emplace_back(part).queue.clear();
+    JobSpec& in_queue = all.emplace_back(spec);
+    in_queue.queue = queue;
+    in_queue.nodes = hosts_of(options.parts);
+    in_queue.options = std::move(options);
+  }
+  return all;
+}
+
+std::vector<Job> views_of_parts(const Job& job) {
+  std::vector<Job> views;
+  if (!is_heterogeneous(job.spec)) return views;
+  size_t first = 0;  // place in the allocation
+  for (JobSpec& part : parts_of(job.spec)) {
+    JobOptions options = part.options;
+    options.heterogeneous = true;  // so that the options are never empty
+    options.part_number = static_cast<uint8_t>(views.size());
+    options.part_count = static_cast<uint8_t>(job.spec.options->parts.size());
+    options.tasks_per_host = 0;  // nobody has asked for it
+    if (!views.empty()) options.licenses.clear();
+    Job& view = views.emplace_back(job);
+    view.id += options.part_number;
+    view.allocs.clear();
+    for (size_t place = first; place < std::min(first + part.nodes, job.allocs.size()); ++place)
+      view.allocs.push_back(job.allocs[place]);
+    first += part.nodes;
+    view.spec = std::move(part);
+    view.spec.options = std::move(options);
+  }
+  return views;
 }
 
 Totals totals_of(const JobSpec& spec) {

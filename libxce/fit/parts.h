@@ -2,20 +2,42 @@
 //
 // Each part has hosts of its own. The job's allocation lists them in the order of the parts, and
 // JobSpec::nodes is their sum. The job's own CPUs, memory, generic resources and features are unset.
+// A part's tasks are divided evenly among its hosts, and the first hosts get the remainder.
+//
+// A heterogeneous job is one whose parts also have IDs, as in Slurm: the job's own, and the ones
+// after it. It is still one record, and nothing else ever gets those IDs.
 #ifndef XCE_LIBXCE_FIT_PARTS_H_
 #define XCE_LIBXCE_FIT_PARTS_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "libxce/model/job.h"
 
 namespace xce::fit {
 
-inline constexpr size_t kMaxParts = 16;
+inline constexpr size_t kMaxParts = 128;
 
 inline bool has_parts(const JobSpec& spec) { return !spec.options->parts.empty(); }
+
+inline bool is_heterogeneous(const JobSpec& spec) {
+  return spec.options->heterogeneous && has_parts(spec);
+}
+// How many IDs after its own belong to the job's parts.
+inline size_t reserved_ids(const JobSpec& spec) {
+  return is_heterogeneous(spec) ? spec.options->parts.size() - 1 : 0;
+}
+
+// The number of tasks on the host at this place within the part.
+inline uint32_t tasks_on_host(const JobPart& part, uint32_t place) {
+  if (part.tasks == 0 || part.nodes == 0) return 1;
+  return part.tasks / part.nodes + (place < part.tasks % part.nodes ? 1 : 0);
+}
+
+// The part that asks for the sizes, features and hosts of this job. It has no queue and no name.
+JobPart as_part(const JobSpec& alone);
 
 // A submission need not add up the hosts of its parts.
 void count_hosts_of_parts(JobSpec* spec);
@@ -32,8 +54,21 @@ uint32_t part_of_rank(const Parts& parts, size_t rank) {
 }
 // Each part as a job of its own. Empty if the job has no parts.
 std::vector<JobSpec> parts_of(const JobSpec& spec);
-// The job as if each of its hosts had the most that any part asks for. It keeps its list of parts.
+// The job as if each of its hosts had the most that any part asks for, and as if it could start in
+// the queue of any part. It keeps its list of parts.
 JobSpec with_largest_part(JobSpec spec);
+
+// The queues of the parts in their order, each once. Empty if all parts are in the job's queue.
+std::vector<std::string> queues_of_parts(const JobSpec& spec);
+// For each of those queues, the job with only the parts that are in it.
+std::vector<JobSpec> split_by_queue(const JobSpec& spec);
+
+// Each part of a heterogeneous job as a job of its own, with its ID, request and hosts. Empty for
+// any other job, and for such a view.
+std::vector<Job> views_of_parts(const Job& job);
+inline bool is_view_of_part(const Job& job) { return job.spec.options->part_count != 0; }
+// The ID under which the cluster knows the job, even if `job` is a view of one part.
+inline JobId whole_job_id(const Job& job) { return job.id - job.spec.options->part_number; }
 
 // What a job asks for on all its hosts together, at least. It need not have parts.
 struct Totals {

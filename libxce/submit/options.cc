@@ -184,7 +184,9 @@ absl::Status read_task_gpus(const std::string& text, const Draft& job) {
 
 // "nodes=2,cpus=8,gpus=h100:4". Each key is read as the option of that name.
 absl::Status read_part(const std::string& text, const Draft& job) {
-  constexpr absl::string_view kKeys[] = {"nodes", "cpus", "memory", "gpus", "gres", "features"};
+  constexpr absl::string_view kKeys[] = {"nodes",          "tasks", "cpus", "memory",
+                                         "memory-per-cpu", "gpus",  "gres", "gpus-per-task",
+                                         "features",       "queue"};
   JobSpec alone;
   std::set<std::string> seen;
   for (const std::string& item : split_commas(text)) {
@@ -202,10 +204,12 @@ absl::Status read_part(const std::string& text, const Draft& job) {
   if (seen.empty()) return absl::InvalidArgumentError("must not be empty");
   if (alone.options->max_nodes != 0 || alone.options->all_memory)
     return absl::InvalidArgumentError("a part needs a fixed number of hosts and amount of memory");
+  if (seen.count("memory") != 0 && seen.count("memory-per-cpu") != 0)
+    return absl::InvalidArgumentError("memory and memory-per-cpu cannot be used together");
   std::vector<JobPart> parts = job.spec->options->parts;
   if (parts.size() == fit::kMaxParts)
     return absl::InvalidArgumentError(code::kTooManyParts(fit::kMaxParts).text());
-  parts.push_back({alone.nodes, alone.cpus, alone.memory_mb, alone.gres, alone.options->features});
+  parts.emplace_back(fit::as_part(alone)).queue = alone.queue;
   put(job, &JobOptions::parts, std::move(parts));
   return absl::OkStatus();
 }
@@ -353,7 +357,7 @@ const std::vector<SubmitOption>& option_table() {
       {"--gpus-per-task", "[TYPE:]N", kTasks, read_task_gpus, "GPUs per task"},
       {"--part", "KEY=VALUE,...", kMany | kOwn, read_part,
        "one of several groups of hosts that start together, such as nodes=2,gpus=4; the keys are "
-       "nodes, cpus, memory, gpus, gres and features"},
+       "nodes, tasks, cpus, memory, memory-per-cpu, gpus, gpus-per-task, gres, features and queue"},
       {"--license", "NAME:N", kMany | kOwn, read_licenses,
        "licenses that the job needs, such as matlab:1", bit_of(JobChange::licenses)},
       {"--features", "EXPR", kOwn, value(&JobOptions::features, check_features),

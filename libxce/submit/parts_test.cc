@@ -33,6 +33,18 @@ TEST(PartOption, ReadsEachKeyAsItsOption) {
   EXPECT_EQ(parts[1].features, "a|b");
 }
 
+TEST(PartOption, APartCanHaveTasksAndAQueue) {
+  const absl::StatusOr<JobSpec> spec =
+      job_of({{"--part", "nodes=2,tasks=3,memory-per-cpu=1G,gpus-per-task=1,queue=gpu"}});
+  ASSERT_TRUE(spec.ok()) << spec.status();
+  const JobPart& part = spec->options->parts.at(0);
+  EXPECT_EQ(part.tasks, 3U);
+  EXPECT_EQ(part.memory_per_cpu_mb, 1024U);
+  EXPECT_EQ(part.task_gres, (std::vector<Gres>{{"gpu", 1}}));
+  EXPECT_EQ(part.queue, "gpu");
+  EXPECT_FALSE(job_of({{"--part", "nodes=2,tasks=1"}}).ok());
+}
+
 TEST(PartOption, TheLinesOfAScriptAddUpAndTheCommandLineReplacesThem) {
   const SubmitOptions script =
       options_of_script("job.sh", "#!/bin/sh\n#XCE --part cpus=1\n#XCE --part cpus=2\n", nullptr)

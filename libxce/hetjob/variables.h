@@ -1,0 +1,25 @@
+// The variables that describe the parts of a heterogeneous job, such as SLURM_NTASKS_HET_GROUP_1.
+// An entry is NAME=VALUE. PURE.
+#ifndef XCE_LIBXCE_HETJOB_VARIABLES_H_
+#define XCE_LIBXCE_HETJOB_VARIABLES_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace xce::hetjob {
+
+// srun asks a worker for another value of one of the worker's own variables by putting this before
+// the name: a step in some parts of a job sees only their hosts.
+inline constexpr char kOverridePrefix[] = "XCE_SET_";
+
+// The names of a variable of one part: with _HET_GROUP_, and with the older _PACK_GROUP_.
+std::vector<std::string> names_for_part(const std::string& name, size_t part);
+
+// The environment as seen by one part. Its own variables replace those that describe the first part,
+// except for the job's ID.
+std::vector<std::string> environment_of_part(const std::vector<std::string>& env, size_t part);
+
+}  // namespace xce::hetjob
+
+#endif  // XCE_LIBXCE_HETJOB_VARIABLES_H_
